@@ -123,7 +123,7 @@ export class ClusterManager<const C extends ClusterConfig = ClusterConfig> imple
       failed: (error) => this.#fail(error),
     });
     this.#stores = this.#storesOf(this.#config);
-    this.#parts = new Parts(logger);
+    this.#parts = new Parts(this.#config);
     this.#longRuns = new LongRuns({ system: this.system, runtime, logger });
     this.#endReport = reportNode(metrics, {
       members: () => this.members(),
@@ -192,7 +192,7 @@ export class ClusterManager<const C extends ClusterConfig = ClusterConfig> imple
 
   /**
    * Opens a part that belongs to this node, such as the admin endpoint of `@actor/ops`: at once, also before the node starts. It is
-   * closed first when the node stops. Resolves when it serves, and rejects with the reason why it can't.
+   * closed first when the node stops, side by side with the other parts. Resolves when it serves, and rejects with the reason why it can't.
    * @throws {@link ActorError} ACTOR_NODE_STOPPED
    */
   open(part: NodePart<this>): Promise<void> {
@@ -415,6 +415,7 @@ export class ClusterManager<const C extends ClusterConfig = ClusterConfig> imple
       longRuns: this.#longRuns.list(),
       ownership: coordination?.ownership.inspect(),
       groups: coordination?.consensus.inspect?.() ?? [],
+      parts: this.#parts.inspect(),
     };
   }
 
@@ -503,8 +504,8 @@ export class ClusterManager<const C extends ClusterConfig = ClusterConfig> imple
     if (this.#draining === undefined && drainMs > 0 && this.#isLiving()) {
       const { logger, runtime } = this.#config;
       logger.info({ drainMs }, draining);
-      this.#parts.drain();
       this.#draining = pause(runtime, drainMs);
+      this.#parts.drain(drainMs);
     }
     return this.#draining;
   }
@@ -522,7 +523,7 @@ export class ClusterManager<const C extends ClusterConfig = ClusterConfig> imple
     const drained = this.#drain(options);
     if (drained !== undefined) await drained;
     if (this.#status !== 'failed') this.#turn('leaving');
-    const parts: Step = { name: 'parts', share: 0.2, run: () => this.#parts.close() };
+    const parts: Step = { name: 'parts', share: 0.2, run: (ms) => this.#parts.close(ms) };
     const leaving =
       leave || this.#leaving ? (ms: number): Promise<void> => this.leave({ deadlineMs: ms }) : undefined;
     await this.#end(deadlineMs, (node) => [parts, ...stepsToStop(node, leaving)]);

@@ -11,7 +11,13 @@ export type { SingletonOptions } from './entities/singleton.ts';
 export type { ConfigFault } from './config/config-fault.ts';
 export type { Health } from './health.ts';
 export type { EntitiesInspection, ShardsInspection } from './entities/entities-inspection.ts';
-export type { ClusterInspection, Inspection, LinkInspection, MissingNode } from './inspection.ts';
+export type {
+  ClusterInspection,
+  Inspection,
+  LinkInspection,
+  MissingNode,
+  PartInspection,
+} from './inspection.ts';
 export { HeartbeatMembership, heartbeats } from './membership/heartbeat-membership.ts';
 export type { HeartbeatOptions } from './membership/heartbeat-options.ts';
 export type { HeartbeatMessage, JoinMessage, LeaveMessage } from './membership/messages.ts';
@@ -20,7 +26,7 @@ export type { Lock, LockOptions } from './ownership/lock.ts';
 export { defaultRemotingLimits, type RemotingLimits } from './remoting/limits.ts';
 export { msgpack } from './remoting/msgpack.ts';
 export type { ActorMessage } from './remoting/wire.ts';
-export type { NodePart } from './node-parts.ts';
+export type { NodePart, PartContext } from './node-parts.ts';
 export type { EndOptions, NodeStopOptions } from './shutdown.ts';
 export type { Receptionist } from './services/receptionist.ts';
 export type { RouterOptions } from './services/router.ts';

@@ -34,6 +34,8 @@ export interface Inspection extends SystemInspection {
   readonly ownership?: OwnershipInspection | undefined;
   /** Groups of the consensus at this node, the cluster's own first; empty without one. */
   readonly groups: readonly GroupInspection[];
+  /** What `cluster.open` has opened and is not closed, 20 at most. Nodes of older releases don't tell. */
+  readonly parts?: readonly PartInspection[] | undefined;
   /** Another node told it, and had to leave out the ends of long lists. */
   readonly isShortened?: boolean | undefined;
 }
@@ -45,6 +47,17 @@ export interface LinkInspection {
   readonly queuedBytes: number;
   /** How often the link came up again. */
   readonly reconnects: number;
+}
+
+/** See {@link NodePart}. */
+export interface PartInspection {
+  readonly name: string;
+  /** `failed`: it did not start. */
+  readonly status: 'starting' | 'running' | 'stopping' | 'failed';
+  /** What its `inspect` tells while it runs. */
+  readonly details: Readonly<Record<string, string | number | boolean>>;
+  /** Why it did not start, or why it tells no details. */
+  readonly error?: string | undefined;
 }
 
 /** One look at all nodes. */

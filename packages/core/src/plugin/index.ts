@@ -37,6 +37,7 @@ export { optionsError } from '../options/issue.ts';
 export * as optionRules from '../options/rules.ts';
 export * from '../options/table.ts';
 export type { OptionRule, OptionVerdict } from '../options/verdict.ts';
+export { authenticated, credentialsOf, isOwnOrigin } from './authentication.ts';
 export * from './call-options.ts';
 export type { ConsensusContext, ConsensusFactory } from './consensus.ts';
 export * from './context.ts';
