@@ -1,19 +1,20 @@
 // The admin endpoint of a node: health checks, metrics and a look at the cluster over HTTP. By default only this machine reaches it; on any
-// other address it asks for a token. Whoever wants to change something needs the token everywhere.
+// other address it asks who is there. Whoever wants to change something has to prove that everywhere.
 
 import { Buffer } from 'node:buffer';
-import { timingSafeEqual } from 'node:crypto';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import type { ClusterInspection, Health, NodePart } from '@actor/cluster';
-import { ActorError, systemRuntime } from '@actor/core';
+import type { ClusterInspection, Health, NodePart, PartContext } from '@actor/cluster';
+import { ActorError, type Authenticate, type Logger, silentLogger, systemRuntime } from '@actor/core';
 import { messageOf, optionRules as rules, OptionTable } from '@actor/core/plugin';
+import { Access, type AdminUser } from './access.ts';
 import { type Answer, text } from './answer.ts';
 import { limitConnections } from './idle-connections.ts';
-import { type LeavingNode, leaveOnRequest } from './leave-on-request.ts';
+import type { LeavingNode } from './leave-on-request.ts';
 import { Looks } from './looks.ts';
 import { page, policy } from './page/document.ts';
 import type { PrometheusMetrics } from './prometheus.ts';
+import { notFound, routes } from './routes.ts';
 
 export interface AdminOptions {
   /**
@@ -29,10 +30,17 @@ export interface AdminOptions {
   /** What `/metrics` serves: the same object that the node got as `metrics`. */
   readonly metrics?: PrometheusMetrics | undefined;
   /**
-   * Whoever asks for more than health sends `Authorization: Bearer <token>`. Needed where `host` isn't this machine alone, and to let the
-   * node leave through this endpoint.
+   * Whoever sends `Authorization: Bearer <token>` may see the cluster and change it. This or `authenticate` is needed where `host` isn't
+   * this machine alone, and to let the node leave through this endpoint.
    */
   readonly token?: string | undefined;
+  /**
+   * Says who sends a request that doesn't have `token`, and what they may do. Called for each such request.
+   *
+   * @example
+   * admin({ authenticate: ({ cookies }) => isAnn(cookies['session']) && { subject: 'ann', may: ['see', 'change'] } });
+   */
+  readonly authenticate?: Authenticate<AdminUser> | undefined;
 }
 
 /** What the endpoint needs of its node. */
@@ -41,14 +49,20 @@ export interface AdminNode extends LeavingNode {
   inspectAll(): Promise<ClusterInspection>;
 }
 
+/** What a started endpoint answers with. */
+interface Serving {
+  readonly node: AdminNode;
+  readonly looks: Looks;
+  readonly access: Access;
+  readonly logger: Logger;
+}
+
 const tokenMinBytes = 16;
-const tokenMissing = 'Send the header "Authorization: Bearer <token>", with the token of this node.\n';
 /** So many may ask at once: each asks rarely, and for little. */
 const connectionsMax = 100;
-const localNames = /^(localhost|127(\.\d{1,3}){3}|\[::1\])(:\d+)?$/i;
 const localHosts = /^(localhost|127(\.\d{1,3}){3}|::1)$/i;
 
-export const adminOptions: OptionTable<AdminOptions, 'metrics' | 'token'> = new OptionTable(
+export const adminOptions: OptionTable<AdminOptions, 'metrics' | 'token' | 'authenticate'> = new OptionTable(
   {
     host: { rule: rules.string, default: '127.0.0.1' },
     port: { rule: rules.whole(0, 65_535), default: 9_464 },
@@ -60,11 +74,13 @@ export const adminOptions: OptionTable<AdminOptions, 'metrics' | 'token'> = new 
       ),
       secret: true,
     },
+    authenticate: { rule: rules.callable },
   },
   {
-    together: ({ host, token }) => ({
+    together: ({ host, token, authenticate }) => ({
       token:
         token === undefined &&
+        authenticate === undefined &&
         !localHosts.test(host) &&
         `is missing: on ${host} others than this machine reach the admin endpoint`,
     }),
@@ -76,7 +92,8 @@ export const adminOptions: OptionTable<AdminOptions, 'metrics' | 'token'> = new 
  *
  * @example
  * await cluster.open(admin({ metrics }));
- * @throws {@link ActorError} ACTOR_CONFIG_INVALID for a port that is none, and where others than this machine would reach it without a token.
+ * @throws {@link ActorError} ACTOR_CONFIG_INVALID for a port that is none, and where others than this machine would reach it without a token or
+ * `authenticate`.
  */
 export function admin(options: AdminOptions = {}): Admin {
   return new Admin(options);
@@ -88,7 +105,6 @@ export class Admin implements NodePart<AdminNode> {
   readonly #host: string;
   readonly #port: number;
   #server: Server | undefined;
-  #looks: Looks | undefined;
 
   /** See {@link admin}. */
   constructor(options: AdminOptions) {
@@ -106,9 +122,12 @@ export class Admin implements NodePart<AdminNode> {
     return `http://${family === 'IPv6' ? `[${address.address}]` : address.address}:${port}`;
   }
 
-  async start(node: AdminNode): Promise<void> {
-    this.#looks = new Looks(systemRuntime(), () => node.inspectAll());
-    const server = createServer((request, response) => void this.#serve(node, request, response));
+  /** Without a `context` it logs nothing. */
+  async start(node: AdminNode, context?: PartContext): Promise<void> {
+    const { logger, runtime } = context ?? { logger: silentLogger, runtime: systemRuntime() };
+    const looks = new Looks(runtime, () => node.inspectAll());
+    const serving = { node, looks, logger, access: new Access(this.#options, { logger, runtime }) };
+    const server = createServer((request, response) => void this.#serve(serving, request, response));
     limitConnections(server, connectionsMax);
     await new Promise<void>((resolve, reject) => {
       server.once('error', (cause) => {
@@ -137,8 +156,13 @@ export class Admin implements NodePart<AdminNode> {
     await closed;
   }
 
-  async #serve(node: AdminNode, request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const answer = await this.#answer(node, request).catch((error: unknown) =>
+  inspect(): Readonly<Record<string, string | number | boolean>> {
+    const { url } = this;
+    return url === undefined ? {} : { url };
+  }
+
+  async #serve(serving: Serving, request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const answer = await this.#answer(serving, request).catch((error: unknown) =>
       text(500, `${messageOf(error)}\n`),
     );
     const { status, type, body, policy: allowed = "default-src 'none'" } = answer;
@@ -152,50 +176,49 @@ export class Admin implements NodePart<AdminNode> {
     response.end(request.method === 'HEAD' ? undefined : body);
   }
 
-  async #answer(node: AdminNode, request: IncomingMessage): Promise<Answer> {
+  async #answer(serving: Serving, request: IncomingMessage): Promise<Answer> {
+    const { node, looks, access, logger } = serving;
     const [path, query] = (request.url ?? '/').split('?');
-    const isTrusted = this.#isTrusted(request);
-    if (path === '/leave' && request.method === 'POST') {
-      if (this.#options.token === undefined)
-        return text(403, 'Nothing can be changed here: give admin() a `token` first.\n');
-      return isTrusted ? leaveOnRequest(node, new URLSearchParams(query)) : text(401, tokenMissing);
-    }
-    if (request.method !== 'GET' && request.method !== 'HEAD')
-      return text(405, 'Only GET and HEAD, and POST for /leave.\n');
-    if (path === '/health/live' || path === '/health/ready') {
-      const { live, ready, reasons, warnings } = node.health();
-      const isGood = path === '/health/live' ? live : ready;
-      // The reasons name nodes and errors.
-      const body = isTrusted ? { live, ready, reasons, warnings } : { live, ready };
-      return { status: isGood ? 200 : 503, type: 'application/json', body: `${JSON.stringify(body)}\n` };
-    }
+    const method = request.method === 'HEAD' ? 'GET' : request.method;
+    const name = `${method} ${path}`;
+    if (name === 'GET /health/live') return health(serving, request, 'live');
+    if (name === 'GET /health/ready') return health(serving, request, 'ready');
     // The page holds nothing of the cluster, and asks for the token itself.
-    if (path === '/' && (isTrusted || this.#options.token !== undefined))
-      return { status: 200, type: 'text/html', body: page, policy };
-    if (!isTrusted) {
-      return this.#options.token === undefined
-        ? text(403, 'This endpoint answers to requests for localhost or 127.0.0.1 only.\n')
-        : text(401, tokenMissing);
+    if (name === 'GET /' && access.asksForProof) return thePage;
+    const route = routes[name] ?? (method === 'GET' ? notFound : undefined);
+    if (route === undefined) return text(405, 'Only GET and HEAD, and POST for /leave.\n');
+    const verdict = await access.check(request.headers, route.needs);
+    if ('refusal' in verdict) return verdict.refusal;
+    if (name === 'GET /') return thePage;
+    const { subject } = verdict;
+    const { metrics } = this.#options;
+    const call = { node, looks, metrics, request, subject, query: new URLSearchParams(query) };
+    if (route.needs === 'see') return route.answer(call);
+    // Before, too: a change may take long, and outlast the process.
+    logger.info({ subject, route: name }, 'an operator asks for a change');
+    let status = 500;
+    try {
+      const answer = await route.answer(call);
+      status = answer.status;
+      return answer;
+    } finally {
+      logger.info({ subject, route: name, status }, `the change ${status < 300 ? 'is made' : 'has failed'}`);
     }
-    if (path === '/cluster.json')
-      return { status: 200, type: 'application/json', body: (await this.#looks?.json()) ?? '' };
-    if (path === '/metrics') {
-      const { metrics } = this.#options;
-      return metrics === undefined
-        ? text(404, 'There are no metrics: give admin() the same `metrics` as the node.\n')
-        : { status: 200, type: 'text/plain; version=0.0.4', body: metrics.text() };
-    }
-    return text(404, 'There are /, /health/live, /health/ready, /metrics and /cluster.json.\n');
   }
+}
 
-  /**
-   * With a token, whoever has it. Without one, whoever asks for this machine by a name of its own: a web page elsewhere could make a
-   * browser ask here, by a name that leads to 127.0.0.1.
-   */
-  #isTrusted({ headers }: IncomingMessage): boolean {
-    const { token } = this.#options;
-    if (token === undefined) return localNames.test(headers.host ?? '');
-    const [expected, given] = [Buffer.from(`Bearer ${token}`), Buffer.from(headers.authorization ?? '')];
-    return expected.length === given.length && timingSafeEqual(expected, given);
-  }
+const thePage: Answer = { status: 200, type: 'text/html', body: page, policy };
+
+async function health(
+  { node, access }: Serving,
+  { headers }: IncomingMessage,
+  check: 'live' | 'ready',
+): Promise<Answer> {
+  // A probe shows no credentials, and must not wait for `authenticate`.
+  const isProbe = access.asksForProof && headers.authorization === undefined && headers.cookie === undefined;
+  const maySee = !isProbe && 'subject' in (await access.check(headers, 'see'));
+  const { live, ready, reasons, warnings } = node.health();
+  // The reasons name nodes and errors.
+  const body = maySee ? { live, ready, reasons, warnings } : { live, ready };
+  return { status: body[check] ? 200 : 503, type: 'application/json', body: `${JSON.stringify(body)}\n` };
 }

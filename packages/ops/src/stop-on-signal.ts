@@ -21,7 +21,7 @@ export interface StopOnSignalOptions {
   readonly deadlineMs?: number | undefined;
   /** For a node whose name never returns, as in a Deployment: nobody waits for its vote. */
   readonly leave?: boolean | undefined;
-  /** HTTP servers of the program. Their clients are asked to connect anew while the node drains; then they close. */
+  /** HTTP servers of the program. Their clients are asked to connect anew while the node drains; then they close, and WebSockets that stay open are cut. */
   readonly servers?: readonly Server[] | undefined;
   /** What else has to end, after the node and within two seconds: a pool of connections, an exporter. */
   readonly afterStop?: (() => unknown) | undefined;

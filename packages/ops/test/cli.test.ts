@@ -70,6 +70,24 @@ describe('status', () => {
     expect(statusJson(look(scenario(0))).code).toBe(code);
   });
 
+  test('and top show what parts tell, beside a node of a release that tells of none', () => {
+    const parts = [
+      { name: 'gateway', status: 'running', details: { sessions: 12, note: '\u001B[2J' } },
+      { name: 'quiet', status: 'running', details: {} },
+      { name: 'page', status: 'failed', details: {}, error: 'port taken' },
+    ];
+    const seen = look({ nodes: [{ nodeId: 'a', parts }, { nodeId: 'old' }] });
+    const table = [
+      'Parts: 2 parts open, 1 did not start',
+      '  PART     NODE  STATE    DETAILS',
+      '▲ page     a     failed   port taken',
+      '  gateway  a     running  sessions: 12, note: �[2J',
+    ].join('\n');
+    expect(status(seen, endless).text).toContain(table);
+    expect(topLines(seen, endless).join('\n')).toContain(table);
+    expect(status(look(healthy(0)), endless).text).not.toContain('Parts');
+  });
+
   test('gives programs the snapshot with what is wrong', () => {
     expect(JSON.parse(statusJson(look(lostNode(0))).text)).toMatchObject({
       findings: [{ level: 'broken', text: 'node-2 was lost 14 seconds ago' }],

@@ -2,7 +2,7 @@
 
 export const help = `What the nodes of a cluster do, from the admin endpoint of any of them.
 
-  npx @actor/ops status        is something wrong, and how are the nodes?
+  npx @actor/ops status        is something wrong, and how are the nodes and their parts?
   npx @actor/ops top           what they do at this moment, every two seconds; q ends it
   npx @actor/ops shards        which node owns how many shards of each kind of entities
   npx @actor/ops raft          the Raft groups, and how far each node is

@@ -1,7 +1,8 @@
-// How the cluster is, for somebody who was just woken up: first what is wrong, then the nodes.
+// How the cluster is, for somebody who was just woken up: first what is wrong, then the nodes and their parts.
 
 import { members } from '../page/cluster-panels.ts';
 import type { Look } from '../page/look.ts';
+import { parts } from '../page/parts-panel.ts';
 import { exitCode } from './shell.ts';
 import { colour, findingLines, type Paper, panelLines, plain } from './text.ts';
 
@@ -20,12 +21,14 @@ export function troubleLines(seen: Look, paper: Paper): readonly string[] {
 }
 
 export function status(seen: Look, paper: Paper): { readonly text: string; readonly code: number } {
+  const opened = parts(seen.snapshot);
   const lines = [
     heading(seen, paper),
     '',
     ...troubleLines(seen, paper),
     '',
     ...panelLines(members(seen.snapshot), paper),
+    ...(opened.rows.length > 0 ? ['', ...panelLines(opened, paper)] : []),
   ];
   return { text: `${lines.join('\n')}\n`, code: isWell(seen) ? exitCode.fine : exitCode.trouble };
 }

@@ -4,6 +4,7 @@ import { mailboxes, protocols, rates, waiting } from '../page/actor-panels.ts';
 import { members } from '../page/cluster-panels.ts';
 import type { Look } from '../page/look.ts';
 import type { Panel } from '../page/panel.ts';
+import { parts } from '../page/parts-panel.ts';
 import { traffic } from '../page/traffic.ts';
 import { heading, troubleLines } from './status.ts';
 import { type Paper, panelLines } from './text.ts';
@@ -24,6 +25,7 @@ export function topLines(seen: Look, paper: Paper, rows: number = Infinity): rea
     waiting(snapshot),
     protocols(now),
     mailboxes(snapshot),
+    ...[parts(snapshot)].filter((panel) => panel.rows.length > 0),
   ];
   for (const [at, panel] of panels.entries()) {
     const left = rows - lines.length - 1;

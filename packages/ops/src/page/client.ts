@@ -16,6 +16,7 @@ const pauseMs = 2_000;
 const answerMs = 10_000;
 /** The browser forgets it with the tab. */
 const tokenKey = 'actor-admin-token';
+const unknownToken = 'The node does not know this token.';
 
 /** It answers, but not with a look at the cluster. */
 class StatusError extends Error {}
@@ -42,7 +43,7 @@ class Client {
       event.preventDefault();
       const token = this.#input.value.trim();
       this.#input.value = '';
-      if (!isSendable(token)) return this.#askForToken(true);
+      if (!isSendable(token)) return this.#askForToken(unknownToken);
       sessionStorage.setItem(tokenKey, token);
       this.#next(0);
     });
@@ -64,7 +65,8 @@ class Client {
         headers: token === null ? {} : { authorization: `Bearer ${token}` },
         signal: AbortSignal.timeout(answerMs),
       });
-      if (response.status === 401) return this.#askForToken(token !== null);
+      if (response.status === 401) return this.#askForToken(token === null ? '' : unknownToken);
+      if (response.status === 403) return this.#askForToken(await response.text());
       if (!response.ok) throw new StatusError(`HTTP status ${response.status}`);
       this.#show((await response.json()) as Snapshot);
     } catch (error) {
@@ -120,10 +122,10 @@ class Client {
     document.title = `? ${this.#look?.snapshot.clusterName ?? host}`;
   }
 
-  #askForToken(wasWrong: boolean): void {
+  #askForToken(why: string): void {
     sessionStorage.removeItem(tokenKey);
     this.#form.hidden = false;
-    write(part('token-refused'), wasWrong ? 'The node does not know this token.' : '');
+    write(part('token-refused'), why);
     this.#input.focus();
   }
 }

@@ -11,7 +11,8 @@ export type PanelId =
   | 'dead-letters'
   | 'entities'
   | 'raft'
-  | 'links';
+  | 'links'
+  | 'parts';
 
 export interface Finding {
   /** The same as long as it is the same trouble, whatever its text says of times and amounts. */

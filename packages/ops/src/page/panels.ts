@@ -4,12 +4,13 @@ import { deadLetters, mailboxes, protocols, rates, waiting } from './actor-panel
 import { entities, links, members, raft } from './cluster-panels.ts';
 import type { Look } from './look.ts';
 import type { Panel } from './panel.ts';
+import { parts } from './parts-panel.ts';
 import { traffic } from './traffic.ts';
 
 export function panels({ snapshot, earlier }: Look): readonly (readonly Panel[])[] {
   const now = traffic(snapshot, earlier[0]);
   return [
     [members(snapshot), waiting(snapshot), mailboxes(snapshot), deadLetters(now)],
-    [rates(now), protocols(now), raft(snapshot), links(snapshot), entities(snapshot)],
+    [rates(now), protocols(now), raft(snapshot), links(snapshot), entities(snapshot), parts(snapshot)],
   ];
 }

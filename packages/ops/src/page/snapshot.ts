@@ -37,6 +37,14 @@ export interface NodeSnapshot {
   readonly deadLetters?: readonly { readonly reason: string; readonly count: number }[] | undefined;
   readonly links?: readonly LinkSnapshot[] | undefined;
   readonly groups?: readonly GroupSnapshot[] | undefined;
+  readonly parts?: readonly PartSnapshot[] | undefined;
+}
+
+interface PartSnapshot {
+  readonly name: string;
+  readonly status: string;
+  readonly details?: Readonly<Record<string, string | number | boolean>> | undefined;
+  readonly error?: string | undefined;
 }
 
 interface EntitiesSnapshot {

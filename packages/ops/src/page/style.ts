@@ -56,6 +56,7 @@ thead th { border: 0; color: var(--muted); font-weight: 400; font-size: .85rem; 
 tbody th { font-weight: 500; min-width: 7rem; overflow-wrap: anywhere; }
 tr.broken td, tr.broken th { background: var(--broken-card); }
 tr.warning td, tr.warning th { background: var(--warning-card); }
+#parts td:last-child { overflow-wrap: anywhere; }
 .number { text-align: right; white-space: nowrap; }
 button, input { font: inherit; min-height: 2.5rem; padding: .25rem .9rem; border: 1px solid var(--muted); border-radius: .35rem; background: var(--card); color: var(--text); }
 #panels button { margin-top: .4rem; }

@@ -1,0 +1,103 @@
+import { describe, expect, test } from 'vitest';
+import type { Authenticate, Runtime } from '../../src/index.ts';
+import { authenticated, credentialsOf, isOwnOrigin } from '../../src/plugin/index.ts';
+
+describe('credentials', () => {
+  test.each([
+    ['Bearer abc', 'abc'],
+    ['bEARER   a b c', 'a b c'],
+    ['Bearer ', undefined],
+    ['Bearerabc', undefined],
+    ['Basic abc', undefined],
+    [['Bearer a', 'Bearer b'], undefined],
+    [undefined, undefined],
+  ])('of %j have the token %j', (authorization, token) => {
+    expect(credentialsOf({ authorization }, { withCookies: false }).token).toBe(token);
+  });
+
+  test('have cookies as browsers send them, whatever their names', () => {
+    const cookie = ['a=1; b="x%20y";c=d==; a=2; nameless; =e; f=100%', '__proto__=p; g='];
+    const { cookies } = credentialsOf({ cookie }, { withCookies: true });
+    expect(JSON.stringify(cookies)).toBe('{"a":"1","b":"x y","c":"d==","f":"100%","__proto__":"p","g":""}');
+    expect(Object.getPrototypeOf(cookies)).toBeNull();
+  });
+
+  test('without cookies have none in their headers either', () => {
+    const credentials = credentialsOf({ cookie: 'a=1', host: 'shop' }, { withCookies: false });
+    expect(credentials).toEqual({ token: undefined, cookies: {}, headers: { host: 'shop' } });
+  });
+});
+
+test.each([
+  ['https://shop.example', 'shop.example', true],
+  ['https://shop.example', 'SHOP.example:443', true],
+  ['http://shop.example', 'shop.example:80', true],
+  ['http://[::1]:8080', '[::1]:8080', true],
+  ['http://shop.example', 'shop.example:443', false],
+  ['http://shop.example:8081', 'shop.example:8080', false],
+  ['http://shop.example:8080', 'shop.example', false],
+  ['https://shop.example.org', 'shop.example', false],
+  ['app://shop.example', 'shop.example', false],
+  ['null', 'null', false],
+  [undefined, 'shop.example', false],
+  ['https://shop.example', undefined, false],
+])('the origin %s is that of the host %s: %s', (origin, host, isOwn) => {
+  expect(isOwnOrigin({ origin, host })).toBe(isOwn);
+});
+
+describe('authenticated()', () => {
+  const nowMs = 1_800_000_000_000;
+  const timers = new Map<() => void, number>();
+  const runtime: Pick<Runtime, 'after' | 'wallMs'> = {
+    wallMs: () => nowMs,
+    after: (ms, body) => {
+      timers.set(body, ms);
+      return { cancel: () => void timers.delete(body) };
+    },
+  };
+  const by = (authenticate: () => unknown) =>
+    authenticated(authenticate as Authenticate, credentialsOf({}, { withCookies: true }), runtime);
+
+  test('gives the very user, and leaves no timer', async () => {
+    const user = { subject: 'ann', expiresAtMs: nowMs + 1, rooms: [] };
+    expect(await by(async () => user)).toBe(user);
+    expect(timers.size).toBe(0);
+  });
+
+  test.each([undefined, null, false, { subject: 'a', expiresAtMs: nowMs }, { subject: 'a', expiresAtMs: 0 }])(
+    'takes %j for a refusal',
+    async (answer) => expect(await by(() => answer)).toBeUndefined(),
+  );
+
+  test.each([
+    [true, 'returned a boolean'],
+    ['', 'returned a string'],
+    [{ sub: 'ann' }, 'subject is undefined'],
+    [{ subject: '' }, 'subject is ""'],
+    [{ subject: 7 }, 'subject is 7'],
+    [{ subject: 'a', expiresAtMs: Number.NaN }, 'expiresAtMs is NaN'],
+    [{ subject: 'a', expiresAtMs: new Date(nowMs) }, 'expiresAtMs is an object'],
+    [{ subject: 'a', expiresAtMs: nowMs / 1_000 }, 'looks like seconds'],
+  ])('rejects for %j', async (answer, why) => {
+    await expect(by(() => answer)).rejects.toThrow(why);
+  });
+
+  test('rejects with what was thrown as the cause', async () => {
+    const cause = new Error('no database');
+    const throwing = (): never => {
+      throw cause;
+    };
+    for (const failing of [throwing, () => Promise.reject(cause)])
+      await expect(by(failing)).rejects.toMatchObject({
+        message: 'authenticate() threw: no database',
+        cause,
+      });
+  });
+
+  test('rejects after five seconds without an answer', async () => {
+    const waiting = by(() => new Promise(() => {}));
+    expect([...timers.values()]).toEqual([5_000]);
+    for (const fire of timers.keys()) fire();
+    await expect(waiting).rejects.toThrow('did not answer within 5000 ms');
+  });
+});

@@ -1,0 +1,122 @@
+// Who may do what at an admin endpoint with `authenticate`.
+
+import { once } from 'node:events';
+import { createServer, type IncomingMessage, request } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { ClusterManager } from '@actor/cluster';
+import { type Credentials, type Logger, silentLogger } from '@actor/core';
+import { memory, memoryFabric } from '@actor/transport-memory';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { admin, type AdminOptions, type AdminRight, type AdminUser } from '../src/index.ts';
+import { hasChromium, launch } from './chromium.int.ts';
+
+const rights: Record<string, AdminRight[]> = { ann: ['change'], bob: ['read', 'call'], eve: [] };
+function authenticate({ token, cookies }: Credentials): AdminUser | undefined {
+  const subject = token ?? cookies['session'] ?? '';
+  const may = rights[subject];
+  return may && { subject, may };
+}
+const as = (token: string) => ({ authorization: `Bearer ${token}` });
+const leave = 'POST /leave?node=a&drainMs=0';
+
+async function serving(options: AdminOptions = { authenticate }) {
+  const lines: object[] = [];
+  const write = (fields: object | string): void => void lines.push(fields as object);
+  const logger: Logger = { ...silentLogger, info: write, warn: write, error: write, child: () => logger };
+  const transport = memory({ fabric: memoryFabric() });
+  const cluster = new ClusterManager({ clusterName: 'shop', nodeName: 'a', transport, logger });
+  onTestFinished(() => cluster.stop());
+  const part = admin({ port: 0, ...options });
+  await cluster.open(part);
+  await cluster.start();
+  const url = part.url ?? '';
+  const ask = async (route: string, headers: Record<string, string> = {}) => {
+    const [method, path] = route.split(' ');
+    const [answer] = (await once(request(`${url}${path}`, { method, headers }).end(), 'response')) as [
+      IncomingMessage,
+    ];
+    return `${answer.statusCode} ${(await answer.toArray()).join('')}`;
+  };
+  return { cluster, url, lines, ask };
+}
+
+test('any right lets a user see, only `change` lets the node leave, and the log says who did', async () => {
+  const { cluster, lines, ask } = await serving();
+  expect(await ask('GET /')).toMatch(/^200/);
+  expect(await ask('GET /cluster.json')).toMatch(/^401/);
+  expect(await ask('GET /cluster.json', as('eve'))).toMatch(/^403 .*"see"/);
+  expect(await ask('GET /cluster.json', as('bob'))).toMatch(/^200 .*"parts":\[\{"name":"admin endpoint"/);
+  expect(await ask('GET /health/ready', as('eve'))).not.toContain('reasons');
+  expect(await ask('GET /health/ready', as('bob'))).toContain('reasons');
+  expect(await ask(leave, as('bob'))).toMatch(/^403 .*"change"/);
+  expect(cluster.status()).toBe('running');
+  expect(await ask(leave, as('ann'))).toMatch(/^200/);
+  expect(lines).toContainEqual({ subject: 'bob', right: 'change' });
+  expect(lines).toContainEqual({ subject: 'ann', route: 'POST /leave', status: 200 });
+});
+
+test('where authenticate fails nobody gets in, and the token and probes go on without it', async () => {
+  const token = 'a token of sixteen bytes or more';
+  const failing = vi.fn(() => Promise.reject(new Error('no database')));
+  const { lines, ask } = await serving({ token, authenticate: failing });
+  expect(await ask('GET /health/ready')).toMatch(/^200/);
+  expect(await ask('GET /cluster.json', as(token))).toMatch(/^200/);
+  expect(failing).not.toHaveBeenCalled();
+  expect(await ask('GET /cluster.json', as('ann'))).toMatch(/^503 (?!.*database)/);
+  expect(lines).toContainEqual({
+    err: expect.objectContaining({ message: expect.stringContaining('no database') }),
+  });
+  expect(await ask(leave, as(token))).toMatch(/^200/);
+  expect(lines).toContainEqual({ subject: 'token', route: 'POST /leave', status: 200 });
+});
+
+test('a user whose rights are no list gets nothing', async () => {
+  const { ask } = await serving({ authenticate: () => ({ subject: 'ann', may: 'never change' as never }) });
+  expect(await ask(leave)).toMatch(/^503/);
+});
+
+test('a cookie changes something only from a page of the endpoint itself', async () => {
+  const { url, ask } = await serving();
+  const cookie = 'session=ann';
+  expect(await ask('GET /cluster.json', { cookie })).toMatch(/^200/);
+  expect(await ask('GET /cluster.json', { cookie, 'sec-fetch-site': 'same-site' })).toMatch(/^403/);
+  expect(await ask(leave, { cookie })).toMatch(/^401/);
+  for (const origin of ['null', 'http://127.0.0.1:1'])
+    expect(await ask(leave, { cookie, origin })).toMatch(/^403/);
+  // Behind a proxy that rewrites `Host`.
+  const proxied = { cookie, origin: 'https://ops.example', 'sec-fetch-site': 'same-origin' };
+  expect(await ask('POST /leave?node=b', proxied)).toMatch(/^409/);
+  expect(await ask(leave, { cookie, origin: url })).toMatch(/^200/);
+});
+
+test('authenticate is enough for an address that others reach', () => {
+  expect(() => admin({ host: '0.0.0.0', authenticate })).not.toThrow();
+});
+
+test.runIf(hasChromium)(
+  'in a browser the cookie shows the page with its parts, and is of no use to another page',
+  async () => {
+    const { cluster, url } = await serving();
+    const inspect = () => ({ note: '<b>text</b>', long: 'x'.repeat(200) });
+    await cluster.open({ name: 'gate', start: async () => {}, stop: async () => {}, inspect });
+    const other = createServer((_, response) => response.end('another page')).listen(0, '127.0.0.1');
+    onTestFinished(() => void other.close());
+    const browser = await launch();
+    onTestFinished(() => browser.close());
+    const page = await browser.newPage({ viewport: { width: 390, height: 844 } });
+    await page.context().addCookies([{ name: 'session', value: 'eve', url }]);
+    await page.goto(url);
+    await page.getByText('This needs the right "see"').waitFor();
+    await page.context().addCookies([{ name: 'session', value: 'ann', url }]);
+    await page.reload();
+    await page.locator('#parts').getByText('note: <b>text</b>').waitFor();
+    expect(await page.locator('#parts .table').evaluate((one) => one.scrollWidth - one.clientWidth)).toBe(0);
+    await page.goto(`http://127.0.0.1:${(other.address() as AddressInfo).port}`);
+    const post = `fetch('${url}/leave?node=a&drainMs=0', { method: 'POST', mode: 'no-cors', credentials: 'include' }).then(() => {})`;
+    await page.evaluate(post);
+    expect(cluster.status()).toBe('running');
+    await page.goto(url);
+    await page.evaluate(post);
+    expect(cluster.status()).toBe('leaving');
+  },
+);

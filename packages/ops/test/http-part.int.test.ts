@@ -1,0 +1,57 @@
+import { once } from 'node:events';
+import { createServer, get, type IncomingMessage, type ServerResponse } from 'node:http';
+import type { AddressInfo, Socket } from 'node:net';
+import { silentLogger, systemRuntime } from '@actor/core';
+import { noMetrics } from '@actor/core/plugin';
+import { expect, test } from 'vitest';
+import { HttpPart } from '../src/http-part.ts';
+
+/** A server with one upgraded connection, and with timers that the test fires. */
+async function upgraded() {
+  const server = createServer().listen(0, '127.0.0.1');
+  const part = new HttpPart(server);
+  expect(server.listenerCount('upgrade')).toBe(0);
+  const timers = new Map<number, () => void>();
+  const after = (ms: number, body: () => void) => {
+    timers.set(ms, body);
+    return { cancel: () => void timers.delete(ms) };
+  };
+  await part.start({}, { logger: silentLogger, metrics: noMetrics, runtime: { ...systemRuntime(), after } });
+  await once(server, 'listening');
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const headers = { connection: 'upgrade', upgrade: 'chat' };
+  const asking = get(url, { headers, agent: false });
+  const [, own] = (await once(server, 'upgrade')) as [unknown, Socket];
+  own.write('HTTP/1.1 101 Switching Protocols\r\nconnection: upgrade\r\nupgrade: chat\r\n\r\n');
+  const [, client] = (await once(asking, 'upgrade')) as [unknown, Socket];
+  return { server, part, timers, url, own, client };
+}
+
+test('whoever owns an upgraded connection can close it in good order, and the server waits no longer', async () => {
+  const { part, timers, own, client } = await upgraded();
+  const stopping = part.stop({ deadlineMs: 4_000 });
+  own.resume().end('bye');
+  expect(String(await client.toArray())).toBe('bye');
+  await stopping;
+  expect(timers.size).toBe(0);
+});
+
+test('an upgraded connection that nobody closes is cut after half of the time', async () => {
+  const { part, timers, client } = await upgraded();
+  expect(part.inspect()).toEqual({ connections: 1, requests: 0 });
+  const stopping = part.stop({ deadlineMs: 4_000 });
+  timers.get(2_000)?.();
+  await Promise.all([stopping, once(client.resume(), 'close')]);
+});
+
+test('a request keeps all of the time', async () => {
+  const { server, part, timers, url, client } = await upgraded();
+  const asking = get(url, { agent: false });
+  const [, response] = (await once(server, 'request')) as [unknown, ServerResponse];
+  const ended = [part.stop({ deadlineMs: 4_000 }), once(client.resume(), 'close')];
+  timers.get(2_000)?.();
+  response.end('late');
+  const [answer] = (await once(asking, 'response')) as [IncomingMessage];
+  expect(String(await answer.toArray())).toBe('late');
+  await Promise.all(ended);
+});
