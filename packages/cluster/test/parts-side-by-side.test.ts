@@ -27,7 +27,8 @@ function loggerOf(lines: object[], bindings: object = {}): Logger {
 test('a part gets the metrics and the runtime of its node, and a logger that names it', async () => {
   const lines: object[] = [];
   const metrics = { counter: () => ({ add() {} }), gauge: () => ({ set() {} }), histogram: vi.fn() };
-  const a = world.make('a', { logger: loggerOf(lines), metrics: metrics as never });
+  const runtime = world.runtime('a');
+  const a = world.make('a', { logger: loggerOf(lines), metrics: metrics as never, runtime });
   let got: PartContext | undefined;
   const gate: NodePart<unknown> = {
     name: 'gate',
@@ -43,7 +44,7 @@ test('a part gets the metrics and the runtime of its node, and a logger that nam
   got?.logger.warn({}, 'hello');
   expect(lines).toEqual([{ node: 'a', part: 'gate', message: 'hello' }]);
   expect(got?.metrics).toBe(metrics);
-  expect(got?.runtime).toBe(world.runtime('a'));
+  expect(got?.runtime).toBe(runtime);
 });
 
 test('parts stop side by side, so one may wait for another', async () => {
