@@ -28,7 +28,7 @@ test('a part gets the metrics and the runtime of its node, and a logger that nam
   const lines: object[] = [];
   const metrics = { counter: () => ({ add() {} }), gauge: () => ({ set() {} }), histogram: vi.fn() };
   const runtime = world.runtime('a');
-  const a = world.make('a', { logger: loggerOf(lines), metrics: metrics as never, runtime });
+  const a = world.make('a', { logger: loggerOf(lines), metrics, runtime });
   let got: PartContext | undefined;
   const gate: NodePart<unknown> = {
     name: 'gate',

@@ -9,13 +9,11 @@ import type { Authenticate, User } from '@actor/core';
 import { authenticated, credentialsOf, isOwnOrigin } from '@actor/core/plugin';
 import { type Answer, text } from './answer.ts';
 
-const rights = ['see', 'change', 'read', 'call'] as const;
-
 /**
  * `see`: look at the cluster and its metrics. `change`: change the cluster, as `/leave` does. `read` and `call` are about the states and
  * messages of actors, which no route serves. Each right includes `see`.
  */
-export type AdminRight = (typeof rights)[number];
+export type AdminRight = 'see' | 'change' | 'read' | 'call';
 
 /** What `authenticate` of the admin endpoint returns. */
 export interface AdminUser extends User {
@@ -30,6 +28,7 @@ interface Proofs {
   readonly authenticate?: Authenticate<AdminUser> | undefined;
 }
 
+const rights: readonly AdminRight[] = ['see', 'change', 'read', 'call'];
 const tokenUser: AdminUser = { subject: 'token', may: ['see', 'change'] };
 const localNames = /^(localhost|127(\.\d{1,3}){3}|\[::1\])(:\d+)?$/i;
 /** Anybody can make `authenticate` fail, so that may not fill the log. */
@@ -77,7 +76,7 @@ export class Access {
   }
 
   #checkUser({ subject, may }: AdminUser, right: AdminRight): Verdict {
-    if (!Array.isArray(may as unknown))
+    if (!Array.isArray(may))
       throw new TypeError('authenticate() returned a user without `may`, the list of its rights.');
     if (right === 'see' ? rights.some((one) => may.includes(one)) : may.includes(right)) return { subject };
     if (right !== 'see')
