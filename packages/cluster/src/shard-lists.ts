@@ -2,9 +2,14 @@
 // anew after a while when one can't be read, or another node may have written it.
 
 import type { Logger, Runtime, Timer } from '@actor/core';
+import { apart } from './apart.ts';
+import { Turns } from './turns.ts';
 
 /** What can't be read, or was lost, is looked at again so long after. */
 const againMs = 5_000;
+
+/** For the lists of one store, of whatever kinds. A store reads twice as many states at once: an entity does not wait for the lists. */
+export const listTurns = (): Turns => new Turns({ atOnceMax: 50, waitingMax: Infinity });
 
 export interface ShardListsOptions<L> {
   readonly open: (shard: number, epoch: number | undefined) => Promise<L>;
@@ -12,6 +17,8 @@ export interface ShardListsOptions<L> {
   readonly ownerOf: (shard: number) => { readonly epoch: number | undefined } | undefined;
   /** What the log says of a list that can't be read. */
   readonly unreadable: string;
+  /** In which lists are read that nobody waits for. @defaultValue turns of their own */
+  readonly turns?: Turns | undefined;
   readonly runtime: Runtime;
   readonly logger: Logger;
 }
@@ -25,6 +32,10 @@ export interface ShardEntry<L> {
 
 export class ShardLists<L extends { onLost: () => void }> {
   readonly #options: ShardListsOptions<L>;
+  readonly #turns: Turns;
+  /** The shards whose lists wait for a turn, with their epochs. */
+  readonly #unread = new Map<number, number | undefined>();
+  #isReading = false;
   readonly #entries = new Map<number, ShardEntry<L>>();
   /** Those to be looked at again. */
   readonly #due = new Set<number>();
@@ -39,14 +50,18 @@ export class ShardLists<L extends { onLost: () => void }> {
 
   constructor(options: ShardListsOptions<L>) {
     this.#options = options;
+    this.#turns = options.turns ?? listTurns();
   }
 
   /** The owner of the shard may be another one. */
   review(shard: number): void {
     const owner = this.#options.ownerOf(shard);
     const known = this.#entries.get(shard);
-    if (owner === undefined) this.#entries.delete(shard);
-    else if (known === undefined || known.epoch !== owner.epoch) this.#open(shard, owner.epoch);
+    if (owner !== undefined && known !== undefined && known.epoch === owner.epoch) return;
+    this.#entries.delete(shard);
+    if (owner === undefined) this.#unread.delete(shard);
+    else this.#unread.set(shard, owner.epoch);
+    if (owner !== undefined && !this.#isReading) void this.#readInTurns();
   }
 
   /** Undefined until it has been read. */
@@ -59,9 +74,10 @@ export class ShardLists<L extends { onLost: () => void }> {
     return this.#entries.get(shard);
   }
 
-  /** The same, and tries again to read one that could not be read. */
+  /** The same for a caller who waits for it: it is read at once, also if it could not be read before. */
   wanted(shard: number): ShardEntry<L> | undefined {
     if (!this.#entries.has(shard)) this.review(shard);
+    if (this.#unread.has(shard)) void this.#open(shard);
     return this.#entries.get(shard);
   }
 
@@ -90,11 +106,31 @@ export class ShardLists<L extends { onLost: () => void }> {
     return this.#isStopped;
   }
 
-  #open(shard: number, epoch: number | undefined): void {
-    const { open, unreadable, logger } = this.#options;
-    const entry: ShardEntry<L> = { epoch, opening: open(shard, epoch), list: undefined };
+  /** Waits for one turn at a time, so that a list costs nothing until it is read, and the kinds of a store take turns. */
+  async #readInTurns(): Promise<void> {
+    this.#isReading = true;
+    while (this.#unread.size > 0 && !this.#isStopped) {
+      const done = await this.#turns.take();
+      const [shard] = this.#unread.keys();
+      if (shard === undefined || this.#isStopped) done();
+      // Where a store answers at once, the other work of this node has its turn too.
+      else void this.#open(shard).then(() => this.#options.runtime.macrotask(done));
+    }
+    this.#isReading = false;
+  }
+
+  /** Resolves when the list has been read, or can't be. */
+  #open(shard: number): Promise<void> {
+    const { open, unreadable, logger, runtime } = this.#options;
+    const epoch = this.#unread.get(shard);
+    this.#unread.delete(shard);
+    const entry: ShardEntry<L> = {
+      epoch,
+      opening: apart(runtime, () => open(shard, epoch)),
+      list: undefined,
+    };
     this.#entries.set(shard, entry);
-    entry.opening.then(
+    return entry.opening.then(
       (list) => {
         this.#isTold = false;
         list.onLost = () => void this.#lose(shard, entry);

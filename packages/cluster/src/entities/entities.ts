@@ -12,9 +12,11 @@ import {
 } from '@actor/core/plugin';
 import type { Ownership } from '../ownership/ownership.ts';
 import type { Ownerships } from '../ownership/ownerships.ts';
-import type { Kind } from '../ownership/kind.ts';
+import type { ChangedKinds, Kind } from '../ownership/kind.ts';
 import { entityAddress, readEntityAddress } from './entity-address.ts';
 import { apart } from '../apart.ts';
+import { listTurns } from '../shard-lists.ts';
+import type { Turns } from '../turns.ts';
 import { within } from '../shutdown.ts';
 import type { BoundedStore } from './bounded-store.ts';
 import { Deletions } from './deletions.ts';
@@ -69,6 +71,8 @@ export class Entities {
   readonly #starts: StoreStarts;
   /** By the kind of entities, where those have a store. */
   readonly #kept = new Map<string, KindStore>();
+  /** By the store, or by its group: stores of one group are one store. */
+  readonly #listTurns = new Map<BoundedStore | string, Turns>();
   #isStopped = false;
 
   constructor(options: EntitiesOptions) {
@@ -82,7 +86,7 @@ export class Entities {
       isAwaited: (cause) => this.#isAwaited(cause),
     });
     localSystem.register(new EntityResolver(this.#router));
-    this.#unsubscribe = ownerships.onChange(() => this.#review());
+    this.#unsubscribe = ownerships.onChange((kinds) => this.#review(kinds));
   }
 
   /** @throws {@link ActorError} ACTOR_CONFIG_INVALID when this node can't take the kind in besides those that it has. */
@@ -198,6 +202,7 @@ export class Entities {
         surpass: (...shard) => ownership.surpass(name, ...shard),
       });
     if (kept !== undefined) this.#kept.set(name, kept);
+    const turns = store && this.#turnsOf(store);
     const ways = {
       handled: () => localSystem.handled(),
       resend: (id: string, envelope: Envelope) => void this.#router.send({ kind: name, id }, envelope),
@@ -209,7 +214,7 @@ export class Entities {
     const reminders =
       kept &&
       remindersOf({
-        ...{ kind: name, protocol: actor.protocol, store: kept, ownership, runtime, logger, refOf },
+        ...{ kind: name, protocol: actor.protocol, store: kept, turns, ownership, runtime, logger, refOf },
         deliver: (inbound) => {
           localSystem.sent();
           localSystem.deliver(inbound);
@@ -219,7 +224,7 @@ export class Entities {
       ...{ kind: name, actor, args, passivateAfterMs, standing, ownership, runtime },
       logger: logger.child({ entities: name }),
       settle: (...settled) => localSystem.settle(...settled),
-      ...{ refOf, reminders, ...ways },
+      ...{ refOf, reminders, turns, ...ways },
       keeper: kept && ((...entity) => kept.state(...entity)),
       living: kept && isRemembered ? (...shard) => kept.living(...shard) : undefined,
       deletions:
@@ -228,10 +233,16 @@ export class Entities {
     });
   }
 
-  #review(): void {
+  #turnsOf(store: BoundedStore): Turns {
+    const turns = this.#listTurns.get(store.group ?? store) ?? listTurns();
+    this.#listTurns.set(store.group ?? store, turns);
+    return turns;
+  }
+
+  #review(kinds: ChangedKinds): void {
     this.#router.lookAnew();
-    for (const host of this.#hosts.values()) host.review();
-    this.#router.retry();
+    for (const name of kinds ?? this.#hosts.keys()) this.#hosts.get(name)?.review();
+    this.#router.retry(kinds);
   }
 
   /** See {@link EntityRouterOptions}. */

@@ -22,6 +22,7 @@ import type { Owner, Ownership } from '../ownership/ownership.ts';
 import { Recall } from './recall.ts';
 import { noReminders, type Reminders } from '../reminders/reminders.ts';
 import { StateLoader } from './state-loader.ts';
+import type { Turns } from '../turns.ts';
 import { UnreadableStates } from './unreadable-states.ts';
 
 export interface EntityHostOptions {
@@ -42,6 +43,8 @@ export interface EntityHostOptions {
     | undefined;
   /** Which entities of a shard live; undefined when only messages bring them back. */
   readonly living: ((shard: number, epoch: number | undefined) => Promise<Living>) | undefined;
+  /** In which those lists are read. */
+  readonly turns?: Turns | undefined;
   /** Undefined when the kind keeps nothing. */
   readonly deletions: Deletions | undefined;
   /** Undefined when the kind keeps nothing. */
@@ -84,12 +87,12 @@ export class EntityHost implements LocalEntities, Home {
   #isOver = false;
 
   constructor(options: EntityHostOptions) {
-    const { living: open, runtime, logger } = options;
+    const { living: open, turns, runtime, logger } = options;
     this.#options = options;
     this.#recall =
       open &&
       new Recall({
-        ...{ open, runtime, logger },
+        ...{ open, turns, runtime, logger },
         ownerOf: (shard) => this.#ownerHere(shard),
         begin: (id, shard, epoch) => this.#revive(id, shard, epoch),
       });

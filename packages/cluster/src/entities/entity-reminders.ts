@@ -4,6 +4,7 @@ import type { ActorRef, Logger, Protocol, Runtime } from '@actor/core';
 import type { Inbound } from '@actor/core/plugin';
 import type { Owner, Ownership } from '../ownership/ownership.ts';
 import { Reminders } from '../reminders/reminders.ts';
+import type { Turns } from '../turns.ts';
 import { entityPath } from './entity-address.ts';
 import type { KindStore } from './kind-store.ts';
 
@@ -12,6 +13,7 @@ export interface EntityRemindersOptions {
   readonly protocol: Protocol;
   readonly ownership: Ownership;
   readonly store: KindStore;
+  readonly turns: Turns | undefined;
   readonly refOf: (id: string) => ActorRef;
   readonly deliver: (inbound: Inbound) => void;
   readonly runtime: Runtime;
@@ -19,13 +21,13 @@ export interface EntityRemindersOptions {
 }
 
 export function remindersOf(options: EntityRemindersOptions): Reminders {
-  const { kind, protocol, ownership, store, refOf, deliver, runtime, logger } = options;
+  const { kind, protocol, ownership, store, turns, refOf, deliver, runtime, logger } = options;
   const ownerOf = (shard: number): Owner | undefined => {
     const owner = ownership.ownerOf(kind, shard);
     return ownership.isHeld && owner?.isHere === true ? owner : undefined;
   };
   return new Reminders({
-    ...{ runtime, logger: logger.child({ entities: kind }), protocol, ownerOf },
+    ...{ runtime, logger: logger.child({ entities: kind }), protocol, ownerOf, turns },
     mayBegin: (shard) => ownerOf(shard)?.isLeaving === false,
     shards: () => ownership.shardsOf(kind) ?? 1,
     copy: (value) => store.payloads.copy(value),

@@ -23,6 +23,7 @@ import {
   type Request,
   shardOf,
 } from '@actor/core/plugin';
+import type { ChangedKinds } from '../ownership/kind.ts';
 import type { Owner, Ownership } from '../ownership/ownership.ts';
 import type { Ownerships } from '../ownership/ownerships.ts';
 import { entityAddress, type EntityName, entityPath } from './entity-address.ts';
@@ -129,10 +130,12 @@ export class EntityRouter {
   }
 
   /** What waits may have somewhere to go, as an owner has changed, or this node may act again. */
-  retry(): void {
+  retry(kinds?: ChangedKinds): void {
     // What begins to wait meanwhile has just been tried.
     for (const one of [...this.#waiting]) {
       const { name, envelope, epoch } = one;
+      // What a handler has asked may be needed now, as its entity is to end: that may be of any kind.
+      if (kinds?.has(name.kind) === false && envelope.reply?.cause === undefined) continue;
       const isPassed = this.#pass(name, envelope, epoch);
       const outage = isPassed ? undefined : this.#options.ownerships.of(name.kind).outage;
       if (isPassed || outage !== undefined) this.#forget(one);

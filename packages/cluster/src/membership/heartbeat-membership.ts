@@ -46,6 +46,8 @@ export class HeartbeatMembership implements Membership {
   readonly #lost: LostMembers;
   readonly #departures = new Set<() => void>();
   #subscriptions: readonly Unsubscribe[] = [];
+  /** The messages that tell the latest metadata, until they are sent. */
+  #news: readonly HeartbeatEffect[] | undefined;
   #tickTimer: Timer | undefined;
   #lastBadFrom: string | undefined;
   #isWarned = false;
@@ -137,7 +139,15 @@ export class HeartbeatMembership implements Membership {
 
   setMetadata(metadata: Metadata): void {
     checkMetadata(metadata, this.#timing.metadataMaxBytes);
-    this.#perform(this.#protocol.setMetadata(this.#nowMs(), Object.freeze({ ...metadata })));
+    // A program may change it hundreds of times at once, with each kind of entities: the others hear only the last.
+    if (this.#news === undefined) this.#context.runtime.microtask(() => this.#spread());
+    this.#news = this.#protocol.setMetadata(this.#nowMs(), Object.freeze({ ...metadata }));
+  }
+
+  #spread(): void {
+    const news = this.#news ?? [];
+    this.#news = undefined;
+    if (this.#ended === undefined) this.#perform(news);
   }
 
   #tick(): void {

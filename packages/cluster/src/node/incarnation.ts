@@ -212,7 +212,7 @@ export class Incarnation {
       this.#metadata = before;
       throw error;
     }
-    this.#observed?.changed();
+    this.#observed?.updated();
     this.#coordination?.ownership.update(metadata);
   }
 
@@ -480,7 +480,8 @@ export class Incarnation {
       }
       this.#directorySync?.changed();
       this.#options.report(event);
-      this.#observed?.changed(event.kind === 'member-left' ? event.member.nodeId : undefined);
+      if (event.kind === 'member-updated') this.#observed?.updated();
+      else this.#observed?.changed(event.kind === 'member-left' ? event.member.nodeId : undefined);
       if (event.kind === 'declared-dead') this.#condemn(event);
     }
     function end({ nodeId, incarnation }: Member, reason: 'left' | 'dead' | 'replaced'): void {

@@ -20,9 +20,9 @@ import { type LockOwnership, Locks } from './locks.ts';
 import { OutgrownShards } from './outgrown-shards.ts';
 import type { Owner, Ownership } from './ownership.ts';
 import { ShardTable } from './shard-table.ts';
-import type { Kind } from './kind.ts';
+import type { ChangedKinds, Kind } from './kind.ts';
 import type { Host, Seat } from './host.ts';
-import { decode, encode, type TableCommand, tableVersion } from './table-command.ts';
+import { decode, encode, halvesAfter, type TableCommand, tableVersion } from './table-command.ts';
 import { Succession, type SuccessionOptions } from './succession.ts';
 import { Tenancy } from './tenancy.ts';
 
@@ -43,6 +43,8 @@ export interface AgreedOwnershipOptions {
   readonly keep: (group: string) => void;
 }
 
+type Released = readonly [kind: string, shard: number, epoch: number];
+
 /** The table can go on above the epochs of an earlier log. */
 const surpassing = 'surpass-epochs';
 
@@ -53,14 +55,14 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   readonly #channel: Channel;
   readonly #leaseMs: number;
   readonly #keep: (group: string) => void;
-  readonly #table = new ShardTable(() => this.#changed(), {
+  readonly #table = new ShardTable((kinds) => this.#changed(kinds), {
     passed: (name) => this.locks.passed(name),
     queued: (name, claim) => this.locks.queued(name, claim),
   });
-  readonly #listeners = new Set<() => void>();
+  readonly #listeners = new Set<(kinds: ChangedKinds) => void>();
   readonly #outgrown: OutgrownShards;
   /** Shards that are let go with the next word to the others. */
-  #released: (readonly [kind: string, shard: number, epoch: number])[] = [];
+  #released: Released[] = [];
   readonly #features: PluginContext['features'];
   readonly #linked = new Set<NodeId>();
   #consensus: Consensus | undefined;
@@ -85,7 +87,9 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     this.#features?.offer(surpassing);
     this.#leaseMs = leaseMs;
     this.locks = new Locks(this, context.runtime);
-    this.#outgrown = new OutgrownShards(this.#table, context.runtime, () => this.#changed());
+    this.#outgrown = new OutgrownShards(this.#table, context.runtime, (kind) =>
+      this.#changed(new Set([kind])),
+    );
   }
 
   /** What the consensus has to keep alike on all nodes. */
@@ -241,7 +245,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
 
   outgrown(kind: string, number: number, epoch: number | undefined, stateVersion: number): boolean {
     if (!this.#outgrown.add({ kind, number, epoch: epoch ?? 0, stateVersion })) return false;
-    this.#changed();
+    this.#changed(new Set([kind]));
     return true;
   }
 
@@ -262,17 +266,24 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   #letGo(host: number): void {
     const shards = this.#released;
     this.#released = [];
+    this.#proposeRelease(host, shards);
+  }
+
+  #proposeRelease(host: number, shards: readonly Released[]): void {
     const command: TableCommand = { do: 'release', host, shards };
-    this.#consensus?.propose(encode(command), { timeoutMs: this.#leaseMs }).catch(() => {
+    this.#consensus?.propose(encode(command), { timeoutMs: this.#leaseMs }).catch((error: unknown) => {
       // With its entry, everything that it owned is let go.
       if (this.entry !== host) return;
+      const halves = halvesAfter(error, shards);
+      for (const half of halves ?? []) this.#proposeRelease(host, half);
+      if (halves !== undefined) return;
       this.#runtime.after(this.#leaseMs, () => {
         for (const shard of shards) this.release(...shard);
       });
     });
   }
 
-  onChange(listener: () => void): Unsubscribe {
+  onChange(listener: (kinds: ChangedKinds) => void): Unsubscribe {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
@@ -299,11 +310,14 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     this.#tenancy?.stop();
   }
 
-  #changed(): void {
+  #changed(kinds?: ChangedKinds): void {
     this.#succession?.review();
-    this.#coordinator?.look();
-    for (const { group } of this.#table.kinds.values()) if (group !== undefined) this.#keep(group);
-    for (const listener of this.#listeners) listener();
+    this.#coordinator?.look(kinds);
+    for (const name of kinds ?? this.#table.kinds.keys()) {
+      const group = this.#table.kinds.get(name)?.group;
+      if (group !== undefined) this.#keep(group);
+    }
+    for (const listener of this.#listeners) listener(kinds);
   }
 
   #receive(from: PeerIdentity, bytes: Uint8Array): void {

@@ -36,3 +36,12 @@ export interface Host {
 export function stateVersionOf({ stateVersions }: Pick<Host, 'stateVersions'>, kind: string): number {
   return stateVersions?.[kind] ?? 1;
 }
+
+const kindSets = new WeakMap<readonly string[], ReadonlySet<string>>();
+
+/** Whether the host has the code of the kind. It is asked for each of hundreds. */
+export function hasKind({ kinds }: Pick<Host, 'kinds'>, kind: string): boolean {
+  let names = kindSets.get(kinds);
+  if (names === undefined) kindSets.set(kinds, (names = new Set(kinds)));
+  return names.has(kind);
+}

@@ -35,30 +35,63 @@ export function neededFor(shard: number, hostings: readonly Hosting[]): number {
   return Math.max(1, ...needed);
 }
 
-export function writeHostings(hostings: ReadonlyMap<string, Hosting>): Metadata {
-  const kinds = [...hostings].map(([name, { shards, stateVersion, neededVersion, outgrown }]) => {
+/** @param before - what was written of other kinds */
+export function writeHostings(
+  hostings: readonly (readonly [string, Hosting])[],
+  before: Metadata = {},
+): Metadata {
+  const kinds = hostings.map(([name, { shards, stateVersion, neededVersion, outgrown }]) => {
     const version = stateVersion > 1 || outgrown > 0n ? `/${stateVersion}` : '';
     const needed = outgrown > 0n ? `/${neededVersion}/${outgrown.toString(16)}` : '';
     return `${name}/${shards}${version}${needed}`;
   });
-  return kinds.length === 0 ? {} : { [key]: kinds.join(' ') };
+  const words = key in before ? [before[key], ...kinds] : kinds;
+  return words.length === 0 ? {} : { [key]: words.join(' ') };
 }
 
-export function readHostings(metadata: Metadata): ReadonlyMap<string, Hosting> {
-  const text = metadata[key];
-  if (typeof text !== 'string' || text === '') return new Map();
-  return new Map(
-    text.split(' ').map((kind) => {
-      const [name = '', shards, stateVersion = 1, neededVersion = 1, outgrown = ''] = kind.split('/');
-      const numbers = {
-        shards: Number(shards),
-        stateVersion: Number(stateVersion),
-        neededVersion: Number(neededVersion),
-      };
-      return [
-        name,
-        { ...numbers, outgrown: /^[0-9a-f]{1,64}$/.test(outgrown) ? BigInt(`0x${outgrown}`) : 0n },
-      ];
-    }),
+/** The hostings of one member, as its metadata changes. Of a text that has only grown, the new end alone is read. */
+export class ToldHostings {
+  readonly #changed: (kind: string) => void;
+  #text = '';
+  #kinds = new Map<string, Hosting>();
+
+  /** @param changed - called while metadata is read, with each kind of which it says something new */
+  constructor(changed: (kind: string) => void) {
+    this.#changed = changed;
+  }
+
+  read({ [key]: told }: Metadata): ReadonlyMap<string, Hosting> {
+    const [before, text] = [this.#text, typeof told === 'string' ? told : ''];
+    this.#text = text;
+    if (text === before) return this.#kinds;
+    const known = this.#kinds;
+    const hasGrown = text.startsWith(`${before} `);
+    if (!hasGrown) this.#kinds = new Map();
+    const words = text === '' ? [] : text.slice(hasGrown ? before.length + 1 : 0).split(' ');
+    for (const [name, hosting] of words.map(readHosting)) {
+      if (!isSameHosting(hosting, known.get(name))) this.#changed(name);
+      this.#kinds.set(name, hosting);
+    }
+    if (!hasGrown) for (const name of known.keys()) if (!this.#kinds.has(name)) this.#changed(name);
+    return this.#kinds;
+  }
+}
+
+function isSameHosting(one: Hosting, other: Hosting | undefined): boolean {
+  return (
+    one.shards === other?.shards &&
+    one.stateVersion === other.stateVersion &&
+    one.neededVersion === other.neededVersion &&
+    one.outgrown === other.outgrown
   );
+}
+
+function readHosting(word: string): readonly [name: string, hosting: Hosting] {
+  const [name = '', shards, stateVersion = 1, neededVersion = 1, outgrown = ''] = word.split('/');
+  const numbers = {
+    shards: Number(shards),
+    stateVersion: Number(stateVersion),
+    neededVersion: Number(neededVersion),
+  };
+  return [name, { ...numbers, outgrown: /^[0-9a-f]{1,64}$/.test(outgrown) ? BigInt(`0x${outgrown}`) : 0n }];
 }

@@ -11,3 +11,8 @@ export interface Kind {
   /** The consensus group that keeps their states: each node takes part in it, whether it takes entities in or not. */
   readonly group?: string | undefined;
 }
+
+/** The names of the kinds that a change is about; undefined when it may be about all. */
+export type ChangedKinds = ReadonlySet<string> | undefined;
+
+export const noKinds: ReadonlySet<string> = new Set();

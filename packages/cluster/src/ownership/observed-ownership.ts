@@ -13,11 +13,11 @@ import {
   type Unsubscribe,
 } from '@actor/core';
 import { homeOf, type Membership } from '@actor/core/plugin';
-import { type Hosting, neededFor, outgrow, readHostings, writeHostings } from './hosting.ts';
+import { type Hosting, neededFor, outgrow, ToldHostings, writeHostings } from './hosting.ts';
 import { KeepMajority } from './keep-majority.ts';
 import type { Owner, Ownership } from './ownership.ts';
 import { hasMetadata } from './placement.ts';
-import type { Kind } from './kind.ts';
+import type { ChangedKinds, Kind } from './kind.ts';
 
 export interface ObservedOwnershipOptions {
   readonly nodeId: NodeId;
@@ -48,15 +48,24 @@ interface Wanted extends Hosting {
   readonly where: Metadata;
 }
 
+interface Written {
+  readonly metadata: Metadata;
+  readonly kinds: Metadata;
+}
+
 export class ObservedOwnership implements Ownership {
   readonly #options: ObservedOwnershipOptions;
   readonly #majority = new KeepMajority(stableMs);
   readonly #kinds = new Map<string, Wanted>();
-  readonly #listeners = new Set<() => void>();
+  readonly #listeners = new Set<(kinds: ChangedKinds) => void>();
   /** Worked out when it is asked for first, and kept as long as the kind has the same hosts. */
   readonly #owners = new Map<string, Owners>();
   /** Read once: hundreds of kinds are asked for after each change. */
-  readonly #hostings = new WeakMap<Metadata, ReadonlyMap<string, Hosting>>();
+  readonly #hostings = new Map<NodeId, ToldHostings>();
+  /** The kinds of which members have said something new, since the listeners were called. */
+  #touched = new Set<string>();
+  /** What `kinds` gave last, and for which metadata: a further kind is added to it. */
+  #written: Written | undefined;
   #changes = 0;
   #timer: Timer | undefined;
   #isFull = false;
@@ -68,15 +77,18 @@ export class ObservedOwnership implements Ownership {
 
   /** The members have changed. @param left - one that went on purpose */
   changed(left?: NodeId): void {
-    const { membership, runtime } = this.#options;
     if (this.#isOver) return;
     if (left !== undefined) this.#majority.leave(left);
-    const names = membership.members().map(({ nodeId }) => nodeId);
-    if (this.#majority.see(names, runtime.monotonicMs())) {
-      this.#timer?.cancel();
-      this.#timer = runtime.after(stableMs, () => this.#settle());
-    }
+    this.#see();
     this.#tell();
+  }
+
+  /** Only the metadata of members has changed. */
+  updated(): void {
+    if (this.#isOver) return;
+    const { isHeld } = this;
+    const isAboutAll = this.#see() || this.isHeld !== isHeld;
+    this.#tell(isAboutAll ? undefined : this.#touched);
   }
 
   host(kind: Kind, stateVersion = 1): Promise<void> {
@@ -88,7 +100,7 @@ export class ObservedOwnership implements Ownership {
       return Promise.reject(error);
     }
     // It may have been admitted before there was anybody here to begin with it.
-    this.#tell();
+    this.#tell(this.#touched.add(kind.name));
     return Promise.resolve();
   }
 
@@ -97,11 +109,15 @@ export class ObservedOwnership implements Ownership {
     const { name, shards, where } = kind;
     // With another number, the others would look for the owners elsewhere: `host` refuses it.
     if (this.#kinds.has(name) || this.#otherShards(kind) !== undefined) return;
-    this.#kinds.set(name, { shards, where, stateVersion, neededVersion: 1, outgrown: 0n });
+    const wanted = { shards, where, stateVersion, neededVersion: 1, outgrown: 0n };
+    const metadata = this.#options.metadata();
+    const kinds = writeHostings(hasMetadata(metadata, where) ? [[name, wanted]] : [], this.kinds);
+    this.#kinds.set(name, wanted);
     try {
-      this.#announce();
+      this.#announce({ metadata, kinds });
     } catch (error) {
       this.#kinds.delete(name);
+      this.#written = undefined;
       throw error;
     }
   }
@@ -109,12 +125,15 @@ export class ObservedOwnership implements Ownership {
   /** For the metadata of this node. One that may own no shard of a kind is no host of it. */
   get kinds(): Metadata {
     const metadata = this.#options.metadata();
-    return writeHostings(new Map([...this.#kinds].filter(([, { where }]) => hasMetadata(metadata, where))));
+    if (this.#written?.metadata === metadata) return this.#written.kinds;
+    const kinds = writeHostings([...this.#kinds].filter(([, { where }]) => hasMetadata(metadata, where)));
+    this.#written = { metadata, kinds };
+    return kinds;
   }
 
   shardsOf(kind: string): number | undefined {
-    for (const { metadata } of this.#options.membership.members()) {
-      const hosting = this.#hostingsIn(metadata).get(kind);
+    for (const member of this.#options.membership.members()) {
+      const hosting = this.#hostingsOf(member).get(kind);
       if (hosting !== undefined) return hosting.shards;
     }
     return undefined;
@@ -169,7 +188,7 @@ export class ObservedOwnership implements Ownership {
     return Promise.resolve();
   }
 
-  onChange(listener: () => void): Unsubscribe {
+  onChange(listener: (kinds: ChangedKinds) => void): Unsubscribe {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
@@ -195,9 +214,25 @@ export class ObservedOwnership implements Ownership {
     return known === shards ? undefined : known;
   }
 
-  #announce(): void {
+  /** @param written - what `kinds` is to give, where that is known */
+  #announce(written?: Written): void {
+    this.#written = written;
     this.#options.announce();
-    this.changed();
+    this.updated();
+  }
+
+  /** Reads what the members say. True when they are other ones than before. */
+  #see(): boolean {
+    const { membership, runtime } = this.#options;
+    const members = membership.members();
+    for (const member of members) this.#hostingsOf(member);
+    const names = members.map(({ nodeId }) => nodeId);
+    if (this.#hostings.size > names.length)
+      for (const nodeId of this.#hostings.keys()) if (!names.includes(nodeId)) this.#hostings.delete(nodeId);
+    if (!this.#majority.see(names, runtime.monotonicMs())) return false;
+    this.#timer?.cancel();
+    this.#timer = runtime.after(stableMs, () => this.#settle());
+    return true;
   }
 
   #settle(): void {
@@ -206,16 +241,17 @@ export class ObservedOwnership implements Ownership {
     if (this.#majority.isKept !== isKept) this.#tell();
   }
 
-  #tell(): void {
+  #tell(kinds?: ChangedKinds): void {
+    this.#touched = new Set();
     this.#changes += 1;
-    for (const listener of this.#listeners) listener();
+    for (const listener of this.#listeners) listener(kinds);
   }
 
   #ownersOf(kind: string): readonly (Member | undefined)[] {
     const known = this.#owners.get(kind);
     if (known?.change === this.#changes) return known.shards;
     const hosts = this.#options.membership.members().flatMap((member) => {
-      const hosting = this.#hostingsIn(member.metadata).get(kind);
+      const hosting = this.#hostingsOf(member).get(kind);
       return hosting === undefined ? [] : [{ member, hosting }];
     });
     const change = this.#changes;
@@ -240,10 +276,10 @@ export class ObservedOwnership implements Ownership {
     return shards;
   }
 
-  #hostingsIn(metadata: Metadata): ReadonlyMap<string, Hosting> {
-    const known = this.#hostings.get(metadata) ?? readHostings(metadata);
-    this.#hostings.set(metadata, known);
-    return known;
+  #hostingsOf({ nodeId, metadata }: Member): ReadonlyMap<string, Hosting> {
+    const known = this.#hostings.get(nodeId) ?? new ToldHostings((kind) => this.#touched.add(kind));
+    this.#hostings.set(nodeId, known);
+    return known.read(metadata);
   }
 }
 

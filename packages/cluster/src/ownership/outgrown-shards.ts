@@ -5,7 +5,7 @@
 import type { Runtime } from '@actor/core';
 import { hasMetadata } from './placement.ts';
 import type { ShardTable } from './shard-table.ts';
-import { stateVersionOf } from './host.ts';
+import { hasKind, stateVersionOf } from './host.ts';
 
 export interface OutgrownShard {
   readonly kind: string;
@@ -27,7 +27,7 @@ interface Known extends OutgrownShard {
 export class OutgrownShards {
   readonly #table: Pick<ShardTable, 'hosts' | 'kinds'>;
   readonly #runtime: Pick<Runtime, 'monotonicMs' | 'after'>;
-  readonly #due: () => void;
+  readonly #due: (kind: string) => void;
   /** No more than the shards of a cluster. */
   readonly #shards = new Map<string, Known>();
 
@@ -35,7 +35,7 @@ export class OutgrownShards {
   constructor(
     table: Pick<ShardTable, 'hosts' | 'kinds'>,
     runtime: Pick<Runtime, 'monotonicMs' | 'after'>,
-    due: () => void,
+    due: (kind: string) => void,
   ) {
     this.#table = table;
     this.#runtime = runtime;
@@ -55,7 +55,7 @@ export class OutgrownShards {
       const isFirst = nowMs - sinceMs > 2 * stayMaxMs;
       const forMs = isFirst ? stayMinMs : stayMs;
       this.#shards.set(key, { ...shard, sinceMs: nowMs + forMs, stayMs: Math.min(2 * forMs, stayMaxMs) });
-      this.#runtime.after(forMs, this.#due);
+      this.#runtime.after(forMs, () => this.#due(kind));
     } else if (known === undefined || known.stateVersion < stateVersion)
       this.#shards.set(key, { ...shard, sinceMs, stayMs });
     return this.isDue(kind, number, epoch);
@@ -68,7 +68,7 @@ export class OutgrownShards {
     const where = this.#table.kinds.get(kind)?.where ?? {};
     return [...this.#table.hosts.values()].some(
       (host) =>
-        host.kinds.includes(kind) &&
+        hasKind(host, kind) &&
         hasMetadata(host.metadata, where) &&
         stateVersionOf(host, kind) >= known.stateVersion,
     );

@@ -2,7 +2,7 @@
 // without one each node works it out from the members that it sees.
 
 import type { ActorError, NodeId, Unsubscribe } from '@actor/core';
-import type { Kind } from './kind.ts';
+import type { ChangedKinds, Kind } from './kind.ts';
 
 export interface Owner {
   readonly nodeId: NodeId;
@@ -48,8 +48,8 @@ export interface Ownership {
    * an epoch above it. Resolves when that is decided, or can't be.
    */
   surpass(kind: string, shard: number, epoch: number, seen: number): Promise<void>;
-  /** Called whenever an answer may have changed, `isHeld` included. */
-  onChange(listener: () => void): Unsubscribe;
+  /** Called whenever an answer may have changed, with the kinds that it is about. `isHeld` is about all. */
+  onChange(listener: (kinds?: ChangedKinds) => void): Unsubscribe;
   /** The node is to leave: it gets nothing any more, and whatever it has is for others. */
   handOver(): void;
   /** The node leaves, and its entities have ended. @param deadlineMs - for whatever else is done under its lease */

@@ -2,6 +2,7 @@
 // works out.
 
 import type { Unsubscribe } from '@actor/core';
+import type { ChangedKinds } from './kind.ts';
 import type { Ownership } from './ownership.ts';
 
 export class Ownerships {
@@ -31,7 +32,7 @@ export class Ownerships {
     return (isExclusive ? this.#agreed : undefined) ?? this.#observed;
   }
 
-  onChange(listener: () => void): Unsubscribe {
+  onChange(listener: (kinds: ChangedKinds) => void): Unsubscribe {
     const endings = this.#all.map((ownership) => ownership.onChange(listener));
     return () => {
       for (const end of endings) end();

@@ -5,7 +5,7 @@ import type { Metadata } from '@actor/core';
 import { homeOf } from '@actor/core/plugin';
 import type { Shard } from './shard-table.ts';
 import type { Kind } from './kind.ts';
-import { type Host, stateVersionOf } from './host.ts';
+import { hasKind, type Host, stateVersionOf } from './host.ts';
 import type { Move } from './table-command.ts';
 
 /** Shards of one kind that may be on their way at a time. */
@@ -20,9 +20,7 @@ export interface Layout {
 
 /** The next assignments: every shard that nobody owns, and some of those that would be better off elsewhere. */
 export function place({ kind, shards, hosts }: Layout): readonly Move[] {
-  const able = hosts.filter(
-    ({ kinds, metadata }) => kinds.includes(kind.name) && hasMetadata(metadata, kind.where),
-  );
+  const able = hosts.filter((host) => hasKind(host, kind.name) && hasMetadata(host.metadata, kind.where));
   const newest = newestOf(able, kind.name);
   if (newest.length === 0) return [];
   const loads = new Map(able.map(({ id }) => [id, 0]));

@@ -1,9 +1,9 @@
 // Which node owns which shard, and holds which lock: the state machine of the cluster's control group, the same on every node.
 // Commands that only the leader may give carry its term, and do nothing when they are committed in another one.
 
-import { ActorError, type LogPlace, type StateMachine } from '@actor/core';
-import type { Host } from './host.ts';
-import type { Kind } from './kind.ts';
+import { ActorError, type LogPlace, type Metadata, type StateMachine } from '@actor/core';
+import { type Host, stateVersionOf } from './host.ts';
+import type { ChangedKinds, Kind } from './kind.ts';
 import { type LockEvents, LockQueues } from './lock-queues.ts';
 import {
   encode,
@@ -39,7 +39,9 @@ const free: Shard = { epoch: 0, owner: undefined, next: undefined };
 
 export class ShardTable implements StateMachine {
   readonly locks: LockQueues;
-  readonly #changed: () => void;
+  readonly #changed: (kinds: ChangedKinds) => void;
+  /** Since `changed` was called. */
+  #touched: Set<string> | undefined = new Set();
   #hosts = new Map<number, Host>();
   #kinds = new Map<string, Kind>();
   #shards = new Map<string, Shard[]>();
@@ -51,7 +53,7 @@ export class ShardTable implements StateMachine {
   /**
    * @param changed - called after each command about hosts and shards, and after a snapshot
    */
-  constructor(changed: () => void, lockEvents: LockEvents = { passed() {}, queued() {} }) {
+  constructor(changed: (kinds: ChangedKinds) => void, lockEvents: LockEvents = { passed() {}, queued() {} }) {
     this.#changed = changed;
     this.locks = new LockQueues(lockEvents);
   }
@@ -78,7 +80,7 @@ export class ShardTable implements StateMachine {
     this.#begin(at);
     const result = command && this.#do(command, at);
     // Who owns what is worked out anew then, which is not for each lock.
-    if (command !== undefined && command.do !== 'lock' && command.do !== 'unlock') this.#changed();
+    if (command !== undefined && command.do !== 'lock' && command.do !== 'unlock') this.#tell();
     return encode(result ?? null);
   }
 
@@ -114,7 +116,14 @@ export class ShardTable implements StateMachine {
     );
     this.locks.restore(locks);
     this.#epochMin = epochMin;
-    this.#changed();
+    this.#touched = undefined;
+    this.#tell();
+  }
+
+  #tell(): void {
+    const kinds = this.#touched;
+    this.#touched = new Set();
+    this.#changed(kinds);
   }
 
   /** Where the log has lost entries, nobody owns anything any more by what it said before: whoever is there enters anew. */
@@ -179,15 +188,32 @@ export class ShardTable implements StateMachine {
     const id = known?.id ?? index;
     if (replaces !== undefined && replaces !== id) this.#drop(replaces, index);
     for (const kind of kinds) {
-      if (!this.#kinds.has(kind.name))
+      const before = this.#kinds.get(kind.name);
+      if (before === undefined || before.group !== kind.group || !isSame(before.where, kind.where))
+        this.#touched?.add(kind.name);
+      if (before === undefined)
         this.#shards.set(
           kind.name,
           Array.from({ length: kind.shards }, () => free),
         );
       this.#kinds.set(kind.name, kind);
     }
-    this.#hosts.set(id, { ...host, id, kinds: kinds.map(({ name }) => name) });
+    const entered = { ...host, id, kinds: kinds.map(({ name }) => name) };
+    this.#hosts.set(id, entered);
+    this.#touchHost(known, entered);
     return { host: id };
+  }
+
+  /** A host enters again with each kind that its program adds, which means nothing for the kinds that it had. */
+  #touchHost(before: Host | undefined, host: Host): void {
+    if (before?.appVersion !== host.appVersion || !isSame(before.metadata, host.metadata)) {
+      this.#touched = undefined;
+      return;
+    }
+    for (const [at, kind] of before.kinds.entries()) if (host.kinds[at] !== kind) this.#touched?.add(kind);
+    for (const [at, kind] of host.kinds.entries())
+      if (before.kinds[at] !== kind || stateVersionOf(before, kind) !== stateVersionOf(host, kind))
+        this.#touched?.add(kind);
   }
 
   #assign([kind, number, epoch, to]: Move): void {
@@ -204,6 +230,7 @@ export class ShardTable implements StateMachine {
 
   #drop(host: number, index: number): void {
     if (!this.#hosts.delete(host)) return;
+    this.#touched = undefined;
     this.locks.drop(host, index);
     for (const [kind, shards] of this.#shards)
       for (const [number, shard] of shards.entries()) {
@@ -228,6 +255,7 @@ export class ShardTable implements StateMachine {
   #set(kind: string, number: number, shard: Shard): void {
     const shards = this.#shards.get(kind);
     if (shards !== undefined) shards[number] = shard;
+    this.#touched?.add(kind);
   }
 
   #encoded(): Uint8Array {
@@ -244,6 +272,9 @@ export class ShardTable implements StateMachine {
     return encode(epochMin === 0 ? snapshot : { ...snapshot, since: 2, epochMin });
   }
 }
+
+/** The same fields in another order count as a change, which costs only a look. */
+const isSame = (one: Metadata, other: Metadata): boolean => JSON.stringify(one) === JSON.stringify(other);
 
 function demandVersion(since: number): void {
   if (since <= tableVersion) return;

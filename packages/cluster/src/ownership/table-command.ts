@@ -1,6 +1,7 @@
 // The commands of the shard table as they stand in the log, where nodes of several versions read them. What one version takes
 // for a command is one for every later version, and the other way round: the tables would differ otherwise.
 
+import { isActorError } from '@actor/core';
 import type { Kind } from './kind.ts';
 import type { Host } from './host.ts';
 
@@ -54,6 +55,13 @@ export interface LaterCommand {
   readonly do: 'later';
   /** The version that it came with. */
   readonly since: number;
+}
+
+/** The shards of a command in two halves, if the consensus has refused it for its size. Each shard counts by itself in the table. */
+export function halvesAfter<P>(error: unknown, shards: readonly P[]): readonly (readonly P[])[] | undefined {
+  if (!isActorError(error, 'ACTOR_FRAME_TOO_LARGE') || shards.length < 2) return undefined;
+  const half = shards.length >> 1;
+  return [shards.slice(0, half), shards.slice(half)];
 }
 
 const shardsMax = 65_536;

@@ -243,9 +243,9 @@ export class Tenancy {
       const why = `A later life of ${this.#options.host.nodeId} owns what this one could own.`;
       throw new ActorError('ACTOR_NAME_TAKEN', why, { details: { incarnation: entry.outlivedBy } });
     }
-    const isNew = entry.host !== this.#id;
+    if (entry.host === this.#id) return true;
     this.#id = entry.host;
-    if (isNew) this.renew();
+    this.renew();
     this.#options.changed();
     return true;
   }

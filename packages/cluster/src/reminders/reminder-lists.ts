@@ -2,9 +2,7 @@
 // for their entities.
 
 import { ActorError, isActorError } from '@actor/core';
-import { apart } from '../apart.ts';
 import { ShardLists, type ShardListsOptions } from '../shard-lists.ts';
-import { Turns } from '../turns.ts';
 import type { Alarm } from './alarm.ts';
 import type { Change, KeptReminder, ReminderList } from './reminder-list.ts';
 
@@ -17,24 +15,9 @@ export interface Place {
 
 export type ReminderListsOptions = Omit<ShardListsOptions<ReminderList>, 'unreadable'>;
 
-/** So many are read at once: whoever sends to an entity meanwhile does not wait for all of them. */
-const readsMax = 10;
-
 export class ReminderLists extends ShardLists<ReminderList> {
   constructor(options: ReminderListsOptions) {
-    const turns = new Turns({ atOnceMax: readsMax, waitingMax: Infinity });
-    super({
-      ...options,
-      unreadable: 'the reminders of a shard can’t be read yet',
-      open: async (...shard) => {
-        const done = await turns.take();
-        try {
-          return await apart(options.runtime, () => options.open(...shard));
-        } finally {
-          done();
-        }
-      },
-    });
+    super({ ...options, unreadable: 'the reminders of a shard can’t be read yet' });
   }
 
   /** Undefined when it has been forgotten or replaced, or its shard has left. */
