@@ -92,6 +92,21 @@ export const rows: Readonly<Record<string, Row>> = {
       );
     },
   },
+  kinds: {
+    title: 'kinds of entities, declared and asked one after the other, with Raft',
+    usual: 30,
+    async measure(count) {
+      const [node] = await nodes(1, consensus);
+      const begin = (name: string): Promise<number> => {
+        const kind = actor(protocol(name, { hit: ask<void, number>() }), { on: { hit: () => 1 } });
+        return node.entities(kind).get('first').ask.hit(undefined, patient);
+      };
+      await begin('first');
+      return holdingOf(count, async () => {
+        for (let at = 0; at < count; at += 1) await begin(`kind-${at}`);
+      });
+    },
+  },
   leaving: {
     title: 'entities of a node that leaves, with Raft',
     usual: 10_000,
