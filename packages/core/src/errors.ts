@@ -56,6 +56,7 @@ export type ActorErrorCode =
   | 'ACTOR_PROTOCOL_MISMATCH'
   | 'ACTOR_BAD_FRAME'
   | 'ACTOR_UNAUTHENTICATED'
+  | 'ACTOR_FORBIDDEN'
   | 'ACTOR_STORAGE_FULL'
   | 'ACTOR_STORAGE_LOCKED'
   | 'ACTOR_STORAGE_FOREIGN'
@@ -110,6 +111,7 @@ const table: Readonly<Record<ActorErrorCode, Row>> = {
   ACTOR_PROTOCOL_MISMATCH: never,
   ACTOR_BAD_FRAME: never,
   ACTOR_UNAUTHENTICATED: never,
+  ACTOR_FORBIDDEN: never,
   // Storage. The first three leave everything as it was; a database may be away for a while; the last two are fatal for what uses the store.
   ACTOR_STORAGE_FULL: later,
   ACTOR_STORAGE_LOCKED: later,
@@ -166,8 +168,10 @@ export class ActorError extends Error {
   constructor(code: ActorErrorCode, message: string, options: ActorErrorOptions = {}) {
     super(message, 'cause' in options ? { cause: options.cause } : undefined);
     this.code = code;
-    this.retryable = options.retryable ?? table[code].retryable;
-    this.outcome = options.outcome ?? table[code].outcome;
+    // A newer server may tell a client a code that this version doesn't know.
+    const row = isActorErrorCode(code) ? table[code] : uncertain;
+    this.retryable = options.retryable ?? row.retryable;
+    this.outcome = options.outcome ?? row.outcome;
     this.details = options.details ?? {};
     if (options.refusal !== undefined) this.refusal = options.refusal;
     Object.defineProperty(this, brand, { value: true });

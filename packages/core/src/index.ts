@@ -71,6 +71,7 @@ export {
   type RefusalNames,
 } from './contract/refusal.ts';
 export * from './ref/reliable.ts';
+export * from './ref/with-headers.ts';
 export * from './contract/reminder.ts';
 export type { Answer } from './contract/reply.ts';
 export type { RoutingPolicy } from './ref/router.ts';

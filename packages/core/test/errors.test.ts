@@ -81,3 +81,9 @@ describe('assert', () => {
     );
   });
 });
+
+test.each(['ACTOR_OF_TOMORROW', 'constructor'])('an error may have the unknown code %s', (code) => {
+  expect(new ActorError(code as never, 'new')).toMatchObject({ code, retryable: false, outcome: 'unknown' });
+  const told = { retryable: true, outcome: 'none' } as const;
+  expect(new ActorError(code as never, 'new', told)).toMatchObject(told);
+});

@@ -38,7 +38,7 @@ interface CommonContext<M extends Messages, A> {
    * an `await`, and when the handler has returned.
    */
   readonly sender: ActorRef | undefined;
-  /** Those of the message, as interceptors have set them. What the handler sends has them too. */
+  /** Those of the message, as `withHeaders`, a gateway or interceptors have set them. What the handler sends has them too. */
   readonly headers?: Headers | undefined;
   /** What the actor was spawned with; a restart gets the same. */
   readonly args: A;

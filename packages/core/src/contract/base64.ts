@@ -3,6 +3,7 @@
 /** An engine takes only so many arguments. */
 const pieceBytes = 8_192;
 
+/** @experimental */
 export function toBase64({ buffer, byteOffset, byteLength }: ArrayBufferView): string {
   const { Buffer } = globalThis as Partial<typeof globalThis>;
   if (Buffer !== undefined) return Buffer.from(buffer, byteOffset, byteLength).toString('base64');
@@ -13,7 +14,10 @@ export function toBase64({ buffer, byteOffset, byteLength }: ArrayBufferView): s
   return btoa(text);
 }
 
-/** The bytes have their memory to themselves. */
+/**
+ * The bytes have their memory to themselves.
+ * @experimental
+ */
 export function fromBase64(text: string): Uint8Array<ArrayBuffer> {
   const { Buffer } = globalThis as Partial<typeof globalThis>;
   if (Buffer !== undefined) return new Uint8Array(Buffer.from(text, 'base64'));

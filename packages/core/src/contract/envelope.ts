@@ -4,7 +4,7 @@ import type { Method } from './method.ts';
 import type { ActorRef } from './ref.ts';
 import type { ReplySink, StreamSink } from './reply.ts';
 
-/** Small facts that travel with a message, and with what its handler sends: trace ids, tenants. Interceptors set them. */
+/** Small facts that travel with a message, and with what its handler sends: trace ids, tenants. `withHeaders` and interceptors set them. */
 export type Headers = Readonly<Record<string, string>>;
 
 export class Envelope {

@@ -2,5 +2,6 @@
 // imported there. Its types are those of the whole.
 export { ActorError, actorErrorCodes, isActorError } from '../errors.ts';
 export { ask, protocol, refusals, stream, tell } from './protocol.ts';
+export { isActorRef } from './ref.ts';
 export { isRefusal, refuse } from './refusal.ts';
-export { topic } from './topic.ts';
+export { subtopic, topic } from './topic.ts';

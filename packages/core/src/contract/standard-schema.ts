@@ -40,7 +40,8 @@ export function validate<T>(schema: StandardSchema<T>, value: unknown): SchemaRe
 const refused = (message: string): SchemaResult<never> => ({ issues: [{ message }] });
 
 /**
- * @internal What the schema makes of a value, or why it refuses the value. Never throws, whatever the schema is and gives.
+ * What the schema makes of a value, or why it refuses the value. Never throws, whatever the schema is and gives.
+ * @experimental
  */
 export function conform(
   schema: StandardSchema,

@@ -27,3 +27,13 @@ export function topic<T>(name: string, schema?: StandardSchema<T>): Topic<T> {
   requireText('name', name);
   return Object.freeze({ name, schema });
 }
+
+/**
+ * One of many topics with the same values, named `<topic>/<key>`: the lines of one room. It is a topic of its own, whose values the
+ * subscribers of `of` don't get.
+ * @throws {@link ActorError} ACTOR_CONFIG_INVALID when the key is no text, or the whole name has more than 256 characters.
+ */
+export function subtopic<T>(of: Topic<T>, key: string): Topic<T> {
+  requireText('key', key);
+  return topic(`${of.name}/${key}`, of.schema);
+}

@@ -4,6 +4,7 @@ export type { Resolver } from '../addresses/addresses.ts';
 export * from '../addresses/nobody.ts';
 export { requireText, requireWhole, shown } from '../bound.ts';
 export type { Discard } from '../contract/dead-letter.ts';
+export { fromBase64, toBase64 } from '../contract/base64.ts';
 export * from '../contract/entity-protocol.ts';
 export { Envelope, receiptOf, reminderKey } from '../contract/envelope.ts';
 export * from '../contract/error-data.ts';
@@ -21,7 +22,7 @@ export {
   type StreamSink,
   type Withdrawal,
 } from '../contract/reply.ts';
-export { describeIssues, validate } from '../contract/standard-schema.ts';
+export { conform, describeIssues, validate } from '../contract/standard-schema.ts';
 export * from '../contract/tagged-json.ts';
 export { assert, systemCode } from '../errors.ts';
 export * from '../exchange/asking.ts';
@@ -64,7 +65,9 @@ export * from './state-write.ts';
 export * from './storage-error.ts';
 export * from './storage-life.ts';
 export * from './transport.ts';
+export { sendEnvelope } from '../ref/handle.ts';
 export { InterceptedRecipient } from '../ref/intercepted-recipient.ts';
+export { mayFareBetter } from '../ref/retry.ts';
 export { homeOf, shardOf } from '../ref/router.ts';
 export * from '../runtime/ancestors.ts';
 export * from '../runtime/datagram.ts';

@@ -4,12 +4,21 @@
 import { pathOf } from '../addresses/address.ts';
 import { Foreign } from '../addresses/foreign.ts';
 import { ActorError } from '../errors.ts';
+import type { Envelope, Headers } from '../contract/envelope.ts';
 import type { Recipient } from '../contract/recipient.ts';
+import { HeadedRecipient } from './headed-recipient.ts';
 import { InterceptedRecipient } from './intercepted-recipient.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import { tablesOf, type MethodTable, type MethodTables } from './method-table.ts';
 import type { Protocol } from '../contract/protocol.ts';
-import { refBrand, type ActorRef, type Asks, type Streams, type Tells } from '../contract/ref.ts';
+import {
+  refBrand,
+  type ActorRef,
+  type Asks,
+  type SendResult,
+  type Streams,
+  type Tells,
+} from '../contract/ref.ts';
 
 export class Handle<P extends Protocol> implements ActorRef<P> {
   readonly #kernel: Kernel;
@@ -56,8 +65,20 @@ export class Handle<P extends Protocol> implements ActorRef<P> {
 
   /** What is behind a way. */
   static innermost(way: Recipient): Recipient {
-    const recipient = way instanceof InterceptedRecipient ? way.inner : way;
+    const bare = way instanceof HeadedRecipient ? way.inner : way;
+    const recipient = bare instanceof InterceptedRecipient ? bare.inner : bare;
     return recipient instanceof Foreign ? (recipient.home ?? recipient) : recipient;
+  }
+
+  static headed<P extends Protocol>(ref: ActorRef<P>, headers: Headers): ActorRef<P> {
+    const handle = Handle.#of(ref);
+    const way = new HeadedRecipient(handle.#recipient, headers);
+    return new Handle(handle.#kernel, way, handle.#protocol as P | string | undefined);
+  }
+
+  static send(ref: ActorRef, envelope: Envelope): SendResult {
+    const handle = Handle.#of(ref);
+    return handle.#kernel.send(envelope, handle.#recipient, undefined);
   }
 
   /** The tells of the ref that go on until they are acknowledged. */
@@ -127,3 +148,11 @@ export class Handle<P extends Protocol> implements ActorRef<P> {
 }
 
 Object.defineProperty(Handle.prototype, refBrand, { value: true });
+
+/**
+ * Sends a message that came by a line whose other side is no system, such as a browser. It passes the interceptors and counts as sent here.
+ * @experimental
+ */
+export function sendEnvelope(to: ActorRef, envelope: Envelope): SendResult {
+  return Handle.send(to, envelope);
+}

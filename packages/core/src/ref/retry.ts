@@ -9,7 +9,10 @@ import { pause } from '../runtime/pause.ts';
 const waitMinMs = 50;
 export const waitMaxMs = 2_000;
 
-/** It has not run, or nobody knows: the next try may. What a handler has thrown, it would throw again. */
+/**
+ * It has not run, or nobody knows: the next try may. What a handler has thrown, it would throw again.
+ * @experimental
+ */
 export function mayFareBetter(
   { code, retryable, outcome }: ActorError,
   { uid }: Pick<Recipient, 'uid'>,

@@ -1,0 +1,38 @@
+// A recipient whose messages get headers, before any interceptor sees them.
+
+import { Envelope, type Headers } from '../contract/envelope.ts';
+import type { Recipient, Watcher } from '../contract/recipient.ts';
+import type { SendResult } from '../contract/ref.ts';
+
+export class HeadedRecipient implements Recipient {
+  /** Never another `HeadedRecipient`. */
+  readonly inner: Recipient;
+  readonly #headers: Headers;
+
+  constructor(way: Recipient, headers: Headers) {
+    const isHeaded = way instanceof HeadedRecipient;
+    this.inner = isHeaded ? way.inner : way;
+    this.#headers = Object.freeze({ ...(isHeaded && way.#headers), ...headers });
+  }
+
+  get address(): string {
+    return this.inner.address;
+  }
+
+  get uid(): number | undefined {
+    return this.inner.uid;
+  }
+
+  send({ method, payload, sender, reply, headers }: Envelope): SendResult {
+    const all = headers === undefined ? this.#headers : { ...headers, ...this.#headers };
+    return this.inner.send(new Envelope(method, payload, sender, reply, all));
+  }
+
+  watch(watcher: Watcher): void {
+    this.inner.watch(watcher);
+  }
+
+  unwatch(watcher: Watcher): void {
+    this.inner.unwatch(watcher);
+  }
+}
