@@ -107,7 +107,7 @@ const within = {
 const boundaries = [
   {
     files: ['packages/*/src/**/*.ts'],
-    excludeFiles: ['packages/{core,cluster,ops,testkit}/src/**/*.ts'],
+    excludeFiles: ['packages/{core,cluster,gateway,ops,testkit}/src/**/*.ts'],
     rules: importsOnly(synchronous, [
       {
         group: ['@actor/**', '!@actor/core', '!@actor/core/membership', '!@actor/core/plugin'],
@@ -118,6 +118,7 @@ const boundaries = [
     ]),
   },
   ...Object.entries({
+    gateway: ['@actor/core', '@actor/client', '@actor/cluster'],
     ops: ['@actor/core', '@actor/cluster'],
     testkit: ['@actor/core', '@actor/cluster', '@actor/transport-memory'],
   }).map(([name, open]) => ({
@@ -272,9 +273,15 @@ export default defineConfig({
       files: ['packages/ops/src/**/*.ts'],
       rules: { 'import/no-nodejs-modules': ['error', { allow: [...seamless, 'node:http'] }] },
     },
-    // The inspector page runs in a browser, which has its own clock.
+    // The rest of the gateway knows no socket, and runs in simulations.
     {
-      files: ['packages/ops/src/page/client.ts'],
+      files: ['packages/gateway/src/{gateway.ts,http/*.ts}'],
+      rules: { 'import/no-nodejs-modules': ['error', { allow: [...seamless, 'node:http'] }] },
+    },
+    { files: ['packages/client/src/**/*.ts'], rules: { 'import/no-nodejs-modules': 'error' } },
+    // These run in a browser, which has its own clock.
+    {
+      files: ['packages/ops/src/page/client.ts', 'packages/client/src/platform.ts'],
       rules: { 'no-restricted-globals': 'off', 'no-restricted-properties': 'off' },
     },
     // The command line is a program, whose process is its own.

@@ -6,6 +6,7 @@ import { exists, json, others, packages, read, written, type Manifest, type Work
 const doors: Readonly<Record<string, readonly string[]>> = {
   '@actor/core': [],
   '@actor/cluster': ['@actor/core'],
+  '@actor/gateway': ['@actor/client', '@actor/cluster', '@actor/core'],
   '@actor/ops': ['@actor/cluster', '@actor/core'],
   '@actor/testkit': ['@actor/cluster', '@actor/core', '@actor/transport-memory'],
 };
@@ -13,6 +14,7 @@ const doors: Readonly<Record<string, readonly string[]>> = {
 const thirdParty: Readonly<Record<string, readonly string[]>> = {
   '@actor/cluster': ['croner', 'msgpackr', 'pino'],
   '@actor/discovery-etcd': ['@grpc/grpc-js', 'etcd3'],
+  '@actor/gateway': ['ws'],
   '@actor/postgres': ['pg'],
   '@actor/storage-lmdb': ['lmdb'],
 };

@@ -1,0 +1,212 @@
+// The client's side of a session: says hello, reads the frames of the gateway, and counts them. The session outlives connections; where it is
+// lost or moves, the next one takes over what can go on.
+
+import { ActorError, type ActorErrorCode, type Outcome } from '@actor/core';
+import { answerMs, Connection } from './connection.ts';
+import type { Settings } from './options.ts';
+import { Outbox } from './outbox.ts';
+import { guarded } from './platform.ts';
+import { counts, type Failure, kindOf, type Welcome, weightOf } from './wire/frames.ts';
+import { fromWire } from './wire/values.ts';
+
+/**
+ * `idle`: nothing has needed a connection yet. `connecting`: also after a cut; calls wait. `refused`: the gateway has not accepted the token,
+ * and the next call tries again. `closed`: for good.
+ */
+export type ClientStatus = 'idle' | 'connecting' | 'open' | 'refused' | 'closed';
+
+export type NewsListener = (topic: string, n: number, json: unknown) => void;
+
+type Frame = Welcome & Failure & Readonly<{ news: string; n: number; p: unknown }>;
+
+/** The gateway is told of what has arrived when it weighs so much, and with each beat. */
+const unseenMaxBytes = 16_384;
+
+const lost = (outcome: Outcome): ActorError =>
+  new ActorError('ACTOR_LINK_LOST', 'The session with the gateway was lost.', { outcome });
+
+export const closed = (outcome: Outcome): ActorError =>
+  new ActorError('ACTOR_NODE_STOPPED', 'The client is closed.', { outcome });
+
+export class Session {
+  readonly settings: Settings;
+  readonly outbox: Outbox;
+  readonly statusListeners: Set<(status: ClientStatus) => void> = new Set();
+  readonly newsListeners: Set<NewsListener> = new Set();
+  status: ClientStatus = 'idle';
+  /** Undefined between two sessions. */
+  id: string | undefined;
+  closing: Promise<void> | undefined;
+  readonly #connection: Connection;
+  #received = 0;
+  #unseenBytes = 0;
+  /** A counted frame has left, and nothing has arrived since. */
+  #isAwaiting = false;
+
+  /** Ends `close()`. */
+  #close: (() => void) | undefined;
+
+  constructor(settings: Settings) {
+    const onError = (error: unknown): void => guarded(() => settings.onError(error));
+    this.settings = { ...settings, onError };
+    this.#connection = new Connection(this.settings, {
+      opened: (token) => this.#say({ hello: 1, token, session: this.id, seen: this.#received }),
+      received: (text) => this.#receive(text),
+      lost: (code) => {
+        this.#isAwaiting = false;
+        this.outbox.connected();
+        // A frame that this gateway finds too large would be sent again and again.
+        if (code === 1_009) this.#end(lost);
+        this.#turn('connecting');
+      },
+    });
+    const send = (text: string): void => {
+      this.#isAwaiting = true;
+      this.#connection.send(text);
+      this.#connection.expect(answerMs);
+    };
+    this.outbox = new Outbox({ send, onError });
+  }
+
+  /** @throws {@link ActorError} when the client is closed, or its options lead nowhere. */
+  start(): void {
+    if (this.closing) throw closed('none');
+    if (this.status !== 'idle' && this.status !== 'refused') return;
+    this.#connection.start();
+    this.#turn('connecting');
+  }
+
+  /** A call has been given up. One that has expired without a sign of the gateway may have met a dead socket. */
+  withdrawn(isExpired: boolean): void {
+    if (isExpired && this.#isAwaiting) this.#connection.expect(answerMs / 10);
+    this.#proceed();
+  }
+
+  close(): Promise<void> {
+    this.closing ??= new Promise((resolve) => {
+      this.#close = () => {
+        this.#close = undefined;
+        timer.cancel();
+        this.#stop('closed', closed);
+        resolve();
+      };
+      const timer = this.settings.runtime.after(answerMs, this.#close);
+    });
+    this.#proceed();
+    return this.closing;
+  }
+
+  #receive(text: string): void {
+    this.#isAwaiting = false;
+    let frame: Frame, kind: string;
+    try {
+      kind = kindOf((frame = JSON.parse(text) as Frame));
+    } catch {
+      return this.#connection.redial();
+    }
+    if (counts(kind)) {
+      this.#received += 1;
+      this.#unseenBytes += weightOf(text);
+    }
+    if (this.#unseenBytes > (kind === 'beat' ? 0 : unseenMaxBytes)) {
+      this.#unseenBytes = 0;
+      this.#say({ seen: this.#received });
+    }
+    this.#take(kind, frame);
+    this.#proceed();
+  }
+
+  #take(kind: string, frame: Frame): void {
+    const { outbox } = this;
+    const id = Reflect.get(frame, kind) as number;
+    if (/^(value|end|error)$/.test(kind)) outbox.closed(id);
+    switch (kind) {
+      case 'value':
+      case 'item':
+        return outbox.asking.answer(id, kind === 'value', () => valueOf(frame.p));
+      case 'end':
+        return outbox.asking.ended(id);
+      case 'error':
+        return id === null
+          ? this.settings.onError(errorOf(frame))
+          : outbox.asking.rejected(id, errorOf(frame));
+      case 'news':
+        for (const listener of this.newsListeners) guarded(() => listener(frame.news, frame.n, frame.p));
+        return;
+      case 'seen':
+        return outbox.seen(id);
+      case 'welcome':
+        return this.#welcome(frame);
+      case 'refused':
+        if (frame.retryable) return this.#connection.redial();
+        return this.#stop('refused', (outcome) => errorOf({ ...frame, outcome }));
+      case 'renew':
+        return void this.#renew().catch(this.settings.onError);
+      case 'moving':
+        outbox.isHeld = true;
+    }
+  }
+
+  #welcome(welcome: Welcome): void {
+    if (welcome.welcome !== this.id) this.#end(lost);
+    this.id = welcome.welcome;
+    this.#connection.welcomed(welcome.beatMs);
+    this.outbox.connected(welcome);
+    this.#turn('open');
+  }
+
+  async #renew(): Promise<void> {
+    const token = await this.#connection.token();
+    if (this.status !== 'open') return;
+    // Cookies travel only with a new connection.
+    if (token === undefined) this.#connection.redial();
+    else this.#say({ token });
+  }
+
+  /** Closes, or moves to another node, as soon as that loses nothing. */
+  #proceed(): void {
+    const { outbox } = this;
+    if (outbox.isHeld && outbox.isSettled) {
+      this.#connection.redial(1_000);
+      this.#end(lost);
+    }
+    if (this.#close && outbox.isSettled) this.#close();
+  }
+
+  #stop(status: ClientStatus, error: (outcome: Outcome) => ActorError): void {
+    this.#connection.stop();
+    this.#end(error, true);
+    this.#turn(status);
+  }
+
+  #end(error: (outcome: Outcome) => ActorError, isFinal?: boolean): void {
+    this.id = undefined;
+    this.#received = this.#unseenBytes = 0;
+    this.outbox.end(error, isFinal);
+  }
+
+  #say(frame: object): void {
+    this.#connection.send(JSON.stringify(frame));
+  }
+
+  #turn(status: ClientStatus): void {
+    if (status === this.status) return;
+    this.status = status;
+    for (const listener of this.statusListeners) guarded(() => listener(status));
+  }
+}
+
+export function valueOf(json: unknown): unknown {
+  try {
+    return fromWire(json);
+  } catch (cause) {
+    throw new ActorError('ACTOR_BAD_FRAME', `Can't read ${String(cause)}.`, { cause });
+  }
+}
+
+function errorOf({ code, message, outcome, retryable, refusal, details }: Failure): ActorError {
+  return new ActorError(code as ActorErrorCode, message ?? `${code}${refusal ? `: ${refusal}` : ''}`, {
+    ...{ outcome, retryable, details: valueOf(details) as ActorError['details'] },
+    refusal: refusal === undefined ? undefined : { protocol: '', name: refusal },
+  });
+}

@@ -1,0 +1,42 @@
+// A subscription to a topic. Its stream carries one number for each session that takes it: that of the last value before. News come beside
+// the stream, and their numbers say what was missed.
+
+import { request, retrying } from './request.ts';
+import { type NewsListener, type Session, valueOf } from './session.ts';
+
+export function subscribe(
+  session: Session,
+  topic: string,
+  listener: (value: unknown, missed: number) => void,
+  onError: (error: unknown) => void,
+): () => void {
+  const over = new AbortController();
+  const { signal } = over;
+  const target = { address: topic, kind: 'subscribe', fields: { to: topic }, isRepeatable: true } as const;
+  let last = Infinity;
+  let takenBy: string | undefined;
+  let gap = 0;
+  let retry = retrying(session, Infinity, signal);
+  const begin = (n: unknown): void => {
+    // Nobody knows what was published between two sessions.
+    if (last < Infinity) gap = Infinity;
+    last = n as number;
+    takenBy = session.id;
+    retry = retrying(session, Infinity, signal);
+  };
+  const hear: NewsListener = (name, n, json) => {
+    if (name !== topic || takenBy !== session.id || n <= last || signal.aborted) return;
+    const missed = gap + n - last - 1;
+    [last, gap] = [n, 0];
+    listener(valueOf(json), missed);
+  };
+  const follow = async (): Promise<void> => {
+    for (;;) await request(session, target, undefined, { signal }, begin).done.catch((error) => retry(error));
+  };
+  session.newsListeners.add(hear);
+  void follow().catch((error: unknown) => {
+    session.newsListeners.delete(hear);
+    if (!signal.aborted && !session.closing) onError(error);
+  });
+  return () => over.abort();
+}

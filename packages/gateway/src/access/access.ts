@@ -1,0 +1,12 @@
+// All that decides what a client may do, for WebSocket and HTTP alike.
+
+import type { Context } from '../context.ts';
+import type { Exposures } from './exposures.ts';
+import type { Gate } from './gate.ts';
+import type { Guard } from './guard.ts';
+
+export interface AccessContext extends Context {
+  readonly exposures: Exposures;
+  readonly gate: Gate;
+  readonly guard: Guard;
+}

@@ -1,0 +1,58 @@
+// What a client learns of an error. Errors of actors name addresses, causes and values, so only their code and outcome go out. The gateway's own
+// errors are written for the client, and refusals are part of the contract.
+
+import { type Failure, type Tag, toWire } from '@actor/client/wire';
+import {
+  ActorError,
+  type ActorErrorCode,
+  type ActorErrorOptions,
+  isActorError,
+  type SendResult,
+} from '@actor/core';
+import { mayFareBetter } from '@actor/core/plugin';
+
+class PublicError extends ActorError {}
+
+/** An error whose message the client may read. */
+export const publicError = (code: ActorErrorCode, message: string, options?: ActorErrorOptions): ActorError =>
+  new PublicError(code, message, options);
+
+export const forbidden = (name: string): ActorError =>
+  publicError('ACTOR_FORBIDDEN', `This user may not use "${name}" with this key.`);
+
+export const unauthenticated = (why: string): ActorError => publicError('ACTOR_UNAUTHENTICATED', why);
+
+export const badFrame = (why: string): ActorError => publicError('ACTOR_BAD_FRAME', why);
+
+/** Another node, or a later try, will do. */
+export const unavailable = (why: string, outcome: 'none' | 'unknown' = 'none'): ActorError =>
+  publicError('ACTOR_NO_ROUTE', why, { outcome });
+
+/** Of a plain tell. */
+export const notTaken = (message: string, result: SendResult): ActorError =>
+  publicError(
+    result === 'no-route' ? 'ACTOR_NO_ROUTE' : 'ACTOR_MAILBOX_FULL',
+    `The tell "${message}" was not taken: ${result}.`,
+  );
+
+/** A node that serves nothing is no reason for a client to give up. */
+const ofThisNode: readonly string[] = ['ACTOR_NODE_NOT_STARTED', 'ACTOR_NODE_STOPPED'];
+const unexplained: Failure = { code: 'ACTOR_REMOTE', outcome: 'unknown', retryable: false };
+
+/** @param contract - the name of the exposed protocol: a refusal of another one, which a handler has let pass, stays inside */
+export function failureOf(error: unknown, contract?: string, tag?: Tag): Failure {
+  if (!isActorError(error)) return unexplained;
+  const { code, outcome, message, refusal } = error;
+  if (error instanceof PublicError) return { code, outcome, retryable: error.retryable, message };
+  if (code !== 'ACTOR_REFUSED') {
+    const retryable = mayFareBetter(error, { uid: undefined }) || ofThisNode.includes(code);
+    return { code, outcome, retryable };
+  }
+  if (refusal === undefined || refusal.protocol !== contract) return unexplained;
+  const told = { code, outcome, retryable: false, refusal: refusal.name };
+  try {
+    return { ...told, details: toWire(error.details, tag) };
+  } catch {
+    return { ...told, message: `The details of the refusal "${refusal.name}" can't be sent to a client.` };
+  }
+}

@@ -1,0 +1,48 @@
+// What a client sends as a payload, before any code of the program sees it.
+
+import { fromWire } from '@actor/client/wire';
+import { conform, messageOf, type Method } from '@actor/core/plugin';
+import { publicError } from './failures.ts';
+
+const depthMax = 32;
+/** Of what a schema says: it may repeat the payload, and list thousands of issues. */
+const whyMaxChars = 1_000;
+
+/**
+ * What the schema of the message makes of parsed JSON.
+ * @param isTagged - dates, maps and the like are written as in stored states
+ * @throws {@link ActorError} ACTOR_PAYLOAD_INVALID, which says what is wrong.
+ */
+export function payloadOf({ name, payload: schema }: Method, json: unknown, isTagged: boolean): unknown {
+  const refuse = (why: string): never => {
+    throw publicError(
+      'ACTOR_PAYLOAD_INVALID',
+      `The payload of "${name}" is wrong: ${why.slice(0, whyMaxChars)}`,
+    );
+  };
+  if (schema === undefined)
+    return json === undefined || json === null
+      ? undefined
+      : refuse('the message has no schema, so it takes none.');
+  let value = json;
+  try {
+    inspect(json, 0);
+    if (isTagged) value = fromWire(json);
+  } catch (error) {
+    refuse(`it has ${messageOf(error)}.`);
+  }
+  const checked = conform(schema, value);
+  return checked.why === undefined ? checked.value : refuse(checked.why);
+}
+
+/** Code that merges a payload into another object would change a prototype by these keys. */
+function inspect(json: unknown, depth: number): void {
+  if (typeof json !== 'object' || json === null) return;
+  if (depth >= depthMax) throw new TypeError(`more than ${depthMax} levels`);
+  for (const [key, part] of Object.entries(json) as [string, unknown][]) {
+    // A tag may stand between `constructor` and its `prototype`.
+    if (key === '__proto__' || (key === 'constructor' && typeof part === 'object' && part !== null))
+      throw new TypeError(`the key ${key}`);
+    inspect(part, depth + 1);
+  }
+}

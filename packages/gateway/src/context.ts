@@ -1,0 +1,32 @@
+// What the parts of a running gateway share.
+
+import type { ClusterManager, PartContext } from '@actor/cluster';
+import type { Logger, Runtime } from '@actor/core';
+import type { Settings } from './options.ts';
+import { TokenBucket } from './token-bucket.ts';
+
+/** What a gateway needs of its node. */
+export type GatewayNode = Pick<ClusterManager, 'system' | 'receptionist' | 'subscribe' | 'status' | 'events'>;
+
+export interface Context extends PartContext {
+  readonly node: GatewayNode;
+  readonly settings: Settings;
+  /** For what a client can cause again and again. */
+  readonly clientLog: Pick<Logger, 'warn' | 'error'>;
+}
+
+const clientLinesPerSecond = 10;
+
+export function contextOf(node: GatewayNode, part: PartContext, settings: Settings): Context {
+  const { logger, runtime } = part;
+  const lines = new TokenBucket(clientLinesPerSecond);
+  const limited = (level: 'warn' | 'error'): Logger['warn'] =>
+    ((fields: object, text: string) => {
+      if (lines.take(runtime.monotonicMs()) === 0) logger[level](fields, text);
+    }) as Logger['warn'];
+  return { ...part, node, settings, clientLog: { warn: limited('warn'), error: limited('error') } };
+}
+
+/** A text that nobody can guess, for ids. */
+export const randomText = (runtime: Runtime, bytes: number): string =>
+  Buffer.from(runtime.randomBytes(bytes)).toString('base64url');

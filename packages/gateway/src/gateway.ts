@@ -1,0 +1,138 @@
+// The gateway as its program sees it: what it exposes, the server that it listens on, and its life as a part of a node.
+
+import type { IncomingMessage, Server, ServerResponse } from 'node:http';
+import type { Duplex } from 'node:stream';
+import type { NodePart, PartContext } from '@actor/cluster';
+import { ActorError, type Protocol, type Topic, type User } from '@actor/core';
+import { requireText } from '@actor/core/plugin';
+import { type ActorExposure, Exposures, type TopicExposure } from './access/exposures.ts';
+import { failureOf, unavailable } from './access/failures.ts';
+import { contextOf, type GatewayNode } from './context.ts';
+import { answerFailure } from './http/answers.ts';
+import type { Route } from './http/requests.ts';
+import { refuseUpgrade, Sockets } from './http/sockets.ts';
+import { type GatewayOptions, gatewayOptions, type Settings } from './options.ts';
+import { Service } from './service.ts';
+
+/**
+ * Makes a gateway. Nothing can be reached before it is exposed.
+ *
+ * @example
+ * const web = gateway({ authenticate: ({ token }) => verify(token) });
+ * web.expose(Room, { messages: ['say'], to: ({ user, key }) => user.rooms.has(key) && rooms.get(key) });
+ * web.attach(server);
+ * await cluster.open(web);
+ * @throws {@link ActorError} ACTOR_CONFIG_INVALID with every wrong option.
+ */
+export function gateway<U extends User>(options: GatewayOptions<U>): Gateway<U> {
+  return new Gateway(options);
+}
+
+const notOpen = 'The gateway is not open: its node has stopped, or cluster.open() was not called.';
+
+export class Gateway<U extends User = User> implements NodePart<GatewayNode> {
+  readonly name = 'gateway';
+  readonly #settings: Settings;
+  readonly #exposures = new Exposures();
+  #running: { readonly service: Service; readonly sockets: Sockets } | undefined;
+
+  /** See {@link gateway}. */
+  constructor(options: GatewayOptions<U>) {
+    const settings = gatewayOptions.read(options);
+    this.#settings = { ...settings, path: settings.path.replace(/\/$/, '') };
+  }
+
+  /**
+   * Lets clients send these messages of a contract, or subscribe to a topic and to `<topic>/<key>`. Clients use the name of either.
+   * @throws {@link ActorError} ACTOR_CONFIG_INVALID for a message that the contract lacks; ACTOR_NAME_TAKEN when the name is exposed already.
+   */
+  expose<P extends Protocol>(protocol: P, how: ActorExposure<P, U>): this;
+  expose<T>(topic: Topic<T>, how: TopicExposure<U>): this;
+  expose(what: Protocol | Topic<unknown>, how: unknown): this {
+    this.#exposures.add(what, how);
+    return this;
+  }
+
+  /** Takes the WebSockets and requests under the gateway's path, before any listener of the server gets them. */
+  attach(server: Pick<Server, 'emit' | 'on' | 'listenerCount'>): this {
+    const emit = server.emit.bind(server) as (event: string, ...args: unknown[]) => boolean;
+    // A listener would not do: all others would get the request too, and a framework would answer it with 404.
+    const take = (event: string, ...args: unknown[]): boolean => {
+      if (event === 'upgrade' && this.upgrade(...(args as Parameters<Gateway['upgrade']>))) return true;
+      if (event !== 'request' || this.#routeOf(args[0] as IncomingMessage) === undefined)
+        return emit(event, ...args);
+      void this.handle(...(args as Parameters<Gateway['handle']>));
+      return true;
+    };
+    server.emit = take as Server['emit'];
+    // Without a listener, Node treats an upgrade as a request.
+    server.on('upgrade', (_, socket: Duplex) => {
+      if (server.listenerCount('upgrade') === 1)
+        refuseUpgrade(socket, '404 Not Found', 'There is no WebSocket here.');
+    });
+    return this;
+  }
+
+  /** Instead of `attach`, for requests that pass middleware first. Resolves to false for another path, and to true when it has answered. */
+  async handle(request: IncomingMessage, response: ServerResponse): Promise<boolean> {
+    const route = this.#routeOf(request);
+    if (route === undefined) return false;
+    if (this.#running === undefined) answerFailure(response, failureOf(unavailable(notOpen)));
+    else await this.#running.service.requests.serve(request, response, route);
+    return true;
+  }
+
+  /** Instead of `attach`, for a listener of the server's event `upgrade`. False for another path. */
+  upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): boolean {
+    if (this.#routeOf(request) === undefined) return false;
+    const { headers } = request;
+    const { service, sockets } = this.#running ?? {};
+    const refusal = service === undefined ? unavailable(notOpen) : service.refusal(headers);
+    if (refusal === undefined)
+      sockets?.upgrade(request, socket, head, (one) => service?.accept(one, headers));
+    else
+      refuseUpgrade(socket, refusal.retryable ? '503 Service Unavailable' : '403 Forbidden', refusal.message);
+    return true;
+  }
+
+  /**
+   * Ends all sessions and requests of a subject, on every node. Revoke its token first, or its clients come back with their next call.
+   * @throws {@link ActorError} that of an ask, when the gateway of a member has not answered; ACTOR_NODE_NOT_STARTED while this one is not open.
+   */
+  async end(subject: string): Promise<void> {
+    requireText('subject', subject, 65_536);
+    if (this.#running === undefined) throw new ActorError('ACTOR_NODE_NOT_STARTED', notOpen);
+    await this.#running.service.end(subject);
+  }
+
+  // For the node.
+
+  async start(node: GatewayNode, part: PartContext): Promise<void> {
+    if (this.#running !== undefined)
+      throw new ActorError('ACTOR_CONFIG_INVALID', 'This gateway is open already: make one for each node.');
+    const context = contextOf(node, part, this.#settings);
+    this.#running = { service: new Service(context, this.#exposures), sockets: new Sockets(context) };
+  }
+
+  drain({ drainMs }: { readonly drainMs: number }): void {
+    this.#running?.service.drain(drainMs);
+  }
+
+  async stop({ deadlineMs }: { readonly deadlineMs: number }): Promise<void> {
+    await this.#running?.service.stop(deadlineMs);
+    this.#running?.sockets.stop();
+    this.#running = undefined;
+  }
+
+  inspect(): Readonly<Record<string, string | number>> {
+    return { path: this.#settings.path, ...this.#running?.service.inspect() };
+  }
+
+  #routeOf(request: IncomingMessage): Route | undefined {
+    // Express takes the path that a middleware is mounted at out of `url`.
+    const url = (request as { readonly originalUrl?: string }).originalUrl ?? request.url ?? '';
+    const { path } = this.#settings;
+    const found = url.startsWith(path) ? /^(\/[^?]*)?(?:\?(.*))?$/s.exec(url.slice(path.length)) : null;
+    return found === null ? undefined : { path: found[1] ?? '', query: found[2] ?? '' };
+  }
+}

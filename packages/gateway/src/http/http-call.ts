@@ -1,0 +1,127 @@
+// One call over HTTP, of a user who is known: a tell, an ask, or a stream as server-sent events.
+
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import {
+  ActorError,
+  type ActorRef,
+  type AskOptions,
+  reliable,
+  type ReliableOptions,
+  type SendResult,
+  type Timer,
+  type User,
+  withHeaders,
+} from '@actor/core';
+import type { AccessContext } from '../access/access.ts';
+import type { ExposedMessage } from '../access/exposures.ts';
+import { notTaken, publicError, unauthenticated } from '../access/failures.ts';
+import { receiptKeyOf, textOf } from '../access/guard.ts';
+import { payloadOf } from '../access/payload.ts';
+import { answer, beginEvents, endEvents, sendBeat, sendEvent } from './answers.ts';
+import { jsonOf, plainJson } from './body.ts';
+
+export interface HttpCall {
+  readonly request: IncomingMessage;
+  readonly response: ServerResponse;
+  readonly query: URLSearchParams;
+  readonly user: User;
+  readonly exposed: ExposedMessage;
+  /** Ends the call, with the error that its client gets. */
+  readonly controller: AbortController;
+}
+
+type Send<R> = (payload: unknown, options?: AskOptions & ReliableOptions) => R;
+
+const defaultAskMs = 5_000;
+const invalid = (why: string): ActorError => publicError('ACTOR_PAYLOAD_INVALID', why);
+
+/** @throws what the client is to be told. */
+export async function serveCall(context: AccessContext, call: HttpCall): Promise<void> {
+  const { guard, settings } = context;
+  const { request, response, user, exposed } = call;
+  const { signal } = call.controller;
+  const { protocol, method } = exposed;
+  const key = keyOf(call);
+  const timeoutMs = Math.min(timeoutOf(request), settings.askMaxMs);
+  const once = request.headers['idempotency-key'];
+  if (once !== undefined && method.kind !== 'tell')
+    throw invalid(`Only a tell runs once for each Idempotency-Key, and "${method.name}" is none.`);
+  const receipt = once === undefined ? undefined : receiptKeyOf(user, once);
+  const payload = payloadOf(method, await jsonOf(request, settings.frameMaxBytes, signal), false);
+  const reached = await guard.actor(exposed, user, key);
+  signal.throwIfAborted();
+  if ((user.expiresAtMs ?? Infinity) <= context.runtime.wallMs()) throw expired();
+  const ref: ActorRef = withHeaders(reached.as(protocol), { subject: user.subject });
+  const send = <R>(table: object, options?: AskOptions & ReliableOptions): R =>
+    (Reflect.get(table, method.name) as Send<R>).call(table, payload, options);
+  // Where there is a schema, the ref has checked the value.
+  const json = (value: unknown): string => {
+    const text = plainJson(method.reply === undefined ? guard.unchecked(method, value) : value);
+    if (text.length <= settings.sessionMaxBytes) return text;
+    const why = `"${method.name}" gave more than sessionMaxBytes.`;
+    throw new ActorError('ACTOR_FRAME_TOO_LARGE', why, { outcome: 'unknown' });
+  };
+  if (method.kind === 'ask') {
+    const value = await send<Promise<unknown>>(ref.ask, { timeoutMs, signal });
+    return value === undefined ? answer(response, 204) : answer(response, 200, json(value));
+  }
+  if (method.kind === 'tell') {
+    if (receipt !== undefined)
+      await send<Promise<void>>(reliable(ref).tell, { key: receipt, timeoutMs, signal });
+    const result = receipt === undefined ? send<SendResult>(ref.tell) : 'accepted';
+    if (result !== 'accepted') throw notTaken(method.name, result);
+    return answer(response, 204);
+  }
+  const unwatch = watchStream(context, call, key);
+  try {
+    beginEvents(response);
+    for await (const value of send<AsyncIterable<unknown>>(ref.stream, { signal }))
+      await sendEvent(response, json(value), signal);
+    endEvents(response, 'end');
+  } finally {
+    unwatch();
+  }
+}
+
+const expired = (): ActorError => unauthenticated('The token has expired.');
+
+/** A stream ends with the token or the right of its user. Returns what ends the watch. */
+function watchStream({ runtime, settings, guard }: AccessContext, call: HttpCall, key: string): () => void {
+  const { user, exposed, controller, response } = call;
+  const timers: Timer[] = [];
+  const every = (at: number, ms: number, body: () => void): void => {
+    timers[at] = runtime.after(ms, () => {
+      every(at, ms, body);
+      body();
+    });
+  };
+  every(0, settings.beatMs, () => sendBeat(response));
+  every(
+    1,
+    settings.recheckMs,
+    () => void guard.actor(exposed, user, key).catch((error) => controller.abort(error)),
+  );
+  const { expiresAtMs } = user;
+  if (expiresAtMs !== undefined)
+    every(2, 1_000, () => expiresAtMs <= runtime.wallMs() && controller.abort(expired()));
+  return () => timers.forEach((timer) => timer.cancel());
+}
+
+function keyOf({ request, query }: HttpCall): string {
+  const header = request.headers['actor-key'];
+  if (typeof header !== 'string') return textOf('key', query.get('key') ?? '');
+  if (query.has('key')) throw invalid('Give the key in the URL or in the header actor-key, not in both.');
+  // Node reads a header as Latin-1, and curl sends what was typed, in UTF-8.
+  const text = new TextDecoder('utf-8', { fatal: true });
+  try {
+    return textOf('key', decodeURIComponent(text.decode(Buffer.from(header, 'latin1'))));
+  } catch {
+    throw invalid('The header actor-key must be at most 256 characters, percent-encoded as in a URL.');
+  }
+}
+
+function timeoutOf({ headers }: IncomingMessage): number {
+  const timeoutMs = Number(headers['actor-timeout-ms'] ?? defaultAskMs);
+  if (timeoutMs >= 1) return timeoutMs;
+  throw invalid('The header actor-timeout-ms must be a number of milliseconds, at least 1.');
+}

@@ -1,0 +1,65 @@
+// The HTTP requests that are open, by subject. Those of one subject have the limits of one session.
+
+import type { ActorError } from '@actor/core';
+import { publicError } from '../access/failures.ts';
+import type { Context } from '../context.ts';
+import { TokenBucket } from '../token-bucket.ts';
+
+export interface Visit {
+  readonly isStream: boolean;
+  readonly controller: AbortController;
+}
+
+interface Quota {
+  readonly rate: TokenBucket;
+  readonly open: Set<Visit>;
+  usedMs: number;
+}
+
+/** A rate that has not been used for so long is as good as new. */
+const idleMs = 1_000;
+
+export class Quotas {
+  readonly #context: Context;
+  readonly #bySubject = new Map<string, Quota>();
+  #sweptMs = 0;
+
+  constructor(context: Context) {
+    this.#context = context;
+  }
+
+  /** Those of a subject, or all. */
+  visits(subject?: string): readonly Visit[] {
+    const quotas = subject === undefined ? [...this.#bySubject.values()] : [this.#bySubject.get(subject)];
+    return quotas.flatMap((quota) => [...(quota?.open ?? [])]);
+  }
+
+  /** Returns what ends the visit. @throws {@link ActorError} ACTOR_SEND_QUEUE_FULL */
+  enter(subject: string, visit: Visit): () => void {
+    const { runtime, settings } = this.#context;
+    const { callsPerSecond, openCallsMax } = settings;
+    const nowMs = runtime.monotonicMs();
+    if (nowMs - this.#sweptMs > idleMs) this.#sweep(nowMs);
+    const quota = this.#bySubject.get(subject) ?? {
+      rate: new TokenBucket(callsPerSecond),
+      open: new Set(),
+      usedMs: 0,
+    };
+    this.#bySubject.set(subject, quota);
+    quota.usedMs = nowMs;
+    if (quota.open.size >= openCallsMax) throw this.#refuse(`has ${openCallsMax} requests open already`);
+    if (quota.rate.take(nowMs) > 0) throw this.#refuse(`sends more than ${callsPerSecond} requests a second`);
+    quota.open.add(visit);
+    return () => void quota.open.delete(visit);
+  }
+
+  #refuse(why: string): ActorError {
+    return publicError('ACTOR_SEND_QUEUE_FULL', `This user ${why}.`);
+  }
+
+  #sweep(nowMs: number): void {
+    this.#sweptMs = nowMs;
+    for (const [subject, { open, usedMs }] of this.#bySubject)
+      if (open.size === 0 && nowMs - usedMs > idleMs) this.#bySubject.delete(subject);
+  }
+}

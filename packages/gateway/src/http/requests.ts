@@ -1,0 +1,134 @@
+// The HTTP side of a gateway: origins, routes and who asks. It keeps no session.
+
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import { type ActorError, isActorError } from '@actor/core';
+import type { AccessContext } from '../access/access.ts';
+import { badFrame, failureOf, publicError, unavailable } from '../access/failures.ts';
+import { textOf } from '../access/guard.ts';
+import { answer, answerFailure, statusOf } from './answers.ts';
+import { plainly } from './body.ts';
+import { serveCall } from './http-call.ts';
+import { openApi } from './openapi.ts';
+import { Quotas } from './quotas.ts';
+
+/** What follows the path of the gateway. */
+export interface Route {
+  readonly path: string;
+  readonly query: string;
+}
+
+const callPath = /^\/(call|stream)\/([\w-]+)\/([\w-]+)\/?$/;
+const routes =
+  'POST /call/<name>/<message>, POST /stream/<name>/<message>, GET /openapi.json and a WebSocket';
+
+export class Requests {
+  readonly #context: AccessContext;
+  readonly #quotas: Quotas;
+  #unknown = 0;
+  #state: 'serving' | 'draining' | 'stopped' = 'serving';
+
+  constructor(context: AccessContext) {
+    this.#context = context;
+    this.#quotas = new Quotas(context);
+  }
+
+  get open(): number {
+    return this.#unknown + this.#quotas.visits().length;
+  }
+
+  /** Never rejects. */
+  async serve(request: IncomingMessage, response: ServerResponse, route: Route): Promise<void> {
+    const [, verb, name = '', message = ''] = callPath.exec(route.path) ?? [];
+    try {
+      if (this.#state !== 'serving') response.setHeader('connection', 'close');
+      if (this.#answerAtOnce(request, response, route)) return;
+      if (verb === undefined) throw publicError('ACTOR_UNKNOWN_MESSAGE', `This gateway has ${routes}.`);
+      if (request.method !== 'POST') throw badFrame('A call is a POST.');
+      await this.#call(request, response, route, { isStream: verb === 'stream', name, message });
+    } catch (error) {
+      if (response.destroyed || response.writableEnded) return;
+      const failure = failureOf(error, name, plainly);
+      // What a handler throws is in the log of its own node.
+      if (statusOf(failure) === 500 && !isActorError(error, 'ACTOR_REMOTE'))
+        this.#context.clientLog.warn({ err: error, name, message }, 'a call over HTTP has failed');
+      answerFailure(response, failure);
+    }
+  }
+
+  /** Streams end at a random time within `spreadMs`, and are opened again at another node. Calls are still served. */
+  drain(spreadMs: number): void {
+    const { runtime } = this.#context;
+    this.#state = 'draining';
+    for (const { isStream, controller } of this.#quotas.visits())
+      if (isStream) runtime.after(runtime.random() * spreadMs, () => controller.abort(stopping('unknown')));
+  }
+
+  end(error: ActorError, subject?: string): void {
+    for (const { controller } of this.#quotas.visits(subject)) controller.abort(error);
+  }
+
+  stop(): void {
+    this.#state = 'stopped';
+    this.end(stopping('unknown'));
+  }
+
+  /** What needs no user: a foreign origin, the question of a browser before a call, and the description. */
+  #answerAtOnce({ method, headers }: IncomingMessage, response: ServerResponse, { path }: Route): boolean {
+    const { gate, exposures, settings } = this.#context;
+    response.appendHeader('vary', 'origin');
+    if (!gate.allowsOrigin(headers))
+      throw publicError(
+        'ACTOR_FORBIDDEN',
+        'The origin of this page is not listed in `origins` of the gateway.',
+      );
+    if (headers.origin !== undefined) {
+      response.setHeader('access-control-allow-origin', headers.origin);
+      response.setHeader('access-control-allow-credentials', 'true');
+      response.setHeader('access-control-expose-headers', 'retry-after');
+    }
+    if (method === 'OPTIONS') {
+      response.setHeader('access-control-allow-methods', 'GET, POST');
+      response.setHeader('access-control-allow-headers', headers['access-control-request-headers'] ?? '');
+      response.setHeader('access-control-max-age', '600');
+      answer(response, 204);
+    } else if (path === '/openapi.json' && (method === 'GET' || method === 'HEAD'))
+      answer(response, 200, JSON.stringify(openApi(exposures.messages, settings.path)));
+    return response.writableEnded;
+  }
+
+  async #call(
+    request: IncomingMessage,
+    response: ServerResponse,
+    route: Route,
+    {
+      isStream,
+      name,
+      message,
+    }: { readonly isStream: boolean; readonly name: string; readonly message: string },
+  ): Promise<void> {
+    const { gate, exposures, settings } = this.#context;
+    if (this.#unknown >= settings.handshakesMax) {
+      gate.refused('limit');
+      throw unavailable('Too many requests wait to be authenticated.');
+    }
+    const controller = new AbortController();
+    response.once('close', () => response.writableEnded || controller.abort());
+    this.#unknown += 1;
+    const entering = gate.authenticate(gate.credentials(request.headers), (user) => {
+      if (this.#state === 'stopped' || (isStream && this.#state === 'draining')) throw stopping('none');
+      return { user, leave: this.#quotas.enter(user.subject, { isStream, controller }) };
+    });
+    const { user, leave } = await entering.finally(() => (this.#unknown -= 1));
+    try {
+      const kinds = isStream ? ['stream'] : ['ask', 'tell'];
+      const exposed = exposures.message(textOf('name', name), textOf('message', message), kinds);
+      const query = new URLSearchParams(route.query);
+      await serveCall(this.#context, { request, response, query, user, exposed, controller });
+    } finally {
+      leave();
+    }
+  }
+}
+
+const stopping = (outcome: 'none' | 'unknown'): ActorError =>
+  unavailable('This node is about to stop.', outcome);

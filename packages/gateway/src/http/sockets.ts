@@ -1,0 +1,163 @@
+// WebSockets, by the package `ws`: the upgrade, pings, and each socket as a connection. This is the only file that knows `ws`.
+
+import type { IncomingMessage } from 'node:http';
+import type { Duplex } from 'node:stream';
+import { subprotocol } from '@actor/client/wire';
+import type { Timer } from '@actor/core';
+import { type RawData, WebSocket, WebSocketServer } from 'ws';
+import { closeCodes, type Connection, type ConnectionListener, fullBytes } from '../connection.ts';
+import type { Context } from '../context.ts';
+
+/** So long a socket that this side has closed waits for the other side's answer. */
+const closeTimeout = 2_000;
+const asText = { binary: false };
+const unsupportedData = 1_003;
+
+/** The listeners of a socket find their connection here, so that no socket needs closures of its own. */
+class OwnedSocket extends WebSocket {
+  owner: SocketConnection | undefined;
+}
+
+class SocketConnection implements Connection {
+  listener: ConnectionListener | undefined;
+  /** Something has come since the last ping. */
+  isAlive = true;
+  readonly socket: WebSocket;
+  readonly all: Set<SocketConnection>;
+  readonly #stream: Duplex;
+  #awaitsDrain = false;
+
+  constructor(socket: WebSocket, stream: Duplex, all: Set<SocketConnection>) {
+    this.socket = socket;
+    this.#stream = stream;
+    this.all = all;
+  }
+
+  get isFull(): boolean {
+    const stream = this.#stream;
+    // `drain` comes only after a write has reached the stream's own mark.
+    if (stream.writableLength < fullBytes || !stream.writableNeedDrain) return false;
+    if (!this.#awaitsDrain) {
+      this.#awaitsDrain = true;
+      stream.once('drain', () => {
+        this.#awaitsDrain = false;
+        this.listener?.drained();
+      });
+    }
+    return true;
+  }
+
+  send(text: string, bytes?: Uint8Array): void {
+    this.socket.send(bytes ?? text, asText);
+  }
+
+  close(code: number): void {
+    this.listener = undefined;
+    this.socket.close(code);
+  }
+
+  lost(code: number): void {
+    const { listener } = this;
+    this.listener = undefined;
+    listener?.closed(code);
+  }
+}
+
+const ownerOf = (socket: WebSocket): SocketConnection => (socket as OwnedSocket).owner as SocketConnection;
+
+function onMessage(this: WebSocket, data: RawData, isBinary: boolean): void {
+  const owner = ownerOf(this);
+  owner.isAlive = true;
+  if (!isBinary) return owner.listener?.received((data as Buffer).toString());
+  owner.lost(closeCodes.broken);
+  this.close(unsupportedData, 'Frames are JSON texts.');
+}
+
+function onPing(this: WebSocket, data: Buffer): void {
+  // Else a client that pings and never reads would fill the memory.
+  if (!ownerOf(this).isFull) this.pong(data);
+}
+
+function onPong(this: WebSocket): void {
+  ownerOf(this).isAlive = true;
+}
+
+function onClose(this: WebSocket, code: number): void {
+  const owner = ownerOf(this);
+  owner.all.delete(owner);
+  // `close()` without a code is as clean as one with 1000.
+  owner.lost(code === 1_005 ? closeCodes.normal : code);
+}
+
+/** `ws` closes the socket itself, with the code that says why. */
+function onError(): void {}
+
+export class Sockets {
+  readonly #context: Context;
+  readonly #server: WebSocketServer;
+  readonly #open = new Set<SocketConnection>();
+  #timer: Timer | undefined;
+
+  constructor(context: Context) {
+    this.#context = context;
+    this.#server = new WebSocketServer({
+      ...{ noServer: true, clientTracking: false, perMessageDeflate: false, autoPong: false, closeTimeout },
+      maxPayload: context.settings.frameMaxBytes,
+      handleProtocols: () => subprotocol,
+      WebSocket: OwnedSocket,
+    });
+  }
+
+  /** `accept` is called at once, or never. */
+  upgrade(
+    request: IncomingMessage,
+    stream: Duplex,
+    head: Buffer,
+    accept: (connection: Connection) => void,
+  ): void {
+    const offered = (request.headers['sec-websocket-protocol'] ?? '').split(',').map((one) => one.trim());
+    if (!offered.includes(subprotocol))
+      return refuseUpgrade(stream, '400 Bad Request', `This gateway speaks the subprotocol ${subprotocol}.`);
+    this.#server.handleUpgrade(request, stream, head, (socket) => {
+      const connection = new SocketConnection(socket, stream, this.#open);
+      (socket as OwnedSocket).owner = connection;
+      socket
+        .on('message', onMessage)
+        .on('ping', onPing)
+        .on('pong', onPong)
+        .on('close', onClose)
+        .on('error', onError);
+      this.#open.add(connection);
+      this.#timer ??= this.#pingLater();
+      accept(connection);
+    });
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+    for (const { socket } of this.#open) socket.terminate();
+  }
+
+  #pingLater(): Timer {
+    const { runtime, settings } = this.#context;
+    // Pongs that have waited for a blocked event loop are read first.
+    return runtime.after(settings.beatMs, () => runtime.macrotask(() => this.#ping()));
+  }
+
+  #ping(): void {
+    for (const connection of this.#open) {
+      if (!connection.isAlive) connection.socket.terminate();
+      else if (connection.socket.readyState === WebSocket.OPEN) connection.socket.ping();
+      connection.isAlive = false;
+    }
+    const isOpen = [...this.#open].some(({ socket }) => socket.readyState === WebSocket.OPEN);
+    this.#timer = isOpen ? this.#pingLater() : undefined;
+  }
+}
+
+/** @param status - with its words, as `403 Forbidden` */
+export function refuseUpgrade(stream: Duplex, status: string, why: string): void {
+  const head = `HTTP/1.1 ${status}\r\nconnection: close\r\ncontent-type: text/plain\r\ncontent-length: ${why.length + 1}`;
+  stream.on('error', onError);
+  stream.end(`${head}\r\n\r\n${why}\n`, () => stream.destroy());
+}

@@ -1,0 +1,5 @@
+// The public door of @actor/gateway: exports only.
+export type { Access, ActorExposure, Reached, TopicExposure } from './access/exposures.ts';
+export type { GatewayNode } from './context.ts';
+export * from './gateway.ts';
+export type { GatewayOptions } from './options.ts';

@@ -1,0 +1,129 @@
+// The options of a gateway, and its limits.
+
+import type { Authenticate, User } from '@actor/core';
+import { optionRules as rules, OptionTable, type SettledOptions } from '@actor/core/plugin';
+
+export interface GatewayOptions<U extends User = User> {
+  /** Says who a client is, for each connection, each new token and each HTTP request. */
+  readonly authenticate: Authenticate<U>;
+  /**
+   * The origins of pages that may call, as `https://shop.example`. A page of the same host and port always may.
+   * @defaultValue none
+   */
+  readonly origins?: readonly string[] | undefined;
+  /**
+   * Where the gateway is on its server.
+   * @defaultValue '/actors'
+   */
+  readonly path?: string | undefined;
+  /**
+   * The largest frame or HTTP body that a client may send, in bytes.
+   * @defaultValue 65,536
+   */
+  readonly frameMaxBytes?: number | undefined;
+  /**
+   * So many calls of a session begin in a second; further ones wait. The HTTP requests of a subject count as one session, and get 429.
+   * @defaultValue 100
+   */
+  readonly callsPerSecond?: number | undefined;
+  /**
+   * So many asks and streams of a session are open at once.
+   * @defaultValue 32
+   */
+  readonly openCallsMax?: number | undefined;
+  /**
+   * So many subscriptions a session may have.
+   * @defaultValue 100
+   */
+  readonly topicsMax?: number | undefined;
+  /**
+   * While a client has not seen so many bytes, its streams pause and its calls wait. No answer may be larger.
+   * @defaultValue 1,048,576
+   */
+  readonly sessionMaxBytes?: number | undefined;
+  /**
+   * The same for all sessions of a subject on this node. Beyond it, cut sessions end, and then answers are given up.
+   * @defaultValue 16,777,216
+   */
+  readonly subjectMaxBytes?: number | undefined;
+  /**
+   * So many sessions a subject may have on this node. A cut one gives way to a new one.
+   * @defaultValue 100
+   */
+  readonly subjectSessionsMax?: number | undefined;
+  /**
+   * So many sessions this node keeps.
+   * @defaultValue 100,000
+   */
+  readonly sessionsMax?: number | undefined;
+  /**
+   * So many connections may wait to be authenticated, and as many HTTP requests.
+   * @defaultValue 1,000
+   */
+  readonly handshakesMax?: number | undefined;
+  /**
+   * The longest that an ask may take, whatever its client says, in milliseconds.
+   * @defaultValue 120,000
+   */
+  readonly askMaxMs?: number | undefined;
+  /**
+   * How long a session waits for its client after a cut, in milliseconds.
+   * @defaultValue 30,000
+   */
+  readonly resumeMs?: number | undefined;
+  /**
+   * How often a connection is pinged, in milliseconds. Keep it below the idle timeout of your proxy.
+   * @defaultValue 25,000
+   */
+  readonly beatMs?: number | undefined;
+  /**
+   * How often `to` and `allow` run again for open streams and subscriptions, in milliseconds.
+   * @defaultValue 60,000
+   */
+  readonly recheckMs?: number | undefined;
+}
+
+export type Settings = SettledOptions<GatewayOptions>;
+
+/** As a browser writes it in `Origin`; undefined for what is none. Apps have schemes of their own, as `capacitor://localhost`. */
+export function originOf(text: unknown): string | undefined {
+  if (typeof text !== 'string' || text.includes('*') || !URL.canParse(text.trim())) return undefined;
+  const { protocol, host, pathname, search, username } = new URL(text.trim());
+  const isBare = host !== '' && ['', '/'].includes(pathname) && search === '' && username === '';
+  return isBare ? `${protocol}//${host}` : undefined;
+}
+
+const origin = rules.that(
+  (value) => originOf(value) !== undefined,
+  "an origin with its scheme, and without a path or '*', as 'https://shop.example'",
+);
+const interval = rules.whole(10, 3_600_000);
+
+export const gatewayOptions: OptionTable<GatewayOptions> = new OptionTable(
+  {
+    authenticate: { rule: rules.callable, required: true },
+    origins: { rule: rules.listOf(origin), default: [] },
+    path: {
+      rule: rules.matching(/^(\/[\w.~-]+)+\/?$/, "a path that begins with '/', as '/actors'"),
+      default: '/actors',
+    },
+    frameMaxBytes: { rule: rules.whole(1_024, 4_194_304), default: 65_536 },
+    callsPerSecond: { rule: rules.whole(1), default: 100 },
+    openCallsMax: { rule: rules.whole(1, 65_536), default: 32 },
+    topicsMax: { rule: rules.whole(1, 10_000), default: 100 },
+    sessionMaxBytes: { rule: rules.whole(65_536, 8_388_608), default: 1_048_576 },
+    subjectMaxBytes: { rule: rules.whole(65_536), default: 16_777_216 },
+    subjectSessionsMax: { rule: rules.whole(1), default: 100 },
+    sessionsMax: { rule: rules.whole(1), default: 100_000 },
+    handshakesMax: { rule: rules.whole(1), default: 1_000 },
+    askMaxMs: { rule: interval, default: 120_000 },
+    resumeMs: { rule: interval, default: 30_000 },
+    beatMs: { rule: interval, default: 25_000 },
+    recheckMs: { rule: interval, default: 60_000 },
+  },
+  {
+    together: ({ sessionMaxBytes, subjectMaxBytes }) => ({
+      subjectMaxBytes: subjectMaxBytes < sessionMaxBytes && 'must be at least sessionMaxBytes',
+    }),
+  },
+);

@@ -1,0 +1,191 @@
+// How gateways reach each other: each has an actor that the receptionist lists. A client that comes back at another node gets a tunnel to the node
+// of its session, which treats the tunnel as any new connection: it checks the origin, and authenticates.
+
+import { cutCode } from '@actor/client/wire';
+import {
+  actor,
+  type ActorRef,
+  ask,
+  type AskSpec,
+  bounded,
+  protocol,
+  type Protocol,
+  tell,
+  type TellSpec,
+} from '@actor/core';
+import type { RequestHeaders } from '../access/gate.ts';
+import { closeCodes, type Connection } from '../connection.ts';
+import { type Context, randomText } from '../context.ts';
+import type { Join } from '../sessions/handshake.ts';
+import { homeOf } from '../sessions/sessions.ts';
+import { type Cargo, Tunnel } from './tunnel.ts';
+
+interface TunnelEnd {
+  readonly tunnel: string;
+  /** The address of the actor that sends. */
+  readonly from: string;
+}
+
+type RelayProtocol = Protocol<{
+  open: AskSpec<TunnelEnd & { readonly session: string; readonly headers: RequestHeaders }, boolean>;
+  carry: TellSpec<TunnelEnd & Cargo>;
+  end: AskSpec<string, void>;
+}>;
+
+export interface RelayHost {
+  /** The id of this gateway. */
+  readonly home: string;
+  /** Whether a client may come to this session, with these headers. */
+  has(session: string, headers: RequestHeaders): boolean;
+  accept(connection: Connection, headers: RequestHeaders): void;
+  end(subject: string): void;
+}
+
+const Relaying: RelayProtocol = protocol('cluster-gateway', {
+  open: ask(),
+  carry: tell(),
+  end: ask(),
+}) as never;
+const service = '$gateway';
+const nameOf = (home: string): string => `gateway-${home}`;
+
+/** A node that takes longer to say that it has a session counts as lost. */
+const openMs = 2_000;
+const mailboxMax = 100_000;
+/** Beyond the largest frame: a client that keeps to its window stays far below. */
+const upstreamMaxBytes = 1_048_576;
+
+export class Relay {
+  readonly #context: Context;
+  readonly #self: ActorRef<RelayProtocol>;
+  readonly #tunnels = new Map<string, Tunnel>();
+  /** The clients of this node whose sessions are elsewhere, each with what cuts it. */
+  readonly #relayed = new Set<() => void>();
+  #isDraining = false;
+
+  constructor(context: Context, host: RelayHost) {
+    this.#context = context;
+    const { system, receptionist } = context.node;
+    const relay = actor(Relaying, {
+      mailbox: bounded(mailboxMax),
+      on: {
+        open: (_, { tunnel, from, session, headers }) => {
+          if (!host.has(session, headers)) return false;
+          const made = this.#tunnel(tunnel, system.ref(Relaying, from));
+          if (made !== undefined) host.accept(made, headers);
+          return made !== undefined;
+        },
+        carry: (_, cargo) => this.#receive(cargo),
+        end: (_, subject) => host.end(subject),
+      },
+    });
+    this.#self = system.spawn(relay, { name: nameOf(host.home) });
+    receptionist.register(service, this.#self);
+  }
+
+  get relayed(): number {
+    return this.#relayed.size;
+  }
+
+  /** See {@link HandshakeContext.find}. The id of a session is only compared with what members have registered. */
+  async find(session: string, headers: RequestHeaders): Promise<Join | undefined> {
+    const name = nameOf(homeOf(session));
+    const home = this.#others().find(({ path }) => path === name);
+    const id = randomText(this.#context.runtime, 12);
+    const tunnel = home && this.#tunnel(id, home);
+    if (home === undefined || tunnel === undefined) return undefined;
+    const opening = { tunnel: id, from: this.#self.address, session, headers: { ...headers } };
+    const isThere = await home.ask.open(opening, { timeoutMs: openMs }).catch(() => false);
+    if (!isThere) tunnel.close(cutCode);
+    if (!this.#tunnels.has(id)) return undefined;
+    return (client) => {
+      if (client === undefined) return tunnel.close(cutCode);
+      this.#splice(client.connection, tunnel, id);
+      tunnel.send(client.hello);
+    };
+  }
+
+  /** Asks all other gateways to end the sessions of a subject. Rejects when one of them has not answered. */
+  async end(subject: string): Promise<void> {
+    await Promise.all(this.#others().map((other) => other.ask.end(subject)));
+  }
+
+  /** Relayed clients lose nothing by a cut, so each is cut at a random time within `spreadMs`. */
+  drain(spreadMs: number): void {
+    const { runtime } = this.#context;
+    this.#isDraining = true;
+    for (const cut of this.#relayed) runtime.after(runtime.random() * spreadMs, cut);
+  }
+
+  async stop(): Promise<void> {
+    for (const cut of this.#relayed) cut();
+    for (const tunnel of this.#tunnels.values()) tunnel.close(closeCodes.restart);
+    await this.#context.node.system.stopActor(this.#self);
+  }
+
+  #others(): readonly ActorRef<RelayProtocol>[] {
+    return this.#context.node.receptionist
+      .find(service, Relaying)
+      .filter(({ path }) => path !== this.#self.path);
+  }
+
+  /** Undefined when the other actor is gone already. */
+  #tunnel(id: string, other: ActorRef<RelayProtocol>): Tunnel | undefined {
+    const { node, runtime } = this.#context;
+    let unwatch: (() => void) | undefined = undefined;
+    const tunnel = new Tunnel({
+      runtime,
+      carry: (cargo) => other.tell.carry({ tunnel: id, from: this.#self.address, ...cargo }) === 'accepted',
+      ended: () => {
+        this.#tunnels.delete(id);
+        unwatch?.();
+      },
+    });
+    this.#tunnels.set(id, tunnel);
+    unwatch = node.system.watch(other, () => tunnel.lose());
+    return this.#tunnels.get(id);
+  }
+
+  #receive(cargo: TunnelEnd & Cargo): void {
+    const { tunnel, from, closed } = cargo;
+    const known = this.#tunnels.get(tunnel);
+    if (known !== undefined) return known.receive(cargo);
+    if (closed !== undefined) return;
+    // The word that this end has closed may have been lost.
+    const again = {
+      tunnel,
+      from: this.#self.address,
+      n: -1,
+      frames: [],
+      taken: 0,
+      closed: closeCodes.broken,
+    };
+    this.#context.node.system.ref(Relaying, from).tell.carry(again);
+  }
+
+  #splice(client: Connection, tunnel: Tunnel, id: string): void {
+    const close = (code: number): void => {
+      if (!this.#relayed.delete(cut)) return;
+      // A side can't send the code of a broken connection.
+      client.close(code === closeCodes.broken ? cutCode : code);
+      tunnel.close(code);
+    };
+    const cut = (): void => close(cutCode);
+    const queuedMaxBytes = upstreamMaxBytes + this.#context.settings.frameMaxBytes;
+    client.listener = {
+      received: (text) => (tunnel.queuedBytes > queuedMaxBytes ? cut() : tunnel.send(text)),
+      drained: () => tunnel.hold(false),
+      closed: close,
+    };
+    tunnel.listener = {
+      received(text) {
+        client.send(text);
+        if (client.isFull) tunnel.hold(true);
+      },
+      drained() {},
+      closed: close,
+    };
+    this.#relayed.add(cut);
+    if (this.#isDraining || !this.#tunnels.has(id)) cut();
+  }
+}

@@ -1,0 +1,126 @@
+// A gateway while it runs: sessions, the relay to other gateways, and HTTP requests. It knows no socket, so a simulation can run it.
+
+import type { ActorError, Unsubscribe } from '@actor/core';
+import { pause } from '@actor/core/plugin';
+import type { AccessContext } from './access/access.ts';
+import type { Exposures } from './access/exposures.ts';
+import { publicError, unavailable } from './access/failures.ts';
+import { Gate, type RequestHeaders } from './access/gate.ts';
+import { Guard } from './access/guard.ts';
+import type { Connection } from './connection.ts';
+import type { Context } from './context.ts';
+import { Requests } from './http/requests.ts';
+import { Relay } from './relay/relay.ts';
+import { Handshake, type HandshakeContext } from './sessions/handshake.ts';
+import { Sessions } from './sessions/sessions.ts';
+
+/** Of the drain, so much is for telling clients to move. The rest is for their answers, and their way. */
+const spreadShare = 0.7;
+/** A server of the program cuts the sockets that are left after half of the deadline. */
+const patienceShare = 0.45;
+const lookMs = 20;
+
+export class Service {
+  readonly requests: Requests;
+  readonly #context: HandshakeContext;
+  readonly #relay: Relay;
+  readonly #watch = new AbortController();
+  readonly #endReport: Unsubscribe | undefined;
+  #isDraining = false;
+
+  constructor(base: Context, exposures: Exposures) {
+    const access: AccessContext = { ...base, exposures, gate: new Gate(base), guard: new Guard(base) };
+    const sessions = new Sessions(access);
+    this.requests = new Requests(access);
+    this.#relay = new Relay(base, {
+      home: sessions.home,
+      has: (session, headers) => sessions.has(session) && access.gate.allowsOrigin(headers),
+      accept: (connection, headers) => this.accept(connection, headers),
+      end: (subject) => this.#end(subject),
+    });
+    const find: HandshakeContext['find'] = (session, headers) => this.#relay.find(session, headers);
+    this.#context = { ...access, sessions, handshakes: new Set(), find };
+    const gauge = base.metrics.gauge('actor_gateway_sessions', 'Sessions of clients on this node.');
+    this.#endReport = base.metrics.beforeRead?.(() => {
+      const { sessions: all, cut } = sessions.count();
+      gauge.set(all - cut, { path: base.settings.path, state: 'connected' });
+      gauge.set(cut, { path: base.settings.path, state: 'cut' });
+    });
+    void this.#followNode();
+  }
+
+  /** Why a new connection is not taken; undefined when it is. */
+  refusal(headers: RequestHeaders): ActorError | undefined {
+    const { gate, node, handshakes, settings } = this.#context;
+    if (!gate.allowsOrigin(headers))
+      return publicError(
+        'ACTOR_FORBIDDEN',
+        'The origin of this page is not listed in `origins` of the gateway.',
+      );
+    if (this.#isDraining) return unavailable('This node is about to stop.');
+    if (node.status() !== 'running') return unavailable(`This node is not running, but ${node.status()}.`);
+    if (handshakes.size < settings.handshakesMax) return undefined;
+    gate.refused('limit');
+    return unavailable('Too many connections wait to be authenticated.');
+  }
+
+  accept(connection: Connection, headers: RequestHeaders): void {
+    new Handshake(this.#context, connection, headers);
+  }
+
+  async end(subject: string): Promise<void> {
+    this.#end(subject);
+    await this.#relay.end(subject);
+  }
+
+  drain(drainMs: number): void {
+    const spreadMs = spreadShare * drainMs;
+    this.#isDraining = true;
+    this.#context.sessions.drain(spreadMs);
+    this.#relay.drain(spreadMs);
+    this.requests.drain(spreadMs);
+  }
+
+  async stop(deadlineMs: number): Promise<void> {
+    const { runtime, sessions, handshakes } = this.#context;
+    const untilMs = runtime.monotonicMs() + patienceShare * deadlineMs;
+    this.#watch.abort();
+    this.drain(0);
+    const isLeft = (): boolean => {
+      const { sessions: all, cut } = sessions.count();
+      return all > cut || this.requests.open > 0;
+    };
+    while (isLeft() && runtime.monotonicMs() < untilMs) await pause(runtime, lookMs);
+    for (const handshake of handshakes) handshake.refuse(unavailable('This node is about to stop.'));
+    sessions.end();
+    this.requests.stop();
+    this.#endReport?.();
+    await this.#relay.stop();
+  }
+
+  inspect(): Readonly<Record<string, number>> {
+    const { sessions, handshakes } = this.#context;
+    return {
+      ...sessions.count(),
+      relayed: this.#relay.relayed,
+      handshakes: handshakes.size,
+      requests: this.requests.open,
+    };
+  }
+
+  #end(subject: string): void {
+    const { gate, sessions } = this.#context;
+    const error = publicError('ACTOR_UNAUTHENTICATED', 'The sessions of this user were ended.', {
+      outcome: 'unknown',
+    });
+    gate.end(subject);
+    sessions.end(error, subject);
+    this.requests.end(error, subject);
+  }
+
+  /** A node that has left its cluster, or has failed, may go on for long, and can serve nobody. */
+  async #followNode(): Promise<void> {
+    for await (const event of this.#context.node.events({ signal: this.#watch.signal }))
+      if (event.kind === 'status-changed' && ['leaving', 'failed'].includes(event.status)) this.drain(0);
+  }
+}

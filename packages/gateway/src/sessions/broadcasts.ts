@@ -1,0 +1,77 @@
+// The topics that clients of this node follow. The node subscribes once to each, and each value is encoded once for all readers.
+
+import { toWire } from '@actor/client/wire';
+import { type Feed, topic, type Topic } from '@actor/core';
+import type { AccessContext } from '../access/access.ts';
+
+export interface News {
+  readonly text: string;
+  readonly bytes: Uint8Array;
+  readonly n: number;
+}
+
+export interface Reader {
+  /** `last` of the broadcast is new. */
+  hear(broadcast: Broadcast): void;
+}
+
+export interface Broadcast {
+  readonly name: string;
+  readonly readers: Set<Reader>;
+  readonly feed: Feed<unknown>;
+  /** How many values this node has had, also those that no client could get. */
+  count: number;
+  last: News | undefined;
+}
+
+export class Broadcasts {
+  readonly #context: AccessContext;
+  readonly #open = new Map<string, Broadcast>();
+
+  constructor(context: AccessContext) {
+    this.#context = context;
+  }
+
+  get size(): number {
+    return this.#open.size;
+  }
+
+  /** @param name - that of `exposed`, maybe with a key */
+  join(name: string, exposed: Topic<unknown>, reader: Reader): Broadcast {
+    let broadcast = this.#open.get(name);
+    if (broadcast === undefined) {
+      const feed = this.#context.node.subscribe(topic(name, exposed.schema));
+      broadcast = { name, feed, readers: new Set(), count: 0, last: undefined };
+      this.#open.set(name, broadcast);
+      void this.#follow(broadcast, exposed);
+    }
+    broadcast.readers.add(reader);
+    return broadcast;
+  }
+
+  leave({ name, readers, feed }: Broadcast, reader: Reader): void {
+    if (!readers.delete(reader) || readers.size > 0) return;
+    this.#open.delete(name);
+    void feed.return?.();
+  }
+
+  async #follow(broadcast: Broadcast, exposed: Topic<unknown>): Promise<void> {
+    const { guard, settings, clientLog } = this.#context;
+    const { name, feed, readers } = broadcast;
+    let taken = 0;
+    for await (const value of feed) {
+      taken += 1;
+      const n = (broadcast.count = taken + feed.missed);
+      try {
+        const text = JSON.stringify({ news: name, n, p: toWire(guard.outgoing(exposed, value)) });
+        if (text.length > settings.sessionMaxBytes)
+          throw new RangeError('It is larger than sessionMaxBytes.');
+        broadcast.last = { text, bytes: Buffer.from(text), n };
+      } catch (error) {
+        clientLog.warn({ err: error, topic: exposed.name }, "a value of a topic can't be sent to clients");
+        continue;
+      }
+      for (const reader of readers) reader.hear(broadcast);
+    }
+  }
+}

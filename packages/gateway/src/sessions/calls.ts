@@ -1,0 +1,181 @@
+// The open asks and streams of one session, and the line by which they answer its client.
+
+import { toWire, weightOf } from '@actor/client/wire';
+import { ActorError, type ActorRef, type User } from '@actor/core';
+import {
+  type AnsweredRequest,
+  type Deadlines,
+  Envelope,
+  messageOf,
+  sendEnvelope,
+  ServedAsk,
+  ServedStream,
+  Serving,
+  type ServingLine,
+} from '@actor/core/plugin';
+import type { AccessContext } from '../access/access.ts';
+import type { ExposedMessage } from '../access/exposures.ts';
+import { failureOf, notTaken, publicError } from '../access/failures.ts';
+import { receiptKeyOf, textOf } from '../access/guard.ts';
+import { payloadOf } from '../access/payload.ts';
+import { isCount } from './frame.ts';
+import type { Waiting } from './inbox.ts';
+import type { Outbox } from './outbox.ts';
+
+export interface CallsContext extends AccessContext {
+  readonly deadlines: Deadlines;
+}
+
+export interface Caller {
+  readonly user: User;
+  readonly outbox: Outbox;
+  /** False when the subject's sessions hold too much for so many bytes more. */
+  makeRoom(bytes: number): boolean;
+  /** A call has ended. */
+  proceed(): void;
+}
+
+interface Open {
+  readonly sink: ServedAsk | ServedStream;
+  readonly exposed: ExposedMessage;
+  readonly key: string;
+}
+
+const defaultAskMs = 5_000;
+const defaultCredit = 16;
+
+export class Calls implements ServingLine {
+  readonly serving: Serving;
+  readonly #context: CallsContext;
+  readonly #caller: Caller;
+  readonly #open = new Map<number, Open>();
+  #asks = 0;
+
+  constructor(context: CallsContext, caller: Caller) {
+    this.#context = context;
+    this.#caller = caller;
+    const { deadlines, clientLog: logger, settings } = context;
+    this.serving = new Serving(this, { deadlines, logger, windowMaxBytes: settings.sessionMaxBytes });
+  }
+
+  get size(): number {
+    return this.#open.size;
+  }
+
+  /** All places are taken, and an ask will free one. Streams may never, so behind them a call is refused instead. */
+  get isBusy(): boolean {
+    return this.#open.size >= this.#context.settings.openCallsMax && this.#asks > 0;
+  }
+
+  async begin(call: Waiting): Promise<void> {
+    const { kind, head: id, fields } = call.frame;
+    const { exposures, guard, settings } = this.#context;
+    const { user } = this.#caller;
+    let exposed: ExposedMessage | undefined;
+    try {
+      exposed = exposures.message(textOf('name', fields['to']), textOf('message', fields['m']), [kind]);
+      const key = textOf('key', fields['key'] ?? '');
+      const once = kind === 'tell' && id !== null ? receiptKeyOf(user, fields['once']) : undefined;
+      const payload = payloadOf(exposed.method, fields['p'], true);
+      if (id !== null && this.#open.size >= settings.openCallsMax)
+        throw publicError(
+          'ACTOR_STREAMS_FULL',
+          `This client has ${settings.openCallsMax} streams open already.`,
+        );
+      const ref = await guard.actor(exposed, user, key);
+      if (call.isVoid) return;
+      const sink = id === null ? undefined : this.#add(id, call, { exposed, key }, once);
+      this.#send(ref, new Envelope(exposed.method, payload, undefined, sink, { subject: user.subject }));
+    } catch (error) {
+      if (!call.isVoid) this.#fail(id, error, exposed);
+    }
+  }
+
+  /** Ends the streams that the user may not read any more. */
+  recheck(): void {
+    for (const { sink, exposed, key } of this.#open.values()) {
+      if (sink.kind !== 'stream') continue;
+      this.#context.guard.actor(exposed, this.#caller.user, key).catch((error: ActorError) => {
+        if (!sink.closed) sink.breakOff(error);
+      });
+    }
+  }
+
+  // The line.
+
+  get queuedBytes(): number {
+    const { bytes, isFull } = this.#caller.outbox;
+    return isFull ? Math.max(bytes, this.#context.settings.sessionMaxBytes + 1) : bytes;
+  }
+
+  answer({ id }: AnsweredRequest, value: unknown, isLast: boolean): void {
+    const { guard, settings } = this.#context;
+    const { method } = (this.#open.get(id) as Open).exposed;
+    const checked = method.kind === 'tell' ? undefined : guard.outgoing(method, value);
+    let text: string;
+    try {
+      const p = checked === undefined ? undefined : toWire(checked);
+      text = JSON.stringify({ [isLast ? 'value' : 'item']: id, p });
+    } catch (cause) {
+      const why = `"${method.name}" can't send a client this: ${messageOf(cause)}.`;
+      throw new ActorError('ACTOR_NOT_SERIALIZABLE', why, { cause });
+    }
+    if (text.length > settings.sessionMaxBytes)
+      throw new ActorError('ACTOR_FRAME_TOO_LARGE', `"${method.name}" gave more than sessionMaxBytes.`);
+    if (!this.#caller.makeRoom(weightOf(text)))
+      throw new ActorError(
+        'ACTOR_SEND_QUEUE_FULL',
+        'More than subjectMaxBytes wait for the clients of one user.',
+      );
+    this.#caller.outbox.write(text);
+  }
+
+  end(id: number): void {
+    this.#caller.outbox.write(`{"end":${id}}`);
+  }
+
+  reject(id: number, error: ActorError): undefined {
+    this.#fail(id, error, this.#open.get(id)?.exposed);
+  }
+
+  /** A client takes each call that has left it for one that may have run. */
+  started(): void {}
+
+  #add(id: number, call: Waiting, what: Omit<Open, 'sink'>, once: string | undefined): Open['sink'] {
+    const { runtime, settings } = this.#context;
+    const { kind, fields } = call.frame;
+    const { ms, credit } = fields;
+    const askMs = Math.min(typeof ms === 'number' ? ms : defaultAskMs, settings.askMaxMs);
+    const deadlineMs = kind === 'stream' ? Infinity : call.arrivedMs + askMs;
+    if (deadlineMs <= runtime.monotonicMs()) throw timedOut('none');
+    const head = { id, method: what.exposed.method.name, cause: undefined, deadlineMs };
+    const sink =
+      kind === 'stream'
+        ? new ServedStream(this.serving, head, isCount(credit) && credit > 0 ? credit : defaultCredit)
+        : new ServedAsk(this.serving, head, once);
+    sink.stage = 'queued';
+    const closed = (): void => {
+      this.#open.delete(id);
+      if (sink.kind === 'ask') this.#asks -= 1;
+      if (sink.withdrawn === 'expired') this.#fail(id, timedOut('unknown'), undefined);
+      this.#caller.proceed();
+    };
+    sink.onAnswer = closed;
+    this.#open.set(id, { ...what, sink });
+    if (sink.kind === 'ask') this.#asks += 1;
+    this.serving.add(sink);
+    return sink;
+  }
+
+  #send(ref: ActorRef, envelope: Envelope): void {
+    const result = sendEnvelope(ref, envelope);
+    if (result !== 'accepted' && envelope.reply === undefined) throw notTaken(envelope.method.name, result);
+  }
+
+  #fail(id: number | null, error: unknown, exposed: ExposedMessage | undefined): void {
+    this.#caller.outbox.write(JSON.stringify({ error: id, ...failureOf(error, exposed?.protocol.name) }));
+  }
+}
+
+const timedOut = (outcome: 'none' | 'unknown'): ActorError =>
+  publicError('ACTOR_ASK_TIMEOUT', 'The actor has not answered in time.', { outcome });

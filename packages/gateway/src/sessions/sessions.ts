@@ -1,0 +1,128 @@
+// The sessions that live on this node, and the one timer that serves them all.
+
+import type { ActorError, Timer, User } from '@actor/core';
+import { Deadlines } from '@actor/core/plugin';
+import type { AccessContext } from '../access/access.ts';
+import { publicError, unauthenticated, unavailable } from '../access/failures.ts';
+import type { RequestHeaders } from '../access/gate.ts';
+import type { Connection } from '../connection.ts';
+import { randomText } from '../context.ts';
+import { Broadcasts } from './broadcasts.ts';
+import { Login } from './login.ts';
+import { Session, type SessionContext } from './session.ts';
+import { Subject } from './subject.ts';
+
+/** What a client that resumes says. */
+export interface Resume {
+  readonly session: string;
+  readonly seen: unknown;
+}
+
+const tickMaxMs = 1_000;
+/** So often a draining node looks whose turn it is to move. */
+const drainTickMs = 25;
+
+/** The id of the gateway that has a session. */
+export const homeOf = (session: string): string => session.split('.', 1)[0] ?? '';
+
+export class Sessions {
+  /** New with each start, so that no session of an earlier one is looked for here. */
+  readonly home: string;
+  readonly #context: SessionContext;
+  readonly #byId = new Map<string, Session>();
+  readonly #subjects = new Map<string, Subject>();
+  #timer: Timer | undefined;
+  #isDraining = false;
+
+  constructor(context: AccessContext) {
+    const [deadlines, broadcasts] = [new Deadlines(context.runtime), new Broadcasts(context)];
+    this.#context = { ...context, deadlines, broadcasts, ended: (session) => this.#remove(session) };
+    this.home = randomText(context.runtime, 9);
+  }
+
+  has(id: string): boolean {
+    return this.#byId.has(id);
+  }
+
+  count(): Readonly<Record<'sessions' | 'cut' | 'calls' | 'topics', number>> {
+    let [cut, calls] = [0, 0];
+    for (const session of this.#byId.values()) {
+      if (session.isCut) cut += 1;
+      calls += session.openCalls;
+    }
+    return { sessions: this.#byId.size, cut, calls, topics: this.#context.broadcasts.size };
+  }
+
+  /** Gives the connection to the session that it resumes, or to a new one. @throws {@link ActorError} what the client is refused with. */
+  join(connection: Connection, user: User, headers: RequestHeaders, resume: Resume | undefined): void {
+    const login = new Login(user, headers, this.#context.runtime.wallMs());
+    const known = resume && this.#byId.get(resume.session);
+    if (known !== undefined) {
+      if (known.user.subject !== user.subject) throw unauthenticated('The session is that of another user.');
+      if (known.outbox.acknowledge(resume?.seen)) return known.connect(connection, login);
+      known.end();
+    }
+    this.#add(login).connect(connection, login);
+  }
+
+  /** Each client is told to move, at a random time within `spreadMs`. */
+  drain(spreadMs: number): void {
+    const { runtime } = this.#context;
+    this.#isDraining = true;
+    for (const session of this.#byId.values())
+      session.moveAtMs = Math.min(session.moveAtMs, runtime.monotonicMs() + runtime.random() * spreadMs);
+    this.#tick();
+  }
+
+  /** Those of a subject, or all. */
+  end(error?: ActorError, subject?: string): void {
+    const sessions = subject === undefined ? this.#byId.values() : this.#subjects.get(subject)?.sessions;
+    for (const session of [...(sessions ?? [])]) session.end(error);
+  }
+
+  #add(login: Login): Session {
+    const { settings, runtime, gate } = this.#context;
+    const { subjectSessionsMax, sessionsMax } = settings;
+    if (this.#isDraining) throw unavailable('This node is about to stop.');
+    const subject = this.#subjects.get(login.user.subject) ?? new Subject();
+    const hasRoom = (): boolean =>
+      subject.sessions.length < subjectSessionsMax && this.#byId.size < sessionsMax;
+    if (!subject.makeRoom(hasRoom)) {
+      gate.refused('limit');
+      const limit = this.#byId.size < sessionsMax ? 'subjectSessionsMax' : 'sessionsMax';
+      this.#context.clientLog.warn({ [limit]: settings[limit] }, `a client was refused: ${limit} is reached`);
+      throw publicError('ACTOR_STREAMS_FULL', `The gateway has too many sessions (${limit}).`);
+    }
+    const session = new Session(this.#context, `${this.home}.${randomText(runtime, 16)}`, subject, login);
+    subject.sessions = subject.sessions.concat(session);
+    this.#subjects.set(login.user.subject, subject);
+    this.#byId.set(session.id, session);
+    if (this.#timer === undefined) this.#arm();
+    return session;
+  }
+
+  #remove(session: Session): void {
+    const { subject } = session.outbox;
+    this.#byId.delete(session.id);
+    subject.sessions = subject.sessions.filter((one) => one !== session);
+    if (subject.sessions.length === 0) this.#subjects.delete(session.user.subject);
+    if (this.#byId.size === 0) this.#arm();
+  }
+
+  #tick(): void {
+    const { runtime } = this.#context;
+    const [nowMs, wallMs] = [runtime.monotonicMs(), runtime.wallMs()];
+    for (const session of this.#byId.values()) session.tick(nowMs, wallMs);
+    this.#arm();
+  }
+
+  #arm(): void {
+    const { runtime, settings } = this.#context;
+    const { beatMs, resumeMs, recheckMs } = settings;
+    const tickMs = this.#isDraining
+      ? drainTickMs
+      : Math.min(tickMaxMs, Math.min(beatMs, resumeMs, recheckMs) / 4);
+    this.#timer?.cancel();
+    this.#timer = this.#byId.size === 0 ? undefined : runtime.after(tickMs, () => this.#tick());
+  }
+}

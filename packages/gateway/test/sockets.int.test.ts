@@ -1,0 +1,138 @@
+import { once } from 'node:events';
+import { reliable } from '@actor/client';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { type ClientOptions, WebSocket, WebSocketServer } from 'ws';
+import { prices, type Room } from './room.ts';
+import { served } from './served.int.ts';
+
+const patiently = { timeout: 30_000, interval: 10 };
+
+function dial(url: string, options: ClientOptions = {}, protocol = 'actor.v1'): WebSocket {
+  const socket = new WebSocket(url.replace('http', 'ws'), protocol, options).on('error', () => {});
+  onTestFinished(() => socket.terminate());
+  return socket;
+}
+
+/** The status of a refused upgrade, or the first frame after a hello. */
+function greet(socket: WebSocket, token?: string): Promise<unknown> {
+  return new Promise((resolve) => {
+    socket.once('unexpected-response', (_, response) => resolve(response.statusCode));
+    socket.once('open', () => socket.send(JSON.stringify({ hello: 1, token })));
+    socket.once('message', (data: Buffer) => resolve(JSON.parse(data.toString())));
+  });
+}
+
+const welcome = { welcome: expect.any(String) };
+
+test('a client tells, asks, streams and subscribes over a real socket', async () => {
+  const { client, cluster } = await served();
+  const ada = client();
+  const lobby = ada.ref<typeof Room>('room', 'lobby');
+  const heard: number[] = [];
+  ada.subscribe<typeof prices>('prices', ({ cents }) => heard.push(cents));
+  expect(lobby.tell.post('one')).toBe('accepted');
+  await reliable(lobby).tell.post('zwei ✓');
+  expect(await lobby.ask.say('three')).toBe(3);
+  cluster.publish(prices, { cents: 5 });
+  const texts: string[] = [];
+  for await (const { text } of lobby.stream.lines({ after: 0 })) if (texts.push(text) === 3) break;
+  expect(texts).toEqual(['one', 'zwei ✓', 'three']);
+  await vi.waitFor(() => expect(heard).toEqual([5]), patiently);
+});
+
+test('the origin is checked before anything runs, and the log names it once', async () => {
+  const authenticate = vi.fn(() => ({ subject: 'ada' }));
+  const { url, origin, log } = await served({ authenticate, origins: ['HTTPS://Shop.example:443/'] });
+  for (const foreign of ['https://evil.example', 'null', 'http://127.0.0.1:1', 'http://shop.example', 'null'])
+    expect(await greet(dial(url, { origin: foreign })), foreign).toBe(403);
+  expect(authenticate).not.toHaveBeenCalled();
+  expect(log.filter(({ text }) => text.includes('origins'))).toHaveLength(4);
+  for (const own of [origin, 'https://shop.example'])
+    expect(await greet(dial(url, { origin: own }))).toMatchObject(welcome);
+});
+
+test('cookies count only with an origin', async () => {
+  const { url, origin } = await served();
+  const headers = { cookie: 'user=ada' };
+  expect(await greet(dial(url, { headers, origin }))).toMatchObject(welcome);
+  expect(await greet(dial(url, { headers }))).toMatchObject({ code: 'ACTOR_UNAUTHENTICATED' });
+});
+
+test('a token in the URL is none, and another subprotocol is refused', async () => {
+  const { url } = await served();
+  expect(await greet(dial(`${url}?token=ada`))).toMatchObject({ code: 'ACTOR_UNAUTHENTICATED' });
+  expect(await greet(dial(url, {}, 'actor.v9'), 'ada')).toBe(400);
+});
+
+test.each([
+  ['an oversized frame', 'x'.repeat(70_000), 1_009],
+  ['a binary frame', Buffer.from('{}'), 1_003],
+])('%s closes the socket, and no other', async (_, frame, code) => {
+  const { url, client } = await served();
+  const socket = dial(url);
+  await greet(socket, 'eve');
+  socket.send(frame);
+  expect((await once(socket, 'close'))[0]).toBe(code);
+  expect(await client().ref<typeof Room>('room').ask.say('hi')).toBe(1);
+});
+
+test('no more connections wait for their hello than the limit', async () => {
+  const { url } = await served({ handshakesMax: 2 });
+  const [first] = await Promise.all(
+    [dial(url), dial(url)].map(async (one) => (await once(one, 'open'), one)),
+  );
+  expect(await greet(dial(url), 'ada')).toBe(503);
+  first?.terminate();
+  await vi.waitFor(async () => expect(await greet(dial(url), 'ada')).toMatchObject(welcome), patiently);
+});
+
+test('a socket that answers no ping is cut', async () => {
+  const { url, web } = await served({ beatMs: 50 });
+  const socket = dial(url, { autoPong: false });
+  await greet(socket, 'ada');
+  await vi.waitFor(() => expect(web.inspect()).toMatchObject({ sessions: 1, cut: 1 }), patiently);
+});
+
+test('of 20 MB for a reader that has stalled, under 100 KiB wait, and it ends with the last value', async () => {
+  const { url, cluster, server } = await served();
+  const connected = once(server, 'connection');
+  const socket = dial(url);
+  await greet(socket, 'ada');
+  const [stream] = await connected;
+  socket.send('{"subscribe":1,"to":"prices"}');
+  let last = 0;
+  socket.on('message', (data: Buffer) => (last = JSON.parse(data.toString()).p?.cents ?? last));
+  await vi.waitFor(() => expect(cluster.publish(prices, { cents: 0 })).toBe('accepted'), patiently);
+  socket.pause();
+  let waitingBytes = 0;
+  for (let cents = 1; cents <= 2_000; cents += 1) {
+    cluster.publish(prices, { cents, pad: 'x'.repeat(10_000) });
+    await new Promise(setImmediate);
+    waitingBytes = Math.max(waitingBytes, stream.writableLength);
+  }
+  expect(waitingBytes).toBeGreaterThan(60_000);
+  expect(waitingBytes).toBeLessThan(102_400);
+  socket.resume();
+  await vi.waitFor(() => expect(last).toBe(2_000), patiently);
+});
+
+test('the server keeps its own routes and WebSockets', async () => {
+  const { origin, server } = await served();
+  expect(await (await fetch(`${origin}/actorsx`)).text()).toBe('own');
+  expect(await greet(dial(`${origin}/other`))).toBe(404);
+  const own = new WebSocketServer({ server, path: '/other' });
+  own.on('connection', (socket) => socket.send('"mine"'));
+  expect(await greet(dial(`${origin}/other`))).toBe('mine');
+  expect(await greet(dial(`${origin}/actors`), 'ada')).toMatchObject(welcome);
+});
+
+test('an open socket whose client never moves does not hold up the stop of its node', async () => {
+  const { url, cluster, log } = await served();
+  const socket = dial(url);
+  await greet(socket, 'ada');
+  const closed = once(socket, 'close');
+  await cluster.stop({ deadlineMs: 10_000 });
+  expect((await closed)[0]).toBe(1_012);
+  expect(log).toEqual([]);
+  expect(await greet(dial(url), 'ada')).toBe(503);
+});
