@@ -1,8 +1,9 @@
-// Every decoder that reads what a peer, a disk or a server has written.
+// Every decoder that reads what a peer, a client, a disk or a server has written.
 
 import type { FuzzTarget } from './target.ts';
 import { announcements } from './targets/announcements.ts';
 import { channels } from './targets/channels.ts';
+import { clients } from './targets/clients.ts';
 import { consensus } from './targets/consensus.ts';
 import { answers, values } from './targets/discovery.ts';
 import { envelopes } from './targets/envelopes.ts';
@@ -28,7 +29,7 @@ export const targets: Readonly<Record<string, FuzzTarget>> = {
   ...{ hello, frames, channels, handshakes, envelopes, payloads },
   ...{ heartbeats, announcements, gossip, datagrams, inspections },
   ...{ consensus, requests, founding, replicas, shards, states, kept, tables },
-  ...{ segments, snapshots, records, answers, values },
+  ...{ segments, snapshots, records, answers, values, clients },
 };
 
 export function targetOf(name: string): FuzzTarget {

@@ -1,0 +1,59 @@
+import { afterEach, expect, test, vi } from 'vitest';
+import { connect } from '../src/index.ts';
+
+afterEach(() => void vi.unstubAllGlobals());
+
+/** A socket that never opens. */
+function socketClass() {
+  const urls: string[] = [];
+  class Socket {
+    constructor(url: string) {
+      urls.push(url);
+    }
+    send(): void {}
+    close(): void {}
+    addEventListener(): void {}
+  }
+  return { urls, Socket };
+}
+
+test.each([
+  ['/actors', 'wss://shop.example/actors'],
+  ['actors', 'wss://shop.example/app/actors'],
+  ['http://localhost:8080/actors', 'ws://localhost:8080/actors'],
+  [new URL('wss://api.example/actors'), 'wss://api.example/actors'],
+])('in a page, %s is %s', async (url, dialled) => {
+  const { urls, Socket } = socketClass();
+  vi.stubGlobal('location', { href: 'https://shop.example/app/cart#top' });
+  vi.stubGlobal('WebSocket', Socket);
+  const client = connect({ url });
+  const end = client.subscribe('prices', () => {});
+  await vi.waitFor(() => expect(urls).toEqual([dialled]));
+  end();
+  await client.close();
+});
+
+test.each(['/actors', 'localhost:8080/actors'])('outside a page, the first call says that %s is no URL', async (url) => {
+  const client = connect({ url, WebSocket: socketClass().Socket });
+  const errors: unknown[] = [];
+  client.subscribe('prices', () => {}, { onError: (error) => errors.push(error) });
+  await vi.waitFor(() => expect(String(errors)).toContain('url must begin with http'));
+});
+
+test('without a WebSocket, the first call says where to get one', async () => {
+  vi.stubGlobal('WebSocket', undefined);
+  const errors: unknown[] = [];
+  connect({ url: 'http://localhost/actors', onError: (error) => errors.push(error) }).subscribe('prices', () => {});
+  await vi.waitFor(() => expect(String(errors)).toContain('package ws'));
+});
+
+test('a missing URL and an unknown option are refused at once', () => {
+  expect(() => connect('/actors' as never)).toThrow('url is missing');
+  expect(() => connect({ url: '/actors', tokens: '' } as never)).toThrow('tokens is not an option');
+});
+
+test('a ref can be awaited, logged and serialised without sending anything', async () => {
+  const client = connect({ url: '/actors' });
+  const { ask } = client.ref('room');
+  expect([await ask, String(ask), JSON.stringify(ask), client.status]).toEqual([ask, '[object Object]', '{}', 'idle']);
+});

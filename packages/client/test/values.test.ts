@@ -1,0 +1,46 @@
+import { TaggedJson } from '@actor/core/plugin';
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { fromWire, toWire } from '../src/wire/index.ts';
+
+const values = fc.anything({
+  ...{ withBigInt: true, withDate: true, withMap: true, withSet: true, maxDepth: 3 },
+  key: fc.oneof(fc.string(), fc.constantFrom('$date', '$object', '__proto__')),
+  values: [fc.string(), fc.double(), fc.boolean(), fc.constant(null), fc.uint8Array()],
+});
+
+test('a value is written as in a stored state, and comes back as it does there', () => {
+  const stored = new TaggedJson();
+  const property = fc.property(values, (value) => {
+    const text = JSON.stringify(toWire(value));
+    expect(text).toBe(new TextDecoder().decode(stored.encode(value)));
+    expect(fromWire(JSON.parse(text))).toEqual(stored.decode(stored.encode(value)));
+  });
+  fc.assert(property, { numRuns: 500, seed: 1 });
+});
+
+test('an instance travels as its fields, or as what its toJSON says', () => {
+  class Price {
+    cents = 5;
+  }
+  expect(toWire([new Price(), new URL('https://shop.example')])).toEqual([{ cents: 5 }, 'https://shop.example/']);
+});
+
+const circle: unknown[] = [];
+circle.push(circle);
+
+test.each([
+  [() => {}, 'Function'],
+  [Promise.resolve(), 'Promise'],
+  [new Error('secret'), 'Error'],
+  [/x/, 'RegExp'],
+  [new Blob([]), 'Blob'],
+  [new Float32Array(1), 'Float32Array'],
+  [circle, 'too deep'],
+])('%o is refused, and does not arrive empty', (value, why) => {
+  expect(() => toWire({ value })).toThrow(why);
+});
+
+test('a tag whose content is no text makes nothing large', () => {
+  expect((fromWire({ $bytes: { length: 1e9 } }) as Uint8Array).length).toBeLessThan(100);
+});

@@ -1,0 +1,277 @@
+import { actor, protocol, refuse, ask } from '@actor/core';
+import { describe, expect, test } from 'vitest';
+import { gateway } from '../src/index.ts';
+import { prices, Room, roomOf } from './room.ts';
+import { reading, World } from './world.ts';
+
+const nested = (depth: number): string => `${'['.repeat(depth)}${']'.repeat(depth)}`;
+
+describe('what is not exposed', () => {
+  test.each([
+    { ask: 1, to: 'room', m: 'secret' },
+    { ask: 1, to: 'room', m: 'post', p: 'a tell as an ask' },
+    { tell: 1, to: 'room', m: 'say', p: 'an ask as a tell', once: 'k' },
+    { stream: 1, to: 'room', m: 'history' },
+    { ask: 1, to: 'room', m: '$delete' },
+    { ask: 1, to: 'room', m: 'constructor' },
+    { ask: 1, to: '__proto__', m: 'toString' },
+    { ask: 1, to: 'memory://a.test:1/room', m: 'me' },
+    { ask: 1, to: 'cluster-gateway', m: 'end', p: 'ada' },
+    { ask: 1, to: 'prices', m: 'publish' },
+    { subscribe: 1, to: 'room' },
+    { subscribe: 1, to: 'pricesx' },
+    { subscribe: 1, to: 'prices/' },
+    { subscribe: 1, to: '/prices' },
+    { subscribe: 1, to: '$gateway' },
+  ])('%j reaches nobody', async (frame) => {
+    const world = await World.of();
+    const eve = await world.raw();
+    const { sent } = world.node('a').system.stats();
+    await eve.say(frame);
+    expect(eve.frames('error')).toMatchObject([{ error: 1, code: 'ACTOR_UNKNOWN_MESSAGE', outcome: 'none' }]);
+    expect(world.node('a').system.stats().sent).toBe(sent);
+  });
+
+  test.each([
+    ['a key that is a list', '"m":"me","key":["lobby"]', 'key must be a text'],
+    ['a key that is too long', `"m":"me","key":"${'k'.repeat(257)}"`, 'key must be a text'],
+    ['half a character as a key', '"m":"me","key":"\\ud800"', 'key must be a text'],
+    ['a name that is a list', '"m":["me"]', 'message must be a text'],
+    ['a payload without a schema', '"m":"raw","p":1', 'takes none'],
+    ['a payload that its schema refuses', '"m":"say","p":7', 'expected string'],
+    ['a ref', '"m":"echo","p":{"$ref":["memory://a.test:1/room",null,"room"]}', 'the tag $ref'],
+    ['an error', '"m":"echo","p":{"$error":{"name":"Error","message":""}}', 'the tag $error'],
+    ['a regular expression', '"m":"echo","p":[{"$regexp":["(a+)+$",""]}]', 'the tag $regexp'],
+    ['the key __proto__', '"m":"echo","p":{"a":{"__proto__":{"admin":true}}}', 'the key __proto__'],
+    ['the same behind a tag', '"m":"echo","p":{"$object":{"__proto__":{"admin":true}}}', 'the key __proto__'],
+    ['a prototype of a constructor', '"m":"echo","p":{"constructor":{"prototype":{"admin":1}}}', 'the key constructor'],
+    ['deep nesting', `"m":"echo","p":${nested(30_000)}`, 'more than 32 levels'],
+  ])('%s is refused with its reason, and the session goes on', async (_, fields, why) => {
+    const world = await World.of();
+    const eve = await world.raw();
+    await eve.say(`{"ask":1,"to":"room",${fields}}`, { ask: 2, to: 'room', m: 'me' });
+    const message = expect.stringContaining(why);
+    expect(eve.frames('error')).toMatchObject([{ error: 1, code: 'ACTOR_PAYLOAD_INVALID', message }]);
+    expect(eve.frames('value')).toMatchObject([{ value: 2 }]);
+  });
+
+  test.each(['', 'null', '[]', '{', '{"ask":"1"}', '{"ask":null}', '{"stream":-1}', '{"seen":1}', '{"seen":"0"}'])(
+    'the frame %j ends its session',
+    async (text) => {
+      const world = await World.of();
+      const eve = await world.raw();
+      await eve.say(text);
+      expect(eve.frames('refused')).toMatchObject([{ code: 'ACTOR_BAD_FRAME', retryable: false }]);
+      expect(world.service().inspect()['sessions']).toBe(0);
+    },
+  );
+
+  test('a client sets no header, and no second call takes the number of an open one', async () => {
+    const world = await World.of();
+    const eve = await world.raw();
+    await eve.say({ ask: 1, to: 'room', m: 'me', headers: { subject: 'ada' }, subject: 'ada' });
+    expect(eve.frames('value')).toEqual([{ value: 1, p: { name: 'eve' } }]);
+    await eve.say({ subscribe: 2, to: 'prices' }, { ask: 2, to: 'room', m: 'me' });
+    expect(eve.frames('refused')).toMatchObject([{ code: 'ACTOR_BAD_FRAME' }]);
+  });
+
+  test('a key that `to` or `allow` refuses is forbidden, and a plain tell says so to onError', async () => {
+    const world = await World.of();
+    const { client } = world.client();
+    const room = client.ref<typeof Room>('room', 'private');
+    room.tell.post('hi');
+    client.subscribe('prices/private', () => {});
+    expect(await world.failure(room.ask.say('hi'))).toMatchObject({ code: 'ACTOR_FORBIDDEN', retryable: false });
+    await world.pass(50);
+    expect(world.errors).toMatchObject([{ code: 'ACTOR_FORBIDDEN' }, { code: 'ACTOR_FORBIDDEN' }]);
+    expect(world.texts).toEqual([]);
+  });
+
+  test.each([
+    ['throws', () => Promise.reject(new Error('secret'))],
+    ['never answers', () => new Promise(() => {})],
+    ['returns a text', () => 'no'],
+  ])('an `allow` that %s lets nobody in, and the log has it', async (_, allows) => {
+    const world = await World.of();
+    world.allows = allows;
+    const eve = await world.raw();
+    await eve.say({ subscribe: 1, to: 'prices' });
+    await world.pass(5_000);
+    expect(eve.frames('error')).toMatchObject([{ code: 'ACTOR_REMOTE', outcome: 'none', retryable: true }]);
+    expect([world.log, eve.wire.down.join().includes('secret')]).toEqual([['allow() of "prices" failed'], false]);
+  });
+});
+
+describe('what goes out', () => {
+  test("a password's hash stays inside, in answers and in news", async () => {
+    const world = await World.of();
+    const eve = await world.raw();
+    await eve.say({ ask: 1, to: 'room', m: 'me' }, { subscribe: 2, to: 'prices' });
+    world.node('a').publish(prices, { cents: 1, passwordHash: 'x' } as never);
+    await world.pass(100);
+    expect([...eve.frames('value'), ...eve.frames('news')].map(({ p }) => p)).toEqual([{ name: 'eve' }, { cents: 1 }]);
+  });
+
+  test('an answer without a schema goes out whole, and the log says so once', async () => {
+    const world = await World.of();
+    const { lobby } = world.client();
+    world.stage.raw = { all: 1 };
+    for (const _ of [1, 2]) expect(await world.settle(lobby.ask.raw())).toEqual({ all: 1 });
+    expect(world.log).toEqual([expect.stringContaining('"raw" has no schema')]);
+  });
+
+  test('refs, errors and what is too large do not go out', async () => {
+    const world = await World.of();
+    const { lobby } = world.client();
+    const ref = world.node('a').ref(Room, 'room');
+    for (const raw of [{ ref }, [new Error('secret')], /secret/, 'x'.repeat(1_100_000)]) {
+      world.stage.raw = raw;
+      expect(await world.failure(lobby.ask.raw())).toMatchObject({ outcome: 'unknown', retryable: false });
+    }
+    expect(world.wire.down.join()).not.toMatch(/secret|memory:/);
+  });
+
+  test('of a failure a client learns code and outcome, and nothing of a refusal of another contract', async () => {
+    const world = await World.of();
+    const Bank = protocol('bank', { pay: ask<void, void, { poor: { balance: number } }>() });
+    const Shop = protocol('shop', { buy: ask() });
+    const shop = actor(Shop, { on: { buy: () => Promise.reject(refuse(Bank, 'poor', { balance: 7 })) } });
+    const to = () => world.node('a').registerActor(shop);
+    world.internet.gateways.get('a')?.exposures.add(Shop, { messages: ['buy'], to });
+    const eve = await world.raw();
+    await eve.say({ ask: 1, to: 'room', m: 'fail' }, { ask: 2, to: 'shop', m: 'buy' });
+    const told = { code: 'ACTOR_REMOTE', outcome: 'unknown', retryable: false };
+    expect(eve.frames('error').map(({ error: _, ...rest }) => rest)).toEqual([told, told]);
+  });
+});
+
+describe('users', () => {
+  test('a refused token fails what waits, and the next call tries the next token', async () => {
+    const world = await World.of();
+    let token: string | undefined;
+    const { client, lobby } = world.client({ token: () => token });
+    expect(await world.failure(lobby.ask.say('hi'))).toMatchObject({ code: 'ACTOR_UNAUTHENTICATED', outcome: 'none' });
+    await world.pass(60_000);
+    expect([client.status, world.internet.wires.length]).toEqual(['refused', 1]);
+    token = 'ada';
+    expect(await world.settle(lobby.ask.say('hi'))).toBe(1);
+  });
+
+  test('while `authenticate` or `token` fails, the client goes on trying', async () => {
+    const world = await World.of();
+    const { authenticate } = world;
+    let failures = 4;
+    const fail = (): Promise<never> | false => failures-- > 0 && Promise.reject(new Error('away'));
+    world.authenticate = (given) => fail() || authenticate(given);
+    const { lobby } = world.client({ token: () => (failures > 2 && fail()) || 'ada', askTimeoutMs: 30_000 });
+    expect(await world.settle(lobby.ask.say('hi'))).toBe(1);
+    expect([world.errors.length, world.log.length]).toEqual([2, 2]);
+  });
+
+  test.each(['a', 'b'])('a token that was revoked while offline resumes nothing at node %s', async (node) => {
+    const world = await World.of('ab');
+    const lines = reading(world.client().lobby.stream.lines({ after: 0 }));
+    await world.pass(100);
+    world.revoked.add('ada');
+    world.internet.only = node;
+    world.wire.cut();
+    world.node('a').ref(Room, 'room').tell.post('news');
+    await world.pass(1_000);
+    expect(lines).toMatchObject({ values: [], error: { code: 'ACTOR_UNAUTHENTICATED', outcome: 'unknown' } });
+  });
+
+  test.each(['a', 'b'])('at node %s nobody resumes the session of another subject', async (node) => {
+    const world = await World.of('ab');
+    const ada = await world.raw({ hello: 1, token: 'ada' });
+    world.internet.only = node;
+    const eve = await world.raw({ hello: 1, token: 'eve', session: ada.session, seen: 0 });
+    expect(eve.frames()).toMatchObject([{ code: 'ACTOR_UNAUTHENTICATED' }]);
+    expect(ada.wire.isOpen).toBe(true);
+  });
+
+  test.each(['elsewhere.test:1.x', 'memory://b.test:1/room', '', '.'])('the session %j gives a new one', async (session) => {
+    const world = await World.of('ab');
+    const { sent } = world.node('a').system.stats();
+    const eve = await world.raw({ hello: 1, token: 'eve', session, seen: 0 });
+    expect(eve.session).toMatch(/^[\w-]{12}\.[\w-]{22}$/);
+    expect(world.node('a').system.stats().sent).toBe(sent);
+  });
+
+  test.each(['a token', 'cookies'])('%s that expire are renewed, and the stream stays', async (how) => {
+    const world = await World.of();
+    const fresh = (): string => `ada:${made.runtime.wallMs() + 100_000}`;
+    const cookies = () => ({ origin: 'http://shop.test', host: 'shop.test', cookie: `token=${fresh()}` });
+    const made = how === 'cookies' ? world.client({ token: undefined }, cookies) : world.client({ token: () => fresh() });
+    const lines = reading(made.lobby.stream.lines({ after: 0 }));
+    await world.pass(400_000);
+    await world.settle(made.lobby.ask.say('hi'));
+    await world.pass(100);
+    expect([lines.values.length, world.stage.signals.length]).toEqual([1, 1]);
+    expect(world.internet.wires).toHaveLength(how === 'cookies' ? 6 : 1);
+  });
+
+  test('a token that is not renewed stops working when it expires, whatever its client does', async () => {
+    const world = await World.of();
+    const expiresAtMs = world.client().runtime.wallMs() + 10_000;
+    const eve = await world.raw({ hello: 1, token: `eve:${expiresAtMs}` });
+    const { lobby } = world.client({ token: `ada:${expiresAtMs}` });
+    const lines = reading(lobby.stream.lines({ after: 0 }));
+    await world.pass(9_950);
+    await eve.say({ tell: null, to: 'room', m: 'post', p: 'late' });
+    await world.pass(2_000);
+    expect([world.texts, eve.wire.isOpen]).toEqual([[], false]);
+    expect(lines.error).toMatchObject({ code: 'ACTOR_UNAUTHENTICATED' });
+  });
+
+  test('a new token of another subject ends the session', async () => {
+    const world = await World.of();
+    const eve = await world.raw({ hello: 1, token: `eve:${world.client().runtime.wallMs() + 10_000}` });
+    await world.pass(6_500);
+    await eve.say({ token: 'ada' });
+    expect(eve.frames('refused')).toMatchObject([{ code: 'ACTOR_UNAUTHENTICATED' }]);
+  });
+
+  test('a right that is removed ends streams and subscriptions within a minute', async () => {
+    const world = await World.of();
+    const { client, lobby } = world.client();
+    const lines = reading(lobby.stream.lines({ after: 0 }, { resume: () => ({ after: 0 }) }));
+    client.subscribe('prices', () => {});
+    await world.pass(100_000);
+    expect(lines.isOver).toBe(false);
+    world.allows = () => false;
+    await world.pass(61_000);
+    expect([lines.error, ...world.errors]).toMatchObject([{ code: 'ACTOR_FORBIDDEN' }, { code: 'ACTOR_FORBIDDEN' }]);
+    expect(world.service().inspect()).toMatchObject({ calls: 0, topics: 0 });
+    expect(world.stage.signals[0]?.aborted).toBe(true);
+  });
+
+  test('end(subject) ends its sessions on every node, also one that is being authenticated', async () => {
+    const world = await World.of('abc');
+    const streams = ['ada', 'ada', 'ada', 'bob'].map((token) => reading(world.client({ token }).lobby.stream.lines({ after: 0 })));
+    await world.pass(200);
+    world.authenticate = () => world.stage.pause(1_000).then(() => ({ subject: 'ada' }));
+    const late = await world.raw();
+    await world.settle(world.service('c').end('ada'));
+    await world.pass(2_000);
+    expect(streams.map(({ isOver }) => isOver)).toEqual([true, true, true, false]);
+    expect(late.frames()).toMatchObject([{ code: 'ACTOR_UNAUTHENTICATED' }]);
+  });
+});
+
+describe('mistakes of the program', () => {
+  const authenticate = (): undefined => undefined;
+  const to = (): undefined => undefined;
+
+  test.each(['shop.example', '*', 'https://*.shop.example', 'https://shop.example/app', 'localhost:3000', 'null'])(
+    'the origin %s is refused',
+    (origin) => expect(() => gateway({ authenticate, origins: [origin] })).toThrow('an origin with its scheme'),
+  );
+
+  test('expose() says what is wrong', () => {
+    const web = gateway({ authenticate }).expose(prices, { allow: () => true });
+    expect(() => web.expose(Room, { messages: ['shout' as never], to })).toThrow(/messages\[0\] must be 'say'/);
+    expect(() => web.expose(Room, { messages: ['say'] } as never)).toThrow('to is missing');
+    expect(() => web.expose(roomOf({} as never) as never, { messages: [], to })).toThrow('give its protocol');
+    expect(() => web.expose(prices, { allow: () => true })).toThrow('exposed already');
+  });
+});

@@ -1,0 +1,266 @@
+import { reliable } from '@actor/client';
+import { subtopic } from '@actor/core';
+import { describe, expect, expectTypeOf, test } from 'vitest';
+import { prices } from './room.ts';
+import { numbers, reading, World } from './world.ts';
+
+describe('calls', () => {
+  test('a client connects with its first call, and handlers know who asks', async () => {
+    const world = await World.of();
+    const { client, lobby } = world.client();
+    const statuses: string[] = [];
+    client.onStatus((status) => statuses.push(status));
+    await world.pass(1_000);
+    expect([client.status, world.internet.wires.length]).toEqual(['idle', 0]);
+    expect(await world.settle(lobby.ask.say('hi'))).toBe(1);
+    expect(world.stage.lines).toEqual([{ id: 1, by: 'ada', text: 'hi' }]);
+    await world.settle(client.close());
+    expect(statuses).toEqual(['connecting', 'open', 'closed']);
+    expect(await world.failure(lobby.ask.say('hi'))).toMatchObject({ code: 'ACTOR_NODE_STOPPED' });
+    expect(lobby.tell.post('hi')).toBe('no-route');
+  });
+
+  test('dates, maps, sets, bytes and bigints travel as what they are, between nodes too', async () => {
+    const world = await World.of('ab');
+    world.internet.only = 'b';
+    const value = { at: new Date(5), map: new Map([[1n, new Set(['x'])]]), bytes: Uint8Array.of(1, 2), odd: { $date: 1 } };
+    const echoed = (await world.settle(world.client().lobby.ask.echo(value))) as typeof value;
+    expect({ ...echoed, bytes: [...echoed.bytes] }).toEqual({ ...value, bytes: [1, 2] });
+  });
+
+  test('a refusal comes with its typed details', async () => {
+    const world = await World.of();
+    const { lobby } = world.client();
+    const error = await world.failure(lobby.ask.say('HELLO'));
+    expect(lobby.isRefusal(error, 'tooLoud') && error.details.atMost).toBe(3);
+    expectTypeOf(lobby.ask.say).returns.toEqualTypeOf<Promise<number>>();
+    // @ts-expect-error
+    expect(lobby.isRefusal(error, 'other')).toBe(false);
+  });
+
+  test('messages keep their order, however long `to` takes for each', async () => {
+    const world = await World.of();
+    let turn = 0;
+    world.allows = () => world.stage.pause((turn += 7) % 20).then(() => true);
+    const { lobby } = world.client();
+    for (const text of numbers(30)) lobby.tell.post(text);
+    await world.settle(lobby.ask.say('last'));
+    expect(world.texts).toEqual([...numbers(30), 'last']);
+  });
+
+  test('more asks at once than may be open wait for their turn', async () => {
+    const world = await World.of('a', { openCallsMax: 2 });
+    const { lobby } = world.client();
+    const all = Promise.all(numbers(20).map(() => lobby.ask.wait(100)));
+    await world.pass(500);
+    expect(world.service().inspect()['calls']).toBe(2);
+    expect(await world.settle(all)).toHaveLength(20);
+  });
+
+  test('behind as many streams as may be open, a call is refused and does not wait', async () => {
+    const world = await World.of('a', { openCallsMax: 2 });
+    const { lobby } = world.client();
+    const streams = [0, 1, 2].map(() => reading(lobby.stream.lines({ after: 0 })));
+    await world.pass(200);
+    expect(streams.map(({ error }) => error)).toMatchObject([undefined, undefined, { code: 'ACTOR_STREAMS_FULL' }]);
+  });
+
+  test('an ask that expires or is aborted stops its handler, and one that never left says so', async () => {
+    const world = await World.of();
+    const { lobby } = world.client();
+    const early = await world.failure(lobby.ask.say('never', { timeoutMs: 5 }));
+    expect(early).toMatchObject({ code: 'ACTOR_ASK_TIMEOUT', outcome: 'none' });
+    const late = await world.failure(lobby.ask.wait(400, { timeoutMs: 200 }));
+    expect(late).toMatchObject({ code: 'ACTOR_ASK_TIMEOUT', outcome: 'unknown' });
+    await world.pass(400);
+    const controller = new AbortController();
+    world.simulation.after(100, () => controller.abort('enough'));
+    expect(await world.failure(lobby.ask.wait(400, { signal: controller.signal }))).toBe('enough');
+    await world.pass(50);
+    expect(world.stage.signals.map(({ aborted }) => aborted)).toEqual([true, true]);
+    expect([world.texts, world.internet.wires.length]).toEqual([[], 1]);
+  });
+
+  test('a client that sends too fast is refused by its own tell, and loses nothing that was accepted', async () => {
+    const world = await World.of();
+    const { lobby } = world.client();
+    const accepted = numbers(5_000).filter((text) => lobby.tell.post(text) === 'accepted');
+    expect(accepted.length).toBeLessThan(2_000);
+    await world.pass(3_000);
+    expect(world.texts.length).toBeGreaterThan(350);
+    expect(world.texts.length).toBeLessThanOrEqual(400);
+    world.wire.cut();
+    await world.pass(20_000);
+    expect(world.texts).toEqual(accepted);
+    expect(world.internet.wires).toHaveLength(2);
+  });
+
+  test('close() waits for the last tells, and ends streams at once', async () => {
+    const world = await World.of();
+    const { client, lobby } = world.client();
+    const lines = reading(lobby.stream.lines({ after: 0 }));
+    for (const text of numbers(150)) lobby.tell.post(text);
+    await world.settle(client.close());
+    await world.pass(50);
+    expect(world.texts).toEqual(numbers(150));
+    expect([lines.error, world.errors]).toMatchObject([{ code: 'ACTOR_NODE_STOPPED' }, []]);
+    expect(world.stage.signals[0]?.aborted).toBe(true);
+    expect(world.service().inspect()).toMatchObject({ sessions: 0, calls: 0 });
+  });
+
+  test('the tells of a page that is left still run', async () => {
+    const world = await World.of();
+    world.allows = () => world.stage.pause(50).then(() => true);
+    const { wire } = await world.raw();
+    for (const p of numbers(3)) wire.socket.send(JSON.stringify({ tell: null, to: 'room', m: 'post', p }));
+    wire.socket.close(1_001);
+    await world.pass(500);
+    expect(world.texts).toEqual(numbers(3));
+  });
+
+  test('what can not be sent fails alone, also before the limits are known', async () => {
+    const world = await World.of();
+    const { lobby } = world.client();
+    const large = 'ä'.repeat(40_000);
+    lobby.tell.post(large);
+    expect(await world.failure(lobby.ask.say(large))).toMatchObject({ code: 'ACTOR_FRAME_TOO_LARGE', outcome: 'none' });
+    expect(lobby.tell.post(large)).toBe('dropped');
+    expect(await world.failure(lobby.ask.echo(/x/))).toMatchObject({ code: 'ACTOR_NOT_SERIALIZABLE' });
+    expect(await world.settle(lobby.ask.say('small'))).toBe(1);
+    expect(world.errors).toMatchObject([{ code: 'ACTOR_FRAME_TOO_LARGE' }, { code: 'ACTOR_FRAME_TOO_LARGE' }]);
+    expect(world.internet.wires).toHaveLength(1);
+  });
+
+  test('a reliable tell runs once for each key, and the same key of two users is two keys', async () => {
+    const world = await World.of();
+    const [ada, bob] = [world.client(), world.client({ token: 'bob' })];
+    for (const { lobby } of [ada, bob, ada, bob]) await world.settle(reliable(lobby).tell.post('hi', { key: '1' }));
+    expect(world.stage.lines.map(({ by }) => by)).toEqual(['ada', 'bob']);
+  });
+
+  test('a reliable tell is repeated while `to` fails, and not when it refuses', async () => {
+    const world = await World.of();
+    const { client, lobby } = world.client();
+    let failures = 3;
+    const { allows } = world;
+    world.allows = (access) => (failures-- > 0 ? Promise.reject(new Error('database away')) : allows(access));
+    await world.settle(reliable(lobby).tell.post('hi'));
+    expect(world.texts).toEqual(['hi']);
+    const refused = reliable(client.ref<typeof import('./room.ts').Room>('room', 'private')).tell.post('no');
+    expect(await world.failure(refused)).toMatchObject({ code: 'ACTOR_FORBIDDEN', outcome: 'none' });
+  });
+});
+
+describe('streams', () => {
+  test('a handler is no further ahead than the reader allows, and ends when the reader does', async () => {
+    const world = await World.of();
+    const { lobby } = world.client();
+    for (const text of numbers(100)) lobby.tell.post(text);
+    const lines = lobby.stream.lines({ after: 0 }, { aheadMax: 4 });
+    await world.settle(lines.next());
+    await world.pass(1_000);
+    expect(world.wire.down.filter((text) => text.startsWith('{"item"'))).toHaveLength(4);
+    const rest = reading(lines);
+    await world.pass(2_000);
+    expect(rest.values).toHaveLength(99);
+    await world.settle(lines.return?.() as Promise<unknown>);
+    await world.pass(50);
+    expect([rest.isOver, rest.error, world.stage.signals[0]?.aborted]).toEqual([true, undefined, true]);
+  });
+
+  test('a stream ends with its signal, and with its time', async () => {
+    const world = await World.of();
+    const { lobby } = world.client();
+    const controller = new AbortController();
+    const resume = (): { after: number } => ({ after: 0 });
+    const aborted = reading(lobby.stream.lines({ after: 0 }, { signal: controller.signal, resume }));
+    const timed = reading(lobby.stream.lines({ after: 0 }, { timeoutMs: 300, resume }));
+    await world.pass(100);
+    controller.abort('enough');
+    await world.pass(500);
+    expect([aborted.error, timed.error]).toMatchObject(['enough', { code: 'ACTOR_ASK_TIMEOUT' }]);
+    expect(world.service().inspect()['calls']).toBe(0);
+  });
+});
+
+describe('topics', () => {
+  const hearing = (world: World, name = 'prices') => {
+    const heard: [cents: number, missed: number][] = [];
+    const { client } = world.client();
+    const end = client.subscribe<typeof prices>(name, ({ cents }, missed) => heard.push([cents, missed]));
+    return { heard, end, client };
+  };
+
+  test('readers get what any node publishes from now on, by key, and a node subscribes once', async () => {
+    const world = await World.of('ab');
+    world.internet.only = 'a';
+    const [first, pens] = [hearing(world), hearing(world, 'prices/pens')];
+    await world.pass(500);
+    world.node('b').publish(prices, { cents: 1 });
+    world.node('b').publish(subtopic(prices, 'pens'), { cents: 9 });
+    await world.pass(100);
+    const second = hearing(world);
+    await world.pass(100);
+    world.node('b').publish(prices, { cents: 2 });
+    await world.pass(100);
+    expect([first, second, pens].map(({ heard }) => heard.join(' '))).toEqual(['1,0 2,0', '2,0', '9,0']);
+    expect(world.service().inspect()['topics']).toBe(2);
+    for (const { end } of [first, second, pens]) end();
+    await world.pass(500);
+    expect(world.node('b').publish(prices, { cents: 3 })).toBe('no-route');
+  });
+
+  test('two subscriptions of one client get each value once, and end apart', async () => {
+    const world = await World.of();
+    const { heard, client } = hearing(world);
+    const also: number[] = [];
+    const end = client.subscribe<typeof prices>('prices', ({ cents }) => also.push(cents));
+    for (const cents of [1, 2]) {
+      await world.pass(100);
+      world.node('a').publish(prices, { cents });
+      await world.pass(100);
+      end();
+    }
+    expect([heard.join(' '), also]).toEqual(['1,0 2,0', [1]]);
+  });
+
+  test.each(['a', 'b'])('a stalled reader at node %s skips to the last value, and learns how many', async (node) => {
+    const world = await World.of('ab');
+    world.internet.only = 'a';
+    const { heard } = hearing(world);
+    await world.pass(200);
+    world.internet.only = node;
+    world.wire.cut();
+    await world.pass(1_000);
+    world.wire.stall();
+    for (let cents = 1; cents <= 500; cents += 1) {
+      world.node('a').publish(prices, { cents, pad: 'x'.repeat(10_000) });
+      await world.pass(5);
+    }
+    expect(world.wire.downBytes).toBeLessThan(node === 'a' ? 80_000 : 160_000);
+    world.wire.flow();
+    await world.pass(500);
+    expect(heard.at(-1)?.[0]).toBe(500);
+    expect(heard.length + heard.reduce((sum, [, missed]) => sum + missed, 0)).toBe(500);
+  });
+
+  test('after a cut a reader gets the last value once; after a lost node nobody knows what it has missed', async () => {
+    const world = await World.of('ab');
+    world.internet.only = 'b';
+    const { heard } = hearing(world);
+    const publish = (cents: number): Promise<void> => (world.node('a').publish(prices, { cents }), world.pass(5));
+    await world.pass(500);
+    world.wire.stall();
+    for (const cents of [1, 2, 3]) await publish(cents);
+    for (const _ of [1, 2]) {
+      world.wire.cut();
+      await world.pass(1_000);
+    }
+    world.internet.only = 'a';
+    world.crash('b');
+    await world.pass(5_000);
+    await publish(4);
+    await world.pass(100);
+    expect(heard.join(' ')).toBe('3,2 4,Infinity');
+  });
+});

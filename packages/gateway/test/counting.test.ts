@@ -1,0 +1,66 @@
+import { counts, kindOf } from '@actor/client/wire';
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import type { Wire } from './internet.ts';
+import { prices } from './room.ts';
+import { reading, World } from './world.ts';
+
+const steps = ['tell', 'burst', 'ask', 'expire', 'stream', 'abort', 'subscribe', 'publish', 'cut', 'stall'] as const;
+
+/**
+ * The counted frames of one direction, each at the place that the other side's count gives it. A frame that is sent again must land on itself.
+ * @param countOf - where the counted frames of a connection begin
+ */
+function placed(wires: readonly Wire[], side: 'up' | 'down', countOf: (wire: Wire) => number): readonly string[] {
+  const all: string[] = [];
+  for (const wire of wires) {
+    const counted = wire[side].filter((text) => counts(kindOf(JSON.parse(text))));
+    expect(countOf(wire)).toBeLessThanOrEqual(all.length);
+    for (const [at, text] of counted.entries()) expect((all[countOf(wire) + at] ??= text)).toBe(text);
+  }
+  return all;
+}
+
+const firstSeen = (texts: readonly string[]): number => JSON.parse(texts[0] ?? '{}').seen ?? 0;
+
+test('both sides count frames alike, whatever is sent and wherever it is cut', async () => {
+  const script = fc.array(fc.tuple(fc.constantFrom(...steps), fc.nat(60)), { minLength: 5, maxLength: 40 });
+  const property = fc.asyncProperty(script, async (all) => {
+    const world = await World.of('ab', { callsPerSecond: 50, resumeMs: 600_000 });
+    const { client, lobby } = world.client();
+    await world.settle(lobby.ask.me());
+    const [accepted, ends]: [string[], (() => void)[]] = [[], []];
+    const tell = (): unknown => lobby.tell.post(`${accepted.length}`) === 'accepted' && accepted.push(`${accepted.length}`);
+    const actions: Record<(typeof steps)[number], () => unknown> = {
+      tell,
+      burst: () => Array.from({ length: 60 }, tell),
+      ask: () => lobby.ask.me().catch(() => {}),
+      expire: () => lobby.ask.me(undefined, { timeoutMs: 15 }).catch(() => {}),
+      stream() {
+        const controller = new AbortController();
+        reading(lobby.stream.lines({ after: accepted.length }, { signal: controller.signal, aheadMax: 4 }));
+        ends.push(() => controller.abort());
+      },
+      abort: () => ends.shift()?.(),
+      subscribe: () => ends.push(client.subscribe('prices', () => {})),
+      publish: () => world.node('b').publish(prices, { cents: 1 }),
+      cut: () => world.wire.cut(),
+      stall: () => world.wire.stall(),
+    };
+    for (const [step, ms] of all) {
+      void actions[step]();
+      await world.pass(ms);
+    }
+    // At rest, one more connection makes both sides say their counts.
+    for (const ms of [10_000 + 20 * accepted.length, 1_000]) {
+      world.wire.cut();
+      await world.pass(ms);
+    }
+    const welcomed = world.internet.wires.filter(({ down }) => down[0]?.startsWith('{"welcome"'));
+    const up = placed(welcomed, 'up', (wire) => firstSeen(wire.down));
+    const down = placed(welcomed, 'down', (wire) => firstSeen(wire.up));
+    expect([firstSeen(world.wire.down), firstSeen(world.wire.up)]).toEqual([up.length, down.length]);
+    expect(world.texts).toEqual(accepted);
+  });
+  await fc.assert(property, { numRuns: Number(process.env['RUNS'] ?? 25), seed: Number(process.env['SEED'] ?? 1) });
+});
