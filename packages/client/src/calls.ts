@@ -1,128 +1,121 @@
-// What a ref of the client does: tell, ask, tell reliably, and read a stream.
+// What a ref of the client does: tell, ask, tell reliably, and read a stream. `place` names the actor and the message.
 
 import {
+  type ActorError,
   type AskOptions,
-  isActorError,
   type ReliableOptions,
   type SendResult,
   type StreamOptions,
 } from '@actor/core';
-import type { Target } from './outbox.ts';
-import { envelopeOf, request, type Retry, retrying } from './request.ts';
+import { request, type Retry, retrying } from './request.ts';
 import type { Session } from './session.ts';
 
-/** Which message of which actor. */
-export interface Place {
-  readonly session: Session;
-  readonly to: string;
-  readonly key: string | undefined;
-  readonly m: string;
-}
-
-const targetOf = ({ to, key, m }: Place, kind: Target['kind'], more?: object): Target => ({
-  address: `${to}.${m}`,
-  kind,
-  fields: { to, key, m, ...more },
-});
-
-export function tell(place: Place, payload: unknown): SendResult {
-  const { session } = place;
-  const target = targetOf(place, 'tell');
+export function tell(session: Session, place: object, payload: unknown): SendResult {
+  const reject = session.settings.onError;
   try {
     session.start();
+    session.outbox.add(['tell', place], payload, { reject });
+    return 'accepted';
   } catch (error) {
-    session.settings.onError(error);
-    return 'no-route';
+    // Back-pressure is no error.
+    if ((error as ActorError).retryable) return 'rejected';
+    reject(error);
+    return 'dropped';
   }
-  return session.outbox.asking.send(target, envelopeOf(target, payload));
 }
 
-export function ask(place: Place, payload: unknown, options?: AskOptions): Promise<unknown> {
-  const { session } = place;
+export function ask(
+  session: Session,
+  place: object,
+  payload: unknown,
+  options?: AskOptions,
+): Promise<unknown> {
   const timeoutMs = options?.timeoutMs ?? session.settings.askTimeoutMs;
-  const target = targetOf(place, 'ask', { ms: timeoutMs });
-  return request(session, target, payload, { ...options, timeoutMs }).done;
+  return request(session, ['ask', { ...place, ms: timeoutMs }], payload, { ...options, timeoutMs });
 }
 
-export async function reliableTell(place: Place, payload: unknown, options?: ReliableOptions): Promise<void> {
-  const { session } = place;
+export async function reliableTell(
+  session: Session,
+  place: object,
+  payload: unknown,
+  options: ReliableOptions = {},
+): Promise<unknown> {
   const { runtime } = session.settings;
-  const chance = (): string => runtime.random().toString(36);
-  const { key = chance() + chance(), timeoutMs = 60_000, signal } = options ?? {};
+  const { key = `${runtime.random()}${runtime.random()}`, timeoutMs = 60_000, signal } = options;
   const untilMs = runtime.monotonicMs() + timeoutMs;
   const retry = retrying(session, untilMs, signal);
-  const target = { ...targetOf(place, 'tell', { once: key, ms: timeoutMs }), isRepeatable: true };
-  let mayHaveRun = false;
-  for (let leftMs = timeoutMs; ; leftMs = Math.max(1, untilMs - runtime.monotonicMs())) {
+  for (let mayHaveRun = false; ;) {
+    const ms = Math.max(1, untilMs - runtime.monotonicMs());
     try {
-      return void (await request(session, target, payload, { timeoutMs: leftMs, signal }).done);
+      return await request(session, ['tell', { ...place, once: key, ms }], payload, {
+        timeoutMs: ms,
+        signal,
+      });
     } catch (error) {
-      if (!isActorError(error)) throw error;
-      mayHaveRun ||= error.outcome === 'unknown';
+      if (signal?.aborted) throw error;
       // An earlier try may have run, whatever became of the last one.
-      await retry(Object.assign(error, mayHaveRun && { outcome: 'unknown' }));
+      mayHaveRun ||= (error as ActorError).outcome === 'unknown';
+      await retry(Object.assign(error as ActorError, mayHaveRun && { outcome: 'unknown' }));
     }
   }
 }
 
 export function stream(
-  place: Place,
+  session: Session,
+  place: object,
   payload: unknown,
   options: StreamOptions<unknown> = {},
 ): AsyncIterableIterator<unknown> {
+  const { aheadMax = 16, timeoutMs = Infinity, signal, resume, resumeTimeoutMs = 60_000 } = options;
+  const nowMs = (): number => session.settings.runtime.monotonicMs();
   const over = new AbortController();
-  const values = read(place, payload, options, over);
+  const abort = (): void => over.abort();
+  async function* read(): AsyncGenerator<unknown, void> {
+    const untilMs = nowMs() + timeoutMs;
+    let last: unknown, retry: Retry | undefined;
+    signal?.addEventListener('abort', abort);
+    try {
+      while (!signal?.aborted) {
+        const [buffer, openedMs]: [unknown[], number] = [[], nowMs()];
+        let id: unknown,
+          failure: Error | undefined,
+          isOver: boolean | undefined,
+          wake: (() => void) | undefined;
+        const limits = { timeoutMs: Math.max(1, untilMs - openedMs), signal: over.signal };
+        void request(session, ['stream', { ...place, credit: aheadMax }], payload, limits, (value, of) => {
+          buffer.push(value);
+          id = of;
+          wake?.();
+        })
+          .catch((error: Error) => (failure = error))
+          .then(() => ((isOver = true), wake?.()));
+        for (let taken = 0; !over.signal.aborted && (!isOver || buffer.length > 0);) {
+          if (buffer.length === 0) await new Promise<void>((resolve) => (wake = resolve));
+          else {
+            // Half the window at a time, so that the handler never runs dry.
+            const half = Math.ceil(aheadMax / 2);
+            if (++taken % half === 0) session.outbox.credit(id, half);
+            retry = undefined;
+            yield (last = buffer.shift());
+          }
+        }
+        if (!failure || over.signal.aborted) break;
+        if (!resume) throw failure;
+        // One that has stood for a while was not opened in vain, though it gave no value.
+        if (!retry || nowMs() - openedMs > 10_000)
+          retry = retrying(session, Math.min(untilMs, nowMs() + resumeTimeoutMs), over.signal);
+        await retry(failure);
+        payload = resume(last);
+      }
+      if (signal?.aborted) throw signal.reason;
+    } finally {
+      signal?.removeEventListener('abort', abort);
+      abort();
+    }
+  }
+  const values = read();
   const end = values.return.bind(values);
   // A generator that waits for a value would end only after that value.
-  values.return = (value) => (over.abort(), end(value));
+  values.return = (value) => (abort(), end(value));
   return values;
-}
-
-async function* read(
-  place: Place,
-  payload: unknown,
-  { aheadMax = 16, timeoutMs = Infinity, signal, resume, resumeTimeoutMs = 60_000 }: StreamOptions<unknown>,
-  over: AbortController,
-): AsyncGenerator<unknown, void> {
-  const { session } = place;
-  const nowMs = (): number => session.settings.runtime.monotonicMs();
-  const untilMs = nowMs() + timeoutMs;
-  const target = targetOf(place, 'stream', { credit: aheadMax });
-  const abort = (): void => over.abort();
-  let last: unknown, retry: Retry | undefined;
-  signal?.addEventListener('abort', abort);
-  try {
-    while (!over.signal.aborted && !signal?.aborted) {
-      const buffer: unknown[] = [];
-      const openedMs = nowMs();
-      let wake: (() => void) | undefined, failure: unknown;
-      let [isOpen, taken] = [true, 0];
-      const limits = { timeoutMs: Math.max(1, untilMs - openedMs), signal: over.signal };
-      const call = request(session, target, payload, limits, (value) => (buffer.push(value), wake?.()));
-      void call.done.catch((error: unknown) => (failure = error)).then(() => ((isOpen = false), wake?.()));
-      while (!over.signal.aborted && (isOpen || buffer.length > 0)) {
-        if (buffer.length === 0) await new Promise<void>((resolve) => (wake = resolve));
-        else {
-          // Half the window at a time, so that the handler never runs dry.
-          if (2 * ++taken >= aheadMax) {
-            call.grant(taken);
-            taken = 0;
-          }
-          retry = undefined;
-          yield (last = buffer.shift());
-        }
-      }
-      if (failure === undefined || over.signal.aborted) break;
-      if (!resume) throw failure as Error;
-      // One that has stood for a while was not opened in vain, though it gave no value.
-      if (!retry || nowMs() - openedMs > 10_000)
-        retry = retrying(session, Math.min(untilMs, nowMs() + resumeTimeoutMs), over.signal);
-      await retry(failure);
-      payload = resume(last);
-    }
-    if (signal?.aborted) throw signal.reason;
-  } finally {
-    signal?.removeEventListener('abort', abort);
-    abort();
-  }
 }

@@ -13,7 +13,7 @@ import {
   type Topic,
   type Unsubscribe,
 } from '@actor/core';
-import { ask, type Place, reliableTell, stream, tell } from './calls.ts';
+import { ask, reliableTell, stream, tell } from './calls.ts';
 import { type ClientOptions, settingsOf } from './options.ts';
 import { type ClientStatus, Session } from './session.ts';
 import { subscribe } from './subscription.ts';
@@ -83,15 +83,17 @@ export function connect(options: ClientOptions): Client {
       return session.status;
     },
     ref<P extends Protocol>(to: string, key?: string) {
-      const table = <O>(call: (place: Place, payload: unknown, options?: O) => unknown): object =>
+      const table = <O>(
+        call: (session: Session, place: object, payload: unknown, options?: O) => unknown,
+      ): object =>
         new Proxy(
           {},
           {
             // No message has these names, and `await` or a logger looks for them.
             get: (plain, m) =>
-              typeof m === 'symbol' || m === 'then' || m in plain
+              typeof m === 'symbol' || /^(then|toJSON)$/.test(m) || m in plain
                 ? (Reflect.get(plain, m) as unknown)
-                : (payload: unknown, options?: O) => call({ session, to, key, m }, payload, options),
+                : (payload: unknown, options?: O) => call(session, { to, key, m }, payload, options),
           },
         );
       return {

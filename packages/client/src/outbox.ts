@@ -1,194 +1,170 @@
-// The line to the gateway: counted frames wait here until the gateway has seen them. A call that was never sent outlives its session, and so
-// does one that does no harm when it is repeated.
+// The calls of a client: each waits here until the gateway has seen it, and stays open until its last frame. A call that was never sent
+// outlives its session, and so does one that does no harm when it is repeated.
 
-import { ActorError } from '@actor/core';
-import { Asking, type AskingLine, type Envelope, type OpenRequest } from '@actor/core/plugin';
+import { ActorError, type Outcome } from '@actor/core';
 import { type Welcome, weightOf } from './wire/frames.ts';
 import { toWire } from './wire/values.ts';
 
-/** A call without its payload. */
-export interface Target {
-  readonly address: string;
-  readonly kind: 'ask' | 'tell' | 'stream' | 'subscribe';
-  /** The other fields of its frame. */
-  readonly fields: object;
-  /** The next session gets it again, in its place. */
-  readonly isRepeatable?: boolean;
+/** The first key of a frame, and its other fields but the payload. */
+export type Head = readonly [kind: 'ask' | 'tell' | 'stream' | 'subscribe', fields: object];
+
+/** Who waits for a call. */
+export interface Sink {
+  readonly resolve?: (value: unknown) => void;
+  readonly reject: (error: unknown) => void;
+  readonly next?: ((value: unknown) => void) | undefined;
 }
 
 interface Entry {
   readonly text: string;
   /** Undefined for credit and cancel, which mean nothing to another session. */
-  readonly target?: Target;
-  readonly request?: OpenRequest<Target> | undefined;
-  isSent?: boolean;
-}
-
-export interface OutboxOptions {
-  readonly send: (text: string) => void;
-  readonly onError: (error: unknown) => void;
+  readonly sink?: Sink;
+  /** Null for a plain tell. */
+  readonly id?: number | null;
+  /** The next session gets it again, in its place. */
+  readonly repeats?: boolean;
+  /** In this session. */
+  sent?: boolean;
+  /** `unknown` once it was sent, in whichever session. */
+  outcome?: Outcome;
 }
 
 const queueMaxBytes = 1_048_576;
 
-export class Outbox implements AskingLine<Target> {
-  // Whoever calls is told why a message does not leave.
-  readonly asking: Asking<Target> = new Asking(this, { discard() {}, logger: { warn() {} } });
+export class Outbox {
   /** No further call is sent, until the session ends. */
   isHeld = false;
-  readonly #options: OutboxOptions;
+  readonly #send: (text: string) => void;
   /** What the gateway has not seen. The first `#sent` went out on this connection. */
   #queue: Entry[] = [];
-  /** The requests that were sent in this session and are open, in their order. */
-  readonly #open = new Map<number, Entry>();
+  /** Calls with a number, in their order. */
+  readonly #open = new Map<unknown, Entry>();
+  #lastId = 0;
   #sent = 0;
   #seen = 0;
-  #queueBytes = 0;
-  #sentBytes = 0;
+  #bytes = 0;
   /** Undefined without a connection. */
   #limits: Welcome | undefined;
 
-  constructor(options: OutboxOptions) {
-    this.#options = options;
-  }
-
-  get hasRoom(): boolean {
-    return this.#queueBytes < queueMaxBytes;
+  constructor(send: (text: string) => void) {
+    this.#send = send;
   }
 
   /** The end of the session would lose no tell and no answer. */
   get isSettled(): boolean {
-    const isWaiting = ({ target }: Entry): boolean => target?.kind === 'ask' || target?.kind === 'tell';
-    const unseen = this.#queue.filter(({ isSent }) => isSent || !this.isHeld);
-    return ![...unseen, ...this.#open.values()].some(isWaiting);
+    const waits = ({ sink, sent }: Entry): unknown => sink && !sink.next && (sent || !this.isHeld);
+    return ![...this.#queue, ...this.#open.values()].some(waits);
   }
 
-  queueFull(): ActorError {
-    return new ActorError('ACTOR_SEND_QUEUE_FULL', 'Too much waits for the gateway.');
-  }
-
-  message(target: Target, { payload }: Envelope, request: OpenRequest<Target> | undefined): void {
+  /**
+   * Returns the number of the call: a sink without `resolve` is that of a plain tell, which has none.
+   * @throws {@link ActorError} ACTOR_SEND_QUEUE_FULL, ACTOR_NOT_SERIALIZABLE, ACTOR_FRAME_TOO_LARGE
+   */
+  add([kind, fields]: Head, payload: unknown, sink: Sink): number | null {
+    if (this.#bytes >= queueMaxBytes) throw new ActorError('ACTOR_SEND_QUEUE_FULL', 'Too much waits.');
+    const id = sink.resolve ? ++this.#lastId : null;
     let text: string;
     try {
-      const p = payload === undefined ? undefined : toWire(payload);
-      text = JSON.stringify({ [target.kind]: request?.id ?? null, ...target.fields, p });
+      text = JSON.stringify({ [kind]: id, ...fields, p: payload === undefined ? payload : toWire(payload) });
     } catch (cause) {
-      const why = `Can't send ${target.address}: ${String(cause)}.`;
-      throw this.#told(new ActorError('ACTOR_NOT_SERIALIZABLE', why, { cause }), request);
+      throw new ActorError('ACTOR_NOT_SERIALIZABLE', `Can't send the payload: ${String(cause)}.`, { cause });
     }
-    const tooLarge = this.#tooLarge(text, target);
-    if (tooLarge) throw this.#told(tooLarge, request);
-    this.#add({ text, target, request });
+    this.#checkSize(text);
+    const entry = { text, sink, id, repeats: kind === 'subscribe' || 'once' in fields };
+    if (id) this.#open.set(id, entry);
+    this.#push(entry);
+    return id;
   }
 
-  credit(id: number, added: number): void {
-    this.#add({ text: `{"credit":${id},"n":${added}}` });
+  /** Undefined when the call is over. With `isLast`, it is from now on. */
+  sink(id: unknown, isLast?: boolean): Sink | undefined {
+    const sink = this.#open.get(id)?.sink;
+    if (isLast) this.#open.delete(id);
+    return sink;
   }
 
-  takeBack(request: OpenRequest<Target>): boolean {
-    const at = this.#queue.findIndex((entry) => entry.request === request && !entry.isSent);
-    if (at >= 0) this.#remove(at);
-    return at >= 0;
+  credit(id: unknown, n: number): void {
+    if (this.#open.has(id)) this.#push({ text: JSON.stringify({ credit: id, n }) });
   }
 
-  cancel(id: number): void {
-    this.closed(id);
-    this.#add({ text: `{"cancel":${id}}` });
-  }
-
-  /** The request has had its last frame. */
-  closed(id: number): void {
+  /** Gives a call up. Returns whether it may have run. */
+  cancel(id: unknown): Outcome {
+    const entry = this.#open.get(id);
     this.#open.delete(id);
+    if (entry?.sent) this.#push({ text: JSON.stringify({ cancel: id }) });
+    else if (entry) this.#remove(this.#queue.indexOf(entry));
+    return entry?.outcome ?? 'none';
   }
 
   seen(count: number): void {
-    for (; this.#seen < count && this.#queue[0]?.isSent; this.#seen += 1) {
-      const bytes = this.#remove(0);
-      if (this.#sent === 0) continue;
-      this.#sent -= 1;
-      this.#sentBytes -= bytes;
-    }
+    for (; this.#seen < count && this.#queue[0]?.sent; this.#seen += 1) this.#remove(0);
     this.#pump();
   }
 
   /** With the welcome of a connection; without one when that has ended. */
   connected(welcome?: Welcome): void {
     this.#limits = welcome;
-    this.#sent = this.#sentBytes = 0;
+    this.#sent = 0;
     this.seen(welcome?.seen ?? 0);
   }
 
   /** The session has ended. What may have run fails; with `isFinal`, everything does. */
-  end(error: (outcome: 'none' | 'unknown') => ActorError, isFinal?: boolean): void {
-    const all = [...this.#open.values(), ...this.#queue.filter((one) => !(one.isSent && one.request))];
-    this.#open.clear();
+  end(error: (outcome: Outcome) => ActorError, isFinal?: boolean): void {
+    const all = [...this.#open.values()].filter(({ sent }) => sent);
+    for (const entry of this.#queue) if (entry.sink && !(entry.id && entry.sent)) all.push(entry);
     this.#queue = [];
-    this.#queueBytes = this.#seen = 0;
+    this.#bytes = this.#seen = 0;
     this.isHeld = false;
     this.connected();
-    const failed = all.filter(({ text, target, request, isSent }) => {
-      const goesOn = !isFinal && (!isSent || target?.isRepeatable);
-      if (target && goesOn) this.#add({ text, target, request });
-      return target && !goesOn;
-    });
-    for (const entry of failed) {
-      const hasLeft = entry.request ? entry.request.sink.stage !== 'queued' : entry.isSent;
-      this.#fail(entry, error(hasLeft ? 'unknown' : 'none'));
+    for (const entry of all) {
+      const fails = isFinal || (entry.sent && !entry.repeats);
+      entry.sent = false;
+      if (fails) this.#fail(entry, error(entry.outcome ?? 'none'));
+      else this.#push(entry);
     }
   }
 
-  #add(entry: Entry): void {
+  #push(entry: Entry): void {
     this.#queue.push(entry);
-    this.#queueBytes += weightOf(entry.text);
+    this.#bytes += weightOf(entry.text);
     this.#pump();
   }
 
-  /** Returns the weight of the entry. */
-  #remove(at: number): number {
-    const bytes = weightOf((this.#queue.splice(at, 1)[0] as Entry).text);
-    this.#queueBytes -= bytes;
-    return bytes;
+  #remove(at: number): void {
+    this.#bytes -= weightOf((this.#queue.splice(at, 1)[0] as Entry).text);
+    if (at < this.#sent) this.#sent -= 1;
   }
 
   #pump(): void {
-    for (let entry; (entry = this.#queue[this.#sent]);) {
-      const { text, target, request, isSent } = entry;
-      if (this.#sentBytes >= (this.#limits?.windowBytes ?? 0) || (this.isHeld && target && !isSent)) return;
-      const tooLarge = target && !isSent && this.#tooLarge(text, target);
-      if (tooLarge) {
-        this.#remove(this.#sent);
-        this.#fail(entry, tooLarge);
-        continue;
+    let room = this.#limits?.windowBytes ?? 0;
+    for (let at = 0, entry; room > 0 && (entry = this.#queue[at]); at += 1) {
+      if (at === this.#sent) {
+        if (this.isHeld && entry.sink && !entry.sent) return;
+        try {
+          if (!entry.sent) this.#checkSize(entry.text);
+        } catch (error) {
+          this.#remove(at--);
+          this.#fail(entry, error);
+          continue;
+        }
+        entry.sent = true;
+        entry.outcome = 'unknown';
+        this.#sent += 1;
+        this.#send(entry.text);
       }
-      if (request && !isSent) {
-        request.sink.stage = 'sent';
-        this.#open.set(request.id, entry);
-      }
-      entry.isSent = true;
-      this.#sent += 1;
-      this.#sentBytes += weightOf(text);
-      this.#options.send(text);
+      room -= weightOf(entry.text);
     }
   }
 
   /** Sent, such a frame would break each new connection. */
-  #tooLarge(text: string, { address }: Target): ActorError | false {
+  #checkSize(text: string): void {
     const max = this.#limits?.frameMaxBytes ?? Infinity;
-    return (
-      3 * text.length > max &&
-      new TextEncoder().encode(text).length > max &&
-      new ActorError('ACTOR_FRAME_TOO_LARGE', `Can't send ${address}: it has more than ${max} bytes.`)
-    );
+    if (3 * text.length > max && new TextEncoder().encode(text).length > max)
+      throw new ActorError('ACTOR_FRAME_TOO_LARGE', `The message has more than ${max} bytes.`);
   }
 
-  #fail({ request }: Entry, error: ActorError): void {
-    if (request) this.asking.rejected(request.id, error);
-    else this.#options.onError(error);
-  }
-
-  /** A plain tell has nobody who waits for its error. */
-  #told(error: ActorError, request: unknown): ActorError {
-    if (!request) this.#options.onError(error);
-    return error;
+  #fail({ id, sink }: Entry, error: unknown): void {
+    this.#open.delete(id);
+    sink?.reject(error);
   }
 }

@@ -25,7 +25,7 @@ const unseenMaxBytes = 16_384;
 const lost = (outcome: Outcome): ActorError =>
   new ActorError('ACTOR_LINK_LOST', 'The session with the gateway was lost.', { outcome });
 
-export const closed = (outcome: Outcome): ActorError =>
+const closed = (outcome: Outcome): ActorError =>
   new ActorError('ACTOR_NODE_STOPPED', 'The client is closed.', { outcome });
 
 export class Session {
@@ -47,7 +47,8 @@ export class Session {
   #close: (() => void) | undefined;
 
   constructor(settings: Settings) {
-    const onError = (error: unknown): void => guarded(() => settings.onError(error));
+    // Later, so that it may call the client, whatever that is doing now.
+    const onError = (error: unknown): void => void Promise.resolve(error).then(settings.onError);
     this.settings = { ...settings, onError };
     this.#connection = new Connection(this.settings, {
       opened: (token) => this.#say({ hello: 1, token, session: this.id, seen: this.#received }),
@@ -60,12 +61,11 @@ export class Session {
         this.#turn('connecting');
       },
     });
-    const send = (text: string): void => {
+    this.outbox = new Outbox((text) => {
       this.#isAwaiting = true;
       this.#connection.send(text);
       this.#connection.expect(answerMs);
-    };
-    this.outbox = new Outbox({ send, onError });
+    });
   }
 
   /** @throws {@link ActorError} when the client is closed, or its options lead nowhere. */
@@ -76,10 +76,12 @@ export class Session {
     this.#turn('connecting');
   }
 
-  /** A call has been given up. One that has expired without a sign of the gateway may have met a dead socket. */
-  withdrawn(isExpired: boolean): void {
+  /** Gives a call up. One that has expired without a sign of the gateway may have met a dead socket. */
+  cancel(id: unknown, isExpired?: boolean): Outcome {
     if (isExpired && this.#isAwaiting) this.#connection.expect(answerMs / 10);
+    const outcome = this.outbox.cancel(id);
     this.#proceed();
+    return outcome;
   }
 
   close(): Promise<void> {
@@ -112,24 +114,28 @@ export class Session {
       this.#unseenBytes = 0;
       this.#say({ seen: this.#received });
     }
-    this.#take(kind, frame);
+    const id = Reflect.get(frame, kind) as number;
+    try {
+      this.#take(kind, id, frame);
+    } catch (cause) {
+      // A newer gateway has sent a tag that this client doesn't know. That costs one call.
+      this.outbox.sink(id)?.reject(new ActorError('ACTOR_BAD_FRAME', String(cause), { outcome: 'unknown' }));
+      this.outbox.cancel(id);
+    }
     this.#proceed();
   }
 
-  #take(kind: string, frame: Frame): void {
+  #take(kind: string, id: number, frame: Frame): void {
     const { outbox } = this;
-    const id = Reflect.get(frame, kind) as number;
-    if (/^(value|end|error)$/.test(kind)) outbox.closed(id);
+    const value = kind === 'news' ? undefined : fromWire(kind === 'error' ? frame.details : frame.p);
     switch (kind) {
       case 'value':
-      case 'item':
-        return outbox.asking.answer(id, kind === 'value', () => valueOf(frame.p));
       case 'end':
-        return outbox.asking.ended(id);
+        return outbox.sink(id, true)?.resolve?.(value);
+      case 'item':
+        return outbox.sink(id)?.next?.(value);
       case 'error':
-        return id === null
-          ? this.settings.onError(errorOf(frame))
-          : outbox.asking.rejected(id, errorOf(frame));
+        return (id ? outbox.sink(id, true)?.reject : this.settings.onError)?.(errorOf(frame, value));
       case 'news':
         for (const listener of this.newsListeners) guarded(() => listener(frame.news, frame.n, frame.p));
         return;
@@ -196,17 +202,9 @@ export class Session {
   }
 }
 
-export function valueOf(json: unknown): unknown {
-  try {
-    return fromWire(json);
-  } catch (cause) {
-    throw new ActorError('ACTOR_BAD_FRAME', `Can't read ${String(cause)}.`, { cause });
-  }
-}
-
-function errorOf({ code, message, outcome, retryable, refusal, details }: Failure): ActorError {
+function errorOf({ code, message, outcome, retryable, refusal }: Failure, details?: unknown): ActorError {
   return new ActorError(code as ActorErrorCode, message ?? `${code}${refusal ? `: ${refusal}` : ''}`, {
-    ...{ outcome, retryable, details: valueOf(details) as ActorError['details'] },
+    ...{ outcome, retryable, details: details as ActorError['details'] },
     refusal: refusal === undefined ? undefined : { protocol: '', name: refusal },
   });
 }

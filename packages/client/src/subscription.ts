@@ -2,7 +2,8 @@
 // the stream, and their numbers say what was missed.
 
 import { request, retrying } from './request.ts';
-import { type NewsListener, type Session, valueOf } from './session.ts';
+import type { NewsListener, Session } from './session.ts';
+import { fromWire } from './wire/values.ts';
 
 export function subscribe(
   session: Session,
@@ -12,7 +13,6 @@ export function subscribe(
 ): () => void {
   const over = new AbortController();
   const { signal } = over;
-  const target = { address: topic, kind: 'subscribe', fields: { to: topic }, isRepeatable: true } as const;
   let last = Infinity;
   let takenBy: string | undefined;
   let gap = 0;
@@ -28,10 +28,13 @@ export function subscribe(
     if (name !== topic || takenBy !== session.id || n <= last || signal.aborted) return;
     const missed = gap + n - last - 1;
     [last, gap] = [n, 0];
-    listener(valueOf(json), missed);
+    listener(fromWire(json), missed);
   };
   const follow = async (): Promise<void> => {
-    for (;;) await request(session, target, undefined, { signal }, begin).done.catch((error) => retry(error));
+    for (;;)
+      await request(session, ['subscribe', { to: topic }], undefined, { signal }, begin).catch((error) =>
+        retry(error),
+      );
   };
   session.newsListeners.add(hear);
   void follow().catch((error: unknown) => {

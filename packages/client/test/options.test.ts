@@ -33,17 +33,23 @@ test.each([
   await client.close();
 });
 
-test.each(['/actors', 'localhost:8080/actors'])('outside a page, the first call says that %s is no URL', async (url) => {
-  const client = connect({ url, WebSocket: socketClass().Socket });
-  const errors: unknown[] = [];
-  client.subscribe('prices', () => {}, { onError: (error) => errors.push(error) });
-  await vi.waitFor(() => expect(String(errors)).toContain('url must begin with http'));
-});
+test.each(['/actors', 'localhost:8080/actors'])(
+  'outside a page, the first call says that %s is no URL',
+  async (url) => {
+    const client = connect({ url, WebSocket: socketClass().Socket });
+    const errors: unknown[] = [];
+    client.subscribe('prices', () => {}, { onError: (error) => errors.push(error) });
+    await vi.waitFor(() => expect(String(errors)).toContain('url must begin with http'));
+  },
+);
 
 test('without a WebSocket, the first call says where to get one', async () => {
   vi.stubGlobal('WebSocket', undefined);
   const errors: unknown[] = [];
-  connect({ url: 'http://localhost/actors', onError: (error) => errors.push(error) }).subscribe('prices', () => {});
+  connect({ url: 'http://localhost/actors', onError: (error) => errors.push(error) }).subscribe(
+    'prices',
+    () => {},
+  );
   await vi.waitFor(() => expect(String(errors)).toContain('package ws'));
 });
 
@@ -54,6 +60,11 @@ test('a missing URL and an unknown option are refused at once', () => {
 
 test('a ref can be awaited, logged and serialised without sending anything', async () => {
   const client = connect({ url: '/actors' });
-  const { ask } = client.ref('room');
-  expect([await ask, String(ask), JSON.stringify(ask), client.status]).toEqual([ask, '[object Object]', '{}', 'idle']);
+  const ask: { toString(): string } = client.ref('room').ask;
+  expect([await Promise.resolve(ask), ask.toString(), JSON.stringify(ask), client.status]).toEqual([
+    ask,
+    '[object Object]',
+    '{}',
+    'idle',
+  ]);
 });

@@ -23,21 +23,23 @@ test('an instance travels as its fields, or as what its toJSON says', () => {
   class Price {
     cents = 5;
   }
-  expect(toWire([new Price(), new URL('https://shop.example')])).toEqual([{ cents: 5 }, 'https://shop.example/']);
+  expect(toWire([new Price(), new URL('https://shop.example')])).toEqual([
+    { cents: 5 },
+    'https://shop.example/',
+  ]);
 });
 
-const circle: unknown[] = [];
-circle.push(circle);
+const circle = Object.defineProperty({}, 'self', { enumerable: true, get: (): unknown => circle });
 
 test.each([
-  [() => {}, 'Function'],
-  [Promise.resolve(), 'Promise'],
-  [new Error('secret'), 'Error'],
-  [/x/, 'RegExp'],
-  [new Blob([]), 'Blob'],
-  [new Float32Array(1), 'Float32Array'],
-  [circle, 'too deep'],
-])('%o is refused, and does not arrive empty', (value, why) => {
+  ['Function', () => {}],
+  ['Promise', Promise.resolve()],
+  ['Error', new Error('secret')],
+  ['RegExp', /x/],
+  ['Blob', new Blob([])],
+  ['Float32Array', new Float32Array(1)],
+  ['too deep', { circle }],
+])('%s: it is refused, and does not arrive empty', (why, value) => {
   expect(() => toWire({ value })).toThrow(why);
 });
 

@@ -124,7 +124,9 @@ const table: Readonly<Record<ActorErrorCode, Row>> = {
 };
 
 /** Every code, for tools that check tables and documentation against each other. */
-export const actorErrorCodes: readonly ActorErrorCode[] = Object.keys(table) as ActorErrorCode[];
+export const actorErrorCodes: readonly ActorErrorCode[] = /* @__PURE__ */ Object.keys(
+  table,
+) as ActorErrorCode[];
 
 /** True for a code of this version: another one may know others. */
 export function isActorErrorCode(code: unknown): code is ActorErrorCode {

@@ -44,7 +44,11 @@ describe('what is not exposed', () => {
     ['a regular expression', '"m":"echo","p":[{"$regexp":["(a+)+$",""]}]', 'the tag $regexp'],
     ['the key __proto__', '"m":"echo","p":{"a":{"__proto__":{"admin":true}}}', 'the key __proto__'],
     ['the same behind a tag', '"m":"echo","p":{"$object":{"__proto__":{"admin":true}}}', 'the key __proto__'],
-    ['a prototype of a constructor', '"m":"echo","p":{"constructor":{"prototype":{"admin":1}}}', 'the key constructor'],
+    [
+      'a prototype of a constructor',
+      '"m":"echo","p":{"constructor":{"prototype":{"admin":1}}}',
+      'the key constructor',
+    ],
     ['deep nesting', `"m":"echo","p":${nested(30_000)}`, 'more than 32 levels'],
   ])('%s is refused with its reason, and the session goes on', async (_, fields, why) => {
     const world = await World.of();
@@ -55,16 +59,23 @@ describe('what is not exposed', () => {
     expect(eve.frames('value')).toMatchObject([{ value: 2 }]);
   });
 
-  test.each(['', 'null', '[]', '{', '{"ask":"1"}', '{"ask":null}', '{"stream":-1}', '{"seen":1}', '{"seen":"0"}'])(
-    'the frame %j ends its session',
-    async (text) => {
-      const world = await World.of();
-      const eve = await world.raw();
-      await eve.say(text);
-      expect(eve.frames('refused')).toMatchObject([{ code: 'ACTOR_BAD_FRAME', retryable: false }]);
-      expect(world.service().inspect()['sessions']).toBe(0);
-    },
-  );
+  test.each([
+    '',
+    'null',
+    '[]',
+    '{',
+    '{"ask":"1"}',
+    '{"ask":null}',
+    '{"stream":-1}',
+    '{"seen":1}',
+    '{"seen":"0"}',
+  ])('the frame %j ends its session', async (text) => {
+    const world = await World.of();
+    const eve = await world.raw();
+    await eve.say(text);
+    expect(eve.frames('refused')).toMatchObject([{ code: 'ACTOR_BAD_FRAME', retryable: false }]);
+    expect(world.service().inspect()['sessions']).toBe(0);
+  });
 
   test('a client sets no header, and no second call takes the number of an open one', async () => {
     const world = await World.of();
@@ -81,7 +92,10 @@ describe('what is not exposed', () => {
     const room = client.ref<typeof Room>('room', 'private');
     room.tell.post('hi');
     client.subscribe('prices/private', () => {});
-    expect(await world.failure(room.ask.say('hi'))).toMatchObject({ code: 'ACTOR_FORBIDDEN', retryable: false });
+    expect(await world.failure(room.ask.say('hi'))).toMatchObject({
+      code: 'ACTOR_FORBIDDEN',
+      retryable: false,
+    });
     await world.pass(50);
     expect(world.errors).toMatchObject([{ code: 'ACTOR_FORBIDDEN' }, { code: 'ACTOR_FORBIDDEN' }]);
     expect(world.texts).toEqual([]);
@@ -98,7 +112,10 @@ describe('what is not exposed', () => {
     await eve.say({ subscribe: 1, to: 'prices' });
     await world.pass(5_000);
     expect(eve.frames('error')).toMatchObject([{ code: 'ACTOR_REMOTE', outcome: 'none', retryable: true }]);
-    expect([world.log, eve.wire.down.join().includes('secret')]).toEqual([['allow() of "prices" failed'], false]);
+    expect([world.log, eve.wire.down.join().includes('secret')]).toEqual([
+      ['allow() of "prices" failed'],
+      false,
+    ]);
   });
 });
 
@@ -109,7 +126,10 @@ describe('what goes out', () => {
     await eve.say({ ask: 1, to: 'room', m: 'me' }, { subscribe: 2, to: 'prices' });
     world.node('a').publish(prices, { cents: 1, passwordHash: 'x' } as never);
     await world.pass(100);
-    expect([...eve.frames('value'), ...eve.frames('news')].map(({ p }) => p)).toEqual([{ name: 'eve' }, { cents: 1 }]);
+    expect([...eve.frames('value'), ...eve.frames('news')].map(({ p }) => p)).toEqual([
+      { name: 'eve' },
+      { cents: 1 },
+    ]);
   });
 
   test('an answer without a schema goes out whole, and the log says so once', async () => {
@@ -148,9 +168,12 @@ describe('what goes out', () => {
 describe('users', () => {
   test('a refused token fails what waits, and the next call tries the next token', async () => {
     const world = await World.of();
-    let token: string | undefined;
+    let token: string | undefined = undefined;
     const { client, lobby } = world.client({ token: () => token });
-    expect(await world.failure(lobby.ask.say('hi'))).toMatchObject({ code: 'ACTOR_UNAUTHENTICATED', outcome: 'none' });
+    expect(await world.failure(lobby.ask.say('hi'))).toMatchObject({
+      code: 'ACTOR_UNAUTHENTICATED',
+      outcome: 'none',
+    });
     await world.pass(60_000);
     expect([client.status, world.internet.wires.length]).toEqual(['refused', 1]);
     token = 'ada';
@@ -189,19 +212,25 @@ describe('users', () => {
     expect(ada.wire.isOpen).toBe(true);
   });
 
-  test.each(['elsewhere.test:1.x', 'memory://b.test:1/room', '', '.'])('the session %j gives a new one', async (session) => {
-    const world = await World.of('ab');
-    const { sent } = world.node('a').system.stats();
-    const eve = await world.raw({ hello: 1, token: 'eve', session, seen: 0 });
-    expect(eve.session).toMatch(/^[\w-]{12}\.[\w-]{22}$/);
-    expect(world.node('a').system.stats().sent).toBe(sent);
-  });
+  test.each(['elsewhere.test:1.x', 'memory://b.test:1/room', '', '.'])(
+    'the session %j gives a new one',
+    async (session) => {
+      const world = await World.of('ab');
+      const { sent } = world.node('a').system.stats();
+      const eve = await world.raw({ hello: 1, token: 'eve', session, seen: 0 });
+      expect(eve.session).toMatch(/^[\w-]{12}\.[\w-]{22}$/);
+      expect(world.node('a').system.stats().sent).toBe(sent);
+    },
+  );
 
   test.each(['a token', 'cookies'])('%s that expire are renewed, and the stream stays', async (how) => {
     const world = await World.of();
     const fresh = (): string => `ada:${made.runtime.wallMs() + 100_000}`;
     const cookies = () => ({ origin: 'http://shop.test', host: 'shop.test', cookie: `token=${fresh()}` });
-    const made = how === 'cookies' ? world.client({ token: undefined }, cookies) : world.client({ token: () => fresh() });
+    const made =
+      how === 'cookies'
+        ? world.client({ token: undefined }, cookies)
+        : world.client({ token: () => fresh() });
     const lines = reading(made.lobby.stream.lines({ after: 0 }));
     await world.pass(400_000);
     await world.settle(made.lobby.ask.say('hi'));
@@ -240,14 +269,19 @@ describe('users', () => {
     expect(lines.isOver).toBe(false);
     world.allows = () => false;
     await world.pass(61_000);
-    expect([lines.error, ...world.errors]).toMatchObject([{ code: 'ACTOR_FORBIDDEN' }, { code: 'ACTOR_FORBIDDEN' }]);
+    expect([lines.error, ...world.errors]).toMatchObject([
+      { code: 'ACTOR_FORBIDDEN' },
+      { code: 'ACTOR_FORBIDDEN' },
+    ]);
     expect(world.service().inspect()).toMatchObject({ calls: 0, topics: 0 });
     expect(world.stage.signals[0]?.aborted).toBe(true);
   });
 
   test('end(subject) ends its sessions on every node, also one that is being authenticated', async () => {
     const world = await World.of('abc');
-    const streams = ['ada', 'ada', 'ada', 'bob'].map((token) => reading(world.client({ token }).lobby.stream.lines({ after: 0 })));
+    const streams = ['ada', 'ada', 'ada', 'bob'].map((token) =>
+      reading(world.client({ token }).lobby.stream.lines({ after: 0 })),
+    );
     await world.pass(200);
     world.authenticate = () => world.stage.pause(1_000).then(() => ({ subject: 'ada' }));
     const late = await world.raw();
@@ -262,14 +296,22 @@ describe('mistakes of the program', () => {
   const authenticate = (): undefined => undefined;
   const to = (): undefined => undefined;
 
-  test.each(['shop.example', '*', 'https://*.shop.example', 'https://shop.example/app', 'localhost:3000', 'null'])(
-    'the origin %s is refused',
-    (origin) => expect(() => gateway({ authenticate, origins: [origin] })).toThrow('an origin with its scheme'),
+  test.each([
+    'shop.example',
+    '*',
+    'https://*.shop.example',
+    'https://shop.example/app',
+    'localhost:3000',
+    'null',
+  ])('the origin %s is refused', (origin) =>
+    expect(() => gateway({ authenticate, origins: [origin] })).toThrow('an origin with its scheme'),
   );
 
   test('expose() says what is wrong', () => {
     const web = gateway({ authenticate }).expose(prices, { allow: () => true });
-    expect(() => web.expose(Room, { messages: ['shout' as never], to })).toThrow(/messages\[0\] must be 'say'/);
+    expect(() => web.expose(Room, { messages: ['shout' as never], to })).toThrow(
+      /messages\[0\] must be 'say'/,
+    );
     expect(() => web.expose(Room, { messages: ['say'] } as never)).toThrow('to is missing');
     expect(() => web.expose(roomOf({} as never) as never, { messages: [], to })).toThrow('give its protocol');
     expect(() => web.expose(prices, { allow: () => true })).toThrow('exposed already');

@@ -17,13 +17,18 @@ describe('calls', () => {
     await world.settle(client.close());
     expect(statuses).toEqual(['connecting', 'open', 'closed']);
     expect(await world.failure(lobby.ask.say('hi'))).toMatchObject({ code: 'ACTOR_NODE_STOPPED' });
-    expect(lobby.tell.post('hi')).toBe('no-route');
+    expect(lobby.tell.post('hi')).toBe('dropped');
   });
 
   test('dates, maps, sets, bytes and bigints travel as what they are, between nodes too', async () => {
     const world = await World.of('ab');
     world.internet.only = 'b';
-    const value = { at: new Date(5), map: new Map([[1n, new Set(['x'])]]), bytes: Uint8Array.of(1, 2), odd: { $date: 1 } };
+    const value = {
+      at: new Date(5),
+      map: new Map([[1n, new Set(['x'])]]),
+      bytes: Uint8Array.of(1, 2),
+      odd: { $date: 1 },
+    };
     const echoed = (await world.settle(world.client().lobby.ask.echo(value))) as typeof value;
     expect({ ...echoed, bytes: [...echoed.bytes] }).toEqual({ ...value, bytes: [1, 2] });
   });
@@ -62,7 +67,11 @@ describe('calls', () => {
     const { lobby } = world.client();
     const streams = [0, 1, 2].map(() => reading(lobby.stream.lines({ after: 0 })));
     await world.pass(200);
-    expect(streams.map(({ error }) => error)).toMatchObject([undefined, undefined, { code: 'ACTOR_STREAMS_FULL' }]);
+    expect(streams.map(({ error }) => error)).toMatchObject([
+      undefined,
+      undefined,
+      { code: 'ACTOR_STREAMS_FULL' },
+    ]);
   });
 
   test('an ask that expires or is aborted stops its handler, and one that never left says so', async () => {
@@ -123,18 +132,25 @@ describe('calls', () => {
     const { lobby } = world.client();
     const large = 'ä'.repeat(40_000);
     lobby.tell.post(large);
-    expect(await world.failure(lobby.ask.say(large))).toMatchObject({ code: 'ACTOR_FRAME_TOO_LARGE', outcome: 'none' });
+    expect(await world.failure(lobby.ask.say(large))).toMatchObject({
+      code: 'ACTOR_FRAME_TOO_LARGE',
+      outcome: 'none',
+    });
     expect(lobby.tell.post(large)).toBe('dropped');
     expect(await world.failure(lobby.ask.echo(/x/))).toMatchObject({ code: 'ACTOR_NOT_SERIALIZABLE' });
     expect(await world.settle(lobby.ask.say('small'))).toBe(1);
-    expect(world.errors).toMatchObject([{ code: 'ACTOR_FRAME_TOO_LARGE' }, { code: 'ACTOR_FRAME_TOO_LARGE' }]);
+    expect(world.errors).toMatchObject([
+      { code: 'ACTOR_FRAME_TOO_LARGE' },
+      { code: 'ACTOR_FRAME_TOO_LARGE' },
+    ]);
     expect(world.internet.wires).toHaveLength(1);
   });
 
   test('a reliable tell runs once for each key, and the same key of two users is two keys', async () => {
     const world = await World.of();
     const [ada, bob] = [world.client(), world.client({ token: 'bob' })];
-    for (const { lobby } of [ada, bob, ada, bob]) await world.settle(reliable(lobby).tell.post('hi', { key: '1' }));
+    for (const { lobby } of [ada, bob, ada, bob])
+      await world.settle(reliable(lobby).tell.post('hi', { key: '1' }));
     expect(world.stage.lines.map(({ by }) => by)).toEqual(['ada', 'bob']);
   });
 
@@ -224,31 +240,37 @@ describe('topics', () => {
     expect([heard.join(' '), also]).toEqual(['1,0 2,0', [1]]);
   });
 
-  test.each(['a', 'b'])('a stalled reader at node %s skips to the last value, and learns how many', async (node) => {
-    const world = await World.of('ab');
-    world.internet.only = 'a';
-    const { heard } = hearing(world);
-    await world.pass(200);
-    world.internet.only = node;
-    world.wire.cut();
-    await world.pass(1_000);
-    world.wire.stall();
-    for (let cents = 1; cents <= 500; cents += 1) {
-      world.node('a').publish(prices, { cents, pad: 'x'.repeat(10_000) });
-      await world.pass(5);
-    }
-    expect(world.wire.downBytes).toBeLessThan(node === 'a' ? 80_000 : 160_000);
-    world.wire.flow();
-    await world.pass(500);
-    expect(heard.at(-1)?.[0]).toBe(500);
-    expect(heard.length + heard.reduce((sum, [, missed]) => sum + missed, 0)).toBe(500);
-  });
+  test.each(['a', 'b'])(
+    'a stalled reader at node %s skips to the last value, and learns how many',
+    async (node) => {
+      const world = await World.of('ab');
+      world.internet.only = 'a';
+      const { heard } = hearing(world);
+      await world.pass(200);
+      world.internet.only = node;
+      world.wire.cut();
+      await world.pass(1_000);
+      world.wire.stall();
+      for (let cents = 1; cents <= 500; cents += 1) {
+        world.node('a').publish(prices, { cents, pad: 'x'.repeat(10_000) });
+        await world.pass(5);
+      }
+      expect(world.wire.downBytes).toBeLessThan(node === 'a' ? 80_000 : 160_000);
+      world.wire.flow();
+      await world.pass(500);
+      expect(heard.at(-1)?.[0]).toBe(500);
+      expect(heard.length + heard.reduce((sum, [, missed]) => sum + missed, 0)).toBe(500);
+    },
+  );
 
   test('after a cut a reader gets the last value once; after a lost node nobody knows what it has missed', async () => {
     const world = await World.of('ab');
     world.internet.only = 'b';
     const { heard } = hearing(world);
-    const publish = (cents: number): Promise<void> => (world.node('a').publish(prices, { cents }), world.pass(5));
+    const publish = (cents: number): Promise<void> => (
+      world.node('a').publish(prices, { cents }),
+      world.pass(5)
+    );
     await world.pass(500);
     world.wire.stall();
     for (const cents of [1, 2, 3]) await publish(cents);

@@ -5,13 +5,28 @@ import type { Wire } from './internet.ts';
 import { prices } from './room.ts';
 import { reading, World } from './world.ts';
 
-const steps = ['tell', 'burst', 'ask', 'expire', 'stream', 'abort', 'subscribe', 'publish', 'cut', 'stall'] as const;
+const steps = [
+  'tell',
+  'burst',
+  'ask',
+  'expire',
+  'stream',
+  'abort',
+  'subscribe',
+  'publish',
+  'cut',
+  'stall',
+] as const;
 
 /**
  * The counted frames of one direction, each at the place that the other side's count gives it. A frame that is sent again must land on itself.
  * @param countOf - where the counted frames of a connection begin
  */
-function placed(wires: readonly Wire[], side: 'up' | 'down', countOf: (wire: Wire) => number): readonly string[] {
+function placed(
+  wires: readonly Wire[],
+  side: 'up' | 'down',
+  countOf: (wire: Wire) => number,
+): readonly string[] {
   const all: string[] = [];
   for (const wire of wires) {
     const counted = wire[side].filter((text) => counts(kindOf(JSON.parse(text))));
@@ -30,7 +45,8 @@ test('both sides count frames alike, whatever is sent and wherever it is cut', a
     const { client, lobby } = world.client();
     await world.settle(lobby.ask.me());
     const [accepted, ends]: [string[], (() => void)[]] = [[], []];
-    const tell = (): unknown => lobby.tell.post(`${accepted.length}`) === 'accepted' && accepted.push(`${accepted.length}`);
+    const tell = (): unknown =>
+      lobby.tell.post(`${accepted.length}`) === 'accepted' && accepted.push(`${accepted.length}`);
     const actions: Record<(typeof steps)[number], () => unknown> = {
       tell,
       burst: () => Array.from({ length: 60 }, tell),
@@ -62,5 +78,8 @@ test('both sides count frames alike, whatever is sent and wherever it is cut', a
     expect([firstSeen(world.wire.down), firstSeen(world.wire.up)]).toEqual([up.length, down.length]);
     expect(world.texts).toEqual(accepted);
   });
-  await fc.assert(property, { numRuns: Number(process.env['RUNS'] ?? 25), seed: Number(process.env['SEED'] ?? 1) });
+  await fc.assert(property, {
+    numRuns: Number(process.env['RUNS'] ?? 25),
+    seed: Number(process.env['SEED'] ?? 1),
+  });
 });

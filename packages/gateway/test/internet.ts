@@ -78,7 +78,8 @@ export class Wire implements Connection {
       this.#listeners.clear();
       this.#upwards(() => ((this.isOpen = false), this.#lose(code)));
     },
-    addEventListener: (type: string, listener: (event: never) => void) => void this.#listeners.set(type, listener),
+    addEventListener: (type: string, listener: (event: never) => void) =>
+      void this.#listeners.set(type, listener),
   };
 
   get isFull(): boolean {
@@ -141,7 +142,8 @@ export class Wire implements Connection {
   #carry(to: SimulatedRuntime, queue: (() => void)[], body: () => void): void {
     queue.push(body);
     to.input(this.#internet.delayMs, () => {
-      for (let at = queue.indexOf(body); at >= 0 && this.isOpen && !this.isStalled; at -= 1) queue.shift()?.();
+      for (let at = queue.indexOf(body); at >= 0 && this.isOpen && !this.isStalled; at -= 1)
+        queue.shift()?.();
     });
   }
 }

@@ -33,7 +33,8 @@ describe('a cut', () => {
       world.wire.cut();
     }
     await world.pass(1_000);
-    const sum = (name: string): number => [...'abc'].reduce((all, at) => all + (world.service(at).inspect()[name] ?? 0), 0);
+    const sum = (name: string): number =>
+      [...'abc'].reduce((all, at) => all + (world.service(at).inspect()[name] ?? 0), 0);
     expect(['sessions', 'cut', 'calls', 'handshakes'].map(sum)).toEqual([1, 0, 0, 0]);
     expect(sum('relayed')).toBeLessThanOrEqual(1);
     expect(world.texts).toEqual(numbers(1_000));
@@ -58,7 +59,9 @@ describe('a cut', () => {
     const { lobby } = world.client();
     await world.settle(lobby.ask.say('one'));
     world.wire.stall();
-    expect(await world.failure(lobby.ask.say('two', { timeoutMs: 300 }))).toMatchObject({ outcome: 'unknown' });
+    expect(await world.failure(lobby.ask.say('two', { timeoutMs: 300 }))).toMatchObject({
+      outcome: 'unknown',
+    });
     await world.settle(lobby.ask.say('three', { timeoutMs: 1_500 }));
   });
 
@@ -183,7 +186,8 @@ describe('the loss of a node', () => {
 describe('limits', () => {
   test('a client that withholds `seen` holds a bounded amount, and goes on when it says it', async () => {
     const world = await World.of();
-    for (const id of numbers(400)) world.stage.lines.push({ id: Number(id), by: '', text: 'x'.repeat(10_000) });
+    for (const id of numbers(400))
+      world.stage.lines.push({ id: Number(id), by: '', text: 'x'.repeat(10_000) });
     const eve = await world.raw();
     await eve.say({ stream: 1, to: 'room', m: 'lines', p: { after: 0 }, credit: 1e9 });
     await world.pass(3_000);
@@ -213,7 +217,9 @@ describe('limits', () => {
       return eve;
     };
     const [first] = [await asked(), await asked()];
-    expect((await asked()).frames('error')).toMatchObject([{ code: 'ACTOR_SEND_QUEUE_FULL', outcome: 'unknown' }]);
+    expect((await asked()).frames('error')).toMatchObject([
+      { code: 'ACTOR_SEND_QUEUE_FULL', outcome: 'unknown' },
+    ]);
     first.wire.cut();
     expect((await asked()).frames('value')).toHaveLength(1);
     expect(world.service().inspect()).toMatchObject({ sessions: 3, cut: 0 });
@@ -241,7 +247,10 @@ describe('limits', () => {
     const large = await world.raw({ hello: 1, token: 'x'.repeat(17_000) });
     world.authenticate = () => world.stage.pause(50).then(() => ({ subject: 'eve' }));
     await hasty.say({ hello: 1, token: 'eve' }, { tell: null, to: 'room', m: 'post', p: 'hi' });
-    expect([large, hasty].map(({ frames }) => frames()[0]?.['code'])).toEqual(['ACTOR_BAD_FRAME', 'ACTOR_BAD_FRAME']);
+    expect([large, hasty].map(({ frames }) => frames()[0]?.['code'])).toEqual([
+      'ACTOR_BAD_FRAME',
+      'ACTOR_BAD_FRAME',
+    ]);
     await world.pass(5_000);
     expect(silent.wire.isOpen).toBe(false);
     expect(world.service().inspect()).toMatchObject({ sessions: 0, handshakes: 0 });
@@ -256,13 +265,27 @@ describe('other versions', () => {
     expect([eve.frames('value').length, eve.frames('seen').at(-1)]).toEqual([1, { seen: 2 }]);
   });
 
+  test('a value with a tag that the client does not know costs its call alone', async () => {
+    const world = await World.of();
+    const { lobby } = world.client();
+    const asked = lobby.ask.wait(1_000);
+    await world.pass(100);
+    world.wire.send('{"value":1,"p":{"$tomorrow":1}}');
+    expect(await world.failure(asked)).toMatchObject({ code: 'ACTOR_BAD_FRAME', outcome: 'unknown' });
+    expect(await world.settle(lobby.ask.say('hi'))).toBe(1);
+  });
+
   test('a client takes an error code that it does not know, and passes over an unknown frame', async () => {
     const world = await World.of();
     const { lobby } = world.client();
     const asked = lobby.ask.wait(1_000);
     await world.pass(100);
     world.wire.send('{"tomorrow":1}');
-    world.wire.send('{"error":0,"code":"ACTOR_OF_TOMORROW","outcome":"none","retryable":true,"more":1}');
-    expect(await world.failure(asked)).toMatchObject({ code: 'ACTOR_OF_TOMORROW', outcome: 'none', retryable: true });
+    world.wire.send('{"error":1,"code":"ACTOR_OF_TOMORROW","outcome":"none","retryable":true,"more":1}');
+    expect(await world.failure(asked)).toMatchObject({
+      code: 'ACTOR_OF_TOMORROW',
+      outcome: 'none',
+      retryable: true,
+    });
   });
 });

@@ -50,12 +50,22 @@ export class World {
     const logger = { ...silentLogger, warn: note, error: note, child: () => logger } as never;
     this.simulation.kill(name);
     const cluster = new ClusterManager({
-      ...{ clusterName: 'test', nodeName: name, host: `${name}.test`, port: 1, joinAddresses: ['a.test:1'], logger },
+      ...{
+        clusterName: 'test',
+        nodeName: name,
+        host: `${name}.test`,
+        port: 1,
+        joinAddresses: ['a.test:1'],
+        logger,
+      },
       transport: this.network.wrap(memory({ fabric: this.#fabric })),
       runtime: this.simulation.runtime(name),
     });
     this.nodes.set(name, cluster);
-    const web = new SimulatedGateway(name, { authenticate: (given) => this.authenticate(given), ...this.#options });
+    const web = new SimulatedGateway(name, {
+      authenticate: (given) => this.authenticate(given),
+      ...this.#options,
+    });
     this.internet.gateways.set(name, web);
     const room = cluster.ref(Room, 'memory://a.test:1/room');
     const to = async (access: Access): Promise<unknown> => (await this.allows(access)) === true && room;
@@ -97,7 +107,9 @@ export class World {
   async raw(hello: Frame | undefined = { hello: 1, token: 'eve' }) {
     const wire = this.internet.dial(this.simulation.runtime(`client-${(this.#clients += 1)}`));
     const frames = (kind?: string): Frame[] =>
-      wire.down.map((text) => JSON.parse(text) as Frame).filter((frame) => kind === undefined || kind in frame);
+      wire.down
+        .map((text) => JSON.parse(text) as Frame)
+        .filter((frame) => kind === undefined || kind in frame);
     const say = async (...all: readonly (Frame | string)[]): Promise<void> => {
       for (const frame of all) wire.socket.send(typeof frame === 'string' ? frame : JSON.stringify(frame));
       await this.pass(100);
@@ -121,7 +133,12 @@ export class World {
   }
 
   failure(promise: Promise<unknown>): Promise<unknown> {
-    return this.settle(promise.then(() => Promise.reject(new Error('It did not fail.')), (error: unknown) => error));
+    return this.settle(
+      promise.then(
+        () => Promise.reject(new Error('It did not fail.')),
+        (error: unknown) => error,
+      ),
+    );
   }
 }
 

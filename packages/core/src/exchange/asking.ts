@@ -3,10 +3,11 @@
 
 import type { DeadLetterReason, Discard } from '../contract/dead-letter.ts';
 import type { Envelope } from '../contract/envelope.ts';
+import type { Recipient } from '../contract/recipient.ts';
 import type { SendResult } from '../contract/ref.ts';
 import { ActorError, type ActorErrorCode, isActorError, type Outcome } from '../errors.ts';
 import type { Logger } from '../runtime/logger.ts';
-import type { Addressed, AskingLine, OpenRequest } from './line.ts';
+import type { AskingLine, OpenRequest } from './line.ts';
 import { OpenRequests } from './open-requests.ts';
 
 /** @experimental */
@@ -30,7 +31,7 @@ const reasons: { readonly [Code in ActorErrorCode]?: DeadLetterReason } = {
 };
 
 /** @experimental */
-export class Asking<To extends Addressed> {
+export class Asking<To extends Recipient> {
   readonly #line: AskingLine<To>;
   readonly #options: AskingOptions;
   readonly #requests: OpenRequests<To>;
@@ -41,7 +42,7 @@ export class Asking<To extends Addressed> {
     this.#requests = new OpenRequests(options.requestsMax);
   }
 
-  /** As `Recipient.send`. */
+  /** As {@link Recipient.send}. */
   send(to: To, envelope: Envelope): SendResult {
     const line = this.#line;
     const sink = envelope.reply;

@@ -7,16 +7,10 @@ import type { ReplySink, StreamSink } from '../contract/reply.ts';
 import type { ActorError } from '../errors.ts';
 
 /**
- * Whoever is asked, as far as the side that asks needs to know.
- * @experimental
- */
-export type Addressed = Pick<Recipient, 'address'>;
-
-/**
  * An ask or a stream that waits for the other side.
  * @experimental
  */
-export interface OpenRequest<To extends Addressed = Recipient> {
+export interface OpenRequest<To extends Recipient = Recipient> {
   /** The number that the answer repeats. */
   readonly id: number;
   readonly to: To;
@@ -43,7 +37,7 @@ export interface AnsweredRequest {
  * What a side writes that sends and asks. `To` is the line's own kind of recipient.
  * @experimental
  */
-export interface AskingLine<To extends Addressed> {
+export interface AskingLine<To extends Recipient> {
   /** False while too much waits for the other side. */
   readonly hasRoom: boolean;
   /** What a request is refused with that finds no room. */

@@ -2,12 +2,13 @@
 // only with another generation, so a late answer can't reach the wrong caller.
 
 import type { Envelope } from '../contract/envelope.ts';
+import type { Recipient } from '../contract/recipient.ts';
 import type { ReplySink, StreamSink } from '../contract/reply.ts';
-import type { Addressed, OpenRequest } from './line.ts';
+import type { OpenRequest } from './line.ts';
 
 // A class and not a literal: an engine learns of a literal that its objects live long, from a burst of asks say, makes them
 // among the old ones from then on, and the garbage of each then keeps that of its neighbours.
-class Entry<To extends Addressed> implements OpenRequest<To> {
+class Entry<To extends Recipient> implements OpenRequest<To> {
   readonly id: number;
   readonly to: To;
   readonly envelope: Envelope;
@@ -25,7 +26,7 @@ class Entry<To extends Addressed> implements OpenRequest<To> {
 
 const slotsMax = 65_536;
 
-export class OpenRequests<To extends Addressed> {
+export class OpenRequests<To extends Recipient> {
   readonly #max: number;
   readonly #slots: (OpenRequest<To> | undefined)[] = [];
   readonly #generations: number[] = [];

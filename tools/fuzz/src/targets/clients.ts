@@ -1,5 +1,15 @@
 // What a client says to a gateway, a frame a line: as its hello, and in a session whose calls reach an actor.
-import { actor, ActorSystem, ask, FeedSource, protocol, silentLogger, stream, tell, topic } from '@actor/core';
+import {
+  actor,
+  ActorSystem,
+  ask,
+  FeedSource,
+  protocol,
+  silentLogger,
+  stream,
+  tell,
+  topic,
+} from '@actor/core';
 import { noMetrics } from '../../../../packages/core/src/plugin/index.ts';
 import { Simulation } from '../../../../packages/core/src/testkit/simulation.ts';
 import { Exposures } from '../../../../packages/gateway/src/access/exposures.ts';
@@ -10,7 +20,9 @@ import { Service } from '../../../../packages/gateway/src/service.ts';
 import { demand } from '../reading.ts';
 import type { FuzzTarget } from '../target.ts';
 
-const anything = { '~standard': { version: 1, vendor: 'fuzz', validate: (value: unknown) => ({ value }) } } as const;
+const anything = {
+  '~standard': { version: 1, vendor: 'fuzz', validate: (value: unknown) => ({ value }) },
+} as const;
 const Room = protocol('room', {
   echo: ask(anything, anything),
   post: tell(anything),
@@ -37,9 +49,17 @@ async function read(input: Uint8Array): Promise<void> {
   exposures.add(Room, { messages: ['echo', 'post', 'lines'], to: () => room });
   exposures.add(topic('prices'), { allow: () => true });
   const feed = () => new FeedSource().open();
-  const node = { system, receptionist: { register() {}, find: () => [] }, subscribe: feed, events: feed } as never;
+  const node = {
+    system,
+    receptionist: { register() {}, find: () => [] },
+    subscribe: feed,
+    events: feed,
+  } as never;
   const settings = gatewayOptions.read({ authenticate: () => ({ subject: 'ada' }) });
-  const service = new Service(contextOf(node, { runtime, logger: silentLogger, metrics: noMetrics }, settings), exposures);
+  const service = new Service(
+    contextOf(node, { runtime, logger: silentLogger, metrics: noMetrics }, settings),
+    exposures,
+  );
   const frames = new TextDecoder().decode(input).split('\n');
   for (const [first = '', ...others] of [frames.slice(0, 1), [hello, ...frames]]) {
     const connection: Connection = {
@@ -60,13 +80,17 @@ async function read(input: Uint8Array): Promise<void> {
   demand(sessions === 0 && topics === 0 && handshakes === 0, 'Something is left of a client that has gone.');
 }
 
-const tagged = '[{"$date":"2026-01-31T09:00:00.000Z"},{"$map":[[{"$bigint":"7"},{"$set":[{"$bytes":"AQI="}]}]]}]';
+const tagged =
+  '[{"$date":"2026-01-31T09:00:00.000Z"},{"$map":[[{"$bigint":"7"},{"$set":[{"$bytes":"AQI="}]}]]}]';
 
 export const clients: FuzzTarget = {
   seeds: [
     ['{"hello":1,"token":"ada","session":"home.session","seen":2}', '{"beat":1}', '{"token":"ada"}'],
     [`{"ask":1,"to":"room","key":"lobby","m":"echo","p":${tagged},"ms":2000}`, '{"seen":0}'],
-    ['{"tell":null,"to":"room","m":"post","p":{"$object":{"$a":1}}}', '{"tell":2,"to":"room","m":"post","once":"k"}'],
+    [
+      '{"tell":null,"to":"room","m":"post","p":{"$object":{"$a":1}}}',
+      '{"tell":2,"to":"room","m":"post","once":"k"}',
+    ],
     ['{"stream":3,"to":"room","m":"lines","p":{"after":0},"credit":1}', '{"credit":3,"n":8}', '{"cancel":3}'],
     ['{"subscribe":4,"to":"prices/pens"}', '{"ask":5,"to":"room","m":"hidden"}'],
   ].map((frames) => new TextEncoder().encode(frames.join('\n'))),
