@@ -32,6 +32,7 @@ import { gossipOptions } from '../packages/gossip/src/options.ts';
 import { adminOptions } from '../packages/ops/src/admin.ts';
 import { prometheusOptions } from '../packages/ops/src/prometheus.ts';
 import { stopOnSignalOptions } from '../packages/ops/src/stop-on-signal.ts';
+import { gatewayOptions } from '../packages/gateway/src/options.ts';
 import { tracingOptions } from '../packages/otel/src/tracing.ts';
 import { postgresOptions } from '../packages/postgres/src/postgres.ts';
 import { coreOptions } from '../packages/raft/src/core/settings.ts';
@@ -90,6 +91,7 @@ const documented: readonly (readonly [pages: string[], table: { rows: Rows }, of
   [[readme('discovery-dns')], dnsOptions],
   [[readme('discovery-etcd')], etcdOptions],
   [[readme('discovery-static')], staticOptions],
+  [[readme('gateway')], gatewayOptions],
   [[readme('gossip')], gossipOptions],
   [[readme('ops')], adminOptions, 'admin'],
   [[readme('ops')], stopOnSignalOptions, 'stopOnSignal'],

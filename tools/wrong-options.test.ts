@@ -40,6 +40,7 @@ import { staticDiscovery } from '../packages/discovery-static/src/index.ts';
 import { Entries, Gossip, profiles, UserEvents } from '../packages/gossip/src/core/index.ts';
 import { gossip } from '../packages/gossip/src/index.ts';
 import { admin, prometheus, stopOnSignal } from '../packages/ops/src/index.ts';
+import { gateway } from '../packages/gateway/src/index.ts';
 import { tracing } from '../packages/otel/src/index.ts';
 import { postgres } from '../packages/postgres/src/index.ts';
 import { configuration, Raft } from '../packages/raft/src/core/index.ts';
@@ -146,6 +147,7 @@ const factories: readonly Case[] = [
     { incarnation: 1, rememberedMax: 1, isThere: () => true },
     'rememberedMax',
   ],
+  ['gateway', gateway, { authenticate() {} }, 'resumeMs'],
   ['admin', admin, {}, 'port'],
   ['prometheus', prometheus, {}, 'seriesMax'],
   ['stopOnSignal', (o) => stopOnSignal(cluster, o)(), {}, 'afterStop'],

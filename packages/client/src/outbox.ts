@@ -2,6 +2,7 @@
 // outlives its session, and so does one that does no harm when it is repeated.
 
 import { ActorError, type Outcome } from '@actor/core';
+import { messageOf } from '@actor/core/plugin';
 import { type Welcome, weightOf } from './wire/frames.ts';
 import { toWire } from './wire/values.ts';
 
@@ -67,7 +68,9 @@ export class Outbox {
     try {
       text = JSON.stringify({ [kind]: id, ...fields, p: payload === undefined ? payload : toWire(payload) });
     } catch (cause) {
-      throw new ActorError('ACTOR_NOT_SERIALIZABLE', `Can't send the payload: ${String(cause)}.`, { cause });
+      throw new ActorError('ACTOR_NOT_SERIALIZABLE', `Can't send the payload: ${messageOf(cause)}.`, {
+        cause,
+      });
     }
     this.#checkSize(text);
     const entry = { text, sink, id, repeats: kind === 'subscribe' || 'once' in fields };

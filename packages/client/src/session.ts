@@ -119,7 +119,9 @@ export class Session {
       this.#take(kind, id, frame);
     } catch (cause) {
       // A newer gateway has sent a tag that this client doesn't know. That costs one call.
-      this.outbox.sink(id)?.reject(new ActorError('ACTOR_BAD_FRAME', String(cause), { outcome: 'unknown' }));
+      this.outbox
+        .sink(id)
+        ?.reject(new ActorError('ACTOR_BAD_FRAME', "Can't read a value.", { cause, outcome: 'unknown' }));
       this.outbox.cancel(id);
     }
     this.#proceed();

@@ -52,8 +52,7 @@ export function toWire(value: unknown, tag: Tag = tagged, depth = 0): unknown {
       return tag('$set', list());
   }
   const { toJSON } = value as { readonly toJSON?: unknown };
-  if (typeof toJSON === 'function' && type !== 'ref' && !(value instanceof Error))
-    return inner(toJSON.call(value));
+  if (typeof toJSON === 'function' && type !== 'ref' && type !== 'Error') return inner(toJSON.call(value));
   if (type !== 'Object') throw new TypeError(`a value of the type ${type}`);
   const entries = Object.entries(value as object).filter(([, part]) => part !== undefined);
   const fields = Object.fromEntries(entries.map(([key, part]) => [key, inner(part)]));

@@ -7,3 +7,4 @@ export { Method } from '../contract/method.ts';
 export { TaggedJson } from '../contract/tagged-json.ts';
 export { Asking } from '../exchange/asking.ts';
 export { Watching } from '../exchange/watching.ts';
+export { messageOf } from '../thrown.ts';
