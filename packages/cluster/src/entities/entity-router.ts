@@ -20,8 +20,9 @@ import {
   pause,
   type Pending,
   type Recipient,
-  type Request,
+  type ReplySink,
   shardOf,
+  type StreamSink,
 } from '@actor/core/plugin';
 import type { ChangedKinds } from '../ownership/kind.ts';
 import type { Owner, Ownership } from '../ownership/ownership.ts';
@@ -58,6 +59,7 @@ const waitMaxMs = 10_000;
 /** Of the time that is left to whoever asks, so that he learns why before he gives up by himself. */
 const waitShare = 0.95;
 const lookMs = 20;
+const relayedStreamMs = 1_000;
 /** Why an entity can't begin now, and may do so soon. */
 const passing: ReadonlySet<ActorErrorCode> = new Set([
   'ACTOR_SHARD_MOVING',
@@ -92,7 +94,7 @@ export class EntityRouter {
   readonly #deadlines: Deadlines;
   #waiting = new Set<Waiting>();
   /** Requests that other nodes answer through this one, once it leaves. */
-  #relayed: Set<Request> | undefined;
+  #relayed: Set<ReplySink | StreamSink> | undefined;
   #isStopped = false;
   #changes = 0;
 
@@ -148,13 +150,17 @@ export class EntityRouter {
     this.#relayed = new Set();
   }
 
-  /** Resolves when nobody waits for an answer that comes through this node. */
+  /** Resolves when nobody waits for an answer that comes through this node. A stream may never end, so it gets a second. */
   async relayed(): Promise<void> {
     const relayed = this.#relayed ?? new Set();
+    const { runtime } = this.#options;
+    const streamsUntilMs = runtime.monotonicMs() + relayedStreamMs;
     for (;;) {
-      for (const request of relayed) if (request.closed) relayed.delete(request);
+      const isLate = runtime.monotonicMs() >= streamsUntilMs;
+      for (const request of relayed)
+        if (request.closed || (isLate && request.kind === 'stream')) relayed.delete(request);
       if (this.#isStopped || (relayed.size === 0 && this.#waiting.size === 0)) return;
-      await pause(this.#options.runtime, lookMs);
+      await pause(runtime, lookMs);
     }
   }
 

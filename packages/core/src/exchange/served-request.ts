@@ -126,6 +126,8 @@ export class ServedStream extends ServedRequest implements StreamSink {
   onCredit: ((added: number) => void) | undefined = undefined;
   #credit: number;
   #isPaused = false;
+  /** Granted during a pause. A handler on a third side knows of no more credit than it is told. */
+  #untold = 0;
 
   constructor(answers: Answers, head: RequestHead, credit: number) {
     super(answers, head);
@@ -162,7 +164,8 @@ export class ServedStream extends ServedRequest implements StreamSink {
   grant(added: number): void {
     if (this.isOver) return;
     this.#credit += added;
-    if (!this.#isPaused) this.onCredit?.(added);
+    if (this.#isPaused) this.#untold += added;
+    else this.onCredit?.(added);
   }
 
   /** Whatever the reader has granted, the handler is asked for no value until `resume`. */
@@ -172,6 +175,8 @@ export class ServedStream extends ServedRequest implements StreamSink {
 
   resume(): void {
     this.#isPaused = false;
-    if (!this.isOver && this.#credit > 0) this.onCredit?.(0);
+    const added = this.#untold;
+    this.#untold = 0;
+    if (!this.isOver && this.#credit > 0) this.onCredit?.(added);
   }
 }
