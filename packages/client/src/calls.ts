@@ -7,6 +7,7 @@ import {
   type SendResult,
   type StreamOptions,
 } from '@actor/core';
+import { wrongOption } from './options.ts';
 import { request, type Retry, retrying } from './request.ts';
 import type { Session } from './session.ts';
 
@@ -31,7 +32,10 @@ export function ask(
   options?: AskOptions,
 ): Promise<unknown> {
   const timeoutMs = options?.timeoutMs ?? session.settings.askTimeoutMs;
-  return request(session, ['ask', { ...place, ms: timeoutMs }], payload, { ...options, timeoutMs });
+  return request(session, ['ask', { ...place, ms: Math.min(timeoutMs, 2 ** 31) }], payload, {
+    ...options,
+    timeoutMs,
+  });
 }
 
 export async function reliableTell(
@@ -47,7 +51,7 @@ export async function reliableTell(
   for (let mayHaveRun = false; ;) {
     const ms = Math.max(1, untilMs - runtime.monotonicMs());
     try {
-      return await request(session, ['tell', { ...place, once: key, ms }], payload, {
+      return await request(session, ['tell', { ...place, once: key, ms: Math.min(ms, 2 ** 31) }], payload, {
         timeoutMs: ms,
         signal,
       });
@@ -67,6 +71,8 @@ export function stream(
   options: StreamOptions<unknown> = {},
 ): AsyncIterableIterator<unknown> {
   const { aheadMax = 16, timeoutMs = Infinity, signal, resume, resumeTimeoutMs = 60_000 } = options;
+  if (!Number.isInteger(aheadMax) || aheadMax < 1)
+    throw wrongOption('aheadMax must be a whole number above 0.');
   const nowMs = (): number => session.settings.runtime.monotonicMs();
   const over = new AbortController();
   const abort = (): void => over.abort();

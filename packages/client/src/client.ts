@@ -18,7 +18,7 @@ import { type ClientOptions, settingsOf } from './options.ts';
 import { type ClientStatus, Session } from './session.ts';
 import { subscribe } from './subscription.ts';
 
-/** An actor behind a gateway. Messages to it start in the order in which they were sent. */
+/** An actor behind a gateway. Messages to it start in the order in which they were sent; a reliable tell that is tried again comes later. */
 export interface ClientRef<P extends Protocol = Protocol> {
   /** Sends without waiting, and never throws. `'rejected'`: too much waits, try later. Later errors go to `onError`. */
   readonly tell: Tells<P['messages']>;

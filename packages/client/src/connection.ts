@@ -17,6 +17,8 @@ export const answerMs = 5_000;
 /** The waits between tries double up to this. Each is a random part of that, so that clients don't come back in step. */
 const retryMaxMs = 5_000;
 const patienceMax = 8;
+/** The package `ws` would wait 30 s for a dead peer, and keep a script running. */
+const closeMs = 500;
 
 export class Connection {
   readonly #settings: Settings;
@@ -146,7 +148,9 @@ export class Connection {
     this.#timer?.cancel();
     this.#socket = this.#dueMs = undefined;
     this.#beatMs = 0;
-    if (code === cutCode && socket?.terminate) socket.terminate();
-    else socket?.close(code);
+    socket?.close(code);
+    if (!socket?.terminate) return;
+    const timer = this.#settings.runtime.after(closeMs, () => socket.terminate?.());
+    socket.addEventListener('close', () => timer.cancel());
   }
 }

@@ -3,18 +3,22 @@
 import { ActorError } from '@actor/core';
 import { type ClientRuntime, type ClientSocketClass, page, platformRuntime } from './platform.ts';
 
+/** Without a token, cookies count. */
+export type MaybeToken = string | null | undefined;
+
 export interface ClientOptions {
   /** The path of the gateway, as `/actors`; outside a page, the whole URL. */
   readonly url: string | URL;
   /** What `authenticate` of the gateway gets. A function is called for each connection, and before a token expires. */
-  readonly token?: string | (() => string | undefined | PromiseLike<string | undefined>) | undefined;
+  readonly token?: string | null | (() => MaybeToken | PromiseLike<MaybeToken>) | undefined;
   /**
    * How long an ask waits for its answer, in milliseconds.
    * @defaultValue 5000
    */
   readonly askTimeoutMs?: number | undefined;
   /**
-   * Hears of errors that no call can get: a tell that was refused or may be lost, a subscription that has ended, a `token` that threw.
+   * Hears of errors that no call can get: a tell that was refused or may be lost, a subscription that has ended, a `token` that threw, a
+   * gateway that has no room.
    * @defaultValue `console.warn`
    */
   readonly onError?: ((error: unknown) => void) | undefined;

@@ -14,6 +14,8 @@ export interface Sink {
   readonly resolve?: (value: unknown) => void;
   readonly reject: (error: unknown) => void;
   readonly next?: ((value: unknown) => void) | undefined;
+  /** An earlier session had the call, so it may have run, whatever this one says. */
+  wasRepeated?: boolean;
 }
 
 interface Entry {
@@ -33,7 +35,7 @@ interface Entry {
 const queueMaxBytes = 1_048_576;
 
 export class Outbox {
-  /** No further call is sent, until the session ends. */
+  /** No further call is sent: the client moves to another node. */
   isHeld = false;
   readonly #send: (text: string) => void;
   /** What the gateway has not seen. The first `#sent` went out on this connection. */
@@ -121,6 +123,7 @@ export class Outbox {
     this.connected();
     for (const entry of all) {
       const fails = isFinal || (entry.sent && !entry.repeats);
+      if (entry.sent) (entry.sink as Sink).wasRepeated = true;
       entry.sent = false;
       if (fails) this.#fail(entry, error(entry.outcome ?? 'none'));
       else this.#push(entry);

@@ -136,8 +136,11 @@ export class Session {
         return outbox.sink(id, true)?.resolve?.(value);
       case 'item':
         return outbox.sink(id)?.next?.(value);
-      case 'error':
-        return (id ? outbox.sink(id, true)?.reject : this.settings.onError)?.(errorOf(frame, value));
+      case 'error': {
+        const sink = outbox.sink(id, true);
+        const error = errorOf(sink?.wasRepeated ? { ...frame, outcome: 'unknown' } : frame, value);
+        return (id ? sink?.reject : this.settings.onError)?.(error);
+      }
       case 'news':
         for (const listener of this.newsListeners) guarded(() => listener(frame.news, frame.n, frame.p));
         return;
@@ -146,12 +149,14 @@ export class Session {
       case 'welcome':
         return this.#welcome(frame);
       case 'refused':
-        if (frame.retryable) return this.#connection.redial();
-        return this.#stop('refused', (outcome) => errorOf({ ...frame, outcome }));
+        if (!frame.retryable) return this.#stop('refused', (outcome) => errorOf({ ...frame, outcome }));
+        this.settings.onError(errorOf(frame));
+        return this.#connection.redial();
       case 'renew':
         return void this.#renew().catch(this.settings.onError);
       case 'moving':
-        outbox.isHeld = true;
+        outbox.isHeld = id > 0;
+        outbox.seen(0);
     }
   }
 

@@ -37,6 +37,11 @@ export interface GatewayOptions<U extends User = User> {
    */
   readonly topicsMax?: number | undefined;
   /**
+   * So many different topics all clients of this node may follow. Each is one of the node's 100,000 registrations.
+   * @defaultValue 50,000
+   */
+  readonly nodeTopicsMax?: number | undefined;
+  /**
    * While a client has not seen so many bytes, its streams pause and its calls wait. No answer may be larger.
    * @defaultValue 1,048,576
    */
@@ -111,6 +116,7 @@ export const gatewayOptions: OptionTable<GatewayOptions> = new OptionTable(
     callsPerSecond: { rule: rules.whole(1), default: 100 },
     openCallsMax: { rule: rules.whole(1, 65_536), default: 32 },
     topicsMax: { rule: rules.whole(1, 10_000), default: 100 },
+    nodeTopicsMax: { rule: rules.whole(1, 100_000), default: 50_000 },
     sessionMaxBytes: { rule: rules.whole(65_536, 8_388_608), default: 1_048_576 },
     subjectMaxBytes: { rule: rules.whole(65_536), default: 16_777_216 },
     subjectSessionsMax: { rule: rules.whole(1), default: 100 },

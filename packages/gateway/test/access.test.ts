@@ -188,7 +188,7 @@ describe('users', () => {
     world.authenticate = (given) => fail() || authenticate(given);
     const { lobby } = world.client({ token: () => (failures > 2 && fail()) || 'ada', askTimeoutMs: 30_000 });
     expect(await world.settle(lobby.ask.say('hi'))).toBe(1);
-    expect([world.errors.length, world.log.length]).toEqual([2, 2]);
+    expect([world.errors.length, world.log.length]).toEqual([4, 2]);
   });
 
   test.each(['a', 'b'])('a token that was revoked while offline resumes nothing at node %s', async (node) => {
@@ -276,6 +276,24 @@ describe('users', () => {
     expect(world.service().inspect()).toMatchObject({ calls: 0, topics: 0 });
     expect(world.stage.signals[0]?.aborted).toBe(true);
   });
+
+  test.each(['fails', 'names another actor'])(
+    'a stream ends as one that has run when `to` %s',
+    async (how) => {
+      const world = await World.of();
+      const Team = protocol('team', { lines: Room.messages.lines });
+      let team = 'room';
+      const to = () =>
+        team === 'fails' ? Promise.reject(new Error('away')) : world.node('a').ref(Team, team);
+      world.internet.gateways.get('a')?.exposures.add(Team, { messages: ['lines'], to });
+      const lines = reading(world.client().client.ref<typeof Team>('team').stream.lines({ after: 0 }));
+      await world.pass(70_000);
+      expect(lines.isOver).toBe(false);
+      team = how === 'fails' ? how : 'other';
+      await world.pass(61_000);
+      expect(lines.error).toMatchObject({ retryable: true, outcome: 'unknown' });
+    },
+  );
 
   test('end(subject) ends its sessions on every node, also one that is being authenticated', async () => {
     const world = await World.of('abc');

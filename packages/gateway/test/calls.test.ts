@@ -124,7 +124,19 @@ describe('calls', () => {
     for (const p of numbers(3)) wire.socket.send(JSON.stringify({ tell: null, to: 'room', m: 'post', p }));
     wire.socket.close(1_001);
     await world.pass(500);
-    expect(world.texts).toEqual(numbers(3));
+    expect([world.texts, world.service().inspect()['sessions']]).toEqual([numbers(3), 0]);
+  });
+
+  test('those last tells keep to the rate, and end with their subject', async () => {
+    const world = await World.of('a', { callsPerSecond: 2 });
+    const eve = await world.raw();
+    await eve.say(...numbers(200).map((p) => ({ tell: null, to: 'room', m: 'post', p })));
+    eve.wire.socket.close(1_000);
+    await world.pass(1_200);
+    expect(world.texts).toHaveLength(4);
+    await world.settle(world.service().end('eve'));
+    await world.pass(10_000);
+    expect([world.texts.length, world.service().inspect()['sessions']]).toEqual([4, 0]);
   });
 
   test('what can not be sent fails alone, also before the limits are known', async () => {
@@ -168,6 +180,48 @@ describe('calls', () => {
 });
 
 describe('streams', () => {
+  test('many fast streams get all their values, and their credit is taken for no flood', async () => {
+    const world = await World.of();
+    world.internet.delayMs = 0.1;
+    for (let id = 1; id <= 700; id += 1) world.stage.lines.push({ id, by: '', text: '' });
+    const { lobby } = world.client();
+    const reads = numbers(20).map(() => reading(lobby.stream.lines({ after: 0 }, { aheadMax: 1 })));
+    await world.pass(2_000);
+    expect([reads.every(({ values }) => values.length === 700), world.internet.wires.length]).toEqual([
+      true,
+      1,
+    ]);
+  });
+
+  test.each(['a', 'b'])('at node %s, streams that fill a slow line get all their values', async (node) => {
+    const world = await World.of('ab');
+    world.internet.only = node;
+    for (let id = 1; id <= 100; id += 1) world.stage.lines.push({ id, by: '', text: 'x'.repeat(10_000) });
+    const { lobby } = world.client();
+    await world.settle(lobby.ask.me());
+    const { wire, internet } = world;
+    const send = wire.send.bind(wire);
+    wire.send = (text) => {
+      internet.delayMs = 10 + (wire.downBytes + text.length) / 1_000;
+      send(text);
+      internet.delayMs = 10;
+    };
+    const reads = [1, 2, 3].map(() => reading(lobby.stream.lines({ after: 0 })));
+    await world.pass(10_000);
+    expect(reads.map(({ values, error }) => error ?? values.length)).toEqual([100, 100, 100]);
+  });
+
+  test('options that JSON has no form for work, or are refused', async () => {
+    const world = await World.of();
+    const { lobby } = world.client();
+    expect(await world.settle(lobby.ask.wait(8_000, { timeoutMs: Infinity }))).toBe(8_000);
+    expect(await world.failure(lobby.ask.me(undefined, { timeoutMs: NaN }))).toMatchObject({
+      code: 'ACTOR_CONFIG_INVALID',
+    });
+    for (const aheadMax of [0, Infinity])
+      expect(() => lobby.stream.lines({ after: 0 }, { aheadMax })).toThrow('aheadMax');
+  });
+
   test('a handler is no further ahead than the reader allows, and ends when the reader does', async () => {
     const world = await World.of();
     const { lobby } = world.client();

@@ -1,4 +1,5 @@
 import { reliable } from '@actor/client';
+import { actor, ask, protocol } from '@actor/core';
 import { describe, expect, test } from 'vitest';
 import type { Line } from './room.ts';
 import { numbers, reading, World } from './world.ts';
@@ -94,6 +95,24 @@ describe('a cut', () => {
     expect(resumed?.values).toMatchObject([{ text: 'written offline' }]);
   });
 
+  test('a resume that its client has given up, and that is authenticated late, leaves the session alone', async () => {
+    const world = await World.of();
+    const { lobby } = world.client({ askTimeoutMs: 30_000 });
+    await world.settle(lobby.ask.me());
+    const quick = world.authenticate;
+    world.authenticate = (given) => (
+      (world.authenticate = quick),
+      world.stage.pause(3_000).then(() => quick(given))
+    );
+    world.wire.cut();
+    await world.simulation.runUntil(() => world.authenticate === quick);
+    // The client knows that this socket is gone too, and the gateway does not.
+    world.wire.listener = undefined;
+    world.wire.cut();
+    await world.settle(lobby.ask.echo('x'.repeat(20_000)));
+    expect(await world.settle(lobby.ask.wait(5_000))).toBe(5_000);
+  });
+
   test('a resume closes the older connection', async () => {
     const world = await World.of();
     const first = await world.raw();
@@ -123,6 +142,19 @@ describe('the loss of a node', () => {
     expect(world.texts.filter((text) => text !== 'plain')).toEqual([...numbers(3), 'later']);
     expect(lines.values).toEqual(world.stage.lines);
     expect(world.errors).toMatchObject([{ code: 'ACTOR_LINK_LOST', outcome: 'unknown' }]);
+  });
+
+  test('a reliable tell that the next session refuses may have run in the one before', async () => {
+    const world = await World.of('ab');
+    world.internet.only = 'b';
+    const { lobby } = world.client();
+    await world.settle(lobby.ask.me());
+    const sent = reliable(lobby).tell.post('pay');
+    await world.simulation.runUntil(() => world.texts.length === 1);
+    world.crash('b');
+    world.internet.only = 'a';
+    world.allows = () => false;
+    expect(await world.failure(sent)).toMatchObject({ code: 'ACTOR_FORBIDDEN', outcome: 'unknown' });
   });
 
   test.each(['b', 'c'])('a relayed client goes on when node %s is lost', async (lost) => {
@@ -167,6 +199,26 @@ describe('the loss of a node', () => {
     expect(world.errors).toEqual([]);
   });
 
+  test('in a drain, a slow ask does not make later ones expire', async () => {
+    const world = await World.of('ab');
+    world.internet.only = 'b';
+    const { client, lobby } = world.client();
+    const Slow = protocol('slow', { think: ask() });
+    const slow = world
+      .node('b')
+      .registerActor(actor(Slow, { on: { think: () => world.stage.pause(8_000) } }));
+    world.internet.gateways.get('b')?.exposures.add(Slow, { messages: ['think'], to: () => slow });
+    const thought = client.ref<typeof Slow>('slow').ask.think(undefined, { timeoutMs: 30_000 });
+    await world.pass(500);
+    world.internet.only = 'a';
+    world.service('b').drain(100);
+    await world.pass(200);
+    expect(await world.settle(lobby.ask.say('hi'))).toBe(1);
+    await world.settle(thought);
+    await world.pass(500);
+    expect(world.wire.gateway?.nodeId).toBe('a');
+  });
+
   test.each(['stop', 'leave'] as const)('at a %s without a drain, clients move at once', async (how) => {
     const world = await World.of('ab');
     world.internet.only = 'b';
@@ -180,80 +232,6 @@ describe('the loss of a node', () => {
     await world.pass(100);
     expect(world.wire.gateway?.nodeId).toBe('a');
     expect(await world.settle(lobby.ask.say('hi'))).toBe(1);
-  });
-});
-
-describe('limits', () => {
-  test('a client that withholds `seen` holds a bounded amount, and goes on when it says it', async () => {
-    const world = await World.of();
-    for (const id of numbers(400))
-      world.stage.lines.push({ id: Number(id), by: '', text: 'x'.repeat(10_000) });
-    const eve = await world.raw();
-    await eve.say({ stream: 1, to: 'room', m: 'lines', p: { after: 0 }, credit: 1e9 });
-    await world.pass(3_000);
-    await eve.say({ ask: 2, to: 'room', m: 'me', ms: 60_000 });
-    expect([eve.frames('item').length, eve.frames('value').length]).toEqual([100, 0]);
-    await eve.say({ seen: 100 });
-    await world.pass(500);
-    expect([eve.frames('item').length, eve.frames('value').length]).toEqual([200, 1]);
-  });
-
-  test("a subject's cut sessions give way to its new ones, and others are not touched", async () => {
-    const world = await World.of('a', { subjectSessionsMax: 2 });
-    const [first] = [await world.raw(), await world.raw()];
-    expect((await world.raw()).frames()).toMatchObject([{ code: 'ACTOR_STREAMS_FULL', retryable: true }]);
-    expect((await world.raw({ hello: 1, token: 'ada' })).session).toBeDefined();
-    first.wire.cut();
-    expect((await world.raw()).session).toBeDefined();
-    expect(world.service().inspect()).toMatchObject({ sessions: 3, cut: 0 });
-  });
-
-  test("a subject's sessions hold a bounded amount together: cut ones go first, then answers", async () => {
-    const world = await World.of('a', { sessionMaxBytes: 100_000, subjectMaxBytes: 200_000 });
-    world.stage.raw = 'x'.repeat(90_000);
-    const asked = async () => {
-      const eve = await world.raw();
-      await eve.say({ ask: 1, to: 'room', m: 'raw' });
-      return eve;
-    };
-    const [first] = [await asked(), await asked()];
-    expect((await asked()).frames('error')).toMatchObject([
-      { code: 'ACTOR_SEND_QUEUE_FULL', outcome: 'unknown' },
-    ]);
-    first.wire.cut();
-    expect((await asked()).frames('value')).toHaveLength(1);
-    expect(world.service().inspect()).toMatchObject({ sessions: 3, cut: 0 });
-  });
-
-  test('a client that sends beyond its window is refused, and one that floods is cut', async () => {
-    const world = await World.of();
-    const [eager, flood] = [await world.raw(), await world.raw()];
-    await eager.say(...numbers(1_000).map((p) => ({ tell: null, to: 'room', m: 'post', p })));
-    expect(eager.frames('refused')).toMatchObject([{ code: 'ACTOR_BAD_FRAME' }]);
-    await flood.say(...numbers(10_100).map(() => '{"seen":0}'));
-    expect(flood.wire.isOpen).toBe(false);
-  });
-
-  test('a session has no more subscriptions than the limit', async () => {
-    const world = await World.of('a', { topicsMax: 2 });
-    const eve = await world.raw();
-    await eve.say(...[1, 2, 3].map((id) => ({ subscribe: id, to: `prices/${id}` })));
-    expect(eve.frames('error')).toMatchObject([{ error: 3, code: 'ACTOR_STREAMS_FULL', retryable: false }]);
-  });
-
-  test('before its hello a connection has five seconds, and one small frame', async () => {
-    const world = await World.of();
-    const [silent, hasty] = [await world.raw({}), await world.raw({})];
-    const large = await world.raw({ hello: 1, token: 'x'.repeat(17_000) });
-    world.authenticate = () => world.stage.pause(50).then(() => ({ subject: 'eve' }));
-    await hasty.say({ hello: 1, token: 'eve' }, { tell: null, to: 'room', m: 'post', p: 'hi' });
-    expect([large, hasty].map(({ frames }) => frames()[0]?.['code'])).toEqual([
-      'ACTOR_BAD_FRAME',
-      'ACTOR_BAD_FRAME',
-    ]);
-    await world.pass(5_000);
-    expect(silent.wire.isOpen).toBe(false);
-    expect(world.service().inspect()).toMatchObject({ sessions: 0, handshakes: 0 });
   });
 });
 

@@ -116,6 +116,22 @@ test('of 20 MB for a reader that has stalled, under 100 KiB wait, and it ends wi
   await vi.waitFor(() => expect(last).toBe(2_000), patiently);
 });
 
+test('after close() no socket is left, also where the gateway has fallen silent', async () => {
+  const { server, client } = await served();
+  const sockets: WebSocket[] = [];
+  class Noted extends WebSocket {
+    constructor(url: string, protocol: string) {
+      super(url, protocol);
+      sockets.push(this);
+    }
+  }
+  const [connected, ada] = [once(server, 'connection'), client({ WebSocket: Noted })];
+  await ada.ref<typeof Room>('room').ask.say('hi');
+  (await connected)[0].pause();
+  await ada.close();
+  await vi.waitFor(() => expect(sockets[0]?.readyState).toBe(WebSocket.CLOSED), { timeout: 20_000 });
+});
+
 test('the server keeps its own routes and WebSockets', async () => {
   const { origin, server } = await served();
   expect(await (await fetch(`${origin}/actorsx`)).text()).toBe('own');

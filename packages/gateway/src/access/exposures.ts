@@ -26,7 +26,7 @@ export interface ActorExposure<P extends Protocol = Protocol, U extends User = U
 }
 
 /** An actor, or a refusal. */
-export type Reached<P extends Protocol> = ActorRef<P> | undefined | null | false;
+export type Reached<P extends Protocol> = ActorRef<P> | undefined | null | false | '';
 
 /** Who may subscribe to a topic, and to `<topic>/<key>`. */
 export interface TopicExposure<U extends User = User> {

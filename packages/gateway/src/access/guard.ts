@@ -6,7 +6,7 @@ import { ActorError, type ActorRef, type Counter, isActorError, isActorRef, type
 import { conform, type Method } from '@actor/core/plugin';
 import type { Context } from '../context.ts';
 import type { ExposedMessage, ExposedTopic } from './exposures.ts';
-import { forbidden, publicError } from './failures.ts';
+import { forbidden, publicError, unavailable } from './failures.ts';
 
 const decisionMs = 5_000;
 const textMaxChars = 256;
@@ -57,6 +57,16 @@ export class Guard {
     });
     if (ref === undefined) throw forbidden(name);
     return ref as ActorRef;
+  }
+
+  /** For a stream that reads `ref`. @throws as {@link actor}, and a retryable error where `to` names another actor by now. */
+  async recheck(exposed: ExposedMessage, user: User, key: string, ref: ActorRef): Promise<void> {
+    const { address } = await this.actor(exposed, user, key).catch((error: ActorError) => {
+      // The stream has run.
+      throw Object.assign(error, { outcome: 'unknown' });
+    });
+    if (address !== ref.address)
+      throw unavailable('This key leads to another actor now: open the stream again.', 'unknown');
   }
 
   /** @throws as {@link actor}. */

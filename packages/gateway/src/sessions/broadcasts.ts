@@ -3,6 +3,7 @@
 import { toWire } from '@actor/client/wire';
 import { type Feed, topic, type Topic } from '@actor/core';
 import type { AccessContext } from '../access/access.ts';
+import { publicError } from '../access/failures.ts';
 
 export interface News {
   readonly text: string;
@@ -40,6 +41,12 @@ export class Broadcasts {
   join(name: string, exposed: Topic<unknown>, reader: Reader): Broadcast {
     let broadcast = this.#open.get(name);
     if (broadcast === undefined) {
+      const { nodeTopicsMax } = this.#context.settings;
+      if (this.#open.size >= nodeTopicsMax)
+        throw publicError(
+          'ACTOR_STREAMS_FULL',
+          `The clients of this node follow ${nodeTopicsMax} topics already.`,
+        );
       const feed = this.#context.node.subscribe(topic(name, exposed.schema));
       broadcast = { name, feed, readers: new Set(), count: 0, last: undefined };
       this.#open.set(name, broadcast);

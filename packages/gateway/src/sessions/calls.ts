@@ -1,7 +1,7 @@
 // The open asks and streams of one session, and the line by which they answer its client.
 
 import { toWire, weightOf } from '@actor/client/wire';
-import { ActorError, type ActorRef, type User } from '@actor/core';
+import { ActorError, type ActorRef, type User, withHeaders } from '@actor/core';
 import {
   type AnsweredRequest,
   type Deadlines,
@@ -9,7 +9,6 @@ import {
   messageOf,
   sendEnvelope,
   ServedAsk,
-  ServedStream,
   Serving,
   type ServingLine,
 } from '@actor/core/plugin';
@@ -18,6 +17,7 @@ import type { ExposedMessage } from '../access/exposures.ts';
 import { failureOf, notTaken, publicError } from '../access/failures.ts';
 import { receiptKeyOf, textOf } from '../access/guard.ts';
 import { payloadOf } from '../access/payload.ts';
+import { ClientStream } from './client-stream.ts';
 import { isCount } from './frame.ts';
 import type { Waiting } from './inbox.ts';
 import type { Outbox } from './outbox.ts';
@@ -36,9 +36,10 @@ export interface Caller {
 }
 
 interface Open {
-  readonly sink: ServedAsk | ServedStream;
+  readonly sink: ServedAsk | ClientStream;
   readonly exposed: ExposedMessage;
   readonly key: string;
+  readonly ref: ActorRef;
 }
 
 const defaultAskMs = 5_000;
@@ -84,8 +85,11 @@ export class Calls implements ServingLine {
         );
       const ref = await guard.actor(exposed, user, key);
       if (call.isVoid) return;
-      const sink = id === null ? undefined : this.#add(id, call, { exposed, key }, once);
-      this.#send(ref, new Envelope(exposed.method, payload, undefined, sink, { subject: user.subject }));
+      const sink = id === null ? undefined : this.#add(id, call, { exposed, key, ref }, once);
+      this.#send(
+        withHeaders(ref, { subject: user.subject }),
+        new Envelope(exposed.method, payload, undefined, sink),
+      );
     } catch (error) {
       if (!call.isVoid) this.#fail(id, error, exposed);
     }
@@ -93,9 +97,9 @@ export class Calls implements ServingLine {
 
   /** Ends the streams that the user may not read any more. */
   recheck(): void {
-    for (const { sink, exposed, key } of this.#open.values()) {
+    for (const { sink, exposed, key, ref } of this.#open.values()) {
       if (sink.kind !== 'stream') continue;
-      this.#context.guard.actor(exposed, this.#caller.user, key).catch((error: ActorError) => {
+      this.#context.guard.recheck(exposed, this.#caller.user, key, ref).catch((error: ActorError) => {
         if (!sink.closed) sink.breakOff(error);
       });
     }
@@ -151,7 +155,7 @@ export class Calls implements ServingLine {
     const head = { id, method: what.exposed.method.name, cause: undefined, deadlineMs };
     const sink =
       kind === 'stream'
-        ? new ServedStream(this.serving, head, isCount(credit) && credit > 0 ? credit : defaultCredit)
+        ? new ClientStream(this.serving, head, isCount(credit) && credit > 0 ? credit : defaultCredit)
         : new ServedAsk(this.serving, head, once);
     sink.stage = 'queued';
     const closed = (): void => {

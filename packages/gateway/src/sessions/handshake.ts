@@ -78,10 +78,13 @@ export class Handshake implements ConnectionListener {
   }
 
   async #greet(hello: string): Promise<void> {
-    const { gate, sessions, find } = this.#context;
+    const { gate, sessions, find, handshakes, settings } = this.#context;
     const [connection, headers] = [this.#connection, this.#headers];
     if (Buffer.byteLength(hello) > helloMaxBytes)
       throw badFrame(`A hello, with its token, has at most ${helloMaxBytes} bytes.`);
+    // A socket is refused before its upgrade, but a tunnel is taken: its client would else think that the session is lost.
+    if (handshakes.size > settings.handshakesMax)
+      throw unavailable('Too many connections wait to be authenticated.');
     const { kind, fields } = readFrame(hello);
     if (kind !== 'hello') throw badFrame('The first frame is a hello.');
     const { token, session, seen } = fields;

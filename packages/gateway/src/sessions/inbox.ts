@@ -39,11 +39,14 @@ export class Inbox {
   #repeated = 0;
   #bytes = 0;
   #isBusy = false;
-  #isEnded = false;
 
   constructor(context: Context, reader: InboxReader) {
     this.#context = context;
     this.#reader = reader;
+  }
+
+  get isEmpty(): boolean {
+    return this.#waiting.length === 0;
   }
 
   get seen(): number {
@@ -58,9 +61,10 @@ export class Inbox {
 
   /** Counts a frame. False for one that has come before. */
   count(): boolean {
-    if (this.#repeated === 0) this.#received += 1;
-    else return (this.#repeated -= 1) < 0;
-    return true;
+    const isNew = this.#repeated === 0;
+    if (isNew) this.#received += 1;
+    else this.#repeated -= 1;
+    return isNew;
   }
 
   /** The frame that was counted last. @throws {@link ActorError} ACTOR_BAD_FRAME */
@@ -79,7 +83,6 @@ export class Inbox {
 
   /** @param keepsTells - the client has left in good order, and counts on its last tells */
   end(keepsTells: boolean): void {
-    this.#isEnded = true;
     this.#timer?.cancel();
     this.#timer = undefined;
     for (const call of this.#waiting) call.isVoid ||= !(keepsTells && call.frame.head === null);
@@ -94,7 +97,7 @@ export class Inbox {
     this.#isBusy = true;
     for (let call; (call = this.#waiting[0]) !== undefined;) {
       if (!call.isVoid) {
-        if (!this.#isEnded && !this.#hasTurn(call)) break;
+        if (!this.#hasTurn(call)) break;
         await this.#reader.begin(call);
       }
       this.#waiting.shift();

@@ -23,6 +23,11 @@ export class Outbox {
     return this.connection?.isFull ?? true;
   }
 
+  /** How many counted frames there were. */
+  get written(): number {
+    return this.#seen + (this.#unseen?.length ?? 0);
+  }
+
   /** A counted frame. */
   write(text: string): void {
     if (this.#unseen === undefined) return;

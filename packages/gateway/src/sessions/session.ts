@@ -18,14 +18,15 @@ export interface SessionContext extends CallsContext, SubscriptionsContext {
   readonly ended: (session: Session) => void;
 }
 
-/** Frames that are no calls wait for no turn. A client that sends more of them for each call that it may make is cut. */
-const othersPerCall = 100;
+/** Frames that are no calls wait for no turn. A client that sends more of them is cut. */
+const othersPerSecond = 10_000;
+/** A client that moves holds new calls until it has its answers. Behind a slow answer they would expire, so from time to time it lets them go. */
+const holdMs = 2_000;
+const releaseMs = 250;
 
 export class Session implements ConnectionListener, InboxReader, Caller {
   readonly id: string;
   readonly outbox: Outbox;
-  /** From this time on the client is to go to another node. */
-  moveAtMs: number = Infinity;
   readonly #context: SessionContext;
   readonly #inbox: Inbox;
   #login: Login;
@@ -33,13 +34,16 @@ export class Session implements ConnectionListener, InboxReader, Caller {
   #calls: Calls | undefined;
   #subscriptions: Subscriptions | undefined;
   #others: TokenBucket | undefined;
+  #othersFree = 0;
   /** When the next beat is due; while it is cut, its end. */
   #dueMs = 0;
   #recheckAtMs: number;
-  #isMoving = false;
+  #moveAtMs = Infinity;
+  #isHeld = false;
   /** `soon`: at the end of this turn. `later`: when the connection has room. */
   #owesSeen: 'soon' | 'later' | undefined;
-  #isEnded = false;
+  /** `left`: the client has gone in good order, and its last tells wait for their turn. */
+  #state: 'open' | 'left' | 'ended' = 'open';
 
   constructor(context: SessionContext, id: string, subject: Subject, login: Login) {
     this.#context = context;
@@ -55,7 +59,12 @@ export class Session implements ConnectionListener, InboxReader, Caller {
   }
 
   get isCut(): boolean {
-    return this.outbox.connection === undefined;
+    return this.isOpen && this.outbox.connection === undefined;
+  }
+
+  /** A client can resume it. */
+  get isOpen(): boolean {
+    return this.#state === 'open';
   }
 
   get openCalls(): number {
@@ -70,7 +79,6 @@ export class Session implements ConnectionListener, InboxReader, Caller {
     this.outbox.connection = connection;
     connection.listener = this;
     this.#dueMs = runtime.monotonicMs() + beatMs;
-    this.#isMoving = false;
     const welcome: Welcome = {
       welcome: this.id,
       seen: this.#inbox.rewind(),
@@ -85,20 +93,27 @@ export class Session implements ConnectionListener, InboxReader, Caller {
     this.drained();
   }
 
+  /** From this time on, the client is told to go to another node. */
+  move(atMs: number): void {
+    this.#moveAtMs = Math.min(this.#moveAtMs, atMs);
+    this.#isHeld = false;
+  }
+
   /** What is due by the clock. */
   tick(nowMs: number, wallMs: number): void {
     const { outbox } = this;
     if (nowMs >= this.#recheckAtMs) this.#recheck();
-    if (this.isCut) return nowMs >= this.#dueMs ? this.end() : undefined;
+    if (outbox.connection === undefined) return nowMs >= this.#dueMs ? this.end() : undefined;
     if (this.#login.isExpired(wallMs)) return this.#cut();
     if (this.#login.isDue(wallMs)) outbox.say({ renew: 1 });
     if (nowMs >= this.#dueMs) {
       this.#dueMs = nowMs + this.#context.settings.beatMs;
       this.#beat();
     }
-    if (nowMs >= this.moveAtMs && !this.#isMoving) {
-      this.#isMoving = true;
-      outbox.say({ moving: 1 });
+    if (nowMs >= this.#moveAtMs) {
+      this.#isHeld = !this.#isHeld;
+      this.#moveAtMs = nowMs + (this.#isHeld ? holdMs : releaseMs);
+      outbox.say({ moving: Number(this.#isHeld) });
     }
     // A stream that was let go on may have had nothing to say, and so has left room for the next.
     this.#calls?.serving.resume();
@@ -108,7 +123,9 @@ export class Session implements ConnectionListener, InboxReader, Caller {
   end(error?: ActorError): void {
     if (error !== undefined) this.outbox.say({ refused: 1, ...failureOf(error) });
     this.outbox.connection?.close(error?.retryable === false ? closeCodes.policy : closeCodes.restart);
-    this.#finish(false);
+    if (this.#state === 'ended') return;
+    this.#close('ended');
+    this.#context.ended(this);
   }
 
   // What the connection tells.
@@ -119,8 +136,10 @@ export class Session implements ConnectionListener, InboxReader, Caller {
       const isCounted = counts(frame.kind);
       if (isCounted) this.progressed();
       if (isCounted && !this.#inbox.count()) return;
-      if (isCall(frame)) this.#inbox.add(frame, weightOf(text));
-      else this.#control(frame);
+      if (isCall(frame)) return this.#inbox.add(frame, weightOf(text));
+      // Before any cut: a frame that is counted does not come again.
+      this.#control(frame);
+      if (this.#isFlooded()) this.#cut();
     } catch (error) {
       if (!isActorError(error)) throw error;
       this.#context.gate.refused('protocol');
@@ -137,8 +156,10 @@ export class Session implements ConnectionListener, InboxReader, Caller {
 
   closed(code: number): void {
     this.outbox.connection = undefined;
-    if (code === closeCodes.normal || code === closeCodes.goingAway) this.#finish(true);
-    else this.#cut();
+    this.#cut();
+    if (code !== closeCodes.normal && code !== closeCodes.goingAway) return;
+    this.#close('left');
+    if (this.#inbox.isEmpty) this.end();
   }
 
   // What the inbox and the calls ask for.
@@ -152,7 +173,6 @@ export class Session implements ConnectionListener, InboxReader, Caller {
 
   async begin(call: Waiting): Promise<void> {
     const { kind, head } = call.frame;
-    if (this.#login.isExpired(this.#context.runtime.wallMs())) return;
     if (head !== null && (this.#calls?.serving.has(head) === true || this.#subscriptions?.has(head) === true))
       return this.end(badFrame(`The call ${head} is open already.`));
     if (kind === 'subscribe')
@@ -162,7 +182,8 @@ export class Session implements ConnectionListener, InboxReader, Caller {
 
   /** Also where `seen` has not grown, the client gets it: it takes silence for a dead connection. */
   progressed(): void {
-    if (this.#owesSeen === 'soon') return;
+    if (this.#state === 'left' && this.#inbox.isEmpty) this.end();
+    if (this.#owesSeen === 'soon' || !this.isOpen) return;
     this.#owesSeen = 'soon';
     this.#context.runtime.macrotask(() => {
       this.#owesSeen = this.outbox.isFull ? 'later' : undefined;
@@ -180,9 +201,6 @@ export class Session implements ConnectionListener, InboxReader, Caller {
   }
 
   #control({ kind, head, fields }: Frame): void {
-    const { runtime, settings } = this.#context;
-    this.#others ??= new TokenBucket(othersPerCall * Math.max(settings.callsPerSecond, 100));
-    if (this.#others.take(runtime.monotonicMs()) > 0) return this.#cut();
     if (kind === 'beat') this.#beat();
     else if (kind === 'token') this.#renew(head);
     else if (kind === 'seen') {
@@ -197,6 +215,16 @@ export class Session implements ConnectionListener, InboxReader, Caller {
     }
   }
 
+  /** Each frame to the client may bring a credit and a `seen`. What comes beyond that has a rate. */
+  #isFlooded(): boolean {
+    if (this.#othersFree < 2 * this.outbox.written) {
+      this.#othersFree += 1;
+      return false;
+    }
+    this.#others ??= new TokenBucket(othersPerSecond);
+    return this.#others.take(this.#context.runtime.monotonicMs()) > 0;
+  }
+
   #beat(): void {
     if (!this.outbox.isFull) this.outbox.say({ beat: 1 });
   }
@@ -207,7 +235,7 @@ export class Session implements ConnectionListener, InboxReader, Caller {
     const { headers, isAsked } = login;
     if (typeof token !== 'string' || !isAsked || headers === undefined) return;
     login.isAsked = false;
-    const isCurrent = (): boolean => this.#login === login && !this.#isEnded;
+    const isCurrent = (): boolean => this.#login === login && this.isOpen;
     const admit = (user: User): void => {
       if (user.subject !== login.user.subject)
         throw unauthenticated('The new token is that of another user.');
@@ -221,7 +249,8 @@ export class Session implements ConnectionListener, InboxReader, Caller {
 
   #logIn(login: Login): void {
     this.#login = login;
-    this.#recheck();
+    // With the next tick: a client that resumes again and again must not keep `to` and `allow` busy.
+    this.#recheckAtMs = 0;
     this.proceed();
   }
 
@@ -239,14 +268,12 @@ export class Session implements ConnectionListener, InboxReader, Caller {
     this.#dueMs = runtime.monotonicMs() + settings.resumeMs;
   }
 
-  #finish(keepsTells: boolean): void {
-    if (this.#isEnded) return;
-    this.#isEnded = true;
+  #close(state: 'left' | 'ended'): void {
+    this.#state = state;
     this.outbox.connection = undefined;
     this.outbox.end();
-    this.#inbox.end(keepsTells);
     this.#calls?.serving.stop(unavailable('The session of the client has ended.', 'unknown'));
     this.#subscriptions?.end();
-    this.#context.ended(this);
+    this.#inbox.end(state === 'left');
   }
 }

@@ -41,7 +41,7 @@ export class Sessions {
   }
 
   has(id: string): boolean {
-    return this.#byId.has(id);
+    return this.#byId.get(id)?.isOpen === true;
   }
 
   count(): Readonly<Record<'sessions' | 'cut' | 'calls' | 'topics', number>> {
@@ -57,12 +57,12 @@ export class Sessions {
   join(connection: Connection, user: User, headers: RequestHeaders, resume: Resume | undefined): void {
     const login = new Login(user, headers, this.#context.runtime.wallMs());
     const known = resume && this.#byId.get(resume.session);
-    if (known !== undefined) {
-      if (known.user.subject !== user.subject) throw unauthenticated('The session is that of another user.');
-      if (known.outbox.acknowledge(resume?.seen)) return known.connect(connection, login);
-      known.end();
-    }
-    this.#add(login).connect(connection, login);
+    if (known?.isOpen !== true) return this.#add(login).connect(connection, login);
+    if (known.user.subject !== user.subject) throw unauthenticated('The session is that of another user.');
+    // The client may have given this connection up while it was authenticated, and gone on in another one.
+    if (!known.outbox.acknowledge(resume?.seen))
+      throw unavailable('The session has gone on since this hello.');
+    known.connect(connection, login);
   }
 
   /** Each client is told to move, at a random time within `spreadMs`. */
@@ -70,7 +70,7 @@ export class Sessions {
     const { runtime } = this.#context;
     this.#isDraining = true;
     for (const session of this.#byId.values())
-      session.moveAtMs = Math.min(session.moveAtMs, runtime.monotonicMs() + runtime.random() * spreadMs);
+      session.move(runtime.monotonicMs() + runtime.random() * spreadMs);
     this.#tick();
   }
 
