@@ -34,14 +34,14 @@ import { prometheusOptions } from '../packages/ops/src/prometheus.ts';
 import { stopOnSignalOptions } from '../packages/ops/src/stop-on-signal.ts';
 import { gatewayOptions } from '../packages/gateway/src/options.ts';
 import { tracingOptions } from '../packages/otel/src/tracing.ts';
-import { postgresOptions } from '../packages/postgres/src/postgres.ts';
+import { postgresOptions } from '../packages/postgres/src/options.ts';
 import { coreOptions } from '../packages/raft/src/core/settings.ts';
 import { raftOptions } from '../packages/raft/src/options.ts';
 import { fileStorageOptions } from '../packages/raft/src/storage/wal/wal.ts';
 import { lmdbStateOptions } from '../packages/storage-lmdb/src/lmdb-state.ts';
 import { lmdbStorageOptions } from '../packages/storage-lmdb/src/lmdb.ts';
 import { simulateOptions } from '../packages/testkit/src/simulate.ts';
-import { memoryOptions } from '../packages/transport-memory/src/memory.ts';
+import { memoryOptions } from '../packages/transport-memory/src/options.ts';
 import { tcpOptions } from '../packages/transport-tcp/src/options.ts';
 import { read, written } from './workspace.ts';
 

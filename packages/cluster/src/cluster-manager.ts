@@ -9,6 +9,7 @@ import {
   isActorError,
   type Actor,
   type ActorRef,
+  type AgreedSettings,
   type ConsensusGroup,
   type Feed,
   type FeedOptions,
@@ -24,11 +25,12 @@ import {
   type Topic,
   type Unsubscribe,
 } from '@actor/core';
-import { aboutPeer, messageOf, pause, startOptions, steadyLogger } from '@actor/core/plugin';
-import { inWords, type ClusterEvent, type ClusterStatus, type NodeRole } from './node/cluster-event.ts';
-import { checkReconfiguration, toAddresses } from './config/config-check.ts';
-import { completeConfig, reconfigured, type CompleteConfig } from './config/config.ts';
-import type { ClusterConfig, Reconfiguration } from './config/cluster-config.ts';
+import { messageOf, pause, startOptions } from '@actor/core/plugin';
+import { changeCluster, type ClusterChange, type ClusterChangeOptions } from './node/cluster-change.ts';
+import { logEvent, type ClusterEvent, type ClusterStatus, type NodeRole } from './node/cluster-event.ts';
+import { toAddresses } from './config/config-check.ts';
+import type { CompleteConfig } from './config/config.ts';
+import type { ClusterConfig, NodeChanges } from './config/cluster-config.ts';
 import { type EndingNode, stepsOfFailure, stepsToLeave, stepsToStop } from './node/ending.ts';
 import type { EntityKind } from './entities/entities.ts';
 import { entityAddress } from './entities/entity-address.ts';
@@ -41,7 +43,7 @@ import {
   kindOf,
 } from './entities/entity-options.ts';
 import { singletonAddress, type SingletonOptions, singletonOf } from './entities/singleton.ts';
-import { StateStores } from './entities/state-stores.ts';
+import type { StateStores } from './entities/state-stores.ts';
 import { notExclusive, stopped, withoutConsensus } from './failure.ts';
 import { draining, healthOf, type Health } from './health.ts';
 import type { ClusterInspection, Inspection } from './inspection.ts';
@@ -55,7 +57,9 @@ import {
   shutDown,
   type Step,
 } from './shutdown.ts';
-import { Incarnations, timingOf } from './node/incarnations.ts';
+import { Incarnations } from './node/incarnations.ts';
+import { Settings } from './node/settings.ts';
+import { storesOf } from './node/stores.ts';
 import type { Lock, LockOptions } from './ownership/lock.ts';
 import { reportNode } from './node-metrics.ts';
 import { type NodePart, Parts } from './node-parts.ts';
@@ -90,7 +94,7 @@ export class ClusterManager<const C extends ClusterConfig = ClusterConfig> imple
   readonly #events = new FeedSource<ClusterEvent>();
   /** The entities that may live here, by the name of their contract. */
   readonly #kinds = new Map<string, EntityKind>();
-  #config: CompleteConfig;
+  readonly #settings: Settings;
   #status: ClusterStatus = 'initializing';
   #failure: ActorError | undefined;
   /** By the monotonic clock. */
@@ -106,8 +110,7 @@ export class ClusterManager<const C extends ClusterConfig = ClusterConfig> imple
 
   /** @throws {@link ActorError} ACTOR_CONFIG_INVALID with every fault of the config in `details.faults`. */
   constructor(config: C) {
-    const complete = completeConfig(config);
-    this.#config = { ...complete, logger: steadyLogger(complete.logger.child({ node: complete.nodeName })) };
+    this.#settings = new Settings(config);
     const { nodeName, runtime, logger, askTimeoutMs, interceptors, metrics } = this.#config;
     this.system = new ActorSystem({ name: nodeName, runtime, logger, askTimeoutMs, interceptors, metrics });
     this.#services = new Services({ system: this.system, nodeId: this.#config.nodeId, runtime });
@@ -118,11 +121,18 @@ export class ClusterManager<const C extends ClusterConfig = ClusterConfig> imple
       services: this.#services,
       inspect: () => this.inspect(),
       keep: (group) => this.#stores.keep(group),
-      report: (event) => this.#report(event),
+      amended: (agreement) => this.#settings.adopt(agreement),
+      report: (event) => {
+        logEvent(logger, event);
+        this.#events.publish(event);
+      },
       turned: (status) => this.#turn(status),
       failed: (error) => this.#fail(error),
     });
-    this.#stores = this.#storesOf(this.#config);
+    this.#stores = storesOf(
+      () => this.#config,
+      (name, machine) => this.replicate(name, machine),
+    );
     this.#parts = new Parts(this.#config);
     this.#longRuns = new LongRuns({ system: this.system, runtime, logger });
     this.#endReport = reportNode(metrics, {
@@ -199,13 +209,27 @@ export class ClusterManager<const C extends ClusterConfig = ClusterConfig> imple
     return this.#endsProcess ? never() : this.#parts.open(part, this);
   }
 
-  /** Changes what may change while the node runs. @throws {@link ActorError} ACTOR_CONFIG_INVALID with every fault. */
-  reconfigure(changes: Reconfiguration): void {
-    checkReconfiguration(changes);
-    const next = reconfigured(this.#config, changes);
-    if (changes.metadata !== undefined) this.#incarnations.current?.setMetadata(next.metadata);
-    this.#config = next;
-    if (changes.discoveryIntervalMs !== undefined) this.#incarnations.retime();
+  /**
+   * Changes settings of this node and of its plugins until the process ends, all or none: `{ logLevel: 'debug', transport: { secret } }`.
+   * @throws {@link ActorError} ACTOR_CONFIG_INVALID with every fault. Of an option that can't change, it says why.
+   */
+  reconfigure(changes: NodeChanges): void {
+    this.#settings.change(changes, {
+      system: this.system,
+      kinds: this.#kinds,
+      incarnations: this.#incarnations,
+    });
+  }
+
+  /**
+   * Changes what all nodes need alike, also for nodes that start later. Resolves when all members have it, or else with those that don't.
+   * @throws {@link ActorError} ACTOR_CONFIG_INVALID; ACTOR_PROTOCOL_MISMATCH while a member's release is too old; as a proposal does.
+   */
+  reconfigureCluster(changes: AgreedSettings, options: ClusterChangeOptions = {}): Promise<ClusterChange> {
+    return changeCluster(changes, options, {
+      ...{ settings: this.#settings, coordination: this.#incarnations.coordination },
+      ...{ life: () => this.#requireLife(), inspectAll: () => this.inspectAll() },
+    });
   }
 
   /** Spawns an actor that others reach as `<address>/<name>`. @throws {@link ActorError} ACTOR_NAME_TAKEN. */
@@ -414,6 +438,7 @@ export class ClusterManager<const C extends ClusterConfig = ClusterConfig> imple
       ...(current?.inspect() ?? { links: [], entities: [], shards: [] }),
       longRuns: this.#longRuns.list(),
       ownership: coordination?.ownership.inspect(),
+      settings: coordination && this.#settings.inspect(),
       groups: coordination?.consensus.inspect?.() ?? [],
       parts: this.#parts.inspect(),
     };
@@ -463,24 +488,6 @@ export class ClusterManager<const C extends ClusterConfig = ClusterConfig> imple
     life?.admit(kind);
     this.#kinds.set(kind.name, kind);
     life?.host(kind);
-  }
-
-  #storesOf({
-    clusterName,
-    nodeId,
-    runtime,
-    files,
-    metrics,
-    logger,
-    consensus,
-  }: CompleteConfig): StateStores {
-    return new StateStores({
-      context: {
-        ...{ protocol: 1, clusterName, nodeId, runtime, files, metrics, logger },
-        timing: timingOf(() => this.#config),
-      },
-      replicate: consensus && ((name, machine) => this.replicate(name, machine)),
-    });
   }
 
   async #start(): Promise<void> {
@@ -566,17 +573,8 @@ export class ClusterManager<const C extends ClusterConfig = ClusterConfig> imple
     this.#events.publish({ kind: 'status-changed', status, previous, ...error });
   }
 
-  #report(event: ClusterEvent): void {
-    const { logger } = this.#config;
-    if (!('member' in event)) {
-      const level = event.kind === 'leader-changed' ? 'info' : 'warn';
-      logger[level]({ ...event }, inWords(event));
-    } else {
-      const level = event.kind === 'member-suspect' || event.kind === 'member-dead' ? 'warn' : 'info';
-      const { kind, member } = event;
-      logger[level]({ kind, ...aboutPeer(member), address: formatAddress(member.address) }, inWords(event));
-    }
-    this.#events.publish(event);
+  get #config(): CompleteConfig {
+    return this.#settings.config;
   }
 
   #isLiving(): boolean {

@@ -1,9 +1,17 @@
 // The public door of @actor/cluster: exports only. What is not named here is private.
 export { ClusterManager } from './cluster-manager.ts';
 export type { ClusterEvent, ClusterStatus, NodeRole } from './node/cluster-event.ts';
+export type { ClusterChange, ClusterChangeOptions } from './node/cluster-change.ts';
 export type { LongRun } from './node/long-runs.ts';
 export { defaultConfig } from './config/config.ts';
-export type { ClusterConfig, ClusterDefaults, Preset, Reconfiguration } from './config/cluster-config.ts';
+export type {
+  ClusterConfig,
+  ClusterDefaults,
+  LogLevel,
+  NodeChanges,
+  Preset,
+  Reconfiguration,
+} from './config/cluster-config.ts';
 export type { EntityEvent, EntityEventsOptions } from './entities/entity-events.ts';
 export type { EntitiesOf, EntityHandle } from './entities/entity-handle.ts';
 export type { EntityArguments, EntityOptions } from './entities/entity-options.ts';
@@ -17,6 +25,7 @@ export type {
   LinkInspection,
   MissingNode,
   PartInspection,
+  SettingsInspection,
 } from './inspection.ts';
 export { HeartbeatMembership, heartbeats } from './membership/heartbeat-membership.ts';
 export type { HeartbeatOptions } from './membership/heartbeat-options.ts';

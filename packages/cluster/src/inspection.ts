@@ -32,12 +32,22 @@ export interface Inspection extends SystemInspection {
   readonly longRuns: readonly LongRun[];
   /** Undefined without a consensus. */
   readonly ownership?: OwnershipInspection | undefined;
+  /** Undefined without a consensus. */
+  readonly settings?: SettingsInspection | undefined;
   /** Groups of the consensus at this node, the cluster's own first; empty without one. */
   readonly groups: readonly GroupInspection[];
   /** What `cluster.open` has opened and is not closed, 20 at most. Nodes of older releases don't tell. */
   readonly parts?: readonly PartInspection[] | undefined;
   /** Another node told it, and had to leave out the ends of long lists. */
   readonly isShortened?: boolean | undefined;
+}
+
+/** The settings that all nodes need alike, as one node goes by them. */
+export interface SettingsInspection {
+  /** Of the last change by `reconfigureCluster()` that the node has; 0 while its config counts. */
+  readonly version: number;
+  readonly leaseMs: number;
+  readonly electionTimeoutMs: number;
 }
 
 export interface LinkInspection {

@@ -39,6 +39,7 @@ export type {
 } from './plugin/consensus.ts';
 export type { Authenticate, Credentials, User } from './plugin/authentication.ts';
 export { type Logger, type LogMethod, silentLogger } from './runtime/logger.ts';
+export type { AgreedSettings } from './plugin/change.ts';
 export type { Member, MembershipEvent, MemberStatus } from './plugin/membership.ts';
 export type { Counter, Gauge, Histogram, Labels, Metrics } from './runtime/metrics.ts';
 export * from './plugin/memory-state-store.ts';

@@ -2,11 +2,11 @@
 // is a hint where nodes may be; while there is none, what was known stands.
 
 import { ActorError, formatAddress, type NodeInfo } from '@actor/core';
-import { pause, type Discovery, type PluginContext } from '@actor/core/plugin';
+import { pause, type Discovery, type PluginChange, type PluginContext } from '@actor/core/plugin';
 import { isIP } from 'node:net';
 import { type Answer, fromAddresses, fromSrv, withAddresses } from './answer.ts';
 import { bounded, type Limits } from './deadline.ts';
-import type { DnsSettings } from './options.ts';
+import { changedSettings, type DnsSettings } from './options.ts';
 import type { AddressRecord } from './resolver.ts';
 import { WarningLog } from './warning-log.ts';
 
@@ -19,7 +19,7 @@ export type DnsContext = Pick<PluginContext, 'runtime' | 'logger' | 'timing'>;
 export class DnsDiscovery implements Discovery {
   /** Records come and go with the nodes, so an answer is a start and never the whole. */
   readonly complete = false;
-  readonly #settings: DnsSettings;
+  #settings: DnsSettings;
   readonly #context: DnsContext;
   readonly #warnings: WarningLog;
   readonly #stopped = new AbortController();
@@ -42,6 +42,12 @@ export class DnsDiscovery implements Discovery {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.stop();
+  }
+
+  /** A pause that has begun keeps its length. */
+  prepareChange({ options }: PluginChange): () => void {
+    const next = changedSettings(this.#settings, options);
+    return () => void (this.#settings = next);
   }
 
   /**

@@ -116,17 +116,25 @@ const servers: OptionRule = (value, show) =>
 export const dnsOptions: OptionTable<DnsOptions, 'port' | 'family' | 'intervalMs' | 'servers' | 'resolver'> =
   new OptionTable(
     {
-      type: { rule: rules.oneOf('srv', 'address'), required: true },
-      name: { rule: name, required: true },
-      port: { rule: rules.whole(1, 65_535) },
-      family: { rule: rules.oneOf(4, 6) },
-      intervalMs: { rule: rules.whole(1, longestMs) },
-      backoffMaxMs: { rule: rules.whole(1, longestMs), default: 60_000 },
-      ttlMaxMs: { rule: rules.whole(0, longestMs), default: 60_000 },
-      timeoutMs: { rule: rules.whole(1, longestMs), default: 2_000 },
-      recordsMax: { rule: rules.whole(1, 1_000_000), default: 1_000 },
-      servers: { rule: servers },
-      resolver: { rule: rules.object },
+      type: {
+        rule: rules.oneOf('srv', 'address'),
+        required: true,
+        change: { restart: 'it says where the cluster is' },
+      },
+      name: { rule: name, required: true, change: { restart: 'it says where the cluster is' } },
+      port: { rule: rules.whole(1, 65_535), change: { restart: 'it says where the cluster is' } },
+      family: { rule: rules.oneOf(4, 6), change: { restart: 'it says where the cluster is' } },
+      intervalMs: { rule: rules.whole(1, longestMs), change: 'node' },
+      backoffMaxMs: { rule: rules.whole(1, longestMs), default: 60_000, change: 'node' },
+      ttlMaxMs: { rule: rules.whole(0, longestMs), default: 60_000, change: 'node' },
+      timeoutMs: {
+        rule: rules.whole(1, longestMs),
+        default: 2_000,
+        change: { restart: 'the resolver is made with it' },
+      },
+      recordsMax: { rule: rules.whole(1, 1_000_000), default: 1_000, change: 'node' },
+      servers: { rule: servers, change: { restart: 'the resolver is made with it' } },
+      resolver: { rule: rules.object, change: { restart: 'it is code of the program' } },
     },
     {
       under: 'discovery',
@@ -158,6 +166,16 @@ export function settingsOf(options: DnsOptions): DnsSettings {
     question,
     resolver: resolver ?? new NodeResolver({ servers: servers?.map(plainServer), timeoutMs }),
   };
+}
+
+/** @throws {@link ActorError} ACTOR_CONFIG_INVALID with every fault. */
+export function changedSettings(before: DnsSettings, changes: object): DnsSettings {
+  const { question, resolver, ...limits } = before;
+  const port = question.type === 'address' ? question.port : undefined;
+  const unset = { family: undefined, servers: undefined };
+  const options = { ...limits, ...unset, type: question.type, name: question.name, port, resolver };
+  const { intervalMs, backoffMaxMs, ttlMaxMs, recordsMax } = dnsOptions.changed(options, changes);
+  return { ...before, intervalMs, backoffMaxMs, ttlMaxMs, recordsMax };
 }
 
 /** Given in full, with a dot at its end, a name is the same name; so it is with blanks around, as from a file. */

@@ -62,6 +62,7 @@ export class Endpoints {
     });
   }
 
+  /** What is under way fails. A later question makes a new connection. */
   close(): void {
     for (const endpoint of this.#all) endpoint.reset(true);
   }

@@ -94,9 +94,10 @@ export class EtcdClient {
 
   /**
    * After a failure, gRPC itself ends a connection that answers no ping and connects again. Only a dial that hangs is begun anew here.
-   * @param isOver - there is no next call
+   * @param isOver - the connection ends in any case, and a next call signs in anew
    */
   disconnect(isOver: boolean): void {
+    if (isOver) this.#token = undefined;
     if (this.#connected === undefined) return;
     const { channel, sinceMs } = this.#connected;
     const isStuck = channel.isConnecting && this.#runtime.monotonicMs() - sinceMs >= dialMaxMs;

@@ -2,7 +2,7 @@
 // of a node that is gone costs a failed dial, and a node that has found its cluster needs etcd no more.
 
 import { ActorError, isActorError, type NodeId, type NodeInfo } from '@actor/core';
-import { pause, type Discovery, type PluginContext } from '@actor/core/plugin';
+import { pause, type Discovery, type PluginChange, type PluginContext } from '@actor/core/plugin';
 import type { EtcdEndpoint } from './endpoint.ts';
 import { Endpoints } from './endpoints.ts';
 import { ForeignEntries } from './foreign-entries.ts';
@@ -10,7 +10,7 @@ import { nodeKey, nodePrefix } from './node-key.ts';
 import { NodeTable } from './node-table.ts';
 import { encodeNode } from './node-value.ts';
 import { nodesOf } from './node-watch.ts';
-import type { EtcdSettings } from './options.ts';
+import { etcdOptions, type EtcdSettings } from './options.ts';
 import { Registration } from './registration.ts';
 
 /** What it uses of a plugin's context. */
@@ -68,6 +68,18 @@ export class EtcdDiscovery implements Discovery {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.stop();
+  }
+
+  /** With another password or certificate it connects anew. The lease of the node goes on. */
+  prepareChange({ options }: PluginChange): () => void {
+    const next = etcdOptions.changed(this.#settings, options);
+    const isOtherClient =
+      next.auth !== this.#settings.auth || next.credentials !== this.#settings.credentials;
+    return () => {
+      // All its parts share this one object, and read it at each use.
+      Object.assign(this.#settings, next);
+      if (isOtherClient) this.#endpoints.close();
+    };
   }
 
   async discover(options: { readonly signal?: AbortSignal | undefined } = {}): Promise<readonly NodeInfo[]> {

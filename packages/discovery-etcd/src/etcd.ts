@@ -23,8 +23,10 @@ import { settingsOf, type EtcdOptions } from './options.ts';
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID when an option is wrong; `details.faults` lists every fault.
  */
 export function etcd(options: EtcdOptions): (context: EtcdContext) => EtcdDiscovery {
-  const settings = settingsOf(options);
+  const first = settingsOf(options);
   return (context) => {
+    // A change of one node must not reach another one.
+    const settings = { ...first };
     const landmark = new Landmark();
     const endpoints = settings.hosts.map(
       (host) => new HostEndpoint(host, settings, context.runtime, landmark),

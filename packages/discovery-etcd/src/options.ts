@@ -158,23 +158,41 @@ function failureOf(body: () => unknown): string | undefined {
 
 export const etcdOptions: OptionTable<EtcdOptions, 'credentials' | 'auth'> = new OptionTable(
   {
-    hosts: { rule: hosts, required: true, secret: true },
+    hosts: {
+      rule: hosts,
+      required: true,
+      secret: true,
+      change: { restart: 'the node is registered through them' },
+    },
     namespace: {
       rule: rules.matching(
         /^\/?[\w.:-]+(?:\/[\w.:-]+)*$/,
         'a path of letters, digits and _ . : - without an ending /',
       ),
       default: '/actor',
+      change: { never: 'nodes of different namespaces don’t find each other' },
     },
-    leaseTtlMs: { rule: rules.whole(1_000, 86_400_000), default: 10_000 },
-    credentials: { rule: credentialOptions.rule, secret: true },
-    auth: { rule: authOptions.rule, secret: true },
-    requestTimeoutMs: { rule: rules.whole(1, 600_000), default: 2_000 },
-    retriesMax: { rule: rules.whole(0, 1_000), default: 2 },
-    backoffMinMs: { rule: rules.whole(1, 600_000), default: 100 },
-    backoffMaxMs: { rule: rules.whole(1, 600_000), default: 5_000 },
-    nodesMax: { rule: rules.whole(1, 1_000_000), default: 10_000 },
-    valueMaxBytes: { rule: rules.whole(256, 1_048_576), default: 16_384 },
+    leaseTtlMs: {
+      rule: rules.whole(1_000, 86_400_000),
+      default: 10_000,
+      change: { restart: 'the node holds a lease of that length' },
+    },
+    credentials: { rule: credentialOptions.rule, secret: true, change: 'node' },
+    auth: { rule: authOptions.rule, secret: true, change: 'node' },
+    requestTimeoutMs: { rule: rules.whole(1, 600_000), default: 2_000, change: 'node' },
+    retriesMax: { rule: rules.whole(0, 1_000), default: 2, change: 'node' },
+    backoffMinMs: { rule: rules.whole(1, 600_000), default: 100, change: 'node' },
+    backoffMaxMs: { rule: rules.whole(1, 600_000), default: 5_000, change: 'node' },
+    nodesMax: {
+      rule: rules.whole(1, 1_000_000),
+      default: 10_000,
+      change: { restart: 'the list of nodes is made with it' },
+    },
+    valueMaxBytes: {
+      rule: rules.whole(256, 1_048_576),
+      default: 16_384,
+      change: { restart: 'the list of nodes is made with it' },
+    },
   },
   {
     under: 'discovery',

@@ -16,7 +16,9 @@ import {
   messageOf,
   optionRules as rules,
   OptionTable,
+  type PluginChange,
   type PluginContext,
+  type SettledOptions,
 } from '@actor/core/plugin';
 
 /** What a list of addresses may hold: `host:port`, `[ipv6]:port`, the same behind a scheme, or what is known of a node. */
@@ -42,8 +44,8 @@ export type StaticContext = Pick<PluginContext, 'runtime' | 'logger' | 'timing'>
 
 /** @internal */
 export const staticOptions: OptionTable<StaticOptions, keyof StaticOptions> = new OptionTable({
-  resolve: { rule: rules.callable },
-  resolveIntervalMs: { rule: rules.positive },
+  resolve: { rule: rules.callable, change: { restart: 'it decides whether the list has all first nodes' } },
+  resolveIntervalMs: { rule: rules.positive, change: 'node' },
 });
 
 /**
@@ -73,7 +75,7 @@ export class StaticDiscovery implements Discovery {
   readonly complete: boolean;
   readonly #nodes: readonly NodeInfo[];
   readonly #resolve: StaticOptions['resolve'];
-  readonly #intervalMs: number;
+  #options: SettledOptions<StaticOptions, keyof StaticOptions>;
   readonly #context: StaticContext;
   readonly #stopped = new AbortController();
   /** The last answer for each name, which stands in when the resolver fails. */
@@ -82,7 +84,7 @@ export class StaticDiscovery implements Discovery {
   constructor(nodes: readonly NodeInfo[], options: StaticOptions, context: StaticContext) {
     this.#nodes = nodes;
     this.#resolve = options.resolve;
-    this.#intervalMs = options.resolveIntervalMs ?? context.timing.discoveryIntervalMs;
+    this.#options = { resolve: options.resolve, resolveIntervalMs: options.resolveIntervalMs };
     this.#context = context;
     this.complete = options.resolve === undefined;
   }
@@ -98,6 +100,15 @@ export class StaticDiscovery implements Discovery {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.stop();
+  }
+
+  prepareChange({ options }: PluginChange): () => void {
+    const next = staticOptions.changed(this.#options, options);
+    return () => void (this.#options = next);
+  }
+
+  get #intervalMs(): number {
+    return this.#options.resolveIntervalMs ?? this.#context.timing.discoveryIntervalMs;
   }
 
   async discover(options: { readonly signal?: AbortSignal | undefined } = {}): Promise<readonly NodeInfo[]> {

@@ -2,11 +2,12 @@
 
 import type { MembershipEvent, NodeId, Timer } from '@actor/core';
 import type { MembershipContext, PeerIdentity } from '@actor/core/plugin';
-import { eventsRemembered, Gossip, type Recipient, tableMaxBytes } from './core/index.ts';
+import { eventsRemembered, Gossip, type Recipient, type SwimSettings, tableMaxBytes } from './core/index.ts';
 import type { SharedStates } from './crdt/shared-states.ts';
 import type { CompleteOptions } from './options.ts';
 import { DatagramLinks } from './udp/datagram-links.ts';
 import { latestVersion } from './udp/envelope.ts';
+import type { Secrets } from './udp/keyring.ts';
 import { ChannelLinks, type Links } from './driver/links.ts';
 import { decodeMessage, encodeMessage, sizeOfRumour, type WireLimits } from './driver/wire.ts';
 
@@ -31,6 +32,9 @@ export class GossipDriver {
   readonly #context: MembershipContext;
   readonly #limits: WireLimits;
   readonly #links: Links;
+  /** The protocol reads its times here at each use. */
+  readonly #settings: SwimSettings;
+  #keyring: Secrets | undefined;
   #starting: Promise<void> | undefined;
   #isStarted = false;
   #isEnded = false;
@@ -54,18 +58,23 @@ export class GossipDriver {
       valueMaxBytes,
     };
     const largestBytes = Math.max(tableMaxBytes, valueMaxBytes) + messageRestMaxBytes;
+    this.#keyring = keyring;
+    const secrets = (): readonly string[] => this.#keyring?.secrets ?? [];
+    const present = {
+      get secrets() {
+        return secrets();
+      },
+    };
     this.#links =
       keyring === undefined
         ? new ChannelLinks(context, largestBytes)
-        : new DatagramLinks(context, keyring, settings.packetMaxBytes, largestBytes);
+        : new DatagramLinks(context, present, settings.packetMaxBytes, largestBytes);
     const datagrams = keyring === undefined ? undefined : latestVersion;
     const self = { nodeId, incarnation, address, metadata, datagrams };
     const packetMaxBytes = Math.min(settings.packetMaxBytes, this.#links.messageMaxBytes);
     const parts = { state: shared.entries, sizeOf: sizeOfRumour, random: () => runtime.random() };
-    this.protocol = new Gossip(
-      { ...self, ...parts, settings: { ...settings, packetMaxBytes } },
-      runtime.monotonicMs(),
-    );
+    this.#settings = { ...settings, packetMaxBytes };
+    this.protocol = new Gossip({ ...self, ...parts, settings: this.#settings }, runtime.monotonicMs());
     shared.attach((entry) => this.turn((gossip, nowMs) => gossip.write(nowMs, entry)));
   }
 
@@ -84,6 +93,15 @@ export class GossipDriver {
     this.#isStarted = true;
     this.turn(() => {});
     return true;
+  }
+
+  /** What is due already stays so. */
+  change({
+    keyring,
+    settings: { probeIntervalMs, probeTimeoutMs, gossipIntervalMs },
+  }: CompleteOptions): void {
+    this.#keyring = keyring;
+    Object.assign(this.#settings, { probeIntervalMs, probeTimeoutMs, gossipIntervalMs });
   }
 
   /** Nothing goes on any more. */

@@ -25,6 +25,7 @@ import {
   type Membership,
   type MembershipContext,
   type PeerIdentity,
+  type PluginChange,
   type PluginContext,
   pluginStopOptions,
   proposeOptions,
@@ -39,7 +40,7 @@ import { encodeValue, type JsonValue } from './crdt/shared-state.ts';
 import { type GossipEvent, SharedStates } from './crdt/shared-states.ts';
 import { GossipDriver } from './gossip-driver.ts';
 import { nameMaxBytes } from './driver/wire.ts';
-import { complete, type CompleteOptions, type GossipOptions } from './options.ts';
+import { changed, complete, type CompleteOptions, type GossipOptions, gossipOptions } from './options.ts';
 import { readRegister, writeRegister } from './registers.ts';
 
 /**
@@ -57,12 +58,12 @@ import { readRegister, writeRegister } from './registers.ts';
 export function gossip(
   options: GossipOptions = {},
 ): ((context: GossipContext) => GossipConsensus) & Pick<GossipGuarantees, 'order'> {
-  const completed = complete(options);
+  const settled = gossipOptions.read(options);
   // A life that ends because the node was cut off leaves what it shares to the next one.
   const legacies = new Map<NodeId, SharedStates>();
   const make = (context: GossipContext): GossipConsensus => {
     const { nodeId, runtime } = context;
-    const all = completed(context.timing);
+    const all = complete(settled, context.timing);
     const shared = legacies.get(nodeId) ?? new SharedStates({ ...all, nodeId, runtime, nameMaxBytes });
     legacies.delete(nodeId);
     const whole = { address: context.addresses.own(), metadata: {}, ...context };
@@ -88,7 +89,7 @@ export class GossipConsensus implements Membership, Consensus<GossipGuarantees> 
   };
 
   readonly #context: MembershipContext;
-  readonly #options: CompleteOptions;
+  #options: CompleteOptions;
   readonly #driver: GossipDriver;
   readonly #shared: SharedStates;
   readonly #bequeath: () => void;
@@ -152,6 +153,14 @@ export class GossipConsensus implements Membership, Consensus<GossipGuarantees> 
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.stop();
+  }
+
+  prepareChange(change: PluginChange): () => void {
+    const next = changed(this.#options, change);
+    return () => {
+      this.#options = next;
+      this.#driver.change(next);
+    };
   }
 
   self(): Member {

@@ -1,7 +1,15 @@
 // What a user can say about `gossip`, the defaults, and their check.
-import { optionRules as rules, OptionTable, type Timing } from '@actor/core/plugin';
+import {
+  optionRules as rules,
+  optionsError,
+  type OptionRule,
+  OptionTable,
+  type PluginChange,
+  type Timing,
+  unchangeable,
+} from '@actor/core/plugin';
 import { profiles, type Profile, type SwimSettings } from './core/index.ts';
-import { Keyring } from './udp/keyring.ts';
+import { Keyring, secretMinBytes, type Secrets } from './udp/keyring.ts';
 
 export interface GossipOptions {
   /**
@@ -13,10 +21,10 @@ export interface GossipOptions {
   /**
    * Sends datagrams, sealed with the secrets of the keyring, instead of messages over the transport's connections: for clusters
    * of hundreds of nodes, where each would hold a connection to each. The same on all nodes. UDP listens on the
-   * port number that the transport listens on.
+   * port number that the transport listens on. Of a list of secrets, the first one seals and all open.
    * @defaultValue over the transport
    */
-  readonly udp?: Keyring | undefined;
+  readonly udp?: Keyring | readonly string[] | undefined;
   /**
    * One member is asked for a sign of life in each period of this length, in milliseconds; all other times grow with it.
    * @defaultValue that of the preset
@@ -55,8 +63,10 @@ export interface GossipOptions {
 }
 
 export interface CompleteOptions {
+  /** What the rest is made of. */
+  readonly options: SettledGossipOptions;
   readonly settings: SwimSettings;
-  readonly keyring: Keyring | undefined;
+  readonly keyring: Secrets | undefined;
   readonly metadataMaxBytes: number;
   readonly valueMaxBytes: number;
   readonly entriesMax: number;
@@ -66,41 +76,68 @@ export interface CompleteOptions {
 
 const count = rules.whole(1);
 
+const secret = rules.that(
+  (value) => typeof value === 'string' && Buffer.byteLength(value) >= secretMinBytes,
+  `a secret of at least ${secretMinBytes} bytes`,
+);
+
+const udp: OptionRule = (value, show) =>
+  Array.isArray(value) && value.length > 0
+    ? rules.listOf(secret)(value, show)
+    : rules.that((one) => one instanceof Keyring, 'a Keyring')(value, show);
+
 export const gossipOptions: OptionTable<GossipOptions, 'preset' | 'udp' | 'probeIntervalMs' | 'membersMax'> =
   new OptionTable(
     {
-      preset: { rule: rules.oneOf(...Object.keys(profiles)) },
+      preset: {
+        rule: rules.oneOf(...Object.keys(profiles)),
+        change: { restart: 'the table of members is made with its figures' },
+      },
       // A text in its place is the secret.
-      udp: { rule: rules.that((value) => value instanceof Keyring, 'a Keyring'), secret: true },
-      probeIntervalMs: { rule: count },
-      membersMax: { rule: count },
-      metadataMaxBytes: { rule: count, default: 512 },
-      valueMaxBytes: { rule: count, default: 65_536 },
-      entriesMax: { rule: count, default: 100_000 },
-      graceMs: { rule: count, default: 86_400_000 },
-      leaveTimeoutMs: { rule: count, default: 5_000 },
+      udp: { rule: udp, secret: true, change: 'node' },
+      probeIntervalMs: { rule: count, change: 'node' },
+      membersMax: { rule: count, change: { restart: 'the table of members is made with it' } },
+      metadataMaxBytes: {
+        rule: count,
+        default: 512,
+        change: { restart: 'it bounds what other nodes have sent already' },
+      },
+      valueMaxBytes: {
+        rule: count,
+        default: 65_536,
+        change: { restart: 'it bounds what other nodes have sent already' },
+      },
+      entriesMax: { rule: count, default: 100_000, change: { restart: 'the shared state is made with it' } },
+      graceMs: { rule: count, default: 86_400_000, change: { restart: 'the shared state is made with it' } },
+      leaveTimeoutMs: { rule: count, default: 5_000, change: 'node' },
     },
     { under: 'gossip' },
   );
 
-/**
- * Completes the options once the cluster's rhythm is known.
- * @throws {@link ActorError} ACTOR_CONFIG_INVALID with every fault of the options.
- */
-export function complete(options: GossipOptions): (timing: Timing) => CompleteOptions {
-  const { preset, udp, probeIntervalMs: ownMs, membersMax, ...limits } = gossipOptions.read(options);
-  return (timing) => {
-    const profile = profiles[preset ?? 'actor'];
-    const own = preset === undefined ? timing.heartbeatIntervalMs : profile.probeIntervalMs;
-    const probeIntervalMs = ownMs ?? own;
-    const scale = probeIntervalMs / profile.probeIntervalMs;
-    const settings = {
-      ...profile,
-      probeIntervalMs,
-      probeTimeoutMs: profile.probeTimeoutMs * scale,
-      gossipIntervalMs: profile.gossipIntervalMs * scale,
-      membersMax: membersMax ?? profile.membersMax,
-    };
-    return { ...limits, settings, keyring: udp };
+export type SettledGossipOptions = ReturnType<typeof gossipOptions.read>;
+
+/** Completes the options once the cluster's rhythm is known. */
+export function complete(options: SettledGossipOptions, timing: Timing): CompleteOptions {
+  const { preset, udp, probeIntervalMs: ownMs, membersMax, ...limits } = options;
+  const profile = profiles[preset ?? 'actor'];
+  const own = preset === undefined ? timing.heartbeatIntervalMs : profile.probeIntervalMs;
+  const probeIntervalMs = ownMs ?? own;
+  const scale = probeIntervalMs / profile.probeIntervalMs;
+  const settings = {
+    ...profile,
+    probeIntervalMs,
+    probeTimeoutMs: profile.probeTimeoutMs * scale,
+    gossipIntervalMs: profile.gossipIntervalMs * scale,
+    membersMax: membersMax ?? profile.membersMax,
   };
+  const keyring = udp === undefined || udp instanceof Keyring ? udp : { secrets: [...udp] };
+  return { ...limits, options, settings, keyring };
+}
+
+/** @throws {@link ActorError} ACTOR_CONFIG_INVALID with every fault. */
+export function changed({ options }: CompleteOptions, change: PluginChange): CompleteOptions {
+  const next = gossipOptions.changed(options, change.options);
+  if (options.udp !== undefined || next.udp === undefined) return complete(next, change.timing);
+  const never = 'it began without, and nodes with datagrams don’t hear nodes without';
+  throw optionsError([unchangeable('gossip.udp', { never })]);
 }

@@ -1,69 +1,17 @@
 // PostgreSQL as the memory of a cluster: one object for each database, with a part for each thing that it keeps.
 
 import { ActorError, type Context, type Messages, type StateStoreFactory } from '@actor/core';
-import {
-  type ConsensusFactory,
-  type DiscoveryFactory,
-  optionRules as rules,
-  OptionTable,
-} from '@actor/core/plugin';
+import { type ConsensusFactory, type DiscoveryFactory } from '@actor/core/plugin';
 
 import { demandConnectionString } from './connection-string.ts';
 import { Connections } from './connections.ts';
 import { EntityStore, Transaction } from './entity-store.ts';
 import { ClusterTables } from './log/cluster-tables.ts';
-import { defaultLeaseMs, PostgresConsensus, type PostgresGuarantees } from './log/consensus.ts';
+import { PostgresConsensus, type PostgresGuarantees } from './log/consensus.ts';
+import { defaultLeaseMs } from './log/pace.ts';
 import { NodeDiscovery } from './node-discovery.ts';
-import type { Connection, Pool } from './pool.ts';
-
-export interface PostgresOptions {
-  /**
-   * `postgres://user:password@host:5432/database`.
-   * @defaultValue the environment variables of PostgreSQL: PGHOST, PGUSER, PGPASSWORD, PGDATABASE and so on
-   */
-  readonly connectionString?: string | undefined;
-  /** The program's own pool of `pg`, instead of a connection string. The program ends it, after the cluster has stopped. */
-  readonly pool?: Pool | undefined;
-  /**
-   * How many connections a node opens at most.
-   * @defaultValue 5
-   */
-  readonly connectionsMax?: number | undefined;
-  /**
-   * Where the tables are.
-   * @defaultValue 'actor'
-   */
-  readonly schema?: string | undefined;
-  /**
-   * The most that the state of an entity, with the events after it, may have, in bytes.
-   * @defaultValue 16_777_216
-   */
-  readonly valueMaxBytes?: number | undefined;
-  /**
-   * Events that entities record stay until the entity is deleted, so that others can read them: `entities.events()`.
-   * @defaultValue false: they go when the state that holds them was saved
-   */
-  readonly keepEvents?: boolean | undefined;
-}
-
-export const postgresOptions: OptionTable<PostgresOptions, 'connectionString' | 'pool'> = new OptionTable(
-  {
-    connectionString: { rule: rules.string, secret: true },
-    pool: { rule: rules.has('connect'), secret: true },
-    connectionsMax: { rule: rules.whole(1), default: 5 },
-    schema: { rule: rules.text(63), default: 'actor' },
-    valueMaxBytes: { rule: rules.whole(1, 268_435_456), default: 16_777_216 },
-    keepEvents: { rule: rules.flag, default: false },
-  },
-  {
-    together: ({ pool, connectionString }) => ({
-      pool:
-        pool !== undefined &&
-        connectionString !== undefined &&
-        'has its own connection string already; give one of the two',
-    }),
-  },
-);
+import { type PostgresOptions, postgresOptions } from './options.ts';
+import type { Connection } from './pool.ts';
 
 /** The context of an entity's handler. */
 export type Savable = Pick<Context<Messages, unknown, unknown>, 'save'>;

@@ -8,6 +8,7 @@ import {
   OptionTable,
   type PluginContext,
   type Timing,
+  unchangeable,
 } from '@actor/core/plugin';
 import { memoryStorage } from './storage/memory.ts';
 
@@ -121,20 +122,38 @@ export const raftOptions: OptionTable<
   'storage' | 'bootstrapExpect' | 'electionTimeoutMs' | 'heartbeatIntervalMs'
 > = new OptionTable(
   {
-    storage: { rule: storage },
-    peers: { rule: rules.listOf(peer), default: [] },
-    bootstrapExpect: { rule: rules.whole(1) },
-    bootstrapSettleMs: { rule: rules.whole(0), default: 500 },
-    electionTimeoutMs: { rule: rules.positive },
-    heartbeatIntervalMs: { rule: rules.positive },
-    lease: { rule: rules.flag, default: false },
-    forwarding: { rule: rules.flag, default: true },
-    votersMax: { rule: rules.oneOf(1, 3, 5, 7), default: 5 },
-    voterReplaceAfterMs: { rule: rules.positive, default: 60_000 },
-    proposalMaxBytes: { rule: rules.whole(1), default: mebibyte },
-    pendingMaxBytes: { rule: rules.whole(1), default: 64 * mebibyte },
-    snapshotAfterBytes: { rule: rules.whole(1), default: 64 * mebibyte },
-    keepEntries: { rule: rules.whole(0), default: 10_000 },
+    storage: { rule: storage, change: { restart: 'the log is open' } },
+    peers: {
+      rule: rules.listOf(peer),
+      default: [],
+      change: { restart: 'it counts only until the cluster is founded' },
+    },
+    bootstrapExpect: {
+      rule: rules.whole(1),
+      change: { restart: 'it counts only until the cluster is founded' },
+    },
+    bootstrapSettleMs: {
+      rule: rules.whole(0),
+      default: 500,
+      change: { restart: 'it counts only until the cluster is founded' },
+    },
+    electionTimeoutMs: { rule: rules.positive, change: 'cluster' },
+    heartbeatIntervalMs: {
+      rule: rules.positive,
+      change: { restart: 'it keeps its share of the election timeout' },
+    },
+    lease: {
+      rule: rules.flag,
+      default: false,
+      change: { never: 'a leader that reads by its lease relies on all voters to have it' },
+    },
+    forwarding: { rule: rules.flag, default: true, change: 'node' },
+    votersMax: { rule: rules.oneOf(1, 3, 5, 7), default: 5, change: 'node' },
+    voterReplaceAfterMs: { rule: rules.positive, default: 60_000, change: 'node' },
+    proposalMaxBytes: { rule: rules.whole(1), default: mebibyte, change: 'node' },
+    pendingMaxBytes: { rule: rules.whole(1), default: 64 * mebibyte, change: 'node' },
+    snapshotAfterBytes: { rule: rules.whole(1), default: 64 * mebibyte, change: 'node' },
+    keepEntries: { rule: rules.whole(0), default: 10_000, change: 'node' },
   },
   { under: 'raft' },
 );
@@ -143,6 +162,11 @@ export const raftOptions: OptionTable<
 export function complete(options: RaftOptions): CompleteOptions {
   const settled = raftOptions.read(options);
   return { ...settled, storage: settled.storage ?? memoryStorage(), peers: settled.peers.map(addressOf) };
+}
+
+/** @throws {@link ActorError} ACTOR_CONFIG_INVALID with every fault. */
+export function changed(before: CompleteOptions, changes: object): CompleteOptions {
+  return { ...raftOptions.changed(before, changes), storage: before.storage, peers: before.peers };
 }
 
 /** How quick a node is, in ticks of its heart. */
@@ -167,4 +191,22 @@ export function paceOf(options: CompleteOptions, timing: Timing): Pace {
   const heartbeatTicks = 2;
   const tickMs = heartbeatIntervalMs / heartbeatTicks;
   return { tickMs, heartbeatTicks, electionTimeoutMs, electionTicks: Math.round(electionTimeoutMs / tickMs) };
+}
+
+/**
+ * The pace with an election timeout that the cluster has agreed on. Only the length of a tick changes, so that no group has to know.
+ * @param own - the pace by the options of this node
+ * @throws {@link ActorError} ACTOR_CONFIG_INVALID where reads rely on the timeout.
+ */
+export function agreedPace(
+  own: Pace,
+  { lease }: CompleteOptions,
+  electionTimeoutMs: number = own.electionTimeoutMs,
+): Pace {
+  if (electionTimeoutMs === own.electionTimeoutMs) return own;
+  if (!lease)
+    return { ...own, electionTimeoutMs, tickMs: (own.tickMs * electionTimeoutMs) / own.electionTimeoutMs };
+  const never =
+    'with raft({ lease: true }), a leader answers reads for as long as it believes the others to wait';
+  throw optionsError([unchangeable('electionTimeoutMs', { never })]);
 }

@@ -24,6 +24,7 @@ import {
   messageOf,
   optionsError,
   pause,
+  type PluginChange,
   pluginStopOptions,
   proposeOptions,
   readOptions,
@@ -40,7 +41,15 @@ import { Leaders, stopped } from './driver/leaders.ts';
 import { formatPlace } from './members/place.ts';
 import { decodeConfiguration, encodeConfiguration } from './driver/record.ts';
 import type { Charter } from './members/founding-message.ts';
-import { type CompleteOptions, complete, type Pace, paceOf, type RaftOptions } from './options.ts';
+import {
+  agreedPace,
+  changed,
+  type CompleteOptions,
+  complete,
+  type Pace,
+  paceOf,
+  type RaftOptions,
+} from './options.ts';
 
 interface CallTable<Options> {
   readonly read: (options: Options | undefined) => NoInfer<Options> & { readonly timeoutMs: number };
@@ -77,8 +86,9 @@ const lookAgainMs = 20;
 export class RaftConsensus implements Consensus<RaftGuarantees> {
   readonly guarantees: RaftGuarantees;
   readonly #context: ConsensusContext;
-  readonly #options: CompleteOptions;
-  readonly #pace: Pace;
+  #options: CompleteOptions;
+  readonly #ownPace: Pace;
+  #pace: Pace;
   readonly #leaders: Leaders;
   readonly #named = new Map<string, Promise<ConsensusGroup>>();
   #disk: Disk | undefined;
@@ -95,7 +105,8 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
   constructor(context: ConsensusContext, options: CompleteOptions) {
     this.#context = context;
     this.#options = options;
-    this.#pace = paceOf(options, context.timing);
+    this.#ownPace = paceOf(options, context.timing);
+    this.#pace = this.#ownPace;
     const reads = options.lease
       ? (['linearizable', 'lease', 'stale'] as const)
       : (['linearizable', 'stale'] as const);
@@ -141,6 +152,16 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.stop();
+  }
+
+  prepareChange({ options, agreed }: PluginChange): () => void {
+    const next = changed(this.#options, options);
+    const pace = agreedPace(this.#ownPace, next, agreed.electionTimeoutMs);
+    return () => {
+      this.#options = next;
+      this.#pace = pace;
+      this.#host?.change(next, pace);
+    };
   }
 
   propose(value: Uint8Array, options?: ProposeOptions): Promise<CommittedReceipt> {

@@ -14,12 +14,14 @@ import {
   aboutPeer,
   type Lane,
   type PeerIdentity,
+  type PluginChange,
   type Transport,
   type TransportContext,
   type TransportFeatures,
 } from '@actor/core/plugin';
 import type { MemoryEndpoint, MemoryFabric } from './fabric.ts';
 import { differ, MemoryLink } from './link.ts';
+import { memoryOptions } from './options.ts';
 import { Route } from './route.ts';
 import { Subscriptions } from './subscriptions.ts';
 
@@ -62,6 +64,12 @@ export class MemoryTransport implements Transport {
     this.#fabric = options.fabric;
     this.#queueMaxBytes = options.queueMaxBytes;
     this.supports = { frameMaxBytes: options.frameMaxBytes, dialFailures: true, authenticated: false };
+  }
+
+  /** None of its options changes, and the table says why. */
+  prepareChange({ options }: PluginChange): () => void {
+    memoryOptions.changed(memoryOptions.read({}), options);
+    return () => {};
   }
 
   address(): NodeAddress {

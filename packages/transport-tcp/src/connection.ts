@@ -33,7 +33,7 @@ export class Connection {
   /** Grows with each frame that is taken. */
   sent = 0;
   readonly #socket: Socket;
-  readonly #options: ConnectionOptions;
+  #options: ConnectionOptions;
   readonly #queue: LaneQueue;
   readonly #decoder: FrameDecoder;
   readonly #pump = (): void => this.#write();
@@ -62,6 +62,12 @@ export class Connection {
 
   get isDestroyed(): boolean {
     return this.#socket.destroyed;
+  }
+
+  /** The largest frame stays: the peer was told. */
+  change(options: ConnectionOptions): void {
+    this.#options = options;
+    this.#queue.maxBytes = options.queueMaxBytes;
   }
 
   /** Starts to read. */

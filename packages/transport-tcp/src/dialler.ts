@@ -14,16 +14,20 @@ import { type Backoff, backoffMs } from './reconnect.ts';
 import { Route } from './route.ts';
 import type { Security } from './security.ts';
 
-export interface DiallerOptions {
-  readonly self: Self;
+/** What may change between two dials. */
+export interface DialTerms {
   readonly security: Security;
-  readonly links: LinkTable;
-  readonly runtime: Runtime;
   readonly backoff: Backoff;
-  readonly breaker: CircuitBreaker;
   readonly maxRetries: number;
   readonly queueMaxBytes: number;
   readonly timeoutMs: number;
+}
+
+export interface DiallerOptions extends DialTerms {
+  readonly self: Self;
+  readonly links: LinkTable;
+  readonly runtime: Runtime;
+  readonly breaker: CircuitBreaker;
   onDialFailed(to: NodeAddress, error: ActorError): void;
   /** Frames that waited are lost. `times`: so often in a row. */
   onGaveUp(to: NodeAddress, error: ActorError, times: number): void;
@@ -35,13 +39,22 @@ export interface DiallerOptions {
 const renewalMaxMs = 2_000;
 
 export class Dialler {
-  readonly #options: DiallerOptions;
+  #options: DiallerOptions;
   readonly #routes = new Map<string, Route>();
   /** Links that are opening, and whose dial they are. */
   readonly #opening = new Map<Link, Route>();
 
   constructor(options: DiallerOptions) {
     this.#options = options;
+  }
+
+  change(terms: DialTerms): void {
+    this.#options = { ...this.#options, ...terms };
+  }
+
+  /** Dials that are under way begin again. */
+  dialAnew(): void {
+    for (const { to } of this.#routes.values()) this.giveWay(to);
   }
 
   isDialling(address: NodeAddress): boolean {

@@ -7,13 +7,14 @@ import type { Frame } from './frame.ts';
 export const overheadBytes = 64;
 
 export class LaneQueue {
-  readonly #maxBytes: number;
+  /** What waits already stays when it is lowered. */
+  maxBytes: number;
   #frames: Frame[] = [];
   #head = 0;
   #bytes = 0;
 
   constructor(maxBytes: number) {
-    this.#maxBytes = maxBytes;
+    this.maxBytes = maxBytes;
   }
 
   get isEmpty(): boolean {
@@ -26,7 +27,7 @@ export class LaneQueue {
   }
 
   push(frame: Frame): boolean {
-    if (!this.isEmpty && this.#bytes + overheadBytes + frame.byteLength > this.#maxBytes) return false;
+    if (!this.isEmpty && this.#bytes + overheadBytes + frame.byteLength > this.maxBytes) return false;
     this.append(frame);
     return true;
   }

@@ -5,7 +5,7 @@ import type { Hello } from './hello.ts';
 import { Link, type LinkEvents, type LinkOptions } from './link.ts';
 
 export class LinkTable {
-  readonly #options: LinkOptions;
+  #options: LinkOptions;
   readonly #events: LinkEvents;
   readonly #byNode = new Map<NodeId, Link>();
   readonly #byAddress = new Map<string, Link>();
@@ -15,6 +15,12 @@ export class LinkTable {
   constructor(options: LinkOptions, events: LinkEvents) {
     this.#options = options;
     this.#events = events;
+  }
+
+  /** For the links that there are, and for later ones. */
+  change(terms: Omit<LinkOptions, 'runtime' | 'isForeign'>): void {
+    this.#options = { ...this.#options, ...terms };
+    for (const link of this.all()) link.change(this.#options);
   }
 
   get size(): number {

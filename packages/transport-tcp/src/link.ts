@@ -46,7 +46,7 @@ export class Link {
   /** What the peer takes. */
   readonly frameMaxBytes: number;
   readonly #clusterId: string;
-  readonly #options: LinkOptions;
+  #options: LinkOptions;
   readonly #runtime: Runtime;
   readonly #events: LinkEvents;
   readonly #ends = new Map<Lane, LaneEnd>();
@@ -111,6 +111,19 @@ export class Link {
     // A listener may have ended it.
     if (this.state !== 'up') return;
     for (const [each, end] of this.#ends) this.#open(each, end);
+    this.#watch();
+  }
+
+  change(options: LinkOptions): void {
+    const { keepAliveMs, keepAliveMissesMax } = this.#options;
+    this.#options = options;
+    for (const { connection } of this.#ends.values()) connection.change(options);
+    const isSame = keepAliveMs === options.keepAliveMs && keepAliveMissesMax === options.keepAliveMissesMax;
+    if (!isSame && this.#state === 'up') this.#watch();
+  }
+
+  #watch(): void {
+    this.#keepAlive?.end();
     const connections = new Map([...this.#ends].map(([each, end]) => [each, end.connection]));
     this.#keepAlive = new KeepAlive(connections, this.#options, {
       onLook: () => this.#checkCluster(),

@@ -45,10 +45,10 @@ export interface ListenerEvents {
 }
 
 export class Listener {
-  readonly #options: ListenerOptions;
+  #options: ListenerOptions;
   readonly #events: ListenerEvents;
   readonly #server: Server;
-  readonly #acceptor: Acceptor;
+  #acceptor: Acceptor;
   /** Unauthenticated connections, and how many of them each remote address has. */
   readonly #pending = new Set<Socket>();
   readonly #pendingOf = new Map<string, number>();
@@ -59,14 +59,16 @@ export class Listener {
     this.#options = options;
     this.#events = events;
     this.#server = createServer({ noDelay: true }, (raw) => this.#accept(raw));
-    this.#acceptor = options.security.acceptor({
-      onSecure: (socket) => this.#onSecure(socket),
-      onUnproven: (socket, error) => {
-        if (this.#keeperOf(socket) !== undefined) this.#events.onUnproven(socket, error);
-      },
-      onRefused: (error, from = 'a closed socket') =>
-        this.#events.onTurnedAway(hasHungUp(error) ? 'hung-up' : 'unauthenticated', from, error),
-    });
+    this.#acceptor = this.#acceptorOf(options.security);
+  }
+
+  /** For connections that come from now on. */
+  change(terms: Omit<ListenerOptions, 'runtime'>): void {
+    if (terms.security !== this.#options.security) {
+      this.#acceptor.close();
+      this.#acceptor = this.#acceptorOf(terms.security);
+    }
+    this.#options = { ...this.#options, ...terms };
   }
 
   /**
@@ -99,7 +101,23 @@ export class Listener {
   close(): void {
     this.#server.close();
     this.#acceptor.close();
+    this.dropPending();
+  }
+
+  /** Closes the connections that have not said hello yet. */
+  dropPending(): void {
     for (const raw of [...this.#pending]) raw.destroy();
+  }
+
+  #acceptorOf(security: Security): Acceptor {
+    return security.acceptor({
+      onSecure: (socket) => this.#onSecure(socket),
+      onUnproven: (socket, error) => {
+        if (this.#keeperOf(socket) !== undefined) this.#events.onUnproven(socket, error);
+      },
+      onRefused: (error, from = 'a closed socket') =>
+        this.#events.onTurnedAway(hasHungUp(error) ? 'hung-up' : 'unauthenticated', from, error),
+    });
   }
 
   #accept(raw: Socket): void {

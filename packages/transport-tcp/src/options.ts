@@ -1,7 +1,13 @@
 // The options of tcp(), their defaults and their checks.
 
 import type { ActorError } from '@actor/core';
-import { type OptionRule, optionRules as rules, optionsError, OptionTable } from '@actor/core/plugin';
+import {
+  type OptionRule,
+  optionRules as rules,
+  optionsError,
+  OptionTable,
+  unchangeable,
+} from '@actor/core/plugin';
 import { isDialable } from './hello.ts';
 import type { TlsIdentity } from './security.ts';
 
@@ -133,21 +139,33 @@ const advertiseOptions = new OptionTable<NonNullable<TcpOptions['advertise']>, '
 export const tcpOptions: OptionTable<TcpOptions, 'secret' | 'tls' | 'backoffMinMs' | 'backoffMaxMs'> =
   new OptionTable(
     {
-      secret: { rule: secret, secret: true },
-      tls: { rule: tlsOptions.rule, secret: true },
-      insecure: { rule: rules.flag, default: false },
-      advertise: { rule: advertiseOptions.rule, default: {} },
-      frameMaxBytes: { rule: rules.whole(1_024, 2 ** 31), default: 64 * 1024 ** 2 },
-      queueMaxBytes: { rule: rules.whole(1), default: 16 * 1024 ** 2 },
-      chunkBytes: { rule: rules.whole(1_024, 2 ** 31), default: 64 * 1024 },
-      handshakeTimeoutMs: { rule: rules.whole(1, 2 ** 31), default: 5_000 },
-      pendingMax: { rule: rules.whole(1, 1_000_000), default: 256 },
-      pendingPerAddressMax: { rule: rules.whole(1, 1_000_000), default: 64 },
-      linksMax: { rule: rules.whole(1, 1_000_000), default: 1_024 },
-      keepAliveMs: { rule: rules.whole(1, 2 ** 31), default: 5_000 },
-      keepAliveMissesMax: { rule: rules.whole(1, 1_000), default: 3 },
-      backoffMinMs: { rule: rules.whole(1, 2 ** 31) },
-      backoffMaxMs: { rule: rules.whole(1, 2 ** 31) },
+      secret: { rule: secret, secret: true, change: 'node' },
+      tls: { rule: tlsOptions.rule, secret: true, change: 'node' },
+      insecure: {
+        rule: rules.flag,
+        default: false,
+        change: { restart: 'it is looked at when the port is opened' },
+      },
+      advertise: {
+        rule: advertiseOptions.rule,
+        default: {},
+        change: { restart: 'the other nodes know this node by its address' },
+      },
+      frameMaxBytes: {
+        rule: rules.whole(1_024, 2 ** 31),
+        default: 64 * 1024 ** 2,
+        change: { restart: 'the other nodes are told it when they connect' },
+      },
+      queueMaxBytes: { rule: rules.whole(1), default: 16 * 1024 ** 2, change: 'node' },
+      chunkBytes: { rule: rules.whole(1_024, 2 ** 31), default: 64 * 1024, change: 'node' },
+      handshakeTimeoutMs: { rule: rules.whole(1, 2 ** 31), default: 5_000, change: 'node' },
+      pendingMax: { rule: rules.whole(1, 1_000_000), default: 256, change: 'node' },
+      pendingPerAddressMax: { rule: rules.whole(1, 1_000_000), default: 64, change: 'node' },
+      linksMax: { rule: rules.whole(1, 1_000_000), default: 1_024, change: 'node' },
+      keepAliveMs: { rule: rules.whole(1, 2 ** 31), default: 5_000, change: 'node' },
+      keepAliveMissesMax: { rule: rules.whole(1, 1_000), default: 3, change: 'node' },
+      backoffMinMs: { rule: rules.whole(1, 2 ** 31), change: 'node' },
+      backoffMaxMs: { rule: rules.whole(1, 2 ** 31), change: 'node' },
     },
     {
       under: 'transport',
@@ -168,13 +186,34 @@ export const invalid = (path: string, message: string, cause?: unknown): ActorEr
 /** @throws {@link ActorError} ACTOR_CONFIG_INVALID with every fault. */
 export function settingsOf(options: TcpOptions): TcpSettings {
   const { secret, ...settled } = tcpOptions.read(options);
-  // A program that meant to authenticate its peers must not get a node that doesn't.
-  for (const name of ['secret', 'tls'] as const)
-    if ((options[name] as unknown) === null)
-      throw invalid(`transport.${name}`, 'must be given or left out, not null');
+  refuseNull(options);
   return {
     ...settled,
-    secrets: secret === undefined ? [] : isBytes(secret) ? [secret] : secret,
+    secrets: listOf(secret),
     isSecretMissing: 'secret' in options && secret === undefined,
   };
+}
+
+/** @throws {@link ActorError} ACTOR_CONFIG_INVALID with every fault. */
+export function changedSettings(before: TcpSettings, changes: TcpOptions): TcpSettings {
+  const { secrets, isSecretMissing, ...rest } = before;
+  const options = { ...rest, secret: secrets.length === 0 ? undefined : secrets };
+  refuseNull(changes);
+  const never = 'it began without, and nodes that authenticate in different ways can’t connect';
+  const others = ways.filter((way) => changes[way] !== undefined && options[way] === undefined);
+  if (others.length > 0) throw optionsError(others.map((way) => unchangeable(`transport.${way}`, { never })));
+  const { secret, ...settled } = tcpOptions.changed(options, changes);
+  return { ...settled, secrets: listOf(secret), isSecretMissing };
+}
+
+const ways = ['secret', 'tls'] as const;
+
+const listOf = (secret: TcpOptions['secret'] = []): TcpSettings['secrets'] =>
+  isBytes(secret) ? [secret] : secret;
+
+/** A program that meant to authenticate its peers must not get a node that doesn't. */
+function refuseNull(options: TcpOptions): void {
+  for (const way of ways)
+    if ((options[way] as unknown) === null)
+      throw invalid(`transport.${way}`, 'must be given or left out, not null');
 }

@@ -24,10 +24,14 @@ export interface ReceptionOptions {
 const anyLink = '0'.repeat(16);
 
 export class Reception {
-  readonly #options: ReceptionOptions;
+  #options: ReceptionOptions;
 
   constructor(options: ReceptionOptions) {
     this.#options = options;
+  }
+
+  change(terms: Pick<ReceptionOptions, 'security' | 'linksMax'>): void {
+    this.#options = { ...this.#options, ...terms };
   }
 
   receive(arrival: Arrival): void {

@@ -15,6 +15,7 @@ import {
   aboutPeer,
   type Lane,
   type PeerIdentity,
+  type PluginChange,
   type Transport,
   type TransportContext,
   type TransportFeatures,
@@ -22,7 +23,7 @@ import {
 import { differ } from './admission.ts';
 import { checkBound, checkListen } from './bind-policy.ts';
 import { CircuitBreaker } from './circuit-breaker.ts';
-import { Dialler } from './dialler.ts';
+import { Dialler, type DialTerms } from './dialler.ts';
 import type { Self } from './hello.ts';
 import { type Frame, ReadyFrame } from './frame.ts';
 import { headerBytes } from './framing.ts';
@@ -30,19 +31,13 @@ import type { Link } from './link.ts';
 import { LinkTable } from './link-table.ts';
 import { isFree, Listener } from './listener.ts';
 import { LoopbackWarning } from './loopback-warning.ts';
-import { invalid, type TcpSettings } from './options.ts';
+import { changedSettings, invalid, type TcpSettings } from './options.ts';
 import { Reception } from './reception.ts';
 import { RefusalLog } from './refusal-log.ts';
-import {
-  certificateSecurity,
-  certificateUri,
-  nodesOf,
-  plainSecurity,
-  secretSecurity,
-  type Security,
-} from './security.ts';
+import type { Security } from './security.ts';
 import { checkSelf, selfOf } from './self.ts';
 import { Subscriptions } from './subscriptions.ts';
+import { demandCurrent, isRevoking, makeSecurity } from './trust.ts';
 
 type ReceiveListener = (from: PeerIdentity, frame: Uint8Array, lane: Lane) => void;
 type LinkListener = (peer: PeerIdentity, up: boolean) => void;
@@ -57,14 +52,15 @@ interface Running {
   /** The texts of the own addresses, which are not dialled. */
   readonly ownKeys: ReadonlySet<string>;
   readonly dialler: Dialler;
+  readonly reception: Reception;
 }
 
 export class TcpTransport implements Transport {
   readonly kind = 'tcp';
   readonly supports: TransportFeatures;
   readonly #context: TransportContext;
-  readonly #settings: TcpSettings;
-  readonly #security: Security;
+  #settings: TcpSettings;
+  #security: Security;
   readonly #logger: Logger;
   readonly #refusals: RefusalLog;
   readonly #linkGauge: Gauge;
@@ -129,14 +125,13 @@ export class TcpTransport implements Transport {
     if (this.#state !== 'new') throw stopped();
     this.#state = 'starting';
     const { listen, runtime } = this.#context;
-    let reception: Reception | undefined;
     const listener = new Listener(
       { ...this.#settings, security: this.#security, runtime },
       {
-        onHello: (arrival) => reception?.receive(arrival),
+        onHello: (arrival) => this.#running?.reception.receive(arrival),
         onUnproven: (socket, err) => {
           this.#refusals.add('unauthenticated', { from: socket.remoteAddress, err });
-          reception?.refuseUnproven(socket);
+          this.#running?.reception.refuseUnproven(socket);
         },
         onTurnedAway: (reason, from, err) => this.#refusals.add(reason, { from, err }),
       },
@@ -148,7 +143,7 @@ export class TcpTransport implements Transport {
       // `stop` came meanwhile.
       if (this.#stopped !== undefined) throw stopped();
       checkBound(bound.host, { ...this.#settings, authenticated: this.#security.authenticated });
-      reception = this.#begin(bound);
+      this.#begin(bound);
     } catch (error) {
       this.#state = 'stopped';
       listener.close();
@@ -197,7 +192,35 @@ export class TcpTransport implements Transport {
     return isFree(address);
   }
 
-  #begin(bound: NodeAddress): Reception {
+  /** Links that are up stay, unless a secret or an authority is taken away: then all peers have to prove themselves anew. */
+  prepareChange({ options }: PluginChange): () => void {
+    const settings = changedSettings(this.#settings, options);
+    const isSameTrust = options['secret'] === undefined && options['tls'] === undefined;
+    const security = isSameTrust ? this.#security : makeSecurity(settings, this.#context);
+    // What a new incarnation is given was checked when it was new.
+    if (!isSameTrust && settings.tls !== undefined && this.#state !== 'new')
+      demandCurrent(settings.tls.cert, this.#context.runtime.wallMs());
+    const revokes = !isSameTrust && isRevoking(this.#settings, settings);
+    return () => {
+      this.#settings = settings;
+      this.#security = security;
+      this.#links.change({ ...settings, openTimeoutMs: settings.handshakeTimeoutMs });
+      this.#listener?.change({ ...settings, security });
+      this.#running?.reception.change({ security, linksMax: settings.linksMax });
+      this.#running?.dialler.change(this.#dialTerms());
+      if (revokes) this.#disconnect();
+    };
+  }
+
+  /** What was not written yet goes over the next links. */
+  #disconnect(): void {
+    const why = 'A secret or an authority is not accepted any more, so the peer has to prove itself anew.';
+    this.#listener?.dropPending();
+    this.#running?.dialler.dialAnew();
+    for (const link of this.#links.all()) link.destroy(new ActorError('ACTOR_LINK_LOST', why));
+  }
+
+  #begin(bound: NodeAddress): void {
     const { listen, logger } = this.#context;
     const { linksMax } = this.#settings;
     const self = selfOf(this.#context, this.#settings, bound);
@@ -208,14 +231,13 @@ export class TcpTransport implements Transport {
       formatAddress(bound),
       formatAddress({ ...listen, port: bound.port }),
     ]);
-    this.#running = { address, ownKeys, dialler };
     this.#state = 'running';
     logger.debug({ address: formatAddress(address), bound: formatAddress(bound) }, 'listening');
     if (this.#settings.isSecretMissing && !this.#security.authenticated)
       this.#logger.warn(
         'transport.secret is undefined: anybody who reaches this port and knows the cluster name can join',
       );
-    return new Reception({
+    const reception = new Reception({
       self,
       security: this.#security,
       links: this.#links,
@@ -229,27 +251,33 @@ export class TcpTransport implements Transport {
           clusterName: hello?.clusterName,
         }),
     });
+    this.#running = { address, ownKeys, dialler, reception };
+  }
+
+  #dialTerms(): DialTerms {
+    const { timing } = this.#context;
+    const { queueMaxBytes, handshakeTimeoutMs: timeoutMs, backoffMinMs, backoffMaxMs } = this.#settings;
+    const minMs = backoffMinMs ?? Math.min(timing.retryDelayMs, backoffMaxMs ?? Infinity);
+    const backoff = { minMs, maxMs: backoffMaxMs ?? 2 * minMs };
+    return { security: this.#security, backoff, maxRetries: timing.maxRetries, queueMaxBytes, timeoutMs };
   }
 
   #makeDialler(self: Self, warning: LoopbackWarning): Dialler {
     const { runtime, timing, metrics } = this.#context;
     const failed = metrics.counter('actor_tcp_dial_failures_total', 'Dials that failed.');
-    const { queueMaxBytes, handshakeTimeoutMs, backoffMinMs, backoffMaxMs } = this.#settings;
-    const minMs = backoffMinMs ?? Math.min(timing.retryDelayMs, backoffMaxMs ?? Infinity);
+    const minMs = (): number => this.#dialTerms().backoff.minMs;
     return new Dialler({
+      ...this.#dialTerms(),
       self,
-      security: this.#security,
       links: this.#links,
       runtime,
-      backoff: { minMs, maxMs: backoffMaxMs ?? 2 * minMs },
       breaker: new CircuitBreaker({
         runtime,
-        pauseMinMs: minMs,
+        get pauseMinMs() {
+          return minMs();
+        },
         pauseMaxMs: () => timing.discoveryIntervalMs * pauseShareMax,
       }),
-      maxRetries: timing.maxRetries,
-      queueMaxBytes,
-      timeoutMs: handshakeTimeoutMs,
       onDialFailed: (to, error) => {
         failed.add();
         this.#logger.debug({ to: formatAddress(to), err: error }, 'dial failed');
@@ -359,26 +387,6 @@ export class TcpTransport implements Transport {
       if (this.#links.size === 0) finish();
     });
   }
-}
-
-function makeSecurity({ secrets, tls }: TcpSettings, { clusterName, nodeId }: TransportContext): Security {
-  if (secrets.length > 0) return secretSecurity({ secrets }, clusterName);
-  if (tls === undefined) return plainSecurity();
-  let security: Security;
-  let names: readonly string[];
-  try {
-    security = certificateSecurity(tls, clusterName);
-    names = nodesOf(tls.cert);
-  } catch (cause) {
-    throw invalid('transport.tls', 'must have cert, key and ca as PEM texts that belong together', cause);
-  }
-  // Else the node would start, and each peer would refuse it.
-  const own = certificateUri(clusterName, nodeId);
-  if (names.includes(own)) return security;
-  throw invalid(
-    'transport.tls.cert',
-    `is not this node's: it needs the SAN URI ${own}, and has ${names.join(', ') || 'none'}`,
-  );
 }
 
 function stopped(): ActorError {

@@ -23,6 +23,8 @@ import type { RemotingLimits } from '../remoting/limits.ts';
 /** How quick a cluster is: `fast` notices a loss in a second or two, for tests and for nodes side by side. */
 export type Preset = 'default' | 'fast';
 
+export type LogLevel = 'trace' | 'debug' | 'info' | 'warn' | 'error' | 'silent';
+
 export interface ClusterConfig {
   /** Nodes of another cluster name are refused. */
   readonly clusterName: string;
@@ -90,7 +92,7 @@ export interface ClusterConfig {
   readonly bootstrapExpect?: number | undefined;
   /**
    * How long a node may act as the owner of something after the leader has last heard of it, in milliseconds. A lost owner
-   * is replaced a little later than that. All nodes need the same.
+   * is replaced a little later than that. All nodes need the same: `reconfigureCluster()` changes it.
    * @defaultValue 2000, or what the consensus suggests: 10,000 with PostgreSQL, so that a restart of it takes nothing away; 800 with the
    * preset `fast`
    */
@@ -189,15 +191,35 @@ export interface ClusterConfig {
    * @defaultValue `pino`, with the node's name
    */
   readonly logger?: Logger | undefined;
+  /**
+   * Lines below this level are not written. A logger that has a `level`, as pino's, gets it for the lines of this node.
+   * @defaultValue the logger decides
+   */
+  readonly logLevel?: LogLevel | undefined;
   /** @defaultValue nobody reads them */
   readonly metrics?: Metrics | undefined;
 }
 
-/** What may change while the node runs. The rest needs a restart, because the others rely on it. */
+/** The options of a config that may change while the node runs. Of `remoting`, the limits that are left out stay as they are. */
 export type Reconfiguration = Pick<
   ClusterConfig,
-  'discoveryIntervalMs' | 'maxRetries' | 'retryDelayMs' | 'metadata'
+  | ('discoveryIntervalMs' | 'maxRetries' | 'retryDelayMs' | 'metadata' | 'logLevel' | 'remoting')
+  | ('heartbeatIntervalMs' | 'suspectTimeoutMs' | 'stallTimeoutMs' | 'phiThreshold')
+  | ('askTimeoutMs' | 'leaderTimeoutMs')
 >;
+
+/** What `reconfigure()` takes. What is left out stays as it is. */
+export interface NodeChanges extends Reconfiguration {
+  /** Options of the plugin, as its factory takes them: `{ secret: [next, former] }`. */
+  readonly transport?: object | undefined;
+  readonly discovery?: object | undefined;
+  readonly gossip?: object | undefined;
+  readonly consensus?: object | undefined;
+  /** By the name of their protocol. */
+  readonly entities?:
+    | Readonly<Record<string, { readonly passivateAfterMs?: number | undefined }>>
+    | undefined;
+}
 
 /** The defaults that do not depend on other options. */
 export interface ClusterDefaults {

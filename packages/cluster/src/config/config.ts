@@ -13,7 +13,7 @@ import {
   type TransportFactory,
 } from '@actor/core/plugin';
 import { pino } from 'pino';
-import type { ClusterConfig, ClusterDefaults, Preset, Reconfiguration } from './cluster-config.ts';
+import type { ClusterConfig, ClusterDefaults, LogLevel, Preset } from './cluster-config.ts';
 import { checkConfig, checkPreset, configOptions, toAddresses } from './config-check.ts';
 import { defaultRemotingLimits } from '../remoting/limits.ts';
 import { msgpack } from '../remoting/msgpack.ts';
@@ -33,6 +33,7 @@ export interface CompleteConfig extends ClusterDefaults {
   readonly runtime: Runtime;
   readonly files: FileSystem;
   readonly logger: Logger;
+  readonly logLevel: LogLevel | undefined;
   readonly metrics: Metrics;
 }
 
@@ -53,7 +54,7 @@ export function defaultConfig(preset: Preset = 'default'): ClusterDefaults {
 }
 
 /** Of a config that may be wrong in anything, its preset included. */
-function defaultsOf(config: ClusterConfig): ClusterDefaults {
+export function defaultsOf(config: ClusterConfig): ClusterDefaults {
   const { preset = 'default', heartbeatIntervalMs, suspectTimeoutMs } = config;
   const pace = Object.hasOwn(paces, preset) ? paces[preset] : paces.default;
   const leaseMs = pace === paces.default ? (suggestedLeaseMs(config) ?? pace.leaseMs) : pace.leaseMs;
@@ -102,6 +103,7 @@ export function completeConfig(config: ClusterConfig): CompleteConfig {
     runtime: config.runtime ?? systemRuntime(),
     files: config.files ?? systemFiles(),
     logger: config.logger ?? loggerOf(config.nodeName),
+    logLevel: undefined,
     metrics: noMetrics,
     serializer: msgpack(),
     ...withoutGaps(given),
@@ -119,9 +121,3 @@ export function completeConfig(config: ClusterConfig): CompleteConfig {
 /** Each cause of an error stands by itself: pino's own way also adds their messages to that of the error, which has them already. */
 const loggerOf = (name: string): Logger =>
   pino({ name, serializers: { err: pino.stdSerializers.errWithCause } });
-
-/** The config after a checked change. */
-export function reconfigured(config: CompleteConfig, changes: Reconfiguration): CompleteConfig {
-  const { metadata = config.metadata, ...rest } = changes;
-  return { ...config, ...withoutGaps(rest), metadata: Object.freeze({ ...metadata }) };
-}

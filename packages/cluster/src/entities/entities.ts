@@ -114,6 +114,11 @@ export class Entities {
     if (kept !== undefined) void apart(runtime, () => this.#starts.start(name, kept, shards));
   }
 
+  /** The options of a kind have changed. */
+  change({ name, passivateAfterMs }: EntityKind): void {
+    this.#hosts.get(name)?.passivateAfter(passivateAfterMs);
+  }
+
   /** Why entities that may live here do not at present. */
   get outages(): readonly ActorError[] {
     return [...[...this.#ownerships].flatMap(({ outage }) => outage ?? []), ...this.#starts.outages];

@@ -69,7 +69,7 @@ const waitingMax = 10_000;
 const raiseMs = 5_000;
 
 export class EntityHost implements LocalEntities, Home {
-  readonly #options: EntityHostOptions;
+  #options: EntityHostOptions;
   readonly #shards = new Map<number, Map<string, Activation>>();
   /** Under which ownership all entities of a shard were reviewed. */
   readonly #reviewed = new Map<number, string>();
@@ -102,6 +102,14 @@ export class EntityHost implements LocalEntities, Home {
     this.#unreadable = unreadable;
     this.#loader = unreadable && new StateLoader({ ...options, keeper, recall: this.#recall, unreadable });
     if (options.reminders !== undefined) options.reminders.onNoted = (shard) => this.#letGo(shard);
+    this.#rest();
+  }
+
+  /** For the entities that live, too. */
+  passivateAfter(passivateAfterMs: number): void {
+    if (this.#isOver || passivateAfterMs === this.#options.passivateAfterMs) return;
+    this.#options = { ...this.#options, passivateAfterMs };
+    this.#timer?.cancel();
     this.#rest();
   }
 

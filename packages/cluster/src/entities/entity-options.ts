@@ -1,7 +1,7 @@
 // What a program says about entities, and how it reaches them.
 
-import type { Actor, Consensus, Messages, Metadata, StateStoreFactory } from '@actor/core';
-import { optionRules as rules, OptionTable } from '@actor/core/plugin';
+import type { Actor, Consensus, Messages, Metadata, OptionIssue, StateStoreFactory } from '@actor/core';
+import { optionRules as rules, OptionTable, unchangeable } from '@actor/core/plugin';
 import type { BoundedStore } from './bounded-store.ts';
 import type { EntityKind } from './entities.ts';
 
@@ -64,16 +64,28 @@ export const entityOptions: OptionTable<
   'args' | 'store' | 'stateLoss' | 'exclusive'
 > = new OptionTable(
   {
-    args: { rule: rules.callable },
+    args: { rule: rules.callable, change: { restart: 'it is code of the program' } },
     store: {
       rule: rules.that((value) => typeof value === 'function', 'a state store, such as replicatedState()'),
+      change: { never: 'the states are in the store that they were saved to' },
     },
-    stateLoss: { rule: rules.oneOf('accepted') },
-    remember: { rule: rules.flag, default: false },
-    passivateAfterMs: { rule: rules.patience, default: 300_000 },
-    where: { rule: rules.object, default: {} },
-    exclusive: { rule: rules.flag },
-    shards: { rule: rules.whole(1, 65_536), default: 256 },
+    stateLoss: { rule: rules.oneOf('accepted'), change: { restart: 'it belongs to the store' } },
+    remember: { rule: rules.flag, default: false, change: { restart: 'entities are noted as they begin' } },
+    passivateAfterMs: { rule: rules.patience, default: 300_000, change: 'node' },
+    where: {
+      rule: rules.object,
+      default: {},
+      change: { restart: 'all nodes place the entities by it (the metadata of a node can change)' },
+    },
+    exclusive: {
+      rule: rules.flag,
+      change: { never: 'nodes that differ in it would run the same entity twice' },
+    },
+    shards: {
+      rule: rules.whole(1, 65_536),
+      default: 256,
+      change: { never: 'it says which shard an entity is in' },
+    },
   },
   {
     together: ({ remember, store }) => ({
@@ -104,4 +116,17 @@ export function kindOf<M extends Messages, S, A>(
     standing: undefined,
     store: store && open(store, stateLoss === 'accepted'),
   };
+}
+
+/** All that is wrong with a change of the options of a kind, which is undefined where this node has none of that name. */
+export function issuesOfKind(
+  path: string,
+  kind: EntityKind | undefined,
+  changes: unknown,
+): readonly OptionIssue[] {
+  if (kind === undefined) return [{ path, message: 'is no kind of entities that this node runs' }];
+  if (kind.standing !== undefined) return [unchangeable(path, { never: 'a singleton is never unloaded' })];
+  return entityOptions
+    .issuesOfChange({}, changes)
+    .map((issue) => ({ ...issue, path: issue.path === 'changes' ? path : `${path}.${issue.path}` }));
 }

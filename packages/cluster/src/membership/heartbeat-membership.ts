@@ -14,10 +14,16 @@ import {
   type Timer,
   type Unsubscribe,
 } from '@actor/core';
-import type { Channel, Membership, MembershipContext, PeerIdentity } from '@actor/core/plugin';
+import type { Channel, Membership, MembershipContext, PeerIdentity, PluginChange } from '@actor/core/plugin';
 import { checkMetadata, Joining, LostMembers } from '@actor/core/membership';
 import { Heartbeat, type HeartbeatEffect } from './heartbeat.ts';
-import { checkHeartbeatOptions, type HeartbeatOptions, type HeartbeatTiming } from './heartbeat-options.ts';
+import {
+  checkHeartbeatOptions,
+  type HeartbeatOptions,
+  heartbeatOptions,
+  type HeartbeatTiming,
+  heartbeatTiming,
+} from './heartbeat-options.ts';
 import type { MembershipMessage } from './messages.ts';
 import { Repetition } from './repetition.ts';
 
@@ -28,15 +34,18 @@ import { Repetition } from './repetition.ts';
 export function heartbeats(
   options: HeartbeatOptions = {},
 ): (context: MembershipContext) => HeartbeatMembership {
-  const complete = checkHeartbeatOptions(options);
-  return (context) => new HeartbeatMembership(complete(context.timing.heartbeatIntervalMs), context);
+  const settled = checkHeartbeatOptions(options);
+  return (context) =>
+    new HeartbeatMembership(heartbeatTiming(settled, context.timing.heartbeatIntervalMs), context, settled);
 }
 
 /** From so many members on, gossip costs a fraction of what heartbeats do. */
 const manyMembers = 30;
 
 export class HeartbeatMembership implements Membership {
-  readonly #timing: HeartbeatTiming;
+  #timing: HeartbeatTiming;
+  /** What the timing is made of. */
+  #options: HeartbeatOptions;
   readonly #context: MembershipContext;
   readonly #channel: Channel;
   readonly #protocol: Heartbeat;
@@ -55,8 +64,9 @@ export class HeartbeatMembership implements Membership {
   #ended: ActorError | undefined;
 
   /** See {@link heartbeats}. */
-  constructor(timing: HeartbeatTiming, context: MembershipContext) {
+  constructor(timing: HeartbeatTiming, context: MembershipContext, options: HeartbeatOptions = {}) {
     this.#timing = timing;
+    this.#options = options;
     this.#repetition = new Repetition(timing);
     this.#context = context;
     this.#channel = context.channel('membership', 'control');
@@ -98,6 +108,20 @@ export class HeartbeatMembership implements Membership {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.stop();
+  }
+
+  prepareChange(change: PluginChange): () => void {
+    const options = heartbeatOptions.changed(heartbeatOptions.read(this.#options), change.options);
+    const timing = heartbeatTiming(options, change.timing.heartbeatIntervalMs);
+    return () => {
+      const isOtherRhythm = timing.intervalMs !== this.#timing.intervalMs;
+      this.#options = options;
+      this.#timing = timing;
+      this.#protocol.retime(timing, this.#nowMs());
+      if (!isOtherRhythm || !this.#isStarted || this.#ended !== undefined) return;
+      this.#tickTimer?.cancel();
+      this.#tick();
+    };
   }
 
   self(): Member {

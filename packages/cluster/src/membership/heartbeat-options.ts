@@ -1,6 +1,6 @@
 // The options of the heartbeat membership, their defaults and their check.
 
-import { optionRules as rules, OptionTable } from '@actor/core/plugin';
+import { optionRules as rules, OptionTable, type SettledOptions } from '@actor/core/plugin';
 import { refuse } from '../config/config-fault.ts';
 import { heartbeatMaxMs } from '../config/config-rule.ts';
 import type { HeartbeatSettings } from './heartbeat.ts';
@@ -55,19 +55,26 @@ export interface HeartbeatTiming extends HeartbeatSettings, MessageLimits {
   readonly leaveTimeoutMs: number;
 }
 
-const heartbeatOptions = new OptionTable<
-  HeartbeatOptions,
-  'heartbeatIntervalMs' | 'suspectTimeoutMs' | 'stallTimeoutMs'
->(
+type Unset = 'heartbeatIntervalMs' | 'suspectTimeoutMs' | 'stallTimeoutMs';
+
+export const heartbeatOptions: OptionTable<HeartbeatOptions, Unset> = new OptionTable(
   {
-    heartbeatIntervalMs: { rule: rules.whole(1, heartbeatMaxMs) },
-    suspectTimeoutMs: { rule: rules.positive },
-    stallTimeoutMs: { rule: rules.positive },
-    phiThreshold: { rule: rules.positive, default: 8 },
-    windowMax: { rule: rules.limit, default: 100 },
-    membersMax: { rule: rules.limit, default: 1_000 },
-    metadataMaxBytes: { rule: rules.limit, default: 4_096 },
-    leaveTimeoutMs: { rule: rules.positive, default: 1_000 },
+    heartbeatIntervalMs: { rule: rules.whole(1, heartbeatMaxMs), change: 'node' },
+    suspectTimeoutMs: { rule: rules.positive, change: 'node' },
+    stallTimeoutMs: { rule: rules.positive, change: 'node' },
+    phiThreshold: { rule: rules.positive, default: 8, change: 'node' },
+    windowMax: { rule: rules.limit, default: 100, change: { restart: 'the detectors are made with it' } },
+    membersMax: {
+      rule: rules.limit,
+      default: 1_000,
+      change: { restart: 'the table of members is made with it' },
+    },
+    metadataMaxBytes: {
+      rule: rules.limit,
+      default: 4_096,
+      change: { restart: 'it bounds what other nodes have sent already' },
+    },
+    leaveTimeoutMs: { rule: rules.positive, default: 1_000, change: 'node' },
   },
   {
     together: ({ suspectTimeoutMs: suspectMs = 0, stallTimeoutMs: stallMs = Infinity }) => ({
@@ -77,19 +84,21 @@ const heartbeatOptions = new OptionTable<
   },
 );
 
-/**
- * Completes the options once the cluster's interval is known.
- * @throws {@link ActorError} ACTOR_CONFIG_INVALID with every fault of the options.
- */
-export function checkHeartbeatOptions(
-  options: HeartbeatOptions,
-): (heartbeatIntervalMs: number) => HeartbeatTiming {
+export type SettledHeartbeatOptions = SettledOptions<HeartbeatOptions, Unset>;
+
+/** @throws {@link ActorError} ACTOR_CONFIG_INVALID with every fault of the options. */
+export function checkHeartbeatOptions(options: HeartbeatOptions): SettledHeartbeatOptions {
   refuse(heartbeatOptions.issues(options));
-  const { heartbeatIntervalMs: ownMs, ...settled } = heartbeatOptions.read(options);
-  return (heartbeatIntervalMs) => {
-    const intervalMs = ownMs ?? heartbeatIntervalMs;
-    const { suspectTimeoutMs = Math.max(intervalMs * 3, 1_000) } = settled;
-    const { stallTimeoutMs = Math.max(suspectTimeoutMs, 5_000) } = settled;
-    return { ...settled, intervalMs, suspectTimeoutMs, stallTimeoutMs };
-  };
+  return heartbeatOptions.read(options);
+}
+
+/** Completes the options once the cluster's interval is known. */
+export function heartbeatTiming(
+  options: SettledHeartbeatOptions,
+  heartbeatIntervalMs: number,
+): HeartbeatTiming {
+  const { heartbeatIntervalMs: intervalMs = heartbeatIntervalMs, ...settled } = options;
+  const { suspectTimeoutMs = Math.max(intervalMs * 3, 1_000) } = settled;
+  const { stallTimeoutMs = Math.max(suspectTimeoutMs, 5_000) } = settled;
+  return { ...settled, intervalMs, suspectTimeoutMs, stallTimeoutMs };
 }

@@ -29,8 +29,7 @@ const ticksPerInterval = 4;
 
 export class Heartbeat {
   readonly members: Members;
-  /** A part of the heartbeat interval, so that silence is noticed when it has become too long and not much later. */
-  readonly tickMs: number;
+  /** Its parts read their times here at each use. */
   readonly #settings: HeartbeatSettings;
   readonly #evidence: Evidence;
   readonly #suspicions: Suspicions;
@@ -44,18 +43,31 @@ export class Heartbeat {
 
   constructor(self: Member, settings: HeartbeatSettings, nowMs: number) {
     this.members = new Members(self, settings);
-    this.#settings = settings;
-    this.#evidence = new Evidence(settings);
-    this.#suspicions = new Suspicions(settings);
+    this.#settings = { ...settings };
+    this.#evidence = new Evidence(this.#settings);
+    this.#suspicions = new Suspicions(this.#settings);
     this.#outgoing = new Outgoing({
       members: this.members,
       evidence: this.#evidence,
-      intervalMs: settings.intervalMs,
+      settings: this.#settings,
       emit: (effect) => this.#effects.push(effect),
     });
-    this.tickMs = settings.intervalMs / ticksPerInterval;
     this.#tickDueMs = nowMs;
     this.#beatDueMs = nowMs + settings.intervalMs;
+  }
+
+  /** A part of the heartbeat interval, so that silence is noticed when it has become too long and not much later. */
+  get tickMs(): number {
+    return this.#settings.intervalMs / ticksPerInterval;
+  }
+
+  /** With another interval a tick is due at once, whose heartbeats tell the others what to expect. */
+  retime(settings: HeartbeatSettings, nowMs: number): void {
+    if (settings.intervalMs !== this.#settings.intervalMs) {
+      this.#tickDueMs = Math.min(this.#tickDueMs, nowMs);
+      this.#beatDueMs = nowMs;
+    }
+    Object.assign(this.#settings, settings);
   }
 
   /** Due every `tickMs`. `judge` follows once everything that has arrived meanwhile was received. */

@@ -17,7 +17,7 @@ export interface SendEffect {
 export interface OutgoingOptions {
   readonly members: Members;
   readonly evidence: Evidence;
-  readonly intervalMs: number;
+  readonly settings: { readonly intervalMs: number };
   readonly emit: (effect: SendEffect) => void;
 }
 
@@ -71,7 +71,10 @@ export class Outgoing {
 
   /** Lets somebody know whose life has ended, here or for itself; not more often than every heartbeat. */
   answer(from: PeerIdentity, message: HeartbeatMessage | JoinMessage, nowMs: number): void {
-    const { members, intervalMs } = this.#options;
+    const {
+      members,
+      settings: { intervalMs },
+    } = this.#options;
     if (nowMs - (this.#answeredMs.get(from.nodeId) ?? -Infinity) < intervalMs) return;
     this.#answeredMs.set(from.nodeId, nowMs);
     for (const [nodeId, atMs] of this.#answeredMs) {
@@ -90,10 +93,18 @@ export class Outgoing {
   }
 
   #heartbeat(to: PeerIdentity, table: readonly Member[], nowMs: number): void {
-    const { members, evidence, intervalMs } = this.#options;
+    const {
+      members,
+      evidence,
+      settings: { intervalMs },
+    } = this.#options;
     const [heard, digest] = [evidence.heard(nowMs, to.nodeId), members.digest()];
     const last = this.#last;
-    const isSame = last?.heard === heard && last.members === table && last.digest === digest;
+    const isSame =
+      last?.heard === heard &&
+      last.members === table &&
+      last.digest === digest &&
+      last.intervalMs === intervalMs;
     const message = isSame ? last : { type: 'heartbeat' as const, intervalMs, heard, digest, members: table };
     this.#last = message;
     this.#send(to, message);

@@ -1,6 +1,13 @@
 // What a program can follow of its cluster.
 
-import type { ActorError, ConsensusEvent, MembershipEvent } from '@actor/core';
+import {
+  type ActorError,
+  type ConsensusEvent,
+  formatAddress,
+  type Logger,
+  type MembershipEvent,
+} from '@actor/core';
+import { aboutPeer } from '@actor/core/plugin';
 
 /**
  * `initializing` until it listens, `joining` while it looks for members, also when it comes back after it was declared
@@ -26,8 +33,19 @@ export type ClusterEvent =
       readonly error?: ActorError;
     };
 
+export function logEvent(logger: Logger, event: ClusterEvent): void {
+  if (!('member' in event)) {
+    const level = event.kind === 'leader-changed' ? 'info' : 'warn';
+    logger[level]({ ...event }, inWords(event));
+  } else {
+    const level = event.kind === 'member-suspect' || event.kind === 'member-dead' ? 'warn' : 'info';
+    const { kind, member } = event;
+    logger[level]({ kind, ...aboutPeer(member), address: formatAddress(member.address) }, inWords(event));
+  }
+}
+
 /** For the log: the kind, which a reader can search for, and what a warning means. */
-export function inWords(event: ClusterEvent): string {
+function inWords(event: ClusterEvent): string {
   const { kind } = event;
   if (kind === 'member-suspect') return `${kind}: the node does not answer`;
   if (kind === 'member-dead')

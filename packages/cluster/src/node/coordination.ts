@@ -14,9 +14,12 @@ import type { ClusterEvent, NodeRole } from './cluster-event.ts';
 import type { CompleteConfig } from '../config/config.ts';
 import { LastingContext } from './lasting-context.ts';
 import { AgreedOwnership } from '../ownership/agreed-ownership.ts';
+import type { Agreement } from '../ownership/agreement.ts';
 
 export interface CoordinationOptions {
-  readonly config: CompleteConfig;
+  /** Asked anew at each use: the cluster may agree on other settings. */
+  readonly config: () => CompleteConfig;
+  readonly amended: (agreement: Agreement) => void;
   /** Where the first nodes may be, as far as it is known now. */
   readonly candidates: () => readonly NodeAddress[];
   /** False until they have been looked for. */
@@ -32,6 +35,9 @@ export interface CoordinationOptions {
   readonly failed: (error: unknown) => void;
 }
 
+/** Nodes that can change settings for the whole cluster. */
+export const agreedSettings = 'agreed-settings';
+
 export class Coordination {
   readonly ownership: AgreedOwnership;
   readonly consensus: Consensus;
@@ -42,12 +48,14 @@ export class Coordination {
 
   constructor(first: PluginContext, options: CoordinationOptions) {
     const { config, candidates, areCandidatesKnown, isComplete, hasLeft } = options;
-    const { consensus: factory, bootstrapExpect, leaseMs } = config;
+    const { consensus: factory, bootstrapExpect, leaseMs } = config();
     if (factory === undefined) throw new ActorError('ACTOR_ASSERTION', 'There is no consensus to start.');
     this.#options = options;
     this.#lasting = new LastingContext(first, this.#over.signal);
     const { context } = this.#lasting;
-    this.ownership = new AgreedOwnership({ context, leaseMs, keep: options.keep });
+    context.features?.offer(agreedSettings);
+    const { keep, amended } = options;
+    this.ownership = new AgreedOwnership({ context, keep, amended, leaseMs: () => config().leaseMs });
     const { machine } = this.ownership;
     this.consensus = factory({
       ...{ ...context, machine, bootstrapExpect, leaseMs },
@@ -92,7 +100,7 @@ export class Coordination {
 
   role(): NodeRole {
     const status = this.consensus.status();
-    const { nodeId } = this.#options.config;
+    const { nodeId } = this.#options.config();
     // With a new disk it is another member than before, and may be both for a while.
     const selves = this.consensus.nodes().filter((node) => node.nodeId === nodeId);
     if (selves.length > 0 && selves.every(({ isVoter }) => !isVoter)) return 'observer';
@@ -101,7 +109,7 @@ export class Coordination {
 
   async #start(): Promise<void> {
     void this.#follow();
-    this.ownership.start(this.consensus, this.#options.config.nodeId);
+    this.ownership.start(this.consensus, this.#options.config().nodeId);
     await this.consensus.start();
   }
 

@@ -52,8 +52,8 @@ export interface Verdict {
 export interface IncarnationOptions {
   readonly config: CompleteConfig;
   readonly timing: Timing;
-  /** As the config has them now: they may change while the life begins. */
-  readonly metadata: () => Metadata;
+  /** The config as it is now: it may change while the life begins, and later. */
+  readonly latest: () => CompleteConfig;
   readonly system: ActorSystem;
   readonly incarnation: number;
   readonly listen: NodeAddress;
@@ -103,7 +103,7 @@ export class Incarnation {
     const { config, timing, incarnation, listen } = options;
     const { clusterName, nodeId, transport, discovery, runtime, files, logger, metrics } = config;
     this.#options = options;
-    this.#metadata = options.metadata();
+    this.#metadata = options.latest().metadata;
     this.condemned = new Promise((resolve) => {
       this.#condemn = (verdict) => {
         this.#isOver = true;
@@ -214,6 +214,28 @@ export class Incarnation {
     }
     this.#observed?.updated();
     this.#coordination?.ownership.update(metadata);
+  }
+
+  /** Brings what runs up to date with the config and the kinds of entities. Plugins of the config have heard of it already. */
+  reconfigure(): void {
+    const { latest, timing, kinds } = this.#options;
+    const { gossip, suspectTimeoutMs, stallTimeoutMs, phiThreshold, remoting } = latest();
+    const options = { suspectTimeoutMs, stallTimeoutMs, phiThreshold };
+    if (gossip === undefined) this.#membership?.prepareChange?.({ options, timing, agreed: {} })();
+    this.#remoting?.limit(remoting);
+    for (const kind of kinds()) this.#entities?.change(kind);
+  }
+
+  /** The other members whose release doesn't have the feature, and those that have not said yet what it has. */
+  lacking(feature: string): Record<'outdated' | 'unsaid', readonly NodeId[]> {
+    const { features } = this.#host;
+    const others = this.members().flatMap(({ nodeId }) =>
+      nodeId === this.#options.config.nodeId || features.isKnownBy(nodeId, feature) ? [] : nodeId,
+    );
+    return {
+      outdated: others.filter((nodeId) => features.isIntroduced(nodeId)),
+      unsaid: others.filter((nodeId) => !features.isIntroduced(nodeId)),
+    };
   }
 
   /** What the others know of this node: what its program says of it, and which entities may live here. */
@@ -358,7 +380,8 @@ export class Incarnation {
   }
 
   async #startParts(): Promise<void> {
-    const { config, system, incarnation, signal } = this.#options;
+    const { system, incarnation, signal } = this.#options;
+    const config = this.#options.latest();
     const { context, addresses, transport, features } = this.#host;
     const { runtime, metrics, suspectTimeoutMs, stallTimeoutMs, phiThreshold } = config;
     const address = this.#host.address();
@@ -416,7 +439,7 @@ export class Incarnation {
     await this.discovery?.start();
     await this.register();
     await coordination?.start();
-    const latest = this.#options.metadata();
+    const latest = this.#options.latest().metadata;
     if (latest !== this.#metadata) this.setMetadata(latest);
     this.#beginOwnership();
     for (const kind of this.#options.kinds()) this.host(kind);

@@ -11,11 +11,11 @@ import {
   type NodeId,
   type Runtime,
 } from '@actor/core';
-import { type PluginContext, type Timing, pause } from '@actor/core/plugin';
+import { type PluginContext, pause } from '@actor/core/plugin';
 import { apart } from '../apart.ts';
 import type { ClusterEvent } from './cluster-event.ts';
 import type { CompleteConfig } from '../config/config.ts';
-import { Coordination } from './coordination.ts';
+import { Coordination, type CoordinationOptions } from './coordination.ts';
 import type { EntityKind } from '../entities/entities.ts';
 import { Incarnation, type Verdict } from './incarnation.ts';
 import type { Inspection, MissingNode } from '../inspection.ts';
@@ -23,6 +23,7 @@ import type { Look } from './inspector.ts';
 import { Losses } from './losses.ts';
 import { Search, type SearchOptions } from './search.ts';
 import { Seeds } from './seeds.ts';
+import { timingOf } from './settings.ts';
 import type { Services } from '../services/services.ts';
 
 export interface IncarnationsOptions {
@@ -38,6 +39,7 @@ export interface IncarnationsOptions {
   readonly turned: (status: 'joining' | 'running') => void;
   /** See {@link CoordinationOptions}. */
   readonly keep: (group: string) => void;
+  readonly amended: CoordinationOptions['amended'];
   /** There will be no further life. */
   readonly failed: (error: unknown) => void;
 }
@@ -73,6 +75,11 @@ export class Incarnations {
   /** The present life, or the last one. */
   get current(): Incarnation | undefined {
     return this.#life;
+  }
+
+  /** The life that begins, or the present one. */
+  get newest(): Incarnation | undefined {
+    return this.#newest;
   }
 
   /** Undefined without a consensus, and before the first life. */
@@ -225,7 +232,7 @@ export class Incarnations {
     return new Incarnation({
       config: config(),
       timing: timingOf(config),
-      metadata: () => config().metadata,
+      latest: config,
       system,
       incarnation,
       listen,
@@ -247,10 +254,10 @@ export class Incarnations {
   }
 
   #coordinate(context: PluginContext): Coordination | undefined {
-    const { config, report, keep } = this.#options;
+    const { config, report, keep, amended } = this.#options;
     if (config().consensus === undefined) return undefined;
     this.#coordination ??= new Coordination(context, {
-      ...{ config: config(), report, keep },
+      ...{ config, report, keep, amended },
       failed: (error) => void this.#collapse(error),
       candidates: () => this.#seeds.first(this.#newest?.discovery?.known ?? []),
       areCandidatesKnown: () =>
@@ -296,27 +303,6 @@ export class Incarnations {
     }
     this.#options.report(event);
   }
-}
-
-/** What plugins see of the config's timing, as it is at each look. */
-export function timingOf(config: () => CompleteConfig): Timing {
-  const { electionTimeoutMs, leaderTimeoutMs } = config();
-  return {
-    electionTimeoutMs,
-    leaderTimeoutMs,
-    get heartbeatIntervalMs() {
-      return config().heartbeatIntervalMs;
-    },
-    get discoveryIntervalMs() {
-      return config().discoveryIntervalMs;
-    },
-    get maxRetries() {
-      return config().maxRetries;
-    },
-    get retryDelayMs() {
-      return config().retryDelayMs;
-    },
-  };
 }
 
 /**

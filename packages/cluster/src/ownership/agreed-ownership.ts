@@ -3,23 +3,26 @@
 
 import {
   type ActorError,
+  type AgreedSettings,
   type Consensus,
   isActorError,
   type Logger,
   type Metadata,
   type NodeId,
+  type ProposeOptions,
   type Runtime,
   type StateMachine,
   type Unsubscribe,
 } from '@actor/core';
-import type { Channel, PeerIdentity, PluginContext } from '@actor/core/plugin';
+import { assert, type Channel, type PeerIdentity, type PluginContext } from '@actor/core/plugin';
+import { type Agreement, longestLeaseMs } from './agreement.ts';
 import { Coordinator } from './coordinator.ts';
 import { decodeLease, type LeaseMessage } from './lease-message.ts';
 import type { Holder } from './lock-queues.ts';
 import { type LockOwnership, Locks } from './locks.ts';
 import { OutgrownShards } from './outgrown-shards.ts';
 import type { Owner, Ownership } from './ownership.ts';
-import { ShardTable } from './shard-table.ts';
+import { type Amending, ShardTable } from './shard-table.ts';
 import type { ChangedKinds, Kind } from './kind.ts';
 import type { Host, Seat } from './host.ts';
 import { decode, encode, halvesAfter, type TableCommand, tableVersion } from './table-command.ts';
@@ -38,7 +41,10 @@ export interface OwnershipInspection {
 
 export interface AgreedOwnershipOptions {
   readonly context: Pick<PluginContext, 'runtime' | 'channel' | 'logger' | 'features'>;
-  readonly leaseMs: number;
+  /** The lease that this node goes by now. */
+  readonly leaseMs: () => number;
+  /** The table has other settings. */
+  readonly amended: (agreement: Agreement) => void;
   /** The cluster keeps states in that group. Called again and again. */
   readonly keep: (group: string) => void;
 }
@@ -53,7 +59,11 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   readonly #runtime: Runtime;
   readonly #logger: Logger;
   readonly #channel: Channel;
-  readonly #leaseMs: number;
+  readonly #options: AgreedOwnershipOptions;
+  /** That of the config. */
+  readonly #ownLeaseMs: number;
+  /** Of the agreed settings that the node was told of. */
+  #version = 0;
   readonly #keep: (group: string) => void;
   readonly #table = new ShardTable((kinds) => this.#changed(kinds), {
     passed: (name) => this.locks.passed(name),
@@ -78,14 +88,16 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   #unsubscribe: Unsubscribe = () => {};
   #outage: ActorError | undefined;
 
-  constructor({ context, leaseMs, keep }: AgreedOwnershipOptions) {
+  constructor(options: AgreedOwnershipOptions) {
+    const { context, leaseMs, keep } = options;
+    this.#options = options;
     this.#keep = keep;
     this.#runtime = context.runtime;
     this.#logger = context.logger;
     this.#channel = context.channel('leases', 'control');
     this.#features = context.features;
     this.#features?.offer(surpassing);
-    this.#leaseMs = leaseMs;
+    this.#ownLeaseMs = leaseMs();
     this.locks = new Locks(this, context.runtime);
     this.#outgrown = new OutgrownShards(this.#table, context.runtime, (kind) =>
       this.#changed(new Set([kind])),
@@ -95,6 +107,30 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   /** What the consensus has to keep alike on all nodes. */
   get machine(): StateMachine {
     return this.#table;
+  }
+
+  /** A node that could not take a longer lease stays with its shorter one, which is always safe. */
+  get #leaseMs(): number {
+    return Math.min(this.#options.leaseMs(), this.#table.agreement.settings.leaseMs ?? this.#ownLeaseMs);
+  }
+
+  /** The nodes that may still count a lease of earlier settings. */
+  get behind(): readonly NodeId[] {
+    return this.#table.agreement.behind.flatMap((id) => this.#table.hosts.get(id)?.nodeId ?? []);
+  }
+
+  /** Changes settings for all nodes. @throws {@link ActorError} as a proposal does. */
+  async amend(
+    settings: AgreedSettings,
+    patience: Pick<ProposeOptions, 'timeoutMs' | 'signal'>,
+  ): Promise<Amending> {
+    const command: TableCommand = { do: 'amend', since: 3, settings, leaseMs: this.#ownLeaseMs };
+    const receipt = await this.#consensus?.propose(encode(command), patience);
+    assert(receipt?.kind === 'committed', 'the consensus has total order');
+    // A leader of an earlier release answers nothing.
+    return (
+      decode<Amending | null>(receipt.result) ?? { outdated: [this.#consensus?.leader() ?? 'the leader'] }
+    );
   }
 
   inspect(): OwnershipInspection {
@@ -110,9 +146,13 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   start(consensus: Consensus, nodeId: NodeId): void {
     this.#consensus = consensus;
     this.#nodeId = nodeId;
+    const longestMs = (): number => longestLeaseMs(this.#table.agreement, this.#ownLeaseMs);
     const coordinator = new Coordinator({
       ...{ consensus, nodeId, table: this.#table, channel: this.#channel, runtime: this.#runtime },
-      ...{ logger: this.#logger, leaseMs: this.#leaseMs },
+      logger: this.#logger,
+      get leaseMs() {
+        return longestMs();
+      },
       answerSelf: (message) => this.#tenancy?.answered(message),
       elected: () => this.#tenancy?.renew(),
     });
@@ -152,10 +192,15 @@ export class AgreedOwnership implements Ownership, LockOwnership {
         return this.submit({ do: 'leave', host: id });
       },
     });
+    const leaseMs = (): number => this.#leaseMs;
     this.#tenancy = new Tenancy({
       ...{ consensus, channel: this.#channel, runtime: this.#runtime },
       host: { ...host, knows: tableVersion },
-      ...{ logger: this.#logger, leaseMs: this.#leaseMs, replaces: this.#ended, told: this.#told },
+      ...{ logger: this.#logger, replaces: this.#ended, told: this.#told },
+      get leaseMs() {
+        return leaseMs();
+      },
+      agreement: () => this.#table.agreement,
       agreed: (kind) => this.#table.kinds.get(kind),
       changed: () => this.#changed(),
       askSelf: (message) => void this.#coordinator?.renew(host, message),
@@ -311,6 +356,12 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   }
 
   #changed(kinds?: ChangedKinds): void {
+    const { agreement } = this.#table;
+    if (agreement.version !== this.#version) {
+      this.#version = agreement.version;
+      this.#options.amended(agreement);
+      this.#tenancy?.renew();
+    }
     this.#succession?.review();
     this.#coordinator?.look(kinds);
     for (const name of kinds ?? this.#table.kinds.keys()) {

@@ -6,7 +6,7 @@ import { type Moment, msSince } from '@actor/core/plugin';
 
 export class Lease {
   readonly #runtime: Pick<Runtime, 'monotonicMs' | 'wallMs'>;
-  readonly #leaseMs: number;
+  #leaseMs: number;
   #since: Moment | undefined;
 
   constructor(runtime: Pick<Runtime, 'monotonicMs' | 'wallMs'>, leaseMs: number) {
@@ -14,9 +14,16 @@ export class Lease {
     this.#leaseMs = leaseMs;
   }
 
-  /** The leader has answered a request that was sent then. */
-  renew(sent: Moment): void {
-    if (this.#since === undefined || sent.monotonicMs >= this.#since.monotonicMs) this.#since = sent;
+  /** The leader has answered a request that was sent then. A lease has the length that was valid at that time, and never grows later. */
+  renew(sent: Moment & { readonly leaseMs?: number }): void {
+    if (this.#since !== undefined && sent.monotonicMs < this.#since.monotonicMs) return;
+    this.#since = sent;
+    this.#leaseMs = sent.leaseMs ?? this.#leaseMs;
+  }
+
+  /** Of the last one that was granted. */
+  get lengthMs(): number {
+    return this.#leaseMs;
   }
 
   drop(): void {

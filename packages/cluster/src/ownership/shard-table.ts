@@ -1,7 +1,8 @@
 // Which node owns which shard, and holds which lock: the state machine of the cluster's control group, the same on every node.
 // Commands that only the leader may give carry its term, and do nothing when they are committed in another one.
 
-import { ActorError, type LogPlace, type Metadata, type StateMachine } from '@actor/core';
+import { ActorError, type LogPlace, type Metadata, type NodeId, type StateMachine } from '@actor/core';
+import { type Agreement, amended, caughtUp, noAgreement } from './agreement.ts';
 import { type Host, stateVersionOf } from './host.ts';
 import type { ChangedKinds, Kind } from './kind.ts';
 import { type LockEvents, LockQueues } from './lock-queues.ts';
@@ -26,7 +27,8 @@ export interface Shard {
 
 /** What came of an `enter`. */
 export type Entry =
-  | { readonly host: number }
+  /** `version`: that of the agreed settings, where there are any. */
+  | { readonly host: number; readonly version?: number }
   /** The cluster has another agreement on that kind. */
   | { readonly conflict: Kind }
   /** A later life of the node is there. */
@@ -34,6 +36,9 @@ export type Entry =
 
 /** What came of a `lock`: the claim is in the queue, or too many are. */
 export type Queueing = 'queued' | 'full';
+
+/** What came of an `amend`: the version of the settings, or the nodes whose release doesn't know the command. */
+export type Amending = { readonly version: number } | { readonly outdated: readonly NodeId[] };
 
 const free: Shard = { epoch: 0, owner: undefined, next: undefined };
 
@@ -49,6 +54,7 @@ export class ShardTable implements StateMachine {
   #floor = 0;
   /** Stores have seen all epochs below it, in an earlier log. */
   #epochMin = 0;
+  #agreement = noAgreement;
 
   /**
    * @param changed - called after each command about hosts and shards, and after a snapshot
@@ -64,6 +70,10 @@ export class ShardTable implements StateMachine {
 
   get kinds(): ReadonlyMap<string, Kind> {
     return this.#kinds;
+  }
+
+  get agreement(): Agreement {
+    return this.#agreement;
   }
 
   shards(kind: string): readonly Shard[] {
@@ -100,7 +110,14 @@ export class ShardTable implements StateMachine {
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const parts: Uint8Array[] = [];
     for await (const chunk of chunks) parts.push(new Uint8Array(chunk));
-    const { since, hosts, kinds, locks, epochMin = 0 } = readSnapshot(Buffer.concat(parts));
+    const {
+      since,
+      hosts,
+      kinds,
+      locks,
+      epochMin = 0,
+      agreement = noAgreement,
+    } = readSnapshot(Buffer.concat(parts));
     demandVersion(since);
     this.#hosts = new Map(hosts.map((host) => [host.id, host]));
     this.#kinds = new Map(kinds.map(([kind]) => [kind.name, kind]));
@@ -116,6 +133,7 @@ export class ShardTable implements StateMachine {
     );
     this.locks.restore(locks);
     this.#epochMin = epochMin;
+    this.#agreement = agreement;
     this.#touched = undefined;
     this.#tell();
   }
@@ -132,13 +150,22 @@ export class ShardTable implements StateMachine {
     for (const id of this.#hosts.keys()) if (id < floor) this.#drop(id, index);
   }
 
-  #do(command: TableCommand | LaterCommand, { index, term }: LogPlace): Entry | Queueing | undefined {
+  #do(
+    command: TableCommand | LaterCommand,
+    { index, term }: LogPlace,
+  ): Entry | Queueing | Amending | undefined {
     switch (command.do) {
       case 'later':
         if (this.#isKnownByAll(command.since)) demandVersion(command.since);
         return undefined;
       case 'surpass':
         if (this.#isKnownByAll(command.since)) this.#surpass(command);
+        return undefined;
+      case 'amend':
+        return this.#amend(command, index);
+      case 'adopt':
+        if (command.version === this.#agreement.version)
+          this.#agreement = caughtUp(this.#agreement, command.host);
         return undefined;
       case 'enter':
         return this.#enter(command, index);
@@ -166,6 +193,13 @@ export class ShardTable implements StateMachine {
 
   #isKnownByAll(version: number): boolean {
     return [...this.#hosts.values()].every(({ knows }) => knows >= version);
+  }
+
+  #amend(command: TableCommand & { readonly do: 'amend' }, index: number): Amending {
+    const outdated = [...this.#hosts.values()].filter(({ knows }) => knows < command.since);
+    if (outdated.length > 0) return { outdated: outdated.map(({ nodeId }) => nodeId) };
+    this.#agreement = amended(this.#agreement, command, index, [...this.#hosts.keys()]);
+    return { version: index };
   }
 
   #surpass({ kind, shard: number, epoch, seen }: TableCommand & { readonly do: 'surpass' }): void {
@@ -201,7 +235,8 @@ export class ShardTable implements StateMachine {
     const entered = { ...host, id, kinds: kinds.map(({ name }) => name) };
     this.#hosts.set(id, entered);
     this.#touchHost(known, entered);
-    return { host: id };
+    const { version } = this.#agreement;
+    return version === 0 ? { host: id } : { host: id, version };
   }
 
   /** A host enters again with each kind that its program adds, which means nothing for the kinds that it had. */
@@ -231,6 +266,7 @@ export class ShardTable implements StateMachine {
   #drop(host: number, index: number): void {
     if (!this.#hosts.delete(host)) return;
     this.#touched = undefined;
+    this.#agreement = caughtUp(this.#agreement, host);
     this.locks.drop(host, index);
     for (const [kind, shards] of this.#shards)
       for (const [number, shard] of shards.entries()) {
@@ -268,7 +304,8 @@ export class ShardTable implements StateMachine {
     );
     const [hosts, locks] = [[...this.#hosts.values()], this.locks.written()];
     const snapshot: TableSnapshot = { since: 1, hosts, kinds, locks };
-    const epochMin = this.#epochMin;
+    const [epochMin, agreement] = [this.#epochMin, this.#agreement];
+    if (agreement.version > 0) return encode({ ...snapshot, since: 3, epochMin, agreement });
     return encode(epochMin === 0 ? snapshot : { ...snapshot, since: 2, epochMin });
   }
 }

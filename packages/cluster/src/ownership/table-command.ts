@@ -2,11 +2,12 @@
 // for a command is one for every later version, and the other way round: the tables would differ otherwise.
 
 import { isActorError } from '@actor/core';
+import type { Amendment } from './agreement.ts';
 import type { Kind } from './kind.ts';
 import type { Host } from './host.ts';
 
 /** The latest version of the commands that this program knows. */
-export const tableVersion = 2;
+export const tableVersion = 3;
 
 export type Move = readonly [kind: string, shard: number, epoch: number, to: number];
 
@@ -48,7 +49,11 @@ export type TableCommand =
       readonly shard: number;
       readonly epoch: number;
       readonly seen: number;
-    };
+    }
+  /** Settings that all nodes need alike change. */
+  | ({ readonly do: 'amend'; readonly since: 3 } & Amendment)
+  /** The host has a lease by that version of the settings, and counts no earlier one any more. */
+  | { readonly do: 'adopt'; readonly since: 3; readonly host: number; readonly version: number };
 
 /** A command that this version has no word for. */
 export interface LaterCommand {
@@ -91,6 +96,10 @@ function isCommand(command: Fields): boolean {
       isWhole(command['seen']) &&
       command['seen'] <= seenMax
     );
+  if (command['since'] === 3)
+    return command['do'] === 'amend'
+      ? isSettings(command['settings']) && isTime(command['leaseMs'])
+      : command['do'] === 'adopt' && isWhole(command['host']) && isWhole(command['version']);
   switch (command['do']) {
     case 'enter':
       return (
@@ -137,6 +146,14 @@ export const isKind = (kind: unknown): boolean =>
   kind['shards'] <= shardsMax &&
   isRecord(kind['where']) &&
   (kind['group'] === undefined || isText(kind['group']));
+
+const isTime = (value: unknown): boolean => typeof value === 'number' && value > 0;
+
+export const isSettings = (settings: unknown): boolean =>
+  isRecord(settings) &&
+  Object.entries(settings).every(
+    ([name, value]) => ['leaseMs', 'electionTimeoutMs'].includes(name) && isTime(value),
+  );
 
 const isPlace = (place: unknown): boolean =>
   Array.isArray(place) && isText(place[0]) && isWhole(place[1]) && isWhole(place[2]);

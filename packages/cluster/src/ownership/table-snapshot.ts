@@ -1,6 +1,7 @@
 // The shard table as it stands in a snapshot, where nodes of several versions read it.
 
 import { storageCorrupt } from '@actor/core/plugin';
+import type { Agreement } from './agreement.ts';
 import type { WrittenQueues } from './lock-queues.ts';
 import type { Kind } from './kind.ts';
 import type { Host } from './host.ts';
@@ -10,6 +11,7 @@ import {
   isKind,
   isListOf,
   isRecord,
+  isSettings,
   isText,
   isWhole,
   tableVersion,
@@ -23,6 +25,8 @@ export interface TableSnapshot {
   readonly locks: WrittenQueues;
   /** Since version 2. @defaultValue 0 */
   readonly epochMin?: number | undefined;
+  /** Since version 3. @defaultValue none */
+  readonly agreement?: Agreement | undefined;
 }
 
 /**
@@ -47,9 +51,17 @@ function isSnapshot(value: unknown): value is TableSnapshot {
     isListOf(value['hosts'], isEntered) &&
     isListOf(value['kinds'], isKindWithShards) &&
     isListOf(value['locks'], isQueue) &&
-    (value['epochMin'] === undefined || isWhole(value['epochMin']))
+    (value['epochMin'] === undefined || isWhole(value['epochMin'])) &&
+    (value['agreement'] === undefined || isAgreement(value['agreement']))
   );
 }
+
+const isAgreement = (agreement: unknown): boolean =>
+  isRecord(agreement) &&
+  isWhole(agreement['version']) &&
+  isSettings(agreement['settings']) &&
+  isListOf(agreement['behind'], isWhole) &&
+  typeof agreement['formerLeaseMs'] === 'number';
 
 const isEntered = (host: unknown): boolean =>
   isHost(host) && isRecord(host) && isWhole(host['id']) && isListOf(host['kinds'], isText);

@@ -10,6 +10,7 @@ import {
   type Timer,
 } from '@actor/core';
 import { type Channel, type Moment, momentOf, pause } from '@actor/core/plugin';
+import type { Agreement } from './agreement.ts';
 import { encodeLease, type LeaseMessage } from './lease-message.ts';
 import { Lease } from './lease.ts';
 import { otherShards } from './observed-ownership.ts';
@@ -24,7 +25,10 @@ export interface TenancyOptions {
   readonly channel: Pick<Channel, 'send'>;
   readonly runtime: Runtime;
   readonly logger: Logger;
+  /** Read at each use: the cluster may agree on another one. */
   readonly leaseMs: number;
+  /** As the table of this node has it. */
+  readonly agreement: () => Agreement;
   /** An earlier entry of this process, of which nothing is left. */
   readonly replaces: number | undefined;
   /** What the nodes have agreed on about a kind, as far as this one knows. */
@@ -44,6 +48,12 @@ interface Told {
   readonly isLeaving: boolean;
 }
 
+/** A request for the lease: when it was sent, and by which version of the agreed settings. */
+interface Renewal extends Moment {
+  readonly leaseMs: number;
+  readonly version: number;
+}
+
 const renewalsPerLease = 5;
 const retryMs = 200;
 /**
@@ -58,11 +68,14 @@ export class Tenancy {
   readonly #over = new AbortController();
   readonly #kinds = new Map<string, Kind>();
   readonly #stateVersions = new Map<string, number>();
-  /** When each renewal was sent that has no answer yet. */
-  readonly #sent = new Map<number, Moment>();
+  /** Those that have no answer yet. */
+  readonly #sent = new Map<number, Renewal>();
   #metadata: Metadata;
   #id: number | undefined;
   #number = 0;
+  /** Of the agreed settings when it entered. The leader doesn't reckon with a lease by earlier ones. */
+  #versionMin = 0;
+  #isAdopting = false;
   #wasHeld = false;
   #isLeaving = false;
   #renewal: Timer | undefined;
@@ -138,6 +151,22 @@ export class Tenancy {
     this.#note();
     this.#lease.renew(sent);
     this.#note();
+    void this.#adopt(host, sent);
+  }
+
+  /** Tells the table that no earlier lease counts here any more. What fails is tried again with the next renewal. */
+  async #adopt(host: number, { version, leaseMs }: Renewal): Promise<void> {
+    const { consensus, agreement, logger } = this.#options;
+    if (this.#isAdopting || version !== agreement().version || !agreement().behind.includes(host)) return;
+    this.#isAdopting = true;
+    try {
+      const command = { do: 'adopt', since: 3, host, version } satisfies TableCommand;
+      await consensus.propose(encode(command), { timeoutMs: leaseMs });
+    } catch (error) {
+      logger.debug({ err: error }, 'the others don’t know yet that this node has the agreed settings');
+    } finally {
+      this.#isAdopting = false;
+    }
   }
 
   /** Without kinds it gets nothing any more. Its lease goes on, so that its entities can finish what they do. */
@@ -245,6 +274,7 @@ export class Tenancy {
     }
     if (entry.host === this.#id) return true;
     this.#id = entry.host;
+    this.#versionMin = entry.version ?? 0;
     this.renew();
     this.#options.changed();
     return true;
@@ -252,14 +282,17 @@ export class Tenancy {
 
   /** Asks the leader for the lease, and again in a while. A new leader is asked at once: half of the lease may have gone with the last one. */
   renew(): void {
-    const { consensus, runtime, leaseMs, channel, host, askSelf } = this.#options;
+    const { consensus, runtime, leaseMs, channel, host, askSelf, agreement } = this.#options;
+    const { version } = agreement();
     const leader = consensus.leader();
     if (this.#id === undefined || this.#over.signal.aborted) return;
     this.#renewal?.cancel();
-    this.#renewal = runtime.after(leaseMs / renewalsPerLease, () => this.renew());
-    if (leader === undefined) return;
+    this.#renewal = runtime.after(Math.min(leaseMs, this.#lease.lengthMs) / renewalsPerLease, () =>
+      this.renew(),
+    );
+    if (leader === undefined || version < this.#versionMin) return;
     this.#number += 1;
-    this.#sent.set(this.#number, momentOf(runtime));
+    this.#sent.set(this.#number, { ...momentOf(runtime), leaseMs, version });
     this.#sent.delete(this.#number - 2 * renewalsPerLease);
     const message = { kind: 'renew', host: this.#id, number: this.#number } as const;
     if (leader === host.nodeId) askSelf(message);

@@ -28,6 +28,23 @@ export interface RemotingLimits {
   readonly elementsMax: number;
 }
 
+/** The limits that can change while a session is open. */
+export type FlowLimits = Pick<
+  RemotingLimits,
+  | ('windowMaxBytes' | 'windowMaxFrames' | 'reorderMaxBytes' | 'reorderMaxFrames')
+  | ('ackDelayMs' | 'retransmitMinMs' | 'retransmitMaxMs')
+>;
+
+export function withFlowOf(limits: RemotingLimits, flow: FlowLimits): RemotingLimits {
+  const { windowMaxBytes, windowMaxFrames, reorderMaxBytes, reorderMaxFrames } = flow;
+  const { ackDelayMs, retransmitMinMs, retransmitMaxMs } = flow;
+  return {
+    ...limits,
+    ...{ windowMaxBytes, windowMaxFrames, reorderMaxBytes, reorderMaxFrames },
+    ...{ ackDelayMs, retransmitMinMs, retransmitMaxMs },
+  };
+}
+
 export const defaultRemotingLimits: RemotingLimits = {
   windowMaxBytes: 8 * 1024 * 1024,
   windowMaxFrames: 1_024,

@@ -32,6 +32,7 @@ export interface OutboxOptions {
 }
 
 export class Outbox {
+  windowMaxBytes: number;
   readonly #batchMaxBytes: number;
   readonly #headBytes: number;
   readonly #writer: BatchWriter;
@@ -41,7 +42,6 @@ export class Outbox {
   readonly #parts = new OutboundParts();
   readonly #takesParts: () => boolean;
   readonly #written: () => void;
-  readonly #windowMaxBytes: number;
   #hasPart = false;
   #messages: (RemoteRecipient | Envelope)[] = newList();
   #requests: OpenRequest[] = newList();
@@ -61,7 +61,7 @@ export class Outbox {
     const { batchMaxBytes, windowMaxBytes } = limits;
     this.#takesParts = takesParts;
     this.#written = onWritten;
-    this.#windowMaxBytes = windowMaxBytes;
+    this.windowMaxBytes = windowMaxBytes;
     this.#batchMaxBytes = batchMaxBytes;
     const headBytes = channelHeadBytes + frameHeaderBytes;
     this.#headBytes = headBytes;
@@ -274,7 +274,7 @@ export class Outbox {
 
   #requireRoom(what: string): void {
     const waitingBytes = this.#parts.bytes;
-    if (waitingBytes === 0 || waitingBytes + this.#payloads.length <= this.#windowMaxBytes) return;
+    if (waitingBytes === 0 || waitingBytes + this.#payloads.length <= this.windowMaxBytes) return;
     const why = `"${what}" is large, and ${waitingBytes} bytes of other large messages wait already.`;
     throw new ActorError('ACTOR_SEND_QUEUE_FULL', why, { details: { waitingBytes } });
   }

@@ -13,7 +13,7 @@ import {
 } from '@actor/core/plugin';
 import type { Batch } from './batch.ts';
 import { Inbox } from './inbox.ts';
-import { answersMaxBytes, type RemotingLimits } from './limits.ts';
+import { answersMaxBytes, type FlowLimits, type RemotingLimits, withFlowOf } from './limits.ts';
 import type { Peer, SessionEnd } from './peer.ts';
 import type { RecipientSession, RemoteRecipient } from './remote-recipient.ts';
 import { SessionDriver } from './session-driver.ts';
@@ -110,6 +110,12 @@ export class PeerSession implements RecipientSession {
   /** What waits for the peer, or for its acknowledgement. */
   get queuedBytes(): number {
     return this.#driver.bytes;
+  }
+
+  limit(flow: FlowLimits): void {
+    const limits = withFlowOf(this.#options.limits, flow);
+    this.#driver.limit(limits);
+    this.exchange.serving.resize(limits.windowMaxBytes, answersMaxBytes(limits));
   }
 
   linkUp(): void {

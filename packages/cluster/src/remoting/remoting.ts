@@ -27,7 +27,13 @@ import {
 } from '@actor/core/plugin';
 import { type Handshake, writeHandshake, readHandshake } from './handshake.ts';
 import { SessionTable, type SessionTableOptions } from './session-table.ts';
-import { defaultRemotingLimits, limitsFor, type RemotingLimits } from './limits.ts';
+import {
+  defaultRemotingLimits,
+  type FlowLimits,
+  limitsFor,
+  type RemotingLimits,
+  withFlowOf,
+} from './limits.ts';
 import { partsFeature } from './parts.ts';
 import { PeerSession, type PeerSessionOptions } from './peer-session.ts';
 import type { Peer, PeerEnd, SessionEnd } from './peer.ts';
@@ -59,7 +65,7 @@ export interface RemotingOptions extends SessionTableOptions {
 export class Remoting implements Bridge {
   readonly origin: string;
   readonly #options: RemotingOptions;
-  readonly #limits: RemotingLimits;
+  #limits: RemotingLimits;
   readonly #sessions: SessionTable;
   readonly #endings: (() => void)[] = [];
   readonly #waiters = new Set<() => void>();
@@ -99,6 +105,12 @@ export class Remoting implements Bridge {
     for (const session of this.#sessions.all) this.#end(session, 'stopped');
     this.#localSystem?.detach(solitude);
     this.#localSystem = undefined;
+  }
+
+  /** For the sessions that are open, and for later ones. */
+  limit(flow: FlowLimits): void {
+    this.#limits = withFlowOf(this.#limits, flow);
+    for (const session of this.#sessions.all) session.limit(flow);
   }
 
   /** A newer incarnation of a node, or another node at the address, ends the older one as `replaced`. */

@@ -5,7 +5,7 @@ import { Buffer } from 'node:buffer';
 import type { NodeId, Runtime, Timer } from '@actor/core';
 import { afterReactions, type Channel } from '@actor/core/plugin';
 import type { Batch } from './batch.ts';
-import { backlogMaxBytes } from './limits.ts';
+import { backlogMaxBytes, type RemotingLimits } from './limits.ts';
 import { Outbox, type OutboxOptions } from './outbox.ts';
 import { partsMax } from './parts.ts';
 import { type OutboundFrame, Session } from './session.ts';
@@ -30,7 +30,7 @@ export class SessionDriver {
   readonly outbox: Outbox;
   readonly #options: SessionDriverOptions;
   readonly #session: Session<Batch>;
-  readonly #backlogMaxBytes: number;
+  #backlogMaxBytes: number;
   /** Parts of large payloads that are not acknowledged. */
   #partsUnderWay = 0;
   #isStalled = false;
@@ -100,6 +100,14 @@ export class SessionDriver {
       }
     }
     this.#arm(now);
+  }
+
+  limit(limits: RemotingLimits): void {
+    this.#session.limit(limits);
+    this.outbox.windowMaxBytes = limits.windowMaxBytes;
+    // What waits already must not end the session.
+    this.#backlogMaxBytes = Math.max(this.#backlogMaxBytes, backlogMaxBytes(limits));
+    this.schedule();
   }
 
   linkUp(): void {

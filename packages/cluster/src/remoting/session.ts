@@ -2,18 +2,9 @@
 // reorders, each batch is handed over exactly once and in the order offered (G1, G2), until one of the incarnations
 // ends. No batch leaves before the handshake of the other side. Pure: time is an argument, and `poll` and `timerAt` say what the driver has to do next.
 
-import type { RemotingLimits } from './limits.ts';
+import type { FlowLimits } from './limits.ts';
 
-export type SessionLimits = Pick<
-  RemotingLimits,
-  | 'windowMaxBytes'
-  | 'windowMaxFrames'
-  | 'reorderMaxBytes'
-  | 'reorderMaxFrames'
-  | 'ackDelayMs'
-  | 'retransmitMinMs'
-  | 'retransmitMaxMs'
->;
+export type SessionLimits = FlowLimits;
 
 /** What every frame says. */
 interface SessionHeader {
@@ -63,7 +54,7 @@ const ackEveryFrames = 32;
 const nothing: readonly never[] = [];
 
 export class Session<T> {
-  readonly #limits: SessionLimits;
+  #limits: SessionLimits;
 
   // Outbound: `#window[0]` has sequence `#acked + 1`; everything before `#cursor` was sent over the present link.
   readonly #window: Slot<T>[] = [];
@@ -91,6 +82,11 @@ export class Session<T> {
   constructor(limits: SessionLimits) {
     this.#limits = limits;
     this.#timeoutMs = limits.retransmitMinMs;
+  }
+
+  /** What is beyond a smaller bound stays, and a wait that has begun keeps its length. */
+  limit(limits: SessionLimits): void {
+    this.#limits = limits;
   }
 
   /** The handshake of the peer has come. */

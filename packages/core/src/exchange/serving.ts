@@ -30,8 +30,8 @@ export class Serving implements Answers {
   readonly #line: ServingLine;
   readonly #deadlines: Deadlines;
   readonly #logger: ServingOptions['logger'];
-  readonly #windowMaxBytes: number;
-  readonly #answersMaxBytes: number;
+  #windowMaxBytes: number;
+  #answersMaxBytes: number;
   readonly #open = new Map<number, ServedRequest>();
   /** Streams that wait until there is room for their next value, in turn. */
   readonly #paused = new Set<ServedStream>();
@@ -43,6 +43,12 @@ export class Serving implements Answers {
     this.#logger = options.logger;
     this.#windowMaxBytes = options.windowMaxBytes ?? Infinity;
     this.#answersMaxBytes = options.answersMaxBytes ?? Infinity;
+  }
+
+  /** Other bounds from now on. That of answers only grows: what waits already must not cost an answer. */
+  resize(windowMaxBytes: number, answersMaxBytes: number): void {
+    this.#windowMaxBytes = windowMaxBytes;
+    this.#answersMaxBytes = Math.max(this.#answersMaxBytes, answersMaxBytes);
   }
 
   get size(): number {

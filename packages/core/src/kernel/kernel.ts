@@ -43,7 +43,7 @@ export class Kernel {
   readonly name: string;
   readonly runtime: Runtime;
   readonly logger: Logger;
-  readonly askTimeoutMs: number;
+  askTimeoutMs: number;
   readonly interceptors: readonly Interceptor[];
   /** Some of them are around sends. */
   readonly interceptsSends: boolean;

@@ -2,9 +2,21 @@
 // test holds the docs to the rows.
 
 import { shown } from '../bound.ts';
+import { withoutGaps } from './gaps.ts';
 import { type OptionIssue, optionsError } from './issue.ts';
 import { meant } from './spelling.ts';
 import { issuesAt, type OptionRule, type OptionVerdict } from './verdict.ts';
+
+/** How an option of a node changes after the start, or why it doesn't. */
+export type OptionChange =
+  /** By `reconfigure()`, at one node. */
+  | 'node'
+  /** By `reconfigureCluster()`, at all nodes in one step. */
+  | 'cluster'
+  /** By a rolling restart, for this reason. */
+  | { readonly restart: string }
+  /** Not even node by node, for this reason. */
+  | { readonly never: string };
 
 /** One option. Its unit is the end of its name. */
 export interface OptionRow {
@@ -13,6 +25,8 @@ export interface OptionRow {
   readonly required?: true | undefined;
   /** No error shows the value. */
   readonly secret?: true | undefined;
+  /** Each option of a node or of its plugins has it. @defaultValue it doesn't change */
+  readonly change?: OptionChange | undefined;
 }
 
 /** Of a union of options, the names that any of them has. */
@@ -126,6 +140,32 @@ export class OptionTable<Options, Unset extends OptionName<Options> = never> {
     return this.#settled(options ?? {});
   }
 
+  /** All that is wrong with changing the options of a running node. An option that is `undefined` stays as it is. */
+  issuesOfChange(before: object, changes: unknown): readonly OptionIssue[] {
+    const { under } = this.#terms;
+    if (!isOptions(changes))
+      return [{ path: under ?? 'changes', message: `must be an object, not ${veiled(changes)}` }];
+    const fixed: OptionIssue[] = [];
+    const next: Record<string, unknown> = { ...before };
+    for (const [name, value] of Object.entries(withoutGaps(changes))) {
+      const row = this.#rows.get(name);
+      if (row === undefined || row.change === 'node') next[name] = value;
+      else fixed.push(unchangeable(under === undefined ? name : `${under}.${name}`, row.change));
+    }
+    return [...fixed, ...this.issues(next)];
+  }
+
+  /**
+   * The options after a change, for a plugin's `prepareChange`.
+   * @param before - as `read` gave them
+   * @throws {@link ActorError} ACTOR_CONFIG_INVALID with every issue.
+   */
+  changed(before: SettledOptions<Options, Unset>, changes: object): SettledOptions<Options, Unset> {
+    const issues = this.issuesOfChange(before, changes);
+    if (issues.length > 0) throw optionsError(issues);
+    return this.#settled({ ...before, ...withoutGaps(changes) });
+  }
+
   #settled(options: Given): SettledOptions<Options, Unset> {
     const settled: Record<string, unknown> = {};
     for (const name of this.#names) settled[name] = options[name] ?? this.#rows.get(name)?.default;
@@ -179,6 +219,20 @@ export class OptionTable<Options, Unset extends OptionName<Options> = never> {
     const hint = near === undefined ? `there are ${this.#names.join(', ')}` : `did you mean ${near}?`;
     return { path: `${prefix}${name}`, message: 'is not an option', hint };
   }
+}
+
+/** The issue of an option that `reconfigure()` doesn't take. Its hint says why, and what to do. */
+export function unchangeable(path: string, change: Exclude<OptionChange, 'node'> | undefined): OptionIssue {
+  const message = 'can’t change while the node runs';
+  if (change === undefined) return { path, message };
+  if (change === 'cluster')
+    return {
+      path,
+      message,
+      hint: 'all nodes need the same; reconfigureCluster() changes it for all of them',
+    };
+  const hint = 'never' in change ? change.never : `${change.restart}; a rolling restart changes it`;
+  return { path, message, hint };
 }
 
 function wrong(

@@ -3,6 +3,7 @@
 
 import type { ActorError } from '../errors.ts';
 import type { Feed, FeedOptions } from '../feed.ts';
+import type { Reconfigurable } from './change.ts';
 import type { PluginContext } from './context.ts';
 import type { NodeAddress, NodeId } from '../runtime/node.ts';
 import type { Startable, StopOptions } from '../runtime/startable.ts';
@@ -139,7 +140,8 @@ export interface ConsensusGroup {
   events(options?: FeedOptions): Feed<ConsensusEvent>;
 }
 
-export interface Consensus<G extends Guarantees = Guarantees> extends ConsensusGroup, Startable {
+export interface Consensus<G extends Guarantees = Guarantees>
+  extends ConsensusGroup, Startable, Reconfigurable {
   readonly guarantees: G;
   /** Which founding of the cluster this node belongs to, as soon as it is known; nobody of another one may be a member. */
   readonly clusterId?: string | undefined;

@@ -1,10 +1,11 @@
 // Finding the addresses of nodes that might be there. Safety never depends on it: a stale entry costs a failed dial.
 
+import type { Reconfigurable } from './change.ts';
 import type { PluginContext } from './context.ts';
 import type { NodeId, NodeInfo } from '../runtime/node.ts';
 import type { Startable } from '../runtime/startable.ts';
 
-export interface Discovery extends Startable {
+export interface Discovery extends Startable, Reconfigurable {
   /** Does it list all first nodes of the cluster? A static list does; a registry that fills over time does not. */
   readonly complete: boolean;
   /**

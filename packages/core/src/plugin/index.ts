@@ -40,6 +40,7 @@ export * from '../options/table.ts';
 export type { OptionRule, OptionVerdict } from '../options/verdict.ts';
 export { authenticated, credentialsOf, isOwnOrigin } from './authentication.ts';
 export * from './call-options.ts';
+export type { PluginChange, Reconfigurable } from './change.ts';
 export type { ConsensusContext, ConsensusFactory } from './consensus.ts';
 export * from './context.ts';
 export * from './discovery.ts';

@@ -1,6 +1,7 @@
 // Who is in the cluster, as this node sees it. Two implementations: the cluster's own full-mesh heartbeat, and gossip.
 
 import type { Feed, FeedOptions } from '../feed.ts';
+import type { Reconfigurable } from './change.ts';
 import type { PluginContext } from './context.ts';
 import type { Metadata, NodeAddress, NodeId } from '../runtime/node.ts';
 import type { Startable } from '../runtime/startable.ts';
@@ -41,7 +42,7 @@ export type MembershipEvent =
       readonly successor?: NodeAddress | 'somewhere';
     };
 
-export interface Membership extends Startable {
+export interface Membership extends Startable, Reconfigurable {
   self(): Member;
   /** Alive and suspect members, self included, sorted by `nodeId`. The same array until something changes. */
   members(): readonly Member[];

@@ -1,6 +1,7 @@
 // Frames between nodes. A transport knows links and peers; it knows nothing of actors, members or messages.
 
 import type { ActorError } from '../errors.ts';
+import type { Reconfigurable } from './change.ts';
 import type { PluginContext } from './context.ts';
 import type { Lane } from './lane.ts';
 import type { NodeAddress, PeerIdentity } from '../runtime/node.ts';
@@ -35,7 +36,7 @@ export interface TransportFeatures {
  * - **Bounds.** Every queue is bounded in bytes.
  * - **Loopback.** Sending to the own address is refused with false.
  */
-export interface Transport extends Startable {
+export interface Transport extends Startable, Reconfigurable {
   /** The scheme of addresses: `tcp`, `memory`. */
   readonly kind: string;
   readonly supports: TransportFeatures;

@@ -96,6 +96,11 @@ export const stopOptions: OptionTable<StopOptions> = new OptionTable(
   { others: 'any' },
 );
 
+const changeOptions = new OptionTable<Pick<ActorSystemOptions, 'askTimeoutMs'>, 'askTimeoutMs'>(
+  { askTimeoutMs: { rule: systemOptions.rows.askTimeoutMs.rule } },
+  { called: 'changes' },
+);
+
 const nobody = protocol('root', {});
 
 export class ActorSystem implements AsyncDisposable {
@@ -133,6 +138,14 @@ export class ActorSystem implements AsyncDisposable {
       supervise: undefined,
     });
     this.#port = new Port(this.#kernel, this.#root);
+  }
+
+  /**
+   * Changes how long asks wait from now on. An actor in a thread keeps the time with which its thread began.
+   * @throws {@link ActorError} ACTOR_CONFIG_INVALID naming the option that is wrong.
+   */
+  reconfigure(changes: Pick<ActorSystemOptions, 'askTimeoutMs'>): void {
+    this.#kernel.askTimeoutMs = changeOptions.read(changes).askTimeoutMs ?? this.#kernel.askTimeoutMs;
   }
 
   /** The prefix of the addresses of this system's actors. */

@@ -4,7 +4,7 @@ import type { DatagramPort, MembershipContext, PeerIdentity } from '@actor/core/
 import type { Recipient } from '../core/index.ts';
 import { ChannelLinks, type Links, type Receive } from '../driver/links.ts';
 import { Envelopes, type OpenedPacket } from './envelope.ts';
-import type { Keyring } from './keyring.ts';
+import type { Secrets } from './keyring.ts';
 import { ReplayWindow } from './replay-window.ts';
 
 /** Lives of nodes that are remembered. */
@@ -27,7 +27,7 @@ export class DatagramLinks implements Links {
   #sent = 0;
   #isNoisy = false;
 
-  constructor(context: MembershipContext, keyring: Keyring, packetMaxBytes: number, largestBytes: number) {
+  constructor(context: MembershipContext, keyring: Secrets, packetMaxBytes: number, largestBytes: number) {
     const { nodeId, incarnation, address, clusterName, runtime } = context;
     this.#context = context;
     this.#self = { nodeId, incarnation, address };

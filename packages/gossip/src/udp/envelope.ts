@@ -6,7 +6,7 @@
 import { createCipheriv, createDecipheriv } from 'node:crypto';
 import type { PeerIdentity } from '@actor/core/plugin';
 import { bad, ByteReader, ByteWriter, readAddress, readCount, readNodeId } from '@actor/core/membership';
-import { type Keyring, keyOf } from './keyring.ts';
+import { keyOf, type Secrets } from './keyring.ts';
 import { type MessageKey, MessageKeys } from './xaes.ts';
 
 /** The latest that this release opens. */
@@ -31,12 +31,12 @@ export interface OpenedPacket extends Packet {
 }
 
 export class Envelopes {
-  readonly #keyring: Keyring;
+  readonly #keyring: Secrets;
   readonly #clusterName: string;
   readonly #randomBytes: (length: number) => Uint8Array;
   readonly #keys = new Map<string, (nonce: Uint8Array) => MessageKey>();
 
-  constructor(keyring: Keyring, clusterName: string, randomBytes: (length: number) => Uint8Array) {
+  constructor(keyring: Secrets, clusterName: string, randomBytes: (length: number) => Uint8Array) {
     this.#keyring = keyring;
     this.#clusterName = clusterName;
     this.#randomBytes = randomBytes;
@@ -107,6 +107,8 @@ export class Envelopes {
     const id = `${version}/${secret}`;
     const known = this.#keys.get(id);
     if (known !== undefined) return known;
+    // Those of secrets that were given up are forgotten.
+    if (this.#keys.size >= latestVersion * this.#keyring.secrets.length) this.#keys.clear();
     const key = keyOf(secret, this.#clusterName, version);
     const keys = new MessageKeys(key);
     const made = version === 1 ? (nonce: Uint8Array) => ({ key, nonce }) : keys.of.bind(keys);

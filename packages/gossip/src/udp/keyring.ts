@@ -3,8 +3,13 @@
 import { hkdfSync } from 'node:crypto';
 import { ActorError } from '@actor/core';
 
-const secretMinBytes = 16;
+export const secretMinBytes = 16;
 const keyBytes = 32;
+
+/** Read at each datagram. The first one seals; all open. */
+export interface Secrets {
+  readonly secrets: readonly string[];
+}
 
 export class Keyring {
   /** The first one seals; all open. */

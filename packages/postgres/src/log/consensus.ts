@@ -23,17 +23,18 @@ import {
   type StopOptions,
 } from '@actor/core';
 import {
-  clockDriftMax,
   type ConsensusContext,
   onAbort,
   optionsError,
   pause,
+  type PluginChange,
   pluginStopOptions,
   readOptions,
   requireText,
   startOptions,
 } from '@actor/core/plugin';
 
+import { postgresOptions } from '../options.ts';
 import type { ClusterStore } from './cluster-tables.ts';
 import { demandLevel, Group, readLevels } from './group.ts';
 import type { Head } from './head.ts';
@@ -42,6 +43,7 @@ import { Leadership } from './leadership.ts';
 import { MemberChanges } from './member-changes.ts';
 import { Members } from './members.ts';
 import { News } from './news.ts';
+import { Pace } from './pace.ts';
 import type { Committed } from './proposals.ts';
 import { stopped } from './waiter.ts';
 
@@ -53,12 +55,6 @@ export interface PostgresGuarantees {
   readonly membership: 'agreed';
 }
 
-/** A restart of the database should take no entity away. */
-export const defaultLeaseMs = 10_000;
-const beatsPerLeadership = 3;
-const beatsPerLease = 5;
-/** Less than a leadership lasts: a leader that is lost stands in nobody's way. */
-const beatsOfSilence = 2.5;
 /** While a log grows all the time, every node reads it so often. */
 const lookEveryMs = 20;
 
@@ -71,8 +67,7 @@ export class PostgresConsensus implements Consensus<PostgresGuarantees> {
   readonly #store: ClusterStore;
   readonly #heartbeat: Heartbeat;
   readonly #leadership: Leadership;
-  /** Until no node acts by entries any more that the database has lost. */
-  readonly #pauseMs: number;
+  readonly #pace: Pace;
   readonly #members: Members;
   readonly #changes: MemberChanges;
   readonly #news: News;
@@ -85,25 +80,22 @@ export class PostgresConsensus implements Consensus<PostgresGuarantees> {
   #stopping: Promise<void> | undefined;
 
   constructor(context: ConsensusContext, store: ClusterStore) {
-    const { nodeId, timing, machine } = context;
+    const { nodeId, machine } = context;
     this.#context = context;
     this.#store = store;
-    const leaseMs = context.leaseMs ?? defaultLeaseMs;
-    this.#pauseMs = leaseMs * (1 + clockDriftMax);
-    // A leader that is cut off has to notice before it takes the others for lost.
-    const everyMs = Math.min(timing.electionTimeoutMs, leaseMs / beatsPerLease);
-    const silenceMs = beatsOfSilence * everyMs;
-    const candidate = { nodeId, key: this.#newId(), leadsForMs: beatsPerLeadership * everyMs };
-    this.#leadership = new Leadership({ ...context, ...candidate });
+    const pace = new Pace(context);
+    this.#pace = pace;
+    const key = this.#newId();
+    this.#leadership = new Leadership({ ...context, key, pace });
     this.#news = new News({
-      ...{ context, silenceMs },
+      ...{ context, pace },
       grown: (log, lastIndex) => this.#hear(log, lastIndex),
       changed: () => this.#heartbeat.hurry(),
     });
     this.#members = new Members({
       ...{ ...context, leadership: this.#leadership, table: store.members },
       heard: () => this.#news.heard,
-      aliveMs: silenceMs,
+      pace,
     });
     this.#changes = new MemberChanges(context, this.#members, this.#news);
     this.#control = this.#group('', machine, (head) => {
@@ -112,7 +104,7 @@ export class PostgresConsensus implements Consensus<PostgresGuarantees> {
       this.#leadership.see(this.#members.isBarred ? { ...head, leader: undefined } : head);
     });
     this.#heartbeat = new Heartbeat({
-      ...{ context, candidate, everyMs, pauseMs: this.#pauseMs, leaders: store.leaders, news: this.#news },
+      ...{ context, candidate: { nodeId, key }, pace, leaders: store.leaders, news: this.#news },
       ...{ leadership: this.#leadership, members: this.#members, control: this.#control },
       groups: () => this.#groups.values(),
     });
@@ -140,6 +132,15 @@ export class PostgresConsensus implements Consensus<PostgresGuarantees> {
         this.#context.logger.warn({ err: error }, 'this node leaves without a word to PostgreSQL'),
       );
     await this.#atMost(deadlineMs, left);
+  }
+
+  /** None of the options of `postgres()` changes, and their table says why. */
+  prepareChange({ options, agreed }: PluginChange): () => void {
+    postgresOptions.changed(postgresOptions.read({}), options);
+    const retime = this.#pace.prepare(agreed);
+    return () => {
+      if (retime()) this.#heartbeat.hurry();
+    };
   }
 
   formerRunEnded(): void {
@@ -250,7 +251,7 @@ export class PostgresConsensus implements Consensus<PostgresGuarantees> {
     return new Group({
       ...{ log, machine, seen, tables: this.#store.logs, leadership: this.#leadership },
       ...{ runtime: context.runtime, logger: context.logger, newId: () => this.#newId() },
-      pauseMs: this.#pauseMs,
+      pauseMs: this.#pace.pauseMs,
       grown: (grown, lastIndex) => this.#news.tell('grown', grown, lastIndex),
       failed: (error) => this.#failed(error),
       isOut: () => this.#members.isBarred,

@@ -7,18 +7,17 @@ import { momentOf, pause, type PluginContext } from '@actor/core/plugin';
 import type { ClusterStore } from './cluster-tables.ts';
 import type { Group } from './group.ts';
 import type { Candidate } from './leader-table.ts';
-import type { Leadership } from './leadership.ts';
+import type { Candidacy, Leadership } from './leadership.ts';
 import type { Members } from './members.ts';
 import type { News } from './news.ts';
+import type { Pace } from './pace.ts';
 import { unconfirmed } from './waiter.ts';
 
 export interface HeartbeatOptions {
   readonly context: Pick<PluginContext, 'runtime' | 'logger'>;
   readonly leaders: ClusterStore['leaders'];
-  readonly candidate: Candidate;
-  readonly everyMs: number;
-  /** For how long the logs pause after entries may have been lost. */
-  readonly pauseMs: number;
+  readonly candidate: Omit<Candidate, 'leadsForMs'>;
+  readonly pace: Pace;
   readonly leadership: Leadership;
   readonly members: Members;
   readonly news: News;
@@ -55,11 +54,11 @@ export class Heartbeat {
 
   /** The others count without this node, and one of them leads. */
   async leave(): Promise<void> {
-    const { leadership, members, leaders, candidate, news } = this.#options;
+    const { leadership, members, leaders, news } = this.#options;
     if (this.#living === undefined) return;
     const term = leadership.ownTerm;
     await members.leave();
-    if (term !== undefined) await leaders.resign(candidate, term);
+    if (term !== undefined) await leaders.resign(this.#candidacy(), term);
     leadership.resign();
     news.tell('changed');
   }
@@ -76,7 +75,8 @@ export class Heartbeat {
    * @throws {@link ActorError} as the database does.
    */
   async first(signal: AbortSignal): Promise<void> {
-    const { context, control, everyMs, pauseMs } = this.#options;
+    const { context, control, pace } = this.#options;
+    const { everyMs, pauseMs } = pace;
     const { runtime, logger } = context;
     const untilMs = runtime.monotonicMs() + 2 * pauseMs;
     for (let isTold = false; !signal.aborted; isTold = true) {
@@ -103,7 +103,7 @@ export class Heartbeat {
   }
 
   async #live(): Promise<void> {
-    const { context, everyMs } = this.#options;
+    const { context, pace } = this.#options;
     const { runtime, logger } = context;
     while (!this.#over.signal.aborted) {
       this.#pausing = new AbortController();
@@ -116,6 +116,7 @@ export class Heartbeat {
           logger.warn({ err: error }, 'this node can’t agree with the others for now');
         this.#trouble = isActorError(error) ? error : unconfirmed('PostgreSQL can’t be asked', 'none', error);
       }
+      const { everyMs } = pace;
       // A leader whose statements take long has less time between them, so that it leads on.
       const restMs = Math.max(everyMs / 10, everyMs - (runtime.monotonicMs() - sinceMs));
       await pause(runtime, restMs, this.#over.signal, this.#pausing.signal);
@@ -124,24 +125,29 @@ export class Heartbeat {
 
   /** Goes on leading, where this node does. */
   async #lead(): Promise<void> {
-    const { leadership, leaders, candidate, members, context } = this.#options;
-    const since = momentOf(context.runtime);
+    const { leadership, leaders, members } = this.#options;
+    const candidate = this.#candidacy();
     const term = leadership.ownTerm;
     if (term === undefined) return;
     if (!members.mayLead) await leaders.resign(candidate, term);
     else if (await leaders.renew(candidate, term)) {
-      leadership.lead(term, since);
+      leadership.lead(term, candidate);
       return;
     }
     leadership.resign();
   }
 
+  #candidacy(): Candidate & Candidacy {
+    const { candidate, pace, context } = this.#options;
+    return { ...candidate, ...momentOf(context.runtime), leadsForMs: pace.leadsForMs };
+  }
+
   async #stand(): Promise<void> {
-    const { leadership, leaders, candidate, news, context } = this.#options;
-    const since = momentOf(context.runtime);
+    const { leadership, leaders, news } = this.#options;
+    const candidate = this.#candidacy();
     const term = await leaders.stand(candidate, leadership.lapsed);
     if (term === undefined) return;
-    leadership.lead(term, since);
+    leadership.lead(term, candidate);
     news.tell('changed');
   }
 }

@@ -14,10 +14,16 @@ import { clockDriftMax, type Moment, msSince, type PluginContext } from '@actor/
 
 import { ChangeWatch } from './change-watch.ts';
 import type { Head } from './head.ts';
+import type { Pace } from './pace.ts';
 
 export interface LeadershipOptions extends Pick<PluginContext, 'runtime' | 'timing' | 'nodeId'> {
   /** Tells this process from another one of that name. */
   readonly key: string;
+  readonly pace: Pick<Pace, 'patienceMs'>;
+}
+
+/** When this node asked to lead, and for how long. */
+export interface Candidacy extends Moment {
   readonly leadsForMs: number;
 }
 
@@ -25,7 +31,7 @@ interface Leader {
   readonly nodeId: NodeId;
   readonly term: number;
   /** Undefined where another node leads. */
-  readonly since?: Moment;
+  readonly since?: Candidacy;
 }
 
 export class Leadership {
@@ -100,9 +106,9 @@ export class Leadership {
   see({ term, leader, leaderKey, leaderLeftMs, leaderUntil }: Head): void {
     if (term < this.#term) return;
     this.#term = term;
-    const { key, leadsForMs } = this.#options;
+    const { key, pace } = this.#options;
     const silentMs = this.#watch.unchangedMs('leader', leaderUntil);
-    const unsaidMs = term === this.#deadTerm ? 0 : leadsForMs - silentMs;
+    const unsaidMs = term === this.#deadTerm ? 0 : pace.patienceMs - silentMs;
     this.#lapsed = unsaidMs > 0 ? undefined : leaderUntil;
     const leftMs = Math.min(leaderLeftMs, unsaidMs);
     const isOwn = leaderKey === key;
@@ -113,7 +119,7 @@ export class Leadership {
   }
 
   /** This node leads in that term, for as long as it may from `since` on. */
-  lead(term: number, since: Moment): void {
+  lead(term: number, since: Candidacy): void {
     if (term < this.#term) return;
     this.#term = term;
     this.#follow({ nodeId: this.#options.nodeId, term, since }, this.#leftMs(since));
@@ -140,9 +146,8 @@ export class Leadership {
     this.#feed.close();
   }
 
-  #leftMs(since: Moment): number {
-    const { runtime, leadsForMs } = this.#options;
-    return Math.max(0, leadsForMs / (1 + clockDriftMax) - msSince(runtime, since));
+  #leftMs(since: Candidacy): number {
+    return Math.max(0, since.leadsForMs / (1 + clockDriftMax) - msSince(this.#options.runtime, since));
   }
 
   #follow(leader: Leader | undefined, leftMs = 0): void {

@@ -14,6 +14,7 @@ import { ChangeWatch } from './change-watch.ts';
 import type { Leadership } from './leadership.ts';
 import type { ClusterStore } from './cluster-tables.ts';
 import type { Member } from './member-table.ts';
+import type { Pace } from './pace.ts';
 
 export interface MembersOptions {
   readonly nodeId: NodeId;
@@ -25,7 +26,7 @@ export interface MembersOptions {
   /** Those that have said something lately. */
   readonly heard: () => ReadonlySet<NodeId>;
   /** A member is silent for a shorter time, unless it is gone. */
-  readonly aliveMs: number;
+  readonly pace: Pick<Pace, 'silenceMs'>;
 }
 
 const silentMs = 60_000;
@@ -72,10 +73,10 @@ export class Members {
    * the one that hears most, so there is always somebody to lead.
    */
   get #isOutranked(): boolean {
-    const { heard, aliveMs, nodeId: own } = this.#options;
+    const { heard, pace, nodeId: own } = this.#options;
     const nodes = heard();
     const isThere = ({ nodeId, isBarred, silentMs }: Member): boolean =>
-      nodeId !== own && !isBarred && silentMs < aliveMs;
+      nodeId !== own && !isBarred && silentMs < pace.silenceMs;
     return this.#members.some(
       (member) => isThere(member) && !nodes.has(member.nodeId) && member.hears > nodes.size,
     );

@@ -5,11 +5,12 @@ import { Buffer } from 'node:buffer';
 
 import type { NodeId, Unsubscribe } from '@actor/core';
 import type { Channel, PluginContext } from '@actor/core/plugin';
+import type { Pace } from './pace.ts';
 
 export interface NewsOptions {
   readonly context: Pick<PluginContext, 'channel' | 'runtime'>;
   /** Who has said nothing for so long is not heard any more. */
-  readonly silenceMs: number;
+  readonly pace: Pick<Pace, 'silenceMs'>;
   /** Another node has seen the log so long. */
   readonly grown: (log: string, lastIndex: number) => void;
   /** Something about leaders or members has changed. */
@@ -49,8 +50,8 @@ export class News {
 
   /** Those that have said something lately. */
   get heard(): ReadonlySet<NodeId> {
-    const { context, silenceMs } = this.#options;
-    const sinceMs = context.runtime.monotonicMs() - silenceMs;
+    const { context, pace } = this.#options;
+    const sinceMs = context.runtime.monotonicMs() - pace.silenceMs;
     return new Set([...this.#heardMs].flatMap(([nodeId, ms]) => (ms > sinceMs ? nodeId : [])));
   }
 

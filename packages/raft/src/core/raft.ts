@@ -233,6 +233,11 @@ export class Raft {
     this.#leadership?.voidLease();
   }
 
+  /** For commands that come from now on. */
+  limit(uncommittedMaxBytes: number): void {
+    this.#settings = { ...this.#settings, uncommittedMaxBytes };
+  }
+
   /** Each `install-snapshot` that left ends with this: its transfer failed, or the other side has it. */
   snapshotReported(id: PeerId, isInstalled: boolean): void {
     this.#leadership?.onSnapshotReport(id, isInstalled);

@@ -19,7 +19,7 @@ import { checkedProposeOptions, pause, proposeOptions, readOptions } from '@acto
 import type { RefusalReason } from '../core/answers.ts';
 import type { PeerId } from '../core/peer.ts';
 import type { Calls } from './calls.ts';
-import { type Command, decodeCommand, encodeCommand } from './command.ts';
+import { commandOverheadBytes, type Command, decodeCommand, encodeCommand } from './command.ts';
 import type { Expectations, Patience } from './expectations.ts';
 import { decodeCommitted, encodeForwarded } from './forwarding.ts';
 import type { Group } from './group.ts';
@@ -74,7 +74,8 @@ export class Client implements ConsensusGroup {
   async propose(value: Uint8Array, given?: ProposeOptions): Promise<Committed> {
     const options = checkedProposeOptions(given);
     const { session } = options;
-    const { proposalMaxBytes: limitBytes } = this.#options;
+    const { proposalMaxBytes, commandMaxBytes } = this.#options;
+    const limitBytes = Math.min(proposalMaxBytes, commandMaxBytes - commandOverheadBytes);
     if (value.length > limitBytes) throw tooLarge(value.length, limitBytes);
     if (session === undefined) return this.commit({ kind: 'value', value }, options);
     const command: Command = { kind: 'once', session, value };

@@ -14,7 +14,7 @@ export interface HeartOptions {
 }
 
 export class Heart {
-  readonly #options: HeartOptions;
+  #options: HeartOptions;
   #timer: Timer | undefined;
   /** When the last tick was due, by the one clock, and when it came, by the other. */
   #tickedMs = 0;
@@ -33,6 +33,13 @@ export class Heart {
   stop(): void {
     this.#isOver = true;
     this.#timer?.cancel();
+  }
+
+  /** Ticks have another length from now on. */
+  retime(times: Pick<HeartOptions, 'tickMs' | 'pauseMs'>): void {
+    if (this.#isOver || times.tickMs === this.#options.tickMs) return;
+    this.#options = { ...this.#options, ...times };
+    this.start();
   }
 
   /** Brings the ticks up to now, also before something relies on them between two beats. */
@@ -64,6 +71,7 @@ export class Heart {
   #arm(): void {
     const { runtime, tickMs } = this.#options;
     const restMs = this.#tickedMs + tickMs - runtime.monotonicMs();
+    this.#timer?.cancel();
     this.#timer = runtime.after(Math.max(0, restMs), () => {
       this.check();
       if (!this.#isOver) this.#arm();

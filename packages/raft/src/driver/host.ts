@@ -10,20 +10,20 @@ import { SnapshotTransfer } from '../snapshot/transfer.ts';
 import { decodeApplicant, encodeStanding } from './applicant.ts';
 import { Calls } from './calls.ts';
 import { openChannel } from './channels.ts';
-import { Client } from './client.ts';
-import { commandOverheadBytes } from './command.ts';
+import { Client, type ClientOptions } from './client.ts';
 import type { Disk } from './disk.ts';
 import { Expectations } from './expectations.ts';
 import { decodeForwarded, encodeCommitted } from './forwarding.ts';
-import { Group } from './group.ts';
-import { Heart } from './heart.ts';
+import { Group, type GroupOptions } from './group.ts';
+import { Heart, type HeartOptions } from './heart.ts';
 import { Installs } from './installs.ts';
 import { type Leaders, stopped } from './leaders.ts';
 import { Mail } from './mail.ts';
-import { Members } from './members.ts';
+import { Members, type MembersOptions } from './members.ts';
 import { openCore } from './opening.ts';
 import { controlGroup, Replica } from './replica.ts';
 import { StaleDisk } from './stale-disk.ts';
+import { type Tunables, Tuning } from './tuning.ts';
 import type { GroupMessage } from './wire.ts';
 
 export interface HostOptions {
@@ -58,6 +58,11 @@ export interface Seat {
 
 const appendMaxBytes = 1_048_576;
 
+const timesOf = ({ tickMs, electionTimeoutMs }: Pace): Pick<HeartOptions, 'tickMs' | 'pauseMs'> => ({
+  tickMs,
+  pauseMs: electionTimeoutMs / 2,
+});
+
 function inspectSeat({ group: { core }, leaders, client, members }: Seat, name: string): GroupInspection {
   const isObserver = leaders.status === 'follower' && !isVoter(core.committedConfiguration, core.id);
   return {
@@ -72,7 +77,8 @@ function inspectSeat({ group: { core }, leaders, client, members }: Seat, name: 
 }
 
 export class Host {
-  readonly #options: HostOptions;
+  #options: HostOptions;
+  readonly #tuning: Tuning;
   readonly #expectations: Expectations;
   readonly #mail: Mail;
   readonly #calls: Calls;
@@ -92,6 +98,7 @@ export class Host {
     const { context, disk, clusterId, pace } = options;
     const { runtime } = context;
     this.#options = options;
+    this.#tuning = new Tuning(options.options, pace);
     this.#expectations = new Expectations(runtime);
     this.#mail = new Mail({
       ...{ context, clusterId },
@@ -110,7 +117,7 @@ export class Host {
       arrived: (group, message) => this.#guard(() => group.step(message)),
     });
     this.#heart = new Heart({
-      ...{ runtime, tickMs: pace.tickMs, pauseMs: pace.electionTimeoutMs / 2 },
+      ...{ runtime, ...timesOf(pace) },
       tick: (ticks) => this.#guard(() => this.#tick(ticks)),
       paused: () => this.#seats.forEach(({ group }) => group.core.voidLease()),
     });
@@ -123,7 +130,7 @@ export class Host {
     const { context, options, pace, disk, clusterId, place, failed } = this.#options;
     const { runtime, logger, metrics, addresses } = context;
     const { log, snapshots: store, journal, identity } = disk;
-    const { electionTicks, electionTimeoutMs, heartbeatTicks } = pace;
+    const { electionTicks, heartbeatTicks } = pace;
     const replica = new Replica(machine);
     const entryMaxBytes = Math.min(this.#mail.entryMaxBytes, journal.entryMaxBytes);
     const core = await openCore({
@@ -131,50 +138,43 @@ export class Host {
       core: {
         ...{ id: identity.id, electionTicks, heartbeatTicks, lease: options.lease },
         random: () => runtime.random(),
-        uncommittedMaxBytes: options.pendingMaxBytes,
         appendMaxBytes: Math.min(appendMaxBytes, entryMaxBytes),
       },
     });
     if (this.#isOver) throw stopped();
     if (core.id !== identity.id) core.rename(identity.id);
+    core.limit(this.#options.options.pendingMaxBytes);
     const nodeOf = (id: number): NodeId | undefined => this.#mail.nodeOf(id);
-    const group: Group = new Group({
-      ...{ number, core, replica, journal, store, runtime, logger, metrics, failed, nodeOf, electionTicks },
-      ...{
-        electionTimeoutMs,
-        snapshotAfterBytes: options.snapshotAfterBytes,
-        keepEntries: options.keepEntries,
-      },
-      // Of another life's numbers, none is near.
-      firstReadId: (context.incarnation % 2 ** 20) * 2 ** 32,
-      isLinked: (id) => this.#calls.linked.includes(nodeOf(id) ?? ''),
-      post: (messages) => this.#mail.post(number, messages),
-      wake: (isPatient) => this.#wake(group, isPatient),
-      checkClock: () => this.#heart.check(),
-      changed: (state) => leaders.changed(state, nodeOf(state.leader)),
-    });
-    const client = new Client({
-      ...{ group, leaders, runtime, nodeOf, electionTimeoutMs, expectations: this.#expectations },
-      ...{ calls: this.#calls, isForwarding: options.forwarding, pendingMaxBytes: options.pendingMaxBytes },
-      levels: options.lease ? ['linearizable', 'lease', 'stale'] : ['linearizable', 'stale'],
-      proposalMaxBytes: Math.min(options.proposalMaxBytes, entryMaxBytes - commandOverheadBytes),
-      commandMaxBytes: entryMaxBytes,
-      refusal: () => journal.refusal,
-      isBereft: () => this.#isBereft(core.committedConfiguration),
-    });
-    const members = new Members({
-      ...{ group, leaders, runtime, logger, addresses, clusterId, place, electionTicks, electionTimeoutMs },
-      ...{
-        calls: this.#calls,
-        isDurable: log.durable,
-        formerId: () => identity.formerId,
-        votersMax: options.votersMax,
-        voterReplaceAfterMs: options.voterReplaceAfterMs,
-      },
-      isBarred: (nodeId) => this.#seats.get(controlGroup)?.group.replica.isBarred(nodeId) === true,
-      hasLeft: (nodeId) => context.hasLeft?.(nodeId) === true,
-      learn: (id, nodeId) => this.#mail.learn(id, nodeId),
-    });
+    const group: Group = new Group(
+      this.#tuning.add<Omit<GroupOptions, keyof Tunables>>({
+        ...{ number, core, replica, journal, store, runtime, logger, metrics, failed, nodeOf, electionTicks },
+        // Of another life's numbers, none is near.
+        firstReadId: (context.incarnation % 2 ** 20) * 2 ** 32,
+        isLinked: (id) => this.#calls.linked.includes(nodeOf(id) ?? ''),
+        post: (messages) => this.#mail.post(number, messages),
+        wake: (isPatient) => this.#wake(group, isPatient),
+        checkClock: () => this.#heart.check(),
+        changed: (state) => leaders.changed(state, nodeOf(state.leader)),
+      }),
+    );
+    const client = new Client(
+      this.#tuning.add<Omit<ClientOptions, keyof Tunables>>({
+        ...{ group, leaders, runtime, nodeOf, expectations: this.#expectations, calls: this.#calls },
+        levels: options.lease ? ['linearizable', 'lease', 'stale'] : ['linearizable', 'stale'],
+        commandMaxBytes: entryMaxBytes,
+        refusal: () => journal.refusal,
+        isBereft: () => this.#isBereft(core.committedConfiguration),
+      }),
+    );
+    const members = new Members(
+      this.#tuning.add<Omit<MembersOptions, keyof Tunables>>({
+        ...{ group, leaders, runtime, logger, addresses, clusterId, place, electionTicks },
+        ...{ calls: this.#calls, isDurable: log.durable, formerId: () => identity.formerId },
+        isBarred: (nodeId) => this.#seats.get(controlGroup)?.group.replica.isBarred(nodeId) === true,
+        hasLeft: (nodeId) => context.hasLeft?.(nodeId) === true,
+        learn: (id, nodeId) => this.#mail.learn(id, nodeId),
+      }),
+    );
     const seat = { group, leaders, client, members };
     this.#seats.set(number, seat);
     this.remind(identity.watermarks);
@@ -185,6 +185,14 @@ export class Host {
     if (first === core.id && (others.length === 0 || core.lastIndex === 0)) core.campaign();
     this.#wake(group);
     return seat;
+  }
+
+  /** For all groups, from now on. */
+  change(options: CompleteOptions, pace: Pace): void {
+    this.#options = { ...this.#options, options, pace };
+    this.#tuning.change(options, pace);
+    this.#heart.retime(timesOf(pace));
+    for (const { group } of this.#seats.values()) group.core.limit(options.pendingMaxBytes);
   }
 
   /**

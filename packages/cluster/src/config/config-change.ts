@@ -1,0 +1,50 @@
+// A change of a running node's config: what is wrong with it, and the config after it. Defaults that follow from other options follow
+// their changes too.
+
+import type { AgreedSettings, OptionIssue } from '@actor/core';
+import { withoutGaps } from '@actor/core/plugin';
+import type { ClusterConfig, Reconfiguration } from './cluster-config.ts';
+import { configOptions, limitOptions } from './config-check.ts';
+import { type CompleteConfig, defaultsOf } from './config.ts';
+import { contradictions } from './contradictions.ts';
+
+/** @param written - the config as the user wrote it, with all changes so far */
+export function issuesOfChange(written: ClusterConfig, changes: Reconfiguration): readonly OptionIssue[] {
+  const { remoting, ...rest } = changes;
+  const issues = [
+    ...configOptions.issuesOfChange(written, rest),
+    ...(remoting === undefined ? [] : limitOptions.issuesOfChange({}, remoting)),
+  ];
+  const next = rewritten(written, changes);
+  return [...issues, ...contradictions(next, defaultsOf(next), issues)];
+}
+
+export function rewritten(written: ClusterConfig, changes: Reconfiguration): ClusterConfig {
+  return {
+    ...written,
+    ...withoutGaps(changes),
+    metadata: Object.freeze({ ...(changes.metadata ?? written.metadata) }),
+    remoting: { ...written.remoting, ...withoutGaps(changes.remoting ?? {}) },
+  };
+}
+
+/** What the cluster has agreed on goes before what is written. */
+export function reconfigured(
+  config: CompleteConfig,
+  written: ClusterConfig,
+  agreed: AgreedSettings,
+): CompleteConfig {
+  const defaults = defaultsOf(written);
+  const all = { ...defaults, ...withoutGaps(written), ...withoutGaps(agreed) };
+  const { discoveryIntervalMs, maxRetries, retryDelayMs, askTimeoutMs, leaseMs, electionTimeoutMs } = all;
+  const { heartbeatIntervalMs, suspectTimeoutMs, stallTimeoutMs, phiThreshold } = all;
+  return {
+    ...config,
+    ...{ discoveryIntervalMs, maxRetries, retryDelayMs, askTimeoutMs, leaseMs, electionTimeoutMs },
+    ...{ heartbeatIntervalMs, suspectTimeoutMs, stallTimeoutMs, phiThreshold },
+    // An election takes that long.
+    leaderTimeoutMs: Math.max(all.leaderTimeoutMs ?? 0, electionTimeoutMs),
+    logLevel: written.logLevel,
+    remoting: { ...defaults.remoting, ...withoutGaps(written.remoting ?? {}) },
+  };
+}

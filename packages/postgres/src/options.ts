@@ -1,0 +1,69 @@
+// The options of postgres(), their defaults and their checks.
+
+import { optionRules as rules, OptionTable } from '@actor/core/plugin';
+
+import type { Pool } from './pool.ts';
+
+export interface PostgresOptions {
+  /**
+   * `postgres://user:password@host:5432/database`.
+   * @defaultValue the environment variables of PostgreSQL: PGHOST, PGUSER, PGPASSWORD, PGDATABASE and so on
+   */
+  readonly connectionString?: string | undefined;
+  /** The program's own pool of `pg`, instead of a connection string. The program ends it, after the cluster has stopped. */
+  readonly pool?: Pool | undefined;
+  /**
+   * How many connections a node opens at most.
+   * @defaultValue 5
+   */
+  readonly connectionsMax?: number | undefined;
+  /**
+   * Where the tables are.
+   * @defaultValue 'actor'
+   */
+  readonly schema?: string | undefined;
+  /**
+   * The most that the state of an entity, with the events after it, may have, in bytes.
+   * @defaultValue 16_777_216
+   */
+  readonly valueMaxBytes?: number | undefined;
+  /**
+   * Events that entities record stay until the entity is deleted, so that others can read them: `entities.events()`.
+   * @defaultValue false: they go when the state that holds them was saved
+   */
+  readonly keepEvents?: boolean | undefined;
+}
+
+export const postgresOptions: OptionTable<PostgresOptions, 'connectionString' | 'pool'> = new OptionTable(
+  {
+    connectionString: {
+      rule: rules.string,
+      secret: true,
+      change: {
+        restart:
+          'all nodes of a process may share the connections (for a password that changes, give a pool whose password is a function)',
+      },
+    },
+    pool: { rule: rules.has('connect'), secret: true, change: { restart: 'it belongs to the program' } },
+    connectionsMax: { rule: rules.whole(1), default: 5, change: { restart: 'the pool is made with it' } },
+    schema: {
+      rule: rules.text(63),
+      default: 'actor',
+      change: { never: 'the cluster is in the tables of that schema' },
+    },
+    valueMaxBytes: {
+      rule: rules.whole(1, 268_435_456),
+      default: 16_777_216,
+      change: { restart: 'the stores are made with it' },
+    },
+    keepEvents: { rule: rules.flag, default: false, change: { restart: 'the stores are made with it' } },
+  },
+  {
+    together: ({ pool, connectionString }) => ({
+      pool:
+        pool !== undefined &&
+        connectionString !== undefined &&
+        'has its own connection string already; give one of the two',
+    }),
+  },
+);

@@ -1,0 +1,62 @@
+// Whom a node trusts by its settings, and whether other settings take that trust from anybody.
+
+import { X509Certificate } from 'node:crypto';
+import type { TransportContext } from '@actor/core/plugin';
+import { invalid, type TcpSettings } from './options.ts';
+import {
+  certificateSecurity,
+  certificateUri,
+  nodesOf,
+  plainSecurity,
+  secretSecurity,
+  type Security,
+} from './security.ts';
+
+/** @throws {@link ActorError} ACTOR_CONFIG_INVALID for a certificate that can't be used, or is another node's. */
+export function makeSecurity(
+  { secrets, tls }: TcpSettings,
+  { clusterName, nodeId }: TransportContext,
+): Security {
+  if (secrets.length > 0) return secretSecurity({ secrets }, clusterName);
+  if (tls === undefined) return plainSecurity();
+  let security: Security;
+  let names: readonly string[];
+  try {
+    security = certificateSecurity(tls, clusterName);
+    names = nodesOf(tls.cert);
+  } catch (cause) {
+    throw invalid('transport.tls', 'must have cert, key and ca as PEM texts that belong together', cause);
+  }
+  // Else the node would start, and each peer would refuse it.
+  const own = certificateUri(clusterName, nodeId);
+  if (names.includes(own)) return security;
+  throw invalid(
+    'transport.tls.cert',
+    `is not this node's: it needs the SAN URI ${own}, and has ${names.join(', ') || 'none'}`,
+  );
+}
+
+/**
+ * A running node must not give up a certificate that works for one that every peer refuses: that would show only when a link is lost.
+ * @throws {@link ActorError} ACTOR_CONFIG_INVALID
+ */
+export function demandCurrent(cert: string | Uint8Array, wallMs: number): void {
+  const { validFrom, validTo } = new X509Certificate(cert);
+  if (wallMs >= Date.parse(validFrom) && wallMs <= Date.parse(validTo)) return;
+  throw invalid('transport.tls.cert', `is not valid now: its time is from ${validFrom} to ${validTo}`);
+}
+
+/** Whether a secret or an authority was accepted before, and is not any more. */
+export function isRevoking(before: TcpSettings, after: TcpSettings): boolean {
+  const kept = new Set(acceptedBy(after));
+  return acceptedBy(before).some((one) => !kept.has(one));
+}
+
+function acceptedBy({ secrets, tls }: TcpSettings): readonly string[] {
+  const textOf = (one: string | Uint8Array): string => Buffer.from(one).toString('latin1');
+  // One text may hold several authorities.
+  const authorities = [tls?.ca ?? []]
+    .flat()
+    .flatMap((ca) => textOf(ca).match(/-----BEGIN[^]*?-----END/g) ?? []);
+  return [...secrets.map(textOf), ...authorities.map((pem) => pem.replace(/\s/g, ''))];
+}
