@@ -14,6 +14,8 @@ export class Evictions {
   /** The last entry of the log that any node has applied, and who was in the table then. */
   #index = 0;
   #hosts: readonly Host[] = [];
+  /** The longest lease that a node had when it was the first to apply an entry. */
+  leaseMaxMs = 0;
 
   /**
    * @param leaseLeftMs - for how long the host would still act; undefined when that life of its node is over
@@ -48,7 +50,9 @@ export class Evictions {
   #applied({ index }: LogPlace, cluster: ClusterManager): void {
     if (index <= this.#index) return;
     this.#index = index;
-    const { hosts = [] } = cluster.inspect().ownership ?? {};
+    const { ownership, settings } = cluster.inspect();
+    const { hosts = [] } = ownership ?? {};
+    this.leaseMaxMs = Math.max(this.leaseMaxMs, settings?.leaseMs ?? 0);
     const isThere = ({ nodeId, incarnation }: Host): boolean =>
       hosts.some((host) => host.nodeId === nodeId && host.incarnation === incarnation);
     const gone = this.#hosts.filter((host) => !isThere(host));

@@ -56,6 +56,11 @@ export interface SimulateOptions {
    * @defaultValue {@link mixedWorkload}: actors that tell, ask, stream to and watch each other, for G1, G2, G3, G5 and G6
    */
   readonly workload?: Workload | undefined;
+  /**
+   * Without a `workload`: nodes change their settings now and then, and those of the whole cluster.
+   * @defaultValue false
+   */
+  readonly reconfigure?: boolean | undefined;
   /** Options of every node. What is left out is default, or drawn from the seed where no program should notice. */
   readonly config?: Overrides<SimulatedConfig> | undefined;
   /**
@@ -85,6 +90,7 @@ export const simulateOptions: OptionTable<SimulateOptions, Unset> = new OptionTa
   faults: { rule: kindsOrSchedule },
   renewals: { rule: rules.flag, default: false },
   workload: { rule: rules.callable },
+  reconfigure: { rule: rules.flag, default: false },
   // The nodes check it.
   config: { rule: rules.object, default: {} },
   outside: { rule: rules.callable },
@@ -137,7 +143,12 @@ class Run {
     const { durationMs = durationOf(config) } = options;
     // A store keeps old owners from their work by itself, so that half of the seeds have none.
     const hasStore = config.consensus !== undefined && new RandomStream(seed).fork('store').chance(0.5);
-    const { workload = mixedWorkload(hasStore ? { store: replicatedState() } : {}) } = options;
+    const {
+      workload = mixedWorkload({
+        store: hasStore ? replicatedState() : undefined,
+        reconfigure: options.reconfigure,
+      }),
+    } = options;
     const nodeIds = Array.from({ length: nodes }, (_, index) => `node-${index + 1}`);
     this.#options = options;
     this.#guard = options.workload && new Guard((text) => this.#cluster.fail({ promise: 'seeded', text }));
@@ -205,8 +216,8 @@ class Run {
     const random = simulation.random('start');
     for (const node of nodes.values()) simulation.after(random.below(500), () => node.start());
     await simulation.run({ untilMs: this.#calmMs });
-    // News of metadata may still be on its way; the check at rest includes it.
-    this.#cluster.fail(...checkHeals(this.#views().map(withoutMetadata), []));
+    // News of metadata and of settings may still be on its way; the check at rest includes it.
+    this.#cluster.fail(...checkHeals(this.#views().map(withoutNews), []));
   }
 
   async #rest(): Promise<void> {
@@ -270,9 +281,9 @@ class Run {
 const durationOf = ({ gossip }: Overrides<SimulatedConfig>): number =>
   30_000 + (gossip === undefined ? 0 : gossipDoubtMs);
 
-function withoutMetadata(view: View): View {
+function withoutNews(view: View): View {
   const members = view.members.map((member) => ({ ...member, metadata: {} }));
-  return { ...view, metadata: {}, members };
+  return { ...view, metadata: {}, settings: undefined, members };
 }
 
 function withoutDoubts(view: View): View {

@@ -41,8 +41,9 @@ export class SimulatedCluster {
   readonly nodes: ReadonlyMap<NodeId, SimulatedNode>;
   /** How the network is when nothing is wrong with it. */
   readonly calm: { readonly delayMinMs: number; readonly delayMeanMs: number };
-  /** How long a node may act as an owner after the leader has heard of it. */
-  readonly leaseMs: number;
+  /** That of the config. */
+  readonly #leaseMs: number;
+  readonly #evictions: Evictions;
   readonly #violations: Violation[] = [];
   readonly #calm = new AbortController();
 
@@ -70,7 +71,7 @@ export class SimulatedCluster {
       ...withoutGaps(config),
       ...{ transport, port: 1, joinAddresses: nodeIds.map(addressOf) },
     };
-    this.leaseMs = shared.leaseMs ?? defaultConfig(shared.preset).leaseMs;
+    this.#leaseMs = shared.leaseMs ?? defaultConfig(shared.preset).leaseMs;
     const nodeOf = (name: NodeId): SimulatedNode => this.node(placeOf(name));
     const evictions = new Evictions(
       (host) => nodeOf(host.nodeId).leaseLeftMs(host.incarnation),
@@ -79,6 +80,7 @@ export class SimulatedCluster {
         this.recorder.record({ kind: 'evicted', process, leaseLeftMs });
       },
     );
+    this.#evictions = evictions;
     this.nodes = new Map(
       nodeIds.map((nodeId) => {
         const options = { nodeId, nodeIds, workload, addressOf, guard, evictions };
@@ -96,6 +98,11 @@ export class SimulatedCluster {
         return [nodeId, node] as const;
       }),
     );
+  }
+
+  /** How long a node may have acted as an owner after the leader had heard of it, at most. */
+  get leaseMs(): number {
+    return Math.max(this.#leaseMs, this.#evictions.leaseMaxMs);
   }
 
   get violations(): readonly Violation[] {

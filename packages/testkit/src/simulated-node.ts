@@ -208,6 +208,7 @@ export class SimulatedNode {
       status,
       incarnation: self?.incarnation ?? 0,
       metadata: self?.metadata ?? {},
+      settings: cluster.inspect().settings,
       members: cluster.members().map(({ nodeId, incarnation, status: seen, metadata }) => ({
         ...{ nodeId: placeOf(nodeId), incarnation, metadata },
         status: seen,

@@ -11,6 +11,7 @@ import { changeMetadata } from './workload/metadata.ts';
 import { registerOf, scribe } from './workload/register.ts';
 import { relay } from './workload/relay.ts';
 import { sessions } from './workload/sessions.ts';
+import { changeSettings } from './workload/settings.ts';
 import { watcher } from './workload/watcher.ts';
 import { mortal, worker } from './workload/worker.ts';
 
@@ -30,19 +31,25 @@ export interface MixedWorkloadOptions {
    * @defaultValue none: a value ends with its actor
    */
   readonly store?: StateStoreFactory | undefined;
+  /**
+   * Nodes change their settings now and then, and those of the whole cluster.
+   * @defaultValue false
+   */
+  readonly reconfigure?: boolean | undefined;
 }
 
 const workloadOptions = new OptionTable<MixedWorkloadOptions, 'store'>({
   everyMs: { rule: rules.duration(0), default: 100 },
   clients: { rule: rules.whole(0), default: 2 },
   store: { rule: rules.callable },
+  reconfigure: { rule: rules.flag, default: false },
 });
 
 const mortals = ['mortal-0', 'mortal-1'] as const;
 
 /** Actors that tell, ask, stream to and watch each other on every node, and entities and locks that all of them use. */
 export function mixedWorkload(options: MixedWorkloadOptions = {}): Workload {
-  const { everyMs, clients, store } = workloadOptions.read(options);
+  const { everyMs, clients, store, reconfigure } = workloadOptions.read(options);
   const workers = names('worker', clients);
   return async (process) => {
     for (const name of workers) process.cluster.registerActor(worker, { name, args: { process } });
@@ -61,6 +68,7 @@ export function mixedWorkload(options: MixedWorkloadOptions = {}): Workload {
     changeMetadata(process);
     const openSessions = store && sessions(process, versionOf(process), store);
     await process.started;
+    if (reconfigure) changeSettings(process);
     takeLocks(process);
     giveUpLocks(process, lockNames);
     openSessions?.();

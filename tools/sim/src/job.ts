@@ -23,6 +23,8 @@ export interface Size {
   readonly mode?: string;
   /** Nodes of a cluster come back with empty or copied disks and other names. */
   readonly renewals?: boolean;
+  /** Nodes of a cluster change their settings, and those of the whole cluster. */
+  readonly reconfigure?: boolean;
   /** How long faults come, in virtual milliseconds. */
   readonly faultsMs?: number;
 }

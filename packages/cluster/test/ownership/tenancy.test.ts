@@ -5,6 +5,7 @@ import { decodeLease, type LeaseMessage } from '../../src/ownership/lease-messag
 import type { Entry } from '../../src/ownership/shard-table.ts';
 import type { Kind } from '../../src/ownership/kind.ts';
 import { decode, encode, type TableCommand } from '../../src/ownership/table-command.ts';
+import { noAgreement } from '../../src/ownership/agreement.ts';
 import { Tenancy } from '../../src/ownership/tenancy.ts';
 
 const leaseMs = 1_000;
@@ -43,6 +44,7 @@ class House {
       ...{ consensus, runtime: this.runtime, logger: silentLogger, leaseMs, replaces: undefined },
       ...{ agreed: (name: string) => this.agreed.get(name), told: new Set<string>() },
       channel: { send: (_, bytes) => this.requests.push(decodeLease(bytes)) > 0 },
+      agreement: () => noAgreement,
       askSelf: () => {},
       changed: () => this.changes.push(this.tenancy.isHeld),
     });

@@ -2,7 +2,7 @@
 // metadata, and
 // messages get through. Nobody was restarted for it.
 
-import type { ClusterStatus } from '@actor/cluster';
+import type { ClusterStatus, SettingsInspection } from '@actor/cluster';
 import type { MemberStatus, Metadata, NodeId } from '@actor/core';
 import type { History } from '../history.ts';
 import type { Violation } from './violation.ts';
@@ -13,6 +13,8 @@ export interface View {
   readonly status: ClusterStatus;
   readonly incarnation: number;
   readonly metadata: Metadata;
+  /** Undefined without a consensus. */
+  readonly settings?: SettingsInspection | undefined;
   readonly members: readonly {
     readonly nodeId: NodeId;
     readonly incarnation: number;
@@ -22,7 +24,7 @@ export interface View {
 }
 
 export function checkHeals(views: readonly View[], history: History): readonly Violation[] {
-  return [...ofViews(views), ...ofSureAsks(history)];
+  return [...ofViews(views), ...ofSettings(views), ...ofSureAsks(history)];
 }
 
 function ofViews(views: readonly View[]): readonly Violation[] {
@@ -33,6 +35,15 @@ function ofViews(views: readonly View[]): readonly Violation[] {
     const text = `${nodeId} is ${status} and sees ${seen || 'nobody'}, where ${due} run.`;
     return [{ promise: 'G7' as const, text }];
   });
+}
+
+function ofSettings(views: readonly View[]): readonly Violation[] {
+  const all = views.flatMap(({ nodeId, settings }) =>
+    settings === undefined ? [] : { nodeId, text: JSON.stringify(settings) },
+  );
+  if (new Set(all.map(({ text }) => text)).size <= 1) return [];
+  const each = all.map(({ nodeId, text }) => `${nodeId} ${text}`).join(', ');
+  return [{ promise: 'G7', text: `The nodes go by different settings: ${each}.` }];
 }
 
 function shown(members: View['members']): string {

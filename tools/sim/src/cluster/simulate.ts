@@ -58,6 +58,8 @@ export async function simulateCluster(job: Job): Promise<Outcome> {
     faultsMs = 11_500,
     // With the disk of a node alone its whole cluster is gone.
     renewals = nodes > 1 && Math.floor(Math.abs(seed) / drawn.length) % 2 === 1,
+    // A known bug is looked for in the runs that were chosen for it.
+    reconfigure = job.mutant === undefined && seed % 3 !== 0,
   } = size;
   const isDeploy = renewals && Math.floor(Math.abs(seed) / (2 * drawn.length)) % 4 === 3;
   // A schedule comes from a file, and `simulate` checks it.
@@ -65,7 +67,7 @@ export async function simulateCluster(job: Job): Promise<Outcome> {
     (schedule as FaultSchedule | undefined) ?? (isDeploy ? deploy(seed, nodes, faultsMs) : undefined);
   const durationMs = faultsMs + (config.gossip === undefined ? peaceMs : gossipPeaceMs);
   const result = await simulate({
-    ...{ seed, nodes, durationMs, config, renewals, faults, onViolation: 'return' },
+    ...{ seed, nodes, durationMs, config, renewals, reconfigure, faults, onViolation: 'return' },
   });
   const { traceHash, stats } = result;
   const failure = result.ok ? undefined : describeFailure(result, replayCommand(job));

@@ -1,0 +1,34 @@
+// The part of the mixed workload that changes settings while the nodes run: those of one node, and those that all need alike. Leases get
+// longer and shorter, also while an earlier change still spreads, and all promises have to hold meanwhile.
+
+import { isActorError } from '@actor/core';
+import type { SimulatedProcess } from '../simulated-process.ts';
+
+/** On average, at each node. */
+const everyMs = 6_000;
+
+export function changeSettings({ random, cluster, every }: SimulatedProcess): void {
+  every(everyMs, () =>
+    cluster.reconfigure({
+      heartbeatIntervalMs: random.pick([100, 200, 500]),
+      remoting: { windowMaxFrames: random.pick([8, 64, 1_024]), retransmitMinMs: random.pick([50, 200]) },
+    }),
+  );
+  if (cluster.inspect().settings === undefined) return;
+  every(everyMs, async () => {
+    const leaseMs = random.pick([400, 800, 2_000]);
+    const changes = random.chance(0.5)
+      ? { leaseMs }
+      : { leaseMs, electionTimeoutMs: random.pick([300, 1_000]) };
+    try {
+      await cluster.reconfigureCluster(changes, { timeoutMs: 2_000 });
+    } catch (error) {
+      if (
+        !isActorError(error) ||
+        error.code === 'ACTOR_CONFIG_INVALID' ||
+        error.code === 'ACTOR_PROTOCOL_MISMATCH'
+      )
+        throw error;
+    }
+  });
+}
