@@ -121,7 +121,7 @@ export class ClusterManager<const C extends ClusterConfig = ClusterConfig> imple
       services: this.#services,
       inspect: () => this.inspect(),
       keep: (group) => this.#stores.keep(group),
-      amended: (agreement) => this.#settings.adopt(agreement),
+      settings: this.#settings,
       report: (event) => {
         logEvent(logger, event);
         this.#events.publish(event);
@@ -226,9 +226,11 @@ export class ClusterManager<const C extends ClusterConfig = ClusterConfig> imple
    * @throws {@link ActorError} ACTOR_CONFIG_INVALID; ACTOR_PROTOCOL_MISMATCH while a member's release is too old; as a proposal does.
    */
   reconfigureCluster(changes: AgreedSettings, options: ClusterChangeOptions = {}): Promise<ClusterChange> {
+    const { coordination } = this.#incarnations;
     return changeCluster(changes, options, {
-      ...{ settings: this.#settings, coordination: this.#incarnations.coordination },
-      ...{ life: () => this.#requireLife(), inspectAll: () => this.inspectAll() },
+      settings: this.#settings,
+      coordination,
+      life: () => this.#requireLife(),
     });
   }
 

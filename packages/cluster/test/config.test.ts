@@ -388,13 +388,13 @@ describe('reconfigure', () => {
 
   test('refuses what others rely on, and what is wrong, all at once', async () => {
     const a = await world.start('a', { joinAddresses: [] });
-    const changes = { heartbeatIntervalMs: 100, maxRetries: -1, nonsense: 1 } as Reconfiguration;
+    const changes = { port: 100, maxRetries: -1, nonsense: 1 } as Reconfiguration;
     expect(() => a.reconfigure(changes)).toThrow(
       expect.objectContaining({
         code: 'ACTOR_CONFIG_INVALID',
         details: expect.objectContaining({
           faults: [
-            { path: 'heartbeatIntervalMs', message: 'can’t change while the node runs' },
+            { path: 'port', message: 'can’t change while the node runs' },
             { path: 'maxRetries', message: 'must be a whole number from 0 to 1000000, not -1' },
             { path: 'nonsense', message: 'is not an option' },
           ],

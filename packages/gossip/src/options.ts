@@ -136,7 +136,12 @@ export function complete(options: SettledGossipOptions, timing: Timing): Complet
 
 /** @throws {@link ActorError} ACTOR_CONFIG_INVALID with every fault. */
 export function changed({ options }: CompleteOptions, change: PluginChange): CompleteOptions {
-  const next = gossipOptions.changed(options, change.options);
+  const { udp: given } = change.options;
+  // The command line can't tell a list of one from a text.
+  const next = gossipOptions.changed(options, {
+    ...change.options,
+    udp: typeof given === 'string' ? [given] : given,
+  });
   if (options.udp !== undefined || next.udp === undefined) return complete(next, change.timing);
   const never = 'it began without, and nodes with datagrams don’t hear nodes without';
   throw optionsError([unchangeable('gossip.udp', { never })]);

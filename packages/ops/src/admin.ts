@@ -9,6 +9,7 @@ import { ActorError, type Authenticate, type Logger, silentLogger, systemRuntime
 import { messageOf, optionRules as rules, OptionTable } from '@actor/core/plugin';
 import { Access, type AdminUser } from './access.ts';
 import { type Answer, text } from './answer.ts';
+import type { ChangingNode } from './change-on-request.ts';
 import { limitConnections } from './idle-connections.ts';
 import type { LeavingNode } from './leave-on-request.ts';
 import { Looks } from './looks.ts';
@@ -31,7 +32,7 @@ export interface AdminOptions {
   readonly metrics?: PrometheusMetrics | undefined;
   /**
    * Whoever sends `Authorization: Bearer <token>` may see the cluster and change it. This or `authenticate` is needed where `host` isn't
-   * this machine alone, and to let the node leave through this endpoint.
+   * this machine alone, and to change anything through this endpoint.
    */
   readonly token?: string | undefined;
   /**
@@ -44,7 +45,7 @@ export interface AdminOptions {
 }
 
 /** What the endpoint needs of its node. */
-export interface AdminNode extends LeavingNode {
+export interface AdminNode extends LeavingNode, ChangingNode {
   health(): Health;
   inspectAll(): Promise<ClusterInspection>;
 }
@@ -186,7 +187,8 @@ export class Admin implements NodePart<AdminNode> {
     // The page holds nothing of the cluster, and asks for the token itself.
     if (name === 'GET /' && access.asksForProof) return thePage;
     const route = routes[name] ?? (method === 'GET' ? notFound : undefined);
-    if (route === undefined) return text(405, 'Only GET and HEAD, and POST for /leave.\n');
+    if (route === undefined)
+      return text(405, 'Only GET and HEAD, and POST for /leave, /settings and /cluster/settings.\n');
     const verdict = await access.check(request.headers, route.needs);
     if ('refusal' in verdict) return verdict.refusal;
     if (name === 'GET /') return thePage;

@@ -3,13 +3,14 @@
 import type { IncomingMessage } from 'node:http';
 import type { AdminRight } from './access.ts';
 import { type Answer, text } from './answer.ts';
+import { changeCluster, changeNode, type ChangingNode } from './change-on-request.ts';
 import { type LeavingNode, leaveOnRequest } from './leave-on-request.ts';
 import type { Looks } from './looks.ts';
 import type { PrometheusMetrics } from './prometheus.ts';
 
 /** A request of somebody who has the right, and what there is to answer it with. */
 interface Call {
-  readonly node: LeavingNode;
+  readonly node: LeavingNode & ChangingNode;
   readonly looks: Looks;
   readonly metrics: PrometheusMetrics | undefined;
   readonly request: IncomingMessage;
@@ -28,6 +29,8 @@ export const routes: Readonly<Record<string, Route>> = {
   'GET /cluster.json': { needs: 'see', answer: showCluster },
   'GET /metrics': { needs: 'see', answer: showMetrics },
   'POST /leave': { needs: 'change', answer: ({ node, query }) => leaveOnRequest(node, query) },
+  'POST /settings': { needs: 'change', answer: changeNode },
+  'POST /cluster/settings': { needs: 'change', answer: changeCluster },
 };
 
 export const notFound: Route = {

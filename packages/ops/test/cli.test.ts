@@ -35,7 +35,10 @@ describe('arguments', () => {
   });
 
   test.each([
-    [['stauts'], 'There is no command "stauts": status, top, shards, raft, watch, leave. See --help.'],
+    [
+      ['stauts'],
+      'There is no command "stauts": status, top, shards, raft, watch, leave, set, set-cluster. See --help.',
+    ],
     [['status', '--jsn'], "Unknown option '--jsn'. See --help."],
     [['status', 'node-1'], '"node-1" is too much: status takes no name. See --help.'],
     [['leave'], 'Name the node that is to leave: leave NODE. See --help.'],

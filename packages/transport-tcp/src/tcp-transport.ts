@@ -37,7 +37,7 @@ import { RefusalLog } from './refusal-log.ts';
 import type { Security } from './security.ts';
 import { checkSelf, selfOf } from './self.ts';
 import { Subscriptions } from './subscriptions.ts';
-import { demandCurrent, isRevoking, makeSecurity } from './trust.ts';
+import { demandUsable, isRevoking, makeSecurity } from './trust.ts';
 
 type ReceiveListener = (from: PeerIdentity, frame: Uint8Array, lane: Lane) => void;
 type LinkListener = (peer: PeerIdentity, up: boolean) => void;
@@ -199,7 +199,7 @@ export class TcpTransport implements Transport {
     const security = isSameTrust ? this.#security : makeSecurity(settings, this.#context);
     // What a new incarnation is given was checked when it was new.
     if (!isSameTrust && settings.tls !== undefined && this.#state !== 'new')
-      demandCurrent(settings.tls.cert, this.#context.runtime.wallMs());
+      demandUsable(settings.tls, this.#context.runtime.wallMs());
     const revokes = !isSameTrust && isRevoking(this.#settings, settings);
     return () => {
       this.#settings = settings;

@@ -10,6 +10,7 @@ import {
   plainSecurity,
   secretSecurity,
   type Security,
+  type TlsIdentity,
 } from './security.ts';
 
 /** @throws {@link ActorError} ACTOR_CONFIG_INVALID for a certificate that can't be used, or is another node's. */
@@ -37,11 +38,13 @@ export function makeSecurity(
 }
 
 /**
- * A running node must not give up a certificate that works for one that every peer refuses: that would show only when a link is lost.
+ * A running node must not give up a certificate that works for one that every peer refuses, or all authorities: that would show only when a link is lost.
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID
  */
-export function demandCurrent(cert: string | Uint8Array, wallMs: number): void {
-  const { validFrom, validTo } = new X509Certificate(cert);
+export function demandUsable(tls: TlsIdentity, wallMs: number): void {
+  if (authoritiesOf(tls).length === 0)
+    throw invalid('transport.tls.ca', 'must have at least one certificate, as PEM text');
+  const { validFrom, validTo } = new X509Certificate(tls.cert);
   if (wallMs >= Date.parse(validFrom) && wallMs <= Date.parse(validTo)) return;
   throw invalid('transport.tls.cert', `is not valid now: its time is from ${validFrom} to ${validTo}`);
 }
@@ -53,10 +56,13 @@ export function isRevoking(before: TcpSettings, after: TcpSettings): boolean {
 }
 
 function acceptedBy({ secrets, tls }: TcpSettings): readonly string[] {
-  const textOf = (one: string | Uint8Array): string => Buffer.from(one).toString('latin1');
-  // One text may hold several authorities.
-  const authorities = [tls?.ca ?? []]
-    .flat()
-    .flatMap((ca) => textOf(ca).match(/-----BEGIN[^]*?-----END/g) ?? []);
-  return [...secrets.map(textOf), ...authorities.map((pem) => pem.replace(/\s/g, ''))];
+  return tls === undefined ? secrets.map(textOf) : authoritiesOf(tls);
 }
+
+/** One text may hold several. */
+function authoritiesOf({ ca }: TlsIdentity): readonly string[] {
+  const all = [ca].flat().flatMap((one) => textOf(one).match(/-----BEGIN[^]*?-----END/g) ?? []);
+  return all.map((pem) => pem.replace(/\s/g, ''));
+}
+
+const textOf = (one: string | Uint8Array): string => Buffer.from(one).toString('latin1');

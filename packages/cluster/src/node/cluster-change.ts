@@ -6,9 +6,7 @@ import { optionRules as rules, type OptionRule, OptionTable, pause, withoutGaps 
 import { configOptions } from '../config/config-check.ts';
 import { refuse } from '../config/config-fault.ts';
 import { withoutConsensus } from '../failure.ts';
-import type { ClusterInspection } from '../inspection.ts';
-import { within } from '../shutdown.ts';
-import { agreedSettings, type Coordination } from './coordination.ts';
+import type { Coordination } from './coordination.ts';
 import type { Incarnation } from './incarnation.ts';
 import type { Settings } from './settings.ts';
 
@@ -35,7 +33,6 @@ export interface ChangingNode {
   readonly coordination: Coordination | undefined;
   /** The present one. @throws {@link ActorError} ACTOR_NODE_STOPPED */
   readonly life: () => Incarnation;
-  readonly inspectAll: () => Promise<ClusterInspection>;
 }
 
 export const clusterChangeOptions: OptionTable<ClusterChangeOptions, 'signal'> = new OptionTable(
@@ -51,7 +48,7 @@ const agreedOptions = new OptionTable<AgreedSettings, keyof AgreedSettings>(
   { called: 'changes' },
 );
 
-const lookAgainMs = 250;
+const lookAgainMs = 100;
 
 /** See {@link ClusterManager.reconfigureCluster}. */
 export async function changeCluster(
@@ -62,37 +59,31 @@ export async function changeCluster(
   const changes = checked(given);
   const { timeoutMs, signal } = clusterChangeOptions.read(options);
   const { coordination, settings } = node;
-  const { runtime } = settings.config;
+  const { runtime, nodeId } = settings.config;
   node.life();
   if (coordination === undefined) throw withoutConsensus('change settings for all its nodes');
   settings.checkAgreed(changes);
   const untilMs = runtime.monotonicMs() + timeoutMs;
-  const leftMs = (): number => Math.max(1, untilMs - runtime.monotonicMs());
 
   // After the first change, no node of an earlier release can follow the log.
-  const unsaid = (): readonly NodeId[] =>
-    settings.inspect().version > 0 ? [] : node.life().lacking(agreedSettings).unsaid;
-  await until(runtime, { timeoutMs, signal }, () => Promise.resolve(unsaid().length === 0));
-  const { outdated } = node.life().lacking(agreedSettings);
+  const unknown = (): readonly NodeId[] =>
+    settings.inspect().version > 0 ? [] : node.life().versions.unknown;
+  const silent = await untilNone(unknown, runtime, untilMs, signal);
+  const { outdated } = node.life().versions;
   if (outdated.length > 0) throw tooOld(outdated);
-  if (unsaid().length > 0) throw unknownRelease(unsaid());
+  if (silent.length > 0) throw unknownRelease(silent);
 
-  const amending = await coordination.ownership.amend(changes, { timeoutMs: leftMs(), signal });
+  const leftMs = Math.max(1, untilMs - runtime.monotonicMs());
+  const amending = await coordination.ownership.amend(changes, { timeoutMs: leftMs, signal });
   if ('outdated' in amending) throw tooOld(amending.outdated);
   const { version } = amending;
-  const done = new Set<NodeId>();
   const pending = (): readonly NodeId[] => {
-    const members = [settings.config, ...node.life().members()].map(({ nodeId }) => nodeId);
+    const self = settings.inspect().version < version ? [nodeId] : [];
     return [
-      ...new Set([...members.filter((nodeId) => !done.has(nodeId)), ...coordination.ownership.behind]),
+      ...new Set([...self, ...node.life().versions.lacking(version), ...coordination.ownership.behind]),
     ].sort();
   };
-  await until(runtime, { timeoutMs: leftMs(), signal }, async () => {
-    const { nodes } = await node.inspectAll();
-    for (const { nodeId, settings: has } of nodes) if ((has?.version ?? 0) >= version) done.add(nodeId);
-    return pending().length === 0;
-  });
-  return { version, pending: pending() };
+  return { version, pending: await untilNone(pending, runtime, untilMs, signal) };
 }
 
 /** @throws {@link ActorError} ACTOR_CONFIG_INVALID with every fault. */
@@ -113,16 +104,19 @@ function checked(changes: AgreedSettings): AgreedSettings {
   return given;
 }
 
-/** Resolves when it is so, or the time is over. @throws the reason of the signal. */
-async function until(
+/** Resolves with the nodes that are left when the time is over. @throws the reason of the signal. */
+async function untilNone(
+  left: () => readonly NodeId[],
   runtime: Runtime,
-  { timeoutMs, signal }: ClusterChangeOptions & { readonly timeoutMs: number },
-  isSo: () => Promise<boolean>,
-): Promise<void> {
-  const look = async (over: AbortSignal): Promise<void> => {
-    while (!over.aborted && !(await isSo())) await pause(runtime, lookAgainMs, over);
-  };
-  await within(runtime, timeoutMs, look, signal === undefined ? {} : { signal });
+  untilMs: number,
+  signal: AbortSignal | undefined,
+): Promise<readonly NodeId[]> {
+  for (;;) {
+    signal?.throwIfAborted();
+    const [nodes, leftMs] = [left(), untilMs - runtime.monotonicMs()];
+    if (nodes.length === 0 || leftMs <= 0) return nodes;
+    await pause(runtime, Math.min(lookAgainMs, Math.ceil(leftMs)), signal);
+  }
 }
 
 function tooOld(nodes: readonly NodeId[]): ActorError {

@@ -35,9 +35,6 @@ export interface CoordinationOptions {
   readonly failed: (error: unknown) => void;
 }
 
-/** Nodes that can change settings for the whole cluster. */
-export const agreedSettings = 'agreed-settings';
-
 export class Coordination {
   readonly ownership: AgreedOwnership;
   readonly consensus: Consensus;
@@ -53,7 +50,6 @@ export class Coordination {
     this.#options = options;
     this.#lasting = new LastingContext(first, this.#over.signal);
     const { context } = this.#lasting;
-    context.features?.offer(agreedSettings);
     const { keep, amended } = options;
     this.ownership = new AgreedOwnership({ context, keep, amended, leaseMs: () => config().leaseMs });
     const { machine } = this.ownership;

@@ -27,6 +27,7 @@ import { DiscoveryDriver } from './discovery-driver.ts';
 import { Entities, type EntityKind } from '../entities/entities.ts';
 import type { Inspection } from '../inspection.ts';
 import { Inspector, type Look } from './inspector.ts';
+import { SettingsVersions } from './settings-versions.ts';
 import { Links } from './links.ts';
 import { shutDown, within } from '../shutdown.ts';
 import { heartbeats } from '../membership/heartbeat-membership.ts';
@@ -66,6 +67,8 @@ export interface IncarnationOptions {
   readonly services: Services;
   /** What this node tells the others of itself. */
   readonly inspect: () => Inspection;
+  /** Of the agreed settings that this node goes by. */
+  readonly version: () => number;
   /** Called for each event of the membership, when remoting knows of it already. */
   readonly report: (event: MembershipEvent) => void;
 }
@@ -81,6 +84,7 @@ export class Incarnation {
   /** Resolves when the others count this life as over. */
   readonly condemned: Promise<Verdict>;
   readonly discovery: DiscoveryDriver | undefined;
+  readonly versions: SettingsVersions;
   readonly #options: IncarnationOptions;
   readonly #host: PluginHost;
   readonly #coordination: Coordination | undefined;
@@ -132,7 +136,11 @@ export class Incarnation {
       metrics,
       logger: logger.child({ incarnation }),
     });
-    const { context } = this.#host;
+    const { context, features } = this.#host;
+    this.versions = new SettingsVersions({
+      ...{ channel: context.channel('settings', 'control'), features, own: options.version },
+      others: () => this.members().flatMap((member) => (member.nodeId === nodeId ? [] : member.nodeId)),
+    });
     this.#coordination = options.coordinate(context);
     this.discovery =
       discovery &&
@@ -224,18 +232,6 @@ export class Incarnation {
     if (gossip === undefined) this.#membership?.prepareChange?.({ options, timing, agreed: {} })();
     this.#remoting?.limit(remoting);
     for (const kind of kinds()) this.#entities?.change(kind);
-  }
-
-  /** The other members whose release doesn't have the feature, and those that have not said yet what it has. */
-  lacking(feature: string): Record<'outdated' | 'unsaid', readonly NodeId[]> {
-    const { features } = this.#host;
-    const others = this.members().flatMap(({ nodeId }) =>
-      nodeId === this.#options.config.nodeId || features.isKnownBy(nodeId, feature) ? [] : nodeId,
-    );
-    return {
-      outdated: others.filter((nodeId) => features.isIntroduced(nodeId)),
-      unsaid: others.filter((nodeId) => !features.isIntroduced(nodeId)),
-    };
   }
 
   /** What the others know of this node: what its program says of it, and which entities may live here. */

@@ -15,7 +15,7 @@ import { type PluginContext, pause } from '@actor/core/plugin';
 import { apart } from '../apart.ts';
 import type { ClusterEvent } from './cluster-event.ts';
 import type { CompleteConfig } from '../config/config.ts';
-import { Coordination, type CoordinationOptions } from './coordination.ts';
+import { Coordination } from './coordination.ts';
 import type { EntityKind } from '../entities/entities.ts';
 import { Incarnation, type Verdict } from './incarnation.ts';
 import type { Inspection, MissingNode } from '../inspection.ts';
@@ -23,7 +23,7 @@ import type { Look } from './inspector.ts';
 import { Losses } from './losses.ts';
 import { Search, type SearchOptions } from './search.ts';
 import { Seeds } from './seeds.ts';
-import { timingOf } from './settings.ts';
+import { type Settings, timingOf } from './settings.ts';
 import type { Services } from '../services/services.ts';
 
 export interface IncarnationsOptions {
@@ -39,7 +39,7 @@ export interface IncarnationsOptions {
   readonly turned: (status: 'joining' | 'running') => void;
   /** See {@link CoordinationOptions}. */
   readonly keep: (group: string) => void;
-  readonly amended: CoordinationOptions['amended'];
+  readonly settings: Settings;
   /** There will be no further life. */
   readonly failed: (error: unknown) => void;
 }
@@ -241,6 +241,7 @@ export class Incarnations {
       kinds: this.#options.kinds,
       services: this.#options.services,
       inspect: this.#options.inspect,
+      version: () => this.#options.settings.inspect().version,
       report: (event) => this.#report(event),
     });
   }
@@ -254,10 +255,11 @@ export class Incarnations {
   }
 
   #coordinate(context: PluginContext): Coordination | undefined {
-    const { config, report, keep, amended } = this.#options;
+    const { config, report, keep, settings } = this.#options;
     if (config().consensus === undefined) return undefined;
     this.#coordination ??= new Coordination(context, {
-      ...{ config, report, keep, amended },
+      ...{ config, report, keep },
+      amended: (agreement) => settings.adopt(agreement),
       failed: (error) => void this.#collapse(error),
       candidates: () => this.#seeds.first(this.#newest?.discovery?.known ?? []),
       areCandidatesKnown: () =>

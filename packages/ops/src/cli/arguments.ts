@@ -2,15 +2,18 @@
 
 import { messageOf } from '@actor/core/plugin';
 import { parseArgs } from 'node:util';
-import { exitCode, Failure, type Shell } from './shell.ts';
+import { readChanges } from './changes.ts';
+import { mistake, type Shell } from './shell.ts';
 
-const names = ['status', 'top', 'shards', 'raft', 'watch', 'leave'] as const;
+const names = ['status', 'top', 'shards', 'raft', 'watch', 'leave', 'set', 'set-cluster'] as const;
 type CommandName = (typeof names)[number];
 
 export interface Command {
   readonly name: CommandName;
-  /** Which one is to leave. */
+  /** Which one is to leave, or to change. */
   readonly nodeId: string | undefined;
+  /** Of settings. */
+  readonly changes?: object | undefined;
   readonly url: URL;
   readonly token: string | undefined;
   readonly isJson: boolean;
@@ -47,18 +50,25 @@ export function readArguments(args: readonly string[], env: Shell['env']): Comma
     throw mistake(
       `${name === undefined ? 'Name a command' : `There is no command "${name}"`}: ${names.join(', ')}.`,
     );
-  const [nodeId, extra] = known === 'leave' ? rest : [undefined, ...rest];
-  if (extra !== undefined)
-    throw mistake(`"${extra}" is too much: ${known} takes ${known === 'leave' ? 'one node' : 'no name'}.`);
-  if (known === 'leave' && nodeId === undefined) throw mistake('Name the node that is to leave: leave NODE.');
   return {
-    ...{ name: known, nodeId, isJson: values.json === true },
+    ...{ name: known, ...operandsOf(known, rest), isJson: values.json === true },
     url: readUrl(values.url ?? (env['ACTOR_OPS_URL'] || 'http://127.0.0.1:9464')),
     token: values.token ?? (env['ACTOR_OPS_TOKEN'] || undefined),
     intervalMs: ms('interval-ms', 2_000, intervalMinMs),
     drainMs: ms('drain-ms', 5_000),
     deadlineMs: ms('deadline-ms', 20_000),
   };
+}
+
+function operandsOf(name: CommandName, given: readonly string[]): Pick<Command, 'nodeId' | 'changes'> {
+  const [nodeId, rest] = name === 'leave' || name === 'set' ? [given[0], given.slice(1)] : [undefined, given];
+  if (name === 'set' && (nodeId === undefined || nodeId.includes('=')))
+    throw mistake('Name the node that is to change: set NODE NAME=VALUE.');
+  if (name === 'set' || name === 'set-cluster') return { nodeId, changes: readChanges(rest) };
+  if (rest.length > 0)
+    throw mistake(`"${rest[0]}" is too much: ${name} takes ${name === 'leave' ? 'one node' : 'no name'}.`);
+  if (name === 'leave' && nodeId === undefined) throw mistake('Name the node that is to leave: leave NODE.');
+  return { nodeId };
 }
 
 function parse(args: readonly string[]) {
@@ -77,5 +87,3 @@ function readUrl(written: string): URL {
     throw mistake(`"${written}" is no address of an admin endpoint: write http://host:9464.`);
   return new URL(full.endsWith('/') ? full : `${full}/`);
 }
-
-const mistake = (why: string): Failure => new Failure(`${why} See --help.`, exitCode.mistake);

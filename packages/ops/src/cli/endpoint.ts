@@ -1,5 +1,6 @@
 // The admin endpoint that the command line asks. Whatever goes wrong on the way there becomes one line that names the cause.
 
+import type { ClusterChange } from '@actor/cluster';
 import { isError, messageOf } from '@actor/core/plugin';
 import type { Snapshot } from '../page/snapshot.ts';
 import type { Command } from './arguments.ts';
@@ -25,7 +26,7 @@ export class Endpoint {
   /** @throws {@link Failure} */
   async look(): Promise<Snapshot> {
     const answer = await this.#ask('cluster.json', 'GET', answerMs);
-    const snapshot = readJson(answer);
+    const snapshot = readJson<Snapshot>(answer, 'nodes');
     if (snapshot !== undefined) return snapshot;
     throw this.#failure('is no admin endpoint of @actor/ops');
   }
@@ -36,17 +37,43 @@ export class Endpoint {
     return this.#ask(`leave?${query.toString()}`, 'POST', drainMs + deadlineMs + answerMs);
   }
 
-  async #ask(path: string, method: string, withinMs: number): Promise<string> {
+  /** Resolves when the node has the settings, with its words. @throws {@link Failure} */
+  set({ nodeId = '', changes }: Command): Promise<string> {
+    return this.#ask(
+      `settings?${new URLSearchParams({ node: nodeId }).toString()}`,
+      'POST',
+      answerMs,
+      changes,
+    );
+  }
+
+  /** @throws {@link Failure} */
+  async setCluster({ changes, deadlineMs }: Command): Promise<ClusterChange> {
+    const answer = await this.#ask(
+      `cluster/settings?timeoutMs=${deadlineMs}`,
+      'POST',
+      deadlineMs + answerMs,
+      changes,
+    );
+    const change = readJson<ClusterChange>(answer, 'pending');
+    if (change !== undefined) return change;
+    throw this.#failure('is no admin endpoint of @actor/ops');
+  }
+
+  async #ask(path: string, method: string, withinMs: number, json?: object): Promise<string> {
     const { url, token } = this.#command;
     // A connection that is kept would keep the process, too.
     const headers: Record<string, string> = { connection: 'close' };
     if (token !== undefined) headers['authorization'] = `Bearer ${token}`;
+    if (json !== undefined) headers['content-type'] = 'application/json';
+    // A redirect must not take a secret elsewhere.
+    const sent = json && ({ body: JSON.stringify(json), redirect: 'error' } as const);
     const late = AbortSignal.timeout(withinMs);
     let status: number;
     let body: string;
     try {
       const signal = AbortSignal.any([this.#signal, late]);
-      const response = await fetch(new URL(path, url), { method, headers, signal });
+      const response = await fetch(new URL(path, url), { method, headers, signal, ...sent });
       [status, body] = [response.status, await response.text()];
     } catch (error) {
       this.#signal.throwIfAborted();
@@ -54,18 +81,19 @@ export class Endpoint {
         late.aborted ? `did not answer within ${withinMs / 1_000} seconds` : explain(error),
       );
     }
-    if (status === 200) return body;
+    if (status === 200 || status === 202) return body;
     if (status === 401)
       throw this.#failure(
         token === undefined
           ? 'wants a token: give --token, or set ACTOR_OPS_TOKEN'
           : 'does not take this token: each node has the one of its admin()',
       );
-    if (status === 404) throw this.#failure('is no admin endpoint of @actor/ops, or an older one');
+    if (status === 404 || status === 405)
+      throw this.#failure('is no admin endpoint of @actor/ops, or an older one');
     // It says itself what is wrong.
     const why = body.trim().replace(/\.$/, '') || `HTTP ${status}`;
     throw this.#failure(
-      `refused: ${why}${status === 409 ? '. Each node leaves by its own endpoint: name it with --url' : ''}`,
+      `refused: ${why}${status === 409 ? `. Each node ${json === undefined ? 'leaves' : 'changes'} by its own endpoint: name it with --url` : ''}`,
     );
   }
 
@@ -74,12 +102,11 @@ export class Endpoint {
   }
 }
 
-function readJson(text: string): Snapshot | undefined {
+/** @param list - the name of a list that it has */
+function readJson<T>(text: string, list: keyof T & string): T | undefined {
   try {
     const value: unknown = JSON.parse(text);
-    const isSnapshot =
-      typeof value === 'object' && value !== null && 'nodes' in value && Array.isArray(value.nodes);
-    return isSnapshot ? (value as Snapshot) : undefined;
+    return Array.isArray(Reflect.get(Object(value) as object, list)) ? (value as T) : undefined;
   } catch {
     return undefined;
   }

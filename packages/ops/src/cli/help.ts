@@ -8,14 +8,20 @@ export const help = `What the nodes of a cluster do, from the admin endpoint of 
   npx @actor/ops raft          the Raft groups, and how far each node is
   npx @actor/ops watch         a line for each thing that goes wrong, is over, or changes
   npx @actor/ops leave NODE    NODE leaves for good, before you stop it to scale down
+  npx @actor/ops set NODE NAME=VALUE…      changes settings of NODE, until its process ends
+  npx @actor/ops set-cluster NAME=VALUE…   changes leaseMs or electionTimeoutMs of all nodes
+
+Secrets and certificates come from files: transport.secret=@new.txt,@old.txt
 
   --url URL          the admin endpoint (ACTOR_OPS_URL; http://127.0.0.1:9464)
-  --token TOKEN      its token, if it has one (ACTOR_OPS_TOKEN); leave always needs it
+  --token TOKEN      its token, if it has one (ACTOR_OPS_TOKEN); a change always needs it
   --json             for programs: JSON; of top and watch, a line each time
   --interval-ms MS   from one look to the next: status takes two (2000)
   --drain-ms MS      leave: still serves, but is not ready, for so long (5000)
   --deadline-ms MS   leave: may take so long after that (20000)
+                     set-cluster: waits so long until all nodes have it
 
-Exit codes: 0 all is well; 1 status found something wrong; 2 a mistake in the
-command; 3 the endpoint did not answer, or refused; 130 broken off.
+Exit codes: 0 all is well; 1 status found something wrong, or nodes don't have
+a change yet; 2 a mistake in the command; 3 the endpoint did not answer, or
+refused; 130 broken off.
 `;

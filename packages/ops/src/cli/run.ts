@@ -38,6 +38,8 @@ async function execute(command: Command, shell: Shell): Promise<number> {
   if (command.name === 'status') return tellStatus(command, shell);
   const endpoint = new Endpoint(command, shell.signal);
   if (command.name === 'leave') return leave(command, endpoint, shell);
+  if (command.name === 'set') return set(command, endpoint, shell);
+  if (command.name === 'set-cluster') return setCluster(command, endpoint, shell);
   const snapshot = await endpoint.look();
   const paper = shell.screen ?? endless;
   const [data, panel] =
@@ -73,6 +75,24 @@ async function leave(command: Command, endpoint: Endpoint, shell: Shell): Promis
   const words = await endpoint.leave(command);
   shell.print(isJson ? `${JSON.stringify({ nodeId, hasLeft: true })}\n` : plain(words.trim()) + '\n');
   return exitCode.fine;
+}
+
+async function set(command: Command, endpoint: Endpoint, shell: Shell): Promise<number> {
+  const { nodeId, isJson } = command;
+  const words = await endpoint.set(command);
+  shell.print(`${isJson ? JSON.stringify({ nodeId, hasChanged: true }) : plain(words.trim())}\n`);
+  return exitCode.fine;
+}
+
+async function setCluster(command: Command, endpoint: Endpoint, shell: Shell): Promise<number> {
+  const change = await endpoint.setCluster(command);
+  const { pending } = change;
+  const words =
+    pending.length === 0
+      ? 'All nodes have the new settings.'
+      : `The cluster has agreed on the new settings. These nodes don’t have them yet: ${pending.join(', ')}.`;
+  shell.print(`${command.isJson ? JSON.stringify(change) : plain(words)}\n`);
+  return pending.length === 0 ? exitCode.fine : exitCode.trouble;
 }
 
 async function watch(command: Command, shell: Shell): Promise<number> {

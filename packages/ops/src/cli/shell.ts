@@ -32,3 +32,5 @@ export class Failure extends Error {
     this.exitCode = code;
   }
 }
+
+export const mistake = (why: string): Failure => new Failure(`${why} See --help.`, exitCode.mistake);

@@ -1,0 +1,143 @@
+// Settings change through the command line and the admin endpoint, and no secret shows on the way.
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { ClusterManager } from '@actor/cluster';
+import { type Logger, silentLogger } from '@actor/core';
+import { raft } from '@actor/raft';
+import { tcp } from '@actor/transport-tcp';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { run } from '../src/cli/run.ts';
+import { admin } from '../src/index.ts';
+
+const token = 'a token of sixteen bytes or more';
+const [first, next] = ['the first secret of all nodes', 'the next secret of all nodes'];
+const folder = mkdtempSync(join(tmpdir(), 'settings-'));
+const lines: object[] = [];
+const keep = (fields: object | string): void => void lines.push({ fields });
+const logger: Logger = { trace: keep, debug: keep, info: keep, warn: keep, error: keep, child: () => logger };
+let cluster: ClusterManager;
+let url: string;
+
+beforeAll(async () => {
+  const config = { clusterName: 'shop', nodeName: 'a', preset: 'fast', logger } as const;
+  cluster = new ClusterManager({
+    ...config,
+    transport: tcp({ secret: first }),
+    consensus: raft({ bootstrapSettleMs: 0 }),
+  });
+  const authenticate = ({ token: shown }: { token?: string | undefined }) =>
+    shown === 'guest' && { subject: 'guest', may: ['see'] as const };
+  const part = admin({ port: 0, token, authenticate });
+  await cluster.open(part);
+  await cluster.start();
+  url = part.url ?? '';
+});
+afterAll(async () => {
+  await cluster.stop();
+  rmSync(folder, { recursive: true });
+});
+
+async function ops(args: readonly string[], env: object = {}): Promise<{ code: number; text: string }> {
+  let text = '';
+  const write = (more: string): void => void (text += more);
+  const shell = { screen: undefined, signal: new AbortController().signal, print: write, say: write };
+  const code = await run(args, { ...shell, env: { ACTOR_OPS_URL: url, ACTOR_OPS_TOKEN: token, ...env } });
+  return { code, text };
+}
+
+function file(name: string, text: string): string {
+  writeFileSync(join(folder, name), `${text}\n`);
+  return `@${join(folder, name)}`;
+}
+
+const post = (path: string, body: string): Promise<Response> =>
+  fetch(`${url}${path}`, { method: 'POST', body, headers: { authorization: `Bearer ${token}` } });
+
+test('set takes secrets from files, and the log has who changed what, without the values', async () => {
+  const secrets = `transport.secret=${file('next', next)},${file('first', first)}`;
+  expect(await ops(['set', 'a', secrets, 'askTimeoutMs=700', 'metadata={"zone":"b"}'])).toEqual({
+    code: 0,
+    text: 'a has the new settings, until its process ends.\n',
+  });
+  expect(cluster.self().metadata).toEqual({ zone: 'b' });
+  const config = {
+    clusterName: 'shop',
+    nodeName: 'b',
+    logger: silentLogger,
+    joinAddresses: [cluster.address],
+  };
+  await using other = new ClusterManager({ ...config, transport: tcp({ secret: next }), consensus: raft() });
+  await other.start();
+  expect(other.members()).toHaveLength(2);
+  await other.leave();
+  expect(lines).toContainEqual({ fields: { subject: 'token', route: 'POST /settings', status: 200 } });
+  expect(lines).toContainEqual({ fields: { changed: ['transport.secret', 'askTimeoutMs'] } });
+  expect(JSON.stringify([lines, await cluster.inspectAll()])).not.toContain('secret of all nodes');
+});
+
+test('set-cluster says when all nodes have it', async () => {
+  expect(await ops(['set-cluster', 'leaseMs=3000'])).toEqual({
+    code: 0,
+    text: 'All nodes have the new settings.\n',
+  });
+  expect(cluster.inspect().settings).toMatchObject({ leaseMs: 3_000 });
+});
+
+test('set-cluster names the nodes that don’t have it yet, and ends with 1', async () => {
+  const part = admin({ port: 0, token });
+  await part.start({
+    ...{
+      inspect: () => cluster.inspect(),
+      health: () => cluster.health(),
+      inspectAll: () => cluster.inspectAll(),
+    },
+    leave: () => Promise.resolve(),
+    reconfigureCluster: () => Promise.resolve({ version: 7, pending: ['b', 'c'] }),
+  });
+  const answer = await ops(['set-cluster', 'leaseMs=3000'], { ACTOR_OPS_URL: part.url }).finally(() =>
+    part.stop(),
+  );
+  expect(answer).toEqual({ code: 1, text: expect.stringContaining('don’t have them yet: b, c.') });
+});
+
+test.each([[['set', 'a', 'askTimeoutMs=1']], [['set-cluster', 'leaseMs=900']]])(
+  '%j needs the right to change',
+  async (args) => {
+    expect(await ops(args, { ACTOR_OPS_TOKEN: '' })).toEqual({
+      code: 3,
+      text: expect.stringContaining('wants a token'),
+    });
+    expect(await ops(args, { ACTOR_OPS_TOKEN: 'guest' })).toEqual({
+      code: 3,
+      text: expect.stringContaining('refused'),
+    });
+  },
+);
+
+test.each([
+  [['set', 'a', `transport.secret=${next}`], 2, 'comes from a file: transport.secret=@FILE'],
+  [['set', `transport.secret=${next}`], 2, 'Name the node'],
+  [['set', 'a', next], 2, 'Change 1 is not NAME=VALUE'],
+  [['set', 'a'], 2, 'Say what changes'],
+  [['set', 'a', 'transport=1', 'transport.linksMax=2'], 2, 'given twice'],
+  [['set', 'a', 'metadata.zone=b'], 2, 'replaced as a whole'],
+  [['set', 'a', `transport.secret=@${join(folder, 'none')}`], 2, 'ENOENT'],
+  [['set', 'b', 'maxRetries=1'], 3, 'This is a, not b. Each node changes by its own endpoint'],
+  [['set', 'a', 'port=1'], 3, 'a rolling restart changes it'],
+  [['set', 'a', `transport.secret=${file('short', 'all nodes')}`], 3, 'fewer than 16 bytes'],
+  [['set-cluster', 'askTimeoutMs=1'], 3, 'is not the same for all nodes'],
+])('mistake %# is named, and no value is repeated', async (args, code, words) => {
+  const answer = await ops(args);
+  expect(answer).toEqual({ code, text: expect.stringContaining(words) });
+  expect(answer.text).not.toMatch(/secret of all|"all nodes"/);
+});
+
+test('a body that is no JSON, or too large, is refused without a quote', async () => {
+  const broken = await post('/settings?node=a', `{"transport":{"secret":${next}}}`);
+  expect([broken.status, await broken.text()]).toEqual([
+    400,
+    'The body must be a JSON object with the changes.\n',
+  ]);
+  expect((await post('/settings?node=a', ' '.repeat(2 ** 20 + 1))).status).toBe(413);
+});
