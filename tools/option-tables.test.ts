@@ -1,8 +1,10 @@
 // The tables of options in the docs say what the tables in the code do: the same names, and the same defaults.
 import { describe, expect, test } from 'vitest';
-import { configOptions } from '../packages/cluster/src/config/config-check.ts';
+import { configOptions, limitOptions } from '../packages/cluster/src/config/config-check.ts';
 import { defaultConfig } from '../packages/cluster/src/config/config.ts';
 import { entityOptions } from '../packages/cluster/src/entities/entity-options.ts';
+import { heartbeatOptions } from '../packages/cluster/src/membership/heartbeat-options.ts';
+import { clusterChangeOptions } from '../packages/cluster/src/node/cluster-change.ts';
 import { lockOptions } from '../packages/cluster/src/ownership/lock.ts';
 import { replicatedStateOptions } from '../packages/cluster/src/state/replicated-state.ts';
 import { actorOptions, spawnOptions } from '../packages/core/src/contract/actor.ts';
@@ -83,6 +85,7 @@ const documented: readonly (readonly [pages: string[], table: { rows: Rows }, of
   [[page('call-options')], pluginStopOptions, 'stop'],
   [[readme('cluster'), page('membership')], { rows: Object.fromEntries(cluster) }],
   [[page('entities')], entityOptions],
+  [[page('settings')], clusterChangeOptions],
   [[page('locks')], lockOptions],
   [[page('state-stores')], stateStoreOptions, 'memory'],
   [[page('state-stores')], replicatedStateOptions, 'replicated'],
@@ -125,6 +128,7 @@ interface Told {
   readonly name: string;
   readonly of: readonly string[];
   readonly default: string;
+  readonly changes: string;
 }
 
 /** Each option of each table that has the columns "option" and "default". A line may have several, with their defaults in the same order. */
@@ -146,6 +150,7 @@ function toldIn(path: string): readonly Told[] {
         name,
         of: cell('of').split(', '),
         default: defaults[at] ?? cell('default'),
+        changes: cell('changes').split(', ')[at] ?? cell('changes'),
       }));
     });
   });
@@ -180,6 +185,28 @@ describe.each(
     });
     expect(wrong).toEqual([]);
   });
+
+  test('says how each option changes, as the code does', () => {
+    const wordOf = ({ change = '' }: { readonly change?: object | string | undefined }): string | undefined =>
+      typeof change === 'string' ? change : Object.keys(change)[0];
+    expect(told.filter(({ name, changes }) => changes !== wordOf(rows[name] ?? {}))).toEqual([]);
+  });
+});
+
+test('each option of a node and of its plugins says how it changes', () => {
+  const ofNode = [configOptions, limitOptions, entityOptions, heartbeatOptions];
+  const ofPlugins = [
+    tcpOptions,
+    memoryOptions,
+    raftOptions,
+    gossipOptions,
+    postgresOptions,
+    dnsOptions,
+    etcdOptions,
+    staticOptions,
+  ];
+  const rows = [...ofNode, ...ofPlugins].flatMap((table) => Object.entries<OptionRow>(table.rows));
+  expect(rows.filter(([, { change }]) => change === undefined)).toEqual([]);
 });
 
 test('no table of options in the docs is left out here', () => {

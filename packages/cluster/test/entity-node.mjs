@@ -62,6 +62,13 @@ process.on('message', ({ id, f, key, value, timeoutMs }) => {
     void cluster.inspectAll().then((value) => process.send({ id, value }));
     return;
   }
+  if (f === 'reconfigure-cluster') {
+    cluster.reconfigureCluster(value).then(
+      (change) => process.send({ id, value: change }),
+      ({ code, details }) => process.send({ id, code, value: details.nodes }),
+    );
+    return;
+  }
   if (f === 'set') {
     process.send({ id, value: registers.get(key).tell.set(value) });
     return;

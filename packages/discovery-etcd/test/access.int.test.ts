@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { defaultTiming } from '@actor/core/plugin';
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
 import { Authority } from './certificates.int.ts';
 import { EtcdServer, hasEtcd } from './etcd-server.int.ts';
@@ -57,6 +58,16 @@ describe.skipIf(!hasEtcd)('an etcd with authentication on', () => {
     const a = nodes.make('a', { hosts: server.url, ...options });
     expect(await failureOf(a.start())).toMatchObject(refused);
     expect(await failureOf(a.register(nodeOf('a')))).toMatchObject(refused);
+  });
+
+  test('is asked with a password that has changed while the node runs, and the node stays registered', async () => {
+    const a = await nodes.registered('a', { hosts: server.url, auth });
+    const change = (password: string): void =>
+      a.prepareChange({ options: { auth: { ...auth, password } }, timing: defaultTiming, agreed: {} })();
+    change('no longer the right one');
+    expect(await failureOf(a.discover())).toMatchObject(refused);
+    change(auth.password);
+    expect((await a.discover()).map(({ nodeId }) => nodeId)).toEqual(['a']);
   });
 
   test('whose token ran out is given the password again', async () => {

@@ -116,6 +116,20 @@ describe('a name that stands for several nodes', () => {
     await simulation.settle(reading);
   });
 
+  test('is resolved at another interval after a change', async () => {
+    let asked = 0;
+    const resolve = () => Promise.resolve([`10.0.0.${(asked += 1)}`]);
+    const { simulation, discovery } = make(['seeds:1'], { resolve, resolveIntervalMs: 100 });
+    discovery.prepareChange({ options: { resolveIntervalMs: 400 }, timing: defaultTiming, agreed: {} })();
+    const reading = (async () => {
+      for await (const _ of discovery.watch());
+    })();
+    await simulation.advance(1_000);
+    expect(asked).toBe(3);
+    await discovery.stop();
+    await simulation.settle(reading);
+  });
+
   test('whose addresses come in another order has not changed', async () => {
     const hosts = ['10.0.0.1', '10.0.0.2'];
     const resolve = () => Promise.resolve([...hosts.reverse()]);

@@ -37,7 +37,7 @@ describe('five nodes that agree through a database keep every promise', () => {
     'with seed %i',
     { timeout: 120_000 },
     async (seed) => {
-      const { violations, epochs } = await run(seed, {}, { restarts: true });
+      const { violations, epochs } = await run(seed, { reconfigure: seed % 2 === 1 }, { restarts: true });
       expect(violations).toEqual([]);
       expect(epochs.length).toBeGreaterThan(0);
     },
@@ -47,7 +47,8 @@ describe('five nodes that agree through a database keep every promise', () => {
     'though it loses its last writes, with seed %i',
     { timeout: 120_000 },
     async (seed) => {
-      const { violations, epochs, hasLost } = await run(seed, withoutStore, { restarts: true, losses: true });
+      const workload = mixedWorkload({ reconfigure: seed % 2 === 1 });
+      const { violations, epochs, hasLost } = await run(seed, { workload }, { restarts: true, losses: true });
       expect(violations).toEqual([]);
       expect(Math.max(...epochs) > 1_000_000).toBe(hasLost);
     },

@@ -22,6 +22,7 @@ class House {
   readonly tenancy: Tenancy;
   /** What the table has of each kind. */
   readonly agreed = new Map<string, Kind>();
+  agreement = noAgreement;
   /** Until then the log commits nothing. */
   committed: Promise<void> = Promise.resolve();
   /** What the nodes say of a host that enters, or why they can't agree. */
@@ -39,12 +40,16 @@ class House {
         return { kind: 'committed', index: 7, term: 1, result: encode(entry) };
       },
     } as unknown as Consensus;
+    const present = (): number => this.agreement.settings.leaseMs ?? leaseMs;
     this.tenancy = new Tenancy({
       host: { nodeId: 'a', incarnation: 1, origin: '', metadata: {}, appVersion: '', knows: 1 },
-      ...{ consensus, runtime: this.runtime, logger: silentLogger, leaseMs, replaces: undefined },
+      ...{ consensus, runtime: this.runtime, logger: silentLogger, replaces: undefined },
       ...{ agreed: (name: string) => this.agreed.get(name), told: new Set<string>() },
       channel: { send: (_, bytes) => this.requests.push(decodeLease(bytes)) > 0 },
-      agreement: () => noAgreement,
+      agreement: () => this.agreement,
+      get leaseMs() {
+        return present();
+      },
       askSelf: () => {},
       changed: () => this.changes.push(this.tenancy.isHeld),
     });
@@ -151,5 +156,33 @@ describe('a host', () => {
   test('is not refused for a kind that is wrong beside the one that it adds', async () => {
     const added = await Promise.allSettled(['wrong', 'order'].map((name) => house.tenancy.add(kind(name))));
     expect(added.map(({ status }) => status)).toEqual(['rejected', 'fulfilled']);
+  });
+});
+
+describe('a host whose cluster agrees on another lease', () => {
+  const agree = (ms: number): void => {
+    house.agreement = { version: 9, settings: { leaseMs: ms }, behind: [7], formerLeaseMs: leaseMs };
+  };
+
+  test('counts it, and says so, only once the leader has granted what it asked for by it', () => {
+    agree(5_000);
+    house.grant();
+    expect([house.tenancy.leftMs, house.commands.length]).toEqual([leaseMs, 1]);
+    house.tenancy.renew();
+    house.grant();
+    expect(house.tenancy.leftMs).toBe(5_000);
+    expect(house.commands.at(-1)).toEqual({ do: 'adopt', since: 3, host: 7, version: 9 });
+  });
+
+  test('asks for no lease while its table lacks settings from before its entry', async () => {
+    house = new House();
+    house.judge = () => ({ host: 7, version: 9 });
+    await house.tenancy.add(kind('cart'));
+    await house.simulation.advance(leaseMs);
+    expect(house.requests).toEqual([]);
+    agree(300);
+    house.tenancy.renew();
+    house.grant();
+    expect(house.tenancy.leftMs).toBe(300);
   });
 });

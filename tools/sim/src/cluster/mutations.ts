@@ -234,6 +234,14 @@ const mutations: readonly Mutation[] = [
     replacement: '!this.#isKept',
     ...underReplacement,
   },
+  {
+    row: 'C32',
+    bug: 'the leader goes by a shorter lease before all hosts have it',
+    file: 'ownership/agreement.js',
+    text: 'Math.max(formerLeaseMs, settings.leaseMs ?? ownMs)',
+    replacement: 'settings.leaseMs ?? ownMs',
+    size: { mode: 'raft', reconfigure: true },
+  },
 ];
 
 const testedBugs: readonly TestedBug[] = [

@@ -1,0 +1,64 @@
+import type { AgreedSettings } from '@actor/core';
+import { beforeEach, expect, test } from 'vitest';
+import { longestLeaseMs } from '../../src/ownership/agreement.ts';
+import { ShardTable } from '../../src/ownership/shard-table.ts';
+import { decode, encode, type TableCommand } from '../../src/ownership/table-command.ts';
+
+let table: ShardTable;
+let index: number;
+beforeEach(() => {
+  table = new ShardTable(() => {});
+  index = 0;
+});
+
+const apply = <T>(command: TableCommand): T =>
+  decode(table.apply(encode(command), { index: (index += 1), term: 1 }));
+const enter = (nodeId: string, knows = 3): { host: number } =>
+  apply({
+    do: 'enter',
+    host: { nodeId, incarnation: 1, origin: '', metadata: {}, appVersion: '', knows },
+    kinds: [],
+  });
+const amend = (settings: AgreedSettings): { version: number } =>
+  apply({ do: 'amend', since: 3, settings, leaseMs: 2_000 });
+const adopt = (host: number, version: number): unknown => apply({ do: 'adopt', since: 3, host, version });
+const longestMs = (): number => longestLeaseMs(table.agreement, 2_000);
+
+test('a leader reckons with the longest lease since all hosts last had the same', () => {
+  const [a, b] = [enter('a').host, enter('b').host];
+  const longer = amend({ leaseMs: 9_000 }).version;
+  expect(longestMs()).toBe(9_000);
+  amend({ leaseMs: 700 });
+  const { version } = amend({ leaseMs: 500 });
+  adopt(a, version);
+  adopt(b, longer);
+  expect(longestMs()).toBe(9_000);
+  apply({ do: 'leave', host: b });
+  expect(longestMs()).toBe(500);
+});
+
+test('a host that enters is told the version that it has to have', () => {
+  const { version } = amend({ leaseMs: 500 });
+  expect(enter('a')).toEqual({ host: 2, version });
+});
+
+test('nothing changes, and snapshots stay those of the first release, while a host has an earlier one', async () => {
+  enter('a');
+  enter('old', 2);
+  expect(amend({ leaseMs: 500 })).toEqual({ outdated: ['old'] });
+  for await (const bytes of table.snapshot()) expect(decode(bytes)).toMatchObject({ since: 1 });
+  expect(longestMs()).toBe(2_000);
+});
+
+test('a snapshot has a change that still spreads', async () => {
+  enter('a');
+  amend({ leaseMs: 500 });
+  const copy = new ShardTable(() => {});
+  await copy.restore(table.snapshot());
+  expect(copy.agreement).toEqual({
+    version: 2,
+    settings: { leaseMs: 500 },
+    behind: [1],
+    formerLeaseMs: 2_000,
+  });
+});

@@ -1,0 +1,24 @@
+import { defaultTiming } from '@actor/core/plugin';
+import { Simulation } from '@actor/core/testkit';
+import { expect, test } from 'vitest';
+
+import { Pace } from '../src/log/pace.ts';
+
+const paceOf = (simulation: Simulation): Pace =>
+  new Pace({ runtime: simulation.runtime('a'), timing: defaultTiming, leaseMs: 10_000 });
+
+test('a node that becomes quicker leaves a leader the time that it may have asked for before', async () => {
+  const simulation = new Simulation();
+  const pace = paceOf(simulation);
+  expect(pace.prepare({ leaseMs: 1_000 })()).toBe(true);
+  await simulation.advance(3_500);
+  expect(pace).toMatchObject({ everyMs: 200, leadsForMs: 600, patienceMs: 3_000 });
+  await simulation.advance(1_000);
+  expect(pace).toMatchObject({ patienceMs: 600, pauseMs: 12_000 });
+});
+
+test('a lease that would outlast the pause after a failover is refused', () => {
+  expect(() => paceOf(new Simulation()).prepare({ leaseMs: 10_001 })).toThrow(
+    'raise it in the config of all nodes first',
+  );
+});
