@@ -287,7 +287,11 @@ export default defineConfig({
     // The command line is a program, whose process is its own.
     {
       files: ['packages/ops/src/cli/**/*.ts'],
-      rules: { 'no-restricted-globals': 'off', 'no-restricted-properties': 'off' },
+      rules: {
+        'no-restricted-globals': 'off',
+        'no-restricted-properties': 'off',
+        'import/no-nodejs-modules': ['error', { allow: [...seamless, 'node:fs'] }],
+      },
     },
 
     ...boundaries,

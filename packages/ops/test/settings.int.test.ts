@@ -95,9 +95,8 @@ test('set-cluster names the nodes that don’t have it yet, and ends with 1', as
     leave: () => Promise.resolve(),
     reconfigureCluster: () => Promise.resolve({ version: 7, pending: ['b', 'c'] }),
   });
-  const answer = await ops(['set-cluster', 'leaseMs=3000'], { ACTOR_OPS_URL: part.url }).finally(() =>
-    part.stop(),
-  );
+  const answer = await ops(['set-cluster', 'leaseMs=3000'], { ACTOR_OPS_URL: part.url });
+  await part.stop();
   expect(answer).toEqual({ code: 1, text: expect.stringContaining('don’t have them yet: b, c.') });
 });
 

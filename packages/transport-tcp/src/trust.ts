@@ -1,5 +1,7 @@
 // Whom a node trusts by its settings, and whether other settings take that trust from anybody.
 
+/* oxlint-disable no-restricted-globals -- dates are values here, and no clock is read */
+
 import { X509Certificate } from 'node:crypto';
 import type { TransportContext } from '@actor/core/plugin';
 import { invalid, type TcpSettings } from './options.ts';

@@ -62,6 +62,6 @@ function read(name: string, path: string): string {
   try {
     return readFileSync(path, 'utf8').replace(/\r?\n$/, '');
   } catch (error) {
-    throw mistake(`The file ${path} for ${name} can’t be read: ${systemCode(error) ?? 'it is no text'}.`);
+    throw mistake(`The file ${path} for ${name} can’t be read: ${String(systemCode(error))}.`);
   }
 }
