@@ -52,7 +52,7 @@ describe('text', () => {
       ),
     );
     expect(faults).toEqual([
-      expect.stringMatching(/^packages\/cluster\/src\/cluster-manager.ts \{ node: complete.nodeName \}$/),
+      expect.stringMatching(/^packages\/cluster\/src\/node\/settings.ts \{ node: complete.nodeName \}$/),
     ]);
   });
 

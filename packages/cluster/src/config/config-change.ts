@@ -19,6 +19,19 @@ export function issuesOfChange(written: ClusterConfig, changes: Reconfiguration)
   return [...issues, ...contradictions(next, defaultsOf(next), issues)];
 }
 
+/** An instance of a class may have fields that are no options. */
+export function writtenOf(
+  config: ClusterConfig,
+  { joinAddresses, interceptors }: CompleteConfig,
+): ClusterConfig {
+  const options = Object.entries(config).filter(([name]) => Object.hasOwn(configOptions.rows, name));
+  const { clusterName, nodeName, transport } = config;
+  return rewritten(
+    { ...Object.fromEntries(options), clusterName, nodeName, transport, joinAddresses, interceptors },
+    {},
+  );
+}
+
 export function rewritten(written: ClusterConfig, changes: Reconfiguration): ClusterConfig {
   return {
     ...written,

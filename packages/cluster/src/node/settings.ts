@@ -4,7 +4,7 @@
 import type { ActorSystem, AgreedSettings, OptionIssue } from '@actor/core';
 import { optionsError, steadyLogger, type Timing, unchangeable } from '@actor/core/plugin';
 import type { ClusterConfig, NodeChanges } from '../config/cluster-config.ts';
-import { issuesOfChange, reconfigured, rewritten } from '../config/config-change.ts';
+import { issuesOfChange, reconfigured, rewritten, writtenOf } from '../config/config-change.ts';
 import { refuse } from '../config/config-fault.ts';
 import { completeConfig, type CompleteConfig } from '../config/config.ts';
 import { levelled } from '../config/log-level.ts';
@@ -38,10 +38,7 @@ export class Settings {
   constructor(config: ClusterConfig) {
     const complete = completeConfig(config);
     const logger = levelled(complete.logger.child({ node: complete.nodeName }), () => this.#config.logLevel);
-    this.#written = rewritten(
-      { ...config, joinAddresses: complete.joinAddresses, interceptors: complete.interceptors },
-      {},
-    );
+    this.#written = writtenOf(config, complete);
     this.#plugins = new PluginChanges(complete);
     const factories = this.#plugins.factories(() => ({
       timing: timingOf(() => this.#config),

@@ -3,7 +3,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Host } from '../../src/ownership/host.ts';
 import { ShardTable } from '../../src/ownership/shard-table.ts';
-import { encode } from '../../src/ownership/table-command.ts';
+import { encode, tableVersion } from '../../src/ownership/table-command.ts';
 
 const host = { nodeId: 'a', incarnation: 1, origin: 'tcp://a:1', metadata: {}, appVersion: '', knows: 1 };
 const kinds = [{ name: 'cart', shards: 4, where: {} }];
@@ -46,7 +46,7 @@ test.each([
 });
 
 describe('a command of a later version', () => {
-  const later = encode({ do: 'leave', host: 1, since: 3 });
+  const later = encode({ do: 'leave', host: 1, since: tableVersion + 1 });
 
   test('does nothing as long as there is a host that does not know it', async () => {
     const table = tableWith({ knows: 1 });
@@ -57,7 +57,7 @@ describe('a command of a later version', () => {
 
   test('stops a node that was away while all hosts were renewed', () => {
     const mismatch = expect.objectContaining({ code: 'ACTOR_PROTOCOL_MISMATCH' }) as Error;
-    expect(() => tableWith({ knows: 3 }).apply(later, at)).toThrow(mismatch);
+    expect(() => tableWith({ knows: tableVersion + 1 }).apply(later, at)).toThrow(mismatch);
   });
 });
 
@@ -81,6 +81,6 @@ test('a snapshot of a later version is refused, one of this version is read', as
   };
   await restored.restore(from(text));
   expect(await contentOf(restored)).toBe(text);
-  const later = restored.restore(from(JSON.stringify({ ...JSON.parse(text), since: 3 })));
+  const later = restored.restore(from(JSON.stringify({ ...JSON.parse(text), since: tableVersion + 1 })));
   await expect(later).rejects.toMatchObject({ code: 'ACTOR_PROTOCOL_MISMATCH' });
 });
