@@ -2,7 +2,7 @@
 // whole, and applied whole or not at all. The log gets the names of what has changed, and no values of a program's change.
 
 import type { ActorSystem, AgreedSettings, OptionIssue } from '@actor/core';
-import { optionsError, steadyLogger, type Timing, unchangeable } from '@actor/core/plugin';
+import { optionsError, steadyLogger, type Timing, unchangeable, withoutGaps } from '@actor/core/plugin';
 import type { ClusterConfig, NodeChanges } from '../config/cluster-config.ts';
 import { issuesOfChange, reconfigured, rewritten, writtenOf } from '../config/config-change.ts';
 import { refuse } from '../config/config-fault.ts';
@@ -78,7 +78,7 @@ export class Settings {
     this.#config = next;
     plugins.apply(next.logger);
     system.reconfigure({ askTimeoutMs: next.askTimeoutMs });
-    for (const [name, { passivateAfterMs }] of Object.entries(entities)) {
+    for (const [name, { passivateAfterMs }] of Object.entries(withoutGaps(entities))) {
       const kind = kinds.get(name);
       if (kind !== undefined && passivateAfterMs !== undefined)
         kinds.set(name, { ...kind, passivateAfterMs });
@@ -143,7 +143,7 @@ const isRecord = (value: unknown): boolean =>
 function issuesOfKinds(changes: object, kinds: RunningNode['kinds']): readonly OptionIssue[] {
   if (!isRecord(changes))
     return [{ path: 'entities', message: 'must be an object with options by the name of each kind' }];
-  return Object.entries(changes).flatMap(([name, options]) =>
+  return Object.entries(withoutGaps(changes)).flatMap(([name, options]) =>
     issuesOfKind(`entities.${name}`, kinds.get(name), options),
   );
 }
