@@ -9,6 +9,7 @@ import { type ActorExposure, Exposures, type TopicExposure } from './access/expo
 import { failureOf, unavailable } from './access/failures.ts';
 import { contextOf, type GatewayNode } from './context.ts';
 import { answerFailure } from './http/answers.ts';
+import { attach } from './http/attach.ts';
 import type { Route } from './http/requests.ts';
 import { refuseUpgrade, Sockets } from './http/sockets.ts';
 import { type GatewayOptions, gatewayOptions, type Settings } from './options.ts';
@@ -54,31 +55,24 @@ export class Gateway<U extends User = User> implements NodePart<GatewayNode> {
   }
 
   /** Takes the WebSockets and requests under the gateway's path, before any listener of the server gets them. */
-  attach(server: Pick<Server, 'emit' | 'on' | 'listenerCount'>): this {
-    const emit = server.emit.bind(server) as (event: string, ...args: unknown[]) => boolean;
-    // A listener would not do: all others would get the request too, and a framework would answer it with 404.
-    const take = (event: string, ...args: unknown[]): boolean => {
-      if (event === 'upgrade' && this.upgrade(...(args as Parameters<Gateway['upgrade']>))) return true;
-      if (event !== 'request' || this.#routeOf(args[0] as IncomingMessage) === undefined)
-        return emit(event, ...args);
-      void this.handle(...(args as Parameters<Gateway['handle']>));
-      return true;
-    };
-    server.emit = take as Server['emit'];
-    // Without a listener, Node treats an upgrade as a request.
-    server.on('upgrade', (_, socket: Duplex) => {
-      if (server.listenerCount('upgrade') === 1)
-        refuseUpgrade(socket, '404 Not Found', 'There is no WebSocket here.');
+  attach(server: Pick<Server, 'emit' | 'on' | 'off' | 'listenerCount'>): this {
+    attach(server, {
+      owns: (request) => this.#routeOf(request) !== undefined,
+      handle: (request, response) => this.handle(request, response),
+      upgrade: (request, socket, head) => this.upgrade(request, socket, head),
     });
     return this;
   }
 
-  /** Instead of `attach`, for requests that pass middleware first. Resolves to false for another path, and to true when it has answered. */
-  async handle(request: IncomingMessage, response: ServerResponse): Promise<boolean> {
+  /**
+   * Instead of `attach`, for requests that pass middleware first. Resolves to false for another path, and to true when it has answered.
+   * @param body - what a framework has read and keeps elsewhere than in `request.body`, as Fastify and Hono do: parsed JSON, or bytes
+   */
+  async handle(request: IncomingMessage, response: ServerResponse, body?: unknown): Promise<boolean> {
     const route = this.#routeOf(request);
     if (route === undefined) return false;
     if (this.#running === undefined) answerFailure(response, failureOf(unavailable(notOpen)));
-    else await this.#running.service.requests.serve(request, response, route);
+    else await this.#running.service.requests.serve({ request, parsed: body }, response, route);
     return true;
   }
 

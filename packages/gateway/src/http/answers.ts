@@ -15,20 +15,25 @@ const statuses: Readonly<Record<string, number | undefined>> = {
   ACTOR_SEND_QUEUE_FULL: 429,
 };
 
-export function statusOf({ code, message, retryable }: Failure): number {
+export function statusOf({ code, message, outcome, retryable }: Failure): number {
   if (code === 'ACTOR_REFUSED') return 422;
   if (code === 'ACTOR_ASK_TIMEOUT') return 504;
   const own =
     message === undefined || (retryable && code === 'ACTOR_UNAUTHENTICATED') ? undefined : statuses[code];
-  return own ?? (retryable ? 503 : 500);
+  // Some HTTP libraries repeat a request after 503 by themselves, so that status is for what has not run.
+  return own ?? (retryable ? (outcome === 'none' ? 503 : 502) : 500);
 }
 
 const always = { 'cache-control': 'no-store', 'x-content-type-options': 'nosniff' };
 
+/** Node reads a body that nobody wants to its end. A longer one closes the connection instead, though its sender may then miss the answer. */
+const unwantedMaxBytes = 1_048_576;
+
 /** Without `json`, there is no body. */
 export function answer(response: ServerResponse, status: number, json?: string): void {
-  // Else the rest of a body that nobody wants would be read to its end.
-  if (!response.req.complete && response.req.method === 'POST') response.setHeader('connection', 'close');
+  const { complete, headers } = response.req;
+  const isLong = 'transfer-encoding' in headers || Number(headers['content-length']) > unwantedMaxBytes;
+  if (!complete && isLong) response.shouldKeepAlive = false;
   if (json === undefined) return void response.writeHead(status, always).end();
   const length = Buffer.byteLength(json);
   response
@@ -47,7 +52,15 @@ export function answerFailure(response: ServerResponse, failure: Failure): void 
   answer(response, status, json);
 }
 
+/** Resolves when the answer has left this process. The signal cuts a client that does not read it. */
+export async function sent(response: ServerResponse, signal: AbortSignal): Promise<void> {
+  if (response.writableFinished || response.destroyed) return;
+  await once(response, 'close', { signal }).catch(() => response.destroy());
+}
+
 export function beginEvents(response: ServerResponse): void {
+  // A drain ends the stream, and its client is to come back at another node.
+  response.shouldKeepAlive = false;
   // Proxies and middleware would hold events back, to buffer or compress them.
   const unbuffered = { 'cache-control': 'no-store, no-transform', 'x-accel-buffering': 'no' };
   response.writeHead(200, { ...always, ...unbuffered, 'content-type': 'text/event-stream' }).flushHeaders();

@@ -23,19 +23,20 @@ const invalid = (why: string): ActorError => publicError('ACTOR_PAYLOAD_INVALID'
 const tooLarge = (maxBytes: number): ActorError =>
   publicError('ACTOR_FRAME_TOO_LARGE', `The body has more than ${maxBytes} bytes.`);
 
+/** The body of a request, and what a framework has made of it, where one has read it. */
+export interface Upload {
+  readonly request: IncomingMessage;
+  readonly parsed: unknown;
+}
+
 /**
  * Undefined for an empty body. Its content type is not asked for, since `curl -d` names a wrong one.
  * @throws {@link ActorError} ACTOR_PAYLOAD_INVALID, ACTOR_FRAME_TOO_LARGE; the reason of the signal.
  */
-export async function jsonOf(
-  request: IncomingMessage,
-  maxBytes: number,
-  signal: AbortSignal,
-): Promise<unknown> {
-  const { 'content-length': length = 0, 'transfer-encoding': transfer } = request.headers;
-  if (Number(length) > maxBytes) throw tooLarge(maxBytes);
-  if (Number(length) === 0 && transfer === undefined) return undefined;
-  const bytes = request.readableEnded ? keptBody(request) : await bodyOf(request, maxBytes, signal);
+export async function jsonOf(upload: Upload, maxBytes: number, signal: AbortSignal): Promise<unknown> {
+  const { request } = upload;
+  if (Number(request.headers['content-length']) > maxBytes) throw tooLarge(maxBytes);
+  const bytes = request.readableEnded ? keptBody(upload) : await bodyOf(request, maxBytes, signal);
   if (bytes.length > maxBytes) throw tooLarge(maxBytes);
   try {
     const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes);
@@ -45,15 +46,28 @@ export async function jsonOf(
   }
 }
 
-/** What a middleware has read, and left in `body`. */
-function keptBody(request: IncomingMessage): Uint8Array {
-  const { body } = request as { readonly body?: unknown };
+/** Express leaves what it has parsed in `body`; Nest and some hosts keep the bytes in `rawBody`. */
+function keptBody({ request, parsed }: Upload): Uint8Array {
+  const {
+    'content-length': length = 0,
+    'transfer-encoding': transfer,
+    'content-type': type,
+  } = request.headers;
+  if (Number(length) === 0 && transfer === undefined) return new Uint8Array();
+  const left = request as { readonly body?: unknown; readonly rawBody?: unknown };
+  const body = [left.rawBody, parsed, left.body].find((one) => one !== undefined);
   if (body instanceof Uint8Array) return body;
-  if (body !== undefined && /json/i.test(request.headers['content-type'] ?? ''))
+  const isJson = /json/i.test(type ?? '');
+  if (typeof body === 'string' && (!isJson || body === left.rawBody)) return Buffer.from(body);
+  if (body === undefined || !isJson)
+    throw invalid(
+      'A middleware has read the body. Send it as application/json, and let the server pass it to handle().',
+    );
+  try {
     return Buffer.from(JSON.stringify(body));
-  throw invalid(
-    'A middleware has read the body. Send it as application/json, or call the gateway before that middleware.',
-  );
+  } catch {
+    throw invalid('The body has too many levels, or is no JSON.');
+  }
 }
 
 function bodyOf(request: IncomingMessage, maxBytes: number, signal: AbortSignal): Promise<Uint8Array> {
@@ -67,6 +81,6 @@ function bodyOf(request: IncomingMessage, maxBytes: number, signal: AbortSignal)
       if (bytes <= maxBytes) chunks.push(chunk);
       else reject(tooLarge(maxBytes));
     });
-    request.once('end', () => resolve(Buffer.concat(chunks)));
+    request.once('end', () => resolve(Buffer.concat(chunks))).resume();
   });
 }

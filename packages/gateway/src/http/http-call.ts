@@ -18,10 +18,9 @@ import { notTaken, publicError, unauthenticated } from '../access/failures.ts';
 import { receiptKeyOf, textOf } from '../access/guard.ts';
 import { payloadOf } from '../access/payload.ts';
 import { answer, beginEvents, endEvents, sendBeat, sendEvent } from './answers.ts';
-import { jsonOf, plainJson } from './body.ts';
+import { jsonOf, plainJson, type Upload } from './body.ts';
 
-export interface HttpCall {
-  readonly request: IncomingMessage;
+export interface HttpCall extends Upload {
   readonly response: ServerResponse;
   readonly query: URLSearchParams;
   readonly user: User;
@@ -47,7 +46,7 @@ export async function serveCall(context: AccessContext, call: HttpCall): Promise
   if (once !== undefined && method.kind !== 'tell')
     throw invalid(`Only a tell runs once for each Idempotency-Key, and "${method.name}" is none.`);
   const receipt = once === undefined ? undefined : receiptKeyOf(user, once);
-  const payload = payloadOf(method, await jsonOf(request, settings.frameMaxBytes, signal), false);
+  const payload = payloadOf(method, await uploaded(context, call), false);
   const reached = await guard.actor(exposed, user, key);
   signal.throwIfAborted();
   if ((user.expiresAtMs ?? Infinity) <= context.runtime.wallMs()) throw expired();
@@ -83,34 +82,46 @@ export async function serveCall(context: AccessContext, call: HttpCall): Promise
   }
 }
 
+/** Not every server limits the time that a request may take to arrive. */
+function uploaded({ runtime, settings }: AccessContext, call: HttpCall): Promise<unknown> {
+  const { askMaxMs, frameMaxBytes } = settings;
+  const { controller } = call;
+  const late = runtime.after(askMaxMs, () => {
+    call.response.shouldKeepAlive = false;
+    controller.abort(invalid(`The body has not arrived within ${askMaxMs} ms.`));
+  });
+  return jsonOf(call, frameMaxBytes, controller.signal).finally(() => late.cancel());
+}
+
 const expired = (): ActorError => unauthenticated('The token has expired.');
 
 /** A stream ends with the token or the right of its user. Returns what ends the watch. */
 function watchStream({ runtime, settings, guard }: AccessContext, call: HttpCall, key: string): () => void {
-  const { user, exposed, controller, response } = call;
+  const { user, exposed, controller, request, response } = call;
   const timers: Timer[] = [];
-  const every = (at: number, ms: number, body: () => void): void => {
-    timers[at] = runtime.after(ms, () => {
-      every(at, ms, body);
+  const every = (ms: () => number, body: () => void, at = timers.length): void => {
+    timers[at] = runtime.after(ms(), () => {
+      every(ms, body, at);
       body();
     });
   };
-  every(0, settings.beatMs, () => sendBeat(response));
-  every(
-    1,
-    settings.recheckMs,
-    () => void guard.actor(exposed, user, key).catch((error) => controller.abort(error)),
-  );
-  const { expiresAtMs } = user;
-  if (expiresAtMs !== undefined)
-    every(2, 1_000, () => expiresAtMs <= runtime.wallMs() && controller.abort(expired()));
+  // A response that waits behind another one of its connection hears of no close.
+  const beat = (): void => (request.socket.destroyed ? controller.abort() : sendBeat(response));
+  const leftMs = (): number => (user.expiresAtMs ?? Infinity) - runtime.wallMs();
+  const recheck = (): void => {
+    if (leftMs() <= 0) controller.abort(expired());
+    else guard.actor(exposed, user, key).catch((error: unknown) => controller.abort(error));
+  };
+  every(() => settings.beatMs, beat);
+  every(() => Math.max(1, Math.min(settings.recheckMs, leftMs())), recheck);
   return () => timers.forEach((timer) => timer.cancel());
 }
 
 function keyOf({ request, query }: HttpCall): string {
   const header = request.headers['actor-key'];
+  if (query.getAll('key').length > (header === undefined ? 1 : 0))
+    throw invalid('Give the key once: in the URL, or in the header actor-key.');
   if (typeof header !== 'string') return textOf('key', query.get('key') ?? '');
-  if (query.has('key')) throw invalid('Give the key in the URL or in the header actor-key, not in both.');
   // Node reads a header as Latin-1, and curl sends what was typed, in UTF-8.
   const text = new TextDecoder('utf-8', { fatal: true });
   try {
@@ -122,6 +133,6 @@ function keyOf({ request, query }: HttpCall): string {
 
 function timeoutOf({ headers }: IncomingMessage): number {
   const timeoutMs = Number(headers['actor-timeout-ms'] ?? defaultAskMs);
-  if (timeoutMs >= 1) return timeoutMs;
+  if (timeoutMs >= 1) return Math.ceil(timeoutMs);
   throw invalid('The header actor-timeout-ms must be a number of milliseconds, at least 1.');
 }

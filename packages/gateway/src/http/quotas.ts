@@ -1,5 +1,6 @@
 // The HTTP requests that are open, by subject. Those of one subject have the limits of one session.
 
+import type { ServerResponse } from 'node:http';
 import type { ActorError } from '@actor/core';
 import { publicError } from '../access/failures.ts';
 import type { Context } from '../context.ts';
@@ -7,6 +8,7 @@ import { TokenBucket } from '../token-bucket.ts';
 
 export interface Visit {
   readonly isStream: boolean;
+  readonly response: ServerResponse;
   readonly controller: AbortController;
 }
 

@@ -5,8 +5,8 @@ import { type ActorError, isActorError } from '@actor/core';
 import type { AccessContext } from '../access/access.ts';
 import { badFrame, failureOf, publicError, unavailable } from '../access/failures.ts';
 import { textOf } from '../access/guard.ts';
-import { answer, answerFailure, statusOf } from './answers.ts';
-import { plainly } from './body.ts';
+import { answer, answerFailure, sent, statusOf } from './answers.ts';
+import { plainly, type Upload } from './body.ts';
 import { serveCall } from './http-call.ts';
 import { openApi } from './openapi.ts';
 import { Quotas } from './quotas.ts';
@@ -17,6 +17,7 @@ export interface Route {
   readonly query: string;
 }
 
+const failureReadMs = 5_000;
 const callPath = /^\/(call|stream)\/([\w-]+)\/([\w-]+)\/?$/;
 const routes =
   'POST /call/<name>/<message>, POST /stream/<name>/<message>, GET /openapi.json and a WebSocket';
@@ -25,6 +26,8 @@ export class Requests {
   readonly #context: AccessContext;
   readonly #quotas: Quotas;
   #unknown = 0;
+  /** Anybody may ask for it, so it is made once for so many exposed messages. */
+  #description = { messages: -1, json: '' };
   #state: 'serving' | 'draining' | 'stopped' = 'serving';
 
   constructor(context: AccessContext) {
@@ -37,14 +40,17 @@ export class Requests {
   }
 
   /** Never rejects. */
-  async serve(request: IncomingMessage, response: ServerResponse, route: Route): Promise<void> {
+  async serve(upload: Upload, response: ServerResponse, route: Route): Promise<void> {
+    const { request } = upload;
+    // Its client has gone while a middleware ran, and no event will tell of that.
+    if (request.socket.destroyed) return;
     const [, verb, name = '', message = ''] = callPath.exec(route.path) ?? [];
     try {
-      if (this.#state !== 'serving') response.setHeader('connection', 'close');
+      if (this.#state !== 'serving') response.shouldKeepAlive = false;
       if (this.#answerAtOnce(request, response, route)) return;
       if (verb === undefined) throw publicError('ACTOR_UNKNOWN_MESSAGE', `This gateway has ${routes}.`);
       if (request.method !== 'POST') throw badFrame('A call is a POST.');
-      await this.#call(request, response, route, { isStream: verb === 'stream', name, message });
+      await this.#call(upload, response, route, { isStream: verb === 'stream', name, message });
     } catch (error) {
       if (response.destroyed || response.writableEnded) return;
       const failure = failureOf(error, name, plainly);
@@ -52,6 +58,9 @@ export class Requests {
       if (statusOf(failure) === 500 && !isActorError(error, 'ACTOR_REMOTE'))
         this.#context.clientLog.warn({ err: error, name, message }, 'a call over HTTP has failed');
       answerFailure(response, failure);
+      // No quota counts this request any more.
+      const unread = this.#context.runtime.after(failureReadMs, () => response.destroy());
+      response.once('close', () => unread.cancel());
     }
   }
 
@@ -59,8 +68,10 @@ export class Requests {
   drain(spreadMs: number): void {
     const { runtime } = this.#context;
     this.#state = 'draining';
-    for (const { isStream, controller } of this.#quotas.visits())
+    for (const { isStream, response, controller } of this.#quotas.visits()) {
+      response.shouldKeepAlive = false;
       if (isStream) runtime.after(runtime.random() * spreadMs, () => controller.abort(stopping('unknown')));
+    }
   }
 
   end(error: ActorError, subject?: string): void {
@@ -74,7 +85,7 @@ export class Requests {
 
   /** What needs no user: a foreign origin, the question of a browser before a call, and the description. */
   #answerAtOnce({ method, headers }: IncomingMessage, response: ServerResponse, { path }: Route): boolean {
-    const { gate, exposures, settings } = this.#context;
+    const { gate } = this.#context;
     response.appendHeader('vary', 'origin');
     if (!gate.allowsOrigin(headers))
       throw publicError(
@@ -92,12 +103,21 @@ export class Requests {
       response.setHeader('access-control-max-age', '600');
       answer(response, 204);
     } else if (path === '/openapi.json' && (method === 'GET' || method === 'HEAD'))
-      answer(response, 200, JSON.stringify(openApi(exposures.messages, settings.path)));
+      answer(response, 200, this.#describe());
     return response.writableEnded;
   }
 
+  #describe(): string {
+    const { messages } = this.#context.exposures;
+    if (this.#description.messages !== messages.length) {
+      const json = JSON.stringify(openApi(messages, this.#context.settings.path));
+      this.#description = { messages: messages.length, json };
+    }
+    return this.#description.json;
+  }
+
   async #call(
-    request: IncomingMessage,
+    upload: Upload,
     response: ServerResponse,
     route: Route,
     {
@@ -114,16 +134,19 @@ export class Requests {
     const controller = new AbortController();
     response.once('close', () => response.writableEnded || controller.abort());
     this.#unknown += 1;
-    const entering = gate.authenticate(gate.credentials(request.headers), (user) => {
+    const entering = gate.authenticate(gate.credentials(upload.request.headers), (user) => {
       if (this.#state === 'stopped' || (isStream && this.#state === 'draining')) throw stopping('none');
-      return { user, leave: this.#quotas.enter(user.subject, { isStream, controller }) };
+      if (this.#state === 'draining') response.shouldKeepAlive = false;
+      return { user, leave: this.#quotas.enter(user.subject, { isStream, response, controller }) };
     });
     const { user, leave } = await entering.finally(() => (this.#unknown -= 1));
     try {
       const kinds = isStream ? ['stream'] : ['ask', 'tell'];
       const exposed = exposures.message(textOf('name', name), textOf('message', message), kinds);
       const query = new URLSearchParams(route.query);
-      await serveCall(this.#context, { request, response, query, user, exposed, controller });
+      await serveCall(this.#context, { ...upload, response, query, user, exposed, controller });
+      // Until then the answer takes memory, so it counts as an open request.
+      await sent(response, controller.signal);
     } finally {
       leave();
     }

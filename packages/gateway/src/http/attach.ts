@@ -1,0 +1,56 @@
+// Puts a gateway in front of the listeners of an HTTP server. What is not the gateway's reaches them as it did before.
+
+import type { IncomingMessage, Server, ServerResponse } from 'node:http';
+import type { Duplex } from 'node:stream';
+import { refuseUpgrade } from './sockets.ts';
+
+export type AttachableServer = Pick<Server, 'emit' | 'on' | 'off' | 'listenerCount'>;
+
+export interface Attached {
+  owns(request: IncomingMessage): boolean;
+  handle(request: IncomingMessage, response: ServerResponse): unknown;
+  upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): unknown;
+}
+
+type Upgrade = Parameters<Attached['upgrade']>;
+
+export function attach(server: AttachableServer, gateway: Attached): void {
+  // Java's HttpClient and `curl --http2` offer an upgrade to HTTP/2 with an ordinary request. Node would give it to the listener below.
+  const isOrdinary = (request: IncomingMessage): boolean =>
+    !/websocket/i.test(request.headers.upgrade ?? '') &&
+    (gateway.owns(request) || server.listenerCount('upgrade') === 1);
+  const choosing = server as { shouldUpgradeCallback?: (request: IncomingMessage) => boolean };
+  const chosen = choosing.shouldUpgradeCallback?.bind(server);
+  if (chosen !== undefined)
+    choosing.shouldUpgradeCallback = (request) => !isOrdinary(request) && chosen(request);
+
+  const emit = server.emit.bind(server) as (event: string, ...args: unknown[]) => boolean;
+  // A listener would not do: all others would get the request too, and a framework would answer it with 404.
+  const take = (event: string, ...args: unknown[]): boolean => {
+    const request = args[0] as IncomingMessage;
+    if (event === 'upgrade' && isOrdinary(request)) readAgain(server, ...(args as Upgrade));
+    else if (event === 'upgrade' && gateway.owns(request)) gateway.upgrade(...(args as Upgrade));
+    else if (event === 'request' && gateway.owns(request)) gateway.handle(request, args[1] as ServerResponse);
+    else return emit(event, ...args);
+    return true;
+  };
+  server.emit = take as Server['emit'];
+  // Without a listener, Node treats an upgrade as a request. All gateways of a server share one.
+  server.off('upgrade', refuseUntaken).on('upgrade', refuseUntaken);
+}
+
+function refuseUntaken(this: AttachableServer, _: IncomingMessage, socket: Duplex): void {
+  if (this.listenerCount('upgrade') === 1)
+    refuseUpgrade(socket, '404 Not Found', 'There is no WebSocket here.');
+}
+
+/** For Node 20, which has no `shouldUpgradeCallback`: the server gets the connection again, and the request without its offer. */
+function readAgain(server: AttachableServer, ...[request, socket, rest]: Upgrade): void {
+  const { method, url, httpVersion, rawHeaders } = request;
+  const headers = rawHeaders.flatMap((name, at) =>
+    at % 2 === 1 || /^upgrade$/i.test(name) ? [] : `${name}: ${rawHeaders[at + 1]}\r\n`,
+  );
+  const head = `${method} ${url} HTTP/${httpVersion}\r\n${headers.join('')}\r\n`;
+  socket.unshift(Buffer.concat([Buffer.from(head, 'latin1'), rest]));
+  server.emit('encrypted' in socket ? 'secureConnection' : 'connection', socket);
+}

@@ -1,0 +1,79 @@
+// The named schemas of an OpenAPI document. A schema is described where it offers JSON Schema, by the interface Standard JSON Schema; any
+// other is "any value".
+
+import type { StandardSchema } from '@actor/core';
+
+export type Json = Readonly<Record<string, unknown>>;
+type Side = 'input' | 'output';
+type Converters = Readonly<Partial<Record<Side, (options: Json) => Json>>>;
+
+const home = '#/components/schemas/';
+export const named = (name: string): Json => ({ $ref: home + name });
+
+/** How an answer has the values that JSON lacks. */
+const plainForms: Readonly<Record<string, Json | undefined>> = {
+  date: { type: 'string', format: 'date-time' },
+  bigint: { type: 'string', pattern: '^-?[0-9]+$' },
+};
+
+/** Else one such value would leave its whole schema without a description. */
+const leniently = (
+  formOf: (type: string) => Json | undefined,
+): Readonly<Record<string, Json | undefined>> => ({
+  zod: {
+    unrepresentable: 'any',
+    override: (part: { zodSchema: { _zod: { def: { type: string } } }; jsonSchema: object }) =>
+      Object.assign(part.jsonSchema, formOf(part.zodSchema._zod.def.type)),
+  },
+  valibot: {
+    errorMode: 'ignore',
+    overrideSchema: (part: { valibotSchema: { type: string } }) => formOf(part.valibotSchema.type),
+  },
+});
+
+export class Schemas {
+  readonly #texts: Map<string, string>;
+
+  constructor(given: Readonly<Record<string, Json>>) {
+    this.#texts = new Map(Object.entries(given).map(([name, schema]) => [name, JSON.stringify(schema)]));
+  }
+
+  get all(): Json {
+    return Object.fromEntries([...this.#texts].map(([name, text]) => [name, JSON.parse(text)]));
+  }
+
+  /** Adds the schema and its definitions, and returns a reference to it. Messages share a definition whose name and content are the same. */
+  add(schema: StandardSchema, side: Side, name: string): Json {
+    const described = describe(schema, side);
+    const isFree = ([at, text]: readonly [string, string]): boolean => (this.#texts.get(at) ?? text) === text;
+    const shared = ['', `${side}.`].map((prefix) => placed(described, name, prefix));
+    const entries = shared.find((all) => all.every(isFree)) ?? placed(described, name, `${name}.`);
+    for (const [at, text] of entries) this.#texts.set(at, text);
+    return named(name);
+  }
+}
+
+function describe(schema: StandardSchema, side: Side): Json {
+  const { vendor, jsonSchema } = schema['~standard'] as { vendor: string; jsonSchema?: Converters };
+  const libraryOptions = leniently((type) => (side === 'output' ? plainForms[type] : undefined))[vendor];
+  try {
+    return jsonSchema?.[side]?.({ target: 'draft-2020-12', libraryOptions }) ?? {};
+  } catch {
+    // It has a part that JSON Schema has no words for.
+    return {};
+  }
+}
+
+/** The root and the definitions as texts, by their names in the document. References follow them there. */
+function placed({ $schema: _, $defs = {}, ...root }: Json, name: string, prefix: string): [string, string][] {
+  // Libraries number the definitions that nobody has named.
+  const nameOf = (of: string): string =>
+    (/^(__schema)?\d+$/.test(of) ? `${name}.` : prefix) + of.replace(/[^\w.-]/g, '_');
+  const moved = (key: string, value: unknown): unknown => {
+    if (key !== '$ref' || typeof value !== 'string' || !value.startsWith('#')) return value;
+    const [, of, rest = ''] = /^#(?:\/\$defs\/([^/]*))?(.*)$/s.exec(value) ?? [];
+    return home + (of === undefined ? name : nameOf(of.replace(/~[01]/g, '_'))) + rest;
+  };
+  const definitions = Object.entries($defs as Json).map(([of, part]) => [nameOf(of), part] as const);
+  return [[name, root] as const, ...definitions].map(([at, part]) => [at, JSON.stringify(part, moved)]);
+}

@@ -1,0 +1,273 @@
+import { once } from 'node:events';
+import { actor, ActorError, ask, protocol } from '@actor/core';
+import { expect, test, vi } from 'vitest';
+import { z } from 'zod';
+import { gateway } from '../src/index.ts';
+import { statusOf } from '../src/http/answers.ts';
+import { ada, call, patiently, post, raw, requestText } from './http.int.ts';
+import { served } from './served.int.ts';
+
+const failed = (status: number, code: string, message?: RegExp) => [
+  status,
+  expect.objectContaining({
+    code: `ACTOR_${code}`,
+    ...(message && { message: expect.stringMatching(message) }),
+  }),
+];
+
+test('asks and tells are answered with 200, 204 or a refusal, whatever the content type says', async () => {
+  const { url, stage } = await served();
+  const asCurl = { 'content-type': 'application/x-www-form-urlencoded', subject: 'root' };
+  expect(await call(`${url}/call/room/post`, '"one"')).toEqual([204]);
+  expect(await call(`${url}/call/room/say`, '"zwei ✓"', asCurl)).toEqual([200, 2]);
+  expect(await call(`${url}/call/room/raw`)).toEqual([204]);
+  expect(await call(`${url}/call/room/echo`, 'null')).toEqual([200, null]);
+  expect(await call(`${url}/call/room/say`, '"LOUD"')).toMatchObject([
+    422,
+    { code: 'ACTOR_REFUSED', outcome: 'none', refusal: 'tooLoud', details: { atMost: 3 } },
+  ]);
+  expect(stage.lines.map(({ by, text }) => `${by}: ${text}`)).toEqual(['ada: one', 'ada: zwei ✓']);
+});
+
+test('answers are plain JSON, and tags in a payload are plain objects', async () => {
+  const { url, stage } = await served();
+  stage.raw = [
+    new Date(0),
+    5n,
+    new Set([1]),
+    new Map([['a', 1]]),
+    Uint8Array.of(1),
+    Number.NaN,
+    { $date: 1 },
+  ];
+  const plain = ['1970-01-01T00:00:00.000Z', '5', [1], [['a', 1]], 'AQ==', null, { $date: 1 }];
+  expect(await call(`${url}/call/room/raw`)).toEqual([200, plain]);
+  expect(await call(`${url}/call/room/echo`, '{"$bigint":"5"}')).toEqual([200, { $bigint: '5' }]);
+});
+
+test('what is not exposed looks like what does not exist', async () => {
+  const { url, keys } = await served();
+  const paths = [
+    ...['secret', 'none', '__proto__', 'constructor', 'toString', 'lines', 'say/x', 'sec%72et', '%', '$stop'],
+  ].map((message) => `/call/room/${message}`);
+  paths.push('', '/', '/call/__proto__/say', '/call/prices/say', '/stream/room/say', '/stream/room/secret');
+  for (const path of paths) expect(await call(url + path), path).toEqual(failed(404, 'UNKNOWN_MESSAGE'));
+  const [secret, none] = await Promise.all(
+    paths.slice(0, 2).map(async (path) => (await post(url + path)).text()),
+  );
+  expect(secret?.replace('secret', 'none')).toBe(none);
+  expect(await call(`${url}/call/room/none`, '', { authorization: '' })).toEqual(
+    failed(401, 'UNAUTHENTICATED'),
+  );
+  const got = await fetch(`${url}/call/room/history`, { headers: ada });
+  expect([got.status, got.headers.get('allow')]).toEqual([405, 'POST']);
+  expect(keys).toEqual([]);
+});
+
+test('a wrong payload is told what is wrong, and reaches no code of the program', async () => {
+  const { url, keys } = await served();
+  const wrong: [string, string | Uint8Array, RegExp][] = [
+    ['say', 'hi', /quotation marks/],
+    ['say', '5', /expected string/],
+    ['say', '', /expected string/],
+    ['say', Uint8Array.of(34, 255, 34), /UTF-8/],
+    ['history', '{}', /takes none/],
+    ['echo', '{"a":[{"__proto__":{"isAdmin":true}}]}', /__proto__/],
+    ['echo', '{"constructor":{"prototype":{}}}', /constructor/],
+    ['echo', '['.repeat(30_000) + ']'.repeat(30_000), /levels/],
+  ];
+  for (const [message, body, why] of wrong)
+    expect(await call(`${url}/call/room/${message}`, body)).toEqual(failed(400, 'PAYLOAD_INVALID', why));
+  expect(keys).toEqual([]);
+});
+
+test('an oversized body gets 413, also where its length is not announced or it never ends', async () => {
+  const { url, keys } = await served();
+  const body = JSON.stringify('x'.repeat(900_000));
+  // A client that sends all before it reads would lose the answer to a closed connection.
+  const whole = await raw(url, requestText('/call/room/say', body) + requestText('/call/room/none'));
+  expect(await whole.until(/ 404 /)).toMatch(/^HTTP\/1.1 413 /);
+  const chunk = `11000\r\n${'x'.repeat(0x11000)}\r\n`;
+  for (const [text, header] of [
+    [chunk, 'transfer-encoding: chunked'],
+    ['', 'content-length: 9000000000'],
+  ]) {
+    const { until } = await raw(url, requestText('/call/room/say', text, `${header}\r\n`));
+    expect(await until(/}/)).toMatch(/ 413 .*connection: close/is);
+  }
+  expect(keys).toEqual([]);
+});
+
+test('a body that does not arrive gives up its place', async () => {
+  const { url, web } = await served({ askMaxMs: 20 });
+  const { until } = await raw(url, requestText('/call/room/say', '"h', 'content-length: 4\r\n'));
+  expect(await until(/}/)).toMatch(/ 400 .*connection: close.*has not arrived/is);
+  expect(web.inspect()).toMatchObject({ requests: 0 });
+});
+
+test('hashes, causes and addresses stay inside', async () => {
+  const { url, stage, cluster, web, log } = await served({ sessionMaxBytes: 65_536 });
+  expect(await call(`${url}/call/room/me`)).toEqual([200, { name: 'ada' }]);
+  const bare = (code: string) => [500, { code, outcome: expect.any(String), retryable: false }];
+  expect(await call(`${url}/call/room/fail`)).toEqual(bare('ACTOR_REMOTE'));
+  const Vault = protocol('vault', { open: ask(undefined, z.literal('public')) });
+  const vault = cluster.entities(actor(Vault, { on: { open: () => 'hidden' as 'public' } })).get('v');
+  web.expose(Vault, { messages: ['open'], to: ({ key }) => (key ? JSON.parse('db password') : vault) });
+  for (const [path, status] of [['open', 500] as const, ['open?key=throws', 503] as const]) {
+    const response = await post(`${url}/call/vault/${path}`);
+    expect(response.status).toBe(status);
+    expect(await response.text()).not.toMatch(/hidden|public|password/);
+  }
+  for (const inner of [{ vault }, new Error('password'), /x/]) {
+    stage.raw = inner;
+    expect(await call(`${url}/call/room/raw`)).toEqual(bare('ACTOR_NOT_SERIALIZABLE'));
+  }
+  stage.raw = 'x'.repeat(70_000);
+  expect(await call(`${url}/call/room/raw`)).toEqual(bare('ACTOR_FRAME_TOO_LARGE'));
+  expect(log.filter(({ text }) => text.includes('over HTTP has failed')).length).toBeGreaterThanOrEqual(4);
+});
+
+test('503 promises that nothing has run', () => {
+  const statuses = (['ACTOR_MAILBOX_FULL', 'ACTOR_SEND_QUEUE_FULL', 'ACTOR_LINK_LOST'] as const).map(
+    (code) => {
+      const { outcome, retryable } = new ActorError(code, '');
+      return statusOf({ code, outcome, retryable });
+    },
+  );
+  expect(statuses).toEqual([503, 503, 502]);
+});
+
+test('the key comes from the URL or from a header, once', async () => {
+  const { url, keys } = await served();
+  const history = `${url}/call/room/history`;
+  await call(`${history}?key=a%2Fb+%C3%BC`);
+  await call(history, '', { 'actor-key': 'a%2Fb %C3%BC' });
+  await (await raw(url, requestText('/call/room/history', '', 'actor-key: a/b ü\r\n'))).until(/\[]/);
+  expect(keys).toEqual(['a/b ü', 'a/b ü', 'a/b ü']);
+  expect(await call(`${history}?key=private`)).toEqual(failed(403, 'FORBIDDEN'));
+  for (const [query, header] of [['?key=a', 'b'], ['?key=a&key=b'], ['', '%'], [`?key=${'k'.repeat(257)}`]])
+    expect(await call(history + query, '', header ? { 'actor-key': header } : {})).toEqual(
+      failed(400, 'PAYLOAD_INVALID', /key/),
+    );
+});
+
+test('a tell runs once for each idempotency key and user', async () => {
+  const { url, stage } = await served();
+  const send = (user: string, key: string, message = 'post') =>
+    call(`${url}/call/room/${message}`, `"${key}"`, {
+      authorization: `Bearer ${user}`,
+      'idempotency-key': key,
+    });
+  expect(await Promise.all([send('ada', 'a'), send('ada', 'a')])).toEqual([[204], [204]]);
+  await send('ada', 'a');
+  await send('bob', 'a');
+  await send('ada', 'b');
+  expect(stage.lines.map(({ by, text }) => `${by} ${text}`)).toEqual(['ada a', 'bob a', 'ada b']);
+  expect(await send('ada', 'c', 'say')).toEqual(failed(400, 'PAYLOAD_INVALID', /Only a tell/));
+  expect(await send('ada', '')).toEqual(failed(400, 'PAYLOAD_INVALID', /empty/));
+});
+
+test('an ask ends with its timeout, and with its client', async () => {
+  const { url, stage } = await served();
+  const wait = (key: string, ms: string) =>
+    call(`${url}/call/room/wait?key=${key}`, '9e5', { 'actor-timeout-ms': ms });
+  const { socket } = await raw(
+    url,
+    requestText('/call/room/wait', '9e5', 'actor-timeout-ms: 1e9\r\ncontent-length: 3\r\n'),
+  );
+  await vi.waitFor(() => expect(stage.signals).toHaveLength(1), patiently);
+  socket.destroy();
+  await vi.waitFor(() => expect(stage.signals[0]?.aborted).toBe(true), patiently);
+  expect(await wait('a', '20.5')).toEqual(failed(504, 'ASK_TIMEOUT'));
+  expect(await wait('b', 'soon')).toEqual(failed(400, 'PAYLOAD_INVALID', /actor-timeout-ms/));
+});
+
+test('who asks too fast gets 429, and others do not', async () => {
+  const { url } = await served({ callsPerSecond: 1 });
+  const responses = await Promise.all(Array.from({ length: 20 }, () => post(`${url}/call/room/history`)));
+  expect(new Set(responses.map(({ status }) => status))).toEqual(new Set([200, 429]));
+  expect(responses.find(({ ok }) => !ok)?.headers.get('retry-after')).toBe('1');
+  expect(await call(`${url}/call/room/history`, '', { authorization: 'Bearer bob' })).toEqual([200, []]);
+});
+
+test('an answer that nobody reads counts as an open request, until its user is ended', async () => {
+  const { url, stage, web } = await served({ openCallsMax: 1, sessionMaxBytes: 8_388_608 });
+  stage.raw = 'x'.repeat(8_000_000);
+  const { socket } = await raw(url, requestText('/call/room/raw'));
+  await once(socket, 'readable');
+  expect(await call(`${url}/call/room/history`)).toEqual(failed(429, 'SEND_QUEUE_FULL', /open already/));
+  await web.end('ada');
+  await once(socket.resume(), 'close');
+  expect(await call(`${url}/call/room/history`)).toEqual([200, []]);
+});
+
+test('unknown and expired users get 401, and all get 503 while authenticate fails', async () => {
+  const { url, keys } = await served({
+    authenticate: ({ token }) =>
+      token === 'ada'
+        ? JSON.parse('db password')
+        : token === 'old' && { subject: 'o', expiresAtMs: Date.now() - 1 },
+  });
+  for (const authorization of ['', 'Bearer old', 'Bearer eve', 'Basic ada']) {
+    const { status, headers } = await post(`${url}/call/room/history?token=ada`, '', { authorization });
+    expect([status, headers.get('www-authenticate')]).toEqual([401, 'Bearer']);
+  }
+  expect(await call(`${url}/call/room/history`)).toEqual(
+    failed(503, 'UNAUTHENTICATED', /^authenticate\(\) failed at/),
+  );
+  expect(keys).toEqual([]);
+});
+
+test('a listed origin gets CORS headers and its cookies count; a form on another port gets nothing', async () => {
+  const shop = 'https://shop.example';
+  const { url, origin: own, keys } = await served({ origins: [shop] });
+  const me = `${url}/call/room/me`;
+  const preflight = (origin: string) =>
+    fetch(me, { method: 'OPTIONS', headers: { origin, 'access-control-request-headers': 'actor-key' } });
+  const cors = {
+    'access-control-allow-origin': shop,
+    'access-control-allow-credentials': 'true',
+    vary: 'origin',
+  };
+  const allowed = await preflight(shop);
+  expect(allowed.status).toBe(204);
+  expect(Object.fromEntries(allowed.headers)).toMatchObject({
+    ...cors,
+    'access-control-allow-headers': 'actor-key',
+  });
+  const refused = await post(me, '', { origin: shop, authorization: '' });
+  expect([refused.status, Object.fromEntries(refused.headers)]).toMatchObject([401, cors]);
+  const cookie = { authorization: '', cookie: 'user=bob' };
+  for (const origin of ['http://127.0.0.1:1', 'null', `${shop}.evil.example`])
+    for (const { status, headers } of [await preflight(origin), await post(me, '', { ...cookie, origin })])
+      expect([status, headers.get('access-control-allow-origin')]).toEqual([403, null]);
+  expect(await call(me, '', cookie)).toEqual(failed(401, 'UNAUTHENTICATED'));
+  expect(keys).toEqual([]);
+  for (const origin of [shop, own])
+    expect(await call(me, '', { ...cookie, origin })).toEqual([200, { name: 'bob' }]);
+});
+
+test('a request that offers HTTP/2, as those of Java do, is served, also by the routes of the server', async () => {
+  const { url } = await served();
+  const offer = 'connection: Upgrade, HTTP2-Settings\r\nupgrade: h2c\r\nhttp2-settings: AAEAAEAA\r\n';
+  const { socket, until } = await raw(
+    url,
+    requestText('/call/room/echo', '"h', `${offer}content-length: 4\r\n`),
+  );
+  socket.write('i"');
+  expect(await until(/"hi"$/)).toMatch(/^HTTP\/1.1 200 /);
+  socket.write(requestText('x', '', offer));
+  expect(await until(/own/)).toMatch(/^HTTP\/1.1 200 /);
+});
+
+test('two gateways share a server, and one that is not open says so', async () => {
+  const { url, origin, server } = await served();
+  gateway({ path: '/staff', authenticate: () => undefined }).attach(server);
+  expect(await call(`${origin}/staff/call/room/me`)).toEqual(failed(503, 'NO_ROUTE', /not open/));
+  expect(await call(`${url}/call/room/me`)).toEqual([200, { name: 'ada' }]);
+  const { until } = await raw(
+    url,
+    'GET /other HTTP/1.1\r\nhost: a\r\nconnection: upgrade\r\nupgrade: websocket\r\n\r\n',
+  );
+  expect(await until(/here/)).toMatch(/ 404 /);
+});

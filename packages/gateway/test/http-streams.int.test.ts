@@ -1,0 +1,158 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { actor, protocol, stream } from '@actor/core';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { z } from 'zod';
+import { call, eventsOf, lastOf, patiently, post, raw, requestText } from './http.int.ts';
+import { served } from './served.int.ts';
+
+const Count = protocol('count', { to: stream(z.number(), z.object({ n: z.number(), pad: z.string() })) });
+const lines = '/stream/room/lines';
+const all = '{"after":0}';
+const error = (code: string, more?: object) => ['error', expect.objectContaining({ code, ...more })];
+
+/** With an actor that counts, and fails at a fraction. */
+async function counting(options?: Parameters<typeof served>[0], pad = '') {
+  const node = await served(options);
+  const state = { given: 0, isAllowed: true };
+  const counter = actor(Count, {
+    on: {
+      async *to(_, last) {
+        for (let n = 1; n <= last; n += 1) yield { n: (state.given = n), pad, passwordHash: 'secret' };
+        if (last % 1 > 0) throw new Error('postgres://user:password@db is away');
+      },
+    },
+  });
+  const ref = node.cluster.entities(counter).get('c');
+  node.web.expose(Count, { messages: ['to'], to: () => state.isAllowed && ref });
+  return { ...node, state, count: `${node.url}/stream/count/to` };
+}
+
+test('values come as events that have passed their schema, and the last event says how it ended', async () => {
+  const { count } = await counting({}, 'a\n\nevent: end');
+  const response = await post(count, '2');
+  expect(response.headers.get('content-type')).toBe('text/event-stream');
+  const events = [];
+  for await (const event of eventsOf(response)) events.push(event);
+  const value = (n: number) => ['message', { n, pad: 'a\n\nevent: end' }];
+  expect(events).toEqual([value(1), value(2), ['end', null]]);
+  const failure = { code: 'ACTOR_REMOTE', outcome: 'unknown', retryable: false };
+  expect(await lastOf(await post(count, '1.5'))).toEqual(['error', failure]);
+});
+
+test('what is refused before the stream opens has a status', async () => {
+  const { url } = await served({ openCallsMax: 1 });
+  expect(await call(`${url}${lines}?key=private`, all)).toMatchObject([403, {}]);
+  expect(await call(url + lines, '{}')).toMatchObject([400, { message: expect.stringContaining('after') }]);
+  const open = await post(url + lines, all);
+  expect(await call(url + lines, all)).toMatchObject([429, {}]);
+  await open.body?.cancel();
+});
+
+test('a quiet stream has comments, and ends with its reader', async () => {
+  const { url, stage, web } = await served({ beatMs: 10 });
+  const events = eventsOf(await post(url + lines, all));
+  expect((await events.next()).value).toEqual([':', undefined]);
+  await call(`${url}/call/room/say`, '"hi"');
+  for await (const [name] of events) if (name === 'message') break;
+  await vi.waitFor(
+    () => expect([stage.signals[0]?.aborted, web.inspect()['requests']]).toEqual([true, 0]),
+    patiently,
+  );
+});
+
+test('streams that wait behind each other on one connection all end with it', async () => {
+  const { url, stage, web } = await served({ beatMs: 10 });
+  const { socket } = await raw(url, requestText(lines, all).repeat(3));
+  await vi.waitFor(() => expect(stage.signals).toHaveLength(3), patiently);
+  socket.destroy();
+  await vi.waitFor(() => expect(web.inspect()).toMatchObject({ requests: 0 }), patiently);
+});
+
+test('a client that has gone while a middleware ran opens nothing', async () => {
+  const { web, keys } = await served();
+  const server = createServer().listen(0, '127.0.0.1');
+  onTestFinished(() => void server.close());
+  await once(server, 'listening');
+  const arriving = once(server, 'request');
+  const { socket } = await raw(`http://a:${(server.address() as AddressInfo).port}`, requestText(lines, all));
+  const [request, response] = await arriving;
+  socket.destroy();
+  await once(response, 'close');
+  expect(await web.handle(request, response)).toBe(true);
+  expect(keys).toEqual([]);
+});
+
+test('a stalled reader pauses the actor, and then gets every value', async () => {
+  const { count, state, server } = await counting({}, 'x'.repeat(20_000));
+  const connected = once(server, 'connection');
+  const response = await post(count, '1000');
+  const [socket] = await connected;
+  await vi.waitFor(() => expect(socket.writableLength).toBeGreaterThan(0), patiently);
+  for (let turns = 0; turns < 20; turns += 1) await call(count, '"another turn of the server"');
+  expect(socket.writableLength).toBeLessThan(102_400);
+  expect(state.given).toBeLessThan(1_000);
+  const got = [];
+  for await (const [, value] of eventsOf(response)) got.push((value as { n: number } | null)?.n);
+  expect(got).toEqual([...Array.from({ length: 1_000 }, (_, at) => at + 1), undefined]);
+});
+
+test('a stalled reader who loses the right is cut', async () => {
+  const { url, state, server, web } = await counting({ recheckMs: 10 }, 'x'.repeat(20_000));
+  const connected = once(server, 'connection');
+  await raw(url, requestText('/stream/count/to', '1e9'));
+  const [socket] = await connected;
+  await vi.waitFor(() => expect(socket.writableLength).toBeGreaterThan(0), patiently);
+  state.isAllowed = false;
+  await once(socket, 'close');
+  expect(web.inspect()).toMatchObject({ requests: 0 });
+});
+
+test('a stream ends with the right of its user', async () => {
+  const { count, state } = await counting({ recheckMs: 10 });
+  const response = await post(count, '1e9');
+  state.isAllowed = false;
+  expect(await lastOf(response)).toEqual(error('ACTOR_FORBIDDEN'));
+});
+
+test('a stream ends with the token of its user', async () => {
+  const { url } = await served({ authenticate: () => ({ subject: 'ada', expiresAtMs: Date.now() + 300 }) });
+  // On a busy machine the token may expire before the stream opens.
+  const last = await vi.waitUntil(async () => lastOf(await post(url + lines, all)), patiently);
+  expect(last).toEqual(error('ACTOR_UNAUTHENTICATED', { message: 'The token has expired.' }));
+});
+
+test('end() ends the streams and asks of one user', async () => {
+  const { url, web, stage } = await served();
+  const [ofAda, ofBob] = [
+    await post(url + lines, all),
+    await post(url + lines, all, { authorization: 'Bearer bob' }),
+  ];
+  const asking = call(`${url}/call/room/wait?key=other`, '9e5', { 'actor-timeout-ms': '60000' });
+  await vi.waitFor(() => expect(stage.signals).toHaveLength(3), patiently);
+  await web.end('ada');
+  expect(await lastOf(ofAda)).toEqual(error('ACTOR_UNAUTHENTICATED'));
+  expect(await asking).toMatchObject([401, { outcome: 'unknown' }]);
+  await call(`${url}/call/room/say`, '"still here"');
+  expect((await eventsOf(ofBob).next()).value).toMatchObject(['message', { text: 'still here' }]);
+});
+
+test('a drain sends streams away, answers calls, and closes their connections', async () => {
+  const { url, web, stage, cluster } = await served();
+  const gate = new AbortController();
+  stage.pause = async () => void (await once(gate.signal, 'abort'));
+  const reading = await post(url + lines, all);
+  const asking = post(`${url}/call/room/wait?key=other`, '7', { 'actor-timeout-ms': '60000' });
+  await vi.waitFor(() => expect(stage.signals).toHaveLength(2), patiently);
+  web.drain({ drainMs: 20 });
+  expect(await lastOf(reading)).toEqual(error('ACTOR_NO_ROUTE', { retryable: true }));
+  expect(await call(url + lines, all)).toMatchObject([503, { outcome: 'none' }]);
+  const late = await post(`${url}/call/room/say`, '"hi"');
+  const stopping = cluster.stop({ deadlineMs: 100_000 });
+  gate.abort();
+  for (const { status, headers } of [late, await asking, reading])
+    expect([status, headers.get('connection')]).toEqual([200, 'close']);
+  await stopping;
+  expect(await call(`${url}/call/room/me`)).toMatchObject([503, { outcome: 'none' }]);
+});

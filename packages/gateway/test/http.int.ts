@@ -1,0 +1,53 @@
+// Calls over HTTP, as programs make them that know nothing of this project.
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { onTestFinished } from 'vitest';
+
+export const patiently = { timeout: 30_000, interval: 10 };
+export const ada = { authorization: 'Bearer ada' };
+
+export const post = (url: string, body?: string | Uint8Array, headers: object = {}): Promise<Response> =>
+  fetch(url, { method: 'POST', body: body ?? null, headers: { ...ada, ...headers } });
+
+/** The status, and the JSON where there is some. */
+export async function call(...request: Parameters<typeof post>): Promise<[number, unknown?]> {
+  const response = await post(...request);
+  const text = await response.text();
+  return text === '' ? [response.status] : [response.status, JSON.parse(text)];
+}
+
+/** Each as its name and data. A comment has the name `:`. */
+export async function* eventsOf(response: Response): AsyncGenerator<[string, unknown]> {
+  let rest = '';
+  for await (const text of response.body!.pipeThrough(new TextDecoderStream())) {
+    const blocks = (rest + text).split('\n\n');
+    rest = blocks.pop()!;
+    for (const block of blocks) {
+      const [, name = 'message', data] = /^(?:event: (.*)\n)?data: (.*)$/.exec(block) ?? [];
+      yield data === undefined ? [block, undefined] : [name, JSON.parse(data)];
+    }
+  }
+}
+
+export async function lastOf(response: Response): Promise<[string, unknown] | undefined> {
+  let last;
+  for await (const event of eventsOf(response)) last = event;
+  return last;
+}
+
+export const requestText = (path: string, body = '', more = `content-length: ${body.length}\r\n`): string =>
+  `POST /actors${path} HTTP/1.1\r\nhost: here\r\nauthorization: Bearer ada\r\n${more}\r\n${body}`;
+
+/** A connection that reads nothing until it is told to. */
+export async function raw(url: string, text: string) {
+  const socket = connect(Number(new URL(url).port), '127.0.0.1').on('error', () => {});
+  onTestFinished(() => void socket.destroy());
+  await once(socket, 'connect');
+  socket.write(text);
+  const until = (wanted: RegExp) =>
+    new Promise<string>((resolve) => {
+      let heard = '';
+      socket.on('data', (data: Buffer) => wanted.test((heard += data.toString())) && resolve(heard));
+    });
+  return { socket, until };
+}
