@@ -19,7 +19,10 @@ const thirdParty: Readonly<Record<string, readonly string[]>> = {
   '@actor/storage-lmdb': ['lmdb'],
 };
 /** What the program has anyway, and shares with the package. */
-const peers: Readonly<Record<string, readonly string[]>> = { '@actor/otel': ['@opentelemetry/api'] };
+const peers: Readonly<Record<string, readonly string[]>> = {
+  '@actor/client': ['react'],
+  '@actor/otel': ['@opentelemetry/api'],
+};
 
 /** What a package ships beside its sources. */
 const extras: Readonly<Record<string, readonly string[]>> = { '@actor/ops': ['monitoring'] };

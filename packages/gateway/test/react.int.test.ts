@@ -1,0 +1,177 @@
+// The hooks of @actor/client/react, with React's own renderers and a real gateway.
+import { type Live, useStatus, useStream, useTopic } from '@actor/client/react';
+import { Window } from 'happy-dom';
+import { Activity, createElement as h, type ReactNode, StrictMode } from 'react';
+import { createRoot, hydrateRoot, type Root } from 'react-dom/client';
+import { renderToString } from 'react-dom/server';
+import { afterAll, beforeAll, expect, expectTypeOf, onTestFinished, test, vi } from 'vitest';
+import { WebSocket } from 'ws';
+import { patiently } from './http.int.ts';
+import { type Line, prices, type Room } from './room.ts';
+import { served } from './served.int.ts';
+
+const window = new Window();
+beforeAll(() => void vi.stubGlobal('window', window));
+afterAll(async () => {
+  // What React has scheduled still reads `window`.
+  await window.happyDOM.close();
+  await new Promise(setImmediate);
+  vi.unstubAllGlobals();
+});
+
+const strict = (node: ReactNode) => h(StrictMode, null, node);
+const texts = { initial: [] as string[], reduce: (all: string[], { text }: Line) => [...all, text] };
+
+async function page() {
+  const node = await served();
+  const sockets: WebSocket[] = [];
+  class Counted extends WebSocket {
+    constructor(url: string, protocol: string) {
+      super(url, protocol);
+      sockets.push(this);
+    }
+  }
+  const client = node.client({ WebSocket: Counted });
+  const room = (key: string) => client.ref<typeof Room>('room', key);
+  const element = window.document.createElement('div');
+  let root: Root | undefined;
+  onTestFinished(() => root?.unmount());
+  const renders: string[] = [];
+  const shown = (text: string) => (renders.push(text), text);
+  const Lines = ({ id, after = 0 }: { id?: string; after?: number }) => {
+    const open = id !== undefined && (() => room(id).stream.lines({ after }));
+    const { status, value, error } = useStream(open, [id, after], texts);
+    expectTypeOf(value).toEqualTypeOf<string[]>();
+    return shown(`${id}@${after} ${status} ${value.join()}${(error as { code?: string })?.code ?? ''}`);
+  };
+  return {
+    ...{ ...node, client, sockets, room, element, renders, shown, Lines },
+    render: (what: ReactNode) => (root ??= createRoot(element as never)).render(strict(what)),
+    shows: (text: string) => vi.waitFor(() => expect(element.textContent).toBe(text), patiently),
+  };
+}
+
+test('in StrictMode there is one socket, the actor sees one reader, and a list has each value once', async () => {
+  const { render, shows, Lines, room, sockets, stage, keys } = await page();
+  await room('other').ask.say('a');
+  render(h(Lines, { id: 'lobby' }));
+  await shows('lobby@0 live a');
+  render(h(Lines, { id: 'lobby' }));
+  await room('other').ask.say('b');
+  await room('lobby').ask.say('c');
+  await shows('lobby@0 live a,b,c');
+  expect([sockets.length, stage.signals.length, keys.filter((key) => key === 'lobby').length]).toEqual([
+    1, 1, 2,
+  ]);
+  render(null);
+  await vi.waitFor(() => expect(stage.signals[0]?.aborted).toBe(true), patiently);
+});
+
+test('no render has the values or the error of earlier arguments', async () => {
+  const { render, shows, Lines, room, renders } = await page();
+  for (const text of 'ab') await room('x').ask.say(text);
+  const steps = [
+    [{ id: 'x' }, 'x@0 live a,b'],
+    [{ id: 'x', after: 1 }, 'x@1 live b'],
+    [{ id: 'private' }, 'private@0 failed ACTOR_FORBIDDEN'],
+    [{ id: 'x' }, 'x@0 live a,b'],
+    [{}, 'undefined@0 idle '],
+  ] as const;
+  for (const [props, text] of steps) {
+    render(h(Lines, props));
+    await shows(text);
+  }
+  const allowed = [
+    ...steps.map(([, text]) => text),
+    'x@0 live a',
+    'x@0 pending ',
+    'x@1 pending ',
+    'private@0 pending ',
+  ];
+  expect(allowed).toEqual(expect.arrayContaining(renders));
+  expect(renders[renders.lastIndexOf('private@0 failed ACTOR_FORBIDDEN') + 1]).toBe('x@0 pending ');
+});
+
+test('a component that is hidden leaves its stream, and has no value twice when it is shown again', async () => {
+  const { render, shows, Lines, room, stage } = await page();
+  const show = (mode: 'visible' | 'hidden') => render(h(Activity, { mode, children: h(Lines, { id: 'x' }) }));
+  await room('x').ask.say('a');
+  show('visible');
+  await shows('x@0 live a');
+  show('hidden');
+  await vi.waitFor(() => expect(stage.signals[0]?.aborted).toBe(true), patiently);
+  await room('x').ask.say('b');
+  show('visible');
+  await shows('x@0 live a,b');
+});
+
+test('the last value stays after an error and after the end, and restart() opens the stream again', async () => {
+  const { render, shows } = await page();
+  let opened = 0;
+  let live: Live<number | undefined> | undefined;
+  async function* numbers(last: number) {
+    yield* [0, last];
+    if (last === 2) throw new Error('broke');
+  }
+  const open = () => {
+    if (++opened === 1) throw new Error('did not open');
+    return numbers(opened);
+  };
+  render(h(() => ((live = useStream(open, [])), `${live.status} ${live.value} ${String(live.error)}`)));
+  for (const text of ['failed undefined Error: did not open', 'failed 2 Error: broke', 'ended 3 undefined']) {
+    await shows(text);
+    live?.restart();
+  }
+});
+
+test('a reducer that throws ends the stream with its error', async () => {
+  const { render, shows, room, stage } = await page();
+  await room('x').ask.say('no JSON');
+  const reducer = { initial: 0, reduce: (_: number, { text }: Line) => JSON.parse(text) as number };
+  render(h(() => (useStream(() => room('x').stream.lines({ after: 0 }), [], reducer).error as Error)?.name));
+  await shows('SyntaxError');
+  await vi.waitFor(() => expect(stage.signals[0]?.aborted).toBe(true), patiently);
+});
+
+test('a topic gives its last value, tells the latest listener of each once, and follows its name', async () => {
+  const { render, shows, client, cluster, shown, renders, room } = await page();
+  const heard: string[] = [];
+  const Price = ({ name, label }: { name: string; label: string }) => {
+    const { status, value } = useTopic<typeof prices>(client, name, ({ cents }) => heard.push(label + cents));
+    expectTypeOf(value?.cents).toEqualTypeOf<number | undefined>();
+    return shown(`${label} ${status} ${value?.cents} ${useStatus(client)}`);
+  };
+  render(h(Price, { name: 'prices', label: 'a' }));
+  await shows('a pending undefined open');
+  // Calls begin in their order, so the subscription stands.
+  await room('x').ask.history();
+  for (const cents of [1, 2]) cluster.publish(prices, { cents });
+  await shows('a live 2 open');
+  render(h(Price, { name: 'prices', label: 'b' }));
+  await shows('b live 2 open');
+  await room('x').ask.history();
+  cluster.publish(prices, { cents: 3 });
+  await shows('b live 3 open');
+  expect(heard).toEqual(['a1', 'a2', 'b3']);
+  render(h(Price, { name: 'prices/private', label: 'c' }));
+  await shows('c failed undefined open');
+  expect(renders).not.toContain('c live 3 open');
+  await client.close();
+  await shows('c failed undefined closed');
+});
+
+test('a server opens no socket, and hydration matches though the client is connected by then', async () => {
+  const { shows, client, Lines, room, element, sockets } = await page();
+  const Rest = () => ` ${useTopic(client, 'prices').status} ${useStatus(client)}`;
+  const app = strict(h('p', null, h(Lines, { id: 'x' }), h(Rest)));
+  element.innerHTML = renderToString(app);
+  await shows('x@0 pending  pending idle');
+  await new Promise(setImmediate);
+  expect([sockets.length, client.status]).toEqual([0, 'idle']);
+  await room('x').ask.say('a');
+  const onRecoverableError = vi.fn();
+  const root = hydrateRoot(element as never, app, { onRecoverableError });
+  onTestFinished(() => root.unmount());
+  await shows('x@0 live a pending open');
+  expect(onRecoverableError).not.toHaveBeenCalled();
+});
