@@ -104,7 +104,7 @@ describe.each(Object.entries(frameworks))('%s', (_, make) => {
 });
 
 test('a body that a middleware has read as a form is refused with the cause', async () => {
-  const { url } = await inside(frameworks.Express, 'handle');
+  const { url } = await inside((web) => frameworks.Express(web), 'handle');
   const form = { 'content-type': 'application/x-www-form-urlencoded' };
   const why = { message: expect.stringContaining('application/json') };
   expect(await call(`${url}/call/room/echo`, '{"a":1}', form)).toMatchObject([400, why]);
