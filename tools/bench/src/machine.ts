@@ -15,7 +15,7 @@ export const load = (): string => loadavg()[0]?.toFixed(1) ?? 'unknown';
 
 export function machine(): string {
   const [first] = cpus();
-  const names = ['nact', 'comedy', 'moleculer', 'msgpackr', 'lmdb', 'classic-level'];
+  const names = ['nact', 'comedy', 'moleculer', 'msgpackr', 'lmdb', 'classic-level', 'ws', 'socket.io'];
   const gib = (totalmem() / 2 ** 30).toFixed(0);
   return [
     `Machine: ${cpus().length} × ${first?.model.trim() ?? 'unknown processor'}, ${gib} GiB, ${type()} ${release()}.`,

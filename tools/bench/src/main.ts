@@ -13,6 +13,7 @@ import { storage } from './storage/section.ts';
 import { table } from './table.ts';
 import { threads } from './threads/section.ts';
 import { run, type Pace } from './tournament.ts';
+import { web } from './web/section.ts';
 
 const sections: Readonly<Record<string, readonly Section[]>> = {
   local: [local],
@@ -22,11 +23,12 @@ const sections: Readonly<Record<string, readonly Section[]>> = {
   cluster: [cluster],
   postgres: [postgres],
   threads: [threads],
-  all: [local, remote, raft, raftInOneProcess, storage, cluster, postgres, threads],
+  web: [web],
+  all: [local, remote, raft, raftInOneProcess, storage, cluster, postgres, threads, web],
 };
 
 const usage =
-  'Usage: pnpm bench [local|remote|raft|storage|cluster|postgres|threads|all] [--quick] [--only <workload>] [--column <name>]… [--rounds <n>] [--against <folder>] [--profile <folder>]';
+  'Usage: pnpm bench [local|remote|raft|storage|cluster|postgres|threads|web|all] [--quick] [--only <workload>] [--column <name>]… [--rounds <n>] [--against <folder>] [--profile <folder>]';
 
 function told() {
   try {

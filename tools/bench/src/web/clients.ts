@@ -1,0 +1,36 @@
+// The entry point of the process that has all the clients of one server.
+import { serve } from '../child.ts';
+import { contenderOf } from './contenders.ts';
+
+export type ClientsRequest =
+  | { readonly kind: 'join'; readonly contender: string; readonly url: string; readonly count: number }
+  /** Answered when each client has heard so many prices. */
+  | { readonly kind: 'hear'; readonly prices: number }
+  | { readonly kind: 'leave' | 'stop' };
+
+/** So many connect at once: fewer than a server's backlog. */
+const atOnce = 100;
+const closers: (() => unknown)[] = [];
+let heard = 0;
+let check = (): void => {};
+
+function hear(): void {
+  heard += 1;
+  check();
+}
+
+serve<ClientsRequest, null>(async (request) => {
+  if (request.kind === 'join') {
+    const contender = contenderOf(request.contender);
+    while (closers.length < request.count) {
+      const users = Array.from({ length: atOnce }, (_, at) => `user-${closers.length + at}`);
+      closers.push(...(await Promise.all(users.map((user) => contender.join(request.url, user, hear)))));
+    }
+  } else if (request.kind === 'hear')
+    await new Promise<void>((resolve) => {
+      check = () => void (heard >= request.prices * closers.length && resolve());
+      check();
+    });
+  else await Promise.all(closers.splice(0).map(async (close) => close()));
+  return null;
+});

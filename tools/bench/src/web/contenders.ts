@@ -1,0 +1,13 @@
+// The contenders by their names, for the processes of the server and of the clients.
+import type { Contender } from './contender.ts';
+import { floor } from './floor.ts';
+import { ours } from './ours.ts';
+import { socketIo } from './socket-io.ts';
+
+const contenders: Readonly<Record<string, Contender>> = { ours, floor, 'socket.io': socketIo };
+
+export function contenderOf(name: string): Contender {
+  const contender = contenders[name];
+  if (contender === undefined) throw new Error(`Unknown: ${name}.`);
+  return contender;
+}

@@ -1,0 +1,52 @@
+// The entry point of a contender's process in the section of web clients: the server, which starts a process for its clients.
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { setTimeout as pause } from 'node:timers/promises';
+import { Child } from '../child.ts';
+import { contest } from '../contestant.ts';
+import { memoryBytes } from '../memory.ts';
+import { repeat, type Round } from '../workload.ts';
+import type { ClientsRequest } from './clients.ts';
+import { contenderOf } from './contenders.ts';
+
+const count = 2_000;
+/** For what follows the last frame, such as the close of a socket. */
+const settleMs = 300;
+
+contest(async ({ contender, workload }) => {
+  const server = createServer();
+  const serving = await contenderOf(contender).serve(server);
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const url = `ws://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const clients = new Child<ClientsRequest, null>(new URL('clients.js', import.meta.url));
+  const join = (): Promise<null> => clients.ask({ kind: 'join', contender, url, count });
+
+  const idle: Round = async () => {
+    const before = memoryBytes();
+    await join();
+    await pause(settleMs);
+    const bytesEach = (memoryBytes() - before) / count;
+    if (serving.clients() !== count) throw new Error(`There are ${serving.clients()} clients.`);
+    await clients.ask({ kind: 'leave' });
+    do await pause(settleMs);
+    while (serving.clients() > 0);
+    return { bytesEach };
+  };
+
+  // The next price leaves when all have heard the last one, so that no server can skip one, or write two at once.
+  let prices = 0;
+  const broadcast: Round = async (roundMs) => {
+    const [pricesBefore, usedBefore] = [prices, process.cpuUsage()];
+    await repeat(roundMs, async () => {
+      serving.publish({ cents: (prices += 1), name: 'a share of some company' });
+      await clients.ask({ kind: 'hear', prices });
+      return 1;
+    });
+    const { user, system } = process.cpuUsage(usedBefore);
+    return { processorUs: (user + system) / (prices - pricesBefore) };
+  };
+
+  if (workload === 'broadcast') await join();
+  return { round: workload === 'idle' ? idle : broadcast, stop: () => clients.kill() };
+});
