@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import type { Entry } from './workload.ts';
 
 /** Where the program is: a folder for temporary files may be in memory, where a sync costs nothing. */
-const cache = fileURLToPath(new URL('../node_modules/.cache/', import.meta.url));
+export const cache = fileURLToPath(new URL('../node_modules/.cache/', import.meta.url));
 
 /** Gives the entry a folder of its own for as long as it works. */
 export async function onDisk(enter: (dir: string) => Promise<Entry>): Promise<Entry> {

@@ -58,6 +58,8 @@ const comparisons: readonly (readonly [string, string, readonly string[]])[] = [
   ['remote', 'askHundred', ['comedy', 'moleculer']],
   ['storage', 'dozens', ['lmdb', 'classic-level']],
   ['threads', 'askThousand', ['piscina']],
+  ['web', 'idle', ['floor', 'socket.io']],
+  ['web', 'broadcast', ['floor', 'socket.io']],
   ...(hasEtcd ? ([['raft', 'writeHundred', ['etcd']]] as const) : []),
 ];
 
@@ -87,6 +89,26 @@ test(
     const rows = printed.split('\n').filter((line) => line.includes(' / '));
     expect(rows).toHaveLength(3);
     for (const row of rows) expect(row).toMatch(/\| +\d+ \/ \d+ \/ [\d,]+( \| +[\d.,]+){4} \|/);
+  },
+  timeoutMs,
+);
+
+test(
+  'a rolling restart loses and repeats no message of its clients',
+  () => {
+    const few = [
+      '--clients',
+      '20',
+      '--rooms',
+      '5',
+      '--every-ms',
+      '500',
+      '--calm-ms',
+      '500',
+      '--drain-ms',
+      '1000',
+    ];
+    expect(run(process.execPath, 'dist/rolling/main.js', ...few)).toMatch(/Acknowledged: [1-9]/);
   },
   timeoutMs,
 );

@@ -1,0 +1,137 @@
+// Restarts three nodes one after the other while clients use them through a load balancer, and prints what the clients saw. The exit code is 1
+// when a message was lost or repeated, or a stream has failed. How long things take is printed, never judged.
+import { mkdir, mkdtemp, rm } from 'node:fs/promises';
+import { setTimeout as pause } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { Child } from '../child.ts';
+import { load, machine } from '../machine.ts';
+import { cache } from '../on-disk.ts';
+import type { BalancerRequest } from './balancer.ts';
+import { Nodes } from './nodes.ts';
+import { type Histories, type Phase, phaseTable, verdict } from './report.ts';
+import { User } from './user.ts';
+
+const text = { type: 'string' } as const;
+const flag = { type: 'boolean' } as const;
+const options = {
+  clients: text,
+  rooms: text,
+  /** Each client sends one message in this time. */
+  'every-ms': text,
+  /** Of each phase without a restart, and between two restarts. */
+  'calm-ms': text,
+  'drain-ms': text,
+  'streams-max': text,
+  /** Of the balancer and the nodes. */
+  backlog: text,
+  /** SIGKILL in the place of SIGTERM. */
+  kill: flag,
+  /** The logs and data of the nodes stay. */
+  keep: flag,
+};
+
+function refuse(why: string): never {
+  const all = Object.entries(options).map(([name, option]) => `[--${name}${option === text ? ' <n>' : ''}]`);
+  console.error(`${why}\nUsage: pnpm rolling ${all.join(' ')}`);
+  return process.exit(2);
+}
+
+function told() {
+  try {
+    return parseArgs({ options }).values;
+  } catch (error) {
+    return refuse((error as Error).message);
+  }
+}
+
+const values = told();
+function numberOf(name: keyof typeof options): number | undefined {
+  const value = values[name];
+  if (value === undefined) return undefined;
+  return /^[1-9]\d*$/.test(String(value)) ? Number(value) : refuse(`--${name} takes a whole number above 0.`);
+}
+const [clients, rooms] = [numberOf('clients') ?? 500, numberOf('rooms') ?? 100];
+const [everyMs, calmMs] = [numberOf('every-ms') ?? 5_000, numberOf('calm-ms') ?? 5_000];
+const settings = {
+  streamsMax: numberOf('streams-max'),
+  backlog: numberOf('backlog'),
+  drainMs: numberOf('drain-ms'),
+};
+const patienceMs = 30_000;
+
+const phases: Phase[] = [];
+function begin(name: string): void {
+  console.error(`… ${name}`);
+  phases.push({ name, startMs: performance.now(), ...nodes.times() });
+}
+
+async function until(isDone: () => boolean): Promise<void> {
+  for (const endMs = performance.now() + patienceMs; !isDone() && performance.now() < endMs;)
+    await pause(100);
+}
+
+/** At a steady rate, whether answers come or not, as people do. Returns what ends it. */
+function sendFor(users: readonly User[]): () => Promise<unknown> {
+  const startMs = performance.now();
+  const sending: Promise<void>[] = [];
+  const timer = setInterval(() => {
+    for (let at = sending.length; at < ((performance.now() - startMs) / everyMs) * clients; at += 1) {
+      const isAsk = (Math.floor(at / clients) + (at % clients)) % 2 === 0;
+      sending.push((users[at % clients] as User).send(isAsk ? 'ask' : 'reliable tell'));
+    }
+  }, 10);
+  return () => (clearInterval(timer), Promise.all(sending));
+}
+
+async function historiesOf(users: readonly User[]): Promise<Histories> {
+  const read = async ({ key, room }: User): Promise<[string, string[]]> => {
+    const lines = await room.ask.history(undefined, { timeoutMs: patienceMs });
+    return [key, lines.map(({ id }) => id)];
+  };
+  return new Map(await Promise.all(users.slice(0, rooms).map(read)));
+}
+
+async function roll(url: string): Promise<boolean> {
+  begin('all connect');
+  const users = Array.from({ length: clients }, (_, at) => new User(url, `user-${at}`, `room-${at % rooms}`));
+  await until(() => users.every(({ client }) => client.status === 'open'));
+  const endSending = sendFor(users);
+  await pause(calmMs);
+  begin('calm');
+  await pause(calmMs);
+  for (const self of nodes.webPorts.keys()) {
+    begin(`restart ${self + 1}`);
+    await nodes.stop(self, values.kill === true ? 'SIGKILL' : 'SIGTERM');
+    await nodes.start(self);
+    await pause(calmMs);
+  }
+  await endSending();
+  begin('checking');
+  console.log(`\n${phaseTable(phases, users)}\n`);
+  const histories = await historiesOf(users);
+  const hasAll = ({ key, lines }: User): boolean => lines.length >= (histories.get(key)?.length ?? 0);
+  await until(() => users.every((user) => user.streamFailure !== undefined || hasAll(user)));
+  const { text: said, isRight } = verdict(users, histories);
+  console.log(said);
+  await Promise.all(users.map(({ client }) => client.close()));
+  return isRight;
+}
+
+console.log(machine());
+console.log(`${clients} clients in ${rooms} rooms; each sends a message every ${everyMs} ms.`);
+const loadBefore = load();
+await mkdir(cache, { recursive: true });
+const dir = await mkdtemp(`${cache}rolling-`);
+const nodes = await Nodes.of({ ...settings, dir });
+setInterval(() => nodes.times(), 500).unref();
+const balancer = new Child<BalancerRequest, number>(new URL('balancer.js', import.meta.url));
+try {
+  await Promise.all(nodes.webPorts.map((_, self) => nodes.start(self)));
+  const port = await balancer.ask({ kind: 'start', ports: nodes.webPorts, backlog: settings.backlog });
+  process.exitCode = (await roll(`ws://127.0.0.1:${port}/actors`)) ? 0 : 1;
+} finally {
+  await Promise.all([balancer.kill(), ...nodes.webPorts.map((_, self) => nodes.stop(self, 'SIGKILL'))]);
+}
+if (values.keep === true) console.log(`The logs of the nodes are in ${dir}.`);
+else await rm(dir, { recursive: true });
+console.log(`Load of the machine: ${loadBefore} at the start, ${load()} at the end.`);

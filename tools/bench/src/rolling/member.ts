@@ -1,0 +1,41 @@
+// The entry point of a node in the rolling restart: a program as users write it, which SIGTERM ends.
+import { createServer } from 'node:http';
+import { ClusterManager, replicatedState } from '@actor/cluster';
+import { gateway } from '@actor/gateway';
+import { stopOnSignal } from '@actor/ops';
+import { fileStorage, raft } from '@actor/raft';
+import { tcp } from '@actor/transport-tcp';
+import { Room, roomOf } from './room.ts';
+
+export interface MemberOptions {
+  readonly self: number;
+  /** Of all nodes, for each other. */
+  readonly ports: readonly number[];
+  readonly webPort: number;
+  readonly dir: string;
+  readonly streamsMax: number | undefined;
+  readonly backlog: number | undefined;
+  readonly drainMs: number | undefined;
+}
+
+const { self, ports, webPort, dir, streamsMax, backlog, drainMs } = JSON.parse(
+  process.argv[2] ?? '',
+) as MemberOptions;
+const cluster = new ClusterManager({
+  ...{ clusterName: 'bench', nodeName: String(self), port: ports[self] },
+  transport: tcp({ insecure: true }),
+  joinAddresses: ports.map((port) => `127.0.0.1:${port}`),
+  consensus: raft({ storage: fileStorage({ dir }) }),
+});
+const rooms = cluster.entities(roomOf(streamsMax), { store: replicatedState() });
+const server = createServer((_, response) => response.writeHead(cluster.health().ready ? 200 : 503).end());
+const web = gateway({ authenticate: ({ token }) => token !== undefined && { subject: token } });
+web
+  .expose(Room, { messages: ['say', 'post', 'history', 'lines'], to: ({ key }) => rooms.get(key) })
+  .attach(server);
+stopOnSignal(cluster, { servers: [server], drainMs });
+// Without its parent there is nobody to work for.
+process.on('disconnect', () => process.exit()).channel?.unref();
+await cluster.start();
+await cluster.open(web);
+server.listen({ port: webPort, host: '127.0.0.1', backlog });

@@ -1,0 +1,77 @@
+// The three processes of the rolling restart. Each writes its log beside its data.
+import { type ChildProcess, fork } from 'node:child_process';
+import { once } from 'node:events';
+import { closeSync, openSync, readFileSync } from 'node:fs';
+import { setTimeout as pause } from 'node:timers/promises';
+import { freePorts, members } from '../raft/cluster.ts';
+import type { MemberOptions } from './member.ts';
+import { isReady } from './ready.ts';
+
+type NodesOptions = Omit<MemberOptions, 'self' | 'ports' | 'webPort'>;
+
+/** How long main threads have run, and how long they could have run and had no processor. */
+export interface ProcessorTimes {
+  readonly ranMs: number;
+  readonly waitedMs: number;
+}
+
+const readyMs = 60_000;
+const lookMs = 100;
+
+export class Nodes {
+  readonly webPorts: readonly number[];
+  readonly #ports: readonly number[];
+  readonly #options: NodesOptions;
+  readonly #processes: ChildProcess[] = [];
+  readonly #times = new Map<ChildProcess, ProcessorTimes>();
+
+  private constructor(options: NodesOptions, ports: readonly number[]) {
+    this.#options = options;
+    this.#ports = ports.slice(0, members);
+    this.webPorts = ports.slice(members);
+  }
+
+  static async of(options: NodesOptions): Promise<Nodes> {
+    return new Nodes(options, await freePorts(2 * members));
+  }
+
+  /** Of all nodes so far; of one that has ended, up to the last call before that. Only Linux tells. */
+  times(): ProcessorTimes {
+    for (const child of this.#processes) {
+      try {
+        const [ran = 0, waited = 0] = readFileSync(`/proc/${child.pid}/schedstat`, 'utf8')
+          .split(' ')
+          .map(Number);
+        this.#times.set(child, { ranMs: ran / 1e6, waitedMs: waited / 1e6 });
+      } catch {
+        // It has ended.
+      }
+    }
+    const sum = (key: keyof ProcessorTimes): number =>
+      [...this.#times.values()].reduce((all, one) => all + one[key], 0);
+    return { ranMs: sum('ranMs'), waitedMs: sum('waitedMs') };
+  }
+
+  /** Resolves when the node is ready. */
+  async start(self: number): Promise<void> {
+    const dir = `${this.#options.dir}/${self}`;
+    const webPort = this.webPorts[self] ?? 0;
+    const options: MemberOptions = { ...this.#options, self, ports: this.#ports, webPort, dir };
+    const log = openSync(`${dir}.log`, 'a');
+    const module = new URL('member.js', import.meta.url);
+    // A session of its own, as a service has: Linux shares the processors out among sessions.
+    this.#processes[self] = fork(module, [JSON.stringify(options)], {
+      detached: true,
+      stdio: ['ignore', log, log, 'ipc'],
+    });
+    closeSync(log);
+    for (const untilMs = performance.now() + readyMs; !(await isReady(webPort)); await pause(lookMs))
+      if (performance.now() > untilMs) throw new Error(`Node ${self} is not ready: see ${dir}.log.`);
+  }
+
+  /** Resolves when the process has ended. */
+  async stop(self: number, signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
+    const child = this.#processes[self];
+    if (child?.kill(signal) === true) await once(child, 'exit');
+  }
+}
