@@ -15,7 +15,7 @@ const error = (code: string, more?: object) => ['error', expect.objectContaining
 /** With an actor that counts, and fails at a fraction. */
 async function counting(options?: Parameters<typeof served>[0], pad = '') {
   const node = await served(options);
-  const state = { given: 0, isAllowed: true };
+  const state = { given: 0, isAllowed: true, id: 'c' };
   const counter = actor(Count, {
     on: {
       async *to(_, last) {
@@ -24,8 +24,8 @@ async function counting(options?: Parameters<typeof served>[0], pad = '') {
       },
     },
   });
-  const ref = node.cluster.entities(counter).get('c');
-  node.web.expose(Count, { messages: ['to'], to: () => state.isAllowed && ref });
+  const counters = node.cluster.entities(counter);
+  node.web.expose(Count, { messages: ['to'], to: () => state.isAllowed && counters.get(state.id) });
   return { ...node, state, count: `${node.url}/stream/count/to` };
 }
 
@@ -109,11 +109,14 @@ test('a stalled reader who loses the right is cut', async () => {
   expect(web.inspect()).toMatchObject({ requests: 0 });
 });
 
-test('a stream ends with the right of its user', async () => {
+test.each([
+  ['its user loses the right', { isAllowed: false }, 'ACTOR_FORBIDDEN'],
+  ['its key leads to another actor', { id: 'd' }, 'ACTOR_NO_ROUTE'],
+])('a stream ends when %s', async (_, change, code) => {
   const { count, state } = await counting({ recheckMs: 10 });
   const response = await post(count, '1e9');
-  state.isAllowed = false;
-  expect(await lastOf(response)).toEqual(error('ACTOR_FORBIDDEN'));
+  Object.assign(state, change);
+  expect(await lastOf(response)).toEqual(error(code, { outcome: 'unknown' }));
 });
 
 test('a stream ends with the token of its user', async () => {

@@ -14,7 +14,7 @@ import {
 } from '@actor/core';
 import type { AccessContext } from '../access/access.ts';
 import type { ExposedMessage } from '../access/exposures.ts';
-import { notTaken, publicError, unauthenticated } from '../access/failures.ts';
+import { notTaken, publicError } from '../access/failures.ts';
 import { receiptKeyOf, textOf } from '../access/guard.ts';
 import { payloadOf } from '../access/payload.ts';
 import { answer, beginEvents, endEvents, sendBeat, sendEvent } from './answers.ts';
@@ -49,7 +49,7 @@ export async function serveCall(context: AccessContext, call: HttpCall): Promise
   const payload = payloadOf(method, await uploaded(context, call), false);
   const reached = await guard.actor(exposed, user, key);
   signal.throwIfAborted();
-  if ((user.expiresAtMs ?? Infinity) <= context.runtime.wallMs()) throw expired();
+  if ((user.expiresAtMs ?? Infinity) <= context.runtime.wallMs()) throw expired('none');
   const ref: ActorRef = withHeaders(reached.as(protocol), { subject: user.subject });
   const send = <R>(table: object, options?: AskOptions & ReliableOptions): R =>
     (Reflect.get(table, method.name) as Send<R>).call(table, payload, options);
@@ -71,7 +71,7 @@ export async function serveCall(context: AccessContext, call: HttpCall): Promise
     if (result !== 'accepted') throw notTaken(method.name, result);
     return answer(response, 204);
   }
-  const unwatch = watchStream(context, call, key);
+  const unwatch = watchStream(context, call, () => guard.recheck(exposed, user, key, reached));
   try {
     beginEvents(response);
     for await (const value of send<AsyncIterable<unknown>>(ref.stream, { signal }))
@@ -93,11 +93,16 @@ function uploaded({ runtime, settings }: AccessContext, call: HttpCall): Promise
   return jsonOf(call, frameMaxBytes, controller.signal).finally(() => late.cancel());
 }
 
-const expired = (): ActorError => unauthenticated('The token has expired.');
+const expired = (outcome: 'none' | 'unknown'): ActorError =>
+  publicError('ACTOR_UNAUTHENTICATED', 'The token has expired.', { outcome });
 
 /** A stream ends with the token or the right of its user. Returns what ends the watch. */
-function watchStream({ runtime, settings, guard }: AccessContext, call: HttpCall, key: string): () => void {
-  const { user, exposed, controller, request, response } = call;
+function watchStream(
+  { runtime, settings }: AccessContext,
+  call: HttpCall,
+  checkRight: () => Promise<void>,
+): () => void {
+  const { user, controller, request, response } = call;
   const timers: Timer[] = [];
   const every = (ms: () => number, body: () => void, at = timers.length): void => {
     timers[at] = runtime.after(ms(), () => {
@@ -109,8 +114,8 @@ function watchStream({ runtime, settings, guard }: AccessContext, call: HttpCall
   const beat = (): void => (request.socket.destroyed ? controller.abort() : sendBeat(response));
   const leftMs = (): number => (user.expiresAtMs ?? Infinity) - runtime.wallMs();
   const recheck = (): void => {
-    if (leftMs() <= 0) controller.abort(expired());
-    else guard.actor(exposed, user, key).catch((error: unknown) => controller.abort(error));
+    if (leftMs() <= 0) controller.abort(expired('unknown'));
+    else checkRight().catch((error: unknown) => controller.abort(error));
   };
   every(() => settings.beatMs, beat);
   every(() => Math.max(1, Math.min(settings.recheckMs, leftMs())), recheck);
