@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { numbers, World } from './world.ts';
+import { numbers, reading, World } from './world.ts';
 
 describe('limits', () => {
   test('a client that withholds `seen` holds a bounded amount, and goes on when it says it', async () => {
@@ -83,6 +83,14 @@ describe('limits', () => {
     const ada = await world.raw({ hello: 1, token: 'ada' });
     await ada.say(...[4, 5, 1].map((id) => ({ subscribe: id, to: `prices/${id}` })));
     expect(ada.frames('error')).toMatchObject([{ error: 5, code: 'ACTOR_STREAMS_FULL', retryable: true }]);
+  });
+
+  test('the log says so when an actor has no room for more streams', async () => {
+    const world = await World.of('a', { openCallsMax: 2_000, callsPerSecond: 2_000 });
+    const { lobby } = world.client();
+    for (const _ of numbers(1_001)) reading(lobby.stream.lines({ after: 0 }));
+    await world.pass(1_000);
+    expect(world.log).toEqual([expect.stringContaining('streamsMax')]);
   });
 
   test('before its hello a connection has five seconds, and one small frame', async () => {

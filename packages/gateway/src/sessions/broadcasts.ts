@@ -5,7 +5,7 @@ import { type Feed, topic, type Topic } from '@actor/core';
 import type { AccessContext } from '../access/access.ts';
 import { publicError } from '../access/failures.ts';
 
-export interface News {
+interface News {
   readonly text: string;
   readonly bytes: Uint8Array;
   readonly n: number;

@@ -139,6 +139,12 @@ export class Calls implements ServingLine {
   }
 
   reject(id: number, error: ActorError): undefined {
+    // A client with `resume` tries again in silence, so this is where anybody learns of it.
+    if (error.code === 'ACTOR_STREAMS_FULL')
+      this.#context.clientLog.warn(
+        { err: error },
+        'an actor has no room for the stream of a client: raise its streamsMax',
+      );
     this.#fail(id, error, this.#open.get(id)?.exposed);
   }
 

@@ -104,6 +104,8 @@ export class Inbox {
       this.#bytes -= call.bytes;
       this.#reader.progressed();
     }
+    // This gives the list's memory back, which `shift` does not.
+    if (this.isEmpty) this.#waiting.length = 0;
     this.#isBusy = false;
   }
 
