@@ -13,7 +13,7 @@ import { Works } from '../kernel/works.ts';
 export type Failure = { readonly error: unknown } | undefined;
 
 export abstract class Activity implements Speaker {
-  readonly kernel: Kernel;
+  declare readonly kernel: Kernel;
   abstract readonly self: ActorRef;
   abstract readonly address: string;
   abstract readonly ownership: Tenure | undefined;

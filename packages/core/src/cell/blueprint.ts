@@ -38,21 +38,21 @@ export class Blueprints {
 
 export class Blueprint {
   /** Those of the other actors in the system. */
-  readonly others: Blueprints;
-  readonly definition: Definition;
-  readonly protocol: Protocol;
+  declare readonly others: Blueprints;
+  declare readonly definition: Definition;
+  declare readonly protocol: Protocol;
   readonly #actor: Actor;
-  readonly initial: Behaviour;
-  readonly mailbox: MailboxOptions;
-  readonly supervise: Supervision;
-  readonly stashMax: number;
-  readonly streamsMax: number;
-  readonly timersMax: number;
-  readonly stopTimeoutMs: number;
+  declare readonly initial: Behaviour;
+  declare readonly mailbox: MailboxOptions;
+  declare readonly supervise: Supervision;
+  declare readonly stashMax: number;
+  declare readonly streamsMax: number;
+  declare readonly timersMax: number;
+  declare readonly stopTimeoutMs: number;
   /** Around each handler, outermost first; undefined when there are none, which is checked once per message. */
-  readonly interceptors: Around | undefined;
+  declare readonly interceptors: Around | undefined;
   /** Those of all actors with this contract. */
-  readonly counts: ProtocolCounts;
+  declare readonly counts: ProtocolCounts;
 
   constructor(actor: Actor, { interceptors: systemWide, counts }: Shared, others: Blueprints) {
     this.others = others;

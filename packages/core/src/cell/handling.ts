@@ -30,8 +30,8 @@ export interface RunSignals {
 
 /** One message, whose handler may take its time. */
 export class Handling implements Subject {
-  readonly sender: ActorRef | undefined;
-  readonly headers: Headers | undefined;
+  declare readonly sender: ActorRef | undefined;
+  declare readonly headers: Headers | undefined;
   readonly #cell: RunSignals;
   readonly #runId: number;
   #signal: AbortSignal | undefined;

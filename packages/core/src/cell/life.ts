@@ -50,13 +50,13 @@ interface Restarts {
 
 export abstract class Life extends RunLoop {
   declare readonly parent: Life | undefined;
-  readonly args: unknown;
-  readonly self: ActorRef;
-  readonly ownership: Tenure | undefined;
-  protected readonly blueprint: Blueprint;
+  declare readonly args: unknown;
+  declare readonly self: ActorRef;
+  declare readonly ownership: Tenure | undefined;
+  declare protected readonly blueprint: Blueprint;
   /** That of the present state. */
   protected context: CellContext | undefined = undefined;
-  private readonly supervise: Supervision;
+  declare private readonly supervise: Supervision;
   private restarts: Restarts | undefined = undefined;
   /** Why the state ends, or the actor has ended. */
   ending: StopReason | undefined = undefined;

@@ -15,11 +15,11 @@ class Ties {
 }
 
 export abstract class Place extends Activity implements Watcher, Child<Place> {
-  readonly parent: Place | undefined;
+  declare readonly parent: Place | undefined;
   /** Its name, or its number where nobody named it. */
-  readonly key: string | number;
+  declare readonly key: string | number;
   /** Among the actors of its system. */
-  private readonly number: number;
+  declare private readonly number: number;
   older: Place | undefined = undefined;
   younger: Place | undefined = undefined;
   private ties: Ties | undefined = undefined;

@@ -8,13 +8,13 @@ import type { ReplySink, StreamSink } from './reply.ts';
 export type Headers = Readonly<Record<string, string>>;
 
 export class Envelope {
-  readonly method: Method;
-  readonly payload: unknown;
+  declare readonly method: Method;
+  declare readonly payload: unknown;
   /** The actor whose handler sent it; undefined outside actors. */
-  readonly sender: ActorRef | undefined;
+  declare readonly sender: ActorRef | undefined;
   /** Who waits for the answer; undefined for a tell, unless it is sent reliably. */
-  readonly reply: ReplySink | StreamSink | undefined;
-  readonly headers: Headers | undefined;
+  declare readonly reply: ReplySink | StreamSink | undefined;
+  declare readonly headers: Headers | undefined;
 
   constructor(
     method: Method,

@@ -40,20 +40,20 @@ export interface KernelOptions {
 }
 
 export class Kernel {
-  readonly name: string;
-  readonly runtime: Runtime;
-  readonly logger: Logger;
+  declare readonly name: string;
+  declare readonly runtime: Runtime;
+  declare readonly logger: Logger;
   askTimeoutMs: number;
-  readonly interceptors: readonly Interceptor[];
+  declare readonly interceptors: readonly Interceptor[];
   /** Some of them are around sends. */
-  readonly interceptsSends: boolean;
-  readonly dispatcher: Dispatcher;
-  readonly deadlines: Deadlines;
+  declare readonly interceptsSends: boolean;
+  declare readonly dispatcher: Dispatcher;
+  declare readonly deadlines: Deadlines;
   readonly deadLetters: FeedSource<DeadLetter> = new FeedSource();
   readonly events: FeedSource<SystemEvent> = new FeedSource();
   /** Contracts that this process has used, so that a ref that arrives with a name gets its methods. */
   readonly protocols: Map<string, Protocol> = new Map();
-  readonly addresses: Addresses;
+  declare readonly addresses: Addresses;
   bridge: Bridge | undefined;
   /** So long the actors have to stop, all together; undefined while the system doesn't stop. */
   stopMs: number | undefined = undefined;
@@ -65,9 +65,9 @@ export class Kernel {
   readonly runs: Runs = new Runs();
   /** Who waits to be restarted, and so neither runs nor is about to. */
   readonly resting: Runs = new Runs();
-  readonly counts: Counts;
+  declare readonly counts: Counts;
   /** Undefined where nobody reads metrics. */
-  readonly meter: Meter | undefined;
+  declare readonly meter: Meter | undefined;
   /** How many dead letters there were for each reason. */
   readonly discarded: Map<DeadLetterReason, number> = new Map();
   /** The speaker whose handler runs synchronously. */
@@ -83,7 +83,7 @@ export class Kernel {
    * The uid of an actor is its number, counted from here. From a random place, since the next process at an address makes
    * actors of the same paths in the same order, and refs to those of this one must not mean them.
    */
-  readonly uidsFrom: number;
+  declare readonly uidsFrom: number;
   onDeadLetter: ((letter: DeadLetter) => void) | undefined;
   /** Called once nothing is reported any more. */
   onClosed: (() => void) | undefined;

@@ -21,20 +21,20 @@ export interface Speaker {
 }
 
 export class Run implements Speaker, Cause {
-  readonly self: ActorRef;
-  readonly run: number;
-  readonly parent: Cause | undefined;
-  readonly ownership: Tenure | undefined;
-  readonly headers: Headers | undefined;
-  readonly works: Works | undefined;
+  declare readonly self: ActorRef;
+  declare readonly run: number;
+  declare readonly parent: Cause | undefined;
+  declare readonly ownership: Tenure | undefined;
+  declare readonly headers: Headers | undefined;
+  declare readonly works: Works | undefined;
   /** The asks of a run that may be looked through for one that can't end; undefined for the others. */
-  readonly asks: OpenAsks | undefined;
+  declare readonly asks: OpenAsks | undefined;
   /** Aborts with the run. */
   aborter: AbortController | undefined = undefined;
   /** Cuts it off. */
   limit: Timer | undefined = undefined;
   /** How many links the chain has, at most. */
-  private readonly length: number;
+  declare private readonly length: number;
 
   constructor(actor: Omit<Speaker, 'cause'>, run: number, parent: Cause | undefined, asks?: OpenAsks) {
     this.self = actor.self;

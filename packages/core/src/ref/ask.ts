@@ -13,9 +13,9 @@ import { conform } from '../contract/standard-schema.ts';
 import type { Works } from '../kernel/works.ts';
 
 export class Call implements ReplySink, Pending {
-  readonly cause: Cause | undefined;
-  readonly key: string | undefined;
-  readonly deadlineMs: number;
+  declare readonly cause: Cause | undefined;
+  declare readonly key: string | undefined;
+  declare readonly deadlineMs: number;
   stage: Stage = 'queued';
   withdrawn: Withdrawal | undefined = undefined;
   closed = false;
@@ -24,12 +24,12 @@ export class Call implements ReplySink, Pending {
   onAnswer: ((answer: Answer) => void) | undefined = undefined;
   before: Pending | undefined = undefined;
   after: Pending | undefined = undefined;
-  private readonly kernel: Kernel;
-  readonly recipient: Recipient;
-  readonly method: Method;
-  readonly timeoutMs: number;
-  private readonly fulfil: (value: unknown) => void;
-  private readonly refuse: (error: unknown) => void;
+  declare private readonly kernel: Kernel;
+  declare readonly recipient: Recipient;
+  declare readonly method: Method;
+  declare readonly timeoutMs: number;
+  declare private readonly fulfil: (value: unknown) => void;
+  declare private readonly refuse: (error: unknown) => void;
   private unlisten: (() => void) | undefined = undefined;
   private works: Works | undefined = undefined;
 
