@@ -8,6 +8,7 @@ import type { Headers } from '../contract/envelope.ts';
 import type { ActorRef } from '../contract/ref.ts';
 import type { Run, Speaker } from '../kernel/run.ts';
 import type { Tenure } from '../kernel/ownership.ts';
+import { Extras } from './extras.ts';
 import { Works } from '../kernel/works.ts';
 
 export type Failure = { readonly error: unknown } | undefined;
@@ -25,21 +26,26 @@ export abstract class Activity implements Speaker {
   /** The same with all that belongs to it; undefined until somebody needs that. */
   private currentRun: Run | undefined = undefined;
   runsAt = 0;
-  private besides: Works | undefined = undefined;
+  /** Undefined until the first of them is used. */
+  protected extras: Extras | undefined = undefined;
 
   constructor(kernel: Kernel) {
     this.kernel = kernel;
   }
 
+  /** The extras, to change one. */
+  protected extra(): Extras {
+    return (this.extras ??= new Extras());
+  }
+
   /** Those of an entity: whoever else ends does so at once. */
   get works(): Works | undefined {
-    if (this.ownership !== undefined) this.besides ??= new Works(this.kernel.runtime);
-    return this.besides;
+    return this.ownership && (this.extra().works ??= new Works(this.kernel.runtime));
   }
 
   /** It begins with no message any more, as it ends once its work is done. */
   protected get isFinishing(): boolean {
-    return this.besides?.areLast === true;
+    return this.extras?.works?.areLast === true;
   }
 
   /** Of the message under way; undefined for what is none. */

@@ -35,6 +35,7 @@ import { Receiver } from './receiver.ts';
 import { Handle } from '../ref/handle.ts';
 import { InterceptedRecipient } from '../ref/intercepted-recipient.ts';
 import { LocalPath } from '../addresses/local-path.ts';
+import { areUsualForSpawn } from '../options/usual.ts';
 import { Streams } from './streams.ts';
 import type { ActorTimer, Alarm } from './timers.ts';
 
@@ -43,7 +44,6 @@ export const cellMaker: unique symbol = Symbol('cell maker');
 
 export class Cell extends Receiver implements ContextOwner, RunSignals {
   private behaviour: Behaviour = this.blueprint.initial;
-  private streams: Streams | undefined = undefined;
 
   get headers(): Headers | undefined {
     return this.mail?.headers;
@@ -66,7 +66,7 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
   }
 
   get isIdle(): boolean {
-    return this.backlog === 0 && this.streams?.isEmpty !== false;
+    return this.backlog === 0 && this.extras?.streams?.isEmpty !== false;
   }
 
   stop(reason: StopReason): void {
@@ -277,16 +277,20 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
     payload: unknown,
     home: CellContext,
   ): void {
-    this.streams ??= new Streams(this, this.blueprint.streamsMax, (error, isTold) => {
-      if (!this.isAnswer(error)) this.failBeside(error, { isTold });
-    });
-    this.streams.serve(envelope, { sink, counts }, (run) =>
+    const streams = (this.extra().streams ??= new Streams(
+      this,
+      this.blueprint.streamsMax,
+      (error, isTold) => {
+        if (!this.isAnswer(error)) this.failBeside(error, { isTold });
+      },
+    ));
+    streams.serve(envelope, { sink, counts }, (run) =>
       this.wrapped(envelope, handler, payload, home.of(run)),
     );
   }
 
   protected override endStreams(reason: StopReason): void {
-    this.streams?.end(reason);
+    this.extras?.streams?.end(reason);
   }
 
   // What handlers ask for through their context.
@@ -355,7 +359,7 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
   spawn(actor: Actor, options?: SpawnOptions & { readonly args?: unknown }): Cell {
     const { kernel, phase } = this;
     if (this.isEnding || phase === 'restarting') throw terminated(this.address, 'has no state to spawn for');
-    if (options !== undefined) spawnOptions.check(options);
+    if (options !== undefined && !areUsualForSpawn(options)) spawnOptions.check(options);
     const { name, args, supervise } = options ?? {};
     if (name !== undefined) requireFree(name, this);
     const blueprint = this.blueprint.others.of(actor);

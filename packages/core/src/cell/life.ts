@@ -3,28 +3,19 @@
 //
 //   new ──run──▶ starting ──onStart──▶ running ──fails──▶ restarting ──onStop, backoff──▶ new
 //                    └──────── stop ───────┴─────────────────┴──▶ stopping ──onStop──▶ stopped
-//
-// What only some actors use is undefined until it is used.
 
 import { isAsync } from './behaviour.ts';
 import type { Blueprint } from './blueprint.ts';
 import type { CellContext } from './cell-context.ts';
 import type { StopReason } from '../contract/event.ts';
 import type { ActorRef } from '../contract/ref.ts';
-import {
-  decide,
-  type Decision,
-  type Mitigation,
-  type RestartHistory,
-  type Supervision,
-} from '../contract/supervision.ts';
+import { decide, type Decision, type Mitigation, type Supervision } from '../contract/supervision.ts';
 import { isActorError } from '../errors.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { Tenure } from '../kernel/ownership.ts';
 import { Handle } from '../ref/handle.ts';
 import type { Place } from './place.ts';
 import { isCalm, type Order, RunLoop } from './run-loop.ts';
-import type { Timer } from '../runtime/runtime.ts';
 
 /** What an actor is born with. */
 export interface Seed {
@@ -39,15 +30,6 @@ export interface Seed {
   readonly ownership?: Tenure | undefined;
 }
 
-/** What an actor has once it has been restarted. */
-interface Restarts {
-  readonly history: RestartHistory;
-  /** The wait before the next state. */
-  readonly delayMs: number;
-  /** It is on. */
-  wait?: Timer | undefined;
-}
-
 export abstract class Life extends RunLoop {
   declare readonly parent: Life | undefined;
   declare readonly args: unknown;
@@ -56,10 +38,6 @@ export abstract class Life extends RunLoop {
   declare protected readonly blueprint: Blueprint;
   /** That of the present state. */
   protected context: CellContext | undefined = undefined;
-  declare private readonly supervise: Supervision;
-  private restarts: Restarts | undefined = undefined;
-  /** Why the state ends, or the actor has ended. */
-  ending: StopReason | undefined = undefined;
 
   constructor({ kernel, blueprint, parent, name, args, supervise, ownership }: Seed) {
     super(kernel, parent, name);
@@ -67,7 +45,7 @@ export abstract class Life extends RunLoop {
     this.ownership = ownership;
     this.blueprint = blueprint;
     this.self = ownership?.self ?? Handle.to(kernel, this.recipient(), blueprint.protocol);
-    this.supervise = supervise ?? blueprint.supervise;
+    if (supervise !== undefined) this.extra().supervise = supervise;
     if (parent !== undefined) blueprint.counts.actors += 1;
     this.schedule();
   }
@@ -82,6 +60,11 @@ export abstract class Life extends RunLoop {
   protected abstract refuseHasty(): void;
   /** The handler that is under way is cut off. */
   protected abstract abandonMessage(): void;
+
+  /** Why the state ends, or the actor has ended. */
+  get ending(): StopReason | undefined {
+    return this.extras?.ending;
+  }
 
   /** Something that it does beside its messages is under way. */
   get isWorking(): boolean {
@@ -134,15 +117,19 @@ export abstract class Life extends RunLoop {
     const context = this.renew();
     if (!this.makeState(context)) return;
     if (definition.onStart === undefined) this.started();
-    else
-      this.perform(
-        () => definition.onStart?.(context),
-        isAsync(definition.onStart),
-        (failure) => {
-          if (failure === undefined) this.started();
-          else this.fail(failure.error);
-        },
-      );
+    else this.performStart(context);
+  }
+
+  private performStart(context: CellContext): void {
+    const { definition } = this.blueprint;
+    this.perform(
+      () => definition.onStart?.(context),
+      isAsync(definition.onStart),
+      (failure) => {
+        if (failure === undefined) this.started();
+        else this.fail(failure.error);
+      },
+    );
   }
 
   private makeState(context: CellContext): boolean {
@@ -151,9 +138,8 @@ export abstract class Life extends RunLoop {
     if (definition.state !== undefined || keeper !== undefined) {
       this.begin();
       try {
-        const initial = (): unknown => definition.state?.(this.args);
-        if (keeper === undefined) context.state = initial();
-        else context.restore(keeper.restore(initial));
+        if (keeper === undefined) context.state = this.initialState();
+        else context.restore(keeper.restore(this.initialState.bind(this)));
       } catch (error) {
         this.end();
         this.context = undefined;
@@ -165,11 +151,15 @@ export abstract class Life extends RunLoop {
     return true;
   }
 
+  private initialState(): unknown {
+    return this.blueprint.definition.state?.(this.args);
+  }
+
   private started(): void {
     this.phase = 'running';
     const { kernel } = this;
     if (kernel.events.readers === 0 || this.parent === undefined) return;
-    const kind = this.restarts === undefined ? 'started' : 'restarted';
+    const kind = this.extras?.restarts === undefined ? 'started' : 'restarted';
     kernel.event({ kind, actor: this.address, uid: this.uid });
   }
 
@@ -197,13 +187,17 @@ export abstract class Life extends RunLoop {
   protected judge(error: unknown, mayResume: boolean, mitigation?: Mitigation): Decision {
     const { kernel } = this;
     const { runtime } = kernel;
-    const decision = decide(this.supervise, this.restarts?.history ?? [], {
-      ...mitigation,
-      error,
-      mayResume,
-      nowMs: runtime.monotonicMs(),
-      chance: runtime.random(),
-    });
+    const decision = decide(
+      this.extras?.supervise ?? this.blueprint.supervise,
+      this.extras?.restarts?.history ?? [],
+      {
+        ...mitigation,
+        error,
+        mayResume,
+        nowMs: runtime.monotonicMs(),
+        chance: runtime.random(),
+      },
+    );
     const { kind } = decision;
     const { decisions } = this.blueprint.counts;
     decisions.set(kind, (decisions.get(kind) ?? 0) + 1);
@@ -215,7 +209,7 @@ export abstract class Life extends RunLoop {
   private carryOut(decision: Decision, error: unknown): void {
     if (decision.kind === 'resume') return;
     if (decision.kind === 'restart') {
-      this.restarts = { history: decision.history, delayMs: decision.delayMs, wait: undefined };
+      this.extra().restarts = { history: decision.history, delayMs: decision.delayMs, wait: undefined };
       this.tearDown('restarting', { kind: 'restarting', error });
       return;
     }
@@ -255,14 +249,14 @@ export abstract class Life extends RunLoop {
     }
     // The state ends already or has ended; what changes is what follows.
     this.phase = 'stopping';
-    this.ending = reason;
-    if (this.restarts?.wait !== undefined) this.finalize();
+    this.extra().ending = reason;
+    if (this.extras?.restarts?.wait !== undefined) this.finalize();
   }
 
   private tearDown(phase: 'restarting' | 'stopping', reason: StopReason): void {
     this.phase = phase;
-    this.ending = reason;
-    this.timerSet?.cancelAll();
+    this.extra().ending = reason;
+    this.extras?.timers?.cancelAll();
     this.endStreams(reason);
     this.childrenLeave();
   }
@@ -309,7 +303,8 @@ export abstract class Life extends RunLoop {
       this.finalize();
       return;
     }
-    const { restarts, kernel } = this;
+    const { kernel } = this;
+    const restarts = this.extras?.restarts;
     if (restarts === undefined || restarts.delayMs === 0) {
       this.beginAnew();
       return;
@@ -320,7 +315,7 @@ export abstract class Life extends RunLoop {
   }
 
   private endBackoff(): void {
-    const { restarts } = this;
+    const restarts = this.extras?.restarts;
     if (restarts?.wait === undefined) return;
     restarts.wait.cancel();
     restarts.wait = undefined;
@@ -329,14 +324,14 @@ export abstract class Life extends RunLoop {
 
   private beginAnew(): void {
     this.endBackoff();
-    this.ending = undefined;
+    this.extra().ending = undefined;
     this.phase = 'new';
     this.rouse();
   }
 
   /** Why it has no state until then; undefined where it has one, or ends. */
   protected get absence(): { readonly error: unknown; readonly untilMs: number } | undefined {
-    const { ending, restarts } = this;
+    const { ending, restarts } = this.extras ?? {};
     if (this.phase !== 'restarting' || ending?.kind !== 'restarting' || restarts === undefined)
       return undefined;
     return { error: ending.error, untilMs: (restarts.history.at(-1) ?? 0) + restarts.delayMs };
@@ -345,7 +340,7 @@ export abstract class Life extends RunLoop {
   private finalize(): void {
     const reason = this.ending ?? { kind: 'stopped' };
     this.phase = 'stopped';
-    this.orders = undefined;
+    this.extra().orders = undefined;
     this.endBackoff();
     this.context = undefined;
     this.abandonMail();
@@ -361,13 +356,13 @@ export abstract class Life extends RunLoop {
   kill(reason: StopReason): void {
     if (this.phase === 'stopped') return;
     for (const child of [...this.children()].reverse()) child.kill(reason);
-    this.timerSet?.cancelAll();
+    this.extras?.timers?.cancelAll();
     this.endStreams(reason);
     if (this.runId !== 0) {
       this.abandonMessage();
       this.abandon();
     }
-    this.ending = reason;
+    this.extra().ending = reason;
     this.finalize();
   }
 

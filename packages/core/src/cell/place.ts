@@ -7,13 +7,6 @@ import type { Kernel } from '../kernel/kernel.ts';
 import type { ActorRef } from '../contract/ref.ts';
 import { Watches } from './watches.ts';
 
-/** Whom an actor has to do with; most have nobody. */
-class Ties {
-  children: Family<Place> | undefined = undefined;
-  watchers: Set<Watcher> | undefined = undefined;
-  watches: Watches | undefined = undefined;
-}
-
 export abstract class Place extends Activity implements Watcher, Child<Place> {
   declare readonly parent: Place | undefined;
   /** Its name, or its number where nobody named it. */
@@ -22,7 +15,6 @@ export abstract class Place extends Activity implements Watcher, Child<Place> {
   declare private readonly number: number;
   older: Place | undefined = undefined;
   younger: Place | undefined = undefined;
-  private ties: Ties | undefined = undefined;
 
   constructor(kernel: Kernel, parent: Place | undefined, name: string | undefined) {
     super(kernel);
@@ -60,67 +52,65 @@ export abstract class Place extends Activity implements Watcher, Child<Place> {
   }
 
   child(name: string): Place | undefined {
-    return this.ties?.children?.get(name);
+    return this.extras?.children?.get(name);
   }
 
   /** The oldest first. */
   children(): readonly Place[] {
-    return this.ties?.children?.all() ?? [];
-  }
-
-  private tied(): Ties {
-    return (this.ties ??= new Ties());
+    return this.extras?.children?.all() ?? [];
   }
 
   protected adopt(child: Place): void {
-    (this.tied().children ??= new Family()).add(child);
+    (this.extra().children ??= new Family()).add(child);
   }
 
   /** Children still have to go before it does. */
   protected get areChildrenLeaving(): boolean {
-    return this.ties?.children?.isLeaving === true;
+    return this.extras?.children?.isLeaving === true;
   }
 
   /** Tells those children to stop whose turn it is; false when all have gone. */
   protected departChildren(tell: (child: Place) => void): boolean {
     const { runtime, stopMs } = this.kernel;
-    return this.ties?.children?.depart({ runtime, oneByOneMs: stopMs && stopMs / 5, tell }) === true;
+    return this.extras?.children?.depart({ runtime, oneByOneMs: stopMs && stopMs / 5, tell }) === true;
   }
 
   watch(watcher: Watcher): void {
     if (this.isStopped) watcher.terminated(this.recipient());
-    else (this.tied().watchers ??= new Set()).add(watcher);
+    else (this.extra().watchers ??= new Set()).add(watcher);
   }
 
   unwatch(watcher: Watcher): void {
-    this.ties?.watchers?.delete(watcher);
+    this.extras?.watchers?.delete(watcher);
   }
 
   /** `ref` is what `onTerminated` will be given. */
   watchFor(ref: ActorRef, target: Recipient): void {
     if (this.isStopped) return;
-    (this.tied().watches ??= new Watches(this)).add(keyOf(target), ref, target);
+    (this.extra().watches ??= new Watches(this)).add(keyOf(target), ref, target);
   }
 
   unwatchFor(ref: ActorRef, target: Recipient): void {
-    this.ties?.watches?.remove(keyOf(target), ref);
+    this.extras?.watches?.remove(keyOf(target), ref);
   }
 
   /** The ref by which the actor that has ended was watched, once. */
   protected takeWatched(key: string): ActorRef | undefined {
-    return this.ties?.watches?.take(key);
+    return this.extras?.watches?.take(key);
   }
 
   /** The actor has stopped: its parent and its watchers learn it, and it watches nobody any more. */
   protected leave(): void {
-    const { parent, ties } = this;
-    ties?.watches?.clear();
+    const { parent, extras } = this;
+    extras?.watches?.clear();
     if (parent !== undefined) {
-      parent.ties?.children?.remove(this);
+      parent.extras?.children?.remove(this);
       parent.childLeft();
     }
-    this.ties = undefined;
-    for (const watcher of [...(ties?.watchers ?? [])]) watcher.terminated(this.recipient());
+    if (extras === undefined) return;
+    const { watchers = [] } = extras;
+    extras.children = extras.watchers = extras.watches = undefined;
+    for (const watcher of [...watchers]) watcher.terminated(this.recipient());
   }
 }
 

@@ -27,8 +27,6 @@ export abstract class RunLoop extends Place implements Runnable {
   protected phase: Phase = 'new';
   /** In the dispatcher's queue, or running. */
   protected scheduled = false;
-  protected orders: Ring<Order> | undefined = undefined;
-  protected timerSet: Timers | undefined = undefined;
 
   /** Handles the next message, if there is one. */
   protected abstract handleNext(): boolean;
@@ -54,7 +52,7 @@ export abstract class RunLoop extends Place implements Runnable {
 
   /** One of its timers needs it to be there. */
   get isKeptAlive(): boolean {
-    return this.timerSet?.keepAlive === true;
+    return this.extras?.timers?.keepAlive === true;
   }
 
   /** It has a state, which does not end yet. */
@@ -71,11 +69,12 @@ export abstract class RunLoop extends Place implements Runnable {
     kernel.current = this;
     let count = 0;
     while (count < limit && !this.busy) {
-      if (this.orders !== undefined) this.nextOrder(this.orders);
+      const { extras } = this;
+      if (extras?.orders !== undefined) this.nextOrder(extras.orders);
       else if (this.phase !== 'running') {
         if (this.phase !== 'new') break;
         this.beginStart();
-      } else if (this.timerSet === undefined || !this.takeTimer(this.timerSet)) {
+      } else if (extras?.timers === undefined || !this.takeTimer(extras.timers)) {
         if (this.isFinishing || !this.handleNext()) break;
       }
       count += 1;
@@ -88,8 +87,7 @@ export abstract class RunLoop extends Place implements Runnable {
 
   order(order: Order): void {
     if (this.phase === 'stopped') return;
-    this.orders ??= new Ring();
-    this.orders.push(order);
+    (this.extra().orders ??= new Ring()).push(order);
     if (!this.scheduled && !this.busy) this.schedule();
     const hastens = order.kind === 'stop' || order.kind === 'verdict';
     if (hastens && this.runId !== 0 && !this.isTearingDown()) {
@@ -106,13 +104,13 @@ export abstract class RunLoop extends Place implements Runnable {
   protected override rouse(): void {
     if (this.scheduled || this.busy || this.phase === 'stopped') return;
     const mail = this.phase === 'running' && !this.isFinishing && this.hasMail();
-    const isDue = this.timerSet !== undefined && this.timerSet.isDue && this.phase === 'running';
-    if (mail || this.orders !== undefined || this.phase === 'new' || isDue) this.schedule();
+    const isDue = this.extras?.timers?.isDue === true && this.phase === 'running';
+    if (mail || this.extras?.orders !== undefined || this.phase === 'new' || isDue) this.schedule();
   }
 
   private nextOrder(orders: Ring<Order>): void {
     const order = orders.shift();
-    if (orders.length === 0) this.orders = undefined;
+    if (orders.length === 0) this.extra().orders = undefined;
     if (order !== undefined) this.obey(order);
   }
 
@@ -128,11 +126,10 @@ export abstract class RunLoop extends Place implements Runnable {
   timers(): Timers {
     const { runtime } = this.kernel;
     const { timersMax } = this.blueprint;
-    this.timerSet ??= new Timers({
+    return (this.extra().timers ??= new Timers({
       ...{ runtime, timersMax, owner: this },
       onDue: () => this.rouse(),
       mail: (timer) => this.mailTimer(timer),
-    });
-    return this.timerSet;
+    }));
   }
 }

@@ -2,7 +2,7 @@
 // their messages. Two systems share nothing.
 
 import { refOptions } from '../contract/call-options.ts';
-import type { Actor, SpawnArguments } from '../contract/actor.ts';
+import type { Actor, SpawnArguments, SpawnOptions } from '../contract/actor.ts';
 import { optionsError } from '../options/issue.ts';
 import * as rules from '../options/rules.ts';
 import { OptionTable } from '../options/table.ts';
@@ -161,13 +161,15 @@ export class ActorSystem implements AsyncDisposable {
   spawn<M extends Messages, S, A>(
     actor: Actor<M, S, A>,
     ...[options]: SpawnArguments<A>
-  ): ActorRef<Protocol<M>> {
+  ): ActorRef<Protocol<M>>;
+  // A rest parameter that is taken apart costs an array and its iterator.
+  spawn(actor: Actor, options?: SpawnOptions): ActorRef {
     if (this.#stopping !== undefined) {
       throw new ActorError('ACTOR_NODE_STOPPED', `The system "${this.name}" stops or has stopped.`, {
         details: { system: this.name },
       });
     }
-    return this.#root.spawn(actor as unknown as Actor, options).self as ActorRef<Protocol<M>>;
+    return this.#root.spawn(actor, options).self;
   }
 
   /**
