@@ -32,66 +32,71 @@ import type { Alarm } from './timers.ts';
 
 type Body = (() => void | Promise<void>) | Message;
 
-interface Part {
-  /** That of the state, which the others share; undefined where it is that itself. */
-  readonly home: CellContext | undefined;
-  /** Whom it belongs to; undefined when it is for all. */
-  readonly subject: Subject | Sent | undefined;
-}
-
-/** Messages that no actor has sent, and that have no headers. */
-const fromOutside: Part = { home: undefined, subject: { sender: undefined, headers: undefined } };
+/** Stands for the messages of the first sender, until there is one. */
+const unclaimed: Sent = { sender: undefined, headers: undefined };
 
 /**
  * What still runs when its state has ended keeps that state to itself and reaches nothing of the next one.
  */
 export class CellContext implements HandlerContext<Messages, unknown, unknown>, KeptState {
   readonly #cell: ContextOwner;
-  #part: Part | undefined;
+  /** The context that the state began with, which the others share; undefined where it is that itself. */
+  readonly #home: CellContext | undefined;
+  /** Whom it belongs to; undefined when it is for all. */
+  #subject: Subject | Sent | undefined;
   #state: unknown;
   /** Of what was sent reliably; undefined until the first of that. */
   #receipts: Receipts | undefined;
-  #log: Logger | undefined;
 
-  /** Without a part, the context of a new state. */
-  constructor(cell: ContextOwner, part?: Part) {
+  /** Without a home, the context of a new state. */
+  constructor(cell: ContextOwner, subject?: Subject | Sent, home?: CellContext) {
     this.#cell = cell;
-    this.#part = part;
+    this.#home = home;
+    this.#subject = subject;
   }
 
-  /** That of a new state which no hook knows: it is for the usual messages. */
+  /** That of a new state which no hook knows: the first sender gets it, and most actors need no other. */
   static ofMessages(cell: ContextOwner): CellContext {
-    return new CellContext(cell, fromOutside);
+    return new CellContext(cell, unclaimed);
   }
 
   /** One with the same state. */
-  of(subject: Subject | Sent): CellContext {
-    return new CellContext(this.#cell, { home: this.home, subject });
+  of(subject: Subject | Sent | undefined): CellContext {
+    return new CellContext(this.#cell, subject, this.home);
   }
 
   /** For hooks, which have no message. */
   ofNone(): CellContext {
-    return this.#part?.subject === undefined
-      ? this
-      : new CellContext(this.#cell, { home: this.home, subject: undefined });
+    return this.#subject === undefined ? this : this.of(undefined);
+  }
+
+  /** For all messages with that sender and those headers. */
+  ofSender({ sender, headers }: Sent): CellContext {
+    if (this.#subject !== unclaimed) return this.of({ sender, headers });
+    this.#subject = { sender, headers };
+    return this;
   }
 
   /** It knows that sender and those headers. */
   isFor({ sender, headers }: Sent): boolean {
-    const subject = this.#part?.subject;
-    return subject !== undefined && subject.sender === sender && subject.headers === headers;
+    const subject = this.#subject;
+    return (
+      subject !== undefined &&
+      subject.sender === sender &&
+      subject.headers === headers &&
+      subject !== unclaimed
+    );
   }
 
   /** It belongs to that message from now on. Gives one for the others. */
   leaveTo(subject: Subject): CellContext {
-    const { home } = this;
-    this.#part = { home, subject };
-    return new CellContext(this.#cell, { home, subject: undefined });
+    this.#subject = subject;
+    return this.of(undefined);
   }
 
   /** The context that the state began with. */
   get home(): CellContext {
-    return this.#part?.home ?? this;
+    return this.#home ?? this;
   }
 
   get state(): unknown {
@@ -225,12 +230,11 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
   }
 
   get log(): Logger {
-    this.#log ??= this.#cell.kernel.logger.child({ actor: this.#cell.path });
-    return this.#log;
+    return this.#cell.log;
   }
 
   get signal(): AbortSignal {
-    const subject = this.#part?.subject;
+    const subject = this.#subject;
     if (subject !== undefined && 'signal' in subject) return subject.signal;
     return this.#isOver ? AbortSignal.abort(this.#over()) : this.#cell.signal;
   }
@@ -328,7 +332,7 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
     const { runtime } = this.#cell.kernel;
     if (!this.#mayBegin) return new Ticker({ runtime, everyMs, signal: AbortSignal.abort() });
     // The signal of a handler that has returned is never aborted; that of a stream is, by the end of the state at the latest.
-    const timers = this.#part?.subject instanceof StreamRun ? undefined : this.#cell.timers();
+    const timers = this.#subject instanceof StreamRun ? undefined : this.#cell.timers();
     return new Ticker({ runtime, everyMs, signal: this.signal, timers });
   }
 
@@ -339,7 +343,7 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
   }
 
   get #message(): Sent | undefined {
-    return this.#part?.subject ?? (this.#isOver ? undefined : this.#cell.message);
+    return this.#subject ?? (this.#isOver ? undefined : this.#cell.message);
   }
 
   /** Its state has ended. */

@@ -36,6 +36,7 @@ import { Handle } from '../ref/handle.ts';
 import { InterceptedRecipient } from '../ref/intercepted-recipient.ts';
 import { LocalPath } from '../addresses/local-path.ts';
 import { areUsualForSpawn } from '../options/usual.ts';
+import type { Logger } from '../runtime/logger.ts';
 import { Streams } from './streams.ts';
 import type { ActorTimer, Alarm } from './timers.ts';
 
@@ -63,6 +64,10 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
 
   get messageName(): string | undefined {
     return this.mail?.method?.name;
+  }
+
+  get log(): Logger {
+    return (this.extra().log ??= this.kernel.logger.child({ actor: this.path }));
   }
 
   get isIdle(): boolean {
@@ -127,10 +132,7 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
       // What is sent reliably runs in the async context from its first call on: so it is known what it keeps itself.
       const isPromising = known === true || reply?.key !== undefined;
       if (isPromising || known === undefined) own = context.of(new Handling(this, this.runId, mail));
-      else if (!context.isFor(mail)) {
-        const { sender, headers } = mail;
-        own = this.context = context.of({ sender, headers });
-      }
+      else if (!context.isFor(mail)) own = this.context = context.ofSender(mail);
       if (isPromising || this.blueprint.interceptors !== undefined) {
         const run = this.wrapped(mail, duty.handler, payload, own);
         result = isPromising ? this.kernel.runAs(this.asRun(), run) : run();
@@ -149,12 +151,17 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
       duty.isPromising = true;
       // It goes on with the context that others have got too: those that come get another one.
       if (own === this.context) this.context = own.leaveTo(new Handling(this, this.runId, mail));
-      this.follow(result, (failure, value) => {
-        timed?.();
-        if (failure === undefined) this.finished(mail, counts, value);
-        else this.failed(mail, counts, failure.error);
-      });
+      this.finishLater(result, mail, counts, timed);
     }
+  }
+
+  // Not a part of `handle`, which would then allocate the scope of this closure for every message.
+  private finishLater(promise: unknown, mail: Mail, counts: MessageCounts, timed?: () => void): void {
+    this.follow(promise, (failure, value) => {
+      timed?.();
+      if (failure === undefined) this.finished(mail, counts, value);
+      else this.failed(mail, counts, failure.error);
+    });
   }
 
   /** What no handler gets: the end of a watched actor, a request that was withdrawn, a message without a handler. */

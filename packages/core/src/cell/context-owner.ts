@@ -9,16 +9,18 @@ import type { Sent } from './handling.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { Tenure } from '../kernel/ownership.ts';
 import type { Works } from '../kernel/works.ts';
+import type { Logger } from '../runtime/logger.ts';
 import type { Order } from './run-loop.ts';
 import type { Timers } from './timers.ts';
 
 export interface ContextOwner {
-  readonly kernel: Pick<Kernel, 'runtime' | 'logger' | 'log'>;
+  readonly kernel: Pick<Kernel, 'runtime' | 'log'>;
   readonly definition: Definition;
   readonly self: ActorRef;
   readonly address: string;
   readonly path: string;
   readonly args: unknown;
+  readonly log: Logger;
   /** Undefined for an actor that is no entity. */
   readonly ownership: Tenure | undefined;
   /** The work beside the handlers, which an entity finishes before it ends; undefined for other actors. */

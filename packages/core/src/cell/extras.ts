@@ -6,6 +6,7 @@ import type { Watcher } from '../contract/recipient.ts';
 import type { RestartHistory, Supervision } from '../contract/supervision.ts';
 import type { Works } from '../kernel/works.ts';
 import type { Ring } from '../ring.ts';
+import type { Logger } from '../runtime/logger.ts';
 import type { Timer } from '../runtime/runtime.ts';
 import type { Family } from './family.ts';
 import type { Place } from './place.ts';
@@ -31,6 +32,7 @@ export class Extras {
   children: Family<Place> | undefined = undefined;
   watchers: Set<Watcher> | undefined = undefined;
   watches: Watches | undefined = undefined;
+  log: Logger | undefined = undefined;
   /** In place of that of its definition. */
   supervise: Supervision | undefined = undefined;
   restarts: Restarts | undefined = undefined;
