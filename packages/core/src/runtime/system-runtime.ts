@@ -15,6 +15,11 @@ const nodeTimerMaxMs = 2 ** 31 - 1;
 const delayWindowMs = 10_000;
 const delayResolutionMs = 10;
 
+// The global `performance` is a getter, which takes a tenth of the time of an ask. Whoever fakes the clock in a test replaces it
+// together with `setTimeout`, which costs nothing to look at.
+const atLoad = { performance, setTimeout };
+const monotonicMs = (): number => (setTimeout === atLoad.setTimeout ? atLoad.performance : performance).now();
+
 /** The real clock, timers and randomness of this process. */
 export function systemRuntime(): Runtime {
   const delays = new DelayWindow();
@@ -24,7 +29,7 @@ export function systemRuntime(): Runtime {
   // A tick that is asked for in a reaction has its turn when none is left.
   const reactAll = (body: () => void): void => void settled.then(() => process.nextTick(body));
   return {
-    monotonicMs: () => performance.now(),
+    monotonicMs,
     wallMs: () => Date.now(),
     after: (ms, body) => new SystemTimer(ms, body),
     microtask: (body) => fromOutside(react, body),

@@ -1,0 +1,17 @@
+// With Node's own runtime, under the fake timers that the tests of a program may use.
+import { ActorSystem, actor, ask, protocol } from '@actor/core';
+import { expect, onTestFinished, test, vi } from 'vitest';
+
+const silent = actor(protocol('silent', { wait: ask() }), {
+  on: { wait: (ctx) => ctx.stash() },
+});
+
+test('a deadline passes by a clock that was faked after the system was made', async () => {
+  await using system = new ActorSystem();
+  vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
+  onTestFinished(() => void vi.useRealTimers());
+  const asked = system.spawn(silent).ask.wait(undefined, { timeoutMs: 3_600_000 });
+  const failure = asked.catch((error: unknown) => error);
+  await vi.advanceTimersByTimeAsync(3_600_000);
+  expect(await failure).toMatchObject({ code: 'ACTOR_ASK_TIMEOUT' });
+});
