@@ -2,7 +2,7 @@
 // promise, for as long as the process runs: with one for each of a hundred systems, as a test suite makes them, an `await` takes 45 times
 // as long.
 
-import { AsyncLocalStorage } from 'node:async_hooks';
+import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks';
 import type { AsyncContext } from './runtime.ts';
 
 interface Binding {
@@ -12,6 +12,21 @@ interface Binding {
 }
 
 const storage = new AsyncLocalStorage<Binding | undefined>();
+
+/**
+ * Since Node 24 `storage.run` copies the map of all storages twice, to enter and to leave. A resource leaves without a copy. Before
+ * that version a resource costs more than it saves.
+ */
+const runWith: <R>(binding: Binding, body: () => R) => R =
+  Number.parseInt(process.versions.node, 10) < 24
+    ? (binding, body) => storage.run(binding, body)
+    : (binding, body) =>
+        new AsyncResource('ACTOR').runInAsyncScope(enter<ReturnType<typeof body>>, undefined, binding, body);
+
+function enter<R>(binding: Binding, body: () => R): R {
+  storage.enterWith(binding);
+  return body();
+}
 
 export class SystemContext<T> implements AsyncContext<T> {
   /** Calls the body with the values that these contexts have now, whenever that is, and with those of no others. */
@@ -26,7 +41,7 @@ export class SystemContext<T> implements AsyncContext<T> {
   }
 
   run<R>(value: T, body: () => R): R {
-    return storage.run({ context: this, value, outer: without(storage.getStore(), this) }, body);
+    return runWith({ context: this, value, outer: without(storage.getStore(), this) }, body);
   }
 
   get(): T | undefined {
