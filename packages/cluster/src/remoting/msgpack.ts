@@ -192,6 +192,15 @@ export interface DecoderOptions {
   ) => ActorRef;
 }
 
+const smallFrame = Buffer.alloc(512);
+
+/** msgpackr makes a DataView for each buffer that it hasn't seen, which takes longer than to copy a small frame into one that it has. */
+function familiar(bytes: Buffer): Buffer {
+  if (bytes.length > smallFrame.length) return bytes;
+  smallFrame.set(bytes);
+  return smallFrame;
+}
+
 /** The other end of a {@link PayloadEncoder}. */
 export class PayloadDecoder {
   readonly #structures: string[][] & { sharedLength?: number } = [];
@@ -233,7 +242,7 @@ export class PayloadDecoder {
       span.start = start;
       span.end = end;
       const { marked } = this.#scan;
-      const source = marked === undefined ? bytes : withMarks(bytes, marked);
+      const source = marked === undefined ? familiar(bytes) : withMarks(bytes, marked);
       const value: unknown = this.#unpackr.unpack(source, span);
       return hasRefs ? this.#revive(value) : value;
     } catch (error) {

@@ -107,7 +107,7 @@ export class Outbox {
     const payloads = this.#payloads;
     // One without a contract is another one each time.
     payloads.prepare(payload, method.name, payloads.messages, method.index < 0 ? undefined : method);
-    const isLarge = payload !== undefined && this.#isLarge;
+    const isLarge = payload !== undefined && this.#isLarge();
     if (isLarge) this.#requireRoom(method.name);
     const writer = this.#writer;
     const { length, count } = writer;
@@ -160,7 +160,7 @@ export class Outbox {
   ): void {
     const payloads = this.#payloads;
     payloads.prepare(value, 'the answer', payloads.answers, method);
-    const isLarge = value !== undefined && this.#isLarge;
+    const isLarge = value !== undefined && this.#isLarge();
     if (isLarge) this.#announce();
     this.#writer.open(number);
     this.#writer.integer(id);
@@ -268,7 +268,7 @@ export class Outbox {
   }
 
   /** Does what was encoded last travel in parts? */
-  get #isLarge(): boolean {
+  #isLarge(): boolean {
     return this.#payloads.isLarge && this.#takesParts();
   }
 

@@ -131,11 +131,11 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
   }
 
   get sender(): ActorRef | undefined {
-    return this.#message?.sender;
+    return this.#message()?.sender;
   }
 
   get headers(): Headers | undefined {
-    return this.#message?.headers;
+    return this.#message()?.headers;
   }
 
   get args(): unknown {
@@ -236,45 +236,45 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
   get signal(): AbortSignal {
     const subject = this.#subject;
     if (subject !== undefined && 'signal' in subject) return subject.signal;
-    return this.#isOver ? AbortSignal.abort(this.#over()) : this.#cell.signal;
+    return this.#isOver() ? AbortSignal.abort(this.#over()) : this.#cell.signal;
   }
 
   spawn<N extends Messages, T, B>(
     actor: Actor<N, T, B>,
     ...[options]: SpawnArguments<B>
   ): ActorRef<Protocol<N>> {
-    if (this.#isOver) throw this.#over();
+    if (this.#isOver()) throw this.#over();
     return this.#cell.spawn(actor as unknown as Actor, options).self as ActorRef<Protocol<N>>;
   }
 
   stop(child?: ActorRef): void {
-    if (this.#isOver) return;
+    if (this.#isOver()) return;
     const cell = child === undefined ? this.#cell : this.#cell.childAt(child);
     cell?.order({ kind: 'stop', reason: { kind: 'stopped' } });
   }
 
   watch(ref: ActorRef): void {
-    if (this.#isOver) return;
+    if (this.#isOver()) return;
     const target = Handle.recipientOf(ref);
     this.#cell.watchFor(ref, target instanceof LocalPath ? (target.occupant() ?? target) : target);
   }
 
   unwatch(ref: ActorRef): void {
-    if (this.#isOver) return;
+    if (this.#isOver()) return;
     const target = Handle.recipientOf(ref);
     this.#cell.unwatchFor(ref, target instanceof LocalPath ? (target.occupant() ?? target) : target);
   }
 
   stash(): void {
-    if (!this.#isOver) this.#cell.stash();
+    if (!this.#isOver()) this.#cell.stash();
   }
 
   unstashAll(): void {
-    if (!this.#isOver) this.#cell.unstashAll();
+    if (!this.#isOver()) this.#cell.unstashAll();
   }
 
   become(handlers?: Partial<Handlers<Messages, unknown, unknown>>): void {
-    if (!this.#isOver) this.#cell.become(handlers);
+    if (!this.#isOver()) this.#cell.become(handlers);
   }
 
   after(ms: number, body: Body): Timer {
@@ -305,7 +305,7 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
   async #write<T>(
     body: (keeper: StateKeeper, reminders: ReminderKeeper | undefined) => Promise<T>,
   ): Promise<T> {
-    if (this.#isOver) throw this.#over();
+    if (this.#isOver()) throw this.#over();
     const { works, ownership } = this.#cell;
     if (ownership?.keeper === undefined)
       throw unkept('This actor has no store: give one to `cluster.entities(actor, { store })`.');
@@ -317,7 +317,7 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
       works?.end('write');
     }
     // Whoever goes on must not believe that it may.
-    if (this.#isOver) throw this.#over();
+    if (this.#isOver()) throw this.#over();
     return written;
   }
 
@@ -330,7 +330,7 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
 
   #ticker(everyMs: number): Ticker {
     const { runtime } = this.#cell.kernel;
-    if (!this.#mayBegin) return new Ticker({ runtime, everyMs, signal: AbortSignal.abort() });
+    if (!this.#mayBegin()) return new Ticker({ runtime, everyMs, signal: AbortSignal.abort() });
     // The signal of a handler that has returned is never aborted; that of a stream is, by the end of the state at the latest.
     const timers = this.#subject instanceof StreamRun ? undefined : this.#cell.timers();
     return new Ticker({ runtime, everyMs, signal: this.signal, timers });
@@ -338,22 +338,22 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
 
   #set(alarm: Omit<Alarm, 'headers'>): Timer {
     // Timers die with the state, and one of a dead state is born dead.
-    if (!this.#mayBegin) return { cancel: () => {} };
+    if (!this.#mayBegin()) return { cancel: () => {} };
     return this.#cell.timers().set({ ...alarm, headers: this.headers });
   }
 
-  get #message(): Sent | undefined {
-    return this.#subject ?? (this.#isOver ? undefined : this.#cell.message);
+  #message(): Sent | undefined {
+    return this.#subject ?? (this.#isOver() ? undefined : this.#cell.message);
   }
 
   /** Its state has ended. */
-  get #isOver(): boolean {
+  #isOver(): boolean {
     return !this.#cell.owns(this.home);
   }
 
   /** Its state lives, and not only for onStop. */
-  get #mayBegin(): boolean {
-    return !this.#isOver && this.#cell.isRunning;
+  #mayBegin(): boolean {
+    return !this.#isOver() && this.#cell.isRunning;
   }
 
   #over(): ActorError {
