@@ -2,6 +2,7 @@
 // left and perhaps a second part that is never put together with the first.
 
 import { frameKind, headerBytes, writeHeader } from './framing.ts';
+import { keepShape } from '@actor/core/plugin';
 
 export type Frame = Uint8Array | ReadyFrame;
 
@@ -20,6 +21,8 @@ export class ReadyFrame {
     writeHeader(bytes, 0, this.byteLength, frameKind.frame);
   }
 }
+
+keepShape(ReadyFrame, new Uint8Array(headerBytes));
 
 /** What comes next of the frame as it travels, when `sent` bytes of that are gone: as it lies, `maxBytes` at most. */
 export function pieceOf(frame: Frame, sent: number, maxBytes: number): Uint8Array {

@@ -4,7 +4,7 @@
 // objects from then on. Each dead one there keeps its messages, payloads and promises from being collected as young ones.
 
 import type { Buffer } from 'node:buffer';
-import type { Envelope, OpenRequest } from '@actor/core/plugin';
+import { type Envelope, keepShape, type OpenRequest } from '@actor/core/plugin';
 import type { RemoteRecipient } from './remote-recipient.ts';
 
 /** A closed batch and what has to be settled when its fate is known. */
@@ -35,6 +35,8 @@ export class Batch {
     this.hasPart = hasPart;
   }
 }
+
+keepShape(Batch);
 
 const none: readonly never[] = [];
 

@@ -2,6 +2,7 @@
 // reorders, each batch is handed over exactly once and in the order offered (G1, G2), until one of the incarnations
 // ends. No batch leaves before the handshake of the other side. Pure: time is an argument, and `poll` and `timerAt` say what the driver has to do next.
 
+import { keepShape } from '@actor/core/plugin';
 import type { FlowLimits } from './limits.ts';
 
 export type SessionLimits = FlowLimits;
@@ -44,6 +45,8 @@ class Slot<T> {
     this.bytes = bytes;
   }
 }
+
+keepShape(Slot);
 
 /** A full window may take this long to arrive before a loss is suspected: 10 MB per second. */
 const slowBytesPerMs = 10_000;

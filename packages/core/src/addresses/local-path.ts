@@ -6,6 +6,7 @@ import { noSuchActor, terminated } from '../contract/failure.ts';
 import type { Recipient, Watcher } from '../contract/recipient.ts';
 import type { Method } from '../contract/method.ts';
 import type { ActorRef, SendResult } from '../contract/ref.ts';
+import { keepShape } from '../shapes.ts';
 
 /** An actor as a place in the tree. */
 export interface Inhabitant extends Recipient {
@@ -73,3 +74,5 @@ export class LocalPath implements Recipient {
     this.occupant()?.unwatch(watcher);
   }
 }
+
+keepShape(LocalPath);

@@ -3,6 +3,7 @@
 
 import type { Headers } from '../contract/envelope.ts';
 import type { ActorRef } from '../contract/ref.ts';
+import { keepShape } from '../shapes.ts';
 
 /** Whom a context belongs to that is not for all: one message or one stream. */
 export interface Subject extends Sent {
@@ -53,3 +54,5 @@ export class Handling implements Subject {
     return this.#signal;
   }
 }
+
+keepShape(Handling, undefined, 0, {});

@@ -5,6 +5,7 @@ import type { Envelope } from '../contract/envelope.ts';
 import type { Recipient } from '../contract/recipient.ts';
 import type { ReplySink, StreamSink } from '../contract/reply.ts';
 import type { OpenRequest } from './line.ts';
+import { keepShape } from '../shapes.ts';
 
 // A class and not a literal: an engine learns of a literal that its objects live long, from a burst of asks say, makes them
 // among the old ones from then on, and the garbage of each then keeps that of its neighbours.
@@ -23,6 +24,8 @@ class Entry<To extends Recipient> implements OpenRequest<To> {
     this.sink = sink;
   }
 }
+
+keepShape(Entry);
 
 const slotsMax = 65_536;
 

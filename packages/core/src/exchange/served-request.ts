@@ -3,6 +3,7 @@
 import type { Answer, Cause, ReplySink, Stage, StreamSink, Withdrawal } from '../contract/reply.ts';
 import type { ActorError } from '../errors.ts';
 import type { Pending } from '../runtime/deadlines.ts';
+import { keepShape } from '../shapes.ts';
 
 /**
  * Takes what becomes of requests: the {@link Serving} of the line that they came by.
@@ -118,6 +119,8 @@ export class ServedAsk extends ServedRequest implements ReplySink {
     this.onAnswer?.({ value });
   }
 }
+
+keepShape(ServedAsk, undefined, {});
 
 /** @experimental */
 export class ServedStream extends ServedRequest implements StreamSink {

@@ -7,6 +7,7 @@ import { causesMax, type Cause } from '../contract/reply.ts';
 import type { Tenure } from './ownership.ts';
 import type { Timer } from '../runtime/runtime.ts';
 import type { Works } from './works.ts';
+import { keepShape } from '../shapes.ts';
 
 /** Whose code runs: the sender of what is sent now, and the chain that an ask made now belongs to. */
 export interface Speaker {
@@ -58,6 +59,8 @@ export class Run implements Speaker, Cause {
     return this;
   }
 }
+
+keepShape(Run, {});
 
 /** The links of a chain that count for the next one. */
 function newest(cause: Cause | undefined): Cause | undefined {

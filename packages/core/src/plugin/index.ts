@@ -85,4 +85,5 @@ export type { Startable } from '../runtime/startable.ts';
 export * from '../runtime/system-datagrams.ts';
 export * from '../runtime/system-files.ts';
 export * from '../runtime/threads.ts';
+export { keepShape } from '../shapes.ts';
 export * from '../thrown.ts';

@@ -11,6 +11,7 @@ import type { Method } from '../contract/method.ts';
 import type { Answer, Cause, ReplySink, Stage, Withdrawal } from '../contract/reply.ts';
 import { conform } from '../contract/standard-schema.ts';
 import type { Works } from '../kernel/works.ts';
+import { keepShape } from '../shapes.ts';
 
 export class Call implements ReplySink, Pending {
   declare readonly cause: Cause | undefined;
@@ -120,3 +121,5 @@ export class Call implements ReplySink, Pending {
     return true;
   }
 }
+
+keepShape(Call, { runtime: { monotonicMs: () => 0.5 }, deadlines: { add() {} } }, undefined, undefined, 0);

@@ -14,7 +14,11 @@ import type { MessageKind, Method } from '../contract/method.ts';
 import type { Protocol } from '../contract/protocol.ts';
 import type { AskOptions, ReliableOptions, SendResult, StreamOptions } from '../contract/ref.ts';
 import { ResumedStream } from './resumed-stream.ts';
+import { keepShape } from '../shapes.ts';
 import { StreamCall } from './stream-call.ts';
+
+// Not beside the class, whose file browsers load too.
+keepShape(Envelope);
 
 export class MethodTable {
   // Private, because any other name may be a message's.
