@@ -1,6 +1,7 @@
 // What an actor is doing: one thing at a time, a handler, a hook or a timer's body, from its first line to its end. The
 // order of such runs is in life.ts. The fields of a cell are private by declaration and not by `#`: V8 keeps an object with
-// this many `#` fields in a slow form, four times as large.
+// this many `#` fields in a slow form, four times as large. And they are `declare`d and set by the constructors: V8 runs the
+// initializers of each class as a function of its own, which would make spawning half again as slow.
 
 import { terminated } from '../contract/failure.ts';
 import type { Kernel } from '../kernel/kernel.ts';
@@ -20,17 +21,22 @@ export abstract class Activity implements Speaker {
   abstract readonly ownership: Tenure | undefined;
   abstract readonly headers: Headers | undefined;
   /** Something asynchronous is under way. */
-  protected busy = false;
+  declare protected busy: boolean;
   /** The run that is under way; 0 for none. */
-  runId = 0;
+  declare runId: number;
   /** The same with all that belongs to it; undefined until somebody needs that. */
-  private currentRun: Run | undefined = undefined;
-  runsAt = 0;
+  declare private currentRun: Run | undefined;
+  declare runsAt: number;
   /** Undefined until the first of them is used. */
-  protected extras: Extras | undefined = undefined;
+  declare protected extras: Extras | undefined;
 
   constructor(kernel: Kernel) {
     this.kernel = kernel;
+    this.busy = false;
+    this.runId = 0;
+    this.currentRun = undefined;
+    this.runsAt = 0;
+    this.extras = undefined;
   }
 
   /** The extras, to change one. */

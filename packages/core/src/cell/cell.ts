@@ -44,7 +44,12 @@ import type { ActorTimer, Alarm } from './timers.ts';
 export const cellMaker: unique symbol = Symbol('cell maker');
 
 export class Cell extends Receiver implements ContextOwner, RunSignals {
-  private behaviour: Behaviour = this.blueprint.initial;
+  declare private behaviour: Behaviour;
+
+  constructor(seed: Seed) {
+    super(seed);
+    this.behaviour = seed.blueprint.initial;
+  }
 
   get headers(): Headers | undefined {
     return this.mail?.headers;

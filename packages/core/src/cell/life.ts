@@ -37,13 +37,14 @@ export abstract class Life extends RunLoop {
   declare readonly ownership: Tenure | undefined;
   declare protected readonly blueprint: Blueprint;
   /** That of the present state. */
-  protected context: CellContext | undefined = undefined;
+  declare protected context: CellContext | undefined;
 
   constructor({ kernel, blueprint, parent, name, args, supervise, ownership }: Seed) {
     super(kernel, parent, name);
     this.args = args;
     this.ownership = ownership;
     this.blueprint = blueprint;
+    this.context = undefined;
     this.self = ownership?.self ?? Handle.to(kernel, this.recipient(), blueprint.protocol);
     if (supervise !== undefined) this.extra().supervise = supervise;
     if (parent !== undefined) blueprint.counts.actors += 1;

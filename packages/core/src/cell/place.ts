@@ -13,8 +13,8 @@ export abstract class Place extends Activity implements Watcher, Child<Place> {
   declare readonly key: string | number;
   /** Among the actors of its system. */
   declare private readonly number: number;
-  older: Place | undefined = undefined;
-  younger: Place | undefined = undefined;
+  declare older: Place | undefined;
+  declare younger: Place | undefined;
 
   constructor(kernel: Kernel, parent: Place | undefined, name: string | undefined) {
     super(kernel);
@@ -22,6 +22,8 @@ export abstract class Place extends Activity implements Watcher, Child<Place> {
     this.number = kernel.actors;
     this.parent = parent;
     this.key = name ?? this.number;
+    this.older = undefined;
+    this.younger = undefined;
   }
 
   abstract get isStopped(): boolean;

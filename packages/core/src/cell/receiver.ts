@@ -10,7 +10,7 @@ import type { Cause } from '../contract/reply.ts';
 import { due, end, isInner, oldest } from './inner-method.ts';
 import { OpenAsks } from '../kernel/open-asks.ts';
 import { cycle, Run } from '../kernel/run.ts';
-import { Life } from './life.ts';
+import { Life, type Seed } from './life.ts';
 import { Mail } from './mail.ts';
 import { keyOf } from './place.ts';
 import { Handle } from '../ref/handle.ts';
@@ -22,7 +22,12 @@ const looksPerMs = 1_000;
 
 export abstract class Receiver extends Life implements Recipient {
   /** What waits, and the message in hand; undefined before the first. */
-  protected mail: Mail | undefined = undefined;
+  declare protected mail: Mail | undefined;
+
+  constructor(seed: Seed) {
+    super(seed);
+    this.mail = undefined;
+  }
 
   /** What waits and what is under way: what a pool balances by. */
   get backlog(): number {

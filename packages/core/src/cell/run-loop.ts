@@ -5,6 +5,7 @@ import type { Blueprint } from './blueprint.ts';
 import type { StopReason } from '../contract/event.ts';
 import type { Decision } from '../contract/supervision.ts';
 import type { Runnable } from '../kernel/dispatcher.ts';
+import type { Kernel } from '../kernel/kernel.ts';
 import { Ring } from '../ring.ts';
 import { Place } from './place.ts';
 import { type ActorTimer, type Alarm, Timers } from './timers.ts';
@@ -24,9 +25,15 @@ export function isCalm(order: Order): boolean {
 
 export abstract class RunLoop extends Place implements Runnable {
   protected abstract readonly blueprint: Blueprint;
-  protected phase: Phase = 'new';
+  declare protected phase: Phase;
   /** In the dispatcher's queue, or running. */
-  protected scheduled = false;
+  declare protected scheduled: boolean;
+
+  constructor(kernel: Kernel, parent: Place | undefined, name: string | undefined) {
+    super(kernel, parent, name);
+    this.phase = 'new';
+    this.scheduled = false;
+  }
 
   /** Handles the next message, if there is one. */
   protected abstract handleNext(): boolean;
