@@ -24,15 +24,15 @@ export const local: Section = {
     rate('tellBatches', 'tell, batches of 1,000', { toFloor: 0.6, toPeer: 1 }),
     rate('tellFloods', 'tell, floods of 100,000', { toFloor: 0.6, toPeer: 1 }),
     rate('pingPong', 'ping-pong, round trips', { toFloor: 1, toPeer: 1 }),
-    rate('askSequential', 'ask, one after the other', { toFloor: 0.7, toPeer: 1 }),
-    rate('askThousand', 'ask, 1,000 in flight', { toFloor: 0.7, toPeer: 1 }),
+    rate('askSequential', 'ask, one after the other', { toFloor: 0.6, toPeer: 1 }),
+    rate('askThousand', 'ask, 1,000 in flight', { toFloor: 0.6, toPeer: 1 }),
     {
-      ...rate('askAsync', 'the same, async handlers', { toFloor: 0.7 }),
+      ...rate('askAsync', 'the same, async handlers', { toFloor: 0.75 }),
       without: ['nact', 'comedy'],
     },
     rate('ring', 'ring of 1,000 actors', { toFloor: 1, toPeer: 1 }),
     rate('fanOut', 'fan-out to 10,000 actors', { toFloor: 0.5, toPeer: 1 }),
-    rate('spawn', 'spawn', { toFloor: 0.3, toPeer: 1 }),
+    rate('spawn', 'spawn', { toFloor: 0.2, toPeer: 1 }),
     {
       name: 'memory',
       measures: [

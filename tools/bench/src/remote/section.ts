@@ -34,7 +34,7 @@ export const remote: Section = {
   workloads: [
     {
       name: 'tell',
-      measures: [rate('tell, one way', { toFloor: 0.8, toPeer: 1 })],
+      measures: [rate('tell, one way', { toFloor: 0.9, toPeer: 1 })],
     },
     {
       name: 'askSequential',
@@ -46,14 +46,14 @@ export const remote: Section = {
     {
       name: 'askHundred',
       measures: [
-        rate('ask, 100 in flight', { toFloor: 0.85, toPeer: 1 }),
+        rate('ask, 100 in flight', { toFloor: 0.9, toPeer: 1 }),
         latency('p99Ms', 'the same, p99', 'ms'),
       ],
     },
     {
       name: 'askThousand',
       measures: [
-        rate('ask, 1,000 in flight', { toFloor: 0.85, toPeer: 1 }),
+        rate('ask, 1,000 in flight', { toFloor: 0.9, toPeer: 1 }),
         latency('p99Ms', 'the same, p99', 'ms', { toPeer: 1 }),
       ],
     },
