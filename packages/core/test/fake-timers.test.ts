@@ -7,9 +7,12 @@ const silent = actor(protocol('silent', { wait: ask() }), {
 });
 
 test('a deadline passes by a clock that was faked after the system was made', async () => {
-  await using system = new ActorSystem();
+  const system = new ActorSystem();
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
-  onTestFinished(() => void vi.useRealTimers());
+  onTestFinished(async () => {
+    vi.useRealTimers();
+    await system.stop();
+  });
   const asked = system.spawn(silent).ask.wait(undefined, { timeoutMs: 3_600_000 });
   const failure = asked.catch((error: unknown) => error);
   await vi.advanceTimersByTimeAsync(3_600_000);

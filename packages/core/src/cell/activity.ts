@@ -10,11 +10,13 @@ import type { ActorRef } from '../contract/ref.ts';
 import type { Run, Speaker } from '../kernel/run.ts';
 import type { Tenure } from '../kernel/ownership.ts';
 import { Extras } from './extras.ts';
+import type { Child } from './family.ts';
+import { isThenable } from './thenable.ts';
 import { Works } from '../kernel/works.ts';
 
 export type Failure = { readonly error: unknown } | undefined;
 
-export abstract class Activity implements Speaker {
+export abstract class Activity<C extends Child<C>> implements Speaker {
   declare readonly kernel: Kernel;
   abstract readonly self: ActorRef;
   abstract readonly address: string;
@@ -28,7 +30,7 @@ export abstract class Activity implements Speaker {
   declare private currentRun: Run | undefined;
   declare runsAt: number;
   /** Undefined until the first of them is used. */
-  declare protected extras: Extras | undefined;
+  declare protected extras: Extras<C> | undefined;
 
   constructor(kernel: Kernel) {
     this.kernel = kernel;
@@ -40,7 +42,7 @@ export abstract class Activity implements Speaker {
   }
 
   /** The extras, to change one. */
-  protected extra(): Extras {
+  protected extra(): Extras<C> {
     return (this.extras ??= new Extras());
   }
 
@@ -174,8 +176,4 @@ export abstract class Activity implements Speaker {
     controller.abort(reason);
     kernel.current = before;
   }
-}
-
-export function isThenable(value: unknown): value is PromiseLike<unknown> {
-  return typeof value === 'object' && value !== null && 'then' in value && typeof value.then === 'function';
 }

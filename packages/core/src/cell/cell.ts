@@ -1,7 +1,7 @@
 // One running actor: its handlers, and what they ask for through their context. The order of its life is in life.ts, what becomes
 // of messages until their turn comes in receiver.ts.
 
-import { isThenable } from './activity.ts';
+import { isThenable } from './thenable.ts';
 import { type Behaviour, type Definition, type Duty, type Handler, surrounded } from './behaviour.ts';
 import { CellContext } from './cell-context.ts';
 import type { ContextOwner } from './context-owner.ts';

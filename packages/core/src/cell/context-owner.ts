@@ -10,7 +10,7 @@ import type { Kernel } from '../kernel/kernel.ts';
 import type { Tenure } from '../kernel/ownership.ts';
 import type { Works } from '../kernel/works.ts';
 import type { Logger } from '../runtime/logger.ts';
-import type { Order } from './run-loop.ts';
+import type { Order } from './order.ts';
 import type { Timers } from './timers.ts';
 
 export interface ContextOwner {

@@ -8,9 +8,8 @@ import type { Works } from '../kernel/works.ts';
 import type { Ring } from '../ring.ts';
 import type { Logger } from '../runtime/logger.ts';
 import type { Timer } from '../runtime/runtime.ts';
-import type { Family } from './family.ts';
-import type { Place } from './place.ts';
-import type { Order } from './run-loop.ts';
+import type { Child, Family } from './family.ts';
+import type { Order } from './order.ts';
 import type { Streams } from './streams.ts';
 import type { Timers } from './timers.ts';
 import type { Watches } from './watches.ts';
@@ -24,12 +23,12 @@ interface Restarts {
   wait?: Timer | undefined;
 }
 
-export class Extras {
+export class Extras<C extends Child<C>> {
   orders: Ring<Order> | undefined = undefined;
   timers: Timers | undefined = undefined;
   works: Works | undefined = undefined;
   streams: Streams | undefined = undefined;
-  children: Family<Place> | undefined = undefined;
+  children: Family<C> | undefined = undefined;
   watchers: Set<Watcher> | undefined = undefined;
   watches: Watches | undefined = undefined;
   log: Logger | undefined = undefined;

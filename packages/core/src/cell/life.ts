@@ -15,7 +15,8 @@ import type { Kernel } from '../kernel/kernel.ts';
 import type { Tenure } from '../kernel/ownership.ts';
 import { Handle } from '../ref/handle.ts';
 import type { Place } from './place.ts';
-import { isCalm, type Order, RunLoop } from './run-loop.ts';
+import { isCalm, type Order } from './order.ts';
+import { RunLoop } from './run-loop.ts';
 
 /** What an actor is born with. */
 export interface Seed {

@@ -7,7 +7,7 @@ import type { Kernel } from '../kernel/kernel.ts';
 import type { ActorRef } from '../contract/ref.ts';
 import { Watches } from './watches.ts';
 
-export abstract class Place extends Activity implements Watcher, Child<Place> {
+export abstract class Place extends Activity<Place> implements Watcher, Child<Place> {
   declare readonly parent: Place | undefined;
   /** Its name, or its number where nobody named it. */
   declare readonly key: string | number;

@@ -2,26 +2,14 @@
 // mailbox; timers that are due take turns with the messages. Nothing here throws to whoever runs it.
 
 import type { Blueprint } from './blueprint.ts';
-import type { StopReason } from '../contract/event.ts';
-import type { Decision } from '../contract/supervision.ts';
 import type { Runnable } from '../kernel/dispatcher.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import { Ring } from '../ring.ts';
+import { isCalm, type Order } from './order.ts';
 import { Place } from './place.ts';
 import { type ActorTimer, type Alarm, Timers } from './timers.ts';
 
 type Phase = 'new' | 'starting' | 'running' | 'restarting' | 'stopping' | 'stopped';
-
-/** What the system has to say to an actor. */
-export type Order =
-  | { readonly kind: 'stop'; readonly reason: StopReason }
-  | { readonly kind: 'verdict'; readonly decision: Decision; readonly error: unknown }
-  | { readonly kind: 'child-gone' };
-
-/** What is under way has still a use, for an entity that rests, moves or was deleted. */
-export function isCalm(order: Order): boolean {
-  return order.kind === 'stop' && ['passivated', 'moved', 'deleted'].includes(order.reason.kind);
-}
 
 export abstract class RunLoop extends Place implements Runnable {
   protected abstract readonly blueprint: Blueprint;

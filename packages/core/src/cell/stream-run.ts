@@ -1,7 +1,7 @@
 // A running stream handler. It pulls one value at a time, only against credit, and through the dispatcher, so that a
 // stream of values that are ready at once is as fair to timers and sockets as messages are.
 
-import { isThenable } from './activity.ts';
+import { isThenable } from './thenable.ts';
 import type { Runnable } from '../kernel/dispatcher.ts';
 import type { Envelope, Headers } from '../contract/envelope.ts';
 import type { ActorError } from '../errors.ts';

@@ -1,0 +1,14 @@
+// What the system has to say to an actor. An order goes before the mailbox.
+
+import type { StopReason } from '../contract/event.ts';
+import type { Decision } from '../contract/supervision.ts';
+
+export type Order =
+  | { readonly kind: 'stop'; readonly reason: StopReason }
+  | { readonly kind: 'verdict'; readonly decision: Decision; readonly error: unknown }
+  | { readonly kind: 'child-gone' };
+
+/** What is under way has still a use, for an entity that rests, moves or was deleted. */
+export function isCalm(order: Order): boolean {
+  return order.kind === 'stop' && ['passivated', 'moved', 'deleted'].includes(order.reason.kind);
+}
