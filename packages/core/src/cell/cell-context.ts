@@ -32,6 +32,8 @@ import type { Alarm } from './timers.ts';
 
 type Body = (() => void | Promise<void>) | Message;
 
+/** Messages that no actor has sent, and that have no headers. */
+const fromOutside: Sent = { sender: undefined, headers: undefined };
 /** Stands for the messages of the first sender, until there is one. */
 const unclaimed: Sent = { sender: undefined, headers: undefined };
 
@@ -72,8 +74,9 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
 
   /** For all messages with that sender and those headers. */
   ofSender({ sender, headers }: Sent): CellContext {
-    if (this.#subject !== unclaimed) return this.of({ sender, headers });
-    this.#subject = { sender, headers };
+    const sent = sender === undefined && headers === undefined ? fromOutside : { sender, headers };
+    if (this.#subject !== unclaimed) return this.of(sent);
+    this.#subject = sent;
     return this;
   }
 
