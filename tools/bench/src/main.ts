@@ -14,6 +14,7 @@ import { table } from './table.ts';
 import { threads } from './threads/section.ts';
 import { run, type Pace } from './tournament.ts';
 import { web } from './web/section.ts';
+import { byProcessorTime } from './workload.ts';
 
 const sections: Readonly<Record<string, readonly Section[]>> = {
   local: [local],
@@ -28,7 +29,7 @@ const sections: Readonly<Record<string, readonly Section[]>> = {
 };
 
 const usage =
-  'Usage: pnpm bench [local|remote|raft|storage|cluster|postgres|threads|web|all] [--quick] [--only <workload>] [--column <name>]… [--rounds <n>] [--against <folder>] [--profile <folder>]';
+  'Usage: pnpm bench [local|remote|raft|storage|cluster|postgres|threads|web|all] [--quick] [--only <workload>] [--column <name>]… [--rounds <n>] [--round-ms <ms>] [--processor-time] [--against <folder>] [--profile <folder>]';
 
 function told() {
   try {
@@ -42,6 +43,10 @@ function told() {
         /** Only these columns: `--column ours --column floor` is what tuning needs. */
         column: { type: 'string', multiple: true },
         rounds: { type: 'string' },
+        /** Where the speed of the machine changes from second to second, many short rounds are fairer than few long ones. */
+        'round-ms': { type: 'string' },
+        /** For `local` on a busy machine: rates are per second of processor time. */
+        'processor-time': { type: 'boolean', default: false },
         /** Another checkout that is built, as of the parent commit: its figures stand beside today's. */
         against: { type: 'string' },
         /** A folder for the CPU profile of each process. */
@@ -52,6 +57,8 @@ function told() {
     const [what = 'all'] = positionals;
     const chosen = sections[what];
     if (values.help) console.log(usage);
+    else if (values['processor-time'] && what !== 'local')
+      throw new TypeError('--processor-time is for local.');
     else if (chosen !== undefined) return { values, chosen };
     else throw new TypeError(`Which of ${Object.keys(sections).join(', ')}? Not ${what}.`);
     return process.exit(0);
@@ -67,8 +74,11 @@ const pace: Pace = {
     ? { rounds: 3, roundMs: 50, warmUpMs: 100 }
     : { rounds: 5, roundMs: 300, warmUpMs: 3_000 }),
   ...(values.rounds === undefined ? {} : { rounds: Number(values.rounds) }),
+  ...(values['round-ms'] === undefined ? {} : { roundMs: Number(values['round-ms']) }),
   profileDir: values.profile && resolve(values.profile),
 };
+
+if (values['processor-time']) process.env[byProcessorTime] = '1';
 
 console.log(machine());
 const loadBefore = load();

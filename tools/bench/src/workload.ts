@@ -21,16 +21,22 @@ export interface Assignment {
   readonly warmUpMs: number;
 }
 
+/** The variable of the environment by which the processes of contenders are told to count by their processor time. */
+export const byProcessorTime = 'BENCH_PROCESSOR_TIME';
+
 /** Runs `step` until the time is over; what was completed per second. */
 export async function repeat(roundMs: number, step: () => Promise<number>): Promise<{ perSecond: number }> {
   const start = performance.now();
+  const used = process.env[byProcessorTime] === undefined ? undefined : process.cpuUsage();
   let completed = 0;
   let elapsedMs = 0;
   do {
     completed += await step();
     elapsedMs = performance.now() - start;
   } while (elapsedMs < roundMs);
-  return { perSecond: (completed / elapsedMs) * 1_000 };
+  if (used === undefined) return { perSecond: (completed / elapsedMs) * 1_000 };
+  const { user, system } = process.cpuUsage(used);
+  return { perSecond: (completed / (user + system)) * 1e6 };
 }
 
 export function quantile(sorted: ArrayLike<number>, share: number): number {
