@@ -1,0 +1,25 @@
+// Behind the page's buttons: `GET /demo`, `POST /demo/kill/<node>` and `POST /demo/deploy`. A real chat has none of this.
+
+import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Fleet } from './fleet.ts';
+
+export function control(
+  fleet: Fleet,
+  { method, url, headers }: IncomingMessage,
+  response: ServerResponse,
+): void {
+  const answer = (status: number, body: unknown): void =>
+    void response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body));
+  if (method === 'GET' && url === '/demo') return answer(200, fleet.status());
+
+  const victim = fleet.nodes.find(({ name }) => url === `/demo/kill/${name}`);
+  if (method !== 'POST' || (!victim && url !== '/demo/deploy'))
+    return answer(404, 'There is no such button.');
+  // Any site that is open in the same browser can post a form to this address.
+  if (headers.origin !== undefined && headers.origin.replace(/^https?:\/\//, '') !== headers.host)
+    return answer(403, 'Only the page of the chat may do this.');
+  if (fleet.status().isBusy) return answer(409, 'Wait until all nodes are up.');
+  if (victim) victim.kill();
+  else void fleet.deploy();
+  answer(202, fleet.status());
+}

@@ -1,0 +1,52 @@
+// The three nodes, and the two things that the page's buttons do to them.
+
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { type AddressInfo, createServer } from 'node:net';
+import { join } from 'node:path';
+import { NodeProcess } from './node-process.ts';
+import type { FleetStatus } from './status.ts';
+
+export class Fleet {
+  readonly nodes: readonly NodeProcess[];
+  #isDeploying = false;
+
+  /** @param ports - where the nodes listen for each other */
+  constructor(ports: readonly number[], dir: string, script: string) {
+    const shared = {
+      NODES: ports.map((port) => `127.0.0.1:${port}`).join(','),
+      CLUSTER_SECRET: randomBytes(32).toString('base64'),
+      GUEST_SECRET: randomBytes(32).toString('base64'),
+      PAGE_SCRIPT: script,
+    };
+    this.nodes = ports.map((port, at) => {
+      const name = `node-${at + 1}`;
+      return new NodeProcess(name, { ...shared, CLUSTER_PORT: String(port), DATA_DIR: join(dir, name) });
+    });
+  }
+
+  status(): FleetStatus {
+    return {
+      nodes: this.nodes.map(({ name, state, version }) => ({ name, state, version })),
+      isBusy: this.#isDeploying || this.nodes.some(({ state }) => state !== 'up'),
+    };
+  }
+
+  /** A rolling deploy: one node after the other. */
+  async deploy(): Promise<void> {
+    this.#isDeploying = true;
+    for (const node of this.nodes) {
+      node.replace(node.version + 1);
+      await node.up();
+    }
+    this.#isDeploying = false;
+  }
+}
+
+export async function freePorts(count: number): Promise<number[]> {
+  const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'));
+  await Promise.all(servers.map((server) => once(server, 'listening')));
+  const ports = servers.map((server) => (server.address() as AddressInfo).port);
+  await Promise.all(servers.map((server) => once(server.close(), 'close')));
+  return ports;
+}

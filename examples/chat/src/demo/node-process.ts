@@ -1,0 +1,77 @@
+// Keeps one node running, as systemd or Kubernetes would: when its process ends, it starts another one.
+
+import { type ChildProcess, fork } from 'node:child_process';
+import { EventEmitter, once } from 'node:events';
+import { setTimeout as pause } from 'node:timers/promises';
+import type { NodeStatus } from './status.ts';
+
+/** Long enough to see that the chat goes on without the node. */
+const downMs = 4_000;
+const failedStartsMax = 3;
+
+export class NodeProcess {
+  readonly name: string;
+  state: NodeStatus['state'] = 'starting';
+  version = 1;
+  /** Of its HTTP server. */
+  port = 0;
+  readonly #env: Readonly<Record<string, string>>;
+  readonly #events = new EventEmitter();
+  #child: ChildProcess | undefined;
+  #nextVersion = 1;
+
+  constructor(name: string, env: Readonly<Record<string, string>>) {
+    this.name = name;
+    this.#env = env;
+  }
+
+  /** Resolves when the signal has aborted and the process is gone. Rejects when the node can't start. */
+  async run(signal: AbortSignal): Promise<void> {
+    signal.addEventListener('abort', () => this.#child?.kill('SIGKILL'));
+    for (let failedStarts = 0; !signal.aborted;) {
+      await once(this.#start(), 'exit');
+      if (signal.aborted) return;
+      failedStarts = this.state === 'starting' ? failedStarts + 1 : 0;
+      if (failedStarts === failedStartsMax) throw new Error(`${this.name} can't start.`);
+      if (this.state === 'draining') continue;
+      this.#turn('killed');
+      await pause(downMs, undefined, { signal }).catch(() => {});
+    }
+  }
+
+  /** Resolves the next time that the node begins to serve. */
+  async up(): Promise<void> {
+    await once(this.#events, 'up');
+  }
+
+  /** As a power cut would: no goodbye, no flush. */
+  kill(): void {
+    this.#turn('killed');
+    this.#child?.kill('SIGKILL');
+  }
+
+  /** The node hands over its pages and its rooms, and ends. The next process has the new version. */
+  replace(version: number): void {
+    this.#nextVersion = version;
+    this.#turn('draining');
+    this.#child?.kill('SIGTERM');
+  }
+
+  #start(): ChildProcess {
+    this.version = this.#nextVersion;
+    const env = { ...process.env, ...this.#env, NODE_NAME: this.name, APP_VERSION: String(this.version) };
+    const child = (this.#child = fork(new URL('../server/node.js', import.meta.url), { env }));
+    this.#turn('starting');
+    return child.once('message', (port: number) => {
+      this.port = port;
+      this.#turn('up');
+    });
+  }
+
+  #turn(state: NodeStatus['state']): void {
+    if (state === this.state) return;
+    this.state = state;
+    console.log(`${this.name} is ${state} (version ${this.version}, process ${this.#child?.pid})`);
+    this.#events.emit(state);
+  }
+}

@@ -1,0 +1,48 @@
+// `npm run chat`: bundles the page, starts three nodes behind one address, and cleans up after Ctrl+C.
+
+import { once } from 'node:events';
+import { mkdtemp, rm } from 'node:fs/promises';
+import type { Server } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
+import { build } from 'rolldown';
+import { balancer } from './demo/balancer.ts';
+import { Fleet, freePorts } from './demo/fleet.ts';
+
+const { port } = parseArgs({ options: { port: { type: 'string' } } }).values;
+
+/** On loopback only: whoever reaches this address can kill nodes. */
+async function listen(server: Server): Promise<string> {
+  const on = (number: number) => once(server.listen(number, '127.0.0.1'), 'listening');
+  await (port === undefined ? on(3_000).catch(() => on(0)) : on(Number(port)));
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+const ending = new AbortController();
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => ending.abort());
+
+const dir = await mkdtemp(join(tmpdir(), 'chat-'));
+let running: Promise<void>[] = [];
+try {
+  const script = join(dir, 'page.js');
+  const input = fileURLToPath(new URL('./page/main.js', import.meta.url));
+  await build({ input, platform: 'browser', output: { file: script, minify: true } });
+
+  const fleet = new Fleet(await freePorts(3), dir, script);
+  const address = await listen(balancer(fleet));
+  void Promise.all(fleet.nodes.map((node) => node.up())).then(() =>
+    console.log(`\nThe chat is at ${address}\nCtrl+C ends it.\n`),
+  );
+  running = fleet.nodes.map((node) => node.run(ending.signal));
+  await Promise.all(running);
+} catch (error) {
+  console.error(`The chat has failed: ${String(error)}`);
+  process.exitCode = 1;
+}
+ending.abort();
+await Promise.allSettled(running);
+await rm(dir, { recursive: true, force: true });
+process.exit();

@@ -1,0 +1,34 @@
+// Elements. Text goes in as text nodes, never as HTML, so nothing that a user writes can become markup.
+
+export function element<K extends keyof HTMLElementTagNameMap>(
+  tag: K,
+  className: string,
+  ...children: (Node | string)[]
+): HTMLElementTagNameMap[K] {
+  const made = Object.assign(document.createElement(tag), { className });
+  made.append(...children);
+  return made;
+}
+
+export function button(className: string, label: string, onclick: () => void): HTMLButtonElement {
+  return Object.assign(element('button', className, label), { onclick });
+}
+
+export const byId = <E extends HTMLElement>(id: string): E => document.getElementById(id) as E;
+
+/** `Calm Otter` of `Calm Otter#5f3a9c01`. */
+export const nameOf = (user: string): string => user.replace(/#.*/, '');
+
+export function avatar(user: string): HTMLElement {
+  const made = element('span', 'avatar', nameOf(user).replace(/[^A-Z]/g, ''));
+  made.style.setProperty('--hue', String(parseInt(user.slice(-4), 16) % 360));
+  made.title = nameOf(user);
+  return made;
+}
+
+/** For what has failed for good. Leaving a room aborts its calls, which is no failure. */
+export function report(error: unknown): void {
+  if (error instanceof DOMException && error.name === 'AbortError') return;
+  console.error(error);
+  byId('trouble').hidden = false;
+}

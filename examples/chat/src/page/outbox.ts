@@ -1,0 +1,77 @@
+// What this tab has written and the room has not confirmed. Each post has a key, so it can be sent again, also after a reload, and counts once.
+
+import { isActorError, reliable } from '@actor/client';
+import type { Post, Room } from '../contract.ts';
+import type { RoomName } from '../rules.ts';
+import { button, byId, element } from './dom.ts';
+import { client } from './session.ts';
+
+interface Unsent extends Post {
+  readonly room: RoomName;
+  /** Why it waits for the user. */
+  problem?: string | undefined;
+}
+
+const unsentMax = 20;
+
+export class Outbox {
+  #posts = JSON.parse(sessionStorage.getItem('outbox') ?? '[]') as Unsent[];
+  #room: RoomName | undefined;
+  #isSending = false;
+
+  open(room: RoomName): void {
+    this.#room = room;
+    this.#changed();
+  }
+
+  /** False when too many wait. */
+  add(text: string): boolean {
+    if (this.#room === undefined || this.#posts.length >= unsentMax) return false;
+    this.#posts.push({ room: this.#room, key: crypto.getRandomValues(new Uint32Array(3)).join('-'), text });
+    this.#changed();
+    return true;
+  }
+
+  remove(key: string | undefined): void {
+    if (!this.#posts.some((post) => post.key === key)) return;
+    this.#posts = this.#posts.filter((post) => post.key !== key);
+    this.#changed();
+  }
+
+  #changed(): void {
+    sessionStorage.setItem('outbox', JSON.stringify(this.#posts));
+    const shown = this.#posts.filter(({ room }) => room === this.#room);
+    byId('unsent').replaceChildren(...shown.map((post) => this.#view(post)));
+    void this.#sendNext();
+  }
+
+  /** One at a time: reliable tells have no order between them. */
+  async #sendNext(): Promise<void> {
+    const post = this.#posts.find(({ problem }) => problem === undefined);
+    if (this.#isSending || post === undefined) return;
+    const { key, text } = post;
+    const room = client.ref<typeof Room>('room', post.room);
+    this.#isSending = true;
+    try {
+      await reliable(room).tell.post({ key, text }, { key });
+      this.remove(key);
+    } catch (error) {
+      const mayBeSent = isActorError(error) && error.outcome === 'unknown';
+      post.problem = mayBeSent ? 'Not confirmed.' : 'Not sent.';
+      if (room.isRefusal(error, 'botIsBusy')) post.problem = 'The bot is busy.';
+    }
+    this.#isSending = false;
+    this.#changed();
+  }
+
+  #view(post: Unsent): HTMLElement {
+    const view = element('li', 'line mine', element('p', 'text', post.text));
+    const retry = (): void => {
+      post.problem = undefined;
+      this.#changed();
+    };
+    const choices = [button('', 'Try again', retry), button('', 'Discard', () => this.remove(post.key))];
+    if (post.problem) view.append(element('footer', '', post.problem, ...choices));
+    return view;
+  }
+}

@@ -1,0 +1,26 @@
+// Who is in the open room, and who types.
+
+import type { ClientRef } from '@actor/client';
+import type { Presence } from '../contract.ts';
+import { avatar, byId, element, nameOf } from './dom.ts';
+import { forever, me } from './session.ts';
+
+export async function showPeople(presence: ClientRef<typeof Presence>, signal: AbortSignal): Promise<void> {
+  let known: string[] = [];
+  for await (const { here, typing, isComplete } of presence.stream.join(undefined, { ...forever, signal })) {
+    known = isComplete ? here : [...new Set([...known, ...here])].sort();
+    byId('people').replaceChildren(
+      ...known.map((user) =>
+        element('li', user === me ? 'me' : '', avatar(user), element('span', 'name', nameOf(user))),
+      ),
+    );
+    byId('count').textContent = `${known.length} here`;
+    byId('typing').textContent = sentence(typing.filter((user) => user !== me).map(nameOf));
+  }
+}
+
+function sentence(names: readonly string[]): string {
+  if (names.length === 0) return '';
+  if (names.length > 2) return 'Several people are typing…';
+  return `${names.join(' and ')} ${names.length === 1 ? 'is' : 'are'} typing…`;
+}

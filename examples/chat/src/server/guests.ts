@@ -1,0 +1,47 @@
+// Stands in for your sign-in: everybody gets a made-up name, and a signed pass that any node can check.
+
+import { createHmac, randomBytes, randomInt, timingSafeEqual } from 'node:crypto';
+import type { User } from '@actor/core';
+
+export const passMs = 24 * 3_600_000;
+
+const moods =
+  'Bold Brave Bright Calm Clever Eager Gentle Happy Jolly Keen Lucky Merry Nimble Quiet Swift Witty';
+const animals =
+  'Badger Crane Dolphin Falcon Fox Gecko Heron Koala Lynx Moose Otter Panda Puffin Raven Tiger Yak';
+
+function oneOf(words: string): string {
+  const all = words.split(' ');
+  return all[randomInt(all.length)] ?? '';
+}
+
+export class Guests {
+  readonly #secret: string;
+
+  constructor(secret: string) {
+    this.#secret = secret;
+  }
+
+  /** Who has a valid pass keeps it. Anybody else becomes a new guest, such as `Calm Otter#5f3a9c01`. */
+  admit(token: string | undefined): { readonly token: string; readonly subject: string } {
+    const known = this.verify(token);
+    if (known && token) return { token, subject: known.subject };
+    const subject = `${oneOf(moods)} ${oneOf(animals)}#${randomBytes(4).toString('hex')}`;
+    const claims = Buffer.from(JSON.stringify({ subject, expiresAtMs: Date.now() + passMs })).toString(
+      'base64url',
+    );
+    return { token: `${claims}.${this.#sign(claims).toString('base64url')}`, subject };
+  }
+
+  verify(token: string | undefined): User | undefined {
+    const [claims = '', signature = ''] = token?.split('.') ?? [];
+    const [given, expected] = [Buffer.from(signature, 'base64url'), this.#sign(claims)];
+    if (given.length !== expected.length || !timingSafeEqual(given, expected)) return undefined;
+    const user = JSON.parse(Buffer.from(claims, 'base64url').toString()) as User;
+    return Date.now() < (user.expiresAtMs ?? 0) ? user : undefined;
+  }
+
+  #sign(claims: string): Buffer {
+    return createHmac('sha256', this.#secret).update(claims).digest();
+  }
+}

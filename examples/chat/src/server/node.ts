@@ -1,0 +1,58 @@
+// One of the three processes: a node of the cluster with Raft on disk, and an HTTP server with the gateway.
+
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { ClusterManager } from '@actor/cluster';
+import { type Logger, silentLogger } from '@actor/core';
+import { staticDiscovery } from '@actor/discovery-static';
+import { stopOnSignal } from '@actor/ops';
+import { fileStorage, raft } from '@actor/raft';
+import { tcp } from '@actor/transport-tcp';
+import { chat } from './chat.ts';
+import { Guests } from './guests.ts';
+import { pretendModel } from './model.ts';
+import { site } from './site.ts';
+
+function setting(name: string): string {
+  const value = process.env[name];
+  if (value === undefined) throw new Error(`${name} is not set. Start the nodes with: npm run chat`);
+  return value;
+}
+
+// A node must not outlive the demo, and its line to the demo must not keep it alive.
+process.on('disconnect', () => process.exit());
+process.channel?.unref();
+
+const nodeName = setting('NODE_NAME');
+/** Kills are what the demo is for, so the warnings about them stay out of the terminal. */
+const logger: Logger = { ...silentLogger, error: console.error, child: () => logger };
+const cluster = new ClusterManager({
+  clusterName: 'chat',
+  nodeName,
+  appVersion: setting('APP_VERSION'),
+  port: Number(setting('CLUSTER_PORT')),
+  transport: tcp({ secret: setting('CLUSTER_SECRET') }),
+  discovery: staticDiscovery(setting('NODES').split(',')),
+  consensus: raft({ storage: fileStorage({ dir: setting('DATA_DIR') }) }),
+  bootstrapExpect: 3,
+  preset: 'fast', // all nodes are on one machine, so a lost one is noticed sooner
+  logger: process.env['CHAT_LOG'] ? undefined : logger,
+});
+
+const guests = new Guests(setting('GUEST_SECRET'));
+const { web } = chat(cluster, nodeName, guests, pretendModel);
+const server = createServer(site(guests, setting('PAGE_SCRIPT')));
+web.attach(server);
+
+// While the node drains, its pages move to the other nodes.
+stopOnSignal(cluster, { servers: [server], drainMs: 1_000 });
+await cluster.open(web);
+await cluster.start();
+await once(server.listen(0, '127.0.0.1'), 'listening');
+process.send?.((server.address() as AddressInfo).port);
+
+for await (const event of cluster.events()) {
+  // Only a restart helps.
+  if (event.kind === 'status-changed' && event.status === 'failed') process.kill(process.pid, 'SIGTERM');
+}

@@ -1,0 +1,74 @@
+// Who is in a room, and who types. Nothing is stored: where the list starts anew, the pages open their streams again and so fill it.
+
+import { actor, FeedSource } from '@actor/core';
+import { Presence } from '../contract.ts';
+import { typingMs } from '../rules.ts';
+import { nowAndOnChange } from './changes.ts';
+
+/** A reload ends one stream and opens another. Leaving counts so much later, and nobody flickers. */
+const lingerMs = 2_000;
+const sweepMs = 500;
+
+class Visitors {
+  readonly changes = new FeedSource<void>();
+  isComplete = false;
+  /** One for each tab. `untilMs` is Infinity while its stream is open. */
+  readonly #visits = new Set<{ readonly user: string; untilMs: number }>();
+  readonly #typingUntilMs = new Map<string, number>();
+
+  get here(): string[] {
+    return [...new Set([...this.#visits].map(({ user }) => user))].sort();
+  }
+
+  get typing(): string[] {
+    return [...this.#typingUntilMs.keys()];
+  }
+
+  come(user: string): { untilMs: number } {
+    const visit = { user, untilMs: Infinity };
+    this.#visits.add(visit);
+    this.changes.publish();
+    return visit;
+  }
+
+  type(user: string, untilMs: number): void {
+    if (this.here.includes(user)) this.#typingUntilMs.set(user, untilMs);
+    this.changes.publish();
+  }
+
+  sweep(nowMs: number): void {
+    const before = this.#visits.size + this.#typingUntilMs.size;
+    for (const visit of this.#visits) if (visit.untilMs <= nowMs) this.#visits.delete(visit);
+    for (const [user, untilMs] of this.#typingUntilMs) if (untilMs <= nowMs) this.#typingUntilMs.delete(user);
+    if (this.#visits.size + this.#typingUntilMs.size < before) this.changes.publish();
+  }
+}
+
+export const presence = actor(Presence, {
+  state: () => new Visitors(),
+  streamsMax: 500,
+  onStart(ctx) {
+    ctx.every(sweepMs, () => ctx.state.sweep(ctx.now()));
+    ctx.after(lingerMs, () => {
+      ctx.state.isComplete = true;
+      ctx.state.changes.publish();
+    });
+  },
+  on: {
+    async *join(ctx) {
+      const visit = ctx.state.come(ctx.headers?.['subject'] ?? '');
+      try {
+        for await (const _ of nowAndOnChange(ctx.state.changes, ctx.signal)) {
+          const { here, typing, isComplete } = ctx.state;
+          yield { here: [...here], typing: [...typing], isComplete };
+        }
+      } finally {
+        visit.untilMs = (ctx.now?.() ?? 0) + lingerMs;
+      }
+    },
+    typing(ctx, isTyping) {
+      ctx.state.type(ctx.headers?.['subject'] ?? '', isTyping ? ctx.now() + typingMs : 0);
+      ctx.state.sweep(ctx.now());
+    },
+  },
+});

@@ -1,0 +1,28 @@
+// One entity for each user, which all devices of the user follow: what is read on the phone is read on the laptop too.
+
+import { actor, FeedSource, message } from '@actor/core';
+import { type Marks, Reader } from '../contract.ts';
+import { nowAndOnChange } from './changes.ts';
+import { passMs } from './guests.ts';
+
+const loaded = (marks: Marks) => ({ marks, changes: new FeedSource<void>() });
+
+export const reader = actor(Reader, {
+  state: () => loaded({}),
+  stored: { encode: ({ marks }) => marks, decode: loaded },
+  on: {
+    async read(ctx, { room, id }) {
+      const { marks } = ctx.state;
+      if (id <= (marks[room] ?? 0)) return;
+      // A guest doesn't come back once the pass has expired.
+      if (Object.keys(marks).length === 0) await ctx.remind('forget', { afterMs: passMs }, message('forget'));
+      ctx.state.marks = { ...marks, [room]: id };
+      await ctx.save();
+      ctx.state.changes.publish();
+    },
+    async *marks(ctx) {
+      for await (const _ of nowAndOnChange(ctx.state.changes, ctx.signal)) yield ctx.state.marks;
+    },
+    forget: (ctx) => ctx.delete(),
+  },
+});

@@ -1,0 +1,23 @@
+// What a room keeps: its last lines, and the events that change them.
+
+import type { Line } from '../contract.ts';
+import { linesMax } from '../rules.ts';
+
+export type RoomEvent =
+  | { readonly kind: 'posted'; readonly lines: readonly Line[] }
+  | { readonly kind: 'wrote'; readonly id: number; readonly text: string }
+  | { readonly kind: 'ended'; readonly id: number; readonly status: Line['status'] };
+
+export const lineOf = (lines: readonly Line[], id: number): Line | undefined =>
+  lines.find((line) => line.id === id);
+
+/** Lines are replaced and never changed, so a line that waits in a stream stays as it was read. */
+export function applied(lines: readonly Line[], event: RoomEvent): readonly Line[] {
+  if (event.kind === 'posted') return [...lines, ...event.lines].slice(-linesMax);
+  return lines.map((line) => {
+    if (line.id !== event.id) return line;
+    return event.kind === 'wrote'
+      ? { ...line, text: line.text + event.text }
+      : { ...line, status: event.status };
+  });
+}
