@@ -6,7 +6,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { NodeStatus } from './status.ts';
 
 /** Long enough to see that the chat goes on without the node. */
-const downMs = 4_000;
+const downMs = 5_000;
 const failedStartsMax = 3;
 
 export class NodeProcess {

@@ -36,7 +36,6 @@ const cluster = new ClusterManager({
   discovery: staticDiscovery(setting('NODES').split(',')),
   consensus: raft({ storage: fileStorage({ dir: setting('DATA_DIR') }) }),
   bootstrapExpect: 3,
-  preset: 'fast', // all nodes are on one machine, so a lost one is noticed sooner
   logger: process.env['CHAT_LOG'] ? undefined : logger,
 });
 

@@ -1,0 +1,193 @@
+// The whole chat in Chromium: three processes, and two people whose networks fail. The tests are one story, in one room.
+import { setTimeout as pause } from 'node:timers/promises';
+import type { Browser } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { hasChromium, launch } from '../../../packages/ops/test/chromium.int.ts';
+import { type Demo, openTab, startDemo, type Tab, until } from './demo.int.ts';
+
+describe.skipIf(!hasChromium)('the chat in Chromium', { timeout: 400_000 }, () => {
+  let demo: Demo, browser: Browser, address: string, ann: Tab, ben: Tab;
+  let posts = 0;
+
+  beforeAll(async () => {
+    demo = startDemo();
+    browser = await launch();
+    address = await demo.address();
+    [ann, ben] = await Promise.all([openTab(browser, address, 1_000), openTab(browser, address, 390)]);
+  }, 400_000);
+
+  afterAll(async () => {
+    await Promise.all([browser?.close(), demo.remove()]);
+    for (const tab of [ann, ben]) tab?.proxy.close();
+  });
+
+  const answerIn = async (tab: Tab) => (await tab.lines()).findLast(({ isBot }) => isBot);
+  const wordsIn = async (tab: Tab) => (await answerIn(tab))?.text.match(/\d+/g) ?? [];
+
+  /** On a slow machine the bot may have come to its end. */
+  async function moreWords(tab: Tab, count: number): Promise<void> {
+    const wanted = Math.min(400, (await wordsIn(tab)).length + count);
+    await until(async () => expect((await wordsIn(tab)).length).toBeGreaterThanOrEqual(wanted));
+  }
+
+  /** Both post, a few lines at a time, until the promise settles. They stay far below what a room keeps. */
+  async function postDuring(fault: Promise<void>): Promise<string[][]> {
+    let isOver = false;
+    const write = async (tab: Tab, name: string): Promise<string[]> => {
+      const accepted: string[] = [];
+      for (; !isOver && accepted.length < 18; await pause(150 + 50 * accepted.length)) {
+        const text = `${name} ${(posts += 1)}`;
+        if (await tab.say(text)) accepted.push(text);
+      }
+      return accepted;
+    };
+    const written = Promise.all([write(ann, 'ann'), write(ben, 'ben')]);
+    await fault.finally(() => (isOver = true));
+    return written;
+  }
+
+  /** While the fault happens, the bot counts and both people post. Then Ben stops the bot. */
+  async function expectNothingLost(fault: () => Promise<void>): Promise<void> {
+    const before = (await ann.lines()).at(-1)?.id ?? 0;
+    const fresh = async (tab: Tab) => (await tab.lines()).filter(({ id }) => id > before);
+    await ann.say('@bot count to 400');
+    for (const tab of [ann, ben]) await until(async () => expect((await fresh(tab))[1]?.text).toMatch(/^1/));
+    const [byAnn = [], byBen = []] = await postDuring(fault());
+    await Promise.all([moreWords(ann, 3), moreWords(ben, 3)]);
+    await ben.page.evaluate("document.querySelector('.stop')?.click()");
+
+    for (const tab of [ann, ben]) {
+      await until(async () => expect(await tab.page.locator('.stop, #unsent li').count()).toBe(0));
+      await until(async () => expect(await fresh(tab)).toHaveLength(2 + byAnn.length + byBen.length));
+      expect((await tab.seen()).removed).toBe(0);
+      expect([tab.errors, await tab.page.isVisible('#trouble')]).toEqual([[], false]);
+    }
+    const lines = await fresh(ann);
+    const of = (name: string) => lines.map(({ text }) => text).filter((text) => text.startsWith(name));
+    expect([of('ann'), of('ben')]).toEqual([byAnn, byBen]);
+    expect(await fresh(ben)).toEqual(lines);
+    const words = await wordsIn(ann);
+    expect(lines[1]?.text).toBe(words.map((_, at) => at + 1).join(' '));
+    if (words.length < 400) expect(lines[1]?.status).toBe('stopped');
+  }
+
+  const settled = () => ann.page.waitForSelector('#deploy:enabled');
+  async function press(selector: string): Promise<void> {
+    await ann.page.click(selector);
+    await ann.page.waitForSelector('#deploy:disabled');
+  }
+
+  test('people see who is here and who types, and what they write stays text', async () => {
+    for (const { page } of [ann, ben]) await page.waitForSelector('#people li:nth-child(2)');
+    await until(async () => {
+      await ben.page.type('#text', 'a');
+      expect(await ann.page.textContent('#typing')).toMatch(/^\w+ \w+ is typing…$/);
+    });
+    const markup = '<img src=x onerror=alert(1)> &amp;';
+    await ben.page.fill('#text', markup);
+    await ben.page.press('#text', 'Enter');
+    await until(async () => expect(await ann.lines()).toMatchObject([{ text: markup }]));
+    await until(async () => expect(await ann.page.textContent('#typing')).toBe(''));
+    expect(await ben.page.evaluate('document.documentElement.scrollWidth')).toBe(390);
+  });
+
+  test('cuts and silent stalls lose and repeat nothing, and change no list of people', async () => {
+    const known = await Promise.all([ann, ben].map(async (tab) => (await tab.seen()).people.length));
+    await expectNothingLost(async () => {
+      // Ann's posts arrive, and she hears nothing of it.
+      ann.proxy.stall('answers');
+      ben.proxy.stall('both');
+      await Promise.all([ann, ben].map(({ page }) => page.waitForEvent('websocket')));
+      await Promise.all([moreWords(ann, 2), moreWords(ben, 2)]);
+      // For longer than leaving takes to be reported.
+      const mend = ben.proxy.down();
+      ann.proxy.cut();
+      await pause(2_600);
+      mend();
+    });
+    for (const [at, tab] of [ann, ben].entries()) {
+      expect((await tab.seen()).people.slice(known[at]).filter((count) => count !== 2)).toEqual([]);
+      expect(tab.sessions.size).toBe(1);
+    }
+  });
+
+  test("killing the room's node, and the node of a session, loses and repeats nothing", async () => {
+    const sessions = (): number => ann.sessions.size + ben.sessions.size;
+    await expectNothingLost(async () => {
+      const before = sessions();
+      const home = await ann.page.textContent('.node.home b');
+      for (const name of new Set([home, 'node-1', 'node-2', 'node-3'])) {
+        await press(`[aria-label="Kill ${name}"]`);
+        expect((await fetch(`${address}/demo/deploy`, { method: 'POST' })).status).toBe(409);
+        await settled();
+        if (sessions() > before) return;
+      }
+      expect.unreachable('No kill has ended a session.');
+    });
+  });
+
+  test('a rolling deploy loses and repeats nothing', async () => {
+    await expectNothingLost(async () => {
+      await press('#deploy');
+      await settled();
+    });
+    expect(await ann.page.locator('.node .state').allTextContents()).toEqual(Array(3).fill('up · v2'));
+  });
+
+  test('after a reload the answer goes on, and a post that was not confirmed counts once', async () => {
+    await ann.say('@bot count to 400');
+    await ben.page.waitForSelector('.stop');
+    ben.proxy.stall('answers');
+    await ben.say('before the reload');
+    await until(async () => expect((await ann.lines()).at(-1)?.text).toBe('before the reload'));
+    ben.proxy.cut();
+    await ben.page.reload();
+    await moreWords(ben, 3);
+    await ben.page.waitForSelector('#unsent li', { state: 'detached' });
+    await ben.say('after it');
+    await ann.page.click('.stop');
+    await until(async () => {
+      const lines = (await ben.lines()).slice(-3);
+      expect(lines).toMatchObject([
+        { status: 'stopped' },
+        { text: 'before the reload' },
+        { text: 'after it' },
+      ]);
+      expect((await ann.lines()).slice(-3)).toEqual(lines);
+    });
+    const words = await wordsIn(ben);
+    expect(words).toEqual(words.map((_, at) => String(at + 1)));
+  });
+
+  test('scrolling up brings the history, down to the first line', async () => {
+    expect((await ben.lines())[0]?.id).toBeGreaterThan(1);
+    await until(async () => {
+      await ben.page.evaluate("document.querySelector('#top').scrollIntoView()");
+      expect(await ben.lines()).toEqual(await ann.lines());
+    });
+  });
+
+  test('another room shows its unread lines until they are read, and who goes there has left', async () => {
+    await ann.page.click('#rooms [href="#ideas"]');
+    await ann.page.waitForSelector('#title:text("ideas")');
+    await ann.say('an idea');
+    await ben.page.waitForSelector('#people li:nth-child(2)', { state: 'detached' });
+    await ben.page.click('[href="#ideas"][data-unread="1"]');
+    await ben.page.waitForSelector('#lines :text("an idea")');
+    await ben.page.click('#rooms [href="#random"]');
+    await ben.page.waitForSelector('#title:text("random")');
+    await ben.page.waitForSelector('[href="#ideas"][data-unread="0"]');
+  });
+
+  test('the address is on loopback, and a page of another origin can press no button', async () => {
+    const headers = { origin: ann.proxy.origin };
+    expect(new URL(address).hostname).toBe('127.0.0.1');
+    expect((await fetch(`${address}/demo/kill/node-1`, { method: 'POST', headers })).status).toBe(403);
+  });
+
+  test('Ctrl+C leaves no process and no file', async () => {
+    const left = await demo.interrupt();
+    expect(left).toMatchObject({ exitCode: 0, running: [], files: [] });
+    expect(left.started).toBeGreaterThanOrEqual(7);
+  });
+});

@@ -1,0 +1,101 @@
+// The built chat as a user starts it, and tabs that reach it through a proxy of their own.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import type { Browser } from 'playwright-core';
+import { expect, vi } from 'vitest';
+import { faultyProxy } from '../../../packages/gateway/test/faulty-proxy.int.ts';
+
+const patienceMs = 150_000;
+
+export const until = <T>(check: () => T | Promise<T>): Promise<T> =>
+  vi.waitFor(check, { timeout: patienceMs, interval: 100 });
+
+export type Demo = ReturnType<typeof startDemo>;
+
+export function startDemo() {
+  const main = fileURLToPath(new URL('../dist/main.js', import.meta.url));
+  const scratch = mkdtempSync(join(tmpdir(), 'chat-test-'));
+  // In a process group of its own, as in a terminal.
+  const child = spawn(process.execPath, [main, '--port', '0'], {
+    detached: true,
+    stdio: ['ignore', 'pipe', 'inherit'],
+    env: { ...process.env, TMPDIR: scratch },
+  });
+  const exited = once(child, 'exit');
+  let output = '';
+  child.stdout.on('data', (chunk: Buffer) => (output += chunk.toString()));
+  return {
+    address: () => until(() => /The chat is at (\S+)/.exec(output)?.[1] ?? expect.unreachable(output)),
+    /** Ctrl+C. Resolves to what is left. */
+    async interrupt() {
+      if (child.exitCode === null && child.pid !== undefined) process.kill(-child.pid, 'SIGINT');
+      const [exitCode] = await exited;
+      const pids = [...output.matchAll(/process (\d+)/g)].map(([, pid]) => Number(pid));
+      const left = { exitCode, started: new Set(pids).size, running: pids.filter(isRunning) };
+      return { ...left, files: readdirSync(scratch) };
+    },
+    async remove() {
+      await this.interrupt();
+      rmSync(scratch, { recursive: true });
+    },
+  };
+}
+
+function isRunning(pid: number): boolean {
+  try {
+    return process.kill(pid, 0);
+  } catch {
+    return false;
+  }
+}
+
+/** Notes each list of people that the page shows, and how often it has taken lines away. */
+const witness = `
+  window.seen = { people: [], removed: 0 };
+  new MutationObserver((records) => {
+    for (const { target, addedNodes, removedNodes } of records) {
+      if (target.id === 'people') seen.people.push(addedNodes.length);
+      if (target.id === 'lines') seen.removed += removedNodes.length;
+    }
+  }).observe(document, { childList: true, subtree: true });`;
+
+export type Tab = Awaited<ReturnType<typeof openTab>>;
+
+export async function openTab(browser: Browser, address: string, width: number) {
+  const proxy = await faultyProxy(() => address);
+  const page = await browser.newPage({ viewport: { width, height: 700 }, reducedMotion: 'reduce' });
+  const errors: unknown[] = [];
+  const sessions = new Set<string>();
+  page.setDefaultTimeout(patienceMs);
+  page.on('pageerror', (error) => errors.push(error));
+  page.on('websocket', (socket) =>
+    socket.on('framereceived', ({ payload }) => {
+      const [, id] = /^\{"welcome":"([^"]+)/.exec(String(payload)) ?? [];
+      if (id !== undefined) sessions.add(id);
+    }),
+  );
+  await page.addInitScript(witness);
+  await page.goto(proxy.origin);
+  await page.waitForSelector('#people li');
+  const read = <T>(expression: string) => page.evaluate<T>(expression);
+  return {
+    ...{ page, proxy, errors, sessions },
+    seen: () => read<{ people: number[]; removed: number }>('seen'),
+    lines: () =>
+      read<{ id: number; text: string; status: string; isBot: boolean }[]>(`
+        [...document.querySelectorAll('#lines li')].map((li) => ({
+          id: Number(li.dataset.id), text: li.querySelector('.text').textContent,
+          status: li.dataset.status, isBot: li.classList.contains('bot') }))`),
+    /** False when the page has not taken the text, because too many posts wait. */
+    say: (text: string) =>
+      read<boolean>(`{
+        const input = document.querySelector('#text');
+        input.value = ${JSON.stringify(text)};
+        input.form.requestSubmit();
+        input.value === '' }`),
+  };
+}
