@@ -55,7 +55,7 @@ exec "$here/usr/lib/chromium/chromium" "$@"
 
 /** For people: what a missing Chromium means for the tests. */
 export function chromiumBanner(why) {
-  return `\n  !! The tests of the inspector page are SKIPPED: ${why}.\n  !! Install Chromium, or set CHROMIUM_BIN to its path.\n`;
+  return `\n  !! The tests in a browser are SKIPPED: ${why}.\n  !! Install Chromium, or set CHROMIUM_BIN to its path.\n`;
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) console.log(JSON.stringify(findChromium()));

@@ -167,16 +167,15 @@ describe.skipIf(!hasChromium)('the chat in Chromium', { timeout: 400_000 }, () =
     });
   });
 
-  test('another room shows its unread lines until they are read, and who goes there has left', async () => {
+  test("who goes to another room has left, and what one tab has read is read in the user's other tab", async () => {
+    const [other] = await Promise.all([ben.page.waitForEvent('popup'), ben.page.click('text=as yourself')]);
     await ann.page.click('#rooms [href="#ideas"]');
-    await ann.page.waitForSelector('#title:text("ideas")');
+    await ann.page.waitForSelector('[href="#ideas"][aria-current]');
     await ann.say('an idea');
     await ben.page.waitForSelector('#people li:nth-child(2)', { state: 'detached' });
+    await other.waitForSelector('[href="#ideas"][data-unread="1"]');
     await ben.page.click('[href="#ideas"][data-unread="1"]');
-    await ben.page.waitForSelector('#lines :text("an idea")');
-    await ben.page.click('#rooms [href="#random"]');
-    await ben.page.waitForSelector('#title:text("random")');
-    await ben.page.waitForSelector('[href="#ideas"][data-unread="0"]');
+    await other.waitForSelector('[href="#ideas"][data-unread="0"]');
   });
 
   test('the address is on loopback, and a page of another origin can press no button', async () => {

@@ -33,7 +33,7 @@ const siteWith =
 async function otherPort(): Promise<string> {
   const server = createServer(siteWith());
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => void server.close().closeAllConnections());
+  onTestFinished(() => server.close().closeAllConnections());
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 

@@ -13,7 +13,7 @@ const found = JSON.parse(spawnSync(process.execPath, [finder], { encoding: 'utf8
 /** Where there is no Chromium its tests are skipped, by name; REQUIRE_CHROMIUM makes that a failure. */
 export const hasChromium: boolean = found.path !== undefined;
 if (!hasChromium && process.env['REQUIRE_CHROMIUM']) throw new Error(`There is no Chromium: ${found.why}.`);
-if (!hasChromium) console.warn(`\n  !! The tests of the inspector page are SKIPPED: ${found.why}.\n`);
+if (!hasChromium) console.warn(`\n  !! The tests in a browser are SKIPPED: ${found.why}.\n`);
 
 export function launch(): Promise<Browser> {
   return chromium.launch({

@@ -12,9 +12,11 @@ export class RoomList {
   readonly #reader = client.ref<typeof Reader>('reader');
   readonly #links = new Map<RoomName, HTMLElement>();
   readonly #last: Marks = {};
+  /** What this tab has shown. */
+  readonly #shown: Marks = {};
+  /** What the user's entity knows. */
   #read: Marks = {};
   #open: RoomName | undefined;
-  #isMarking = false;
 
   constructor() {
     for (const name of roomNames) {
@@ -24,12 +26,12 @@ export class RoomList {
     byId('rooms').append(...this.#links.values());
     // A topic has no history, so ask for what was published while this page was not connected.
     client.onStatus((status) => status === 'open' && roomNames.forEach((name) => this.#catchUp(name)));
-    setInterval(() => void this.#mark(), markEveryMs);
+    document.addEventListener('visibilitychange', () => this.#show());
+    void this.#keepMarking();
     this.#followMarks().catch(report);
   }
 
   open(name: RoomName): void {
-    void this.#mark();
     this.#open = name;
     this.#show();
   }
@@ -56,25 +58,27 @@ export class RoomList {
     }
   }
 
-  async #mark(): Promise<void> {
-    const room = this.#open;
-    if (room === undefined || this.#isMarking || document.hidden || this.#unread(room) === 0) return;
-    this.#isMarking = true;
-    // When this fails, the lines are still unread at the next tick.
-    await reliable(this.#reader)
-      .tell.read({ room, id: this.#last[room] ?? 0 })
-      .catch(() => {});
-    this.#isMarking = false;
-  }
-
-  #unread(name: RoomName): number {
-    return Math.max(0, (this.#last[name] ?? 0) - (this.#read[name] ?? 0));
+  async #keepMarking(): Promise<never> {
+    for (;;) {
+      await new Promise((resolve) => setTimeout(resolve, markEveryMs));
+      for (const room of roomNames) {
+        const id = this.#shown[room] ?? 0;
+        // When this fails, the next round tries again.
+        if (id > (this.#read[room] ?? 0))
+          await reliable(this.#reader)
+            .tell.read({ room, id })
+            .catch(() => {});
+      }
+    }
   }
 
   #show(): void {
     for (const [name, link] of this.#links) {
+      const last = this.#last[name] ?? 0;
+      if (name === this.#open && !document.hidden) this.#shown[name] = last;
+      const read = Math.max(this.#read[name] ?? 0, this.#shown[name] ?? 0);
       link.ariaCurrent = name === this.#open ? 'page' : null;
-      link.dataset['unread'] = String(name === this.#open ? 0 : this.#unread(name));
+      link.dataset['unread'] = String(Math.max(0, last - read));
     }
   }
 }
