@@ -45,7 +45,7 @@ const server = createServer(site(guests, setting('PAGE_SCRIPT')));
 web.attach(server);
 
 // While the node drains, its pages move to the other nodes.
-stopOnSignal(cluster, { servers: [server], drainMs: 1_000 });
+stopOnSignal(cluster, { servers: [server], drainMs: 1_000, deadlineMs: 6_000 });
 await cluster.open(web);
 await cluster.start();
 await once(server.listen(0, '127.0.0.1'), 'listening');
