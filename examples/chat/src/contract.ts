@@ -41,7 +41,6 @@ const people = z.object({
   /** False just after the list has moved to another node, while people are still finding it. */
   isComplete: z.boolean(),
 });
-export type People = z.infer<typeof people>;
 
 export const Presence = protocol('presence', {
   /** To open this stream is to come, and its end is leaving. */

@@ -14,8 +14,6 @@ export interface FaultyProxyOptions {
   readonly host?: string;
 }
 
-export type FaultyProxy = Awaited<ReturnType<typeof faultyProxy>>;
-
 export async function faultyProxy(target: () => string, { host }: FaultyProxyOptions = {}) {
   const links = new Set<Link>();
   let isDown = false;

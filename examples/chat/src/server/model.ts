@@ -2,7 +2,7 @@
 
 import { setTimeout as pause } from 'node:timers/promises';
 
-export interface Prompt {
+interface Prompt {
   readonly question: string;
   /** The beginning of the answer, where another node has written that. The model gives only what follows. */
   readonly written: string;
