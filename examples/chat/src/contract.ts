@@ -38,7 +38,9 @@ export const Room = protocol('room', {
 const people = z.object({
   here: z.array(z.string()),
   typing: z.array(z.string()),
-  /** False just after the list has moved to another node, while people are still finding it. */
+  /** Changes when the list has moved to another node, where it starts empty. */
+  sinceMs: z.number(),
+  /** False while people may still be finding the list there. */
   isComplete: z.boolean(),
 });
 

@@ -7,8 +7,14 @@ import { forever, me } from './session.ts';
 
 export async function showPeople(presence: ClientRef<typeof Presence>, signal: AbortSignal): Promise<void> {
   let known: string[] = [];
-  for await (const { here, typing, isComplete } of presence.stream.join(undefined, { ...forever, signal })) {
-    known = isComplete ? here : [...new Set([...known, ...here])].sort();
+  /** Who was here before the list moved, and has not found it yet. */
+  let awaited: string[] = [];
+  let sinceMs: number | undefined;
+  for await (const list of presence.stream.join(undefined, { ...forever, signal })) {
+    const { here, typing, isComplete } = list;
+    if (list.sinceMs !== sinceMs) [sinceMs, awaited] = [list.sinceMs, known];
+    awaited = isComplete ? [] : awaited.filter((user) => !here.includes(user));
+    known = [...here, ...awaited].sort();
     byId('people').replaceChildren(
       ...known.map((user) =>
         element('li', user === me ? 'me' : '', avatar(user), element('span', 'name', nameOf(user))),

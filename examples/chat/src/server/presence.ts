@@ -7,10 +7,13 @@ import { nowAndOnChange } from './changes.ts';
 
 /** A reload ends one stream and opens another. Leaving counts so much later, and nobody flickers. */
 const lingerMs = 2_000;
+/** A tab whose connection is cut may need so long to find a list that has moved. */
+const gatherMs = 30_000;
 const sweepMs = 500;
 
 class Visitors {
   readonly changes = new FeedSource<void>();
+  sinceMs = 0;
   isComplete = false;
   /** One for each tab. `untilMs` is Infinity while its stream is open. */
   readonly #visits = new Set<{ readonly user: string; untilMs: number }>();
@@ -48,8 +51,9 @@ export const presence = actor(Presence, {
   state: () => new Visitors(),
   streamsMax: 500,
   onStart(ctx) {
+    ctx.state.sinceMs = ctx.now();
     ctx.every(sweepMs, () => ctx.state.sweep(ctx.now()));
-    ctx.after(lingerMs, () => {
+    ctx.after(gatherMs, () => {
       ctx.state.isComplete = true;
       ctx.state.changes.publish();
     });
@@ -59,8 +63,8 @@ export const presence = actor(Presence, {
       const visit = ctx.state.come(ctx.headers?.['subject'] ?? '');
       try {
         for await (const _ of nowAndOnChange(ctx.state.changes, ctx.signal)) {
-          const { here, typing, isComplete } = ctx.state;
-          yield { here: [...here], typing: [...typing], isComplete };
+          const { here, typing, sinceMs, isComplete } = ctx.state;
+          yield { here: [...here], typing: [...typing], sinceMs, isComplete };
         }
       } finally {
         visit.untilMs = (ctx.now?.() ?? 0) + lingerMs;
