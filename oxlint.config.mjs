@@ -19,14 +19,15 @@ export const rooms = {
   },
   cluster: {
     remoting: [],
-    ownership: [],
+    load: [],
+    ownership: ['load'],
     state: [],
     config: ['remoting'],
     membership: ['config'],
     reminders: [],
-    entities: ['ownership', 'remoting', 'reminders', 'state'],
-    services: ['remoting'],
-    node: ['config', 'entities', 'membership', 'ownership', 'remoting', 'services'],
+    entities: ['load', 'ownership', 'remoting', 'reminders', 'state'],
+    services: ['load', 'remoting'],
+    node: ['config', 'entities', 'load', 'membership', 'ownership', 'remoting', 'services'],
   },
 };
 

@@ -158,7 +158,7 @@ function toldIn(path: string): readonly Told[] {
 
 /** The value with which a cell begins, or else its words. */
 function valueOf(cell: string): unknown {
-  const [, digits, unit] = /^([\d,]+)( MiB)?(?:$|; )/.exec(cell) ?? [];
+  const [, digits, unit] = /^([\d,]+(?:\.\d+)?)( MiB)?(?:$|; )/.exec(cell) ?? [];
   if (digits !== undefined) return Number(digits.replaceAll(',', '')) * (unit === undefined ? 1 : 2 ** 20);
   return cell === 'true' || cell === 'false' ? cell === 'true' : cell.replace(/^'(.*)'$/, '$1');
 }

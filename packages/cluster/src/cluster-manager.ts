@@ -139,6 +139,8 @@ export class ClusterManager<const C extends ClusterConfig = ClusterConfig> imple
       members: () => this.members(),
       links: () => this.#incarnations.current?.links ?? [],
       entities: () => this.#incarnations.current?.entities ?? [],
+      shards: () => this.#incarnations.current?.shards ?? [],
+      load: () => this.#incarnations.current?.load,
       leader: () => (this.#config.consensus === undefined ? null : this.leader()),
     });
   }

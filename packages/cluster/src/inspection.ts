@@ -17,6 +17,8 @@ export interface Inspection extends SystemInspection {
   readonly uptimeMs: number;
   /** The longest time for which the event loop was blocked in about the last ten seconds; undefined before the node has started. */
   readonly eventLoopDelayMs: number | undefined;
+  /** The share of the last few seconds in which the event loop has worked, from 0 to 1; undefined while the node does not run. */
+  readonly load?: number | undefined;
   readonly role: NodeRole;
   readonly leader: NodeId | undefined;
   readonly address: string | undefined;

@@ -1,13 +1,15 @@
 // What a node tells of its cluster in its metrics, brought up to date when somebody reads them.
 
 import type { Gauge, Member, MemberStatus, Metrics, Unsubscribe } from '@actor/core';
-import type { EntitiesInspection } from './entities/entities-inspection.ts';
+import type { EntitiesInspection, ShardsInspection } from './entities/entities-inspection.ts';
 import type { LinkInspection } from './inspection.ts';
 
 export interface ReportingNode {
   members(): readonly Member[];
   links(): readonly LinkInspection[];
   entities(): readonly EntitiesInspection[];
+  shards(): readonly ShardsInspection[];
+  load(): number | undefined;
   /** The leader that the consensus knows; null without a consensus. */
   leader(): string | undefined | null;
 }
@@ -28,6 +30,12 @@ export function reportNode(metrics: Metrics, node: ReportingNode): Unsubscribe |
     'actor_entities_unreadable',
     'Entities whose stored state the program of the node can not read.',
   );
+  const load = metrics.gauge('actor_node_load', 'The share of the time in which the event loop works.');
+  const kindLoad = metrics.gauge(
+    'actor_entities_load',
+    'The part of the load of the node that a kind of entities causes.',
+  );
+  const owned = metrics.gauge('actor_shards_owned', 'Shards that this node owns.');
   const leaderKnown = metrics.gauge('actor_raft_leader_known', '1 while this node knows a leader, else 0.');
   return metrics.beforeRead?.(() => {
     const seen = node.members();
@@ -37,6 +45,11 @@ export function reportNode(metrics: Metrics, node: ReportingNode): Unsubscribe |
     for (const { kind, failedReminders: failed, unreadable: some } of node.entities()) {
       if (failed !== undefined) failedReminders.set(failed, { entities: kind });
       if (some !== undefined) unreadable.set(some, { entities: kind });
+    }
+    load.set(node.load() ?? 0);
+    for (const shards of node.shards()) {
+      owned.set(shards.owned, { entities: shards.kind });
+      kindLoad.set(shards.load ?? 0, { entities: shards.kind });
     }
     const leader = node.leader();
     if (leader !== null) leaderKnown.set(leader === undefined ? 0 : 1);

@@ -17,6 +17,7 @@ export type { OptionIssue } from './options/issue.ts';
 export * from './contract/event.ts';
 export * from './feed.ts';
 export type { GroupOptions, GroupRouting } from './ref/group.ts';
+export type { Rating } from './ref/router.ts';
 export type { Intercepted, Interceptor, WhenAnswered } from './contract/interceptor.ts';
 export * from './contract/mailbox.ts';
 export type { MessageKind } from './contract/method.ts';

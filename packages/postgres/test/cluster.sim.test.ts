@@ -64,3 +64,17 @@ describe('five nodes that agree through a database keep every promise', () => {
     },
   );
 });
+
+test('shards move for their load, and every promise holds', { timeout: 120_000 }, async () => {
+  const database = new SimulatedDatabase();
+  let moves = 0;
+  await simulate({
+    ...{ seed: 1, faults: [], workload: mixedWorkload({ hotEntities: true, clients: 1, everyMs: 500 }) },
+    config: { consensus: database.consensus, leaseMs, rebalanceMinLoad: 0.005, rebalanceIntervalMs: 300 },
+    outside: (simulation) => database.begin(simulation, {}),
+    check: ({ processes }) => {
+      for (const { cluster } of processes.values()) moves += cluster.inspect().ownership?.moves?.load ?? 0;
+    },
+  });
+  expect(moves).toBeGreaterThan(0);
+});

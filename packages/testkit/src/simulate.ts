@@ -25,6 +25,7 @@ import { SimulatedCluster, type SimulatedConfig, told } from './simulated-cluste
 import type { SimulatedProcess, Workload } from './simulated-process.ts';
 import type { SimulationResult } from './simulation-result.ts';
 import { mixedWorkload } from './workload.ts';
+import { eagerBalancing } from './workload/heat.ts';
 
 export interface SimulateOptions {
   /** A whole number; the same one gives the same run. */
@@ -143,16 +144,22 @@ class Run {
     const { durationMs = durationOf(config) } = options;
     // A store keeps old owners from their work by itself, so that half of the seeds have none.
     const hasStore = config.consensus !== undefined && new RandomStream(seed).fork('store').chance(0.5);
+    const isBalanced = config.consensus !== undefined && options.workload === undefined;
+    const hotEntities = isBalanced && new RandomStream(seed).fork('heat').chance(0.5);
     const {
       workload = mixedWorkload({
         store: hasStore ? replicatedState() : undefined,
         reconfigure: options.reconfigure,
+        hotEntities,
       }),
     } = options;
     const nodeIds = Array.from({ length: nodes }, (_, index) => `node-${index + 1}`);
     this.#options = options;
     this.#guard = options.workload && new Guard((text) => this.#cluster.fail({ promise: 'seeded', text }));
-    this.#cluster = new SimulatedCluster({ seed, nodeIds, workload, config, renewals, guard: this.#guard });
+    this.#cluster = new SimulatedCluster({
+      ...{ seed, nodeIds, workload, renewals, guard: this.#guard },
+      config: hotEntities ? { ...eagerBalancing, ...config } : config,
+    });
     this.#durationMs = durationMs;
     this.#calmMs = durationMs - restMs;
     const untilMs = this.#calmMs - healingMs(config);

@@ -120,7 +120,7 @@ export class SimulatedNode {
     const started = new Promise<void>((resolve) => (begin = resolve)).then(() => cluster.start());
     const process = makeProcess({
       ...{ nodeId, id, cluster, runtime, started, calm, nodeIds },
-      ...{ addressOf, recorder, simulation, heldMs: () => this.#heldMs },
+      ...{ addressOf, recorder, simulation, heldMs: () => this.#heldMs + runtime.busyMs() },
       hasFound: (other) => found.has(other),
     });
     this.#process = process;

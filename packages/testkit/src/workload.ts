@@ -5,6 +5,7 @@ import type { StateStoreFactory } from '@actor/core';
 import { optionRules as rules, OptionTable } from '@actor/core/plugin';
 import type { SimulatedProcess, Workload } from './simulated-process.ts';
 import { client } from './workload/client.ts';
+import { heat } from './workload/heat.ts';
 import { giveUpLocks } from './workload/impatient.ts';
 import { lockNames, takeLocks } from './workload/locker.ts';
 import { changeMetadata } from './workload/metadata.ts';
@@ -36,6 +37,11 @@ export interface MixedWorkloadOptions {
    * @defaultValue false
    */
   readonly reconfigure?: boolean | undefined;
+  /**
+   * A few entities compute, on nodes of unequal speed. Their load is about 0.02 of a node: with a `rebalanceMinLoad` below that, shards move for it.
+   * @defaultValue false
+   */
+  readonly hotEntities?: boolean | undefined;
 }
 
 const workloadOptions = new OptionTable<MixedWorkloadOptions, 'store'>({
@@ -43,13 +49,14 @@ const workloadOptions = new OptionTable<MixedWorkloadOptions, 'store'>({
   clients: { rule: rules.whole(0), default: 2 },
   store: { rule: rules.callable },
   reconfigure: { rule: rules.flag, default: false },
+  hotEntities: { rule: rules.flag, default: false },
 });
 
 const mortals = ['mortal-0', 'mortal-1'] as const;
 
 /** Actors that tell, ask, stream to and watch each other on every node, and entities and locks that all of them use. */
 export function mixedWorkload(options: MixedWorkloadOptions = {}): Workload {
-  const { everyMs, clients, store, reconfigure } = workloadOptions.read(options);
+  const { everyMs, clients, store, reconfigure, hotEntities } = workloadOptions.read(options);
   const workers = names('worker', clients);
   return async (process) => {
     for (const name of workers) process.cluster.registerActor(worker, { name, args: { process } });
@@ -72,6 +79,7 @@ export function mixedWorkload(options: MixedWorkloadOptions = {}): Workload {
     takeLocks(process);
     giveUpLocks(process, lockNames);
     openSessions?.();
+    if (hotEntities) heat(process);
     for (const name of names('client', clients)) process.cluster.registerActor(client, { name, args });
     for (const name of names('watcher', Math.ceil(clients / 2))) {
       process.cluster.registerActor(watcher, { name, args });

@@ -83,6 +83,17 @@ test.skipIf(!hasPostgres)(
 );
 
 test(
+  'the balance of real nodes is measured before and after one joins',
+  () => {
+    const printed = run(process.execPath, 'dist/balance/main.js', '--quick');
+    expect(printed).toMatch(
+      /\| four nodes, spread by load +\|.*\| +\d+ \/ \d+ \/ \d+ \/ \d+ \| +\d\.\d\d \|/,
+    );
+  },
+  timeoutMs,
+);
+
+test(
   'what grows is measured at three sizes, a row for each thing',
   () => {
     const printed = run(process.execPath, 'dist/growth/main.js', 'watches', 'router', 'keys', '--quick');

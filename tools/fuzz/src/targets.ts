@@ -15,6 +15,7 @@ import { hello } from './targets/hello.ts';
 import { handshakes } from './targets/handshakes.ts';
 import { inspections } from './targets/inspections.ts';
 import { kept } from './targets/kept.ts';
+import { loads } from './targets/loads.ts';
 import { segments } from './targets/logs.ts';
 import { payloads } from './targets/payloads.ts';
 import { records } from './targets/records.ts';
@@ -27,7 +28,7 @@ import { tables } from './targets/tables.ts';
 
 export const targets: Readonly<Record<string, FuzzTarget>> = {
   ...{ hello, frames, channels, handshakes, envelopes, payloads },
-  ...{ heartbeats, announcements, gossip, datagrams, inspections },
+  ...{ heartbeats, announcements, gossip, datagrams, inspections, loads },
   ...{ consensus, requests, founding, replicas, shards, states, kept, tables },
   ...{ segments, snapshots, records, answers, values, clients },
 };

@@ -98,6 +98,18 @@ export interface ClusterConfig {
    */
   readonly leaseMs?: number | undefined;
   /**
+   * From which load on a node gives shards to nodes that have less to do: the share of the time in which its event loop works. `Infinity`
+   * spreads shards by their number alone. All nodes should have the same.
+   * @defaultValue 0.25
+   */
+  readonly rebalanceMinLoad?: number | undefined;
+  /**
+   * Over how long the work of shards is measured, in milliseconds. Shards move when three such measurements in a row call for it. All nodes
+   * should have the same.
+   * @defaultValue 5000
+   */
+  readonly rebalanceIntervalMs?: number | undefined;
+  /**
    * Addresses to join beside those that discovery finds. The own one may be among them.
    * @defaultValue none
    */

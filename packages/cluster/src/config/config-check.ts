@@ -62,6 +62,11 @@ export const limitOptions: OptionTable<Overrides<RemotingLimits>> = new OptionTa
 /** A millisecond is the shortest: a shorter time keeps the event loop from anything else. */
 const duration = rules.duration(1);
 
+const minLoad = rules.that(
+  (value) => value === Infinity || (typeof value === 'number' && value > 0 && value < 1),
+  'a share of the time between 0 and 1, or Infinity',
+);
+
 /** Their defaults follow from the preset and from other options, or are made for each node. */
 type Unset =
   | ('nodeId' | 'discovery' | 'gossip' | 'consensus' | 'bootstrapExpect')
@@ -100,6 +105,16 @@ export const configOptions: OptionTable<ClusterConfig, Unset> = new OptionTable(
       change: { restart: 'it counts only until the cluster is founded' },
     },
     leaseMs: { rule: duration, change: 'cluster' },
+    rebalanceMinLoad: {
+      rule: minLoad,
+      default: 0.25,
+      change: { restart: 'the measurements of load under way go by it' },
+    },
+    rebalanceIntervalMs: {
+      rule: rules.duration(100),
+      default: 5_000,
+      change: { restart: 'the measurements of load under way go by it' },
+    },
     joinAddresses: {
       rule: rules.listOf(address),
       default: [],

@@ -29,6 +29,8 @@ export interface CompleteConfig extends ClusterDefaults {
   readonly gossip: MembershipFactory | undefined;
   readonly consensus: ConsensusFactory | undefined;
   readonly bootstrapExpect: number | undefined;
+  readonly rebalanceMinLoad: number;
+  readonly rebalanceIntervalMs: number;
   readonly serializer: Serializer;
   readonly runtime: Runtime;
   readonly files: FileSystem;
@@ -100,6 +102,8 @@ export function completeConfig(config: ClusterConfig): CompleteConfig {
     nodeId: config.nodeName,
     discovery: undefined,
     bootstrapExpect: undefined,
+    rebalanceMinLoad: configOptions.rows.rebalanceMinLoad.default,
+    rebalanceIntervalMs: configOptions.rows.rebalanceIntervalMs.default,
     runtime: config.runtime ?? systemRuntime(),
     files: config.files ?? systemFiles(),
     logger: config.logger ?? loggerOf(config.nodeName),

@@ -16,6 +16,7 @@ import {
   type StateKeeper,
   type Tenant,
   type Tenure,
+  type WorkMeter,
 } from '@actor/core/plugin';
 
 /** The kind of entities at this node that it belongs to. */
@@ -51,6 +52,7 @@ export class Activation implements Tenure {
   /** Called when it rests, or has ended by itself. */
   onRest: (() => void) | undefined = undefined;
   readonly reminders: ReminderKeeper | undefined;
+  readonly work: WorkMeter | undefined;
   /** When it got its last message, on the monotonic clock. */
   usedMs: number;
   onEnd: (() => void) | undefined = undefined;
@@ -85,6 +87,7 @@ export class Activation implements Tenure {
       readonly isAwaited: boolean;
       readonly isForRest?: boolean | undefined;
       readonly reminders: ReminderKeeper | undefined;
+      readonly work?: WorkMeter | undefined;
     },
   ) {
     this.#home = home;
@@ -94,6 +97,7 @@ export class Activation implements Tenure {
     this.usedMs = place.nowMs;
     this.isGuest = place.isGuest;
     this.reminders = place.reminders;
+    this.work = place.work;
     this.isForRest = place.isForRest ?? false;
     this.#isAwaited = place.isAwaited;
     this.#isKept = place.isKept;

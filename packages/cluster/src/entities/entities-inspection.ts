@@ -25,4 +25,8 @@ export interface ShardsInspection {
   readonly leaving: number;
   /** Of the whole cluster; undefined while the node has not learnt it. */
   readonly total: number | undefined;
+  /** The part of the node's load that its shards of the kind have caused, in the last `rebalanceIntervalMs`; undefined when they had no work. */
+  readonly load?: number | undefined;
+  /** The three shards with the most of it, the heaviest first. */
+  readonly busiest?: readonly { readonly shard: number; readonly load: number }[] | undefined;
 }

@@ -10,6 +10,7 @@ import {
   shardOf,
   versionAfter,
 } from '@actor/core/plugin';
+import type { NodeLoad } from '../load/node-load.ts';
 import type { Ownership } from '../ownership/ownership.ts';
 import type { Ownerships } from '../ownership/ownerships.ts';
 import type { ChangedKinds, Kind } from '../ownership/kind.ts';
@@ -48,6 +49,8 @@ export interface EntitiesOptions {
   readonly logger: Logger;
   readonly serializer: Serializer;
   readonly localSystem: BridgePort;
+  /** Undefined when nothing is measured. */
+  readonly load?: NodeLoad | undefined;
   /** See {@link EntityRouterOptions}. */
   readonly isReached: (origin: string) => boolean;
 }
@@ -144,7 +147,7 @@ export class Entities {
         owned += 1;
         if (owner.isLeaving) leaving += 1;
       }
-      return { kind, owned, leaving, total };
+      return { kind, owned, leaving, total, ...this.#options.load?.ofKind(kind) };
     });
   }
 
@@ -196,7 +199,7 @@ export class Entities {
   }
 
   #hostOf(kind: EntityKind, ownership: Ownership): EntityHost {
-    const { runtime, logger, serializer, localSystem } = this.#options;
+    const { runtime, logger, serializer, localSystem, load } = this.#options;
     const { name, actor, args, passivateAfterMs, store, isRemembered, standing } = kind;
     const ref: BridgePort['ref'] = (...to) => localSystem.ref(...to);
     const kept =
@@ -228,6 +231,7 @@ export class Entities {
     return new EntityHost({
       ...{ kind: name, actor, args, passivateAfterMs, standing, ownership, runtime },
       logger: logger.child({ entities: name }),
+      meter: load && ((shard) => load.meter(name, shard)),
       settle: (...settled) => localSystem.settle(...settled),
       ...{ refOf, reminders, turns, ...ways },
       keeper: kept && ((...entity) => kept.state(...entity)),

@@ -11,7 +11,7 @@ import {
   type StopReason,
   type Timer,
 } from '@actor/core';
-import type { Envelope, Tenant, Tenure } from '@actor/core/plugin';
+import type { Envelope, Tenant, Tenure, WorkMeter } from '@actor/core/plugin';
 import { Activation, type Home } from './activation.ts';
 import { apart } from '../apart.ts';
 import type { Deletions } from './deletions.ts';
@@ -36,6 +36,8 @@ export interface EntityHostOptions {
   readonly runtime: Runtime;
   readonly logger: Logger;
   readonly settle: (actor: Actor, args: unknown, tenure: Tenure) => Tenant;
+  /** Undefined when nothing is measured. */
+  readonly meter?: ((shard: number) => WorkMeter) | undefined;
   readonly refOf: (id: string) => ActorRef;
   /** What was kept of the entity; undefined when the kind keeps nothing. */
   readonly keeper:
@@ -296,7 +298,8 @@ export class EntityHost implements LocalEntities, Home {
     const loader = this.#loader;
     const [isKept, isAwaited] = [loader !== undefined, first !== undefined];
     const reminders = this.#options.reminders?.of({ id, shard, epoch: place.epoch });
-    const activation = new Activation(this, { id, ...place, isKept, isAwaited, reminders });
+    const work = this.#options.meter?.(shard);
+    const activation = new Activation(this, { id, ...place, isKept, isAwaited, reminders, work });
     if (place.isGuest) this.#lookAgain();
     this.#reviewed.delete(shard);
     const entities = this.#shards.get(shard) ?? new Map<string, Activation>();

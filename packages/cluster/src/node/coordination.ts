@@ -13,6 +13,7 @@ import type { PluginContext } from '@actor/core/plugin';
 import type { ClusterEvent, NodeRole } from './cluster-event.ts';
 import type { CompleteConfig } from '../config/config.ts';
 import { LastingContext } from './lasting-context.ts';
+import { loadRulesOf } from '../load/load-rules.ts';
 import { AgreedOwnership } from '../ownership/agreed-ownership.ts';
 import type { Agreement } from '../ownership/agreement.ts';
 
@@ -51,7 +52,13 @@ export class Coordination {
     this.#lasting = new LastingContext(first, this.#over.signal);
     const { context } = this.#lasting;
     const { keep, amended } = options;
-    this.ownership = new AgreedOwnership({ context, keep, amended, leaseMs: () => config().leaseMs });
+    this.ownership = new AgreedOwnership({
+      context,
+      keep,
+      amended,
+      rules: loadRulesOf(config()),
+      leaseMs: () => config().leaseMs,
+    });
     const { machine } = this.ownership;
     this.consensus = factory({
       ...{ ...context, machine, bootstrapExpect, leaseMs },

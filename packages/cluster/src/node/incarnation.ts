@@ -29,6 +29,9 @@ import type { Inspection } from '../inspection.ts';
 import { Inspector, type Look } from './inspector.ts';
 import { SettingsVersions } from './settings-versions.ts';
 import { Links } from './links.ts';
+import { loadRulesOf } from '../load/load-rules.ts';
+import { NodeLoad } from '../load/node-load.ts';
+import { PeerLoads } from '../load/peer-loads.ts';
 import { shutDown, within } from '../shutdown.ts';
 import { heartbeats } from '../membership/heartbeat-membership.ts';
 import { ObservedOwnership } from '../ownership/observed-ownership.ts';
@@ -98,6 +101,8 @@ export class Incarnation {
   #directorySync: DirectorySync | undefined;
   readonly #links = new Links();
   #inspector: Inspector | undefined;
+  #load: NodeLoad | undefined;
+  #peerLoads: PeerLoads | undefined;
   #metadata: Metadata;
   /** Why entities that should live here may not. */
   readonly #refusals: string[] = [];
@@ -275,9 +280,17 @@ export class Incarnation {
     return this.#entities?.counts ?? [];
   }
 
+  get load(): Inspection['load'] {
+    return this.#isOver ? undefined : this.#load?.load;
+  }
+
+  get shards(): Inspection['shards'] {
+    return this.#entities?.shards ?? [];
+  }
+
   /** What it adds to the inspection of its node. */
-  inspect(): Pick<Inspection, 'links' | 'entities' | 'shards'> {
-    return { links: this.links, entities: this.entities, shards: this.#entities?.shards ?? [] };
+  inspect(): Pick<Inspection, 'links' | 'entities' | 'shards' | 'load'> {
+    return { links: this.links, entities: this.entities, shards: this.shards, load: this.load };
   }
 
   /** What the other members tell of themselves. */
@@ -363,6 +376,7 @@ export class Incarnation {
       },
       { name: 'services', share: 1, run: async () => this.#directorySync?.stop() },
       { name: 'inspector', share: 1, run: async () => this.#inspector?.stop() },
+      { name: 'load', share: 1, run: async () => this.#stopLoads() },
       // Now, and not when the last entity has ended: by then the node may own something in its next life.
       { name: 'ownership', share: 1, run: async () => this.#disown(isClean) },
       { name: 'remoting', share: 0.3, run: async () => this.#remoting?.stop(solitude) },
@@ -413,6 +427,7 @@ export class Incarnation {
       channel: context.channel('inspections', 'bulk'),
       members: () => membership.members(),
     });
+    this.#startLoads(membership);
     this.#localSystem = remoting.start();
     this.#entities = new Entities({
       ...{ ownerships: new Ownerships(coordination?.ownership, observed), runtime, logger: context.logger },
@@ -422,6 +437,7 @@ export class Incarnation {
           .every(({ nodeId }) => nodeId === config.nodeId || features.isKnownBy(nodeId, largeObjects)),
       ),
       localSystem: this.#localSystem,
+      load: this.#load,
       isReached: (origin) => remoting.reaches(origin),
     });
     this.#membership = membership;
@@ -441,6 +457,25 @@ export class Incarnation {
     for (const kind of this.#options.kinds()) this.host(kind);
   }
 
+  #startLoads(membership: Membership): void {
+    const { config, services } = this.#options;
+    const { nodeId, runtime } = config;
+    const { context, features } = this.#host;
+    this.#load = NodeLoad.start(runtime, loadRulesOf(config));
+    this.#peerLoads = services.peers = new PeerLoads({
+      ...{ nodeId, features, runtime, own: this.#load },
+      channel: context.channel('peer-loads', 'control'),
+      members: () => membership.members(),
+    });
+  }
+
+  #stopLoads(): void {
+    const { services } = this.#options;
+    this.#load?.stop();
+    this.#peerLoads?.stop();
+    if (services.peers === this.#peerLoads) services.peers = undefined;
+  }
+
   #beginOwnership(): void {
     const { config, incarnation, listen } = this.#options;
     const { nodeId, appVersion, runtime } = config;
@@ -454,6 +489,7 @@ export class Incarnation {
       { nodeId, incarnation, origin, metadata: this.#metadata, appVersion },
       machine === undefined ? undefined : { machine, host: listen.host, port },
       {
+        load: this.#load,
         isFree: async (at) => (await transport.isFree?.(at)) === true,
         // The others are owned without an agreement.
         kinds: () =>

@@ -16,8 +16,13 @@ import {
 } from '@actor/core';
 import { assert, type Channel, type PeerIdentity, type PluginContext } from '@actor/core/plugin';
 import { type Agreement, longestLeaseMs } from './agreement.ts';
+import { decodeReport, type LoadReport } from '../load/load-report.ts';
+import type { LoadRules } from '../load/load-rules.ts';
+import type { NodeLoad } from '../load/node-load.ts';
+import { Balancer } from './balancer.ts';
 import { Coordinator } from './coordinator.ts';
 import { decodeLease, type LeaseMessage } from './lease-message.ts';
+import { LoadReporter, loadReports } from './load-reporter.ts';
 import type { Holder } from './lock-queues.ts';
 import { type LockOwnership, Locks } from './locks.ts';
 import { OutgrownShards } from './outgrown-shards.ts';
@@ -37,14 +42,20 @@ export interface OwnershipInspection {
   readonly leaseLeftMs: number;
   /** Calls of all nodes that hold or want a lock. */
   readonly lockClaims: number;
+  /**
+   * How many shards this node has moved while it was the leader, by the reason: to even out the `load` or the `count`, or `forced`, as their
+   * owner was gone or could not keep them. Nodes of earlier releases don't tell.
+   */
+  readonly moves?: { readonly load: number; readonly count: number; readonly forced: number } | undefined;
 }
 
 export interface AgreedOwnershipOptions {
-  readonly context: Pick<PluginContext, 'runtime' | 'channel' | 'logger' | 'features'>;
+  readonly context: Pick<PluginContext, 'runtime' | 'channel' | 'logger' | 'features' | 'metrics'>;
   /** The lease that this node goes by now. */
   readonly leaseMs: () => number;
   /** The table has other settings. */
   readonly amended: (agreement: Agreement) => void;
+  readonly rules: LoadRules;
   /** The cluster keeps states in that group. Called again and again. */
   readonly keep: (group: string) => void;
 }
@@ -59,6 +70,8 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   readonly #runtime: Runtime;
   readonly #logger: Logger;
   readonly #channel: Channel;
+  readonly #reports: Channel;
+  readonly #balancer: Balancer;
   readonly #options: AgreedOwnershipOptions;
   /** That of the config. */
   readonly #ownLeaseMs: number;
@@ -79,6 +92,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   #nodeId: NodeId | undefined;
   #tenancy: Tenancy | undefined;
   #succession: Succession | undefined;
+  #reporter: LoadReporter | undefined;
   /** Its name in the seats of all its lives. */
   #process: string | undefined;
   readonly #told = new Set<string>();
@@ -89,7 +103,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   #outage: ActorError | undefined;
 
   constructor(options: AgreedOwnershipOptions) {
-    const { context, leaseMs, keep } = options;
+    const { context, leaseMs, rules, keep } = options;
     this.#options = options;
     this.#keep = keep;
     this.#runtime = context.runtime;
@@ -97,6 +111,15 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     this.#channel = context.channel('leases', 'control');
     this.#features = context.features;
     this.#features?.offer(surpassing);
+    this.#features?.offer(loadReports);
+    this.#reports = context.channel('load-reports', 'control');
+    this.#balancer = new Balancer({
+      ...{ table: this.#table, rules, runtime: context.runtime, logger: context.logger },
+      moves: context.metrics.counter(
+        'actor_shard_moves_total',
+        'Shards that this node has moved as the leader.',
+      ),
+    });
     this.#ownLeaseMs = leaseMs();
     this.locks = new Locks(this, context.runtime);
     this.#outgrown = new OutgrownShards(this.#table, context.runtime, (kind) =>
@@ -139,6 +162,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
       hosts: hosts.map(({ nodeId, incarnation }) => ({ nodeId, incarnation })),
       leaseLeftMs: this.#tenancy?.leftMs ?? 0,
       lockClaims: this.#table.locks.size,
+      moves: { ...this.#balancer.counts },
     };
   }
 
@@ -153,8 +177,12 @@ export class AgreedOwnership implements Ownership, LockOwnership {
       get leaseMs() {
         return longestMs();
       },
+      balancer: this.#balancer,
       answerSelf: (message) => this.#tenancy?.answered(message),
-      elected: () => this.#tenancy?.renew(),
+      elected: () => {
+        this.#tenancy?.renew();
+        this.#reporter?.tell(true);
+      },
     });
     this.#coordinator = coordinator;
     const endings = [
@@ -163,6 +191,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
         else this.#linked.delete(other);
       }),
       this.#channel.receive((from, bytes) => this.#receive(from, bytes)),
+      this.#reports.receive((from, bytes) => this.#hear(from, decodeReport(bytes))),
     ];
     this.#unsubscribe = () => {
       for (const end of endings) end();
@@ -176,15 +205,26 @@ export class AgreedOwnership implements Ownership, LockOwnership {
    * @param place - where its process listens, as far as the next one can look there
    */
   begin(
-    told: Omit<Host, 'id' | 'kinds' | 'knows' | 'seat'>,
+    told: Omit<Host, 'id' | 'kinds' | 'knows' | 'seat' | 'tellsLoad'>,
     place: Omit<Seat, 'process'> | undefined,
-    around: Pick<SuccessionOptions, 'isFree' | 'kinds'>,
+    {
+      load,
+      ...around
+    }: Pick<SuccessionOptions, 'isFree' | 'kinds'> & { readonly load: NodeLoad | undefined },
   ): void {
     const consensus = this.#consensus;
     if (consensus === undefined) return;
     this.#process ??= place && Buffer.from(this.#runtime.randomBytes(8)).toString('hex');
     const seat = place && { ...place, process: this.#process ?? '' };
-    const host = { ...told, ...(seat && { seat }) };
+    const host = { ...told, ...(seat && { seat }), ...(load && { tellsLoad: true }) };
+    this.#reporter =
+      load &&
+      new LoadReporter({
+        ...{ nodeId: host.nodeId, load, channel: this.#reports, features: this.#features },
+        leader: () => consensus.leader(),
+        host: () => this.entry,
+        tellSelf: (report) => this.#hear(host, report),
+      });
     this.#succession = new Succession({
       ...{ table: this.#table, host, ...around },
       bury: (id) => {
@@ -220,6 +260,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     this.#ended = isFree ? (this.#tenancy?.id ?? this.#ended) : undefined;
     // The port is for others from now on.
     this.#succession = undefined;
+    this.#reporter = undefined;
     this.#tenancy?.stop();
     this.#tenancy = undefined;
   }
@@ -363,6 +404,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
       this.#tenancy?.renew();
     }
     this.#succession?.review();
+    this.#reporter?.tell();
     this.#coordinator?.look(kinds);
     for (const name of kinds ?? this.#table.kinds.keys()) {
       const group = this.#table.kinds.get(name)?.group;
@@ -376,6 +418,12 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     if (message?.kind === 'renew') void this.#coordinator?.renew(from, message);
     else if (message !== undefined && from.nodeId === this.#consensus?.leader())
       this.#tenancy?.answered(message);
+  }
+
+  #hear(from: Pick<PeerIdentity, 'nodeId' | 'incarnation'>, report: LoadReport | undefined): void {
+    if (report === undefined) this.#logger.debug({ peer: from.nodeId }, 'refused a report of load');
+    const kinds = report && this.#balancer.hear(from, report);
+    if (kinds !== undefined && kinds.size > 0) this.#coordinator?.look(kinds);
   }
 
   #read(bytes: Uint8Array): LeaseMessage | undefined {

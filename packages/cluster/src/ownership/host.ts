@@ -31,6 +31,8 @@ export interface Host {
   readonly stateVersions?: Readonly<Record<string, number>> | undefined;
   /** Where its process listens, for the next one. The first release leaves it out, and keeps it. */
   readonly seat?: Seat | undefined;
+  /** It reports its load to the leader. Earlier releases leave it out, and keep it. */
+  readonly tellsLoad?: boolean | undefined;
 }
 
 export function stateVersionOf({ stateVersions }: Pick<Host, 'stateVersions'>, kind: string): number {

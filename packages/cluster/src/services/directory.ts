@@ -19,6 +19,7 @@ export class Directory {
   readonly #listings = new Map<string, Listing>();
   /** One ref for each offer, whatever else is looked for meanwhile. */
   readonly #refs = new WeakMap<Protocol, WeakMap<Offer, ActorRef>>();
+  readonly #nodes = new WeakMap<ActorRef, NodeId>();
   readonly #listeners = new Map<string, Set<() => void>>();
   #suspects: ReadonlySet<NodeId> = new Set();
 
@@ -35,6 +36,11 @@ export class Directory {
   findTrusted<P extends Protocol>(service: string, protocol: P): readonly ActorRef<P>[] {
     const listing = this.#listing(service, protocol);
     return listing?.trusted(this.#suspects) ?? nobody;
+  }
+
+  /** Of a ref that was found here. */
+  nodeOf(ref: ActorRef): NodeId {
+    return this.#nodes.get(ref) ?? '';
   }
 
   change({ gone = nobody, come = nobody }: Change): void {
@@ -84,6 +90,7 @@ export class Directory {
     const listing = new Listing(protocol, offers, (offer) => {
       const ref = refs.get(offer) ?? this.#system.ref(protocol, offer.address, { uid: offer.uid });
       refs.set(offer, ref);
+      this.#nodes.set(ref, offer.nodeId);
       return ref;
     });
     this.#listings.set(key, listing);

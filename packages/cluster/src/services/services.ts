@@ -1,6 +1,7 @@
 // What actors of a cluster find each other by, together. It outlives the lives of the node, as the actors do.
 
 import type { ActorRef, ActorSystem, NodeId, Protocol, Runtime } from '@actor/core';
+import type { PeerLoads } from '../load/peer-loads.ts';
 import { Directory } from './directory.ts';
 import { DirectorySync, type DirectorySyncOptions } from './directory-sync.ts';
 import { Receptionist } from './receptionist.ts';
@@ -17,6 +18,8 @@ export interface ServicesOptions {
 export class Services {
   readonly receptionist: Receptionist;
   readonly topics: Topics;
+  /** Of the present life of the node. */
+  peers: PeerLoads | undefined = undefined;
   readonly #system: ActorSystem;
   readonly #nodeId: NodeId;
   readonly #directory: Directory;
@@ -33,7 +36,11 @@ export class Services {
   }
 
   router<P extends Protocol>(protocol: P, options: RouterOptions): ActorRef<P> {
-    return routerTo(protocol, options, { system: this.#system, directory: this.#directory });
+    return routerTo(protocol, options, {
+      system: this.#system,
+      directory: this.#directory,
+      peers: () => this.peers,
+    });
   }
 
   /** For a life of the node that begins. */

@@ -62,6 +62,8 @@ export abstract class RunLoop extends Place implements Runnable {
   run(limit: number): number {
     const { kernel } = this;
     kernel.current = this;
+    const work = this.ownership?.work;
+    work?.begin();
     let count = 0;
     while (count < limit && !this.busy) {
       const { extras } = this;
@@ -74,6 +76,7 @@ export abstract class RunLoop extends Place implements Runnable {
       }
       count += 1;
     }
+    work?.end(count, this.busy);
     kernel.current = undefined;
     this.scheduled = false;
     this.rouse();

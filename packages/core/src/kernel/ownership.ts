@@ -21,12 +21,27 @@ export interface Tenure {
   readonly keeper: StateKeeper | undefined;
   /** Undefined when nothing is kept, or the cluster knows of none. */
   readonly reminders?: ReminderKeeper | undefined;
+  /** Undefined when nobody measures its work. */
+  readonly work?: WorkMeter | undefined;
   /** Gets a message that it has not begun: because it ends, or may not act any more. */
   inherit(envelope: Envelope): void;
   /** It could not begin, and is not tried again: it ends now. */
   failed(error: unknown): void;
   /** It has ended for good. */
   ended(): void;
+}
+
+/**
+ * Is told of each turn of an entity on the event loop. Turns never overlap.
+ * @experimental
+ */
+export interface WorkMeter {
+  begin(): void;
+  /**
+   * @param messages - how many it has begun in the turn
+   * @param goesOn - the last one waits for something, and goes on outside of any turn
+   */
+  end(messages: number, goesOn: boolean): void;
 }
 
 /**

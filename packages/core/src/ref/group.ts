@@ -9,7 +9,7 @@ import type { Kernel } from '../kernel/kernel.ts';
 import type { ActorRef, SendResult } from '../contract/ref.ts';
 import * as rules from '../options/rules.ts';
 import { OptionTable } from '../options/table.ts';
-import type { RoutingPolicy } from './router.ts';
+import type { Rating, RoutingPolicy } from './router.ts';
 import { type Choice, Routing, routingFaults, type RoutingKey } from './routing.ts';
 
 /** Which of the actors gets a message. */
@@ -35,9 +35,14 @@ export type GroupOptions = GroupRouting & {
   readonly address: string;
   /** Who there is. Asked at each send, so it gives the same array until something changes, and the same refs again then. */
   readonly actors: () => readonly ActorRef[];
+  /**
+   * For `least-load`: one rating for each actor, in their order; undefined while all are alike. Asked at each send, after `actors`.
+   * @defaultValue only open asks and streams count
+   */
+  readonly ratings?: (() => readonly Rating[] | undefined) | undefined;
 };
 
-const groupOptions = new OptionTable<GroupOptions, 'key'>(
+const groupOptions = new OptionTable<GroupOptions, 'key' | 'ratings'>(
   {
     policy: {
       rule: rules.oneOf('round-robin', 'random', 'least-load', 'consistent-hash', 'broadcast'),
@@ -46,6 +51,7 @@ const groupOptions = new OptionTable<GroupOptions, 'key'>(
     key: { rule: rules.callable },
     address: { rule: rules.string, required: true },
     actors: { rule: rules.callable, required: true },
+    ratings: { rule: rules.callable },
   },
   { together: routingFaults },
 );

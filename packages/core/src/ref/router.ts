@@ -31,6 +31,27 @@ export function leastLoaded(count: number, start: number, backlogAt: (place: num
   return best;
 }
 
+/** What is known of an actor beside the requests that wait for it. */
+export interface Rating {
+  /** How much time its node has left, above 0 and up to 1. Twice the room takes twice the backlog. */
+  readonly room: number;
+  /** How likely it takes its turn, from 0 to 1. At least one of the actors has 1. */
+  readonly share: number;
+  /** Added to its backlog when it is not its turn. */
+  readonly handicap: number;
+}
+
+/** The next turn after `last` that is taken. @param chance - gives numbers in [0, 1) */
+export function nextByShare(last: number, ratings: readonly Rating[], chance: () => number): number {
+  let turn = last;
+  for (let step = 0; step < ratings.length; step += 1) {
+    turn = nextInTurn(turn, ratings.length);
+    const share = ratings[turn]?.share ?? 1;
+    if (share >= 1 || (share > 0 && chance() < share)) break;
+  }
+  return turn;
+}
+
 /**
  * The place that a key belongs to, by highest random weight (rendezvous hashing): when a name leaves, only its own keys
  * move, and they spread over all that are left.

@@ -4,7 +4,15 @@ import type { Envelope, Message } from '../contract/envelope.ts';
 import type { SendResult } from '../contract/ref.ts';
 import { payloadInvalid } from '../contract/failure.ts';
 import type { Kernel } from '../kernel/kernel.ts';
-import { atRandom, Homes, leastLoaded, nextInTurn, type RoutingPolicy } from './router.ts';
+import {
+  atRandom,
+  Homes,
+  leastLoaded,
+  nextByShare,
+  nextInTurn,
+  type Rating,
+  type RoutingPolicy,
+} from './router.ts';
 import { messageOf } from '../thrown.ts';
 
 /** Names the part of a message that decides where it goes, an id say. */
@@ -13,6 +21,7 @@ export type RoutingKey = (message: Message) => string;
 export interface RoutingOptions {
   readonly policy: RoutingPolicy;
   readonly key?: RoutingKey | undefined;
+  readonly ratings?: (() => readonly Rating[] | undefined) | undefined;
 }
 
 /** One of the actors, as a policy sees it. */
@@ -58,9 +67,21 @@ export class Routing {
       return choices[policy === 'consistent-hash' ? homes.remembered(`${key}`) : homes.of(key)];
     }
     if (policy === 'random') return choices[atRandom(this.#kernel.runtime.random(), choices.length)];
+    const ratings = policy === 'least-load' ? this.#options.ratings?.() : undefined;
+    if (ratings?.length === choices.length) return choices[this.#bestRated(choices, ratings)];
     this.#turn = nextInTurn(this.#turn, choices.length);
     if (policy === 'round-robin' || policy === 'broadcast') return choices[this.#turn];
     return choices[leastLoaded(choices.length, this.#turn, (place) => choices[place]?.backlog ?? 0)];
+  }
+
+  /** Ratings are a little old, and the same for all who send: so they make a turn less likely, and nobody runs to the one best actor. */
+  #bestRated(choices: readonly Choice[], ratings: readonly Rating[]): number {
+    const turn = nextByShare(this.#turn, ratings, () => this.#kernel.runtime.random());
+    this.#turn = turn;
+    return leastLoaded(choices.length, turn, (place) => {
+      const { room = 1, handicap = 0 } = ratings[place] ?? {};
+      return ((choices[place]?.backlog ?? 0) + (place === turn ? 0 : handicap)) / room;
+    });
   }
 
   #homesAmong(choices: readonly Choice[]): Homes {

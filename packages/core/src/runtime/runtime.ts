@@ -40,6 +40,11 @@ export interface Runtime {
   randomBytes(length: number): Uint8Array;
   /** The longest time, in milliseconds, that the event loop was blocked in about the last ten seconds. */
   loopDelay(): number;
+  /**
+   * For how long the event loop has worked so far, in milliseconds with fraction. It stands still while the loop waits for something to do.
+   * @defaultValue nobody knows how busy the node is: shards are spread by their number, and routers go by their own asks
+   */
+  busyMs?(): number;
   /** A context of its own. Creating one is free; the first `run` may slow every `await` of the process on Node 20. */
   asyncContext<T>(): AsyncContext<T>;
   /**

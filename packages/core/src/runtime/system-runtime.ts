@@ -38,6 +38,7 @@ export function systemRuntime(): Runtime {
     random: () => Math.random(),
     randomBytes: (length) => randomFillSync(new Uint8Array(length)),
     loopDelay: () => delays.longestMs(),
+    busyMs: () => performance.now() - performance.nodeTiming.idleTime,
     asyncContext: <T>() => new SystemContext<T>(),
     machine: systemMachine(),
     threads: systemThreads,

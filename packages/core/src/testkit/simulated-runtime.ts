@@ -72,6 +72,8 @@ export class SimulatedRuntime implements Runtime, Owner {
   /** The latest moment that a timer was for. */
   #reachedMs = 0;
   #heldUntilUs = 0;
+  #busyMs = 0;
+  #speed = 1;
   #isDead = false;
   #stalls: Stall[] = [];
   /** Moves each timer that is set to where it is due when the clock runs at another rate. */
@@ -173,6 +175,24 @@ export class SimulatedRuntime implements Runtime, Owner {
     const sinceMs = this.monotonicMs() - delayWindowMs;
     this.#stalls = this.#stalls.filter((stall) => stall.endMs >= sinceMs);
     return Math.max(0, ...this.#stalls.map((stall) => stall.forMs));
+  }
+
+  busyMs(): number {
+    return this.#busyMs;
+  }
+
+  /** The code that calls this computes for so long at the usual speed. Whatever the process does next waits for that. */
+  work(ms: number): void {
+    assert(ms >= 0 && ms < Infinity, 'work takes a finite time of at least 0 milliseconds');
+    const tookMs = ms / this.#speed;
+    this.#busyMs += tookMs * this.#rate;
+    this.#heldUntilUs = Math.max(this.#heldUntilUs, this.#agenda.nowUs) + Math.round(tookMs * 1_000);
+  }
+
+  /** From now on the processor has this speed: at 0.5, `work` takes twice as long. */
+  setSpeed(speed: number): void {
+    assert(speed > 0, 'a processor has a speed above 0');
+    this.#speed = speed;
   }
 
   asyncContext<T>(): AsyncContext<T> {

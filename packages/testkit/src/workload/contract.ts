@@ -107,6 +107,8 @@ export type RegisterMessages = {
   readonly get: AskSpec<Numbered, Held>;
   /** What is kept of it goes, and it begins anew. */
   readonly erase: AskSpec<Numbered, Held>;
+  /** Takes the processor for so long. */
+  readonly compute: TellSpec<{ readonly ms: number }>;
   readonly count: StreamSpec<Count, number>;
 };
 
@@ -119,5 +121,6 @@ export const Register: Protocol<RegisterMessages> = protocol('testkit-register',
   put: ask<Put, Held>(),
   get: ask<Numbered, Held>(),
   erase: ask<Numbered, Held>(),
+  compute: tell<{ readonly ms: number }>(),
   count: stream<Count, number>(),
 });

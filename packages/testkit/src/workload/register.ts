@@ -132,6 +132,10 @@ export const registerOf = (version: 1 | 2): Actor<RegisterMessages, State, Regis
           end(ctx, id);
         }
       },
+      compute(ctx, { ms }) {
+        act(ctx);
+        ctx.args.process.runtime.work(ms);
+      },
       count: counting(begin, end),
     },
   });

@@ -34,6 +34,7 @@ async function measure(row: string, count: number): Promise<Cost> {
 console.log(machine());
 const loadBefore = load();
 const lines: string[][] = [];
+const notes: string[] = [];
 for (const [name, { title, usual }] of Object.entries(rows)) {
   if (positionals.length > 0 && !positionals.includes(name)) continue;
   console.error(`… ${name}`);
@@ -42,6 +43,7 @@ for (const [name, { title, usual }] of Object.entries(rows)) {
   );
   const costs: Cost[] = [];
   for (const size of sizes) costs.push(await measure(name, size));
+  notes.push(...costs.flatMap(({ note }) => (note === undefined ? [] : `${name}: ${note}.`)));
   const last = costs.at(-1);
   const written = (figure: number | undefined): string => (figure === undefined ? '' : digits(figure));
   lines.push([
@@ -54,4 +56,5 @@ for (const [name, { title, usual }] of Object.entries(rows)) {
 }
 const head = ['many', 'how many', 'µs each, 1 ×', '3 ×', '10 ×', 'longest stop at 10 ×, ms', 'bytes each'];
 console.log(`\n${grid(head, lines)}\n`);
+for (const note of notes) console.log(note);
 console.log(`Load of the machine: ${loadBefore} at the start, ${load()} at the end.`);

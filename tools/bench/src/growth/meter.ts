@@ -10,9 +10,11 @@ export interface Cost {
   readonly stopMs?: number;
   /** What each thing holds. */
   readonly bytesEach?: number;
+  /** What came of the work, where the cost alone doesn't tell. */
+  readonly note?: string;
 }
 
-function processorMs(): number {
+export function processorMs(): number {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1_000;
 }

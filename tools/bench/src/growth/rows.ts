@@ -6,6 +6,7 @@ import { gossip } from '@actor/gossip';
 import { raft } from '@actor/raft';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { type Cost, costOf, holdingOf, workOf } from './meter.ts';
+import { unequalNodes } from './unequal.ts';
 
 export interface Row {
   /** What there are many of, and what is done with each. */
@@ -232,6 +233,11 @@ export const rows: Readonly<Record<string, Row>> = {
       const value = Object.fromEntries(each(count, (at) => [`user-${at}`, at]));
       return costOf(count, () => ref.ask.size(value, patient));
     },
+  },
+  unequal: {
+    title: 'simulated nodes of unequal speed under load, a second of one node',
+    usual: 2,
+    measure: unequalNodes,
   },
   heartbeats: {
     title: 'members with heartbeats, a second of one node',

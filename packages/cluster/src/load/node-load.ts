@@ -1,0 +1,138 @@
+// How busy this node is, and which of its shards make it so. It belongs to one life of the node, and measures by the clock of the runtime that
+// runs only while the event loop works.
+
+import type { Runtime, Timer } from '@actor/core';
+import type { WorkMeter } from '@actor/core/plugin';
+import { type Measurement, rounded, shardLoads } from './load-report.ts';
+import { evidenceCount, lightLoad, type LoadRules } from './load-rules.ts';
+import { ShardWork } from './shard-work.ts';
+
+const lookMaxMs = 1_000;
+/** How much the last look counts. Routers act on the load, so one that followed each look would swing. */
+const lookShare = 0.3;
+/** After so many intervals of light load a node has not been busy lately: ten minutes by default. */
+const calmIntervals = 120;
+
+const busiestMax = 3;
+
+export interface KindLoad {
+  readonly load: number;
+  readonly busiest: readonly { readonly shard: number; readonly load: number }[];
+}
+
+interface Reading {
+  readonly atMs: number;
+  readonly busyMs: number;
+}
+
+export class NodeLoad {
+  /** Called after each look at the clocks, at least once a second. */
+  onLook: (() => void) | undefined = undefined;
+  /** How many there have been. */
+  looks = 0;
+  readonly #runtime: Runtime;
+  readonly #rules: LoadRules;
+  readonly #busyMs: () => number;
+  readonly #meters = new Map<string, Map<number, ShardWork>>();
+  #working: ShardWork[] = [];
+  readonly #woke = (work: ShardWork): void => void this.#working.push(work);
+  #load = 0;
+  #last: Pick<Measurement, 'number' | 'load' | 'shards'> = { number: 0, load: 0, shards: [] };
+  #lastFromMs: number;
+  /** Intervals in a row with a high load. */
+  #high = 0;
+  /** Intervals of light load until the node has not been busy lately. */
+  #calmLeft = 0;
+  readonly #busyKinds = new Set<string>();
+  #timer: Timer | undefined;
+
+  /** Undefined with a runtime that can't tell how busy it is. */
+  static start(runtime: Runtime, rules: LoadRules): NodeLoad | undefined {
+    const busyMs = runtime.busyMs?.bind(runtime);
+    return busyMs && new NodeLoad(runtime, rules, busyMs);
+  }
+
+  private constructor(runtime: Runtime, rules: LoadRules, busyMs: () => number) {
+    this.#runtime = runtime;
+    this.#rules = rules;
+    this.#busyMs = busyMs;
+    const now = this.#read();
+    this.#lastFromMs = now.atMs;
+    this.#wait(now, now, 1);
+  }
+
+  /** Of the last few seconds. */
+  get load(): number {
+    return rounded(this.#load);
+  }
+
+  get measurements(): number {
+    return this.#last.number;
+  }
+
+  /** Of the last whole interval. */
+  get last(): Measurement {
+    const sinceMs = Math.ceil(this.#runtime.monotonicMs() - this.#lastFromMs);
+    return { ...this.#last, sinceMs, busyKinds: this.#calmLeft > 0 ? [...this.#busyKinds] : [] };
+  }
+
+  /** What the shards of the kind have added to the last interval; undefined when they had no work. */
+  ofKind(name: string): KindLoad | undefined {
+    const shards = this.#last.shards
+      .filter(([kind]) => kind === name)
+      .map(([, shard, load]) => ({ shard, load }));
+    const sum = shards.reduce((all, { load }) => all + load, 0);
+    return sum === 0 ? undefined : { load: rounded(sum), busiest: shards.slice(0, busiestMax) };
+  }
+
+  /** The same for all entities of one shard. */
+  meter(kind: string, shard: number): WorkMeter {
+    const meters = this.#meters.get(kind) ?? new Map<number, ShardWork>();
+    const meter = meters.get(shard) ?? new ShardWork({ kind, shard, busyMs: this.#busyMs, woke: this.#woke });
+    this.#meters.set(kind, meters.set(shard, meter));
+    return meter;
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+
+  #read(): Reading {
+    return { atMs: this.#runtime.monotonicMs(), busyMs: this.#busyMs() };
+  }
+
+  /** @param look - the number of the next look within the interval that began with `first` */
+  #wait(first: Reading, last: Reading, look: number): void {
+    const count = Math.ceil(this.#rules.intervalMs / lookMaxMs);
+    this.#timer = this.#runtime.after(this.#rules.intervalMs / count, () => {
+      const now = this.#read();
+      this.#load += (loadBetween(last, now) - this.#load) * lookShare;
+      if (look < count) this.#wait(first, now, look + 1);
+      else {
+        this.#measure(first, now);
+        this.#wait(now, now, 1);
+      }
+      this.looks += 1;
+      this.onLook?.();
+    });
+  }
+
+  #measure(from: Reading, to: Reading): void {
+    const done = this.#working.map((work) => work.take());
+    this.#working = [];
+    const load = loadBetween(from, to);
+    const tookMs = to.atMs - from.atMs;
+    const shards = shardLoads(done, load * tookMs, tookMs);
+    this.#last = { number: this.#last.number + 1, load: rounded(load), shards };
+    this.#lastFromMs = from.atMs;
+    this.#high = load >= this.#rules.minLoad ? this.#high + 1 : 0;
+    const staysBusy = this.#calmLeft > 0 && load > lightLoad(this.#rules);
+    this.#calmLeft =
+      this.#high >= evidenceCount || staysBusy ? calmIntervals : Math.max(0, this.#calmLeft - 1);
+    if (this.#high === 0 && this.#calmLeft === 0) this.#busyKinds.clear();
+    else for (const { kind } of done) this.#busyKinds.add(kind);
+  }
+}
+
+const loadBetween = (from: Reading, to: Reading): number =>
+  Math.min(1, Math.max(0, (to.busyMs - from.busyMs) / (to.atMs - from.atMs)));

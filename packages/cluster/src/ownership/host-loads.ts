@@ -1,0 +1,110 @@
+// What the leader knows of the load of each host and shard: what the hosts have reported, corrected by the moves since. A measurement that
+// a move has cut through is not believed.
+
+import type { LoadReport, ShardLoad } from '../load/load-report.ts';
+import { evidenceCount } from '../load/load-rules.ts';
+import { Slowness } from './slowness.ts';
+
+export interface HostLoad {
+  /** As last reported, with what it has got and given since. */
+  load: number;
+  busyKinds: ReadonlySet<string>;
+  /** Its last loads, since it has last got or given a shard with work. */
+  recent: readonly number[];
+}
+
+interface KnownHost extends HostLoad {
+  number: number;
+  shards: readonly ShardLoad[];
+  heardMs: number;
+  changedMs: number;
+}
+
+export interface KnownShard {
+  readonly kind: string;
+  readonly number: number;
+  /** Where it had that load. */
+  readonly host: number;
+  readonly load: number;
+  readonly atMs: number;
+}
+
+/** A shard of which nobody has told for so many intervals is idle. */
+const idleIntervals = 6;
+/** Until it has been measured, a new host may be so much slower than the others. */
+const newFactor = 2;
+
+export const shardKey = (kind: string, number: number): string => `${number}/${kind}`;
+
+export class HostLoads {
+  readonly slowness: Slowness = new Slowness();
+  readonly #hosts = new Map<number, KnownHost>();
+  readonly #shards = new Map<string, KnownShard>();
+
+  /** Undefined until the host has reported. */
+  of(host: number): Readonly<HostLoad> | undefined {
+    return this.#hosts.get(host);
+  }
+
+  /** Those that have had work lately. */
+  get shards(): Iterable<KnownShard> {
+    return this.#shards.values();
+  }
+
+  /** What the shard would add to the load of the host. */
+  costAt(kind: string, number: number, host: number): number {
+    const shard = this.#shards.get(shardKey(kind, number));
+    return shard === undefined ? 0 : shard.load * this.slowness.factor(shard.host, host);
+  }
+
+  /** The load of the host with that shard, to be on the safe side. */
+  loadWith(kind: string, number: number, id: number): number {
+    const host = this.#hosts.get(id);
+    const isNew = !this.slowness.has(id) && (host?.recent.length ?? 0) < evidenceCount;
+    return (host?.load ?? 0) + this.costAt(kind, number, id) * (isNew ? newFactor : 1);
+  }
+
+  hear(id: number, { number, sinceMs, load, busyKinds, shards }: LoadReport, nowMs: number): void {
+    const host = this.#hosts.get(id) ?? {
+      load,
+      busyKinds: new Set(),
+      recent: [],
+      number: 0,
+      shards: [],
+      heardMs: nowMs,
+      changedMs: -Infinity,
+    };
+    this.#hosts.set(id, host);
+    host.busyKinds = new Set(busyKinds);
+    if (number <= host.number || nowMs - sinceMs < host.changedMs) return;
+    const recent = [...(number === host.number + 1 ? host.recent : []), load].slice(-evidenceCount);
+    Object.assign(host, { number, load, shards, recent, heardMs: nowMs });
+    for (const [kind, shard, told] of shards) {
+      const key = shardKey(kind, shard);
+      const known = this.#shards.get(key);
+      const mean = known?.host === id ? (known.load + told) / 2 : told;
+      this.#shards.set(key, { kind, number: shard, host: id, load: mean, atMs: nowMs });
+    }
+  }
+
+  move(kind: string, number: number, from: number | undefined, to: number, nowMs: number): void {
+    const change = (id: number, load: number): void => {
+      const host = this.#hosts.get(id);
+      if (host !== undefined) Object.assign(host, { load: Math.max(0, load), recent: [], changedMs: nowMs });
+    };
+    if (!this.#shards.has(shardKey(kind, number))) return;
+    change(to, this.loadWith(kind, number, to));
+    if (from !== undefined) change(from, (this.of(from)?.load ?? 0) - this.costAt(kind, number, from));
+  }
+
+  /** Once in each interval. */
+  review(hosts: ReadonlyMap<number, unknown>, nowMs: number, intervalMs: number): void {
+    for (const [id, host] of this.#hosts) {
+      if (!hosts.has(id)) this.#hosts.delete(id);
+      else if (nowMs - host.heardMs > evidenceCount * intervalMs) host.recent = [];
+    }
+    for (const [key, { atMs }] of this.#shards)
+      if (nowMs - atMs > idleIntervals * intervalMs) this.#shards.delete(key);
+    this.slowness.learn(new Map(Array.from(this.#hosts, ([id, { shards }]) => [id, shards])));
+  }
+}

@@ -1,0 +1,93 @@
+// Shards move by their work, on simulated nodes whose entities compute.
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { BusyWorld, ids } from './busy-world.ts';
+
+let world: BusyWorld;
+beforeEach(() => (world = new BusyWorld()));
+afterEach(() => world.stop());
+
+const spread = (counts: readonly number[]): number => Math.max(...counts) - Math.min(...counts);
+const moves = (): number => world.moves('load') + world.moves('count');
+
+test('a slow node gives shards away, and neither a lull nor a new leader brings them back', async () => {
+  await world.join({ a: 1, b: 1, c: 0.33 });
+  const rest = world.keepBusy('job', ids, 0.025);
+  expect(await world.skew()).toBeGreaterThan(1.6);
+  await world.pass(6);
+  expect(await world.skew()).toBeLessThan(1.2);
+  expect(world.book.at('info')).toContain('shards move to even out the load');
+  const [counts, moved] = [world.counts(), moves()];
+  rest();
+  await world.pass(14);
+  const leader = world.node('a').leader() ?? '';
+  world.simulation.pause(leader, 1_900);
+  await world.simulation.runUntil(
+    () => ![leader, undefined].includes(world.node(leader === 'a' ? 'b' : 'a').leader()),
+  );
+  await world.pass(3);
+  expect([world.counts(), moves(), world.returned]).toEqual([counts, moved, []]);
+  expect(world.handled).toBe(world.sent);
+});
+
+test('hot entities spread, a node that joins under load gets its share of all kinds, and the others take it back evenly', async () => {
+  await world.join({ a: 1, b: 1, c: 1 });
+  world.keepBusy('job', ids, 0.012, 600);
+  world.keepBusy('task', (await world.at('b', 'task')).slice(0, 3), 0.22, 150);
+  expect(await world.skew()).toBeGreaterThan(2);
+  await world.pass(3);
+  expect(await world.skew()).toBeLessThan(1.2);
+  await world.join({ d: 1 });
+  await world.pass(10);
+  expect(await world.skew()).toBeLessThan(1.2);
+  expect(world.returned).toEqual([]);
+  await world.leave('d');
+  expect(await world.skew()).toBeLessThan(1.2);
+});
+
+test('an entity that is too hot for any node stays, and the others leave its node once', async () => {
+  await world.join({ a: 1, b: 1, c: 1 });
+  const [hot = ''] = await world.at('b', 'task');
+  world.keepBusy('job', ids, 0.012, 900);
+  world.keepBusy('task', [hot], 0.7, 150);
+  await world.pass(8);
+  const moved = moves();
+  await world.pass(16);
+  expect([world.ways.get(`task/${hot}`), await world.at('b'), moves()]).toEqual([['b'], [], moved]);
+  const { load, shards } = world.node('b').inspect();
+  expect(load).toBeCloseTo(0.7, 0.8);
+  expect(shards.find(({ kind }) => kind === 'task')?.busiest).toEqual([
+    { shard: ids.indexOf(hot), load: expect.closeTo(0.7, 0.5) },
+  ]);
+});
+
+test('a light load and a short peak move nothing, and a node that joins gets its share by number', async () => {
+  await world.join({ a: 1, b: 0.5 });
+  world.keepBusy('job', ids, 0.003, 900);
+  const rest = world.keepBusy('task', (await world.at('a', 'task')).slice(0, 4), 0.2);
+  await world.pass(1);
+  rest();
+  await world.pass(10);
+  await world.join({ c: 1 });
+  await world.pass(5);
+  expect([world.moves('load'), spread(world.counts()), spread(world.counts('task'))]).toEqual([0, 1, 1]);
+});
+
+test('long after the load has gone, the numbers are even again', async () => {
+  await world.join({ a: 1, b: 0.25 }, { rebalanceIntervalMs: 200 });
+  const rest = world.keepBusy('job', ids, 0.012, 50);
+  await world.simulation.runUntil(() => world.moves('load') > 0);
+  await world.pass(0.2);
+  rest();
+  expect(spread(world.counts())).toBeGreaterThan(1);
+  await world.pass(14);
+  expect(world.counts()).toEqual([16, 16]);
+});
+
+test.each(['never', 'untold'])('shards are spread by number alone: %s', async (why) => {
+  await world.join({ a: 1, b: 0.33 }, why === 'never' ? { rebalanceMinLoad: Infinity } : {});
+  // As a node of an earlier release, it says nothing of its load.
+  await world.join({ c: 1 }, why === 'never' ? { rebalanceMinLoad: Infinity } : {}, why === 'never');
+  world.keepBusy('job', ids, 0.02, 900);
+  await world.pass(8);
+  expect([world.moves('load'), spread(world.counts())]).toEqual([0, 1]);
+});

@@ -1,0 +1,16 @@
+// Work for the processor: a fixed number of steps, so that it takes the same processor time on a machine that others use too.
+import { processorMs } from '../growth/meter.ts';
+
+export function compute(steps: number): number {
+  let value = 1;
+  for (let step = 0; step < steps; step += 1) value = Math.imul(value ^ (value >>> 13), 0x5bd1e995) + step;
+  return value;
+}
+
+export function stepsPerMs(): number {
+  const steps = 50_000_000;
+  compute(steps);
+  const beforeMs = processorMs();
+  compute(steps);
+  return steps / (processorMs() - beforeMs);
+}

@@ -1,0 +1,92 @@
+// Prints how the processor time of real nodes evens out: one of them is half as fast, one has the hot entities, and one joins under load.
+import { setTimeout as pause } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { Child } from '../child.ts';
+import { load, machine } from '../machine.ts';
+import { freePorts } from '../raft/cluster.ts';
+import { grid } from '../table.ts';
+import { stepsPerMs } from './compute.ts';
+import type { BalanceAnswer, BalanceRequest } from './member.ts';
+
+const { values } = parseArgs({
+  options: {
+    /** A fiftieth of the times, to see that everything runs. */
+    quick: { type: 'boolean', default: false },
+    /** Scales the messages a second and `rebalanceMinLoad`, for a machine that has no core to spare. */
+    scale: { type: 'string', default: '1' },
+  },
+});
+const scale = Number(values.scale);
+if (!(scale > 0 && scale <= 2)) {
+  console.error('Usage: pnpm balance [--scale 0.5] [--quick]; the scale is above 0, and at most 2.');
+  process.exit(2);
+}
+const minLoad = 0.25 * scale;
+const intervalMs = values.quick ? 100 : 5_000;
+const speeds = [1, 1, 0.5, 1];
+const messageMs = 2;
+const ids = Array.from({ length: 2_000 }, (_, id) => String(id));
+/** Of the whole cluster, in messages a second. */
+const [usualRate, hotRate] = [300 * scale, 160 * scale];
+const hotCount = 4;
+
+const ports = await freePorts(speeds.length);
+const steps = stepsPerMs() * messageMs;
+const members: Child<BalanceRequest, BalanceAnswer>[] = [];
+const lines: string[][] = [];
+let phaseMs = 0;
+
+async function start(self: number): Promise<void> {
+  const member = new Child<BalanceRequest, BalanceAnswer>(new URL('member.js', import.meta.url));
+  members[self] = member;
+  await member.ask({ kind: 'start', self, ports, intervalMs, minLoad, steps: steps / (speeds[self] ?? 1) });
+}
+
+const read = (): Promise<BalanceAnswer[]> => Promise.all(members.map((one) => one.ask({ kind: 'read' })));
+const sum = (answers: readonly BalanceAnswer[], key: 'moves' | 'failed'): number =>
+  answers.reduce((all, answer) => all + (answer[key] ?? 0), 0);
+
+async function measure(title: string, intervals: number): Promise<void> {
+  console.error(`… ${title}`);
+  const [before, fromMs] = [await read(), performance.now()];
+  await pause(intervals * intervalMs);
+  const [after, toMs] = [await read(), performance.now()];
+  const shares = after.map(
+    ({ processorMs = 0 }, self) => (processorMs - (before[self]?.processorMs ?? 0)) / (toMs - fromMs),
+  );
+  const average = shares.reduce((all, share) => all + share) / shares.length;
+  lines.push([
+    title,
+    [fromMs, toMs].map((ms) => Math.round((ms - phaseMs) / 1_000)).join(' to '),
+    shares.map((share) => Math.round(share * 100)).join(' / '),
+    (Math.max(...shares) / average).toFixed(2),
+    after.map(({ shards }) => shards).join(' / '),
+    ...(['moves', 'failed'] as const).map((key) => String(sum(after, key) - sum(before, key))),
+  ]);
+}
+
+console.log(machine());
+const loadBefore = load();
+try {
+  await Promise.all([0, 1, 2].map(start));
+  while ((await read()).some(({ shards = 0 }) => shards < 85)) await pause(100);
+  const hot = (await members[0]?.ask({ kind: 'owned', among: ids }))?.ids?.slice(0, hotCount) ?? [];
+  const traffic = [
+    { ids, perSecond: usualRate / members.length },
+    { ids: hot, perSecond: hotRate / members.length },
+  ];
+  await Promise.all(members.map((member) => member.ask({ kind: 'send', traffic })));
+  phaseMs = performance.now();
+  await measure('three nodes, spread by number', 2);
+  await measure('shards move', 10);
+  await measure('three nodes, spread by load', 6);
+  phaseMs = performance.now();
+  await start(3);
+  await measure('a fourth node has joined', 12);
+  await measure('four nodes, spread by load', 6);
+} finally {
+  await Promise.all(members.map((member) => member.kill()));
+}
+const head = ['phase', 'seconds', '% of a core', 'busiest ÷ average', 'shards', 'moves', 'failed asks'];
+console.log(`\n${grid(head, lines)}\n`);
+console.log(`Load of the machine: ${loadBefore} at the start, ${load()} at the end.`);

@@ -1,0 +1,20 @@
+// What a node tells the leader of its load.
+import { decodeReport, encodeReport } from '../../../../packages/cluster/src/load/load-report.ts';
+import { HostLoads } from '../../../../packages/cluster/src/ownership/host-loads.ts';
+import type { FuzzTarget } from '../target.ts';
+
+const shards = Array.from({ length: 6 }, (_, shard) => ['cart', shard, 0.05, 1.5] as const);
+const usual = { host: 1, number: 3, sinceMs: 5_000, load: 0.4, busyKinds: ['cart'], shards };
+
+export const loads: FuzzTarget = {
+  seeds: [encodeReport(usual, Infinity)],
+  read: (input) => {
+    const report = decodeReport(input);
+    if (report === undefined) return;
+    const known = new HostLoads();
+    known.hear(1, usual, 0);
+    known.hear(2, report, 0);
+    known.review(new Map([1, 2].map((id) => [id, undefined])), 0, 5_000);
+    if (!(known.loadWith('cart', 0, 2) >= 0)) throw new Error('A load is no number.');
+  },
+};
