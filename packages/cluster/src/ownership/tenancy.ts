@@ -73,7 +73,10 @@ export class Tenancy {
   #metadata: Metadata;
   #id: number | undefined;
   #number = 0;
-  /** Of the agreed settings when it entered. The leader doesn't reckon with a lease by earlier ones. */
+  /**
+   * Of the agreed settings when it entered. The leader doesn't reckon with a lease by earlier ones, so such a lease doesn't count. The host
+   * still asks: a log that has lost those settings has lost its entry too, and only the answer tells it so.
+   */
   #versionMin = 0;
   #isAdopting = false;
   #wasHeld = false;
@@ -147,6 +150,7 @@ export class Tenancy {
       return;
     }
     for (const older of this.#sent.keys()) if (older <= number) this.#sent.delete(older);
+    if (sent.version < this.#versionMin) return;
     // It may have lapsed while the machine slept, when no timer runs.
     this.#note();
     this.#lease.renew(sent);
@@ -290,7 +294,7 @@ export class Tenancy {
     this.#renewal = runtime.after(Math.min(leaseMs, this.#lease.lengthMs) / renewalsPerLease, () =>
       this.renew(),
     );
-    if (leader === undefined || version < this.#versionMin) return;
+    if (leader === undefined) return;
     this.#number += 1;
     this.#sent.set(this.#number, { ...momentOf(runtime), leaseMs, version });
     this.#sent.delete(this.#number - 2 * renewalsPerLease);

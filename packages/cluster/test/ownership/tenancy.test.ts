@@ -174,12 +174,13 @@ describe('a host whose cluster agrees on another lease', () => {
     expect(house.commands.at(-1)).toEqual({ do: 'adopt', since: 3, host: 7, version: 9 });
   });
 
-  test('asks for no lease while its table lacks settings from before its entry', async () => {
+  test('counts no lease while its table lacks settings from before its entry', async () => {
     house = new House();
     house.judge = () => ({ host: 7, version: 9 });
     await house.tenancy.add(kind('cart'));
     await house.simulation.advance(leaseMs);
-    expect(house.requests).toEqual([]);
+    house.grant();
+    expect(house.tenancy.isHeld).toBe(false);
     agree(300);
     house.tenancy.renew();
     house.grant();
