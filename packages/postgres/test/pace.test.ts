@@ -18,7 +18,5 @@ test('a node that becomes quicker leaves a leader the time that it may have aske
 });
 
 test('a lease that would outlast the pause after a failover is refused', () => {
-  expect(() => paceOf(new Simulation()).prepare({ leaseMs: 10_001 })).toThrow(
-    'raise it in the config of all nodes first',
-  );
+  expect(() => paceOf(new Simulation()).prepare({ leaseMs: 10_001 })).toThrow('raise it in all configs');
 });

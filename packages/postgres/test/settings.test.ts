@@ -39,3 +39,16 @@ test('a node that has entered after a change gets a lease again when the databas
   expect(a.inspect().settings).toMatchObject({ version: 0, leaseMs: 2_000 });
   expect((await simulation.settle(a.lock('after', { timeoutMs: 60_000 }))).isHeld).toBe(true);
 });
+
+test('a refused lease names the steps by which no lock has two holders while the configs differ', async () => {
+  const { simulation, network, start } = world();
+  const [a] = [await start('a', 2_000), await start('c', 2_000)];
+  await expect(simulation.settle(a.reconfigureCluster({ leaseMs: 20_000 }))).rejects.toThrow(
+    'first agree on 2000',
+  );
+  await simulation.settle(a.reconfigureCluster({ leaseMs: 2_000 }));
+  const held = await simulation.settle((await start('b', 20_000)).lock('nightly'));
+  network.isolate('b');
+  await simulation.settle(a.lock('nightly', { timeoutMs: 60_000 }));
+  expect(held.isHeld).toBe(false);
+});

@@ -61,7 +61,7 @@ export class Pace {
     const { leaseMs = 0 } = agreed;
     if (leaseMs > this.#own.leaseMs) {
       const message = `must be at most the leaseMs of the config, ${this.#own.leaseMs}, not ${leaseMs}: after a failover of PostgreSQL the nodes wait only that long`;
-      const hint = 'raise it in the config of all nodes first, by a rolling restart';
+      const hint = `first agree on ${this.#own.leaseMs}, so that the nodes count alike; then raise it in all configs by a rolling restart, and repeat this call`;
       throw optionsError([{ path: 'leaseMs', message, hint, value: leaseMs }]);
     }
     return () => {
