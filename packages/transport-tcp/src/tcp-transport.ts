@@ -37,7 +37,7 @@ import { RefusalLog } from './refusal-log.ts';
 import type { Security } from './security.ts';
 import { checkSelf, selfOf } from './self.ts';
 import { Subscriptions } from './subscriptions.ts';
-import { demandUsable, isRevoking, makeSecurity } from './trust.ts';
+import { demandUsable, isRevoking, makeSecurity, refuseLookalike } from './trust.ts';
 
 type ReceiveListener = (from: PeerIdentity, frame: Uint8Array, lane: Lane) => void;
 type LinkListener = (peer: PeerIdentity, up: boolean) => void;
@@ -198,8 +198,10 @@ export class TcpTransport implements Transport {
     const isSameTrust = options['secret'] === undefined && options['tls'] === undefined;
     const security = isSameTrust ? this.#security : makeSecurity(settings, this.#context);
     // What a new incarnation is given was checked when it was new.
-    if (!isSameTrust && settings.tls !== undefined && this.#state !== 'new')
-      demandUsable(settings.tls, this.#context.runtime.wallMs());
+    if (!isSameTrust && this.#state !== 'new') {
+      refuseLookalike(this.#settings, settings);
+      if (settings.tls !== undefined) demandUsable(settings.tls, this.#context.runtime.wallMs());
+    }
     const revokes = !isSameTrust && isRevoking(this.#settings, settings);
     return () => {
       this.#settings = settings;

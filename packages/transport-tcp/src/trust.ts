@@ -51,6 +51,20 @@ export function demandUsable(tls: TlsIdentity, wallMs: number): void {
   throw invalid('transport.tls.cert', `is not valid now: its time is from ${validFrom} to ${validTo}`);
 }
 
+/**
+ * One program reads the file of a secret with its line end, and another without. The node would lose all its peers.
+ * @throws {@link ActorError} ACTOR_CONFIG_INVALID
+ */
+export function refuseLookalike(before: TcpSettings, after: TcpSettings): void {
+  const [had, has] = [before.secrets.map(textOf), after.secrets.map(textOf)];
+  const bare = (secret: string): string => secret.replace(/\r?\n$/, '');
+  const withdrawn = had.filter((secret) => !has.includes(secret)).map(bare);
+  if (!has.some((secret) => !had.includes(secret) && withdrawn.includes(bare(secret)))) return;
+  const why =
+    'would replace a secret by one that differs only in a line end, which the other nodes don’t accept';
+  throw invalid('transport.secret', why);
+}
+
 /** Whether a secret or an authority was accepted before, and is not any more. */
 export function isRevoking(before: TcpSettings, after: TcpSettings): boolean {
   const kept = new Set(acceptedBy(after));

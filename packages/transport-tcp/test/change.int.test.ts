@@ -56,6 +56,7 @@ test('what would lock the node out, or let everybody in, is refused without a se
     [withTls, { tls: { ...own, key: authority.vouchFor('conformance', 'a').key } }, 'that belong together'],
     [withTls, { tls: { ...own, ca: 'no certificate' } }, 'must have at least one certificate'],
     [withTls, { secret }, 'it began without'],
+    [withSecret, { secret: [`${secret}\n`, next] }, 'only in a line end'],
     [withSecret, { secret: null }, 'not null'],
     [withSecret, { secret: [] }, 'empty list'],
     [withSecret, { secret: [secret, 'horse'] }, 'fewer than 16 bytes'],
