@@ -200,7 +200,8 @@ export class TcpTransport implements Transport {
     // What a new incarnation is given was checked when it was new.
     if (!isSameTrust && this.#state !== 'new') {
       refuseLookalike(this.#settings, settings);
-      if (settings.tls !== undefined) demandUsable(settings.tls, this.#context.runtime.wallMs());
+      if (settings.tls !== undefined)
+        demandUsable(settings.tls, this.#settings.tls, this.#context.runtime.wallMs());
     }
     const revokes = !isSameTrust && isRevoking(this.#settings, settings);
     return () => {

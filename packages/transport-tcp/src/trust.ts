@@ -43,9 +43,15 @@ export function makeSecurity(
  * A running node must not give up a certificate that works for one that every peer refuses, or all authorities: that would show only when a link is lost.
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID
  */
-export function demandUsable(tls: TlsIdentity, wallMs: number): void {
+export function demandUsable(tls: TlsIdentity, before: TlsIdentity | undefined, wallMs: number): void {
   if (authoritiesOf(tls).length === 0)
     throw invalid('transport.tls.ca', 'must have at least one certificate, as PEM text');
+  // Nodes that list only the certificates of the others have never accepted their own.
+  if (before !== undefined && acceptsOwn(before) && !acceptsOwn(tls))
+    throw invalid(
+      'transport.tls.cert',
+      'is signed by none of the authorities in ca: add an authority before its certificates, and take it away after them',
+    );
   const { validFrom, validTo } = new X509Certificate(tls.cert);
   if (wallMs >= Date.parse(validFrom) && wallMs <= Date.parse(validTo)) return;
   throw invalid('transport.tls.cert', `is not valid now: its time is from ${validFrom} to ${validTo}`);
@@ -75,10 +81,27 @@ function acceptedBy({ secrets, tls }: TcpSettings): readonly string[] {
   return tls === undefined ? secrets.map(textOf) : authoritiesOf(tls);
 }
 
-/** One text may hold several. */
-function authoritiesOf({ ca }: TlsIdentity): readonly string[] {
-  const all = [ca].flat().flatMap((one) => textOf(one).match(/-----BEGIN[^]*?-----END/g) ?? []);
-  return all.map((pem) => pem.replace(/\s/g, ''));
+function acceptsOwn({ cert, ca }: TlsIdentity): boolean {
+  const authorities = certificatesOf(ca);
+  return certificatesOf(cert).some((own) => authorities.some(({ publicKey }) => own.verify(publicKey)));
 }
+
+/** As TLS does, it skips what is no certificate. */
+function certificatesOf(texts: TlsIdentity['ca']): readonly X509Certificate[] {
+  return blocksOf(texts).flatMap((pem) => {
+    try {
+      return [new X509Certificate(pem)];
+    } catch {
+      return [];
+    }
+  });
+}
+
+const authoritiesOf = ({ ca }: TlsIdentity): readonly string[] =>
+  blocksOf(ca).map((pem) => pem.replace(/\s/g, ''));
+
+/** One text may hold several. */
+const blocksOf = (texts: TlsIdentity['ca']): readonly string[] =>
+  [texts].flat().flatMap((one) => textOf(one).match(/-----BEGIN[^]*?-----END[^-]*-----/g) ?? []);
 
 const textOf = (one: string | Uint8Array): string => Buffer.from(one).toString('latin1');

@@ -55,6 +55,12 @@ test('what would lock the node out, or let everybody in, is refused without a se
     [withTls, { tls: authority.vouchFor('conformance', 'a', { isOver: true }) }, 'is not valid now'],
     [withTls, { tls: { ...own, key: authority.vouchFor('conformance', 'a').key } }, 'that belong together'],
     [withTls, { tls: { ...own, ca: 'no certificate' } }, 'must have at least one certificate'],
+    [withTls, { tls: { ...own, ca: new Authority().ca } }, 'none of the authorities'],
+    [
+      withTls,
+      { tls: { ...new Authority().vouchFor('conformance', 'a'), ca: own.ca } },
+      'none of the authorities',
+    ],
     [withTls, { secret }, 'it began without'],
     [withSecret, { secret: [`${secret}\n`, next] }, 'only in a line end'],
     [withSecret, { secret: null }, 'not null'],
