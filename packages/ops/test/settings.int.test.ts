@@ -140,3 +140,12 @@ test('a body that is no JSON, or too large, is refused without a quote', async (
   ]);
   expect((await post('/settings?node=a', ' '.repeat(2 ** 20 + 1))).status).toBe(413);
 });
+
+test('a secret of raw bytes is refused, because it would arrive as another one', async () => {
+  writeFileSync(join(folder, 'raw'), new Uint8Array(32).fill(0xfe));
+  const secrets = `transport.secret=${file('first', first)},@${join(folder, 'raw')}`;
+  expect(await ops(['set', 'a', secrets])).toEqual({
+    code: 2,
+    text: expect.stringContaining('is no UTF-8 text'),
+  });
+});

@@ -1,6 +1,7 @@
 // The changes that `set` and `set-cluster` are given as NAME=VALUE. Other users of a machine can read the arguments of a process, and the shell
 // keeps them. So a text that could be a secret has to come from a file, and no message repeats a value.
 
+import { type Buffer, isUtf8 } from 'node:buffer';
 import { readFileSync } from 'node:fs';
 import { systemCode } from '@actor/core/plugin';
 import { mistake } from './shell.ts';
@@ -59,9 +60,12 @@ function metadataOf(name: string, written: string): unknown {
 
 /** Without the line end that editors and `echo` add. */
 function read(name: string, path: string): string {
+  let bytes: Buffer;
   try {
-    return readFileSync(path, 'utf8').replace(/\r?\n$/, '');
+    bytes = readFileSync(path);
   } catch (error) {
     throw mistake(`The file ${path} for ${name} can’t be read: ${String(systemCode(error))}.`);
   }
+  if (!isUtf8(bytes)) throw mistake(`The file ${path} for ${name} is no UTF-8 text.`);
+  return bytes.toString().replace(/\r?\n$/, '');
 }
