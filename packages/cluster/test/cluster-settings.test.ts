@@ -79,6 +79,14 @@ describe('a change for the whole cluster', () => {
     await world.simulation.runUntil(() => holder.inspect().settings?.leaseMs === 500);
   });
 
+  test('to a far shorter lease speeds up the next failover already', async () => {
+    const [leader, holder] = await start({ leaseMs: 600_000 });
+    const held = await settle(holder.lock('nightly'));
+    await settle(leader.reconfigureCluster({ leaseMs: 1_000 }));
+    world.network.isolate(nameOf(holder));
+    expect((await takeOver(held, leader)).nextMs).toBeLessThan(3_000);
+  });
+
   test('of the election timeout keeps the leader, and counts at the next election', async () => {
     const [leader, second] = await start();
     const terms = (): unknown => second.inspect().groups.map(({ term }) => term);
