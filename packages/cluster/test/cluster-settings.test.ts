@@ -87,6 +87,16 @@ describe('a change for the whole cluster', () => {
     expect((await takeOver(held, leader)).nextMs).toBeLessThan(3_000);
   });
 
+  test('is not said to have failed when its node stops while it waits for the others', async () => {
+    const [, caller, cutOff] = await start();
+    world.network.isolate(nameOf(cutOff));
+    const failure = caller.reconfigureCluster({ leaseMs: 700 }).catch((error: unknown) => error);
+    await advance(300);
+    const version = caller.inspect().settings?.version;
+    await settle(caller.stop());
+    expect(await settle(failure)).toMatchObject({ outcome: 'unknown', details: { version } });
+  });
+
   test('of the election timeout keeps the leader, and counts at the next election', async () => {
     const [leader, second] = await start();
     const terms = (): unknown => second.inspect().groups.map(({ term }) => term);

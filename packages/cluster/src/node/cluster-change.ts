@@ -80,10 +80,24 @@ export async function changeCluster(
   const pending = (): readonly NodeId[] => {
     const self = settings.inspect().version < version ? [nodeId] : [];
     return [
-      ...new Set([...self, ...node.life().versions.lacking(version), ...coordination.ownership.behind]),
+      ...new Set([
+        ...self,
+        ...lifeAfter(node, version).versions.lacking(version),
+        ...coordination.ownership.behind,
+      ]),
     ].sort();
   };
   return { version, pending: await untilNone(pending, runtime, untilMs, signal) };
+}
+
+/** @throws {@link ActorError} ACTOR_NODE_STOPPED, which must not say that nothing has changed. */
+function lifeAfter(node: ChangingNode, version: number): Incarnation {
+  try {
+    return node.life();
+  } catch (cause) {
+    const why = 'The cluster has agreed on the change, but this node has stopped before all members had it.';
+    throw new ActorError('ACTOR_NODE_STOPPED', why, { outcome: 'unknown', details: { version }, cause });
+  }
 }
 
 /** @throws {@link ActorError} ACTOR_CONFIG_INVALID with every fault. */
