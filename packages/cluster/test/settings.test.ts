@@ -5,7 +5,7 @@ import { gossip } from '@actor/gossip';
 import { memory } from '@actor/transport-memory';
 import { pino } from 'pino';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import type { ClusterManager, NodeChanges } from '../src/index.ts';
+import { ClusterManager, type NodeChanges } from '../src/index.ts';
 import { LogBook, World } from './world.ts';
 
 let world: World;
@@ -111,6 +111,16 @@ describe('a change', () => {
     a.entities(sloth);
     a.singleton(sloth, { name: 'one' });
     expect(() => a.reconfigure(changes as NodeChanges)).toThrow(why);
+  });
+
+  test('keeps the preset that a config inherits', async () => {
+    const own = world.config('a', { ...alone, ...world.withRaft('a') });
+    const a = new ClusterManager(Object.assign(Object.create({ preset: 'fast' }), own));
+    await settle(a.start());
+    a.reconfigure({ metadata: { load: 1 } });
+    const { settings } = a.inspect();
+    await settle(a.stop());
+    expect(settings).toMatchObject({ leaseMs: 800, electionTimeoutMs: 300 });
   });
 
   test('of a plugin is refused before there is one', () => {

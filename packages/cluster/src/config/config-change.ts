@@ -26,8 +26,19 @@ export function writtenOf(
 ): ClusterConfig {
   const options = Object.entries(config).filter(([name]) => Object.hasOwn(configOptions.rows, name));
   const { clusterName, nodeName, transport } = config;
+  // Defaults follow from these also where the config inherits them.
+  const { preset, heartbeatIntervalMs, suspectTimeoutMs, gossip, consensus, enableConsensus } = config;
+  const inherited = { preset, heartbeatIntervalMs, suspectTimeoutMs, gossip, consensus, enableConsensus };
   return rewritten(
-    { ...Object.fromEntries(options), clusterName, nodeName, transport, joinAddresses, interceptors },
+    {
+      ...Object.fromEntries(options),
+      ...inherited,
+      clusterName,
+      nodeName,
+      transport,
+      joinAddresses,
+      interceptors,
+    },
     {},
   );
 }
