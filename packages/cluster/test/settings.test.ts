@@ -96,6 +96,7 @@ describe('a change', () => {
     [{ transport: { queueMaxBytes: 9 } }, 'this plugin takes no changes; a rolling restart changes it'],
     [{ transport: 'a secret' }, 'transport must be an object with options of the plugin.'],
     [{ transport: memory() }, 'transport can’t change while the node runs'],
+    [JSON.parse('{"__proto__":{}}'), '__proto__ is not an option'],
     [{ discovery: {} }, 'discovery is no plugin of this node'],
     [
       { gossip: { udp: ['a secret of sixteen bytes'] } },

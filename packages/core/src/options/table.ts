@@ -146,13 +146,13 @@ export class OptionTable<Options, Unset extends OptionName<Options> = never> {
     if (!isOptions(changes))
       return [{ path: under ?? 'changes', message: `must be an object, not ${veiled(changes)}` }];
     const fixed: OptionIssue[] = [];
-    const next: Record<string, unknown> = { ...before };
+    const next = new Map<string, unknown>(Object.entries(before));
     for (const [name, value] of Object.entries(withoutGaps(changes))) {
       const row = this.#rows.get(name);
-      if (row === undefined || row.change === 'node') next[name] = value;
+      if (row === undefined || row.change === 'node') next.set(name, value);
       else fixed.push(unchangeable(under === undefined ? name : `${under}.${name}`, row.change));
     }
-    return [...fixed, ...this.issues(next)];
+    return [...fixed, ...this.issues(Object.fromEntries(next))];
   }
 
   /**
