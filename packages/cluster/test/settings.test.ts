@@ -124,6 +124,13 @@ describe('a change', () => {
     expect(settings).toMatchObject({ leaseMs: 800, electionTimeoutMs: 300 });
   });
 
+  test('of something else keeps the askTimeoutMs that the system was given', async () => {
+    const a = await world.start('a', alone);
+    a.system.reconfigure({ askTimeoutMs: 300 });
+    a.reconfigure({ metadata: { load: 1 } });
+    expect(await msUntilTimeout(a)).toBe(300);
+  });
+
   test('of a plugin is refused before there is one', () => {
     expect(() => world.make('a').reconfigure({ transport: {} })).toThrow('after start()');
   });

@@ -77,7 +77,7 @@ export class Settings {
     this.#written = written;
     this.#config = next;
     plugins.apply(next.logger);
-    system.reconfigure({ askTimeoutMs: next.askTimeoutMs });
+    system.reconfigure({ askTimeoutMs: own.askTimeoutMs });
     for (const [name, { passivateAfterMs }] of Object.entries(withoutGaps(entities))) {
       const kind = kinds.get(name);
       if (kind !== undefined && passivateAfterMs !== undefined)
