@@ -97,6 +97,12 @@ describe('a change for the whole cluster', () => {
     expect(await settle(failure)).toMatchObject({ outcome: 'unknown', details: { version } });
   });
 
+  test('to a shorter election timeout allows a leaderTimeoutMs below that of the config', async () => {
+    const a = await world.start('a', { joinAddresses: [], ...world.withRaft('a') });
+    await settle(a.reconfigureCluster({ electionTimeoutMs: 200 }));
+    expect(() => a.reconfigure({ leaderTimeoutMs: 500 })).not.toThrow();
+  });
+
   test('of the election timeout keeps the leader, and counts at the next election', async () => {
     const [leader, second] = await start();
     const terms = (): unknown => second.inspect().groups.map(({ term }) => term);

@@ -9,13 +9,21 @@ import { type CompleteConfig, defaultsOf } from './config.ts';
 import { contradictions } from './contradictions.ts';
 
 /** @param written - the config as the user wrote it, with all changes so far */
-export function issuesOfChange(written: ClusterConfig, changes: Reconfiguration): readonly OptionIssue[] {
+export function issuesOfChange(
+  written: ClusterConfig,
+  changes: Reconfiguration,
+  agreed: AgreedSettings,
+): readonly OptionIssue[] {
   const { remoting, ...rest } = changes;
   const issues = [
     ...configOptions.issuesOfChange(written, rest),
     ...(remoting === undefined ? [] : limitOptions.issuesOfChange({}, remoting)),
   ];
-  const next = rewritten(written, changes);
+  // An agreed election timeout replaces the written one, and raises leaderTimeoutMs by itself.
+  const next = {
+    ...rewritten(written, changes),
+    ...(agreed.electionTimeoutMs !== undefined && { electionTimeoutMs: 0 }),
+  };
   return [...issues, ...contradictions(next, defaultsOf(next), issues)];
 }
 

@@ -60,10 +60,10 @@ export class Settings {
   change(changes: NodeChanges, { system, kinds, incarnations }: RunningNode): void {
     if (!isRecord(changes)) refuse([{ path: 'changes', message: 'must be an object' }]);
     const { transport, discovery, gossip, consensus, entities = {}, ...own } = changes;
-    const ownIssues = issuesOfChange(this.#written, own);
+    const { settings } = this.#agreement;
+    const ownIssues = issuesOfChange(this.#written, own, settings);
     // Plugins get no timing that is wrong by itself.
     const written = rewritten(this.#written, ownIssues.length === 0 ? own : {});
-    const { settings } = this.#agreement;
     const metadata = (own.metadata === undefined ? undefined : written.metadata) ?? this.#config.metadata;
     const next = { ...reconfigured(this.#config, written, settings), metadata };
     const plugins = this.#plugins.prepare(
