@@ -9,7 +9,7 @@ import { evidenceCount, lightLoad, type LoadRules } from '../load/load-rules.ts'
 import type { Host } from './host.ts';
 import { HostLoads, shardKey } from './host-loads.ts';
 import { type MoveReason, type Scales, takersOf } from './placement.ts';
-import { type Carried, type Carrier, type Relief, relieve } from './relief.ts';
+import { type Carried, type Carrier, type Relief, relieve, tolerance } from './relief.ts';
 import type { ShardTable } from './shard-table.ts';
 import type { Move } from './table-command.ts';
 
@@ -100,12 +100,13 @@ export class Balancer implements Scales {
     return false;
   }
 
-  choose(kind: string, number: number, byNumber: number, hosts: readonly Host[]): number {
+  /** Those that would not give the shard away again. The least load alone would give all light shards to one host. */
+  withRoom(kind: string, number: number, hosts: readonly Host[]): readonly Host[] {
     const loads = this.#loads;
-    if (!this.#isOn || loads.costAt(kind, number, byNumber) === 0) return byNumber;
-    const loadWith = (id: number): number => loads.loadWith(kind, number, id);
-    if (loadWith(byNumber) <= lightLoad(this.#options.rules)) return byNumber;
-    return hosts.reduce((best, { id }) => (loadWith(id) < loadWith(best) ? id : best), byNumber);
+    if (!this.#isOn || !loads.hasWork(kind, number)) return hosts;
+    const loadWith = ({ id }: Host): number => loads.loadWith(kind, number, id);
+    const most = Math.max(this.#options.rules.minLoad, Math.min(...hosts.map(loadWith)) * tolerance);
+    return hosts.filter((host) => loadWith(host) <= most);
   }
 
   note(move: Move, from: number | undefined, reason: MoveReason): void {

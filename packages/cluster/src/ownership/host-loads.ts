@@ -51,6 +51,10 @@ export class HostLoads {
     return this.#shards.values();
   }
 
+  hasWork(kind: string, number: number): boolean {
+    return this.#shards.has(shardKey(kind, number));
+  }
+
   /** What the shard would add to the load of the host. */
   costAt(kind: string, number: number, host: number): number {
     const shard = this.#shards.get(shardKey(kind, number));
@@ -92,7 +96,7 @@ export class HostLoads {
       const host = this.#hosts.get(id);
       if (host !== undefined) Object.assign(host, { load: Math.max(0, load), recent: [], changedMs: nowMs });
     };
-    if (!this.#shards.has(shardKey(kind, number))) return;
+    if (!this.hasWork(kind, number)) return;
     change(to, this.loadWith(kind, number, to));
     if (from !== undefined) change(from, (this.of(from)?.load ?? 0) - this.costAt(kind, number, from));
   }

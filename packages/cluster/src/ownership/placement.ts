@@ -20,8 +20,8 @@ export interface Scales {
   wished(kind: string): readonly Move[];
   /** Whether the shard may move only to even out the numbers. */
   admits(kind: string, shard: number, from: number, to: number): boolean;
-  /** Which of the hosts gets a shard that has to go somewhere. */
-  choose(kind: string, shard: number, byNumber: number, hosts: readonly Host[]): number;
+  /** Which of the hosts may get a shard that has to go somewhere: at least one, in their order. */
+  withRoom(kind: string, shard: number, hosts: readonly Host[]): readonly Host[];
   /** Called for each move, before the next question. */
   note(move: Move, from: number | undefined, reason: MoveReason): void;
 }
@@ -63,12 +63,7 @@ export function place({ kind, shards, hosts, scales }: Layout): readonly Move[] 
     if (owner !== undefined && counts.has(owner)) counts.set(owner, countOf(owner) - 1);
   };
   const force = (number: number, shard: Shard): void =>
-    move(
-      number,
-      shard,
-      scales?.choose(kind.name, number, fewest(inTurn), inTurn) ?? fewest(inTurn),
-      'forced',
-    );
+    move(number, shard, fewest(scales?.withRoom(kind.name, number, inTurn) ?? inTurn), 'forced');
   for (const [number, shard] of shards.entries()) if (shard.owner === undefined) force(number, shard);
   const most = moves.size + movesMax - shards.filter(({ next }) => next !== undefined).length;
   for (const [, number, epoch, to] of scales?.wished(kind.name) ?? []) {

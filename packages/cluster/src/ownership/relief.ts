@@ -34,7 +34,7 @@ export interface ReliefOptions {
 /** Of one plan, in the whole cluster. */
 export const reliefsMax = 64;
 /** A host gives only to hosts of whose load it has so many times as much. */
-const tolerance = 1.15;
+export const tolerance = 1.15;
 /** No shard leaves a host unless that host gets rid of so much of its load. */
 const gainMin = 0.04;
 /** The same for a trade, which moves more than it gains. */

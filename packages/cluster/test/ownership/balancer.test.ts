@@ -1,0 +1,48 @@
+// Where the leader puts the shards of a host that is gone.
+
+import { Simulation } from '@actor/core/testkit';
+import { expect, test } from 'vitest';
+import { Balancer } from '../../src/ownership/balancer.ts';
+import type { Host } from '../../src/ownership/host.ts';
+import { place } from '../../src/ownership/placement.ts';
+import { LogBook } from '../world.ts';
+
+interface Node {
+  readonly load: number;
+  readonly shards: number;
+}
+
+/** How many shards each of the nodes gets of one that is lost. All shards have the same load. */
+function heirs(nodes: readonly Node[], lost: Node & { readonly wasHeard: boolean }, each: number): number[] {
+  const all = [...nodes, lost];
+  const kind = { name: 'cart', shards: all.reduce((sum, { shards }) => sum + shards, 0), where: {} };
+  const owners = all.flatMap(({ shards }, id) => Array.from({ length: shards }, () => id));
+  const shards = owners.map((id) => ({ epoch: 1, owner: nodes[id] && id, next: undefined }));
+  const told = { incarnation: 1, origin: '', metadata: {}, appVersion: '', knows: 2, tellsLoad: true };
+  const hosts = nodes.map((_, id): Host => ({ ...told, id, nodeId: `${id}`, kinds: ['cart'] }));
+  const scales = new Balancer({
+    table: {
+      hosts: new Map(hosts.map((host) => [host.id, host])),
+      kinds: new Map([['cart', kind]]),
+      shards: () => shards,
+    },
+    rules: { minLoad: 0.25, intervalMs: 5_000 },
+    ...{ runtime: new Simulation().runtime('a'), logger: new LogBook().logger, moves: { add() {} } },
+  });
+  for (const [host, { load }] of (lost.wasHeard ? all : nodes).entries()) {
+    const own = owners.flatMap((id, shard) => (id === host ? [['cart', shard, each, 0] as const] : []));
+    const report = { host, number: 1, sinceMs: 0, load, busyKinds: ['cart'], shards: own };
+    scales.hear({ nodeId: `${host}`, incarnation: 1 }, report);
+  }
+  scales.review(hosts);
+  const moves = place({ kind, shards, hosts, scales });
+  return hosts.map(({ id }) => moves.filter(([, , , to]) => to === id).length);
+}
+
+test.each([
+  [0.17, 0.2, 0.21],
+  [0.3, 0.32, 0.33],
+])('nodes that are about as busy with other work share light shards by number: %f %f %f', (...loads) => {
+  const nodes = loads.map((load) => ({ load, shards: 12 }));
+  expect(heirs(nodes, { load: 0.2, shards: 12, wasHeard: true }, 0.000_2)).toEqual([4, 4, 4]);
+});
