@@ -102,10 +102,14 @@ export class Balancer implements Scales {
 
   /** Those that would not give the shard away again. The least load alone would give all light shards to one host. */
   withRoom(kind: string, number: number, hosts: readonly Host[]): readonly Host[] {
-    const loads = this.#loads;
-    if (!this.#isOn || !loads.hasWork(kind, number)) return hosts;
+    if (!this.#isOn) return hosts;
+    const { table, rules, runtime } = this.#options;
+    const [loads, shards] = [this.#loads, table.shards(kind)];
+    // A leader that is lost takes the loads of its own shards with it.
+    if (shards[number]?.owner === undefined) loads.guess(kind, number, shards.length, runtime.monotonicMs());
+    if (!loads.hasWork(kind, number)) return hosts;
     const loadWith = ({ id }: Host): number => loads.loadWith(kind, number, id);
-    const most = Math.max(this.#options.rules.minLoad, Math.min(...hosts.map(loadWith)) * tolerance);
+    const most = Math.max(rules.minLoad, Math.min(...hosts.map(loadWith)) * tolerance);
     return hosts.filter((host) => loadWith(host) <= most);
   }
 

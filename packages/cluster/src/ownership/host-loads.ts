@@ -33,6 +33,8 @@ export interface KnownShard {
 const idleIntervals = 6;
 /** Until it has been measured, a new host may be so much slower than the others. */
 const newFactor = 2;
+/** The host of a guess. */
+const nobody = -1;
 
 export const shardKey = (kind: string, number: number): string => `${number}/${kind}`;
 
@@ -40,6 +42,8 @@ export class HostLoads {
   readonly slowness: Slowness = new Slowness();
   readonly #hosts = new Map<number, KnownHost>();
   readonly #shards = new Map<string, KnownShard>();
+  /** The load of each kind; undefined until it is needed after a change. */
+  #sums: Map<string, number> | undefined;
 
   /** Undefined until the host has reported. */
   of(host: number): Readonly<HostLoad> | undefined {
@@ -53,6 +57,17 @@ export class HostLoads {
 
   hasWork(kind: string, number: number): boolean {
     return this.#shards.has(shardKey(kind, number));
+  }
+
+  /** Takes a shard of which nothing is known for an average one of the `count` shards of its kind. */
+  guess(kind: string, number: number, count: number, nowMs: number): void {
+    if (this.hasWork(kind, number)) return;
+    if (this.#sums === undefined) {
+      this.#sums = new Map();
+      for (const one of this.shards) this.#sums.set(one.kind, (this.#sums.get(one.kind) ?? 0) + one.load);
+    }
+    const load = (this.#sums.get(kind) ?? 0) / count;
+    if (load > 0) this.#shards.set(shardKey(kind, number), { kind, number, host: nobody, load, atMs: nowMs });
   }
 
   /** What the shard would add to the load of the host. */
@@ -83,6 +98,7 @@ export class HostLoads {
     if (number <= host.number || nowMs - sinceMs < host.changedMs) return;
     const recent = [...(number === host.number + 1 ? host.recent : []), load].slice(-evidenceCount);
     Object.assign(host, { number, load, shards, recent, heardMs: nowMs });
+    this.#sums = undefined;
     for (const [kind, shard, told] of shards) {
       const key = shardKey(kind, shard);
       const known = this.#shards.get(key);
@@ -109,6 +125,7 @@ export class HostLoads {
     }
     for (const [key, { atMs }] of this.#shards)
       if (nowMs - atMs > idleIntervals * intervalMs) this.#shards.delete(key);
+    this.#sums = undefined;
     this.slowness.learn(new Map(Array.from(this.#hosts, ([id, { shards }]) => [id, shards])));
   }
 }

@@ -46,3 +46,9 @@ test.each([
   const nodes = loads.map((load) => ({ load, shards: 12 }));
   expect(heirs(nodes, { load: 0.2, shards: 12, wasHeard: true }, 0.000_2)).toEqual([4, 4, 4]);
 });
+
+test('the shards of a lost leader, whose loads the next one has never heard, keep away from a hot node', () => {
+  const usual = { load: 0.3, shards: 10 };
+  const nodes = [usual, { load: 0.7, shards: 0 }, usual];
+  expect(heirs(nodes, { ...usual, wasHeard: false }, 0.03)).toEqual([5, 0, 5]);
+});
