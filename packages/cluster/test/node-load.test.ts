@@ -57,3 +57,20 @@ test('a report loses its lightest shards where it is too long, and a damaged one
     expect(decodeReport(Buffer.from(JSON.stringify({ ...report, ...change })))).toBeUndefined();
   expect(decodeReport(Buffer.from('null'))).toBeUndefined();
 });
+
+test('a node whose load stays below the mark after a burst has not been busy lately', async () => {
+  const simulation = new Simulation();
+  const runtime = simulation.runtime('a');
+  const load = NodeLoad.start(runtime, { minLoad: 0.25, intervalMs: 1_000 });
+  const busyKindsAfter = async (intervals: number, workMs: number): Promise<unknown> => {
+    for (let interval = 0; interval < intervals; interval += 1) {
+      load?.meter('cart', 7).end(1, false);
+      runtime.work(workMs);
+      await simulation.advance(1_000);
+    }
+    return load?.last.busyKinds;
+  };
+  expect(await busyKindsAfter(4, 600)).toEqual(['cart']);
+  expect(await busyKindsAfter(110, 200)).toEqual(['cart']);
+  expect(await busyKindsAfter(20, 200)).toEqual([]);
+});

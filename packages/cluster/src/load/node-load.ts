@@ -4,13 +4,13 @@
 import type { Runtime, Timer } from '@actor/core';
 import type { WorkMeter } from '@actor/core/plugin';
 import { type Measurement, rounded, shardLoads } from './load-report.ts';
-import { evidenceCount, lightLoad, type LoadRules } from './load-rules.ts';
+import { evidenceCount, type LoadRules } from './load-rules.ts';
 import { ShardWork } from './shard-work.ts';
 
 const lookMaxMs = 1_000;
 /** How much the last look counts. Routers act on the load, so one that followed each look would swing. */
 const lookShare = 0.3;
-/** After so many intervals of light load a node has not been busy lately: ten minutes by default. */
+/** After so many intervals without a high load a node has not been busy lately: ten minutes by default. */
 const calmIntervals = 120;
 
 const busiestMax = 3;
@@ -41,7 +41,7 @@ export class NodeLoad {
   #lastFromMs: number;
   /** Intervals in a row with a high load. */
   #high = 0;
-  /** Intervals of light load until the node has not been busy lately. */
+  /** Intervals without a high load until the node has not been busy lately. */
   #calmLeft = 0;
   readonly #busyKinds = new Set<string>();
   #timer: Timer | undefined;
@@ -126,7 +126,7 @@ export class NodeLoad {
     this.#last = { number: this.#last.number + 1, load: rounded(load), shards };
     this.#lastFromMs = from.atMs;
     this.#high = load >= this.#rules.minLoad ? this.#high + 1 : 0;
-    const staysBusy = this.#calmLeft > 0 && load > lightLoad(this.#rules);
+    const staysBusy = this.#calmLeft > 0 && this.#high > 0;
     this.#calmLeft =
       this.#high >= evidenceCount || staysBusy ? calmIntervals : Math.max(0, this.#calmLeft - 1);
     if (this.#high === 0 && this.#calmLeft === 0) this.#busyKinds.clear();
