@@ -74,3 +74,13 @@ test('a node whose load stays below the mark after a burst has not been busy lat
   expect(await busyKindsAfter(110, 200)).toEqual(['cart']);
   expect(await busyKindsAfter(20, 200)).toEqual([]);
 });
+
+test('a node whose clock of work gives no number, as under fake timers, is idle', async () => {
+  const simulation = new Simulation();
+  const runtime = Object.assign(simulation.runtime('a'), { busyMs: () => Number.NaN });
+  const load = NodeLoad.start(runtime, { minLoad: 0.25, intervalMs: 1_000 });
+  load?.meter('cart', 7).begin();
+  load?.meter('cart', 7).end(1, false);
+  await simulation.advance(1_000);
+  expect([load?.load, load?.last]).toMatchObject([0, { number: 1, load: 0, shards: [] }]);
+});

@@ -134,5 +134,6 @@ export class NodeLoad {
   }
 }
 
+/** Under fake timers the clocks give no number. */
 const loadBetween = (from: Reading, to: Reading): number =>
-  Math.min(1, Math.max(0, (to.busyMs - from.busyMs) / (to.atMs - from.atMs)));
+  Math.min(1, Math.max(0, (to.busyMs - from.busyMs) / (to.atMs - from.atMs) || 0));
