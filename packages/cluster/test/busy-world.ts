@@ -11,7 +11,7 @@ const kinds = {
 };
 type KindName = keyof typeof kinds;
 
-export const intervalMs = 2_000;
+const intervalMs = 2_000;
 const shards = 32;
 /** One entity in each shard. */
 export const ids = Array.from({ length: shards }, (_, shard) => {
