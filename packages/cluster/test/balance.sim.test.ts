@@ -29,6 +29,16 @@ test('a slow node gives shards away, and neither a lull nor a new leader brings 
   expect(world.handled).toBe(world.sent);
 });
 
+test('entities that would lose their state stay at a busy node, unless their program says otherwise', async () => {
+  world.balanceBy = undefined;
+  await world.join({ a: 1, b: 1, c: 0.33 });
+  world.keepBusy('job', ids, 0.025);
+  const moved = moves();
+  await world.pass(8);
+  expect(await world.skew()).toBeGreaterThan(1.6);
+  expect(moves()).toBe(moved);
+});
+
 test('hot entities spread, a node that joins under load gets its share of all kinds, and the others take it back evenly', async () => {
   await world.join({ a: 1, b: 1, c: 1 });
   world.keepBusy('job', ids, 0.012, 600);

@@ -22,6 +22,8 @@ export class BusyWorld extends World {
   readonly book = new LogBook();
   /** The nodes at which each entity has worked, in their order. */
   readonly ways = new Map<string, string[]>();
+  /** The entities have no store. */
+  balanceBy: 'load' | undefined = 'load';
   sent = 0;
   handled = 0;
   readonly #working = new Set<string>();
@@ -133,6 +135,11 @@ export class BusyWorld extends World {
         },
       },
     });
-    cluster.entities(worker, { shards, args: (id) => id, passivateAfterMs: Infinity });
+    cluster.entities(worker, {
+      shards,
+      args: (id) => id,
+      passivateAfterMs: Infinity,
+      balanceBy: this.balanceBy,
+    });
   }
 }

@@ -2,13 +2,13 @@
 // to what lives only as long as a message, in the collection that follows some seconds of rest. Messages would then take twice as
 // long until their whole path is compiled again.
 
-const kept: object[] = [];
+const kept = new WeakMap<object, unknown>();
 
 /**
- * Keeps one instance of a class for good, so that code which handles such instances stays optimized while there is no other.
+ * Keeps one instance of a class for as long as the class lives, so that code which handles such instances stays optimized while there is no other.
  * @param args - as little as the constructor needs to run to its end
  * @experimental
  */
 export function keepShape(of: new (...args: never[]) => object, ...args: readonly unknown[]): void {
-  kept.push(Reflect.construct(of, args) as object);
+  kept.set(of, Reflect.construct(of, args));
 }

@@ -63,6 +63,7 @@ export function mixedWorkload(options: MixedWorkloadOptions = {}): Workload {
     for (const name of mortals) raise(process, name);
     const listener = process.cluster.registerActor(scribe, { name: 'scribe' });
     process.cluster.entities(registerOf(versionOf(process)), {
+      balanceBy: 'load',
       ...{ shards: 16, passivateAfterMs: 400 },
       ...(store === undefined ? {} : { store }),
       args: (id) => ({

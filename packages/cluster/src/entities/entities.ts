@@ -39,6 +39,8 @@ export interface EntityKind extends Kind {
   /** Undefined for what the cluster can promise. */
   readonly isExclusive: boolean | undefined;
   readonly isRemembered: boolean;
+  /** With `count` its work is not measured, so the leader sees no reason to move its shards. */
+  readonly balanceBy?: 'load' | 'count' | undefined;
   /** The id of one that lives always, without a message. */
   readonly standing: string | undefined;
 }
@@ -231,7 +233,7 @@ export class Entities {
     return new EntityHost({
       ...{ kind: name, actor, args, passivateAfterMs, standing, ownership, runtime },
       logger: logger.child({ entities: name }),
-      meter: load && ((shard) => load.meter(name, shard)),
+      meter: kind.balanceBy === 'count' ? undefined : load && ((shard) => load.meter(name, shard)),
       settle: (...settled) => localSystem.settle(...settled),
       ...{ refOf, reminders, turns, ...ways },
       keeper: kept && ((...entity) => kept.state(...entity)),

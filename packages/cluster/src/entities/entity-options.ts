@@ -50,6 +50,11 @@ export type EntityOptions<A, Ordered extends boolean = boolean> = {
   readonly remember?: boolean | undefined;
   /** Needed for a store that keeps states at one node alone: they are lost with it, and left behind by a move. */
   readonly stateLoss?: 'accepted' | undefined;
+  /**
+   * `load`: shards also leave a busy node. `count`: they move only when nodes come and go. The same on all nodes.
+   * @defaultValue 'load' where a move keeps the states: with a `store`, and without `stateLoss`
+   */
+  readonly balanceBy?: 'load' | 'count' | undefined;
 } & ([A] extends [void]
   ? { readonly args?: undefined }
   : { /** What the actor is spawned with. */ readonly args: (id: string) => A });
@@ -61,7 +66,7 @@ export type EntityArguments<A, Ordered extends boolean = boolean> = [A] extends 
 
 export const entityOptions: OptionTable<
   Partial<EntityOptions<unknown>>,
-  'args' | 'store' | 'stateLoss' | 'exclusive'
+  'args' | 'store' | 'stateLoss' | 'exclusive' | 'balanceBy'
 > = new OptionTable(
   {
     args: { rule: rules.callable, change: { restart: 'it is code of the program' } },
@@ -70,6 +75,10 @@ export const entityOptions: OptionTable<
       change: { never: 'the states are in the store that they were saved to' },
     },
     stateLoss: { rule: rules.oneOf('accepted'), change: { restart: 'it belongs to the store' } },
+    balanceBy: {
+      rule: rules.oneOf('load', 'count'),
+      change: { restart: 'entities get their meter as they begin' },
+    },
     remember: { rule: rules.flag, default: false, change: { restart: 'entities are noted as they begin' } },
     passivateAfterMs: { rule: rules.patience, default: 300_000, change: 'node' },
     where: {
@@ -100,9 +109,8 @@ export function kindOf<M extends Messages, S, A>(
   options: Partial<EntityOptions<A>>,
   open: (factory: StateStoreFactory, mayLose: boolean) => BoundedStore,
 ): EntityKind {
-  const { shards, passivateAfterMs, where, args, store, stateLoss, exclusive, remember } = entityOptions.read(
-    options as Partial<EntityOptions<unknown>>,
-  );
+  const { shards, passivateAfterMs, where, args, store, stateLoss, exclusive, remember, balanceBy } =
+    entityOptions.read(options as Partial<EntityOptions<unknown>>);
   const { name } = actor.protocol;
   return {
     name,
@@ -113,6 +121,7 @@ export function kindOf<M extends Messages, S, A>(
     args: args ?? (() => undefined),
     isExclusive: exclusive,
     isRemembered: remember,
+    balanceBy: balanceBy ?? (store !== undefined && stateLoss === undefined ? 'load' : 'count'),
     standing: undefined,
     store: store && open(store, stateLoss === 'accepted'),
   };

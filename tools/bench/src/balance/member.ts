@@ -52,7 +52,7 @@ async function start({ self, ports, steps, intervalMs, minLoad }: Seat): Promise
     ...{ rebalanceIntervalMs: intervalMs, rebalanceMinLoad: minLoad },
     joinAddresses: ports.slice(0, 3).map((port) => `127.0.0.1:${port}`),
   });
-  node.entities(actor(Job, { on: { run: () => compute(steps) } }));
+  node.entities(actor(Job, { on: { run: () => compute(steps) } }), { balanceBy: 'load' });
   await node.start();
   while (!node.health().ready) await pause(sendEveryMs);
   return node;

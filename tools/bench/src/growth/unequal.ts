@@ -26,7 +26,11 @@ export async function unequalNodes(count: number): Promise<Cost> {
       ...{ transport, runtime, logger: silentLogger, consensus: raft(), gossip: gossip() },
     });
     const job = actor(Job, { on: { run: () => runtime.work(messageMs) } });
-    return { runtime, cluster, jobs: cluster.entities(job, { shards: count * shardsEach }) };
+    return {
+      runtime,
+      cluster,
+      jobs: cluster.entities(job, { shards: count * shardsEach, balanceBy: 'load' }),
+    };
   });
   await simulation.settle(Promise.all(nodes.map(({ cluster }) => cluster.start())));
   await simulation.advance(5_000);
