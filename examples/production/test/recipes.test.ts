@@ -57,7 +57,7 @@ describe.each(['statefulset', 'deployment'])('kubernetes/%s.yaml', (name) => {
       [container.livenessProbe, '/health/live'],
     ] as const) {
       expect(probe.httpGet).toEqual({ path, port: 'admin' });
-      expect(ops('admin.ts')).toContain(`'${path}'`);
+      expect(ops('admin.ts')).toContain(`'GET ${path}'`);
     }
     // Three probes in vain, and a node gets no new work.
     expect(Number(value('DRAIN_MS')) / 1_000).toBeGreaterThan(container.readinessProbe.periodSeconds * 2);
