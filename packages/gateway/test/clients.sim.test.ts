@@ -128,6 +128,8 @@ test.each(seeds)(
           expect(read.values.map(([, line]) => line)).toEqual(lines);
         }
         await Promise.all(users.map(({ client }) => client.close()));
+        // As pings would, sooner or later.
+        for (const wire of internet.open) if (wire.isStalled) wire.cut();
         await pass(10_000);
         for (const { service, runtime } of internet.gateways.values())
           if (!runtime.isDead)
