@@ -63,6 +63,9 @@ try {
   const invoice = await pay(cents).catch(payAgain);
   console.log(`paid at ${await cluster.locate(orders.get(id))}: invoice ${invoice}`);
 
+  // Until the loss is noticed, other orders may still be sent to the killed node.
+  while (cluster.members().some(({ nodeId }) => nodeId === owner)) await pause(50);
+
   const late = orders.get(`${run}-late`);
   await late.ask.place({ lines, payWithinMs: 1_000 }, patience);
   console.log(`order ${run}-late has one second to be paid`);
