@@ -90,6 +90,9 @@ export interface GatewayOptions<U extends User = User> {
 
 export type Settings = SettledOptions<GatewayOptions>;
 
+/** How long an ask may take whose client does not say. */
+export const defaultAskMs = 5_000;
+
 /** As a browser writes it in `Origin`; undefined for what is none. Apps have schemes of their own, as `capacitor://localhost`. */
 export function originOf(text: unknown): string | undefined {
   if (typeof text !== 'string' || text.includes('*') || !URL.canParse(text.trim())) return undefined;

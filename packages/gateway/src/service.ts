@@ -4,7 +4,7 @@ import type { ActorError, Unsubscribe } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import type { AccessContext } from './access/access.ts';
 import type { Exposures } from './access/exposures.ts';
-import { publicError, unavailable } from './access/failures.ts';
+import { foreignOrigin, publicError, stopping, tooManyHandshakes, unavailable } from './access/failures.ts';
 import { Gate, type RequestHeaders } from './access/gate.ts';
 import { Guard } from './access/guard.ts';
 import type { Connection } from './connection.ts';
@@ -52,16 +52,12 @@ export class Service {
   /** Why a new connection is not taken; undefined when it is. */
   refusal(headers: RequestHeaders): ActorError | undefined {
     const { gate, node, handshakes, settings } = this.#context;
-    if (!gate.allowsOrigin(headers))
-      return publicError(
-        'ACTOR_FORBIDDEN',
-        'The origin of this page is not listed in `origins` of the gateway.',
-      );
-    if (this.#isDraining) return unavailable('This node is about to stop.');
+    if (!gate.allowsOrigin(headers)) return foreignOrigin();
+    if (this.#isDraining) return stopping();
     if (node.status() !== 'running') return unavailable(`This node is not running, but ${node.status()}.`);
     if (handshakes.size < settings.handshakesMax) return undefined;
     gate.refused('limit');
-    return unavailable('Too many connections wait to be authenticated.');
+    return tooManyHandshakes();
   }
 
   accept(connection: Connection, headers: RequestHeaders): void {
@@ -91,7 +87,7 @@ export class Service {
       return all > cut || this.requests.open > 0;
     };
     while (isLeft() && runtime.monotonicMs() < untilMs) await pause(runtime, lookMs);
-    for (const handshake of handshakes) handshake.refuse(unavailable('This node is about to stop.'));
+    for (const handshake of handshakes) handshake.refuse(stopping());
     sessions.end();
     this.requests.stop();
     this.#endReport?.();

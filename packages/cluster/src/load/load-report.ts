@@ -49,6 +49,10 @@ export function shardLoads(all: readonly WorkDone[], busyMs: number, tookMs: num
 
 export const rounded = (figure: number): number => Math.round(figure * 1e6) / 1e6;
 
+/** 0 of no figures. */
+export const mean = (figures: readonly number[]): number =>
+  figures.reduce((sum, figure) => sum + figure, 0) / Math.max(1, figures.length);
+
 /** Without the lightest shards, where it would be too long. */
 export function encodeReport(report: LoadReport, maxBytes: number): Uint8Array {
   const bytes = Buffer.from(JSON.stringify(report));

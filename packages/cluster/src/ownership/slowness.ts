@@ -1,7 +1,7 @@
 // How slow each host is, compared with the others. Entities are hashed into shards, so a message costs about the same in most shards of a kind:
 // where the median shard takes twice as long for one, the host is half as fast. A few shards with costly messages don't move a median.
 
-import type { ShardLoad } from '../load/load-report.ts';
+import { mean, type ShardLoad } from '../load/load-report.ts';
 
 /** A median of fewer says nothing about the host. */
 const shardsMin = 5;
@@ -74,6 +74,3 @@ function samplesOf(reports: ReadonlyMap<number, readonly ShardLoad[]>): Iterable
   }
   return samples.values();
 }
-
-const mean = (figures: readonly number[]): number =>
-  figures.reduce((sum, figure) => sum + figure, 0) / figures.length;

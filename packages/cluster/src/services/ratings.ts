@@ -2,6 +2,7 @@
 // only while it sends.
 
 import type { ActorRef, NodeId, Rating } from '@actor/core';
+import { mean } from '../load/load-report.ts';
 import type { PeerLoads } from '../load/peer-loads.ts';
 
 /** The node of one actor. */
@@ -19,9 +20,6 @@ const roomMin = 0.05;
 const [spillFrom, spillFull] = [0.6, 0.9];
 /** So many more asks may be open at a near actor than at a far one. */
 const farHandicap = 2;
-
-const mean = (figures: readonly number[]): number =>
-  figures.reduce((sum, figure) => sum + figure, 0) / Math.max(1, figures.length);
 
 /** Undefined when all are alike. A node that doesn't tell its load is taken for an average one. */
 function rate(sites: readonly Site[]): readonly Rating[] | undefined {

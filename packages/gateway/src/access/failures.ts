@@ -20,6 +20,11 @@ export const publicError = (code: ActorErrorCode, message: string, options?: Act
 export const forbidden = (name: string): ActorError =>
   publicError('ACTOR_FORBIDDEN', `This user may not use "${name}" with this key.`);
 
+export const foreignOrigin = (): ActorError =>
+  publicError('ACTOR_FORBIDDEN', 'The origin of this page is not listed in `origins` of the gateway.');
+
+export const invalid = (why: string): ActorError => publicError('ACTOR_PAYLOAD_INVALID', why);
+
 export const unauthenticated = (why: string): ActorError => publicError('ACTOR_UNAUTHENTICATED', why);
 
 export const badFrame = (why: string): ActorError => publicError('ACTOR_BAD_FRAME', why);
@@ -27,6 +32,12 @@ export const badFrame = (why: string): ActorError => publicError('ACTOR_BAD_FRAM
 /** Another node, or a later try, will do. */
 export const unavailable = (why: string, outcome: 'none' | 'unknown' = 'none'): ActorError =>
   publicError('ACTOR_NO_ROUTE', why, { outcome });
+
+export const stopping = (outcome?: 'none' | 'unknown'): ActorError =>
+  unavailable('This node is about to stop.', outcome);
+
+export const tooManyHandshakes = (): ActorError =>
+  unavailable('Too many connections wait to be authenticated.');
 
 /** Of a plain tell. */
 export const notTaken = (message: string, result: SendResult): ActorError =>

@@ -6,7 +6,7 @@ import { ActorError, type ActorRef, type Counter, isActorError, isActorRef, type
 import { conform, type Method } from '@actor/core/plugin';
 import type { Context } from '../context.ts';
 import type { ExposedMessage, ExposedTopic } from './exposures.ts';
-import { forbidden, publicError, unavailable } from './failures.ts';
+import { forbidden, invalid, publicError, unavailable } from './failures.ts';
 
 const decisionMs = 5_000;
 const textMaxChars = 256;
@@ -17,16 +17,13 @@ const textMaxChars = 256;
  */
 export function textOf(what: string, value: unknown): string {
   if (typeof value === 'string' && value.length <= textMaxChars && value.isWellFormed()) return value;
-  throw publicError(
-    'ACTOR_PAYLOAD_INVALID',
-    `The ${what} must be a text of at most ${textMaxChars} characters.`,
-  );
+  throw invalid(`The ${what} must be a text of at most ${textMaxChars} characters.`);
 }
 
 /** The key of a reliable tell as the actor gets it: keys of two users never meet, and none is that of a reminder. */
 export function receiptKeyOf({ subject }: User, given: unknown): string {
   const key = textOf('key of a reliable tell', given);
-  if (key === '') throw publicError('ACTOR_PAYLOAD_INVALID', 'The key of a reliable tell is empty.');
+  if (key === '') throw invalid('The key of a reliable tell is empty.');
   return createHash('sha256')
     .update(JSON.stringify([subject, key]))
     .digest('base64url')

@@ -2,7 +2,7 @@
 
 import { fromWire } from '@actor/client/wire';
 import { conform, messageOf, type Method } from '@actor/core/plugin';
-import { publicError } from './failures.ts';
+import { invalid } from './failures.ts';
 
 const depthMax = 32;
 /** Of what a schema says: it may repeat the payload, and list thousands of issues. */
@@ -15,10 +15,7 @@ const whyMaxChars = 1_000;
  */
 export function payloadOf({ name, payload: schema }: Method, json: unknown, isTagged: boolean): unknown {
   const refuse = (why: string): never => {
-    throw publicError(
-      'ACTOR_PAYLOAD_INVALID',
-      `The payload of "${name}" is wrong: ${why.slice(0, whyMaxChars)}`,
-    );
+    throw invalid(`The payload of "${name}" is wrong: ${why.slice(0, whyMaxChars)}`);
   };
   if (schema === undefined)
     return json === undefined || json === null

@@ -4,7 +4,7 @@ import type { IncomingMessage } from 'node:http';
 import { type Tag, toWire } from '@actor/client/wire';
 import { ActorError } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
-import { publicError } from '../access/failures.ts';
+import { invalid, publicError } from '../access/failures.ts';
 
 /** A date is its ISO text, bytes are Base64, a bigint is its digits, a set is a list, and a map a list of pairs. */
 export const plainly: Tag = (name, content) => (name === '$undefined' || name === '$number' ? null : content);
@@ -19,7 +19,6 @@ export function plainJson(value: unknown): string {
   }
 }
 
-const invalid = (why: string): ActorError => publicError('ACTOR_PAYLOAD_INVALID', why);
 const tooLarge = (maxBytes: number): ActorError =>
   publicError('ACTOR_FRAME_TOO_LARGE', `The body has more than ${maxBytes} bytes.`);
 

@@ -14,9 +14,10 @@ import {
 } from '@actor/core';
 import type { AccessContext } from '../access/access.ts';
 import type { ExposedMessage } from '../access/exposures.ts';
-import { notTaken, publicError } from '../access/failures.ts';
+import { invalid, notTaken, publicError } from '../access/failures.ts';
 import { receiptKeyOf, textOf } from '../access/guard.ts';
 import { payloadOf } from '../access/payload.ts';
+import { defaultAskMs } from '../options.ts';
 import { answer, beginEvents, endEvents, sendBeat, sendEvent } from './answers.ts';
 import { jsonOf, plainJson, type Upload } from './body.ts';
 
@@ -30,9 +31,6 @@ export interface HttpCall extends Upload {
 }
 
 type Send<R> = (payload: unknown, options?: AskOptions & ReliableOptions) => R;
-
-const defaultAskMs = 5_000;
-const invalid = (why: string): ActorError => publicError('ACTOR_PAYLOAD_INVALID', why);
 
 /** @throws what the client is to be told. */
 export async function serveCall(context: AccessContext, call: HttpCall): Promise<void> {

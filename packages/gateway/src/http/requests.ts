@@ -3,7 +3,14 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type ActorError, isActorError } from '@actor/core';
 import type { AccessContext } from '../access/access.ts';
-import { badFrame, failureOf, publicError, unavailable } from '../access/failures.ts';
+import {
+  badFrame,
+  failureOf,
+  foreignOrigin,
+  publicError,
+  stopping,
+  unavailable,
+} from '../access/failures.ts';
 import { textOf } from '../access/guard.ts';
 import { answer, answerFailure, sent, statusOf } from './answers.ts';
 import { plainly, type Upload } from './body.ts';
@@ -87,11 +94,7 @@ export class Requests {
   #answerAtOnce({ method, headers }: IncomingMessage, response: ServerResponse, { path }: Route): boolean {
     const { gate } = this.#context;
     response.appendHeader('vary', 'origin');
-    if (!gate.allowsOrigin(headers))
-      throw publicError(
-        'ACTOR_FORBIDDEN',
-        'The origin of this page is not listed in `origins` of the gateway.',
-      );
+    if (!gate.allowsOrigin(headers)) throw foreignOrigin();
     if (headers.origin !== undefined) {
       response.setHeader('access-control-allow-origin', headers.origin);
       response.setHeader('access-control-allow-credentials', 'true');
@@ -152,6 +155,3 @@ export class Requests {
     }
   }
 }
-
-const stopping = (outcome: 'none' | 'unknown'): ActorError =>
-  unavailable('This node is about to stop.', outcome);

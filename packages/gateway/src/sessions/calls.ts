@@ -17,6 +17,7 @@ import type { ExposedMessage } from '../access/exposures.ts';
 import { failureOf, notTaken, publicError } from '../access/failures.ts';
 import { receiptKeyOf, textOf } from '../access/guard.ts';
 import { payloadOf } from '../access/payload.ts';
+import { defaultAskMs } from '../options.ts';
 import { ClientStream } from './client-stream.ts';
 import { isCount } from './frame.ts';
 import type { Waiting } from './inbox.ts';
@@ -42,7 +43,6 @@ interface Open {
   readonly ref: ActorRef;
 }
 
-const defaultAskMs = 5_000;
 const defaultCredit = 16;
 
 export class Calls implements ServingLine {

@@ -3,7 +3,7 @@
 import { cutCode } from '@actor/client/wire';
 import { type ActorError, isActorError, type Timer } from '@actor/core';
 import type { AccessContext } from '../access/access.ts';
-import { badFrame, failureOf, unavailable } from '../access/failures.ts';
+import { badFrame, failureOf, tooManyHandshakes, unavailable } from '../access/failures.ts';
 import type { RequestHeaders } from '../access/gate.ts';
 import { closeCodes, type Connection, type ConnectionListener } from '../connection.ts';
 import { readFrame } from './frame.ts';
@@ -83,8 +83,7 @@ export class Handshake implements ConnectionListener {
     if (Buffer.byteLength(hello) > helloMaxBytes)
       throw badFrame(`A hello, with its token, has at most ${helloMaxBytes} bytes.`);
     // A socket is refused before its upgrade, but a tunnel is taken: its client would else think that the session is lost.
-    if (handshakes.size > settings.handshakesMax)
-      throw unavailable('Too many connections wait to be authenticated.');
+    if (handshakes.size > settings.handshakesMax) throw tooManyHandshakes();
     const { kind, fields } = readFrame(hello);
     if (kind !== 'hello') throw badFrame('The first frame is a hello.');
     const { token, session, seen } = fields;

@@ -3,7 +3,7 @@
 import type { ActorError, Timer, User } from '@actor/core';
 import { Deadlines } from '@actor/core/plugin';
 import type { AccessContext } from '../access/access.ts';
-import { publicError, unauthenticated, unavailable } from '../access/failures.ts';
+import { publicError, stopping, unauthenticated, unavailable } from '../access/failures.ts';
 import type { RequestHeaders } from '../access/gate.ts';
 import type { Connection } from '../connection.ts';
 import { randomText } from '../context.ts';
@@ -83,7 +83,7 @@ export class Sessions {
   #add(login: Login): Session {
     const { settings, runtime, gate } = this.#context;
     const { subjectSessionsMax, sessionsMax } = settings;
-    if (this.#isDraining) throw unavailable('This node is about to stop.');
+    if (this.#isDraining) throw stopping();
     const subject = this.#subjects.get(login.user.subject) ?? new Subject();
     const hasRoom = (): boolean =>
       subject.sessions.length < subjectSessionsMax && this.#byId.size < sessionsMax;
