@@ -19,7 +19,7 @@ import {
 import { type Named, Replay, type Step, type Work } from './replay.ts';
 import { Script, type Stage } from './script.ts';
 import { type Kept, runError } from './values.ts';
-import { summaryOfWaits } from './waits.ts';
+import { pauseOf, summaryOfWaits } from './waits.ts';
 
 export interface CourseOptions {
   readonly workflow: Workflow;
@@ -177,7 +177,7 @@ export class Course {
       const isMoot = kind !== 'undo' && this.#isCancelled;
       const ms = isMoot ? undefined : backOffMs(work.retry, { error, tries, chance });
       if (ms === undefined) return fail(error);
-      change({ is: 'wait', step: id, wait: { tries, error: runError(error, 200), dueMs: nowMs + ms } });
+      change({ is: 'wait', step: id, wait: { tries, error: runError(error, 200), ...pauseOf(ms, nowMs) } });
       this.#tasks.delete(id);
       return ms;
     }

@@ -28,6 +28,8 @@ export interface Wait {
   readonly tries: number;
   readonly error?: RunError | undefined;
   readonly dueMs?: number | undefined;
+  /** When `dueMs` was reckoned. */
+  readonly setMs?: number | undefined;
   readonly limit?: string | undefined;
   readonly turn?: string | undefined;
 }

@@ -1,7 +1,7 @@
 // What a run waits for, and when it has to be woken or deleted. A run that works has a reminder too: so another node goes on with it
 // after a crash, although nobody sends it anything.
 
-import { hasEnded, type History, type Summary, type Wait } from './history.ts';
+import { type Change, hasEnded, type History, type Summary, type Wait } from './history.ts';
 import type { Named, Step } from './replay.ts';
 
 interface Open {
@@ -23,6 +23,9 @@ const checkMaxMs = 30_000;
 const retellMaxMs = 3_600_000;
 /** A reminder that has not come for so long may have been given up. */
 const overdueMs = 60_000;
+
+/** No two clocks are alike. */
+const apartMs = 1_000;
 
 const order = ['running', 'queued', 'waiting', 'sleeping'];
 
@@ -51,6 +54,17 @@ function least<T>(all: readonly T[], rankOf: (one: T) => string | number | undef
   }
   return best?.one;
 }
+
+export const pauseOf = (ms: number, nowMs: number): Pick<Wait, 'dueMs' | 'setMs'> => ({
+  dueMs: Math.ceil(nowMs + ms),
+  setMs: nowMs,
+});
+
+/** Ends the pauses of steps that have begun by a clock that was ahead. */
+export const endsOfPauses = ({ waits }: History, nowMs: number): readonly Change[] =>
+  Object.entries(waits)
+    .filter(([, { setMs = nowMs }]) => setMs - nowMs > apartMs)
+    .map(([step, wait]) => ({ is: 'wait', step, wait: { ...wait, ...pauseOf(0, nowMs) } }));
 
 export const isSame = (a: Summary, b: Summary): boolean =>
   a.state === b.state &&

@@ -5,6 +5,7 @@ import type { Logger, Timer } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import type { Course, Task } from '../history/course.ts';
 import type { Wait } from '../history/history.ts';
+import { pauseOf } from '../history/waits.ts';
 import type { Ticket } from '../limits/places.ts';
 import { WorkflowError } from '../workflow-error.ts';
 import type { Gate, Pass } from './gate.ts';
@@ -102,7 +103,7 @@ export class Execution {
     const { runtime } = site;
     const { history } = owner.journal;
     if (gate.waiting >= waitingMax)
-      return this.#putOff({ dueMs: Math.ceil(runtime.wallMs() + postponeMs * (0.5 + runtime.random())) });
+      return this.#putOff(pauseOf(postponeMs * (0.5 + runtime.random()), runtime.wallMs()));
     const isSuspect = this.#task.work.isOwn !== true && !owner.isCounted && history.lives >= suspectLives;
     await owner.kept();
     const alone = isSuspect ? this.#enter(site.suspects) : undefined;

@@ -94,11 +94,13 @@ export class Journal {
     const { wakeMs, deleteMs } = this.history;
     const remind = this.#reminders;
     if (wakeMs !== this.#times.wakeMs) {
+      // Not `at`: this one comes sooner when the clock turns out to have been ahead.
+      const afterMs = Math.max(0, (wakeMs ?? 0) - this.#host.site.runtime.wallMs());
       const name = 'wake';
       remind.push(
         wakeMs === undefined
           ? { name, time: null }
-          : { name, time: { at: wakeMs }, message: message('workflow-wake', wakeMs) },
+          : { name, time: { afterMs }, message: message('workflow-wake', wakeMs) },
       );
     }
     return {

@@ -6,7 +6,7 @@ import { Course, type Task } from '../history/course.ts';
 import { type Change, childEnd, hasEnded, type Summary } from '../history/history.ts';
 import type { ChildEnd } from '../history/script.ts';
 import type { Kept } from '../history/values.ts';
-import { deleteMsOf, isSame, nearMs, wakeMsOf } from '../history/waits.ts';
+import { deleteMsOf, endsOfPauses, isSame, nearMs, wakeMsOf } from '../history/waits.ts';
 import { repeat } from '../repeat.ts';
 import type { RunStatus } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';
@@ -214,6 +214,8 @@ export class Runner implements Owner {
     if (this.#hasAnswers) this.#ctx.unstashAll();
     this.#hasAnswers = false;
     const { nowMs } = this;
+    const { history } = this.journal;
+    if (history.summary.dueMs !== undefined) for (const end of endsOfPauses(history, nowMs)) this.take(end);
     if (this.#beginCourse(nowMs) || this.#course?.advance(nowMs) === true) return this.#turnSoon();
     this.#follow(nowMs);
     this.#setTimes(nowMs);
@@ -221,7 +223,7 @@ export class Runner implements Owner {
     if (this.journal.isAhead) return void this.write().catch(() => {});
     for (const { resolve } of this.#waiters.splice(0)) resolve();
     if (this.journal.kept.isUntold === true && this.#mayTell && !this.#isStopping) void this.#tell();
-    const isBusy = this.journal.history.summary.state === 'running' && !this.#isStopping;
+    const isBusy = history.summary.state === 'running' && !this.#isStopping;
     if (isBusy || this.#hasTurn || this.#executions.size > 0 || this.#telling !== undefined) return;
     this.#endWork?.();
     this.#endWork = undefined;
