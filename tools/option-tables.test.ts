@@ -49,6 +49,7 @@ import { fakePostgresOptions } from '../packages/testkit/src/fake-postgres.ts';
 import { simulateOptions } from '../packages/testkit/src/simulate.ts';
 import { memoryOptions } from '../packages/transport-memory/src/options.ts';
 import { tcpOptions } from '../packages/transport-tcp/src/options.ts';
+import { startAllOptions } from '../packages/workflow/src/batches/start-all.ts';
 import { fitsOptions } from '../packages/workflow/src/fits.ts';
 import {
   childOptions,
@@ -131,7 +132,7 @@ const documented: readonly (readonly [pages: string[], table: { rows: Rows }, of
     ...{ workflow: workflowOptions, fits: fitsOptions, test: testOptions },
     ...{ step: stepOptions, retry: retryOptions, limit: stepLimitOptions, child: childOptions },
     ...{ wait: runCalls.waitOptions, start: runCalls.startOptions },
-    ...{ send: runCalls.sendOptions, cancel: runCalls.cancelOptions },
+    ...{ send: runCalls.sendOptions, cancel: runCalls.cancelOptions, startAll: startAllOptions },
   }).map(([of, table]): [string[], typeof table, string] => [[page('workflows')], table, of]),
   [[readme('transport-memory')], memoryOptions],
   // "Who may connect" has a table of its own for these.

@@ -1,4 +1,5 @@
 // The public door of @actor/workflow: exports only. What is not named here is private.
+export type { StartAllOptions } from './batches/start-all.ts';
 export { fits, type Fit, type FitsOptions } from './fits.ts';
 export type * from './run.ts';
 export type {

@@ -13,16 +13,19 @@ import {
   tell,
   type TellSpec,
 } from '@actor/core';
-import { optionRules as rules, type OptionRule, shown } from '@actor/core/plugin';
-import type { Parent } from './history/history.ts';
+import { conform, optionRules as rules, type OptionRule, shown } from '@actor/core/plugin';
+import { type BatchStart, type Change, type Parent, type Round, seatsMax } from './history/history.ts';
 import { timeMaxMs } from './history/step-options.ts';
 import type { RunHistory, RunStatus } from './status.ts';
 import { WorkflowError, type WorkflowErrorCode } from './workflow-error.ts';
 
-export interface StartRequest {
-  readonly input?: unknown;
+export interface Beginning {
   readonly afterMs?: number | undefined;
   readonly atMs?: number | undefined;
+}
+
+export interface StartRequest extends Beginning {
+  readonly input?: unknown;
   readonly parent?: Parent | undefined;
   /** The answer comes when the run has ended or is stuck. */
   readonly waits?: boolean | undefined;
@@ -47,6 +50,23 @@ export interface ScheduleRequest {
   readonly input?: unknown;
 }
 
+export interface BatchRequest extends Beginning, Pick<BatchStart, 'inputs'> {}
+
+export interface SeatRequest {
+  readonly at: number;
+  /** Somebody wants more of the run than its status. */
+  readonly leaves?: boolean | undefined;
+  /** Why he cancels it. */
+  readonly cancels?: string | undefined;
+}
+
+export interface AdoptRequest {
+  readonly round: Round;
+  /** False: it is due, whatever the clock of this node says. */
+  readonly isDelayed: boolean;
+  readonly changes: readonly Change[];
+}
+
 export type RunMessages = {
   readonly 'workflow-start': AskSpec<StartRequest, RunStatus>;
   readonly 'workflow-status': AskSpec<void, RunStatus>;
@@ -60,6 +80,11 @@ export type RunMessages = {
   readonly 'workflow-schedule': AskSpec<ScheduleRequest, RunStatus>;
   /** From a limit, which has a place for that turn. Answers with the node that takes it, if any does. */
   readonly 'workflow-turn': AskSpec<{ readonly limit: string; readonly turn: string }, string | undefined>;
+  readonly 'workflow-batch': AskSpec<BatchRequest, void>;
+  /** To a batch, from the entity of one of its runs. Answers with the status of the run, unless that has left. */
+  readonly 'workflow-seat': AskSpec<SeatRequest, RunStatus | undefined>;
+  /** From a batch, which hands a run over to its entity. */
+  readonly 'workflow-adopt': AskSpec<AdoptRequest, void>;
   /** Its reminder, with the time that it was set to. Without one, it only loads the run. */
   readonly 'workflow-wake': TellSpec<number | undefined>;
   /** The reminder of a schedule. */
@@ -80,7 +105,8 @@ function having<T>(fields: Readonly<Record<string, OptionRule>>): StandardSchema
     if (typeof (given ?? {}) !== 'object') return { issues: [{ message: 'must be an object' }] };
     const value: Record<string, unknown> = { ...(given as object) };
     for (const [name, rule] of all) {
-      const message = rule((value[name] ??= undefined), shown);
+      if (value[name] === null) value[name] = undefined;
+      const message = rule(value[name], shown);
       if (typeof message === 'string') return { issues: [{ message, path: [name] }] };
     }
     return { value: value as T };
@@ -96,6 +122,15 @@ const parent = rules.that(
   (value) =>
     ['workflow', 'id', 'key'].every((name) => typeof Reflect.get(Object(value) as object, name) === 'string'),
   'a run and its step',
+);
+
+const inputs = rules.that(
+  (all) =>
+    Array.isArray(all) &&
+    all.length > 0 &&
+    all.length <= seatsMax &&
+    all.every((one) => typeof one === 'string'),
+  `1 to ${seatsMax} texts`,
 );
 
 export const runMessages: RunMessages = {
@@ -116,9 +151,26 @@ export const runMessages: RunMessages = {
   'workflow-turn': ask<{ readonly limit: string; readonly turn: string }, string | undefined>(
     having({ limit: rules.string, turn: rules.string }),
   ),
+  'workflow-batch': ask<BatchRequest, void>(having({ inputs, afterMs: maybe(time), atMs: maybe(time) })),
+  'workflow-seat': ask<SeatRequest, RunStatus | undefined>(
+    having({ at: rules.whole(0), leaves: maybe(rules.flag), cancels: maybe(rules.string) }),
+  ),
+  'workflow-adopt': ask<AdoptRequest, void>(
+    having({ round: rules.object, isDelayed: rules.flag, changes: rules.that(Array.isArray, 'a list') }),
+  ),
   'workflow-wake': tell<number | undefined>(),
   'workflow-tick': tell(),
 };
+
+/** What the schema of that message makes of it. @param what - begins a sentence @throws ACTOR_PAYLOAD_INVALID */
+export function checkedPayload(protocol: Protocol, name: string, payload: unknown, what: string): unknown {
+  const schema = protocol.methods.get(name)?.payload;
+  const checked = schema === undefined ? { value: payload } : conform(schema, payload);
+  if ('value' in checked) return checked.value;
+  throw new ActorError('ACTOR_PAYLOAD_INVALID', `${what} is refused: ${checked.why}`, {
+    details: { method: name, why: checked.why },
+  });
+}
 
 const refusals = [
   'ACTOR_CONFIG_INVALID',

@@ -6,6 +6,8 @@ import { fromAnswer } from './messages.ts';
 
 export interface Patience {
   readonly timeoutMs: number;
+  /** When that time is over, on the monotonic clock, where several calls share it. */
+  readonly untilMs?: number | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -16,10 +18,9 @@ const pauseMaxMs = 2_000;
 /** @throws what another try can't change; ACTOR_ASK_TIMEOUT with the last failure as its cause; the signal's reason. */
 export async function repeat<T>(
   runtime: Runtime,
-  { timeoutMs, signal }: Patience,
+  { timeoutMs, untilMs = runtime.monotonicMs() + timeoutMs, signal }: Patience,
   ask: (options: AskOptions) => Promise<T>,
 ): Promise<T> {
-  const untilMs = runtime.monotonicMs() + timeoutMs;
   const leftMs = (): number => untilMs - runtime.monotonicMs();
   for (let tries = 0; ; tries += 1) {
     try {

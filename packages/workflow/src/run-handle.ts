@@ -11,7 +11,7 @@ import {
   type TellSpec,
 } from '@actor/core';
 import { conform, optionRules as rules, OptionTable } from '@actor/core/plugin';
-import { resultOf, type RunRef, type StartRequest } from './messages.ts';
+import { type Beginning, resultOf, type RunRef, type StartRequest } from './messages.ts';
 import { repeat } from './repeat.ts';
 import type { InputOf, MessageName, ResultOf, WorkflowMessages } from './run.ts';
 import type { RunHistory, RunStatus } from './status.ts';
@@ -118,6 +118,10 @@ export const startOptions: OptionTable<StartOptions, 'signal' | 'afterMs' | 'at'
   },
 );
 
+/** As a request has it. */
+export const beginningAt = ({ afterMs, at }: StartOptions): Beginning =>
+  at !== undefined ? { atMs: Number(at) } : afterMs === undefined ? {} : { afterMs };
+
 export const sendOptions: OptionTable<SendOptions, 'signal' | 'key'> = new OptionTable({
   ...waitRows,
   key: { rule: rules.text(256) },
@@ -194,11 +198,7 @@ export class Handle {
 
   #start(request: StartRequest, options: StartOptions | undefined): Promise<RunStatus> {
     const patience = startOptions.read(options);
-    const { afterMs, at } = patience;
-    const timed =
-      (afterMs ?? at) === undefined
-        ? request
-        : { ...request, afterMs, atMs: at === undefined ? at : Number(at) };
+    const timed = Object.assign(beginningAt(patience), request);
     return repeat(this.#runtime, patience, (terms) => this.#ref.ask['workflow-start'](timed, terms));
   }
 

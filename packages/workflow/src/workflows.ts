@@ -3,12 +3,14 @@
 import type { ClusterManager, EntityFinder, EntityOptions } from '@actor/cluster';
 import type { Protocol, StateStoreFactory } from '@actor/core';
 import { optionRules as rules, OptionTable } from '@actor/core/plugin';
+import { startAll, type StartAllOptions } from './batches/start-all.ts';
 import { Directory } from './directory.ts';
+import { Values } from './history/values.ts';
 import { nearMs } from './history/waits.ts';
+import { runActor } from './run-actor.ts';
 import { Handle, type RunHandle } from './run-handle.ts';
-import type { WorkflowMessages } from './run.ts';
+import type { InputOf, WorkflowMessages } from './run.ts';
 import { runIndex } from './runs/row.ts';
-import { runActor } from './runs/run-actor.ts';
 import { Site } from './runs/site.ts';
 import type { RunFields, StuckRun } from './status.ts';
 import { requireProtocol, type Workflow } from './workflow.ts';
@@ -68,6 +70,12 @@ export interface Workflows<M extends WorkflowMessages = WorkflowMessages> extend
 > {
   /** @throws {@link ActorError} ACTOR_CONFIG_INVALID for an id that is longer than 1,024 bytes. */
   get(id: string): RunHandle<M>;
+  /**
+   * Starts a run for each of up to 100,000 inputs, and resolves with their ids when all are kept. Short jobs share their writes, and are
+   * many times quicker than after `start`. After a failure some may have started: call it again with the same `key`.
+   * @throws ACTOR_PAYLOAD_INVALID or WORKFLOW_TOO_LARGE, before any has started; WORKFLOW_ID_TAKEN when the key has had other inputs
+   */
+  startAll(inputs: Iterable<InputOf<M>>, options?: StartAllOptions): Promise<readonly string[]>;
 }
 
 /**
@@ -97,7 +105,14 @@ export function workflows(
   if (isHosted) host(cluster, of as Workflow, options);
   const runs = Directory.of(cluster).add(protocol);
   const { runtime } = cluster.system;
+  const target = {
+    protocol,
+    runtime,
+    values: new Values(cluster.system),
+    refOf: (id: string) => runs.get(id),
+  };
   return {
+    startAll: (inputs, terms) => startAll(target, inputs, terms),
     get: (id) => new Handle(id, runs.get(id), protocol, runtime),
     find: (query, terms) => runs.find(query, terms),
     count: (query, terms) => runs.count(query, terms),

@@ -68,7 +68,6 @@ export class Course {
     this.#options = options;
     this.#replay = new Replay(history, workflow.version, changed);
     this.#originOf = Script.begin({
-      ...options,
       replay: this.#replay,
       endOf: (key) => endOfChild(history, key),
       answer: (receipt) => {
@@ -76,6 +75,7 @@ export class Course {
         change({ is: 'answer', receipt });
         changed();
       },
+      ...options,
     });
   }
 
@@ -104,13 +104,12 @@ export class Course {
       return false;
     }
     if (this.#judgeEnd()) return true;
-    const entry = this.#outcomes.shift() ?? (this.#goesOn ? this.#nextEntry(nowMs) : undefined);
-    if (entry === undefined) return false;
-    const { workflow, change } = this.#options;
-    const { version: _, ...rest } = entry;
-    this.#tasks.delete(idOf(entry));
-    change({ is: 'entry', entry: workflow.version === 1 ? rest : { ...rest, version: workflow.version } });
-    return replay.play();
+    return this.takeOutcome() || (this.#goesOn && this.#enter(this.#nextEntry(nowMs)));
+  }
+
+  /** Gives the function the outcome of a step that has finished. False when there is none. */
+  takeOutcome(): boolean {
+    return this.#enter(this.#outcomes.shift());
   }
 
   /** The function stays behind its history: it is not late, but changed. */
@@ -160,18 +159,20 @@ export class Course {
     const { history, change, stage } = this.#options;
     const { id, kind, name, nth, work } = task;
     const tries = (history.waits[id]?.tries ?? 0) + 1;
-    const head = {
-      kind,
-      name,
-      ...(nth && { nth }),
-      atMs: nowMs,
-      tookMs: outcome.tookMs,
-      ...(tries > 1 && { tries }),
-    };
-    const fail = (error: unknown): undefined => {
-      const value = this.#isFull ? JSON.stringify(runError(error, 200)) : stage.values.writeError(error);
-      this.#outcomes.push({ ...head, is: 'failed', value });
-    };
+    const { tookMs } = outcome;
+    const end = (is: 'done' | 'failed', value: Kept): undefined =>
+      void this.#outcomes.push({
+        kind,
+        name,
+        nth,
+        is,
+        atMs: nowMs,
+        value,
+        tookMs,
+        tries: tries > 1 ? tries : undefined,
+      });
+    const fail = (error: unknown): undefined =>
+      end('failed', this.#isFull ? JSON.stringify(runError(error, 200)) : stage.values.writeError(error));
     if ('error' in outcome) {
       const { error } = outcome;
       const isMoot = kind !== 'undo' && this.#isCancelled;
@@ -183,9 +184,7 @@ export class Course {
     }
     try {
       if (this.#isFull && outcome.value !== undefined) throw tooLarge();
-      const value = stage.values.write(outcome.value, `The result of "${name}"`);
-      this.#outcomes.push({ ...head, is: 'done', value });
-      return undefined;
+      return end('done', stage.values.write(outcome.value, `The result of "${name}"`));
     } catch (error) {
       // It has happened, and another try would give the same.
       return fail(error);
@@ -223,6 +222,15 @@ export class Course {
   /** The end of the function waits for that: a child goes on without its parent. */
   get #startsChild(): boolean {
     return [...this.#replay.open.values()].some(({ kind }) => kind === 'child');
+  }
+
+  #enter(entry: HistoryEntry | undefined): boolean {
+    if (entry === undefined) return false;
+    const { workflow, change } = this.#options;
+    const version = workflow.version === 1 ? undefined : workflow.version;
+    this.#tasks.delete(idOf(entry));
+    change({ is: 'entry', entry: entry.version === version ? entry : { ...entry, version } });
+    return this.#replay.play();
   }
 
   /** True when that was a move. */

@@ -76,6 +76,19 @@ interface Recurrence {
   readonly count: number;
 }
 
+/** Runs that were started together, and have no entities of their own. */
+export interface BatchStart {
+  /** The tokens of their rounds begin with it. */
+  readonly token: string;
+  readonly beganMs: number;
+  readonly isDelayed: boolean;
+  /** As they are kept; `''` stands for undefined. */
+  readonly inputs: readonly string[];
+}
+
+/** What a batch has of one run: nothing yet, what its first try has led to, or that it has its own entity. */
+export type Seated = null | readonly Change[] | 'left';
+
 export interface History {
   summary: Summary;
   sinceMs: number;
@@ -105,6 +118,9 @@ export interface History {
   wakeMs?: number | undefined;
   deleteMs?: number | undefined;
   schedule?: Recurrence | undefined;
+  batch?: BatchStart | undefined;
+  /** One for each input of the batch. */
+  seats?: readonly Seated[] | undefined;
 }
 
 export type Change =
@@ -119,10 +135,15 @@ export type Change =
   | { readonly is: 'summary'; readonly summary: Summary; readonly atMs: number; readonly isUntold?: boolean }
   | { readonly is: 'told' }
   | { readonly is: 'times'; readonly wakeMs?: number | undefined; readonly deleteMs?: number | undefined }
-  | { readonly is: 'schedule'; readonly schedule: Recurrence };
+  | { readonly is: 'schedule'; readonly schedule: Recurrence }
+  | { readonly is: 'batch'; readonly batch: BatchStart }
+  | { readonly is: 'seat'; readonly at: number; readonly seated: Seated };
 
 /** The end of a child comes as a message of this name, with the key of its step. */
 export const childEnd = '$child';
+
+/** The runs of a batch. */
+export const seatsMax = 100;
 
 const receiptsMax = 1_000;
 const receiptsMaxBytes = 150_000;
@@ -130,8 +151,15 @@ const receiptsMaxBytes = 150_000;
 const entryBytes = 80;
 
 export const emptyHistory = (): History => ({
-  ...{ summary: { state: 'new' }, sinceMs: 0, entries: [], spares: [], bytes: 0 },
-  ...{ waits: {}, inbox: [], receipts: [], lives: 0 },
+  summary: { state: 'new' },
+  sinceMs: 0,
+  entries: [],
+  spares: [],
+  bytes: 0,
+  waits: {},
+  inbox: [],
+  receipts: [],
+  lives: 0,
 });
 
 export const copyOf = (history: History): History => ({
@@ -142,6 +170,20 @@ export const copyOf = (history: History): History => ({
   inbox: [...history.inbox],
   receipts: [...history.receipts],
 });
+
+/** What a run is when its round begins then. */
+export const summaryAtStart = (beganMs: number, nowMs: number): Summary =>
+  beganMs > nowMs ? { state: 'sleeping', dueMs: beganMs } : { state: 'running' };
+
+/** Of a run in its first round. */
+export function historyOf(round: Round, changes: readonly Change[], nowMs: number): History {
+  const history = emptyHistory();
+  history.round = round;
+  history.summary = summaryAtStart(round.beganMs, nowMs);
+  history.sinceMs = Math.min(round.beganMs, nowMs);
+  for (const change of changes) apply(history, change);
+  return history;
+}
 
 /** Names a step within its round. */
 export const idOf = ({ kind, name, nth = 1 }: Pick<HistoryEntry, 'kind' | 'name' | 'nth'>): string =>
@@ -205,6 +247,14 @@ export function apply(history: History, change: Change): void {
     case 'schedule':
       history.schedule = change.schedule;
       history.cancellation = undefined;
+      return;
+    case 'batch':
+      history.batch = change.batch;
+      history.seats = change.batch.inputs.map(() => null);
+      history.bytes = change.batch.inputs.reduce((sum, input) => sum + entryBytes + bytesOf(input), 0);
+      return;
+    case 'seat':
+      history.seats = history.seats?.with(change.at, change.seated);
   }
 }
 

@@ -90,8 +90,9 @@ export class Script {
     const terms = { retry, timeoutMs, limit, priority };
     return this.#ask(
       {
-        ...{ kind: 'step', name },
-        work: (step) => ({ ...terms, key: this.#keyOf(step), body }),
+        kind: 'step',
+        name,
+        work: (step) => ({ key: this.#keyOf(step), body, ...terms }),
         undo:
           undo &&
           ((step, result) => this.#undoing(step, terms, (context) => undo(values.read(result), context))),

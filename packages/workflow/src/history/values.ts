@@ -2,6 +2,7 @@
 // function gets the same in its first life as in a replay.
 
 import { Buffer } from 'node:buffer';
+import { isDeepStrictEqual } from 'node:util';
 import { ActorError, type ActorSystem } from '@actor/core';
 import { type ErrorData, errorData, errorFrom, errorHead, messageOf, TaggedJson } from '@actor/core/plugin';
 import type { RunError } from '../status.ts';
@@ -42,7 +43,13 @@ export class Values {
   }
 
   read(kept: Kept): unknown {
-    return kept === undefined ? undefined : this.#json.decode(Buffer.from(kept));
+    if (kept === undefined) return undefined;
+    return kept.includes('"$') ? this.#json.decode(Buffer.from(kept)) : JSON.parse(kept);
+  }
+
+  /** The order of fields doesn't count. */
+  areSame(one: Kept, other: Kept): boolean {
+    return one === other || isDeepStrictEqual(this.read(one), this.read(other));
   }
 
   /** Whatever was thrown. */

@@ -90,7 +90,8 @@ export class Places {
     };
     if (isInvited) hold();
     return {
-      ...{ limit, turn },
+      limit,
+      turn,
       take: async () => {
         try {
           hold();

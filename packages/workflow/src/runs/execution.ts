@@ -16,13 +16,15 @@ import { Try } from './try.ts';
 /** What a step needs of its run. */
 export interface Owner {
   readonly host: Host;
-  readonly journal: Journal;
+  readonly journal: Pick<Journal, 'history'>;
   readonly log: Logger;
   /** This life counts in the history already. */
   readonly isCounted: boolean;
   count(): void;
   /** Resolves when all changes until now are kept. */
   kept(): Promise<void>;
+  /** The step has begun. */
+  began?(): void;
 }
 
 /** After so many lives in vain, a run is suspected of ending its process. */
@@ -158,7 +160,8 @@ export class Execution {
     this.#try = new Try(runtime, { name, timeoutMs }, (controller) =>
       inStep.run(journal.history.round?.token ?? '', () =>
         work.body({
-          ...{ key, attempt },
+          key,
+          attempt,
           get signal() {
             return controller.signal;
           },
@@ -166,6 +169,7 @@ export class Execution {
       ),
     );
     this.#ticket?.began();
+    this.#owner.began?.();
     if (work.isOwn !== true) tries.add(this);
     const outcome = await this.#try.outcome;
     tries.delete(this);

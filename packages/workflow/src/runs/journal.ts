@@ -10,7 +10,7 @@ import {
   type WakeOptions,
 } from '@actor/core';
 import { pause } from '@actor/core/plugin';
-import { apply, type Change, copyOf, type History } from '../history/history.ts';
+import { apply, type Change, copyOf, type History, seatsMax } from '../history/history.ts';
 import type { Host } from './site.ts';
 
 export type RunContext = HandlerContext<Messages, History, unknown>;
@@ -45,7 +45,10 @@ export class Journal {
   /** The next write keeps something that a caller may wait for. */
   get hasAnswers(): boolean {
     return this.#changes.some(
-      (one) => one.is === 'answer' || (one.is === 'summary' && finalStates.includes(one.summary.state)),
+      (one) =>
+        one.is === 'answer' ||
+        one.is === 'round' ||
+        (one.is === 'summary' && finalStates.includes(one.summary.state)),
     );
   }
 
@@ -71,7 +74,7 @@ export class Journal {
     const { history } = this;
     const changes = this.#changes;
     const options = this.#wakeOptions();
-    const isWhole = isShort(history);
+    const isWhole = isShort(history) || fillsBatch(changes);
     const kept = isWhole ? (ctx.state = copyOf(history)) : { ...history };
     this.#changes = [];
     this.#reminders = [];
@@ -82,8 +85,7 @@ export class Journal {
         this.kept = kept;
         return;
       } catch (error) {
-        const isCostly = changes.some((one) => one.is === 'entry' && one.entry.tookMs !== undefined);
-        if (!isCostly || writes === writesMax || ctx.stopping.aborted) throw error;
+        if (!changes.some(isCostly) || writes === writesMax || ctx.stopping.aborted) throw error;
         if (!isActorError(error) || !error.retryable || error.outcome !== 'none') throw error;
         await pause(this.#host.site.runtime, 1_000, ctx.stopping);
       }
@@ -109,6 +111,15 @@ export class Journal {
     };
   }
 }
+
+/** Without it, a step would run again. */
+const isCostly = (change: Change): boolean =>
+  change.is === 'seat' || (change.is === 'entry' && change.entry.tookMs !== undefined);
+
+/** These too cost less with the whole history than as an event. */
+const fillsBatch = (changes: readonly Change[]): boolean =>
+  changes.some(({ is }) => is === 'batch') ||
+  changes.filter(({ is }) => is === 'seat').length >= seatsMax / 4;
 
 const isShort = ({ bytes, inbox, receipts }: History): boolean =>
   inbox.length === 0 &&

@@ -1,12 +1,17 @@
 // What a run does with each message from outside. A request that comes again has no second effect, and none is answered before what it
 // has changed is kept.
 
-import { isDeepStrictEqual } from 'node:util';
 import { ActorError, message } from '@actor/core';
-import { conform } from '@actor/core/plugin';
 import { childEnd, hasEnded, receiptOf } from '../history/history.ts';
 import { beginningOf, bytesOf, type Kept } from '../history/values.ts';
-import type { CancelRequest, ScheduleRequest, SendRequest, StartRequest } from '../messages.ts';
+import {
+  type Beginning,
+  type CancelRequest,
+  checkedPayload,
+  type ScheduleRequest,
+  type SendRequest,
+  type StartRequest,
+} from '../messages.ts';
 import { repeat } from '../repeat.ts';
 import type { RunHistory, RunStatus } from '../status.ts';
 import { newToken } from '../token.ts';
@@ -25,14 +30,14 @@ const nameOf = ({ host, id }: Runner): string => `${host.workflow.protocol.name}
 
 /** @throws ACTOR_PAYLOAD_INVALID, WORKFLOW_TOO_LARGE */
 function keptPayload({ host }: Runner, name: string, payload: unknown, isChecked = false): Kept {
-  const schema = isChecked ? undefined : host.workflow.protocol.methods.get(name)?.payload;
-  const checked = schema === undefined ? { value: payload } : conform(schema, payload);
-  if ('value' in checked)
-    return host.site.values.write(checked.value, name === 'run' ? 'The input' : `The payload of "${name}"`);
-  throw new ActorError('ACTOR_PAYLOAD_INVALID', `The payload of "${name}" is refused: ${checked.why}`, {
-    details: { method: name, why: checked.why },
-  });
+  const value = isChecked
+    ? payload
+    : checkedPayload(host.workflow.protocol, name, payload, `The payload of "${name}"`);
+  return host.site.values.write(value, name === 'run' ? 'The input' : `The payload of "${name}"`);
 }
+
+export const beganMsOf = ({ nowMs }: Runner, { afterMs = 0, atMs = nowMs + afterMs }: Beginning): number =>
+  Math.max(nowMs, Math.ceil(atMs));
 
 export async function status(runner: Runner): Promise<RunStatus> {
   await runner.kept();
@@ -50,17 +55,15 @@ export function start(
   request: StartRequest,
   isChecked = false,
 ): Promise<RunStatus | Later> | RunStatus | Later {
-  const { afterMs = 0, atMs = runner.nowMs + afterMs, parent, waits = false } = request;
+  const { parent, waits = false } = request;
   const { history, kept } = runner.journal;
-  const { values } = runner.host.site;
   const input = keptPayload(runner, 'run', request.input, isChecked);
   const first = history.first ?? history.round;
   if (history.schedule !== undefined) throw taken(runner, 'is a schedule');
-  if (first === undefined)
-    runner.beginRound(input, Math.max(runner.nowMs, Math.ceil(atMs)), parent && { parent });
+  if (first === undefined) runner.beginRound(input, beganMsOf(runner, request), { parent });
   else if (parent !== undefined && parent.key !== history.parent?.key)
     throw taken(runner, 'was started by somebody else');
-  else if (input !== first.input && !isDeepStrictEqual(values.read(input), values.read(first.input)))
+  else if (!runner.host.site.values.areSame(input, first.input))
     throw taken(runner, 'was started with another input');
   const answer = (): RunStatus | Later => (waits ? outcome(runner) : runner.status());
   return kept.summary.state === 'new' ? runner.kept().then(answer) : answer();
@@ -174,5 +177,5 @@ export async function tick(runner: Runner): Promise<void> {
   await runner.write();
 }
 
-const taken = (runner: Runner, why: string): WorkflowError =>
+export const taken = (runner: Runner, why: string): WorkflowError =>
   new WorkflowError('WORKFLOW_ID_TAKEN', `${nameOf(runner)} ${why}.`);

@@ -3,7 +3,14 @@
 
 import { ActorError, type Logger, type Timer } from '@actor/core';
 import { Course, type Task } from '../history/course.ts';
-import { type Change, childEnd, hasEnded, type Summary } from '../history/history.ts';
+import {
+  type Change,
+  childEnd,
+  hasEnded,
+  type Parent,
+  type Summary,
+  summaryAtStart,
+} from '../history/history.ts';
 import type { ChildEnd } from '../history/script.ts';
 import type { Kept } from '../history/values.ts';
 import { deleteMsOf, endsOfPauses, isSame, nearMs, wakeMsOf } from '../history/waits.ts';
@@ -12,8 +19,16 @@ import type { RunStatus } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';
 import { Execution, type Owner, suspectLives } from './execution.ts';
 import { Journal, type RunContext } from './journal.ts';
+import { statusOf } from './run-status.ts';
 import { type Host, sendMs } from './site.ts';
 import { Try } from './try.ts';
+
+/** Of a run that has not begun by itself. */
+interface Origin {
+  readonly parent?: Parent | undefined;
+  /** The one that it has had in its batch. */
+  readonly token?: string | undefined;
+}
 
 interface Waiter {
   readonly resolve: () => void;
@@ -27,6 +42,8 @@ export class Runner implements Owner {
   readonly host: Host;
   readonly journal: Journal;
   readonly id: string;
+  /** Called when the entity has ended, or its journal has failed. */
+  onEnd: ((error: unknown) => void) | undefined;
   readonly #ctx: RunContext;
   readonly #executions = new Set<Execution>();
   #course: Course | undefined;
@@ -67,19 +84,12 @@ export class Runner implements Owner {
   }
 
   get nowMs(): number {
-    return Math.floor(this.host.site.runtime.wallMs());
+    return this.host.site.nowMs;
   }
 
   /** As the store has it. */
   status(): RunStatus {
-    const { summary, sinceMs, cancellation } = this.journal.kept;
-    const { state, error, dueMs, limit } = summary;
-    const step = state === 'running' ? this.#course?.running : summary.step;
-    const result = this.host.site.values.read(summary.result);
-    const given = { state, sinceMs, step, error, dueMs, limit, cancelled: cancellation?.why, result };
-    for (const name of Object.keys(given) as (keyof typeof given)[])
-      if (given[name] === undefined) delete given[name];
-    return given;
+    return statusOf(this.journal.kept, this.host.site.values, this.#course?.running);
   }
 
   count(): void {
@@ -114,11 +124,10 @@ export class Runner implements Owner {
     if (state === 'stuck' || hasEnded(summary)) this.#endCourse('The run has ended.');
   }
 
-  beginRound(input: Kept, beganMs: number, rest?: Pick<Change & { is: 'round' }, 'parent'>): void {
+  beginRound(input: Kept, beganMs: number, { parent, token = this.host.site.token() }: Origin = {}): void {
     const number = (this.journal.history.round?.number ?? 0) + 1;
-    const round = { number, token: this.host.site.token(), input, beganMs };
-    this.journal.change({ is: 'round', round, ...rest });
-    this.summarize(beganMs > this.nowMs ? { state: 'sleeping', dueMs: beganMs } : { state: 'running' });
+    this.journal.change({ is: 'round', round: { number, token, input, beganMs }, ...(parent && { parent }) });
+    this.summarize(summaryAtStart(beganMs, this.nowMs));
   }
 
   retry(): void {
@@ -153,6 +162,7 @@ export class Runner implements Owner {
     this.#failure ??= { error };
     this.#endCourse('The run goes on elsewhere.');
     this.#telling?.giveUp(error);
+    this.onEnd?.(error);
     this.#timer?.timer.cancel();
     for (const { reject } of this.#waiters.splice(0)) reject(error);
     this.#endWork?.();
@@ -202,9 +212,7 @@ export class Runner implements Owner {
     this.#hasTurn = true;
     if (this.#endWork === undefined)
       this.#ctx.work(new Promise<void>((resolve) => (this.#endWork = resolve)));
-    const { runtime } = this.host.site;
-    if (runtime.afterReactions === undefined) runtime.macrotask(this.#turn);
-    else runtime.afterReactions(this.#turn);
+    this.host.site.afterFunctions(this.#turn);
   }
 
   readonly #turn = (): void => {

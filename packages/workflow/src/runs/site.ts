@@ -22,6 +22,10 @@ export interface Host {
   readonly workflow: Workflow;
   /** For its steps. */
   readonly gate: Gate;
+  /** Its batches that have runs to try or to hand over. */
+  readonly batches: Set<object>;
+  /** For the runs that leave those. */
+  readonly exit: Gate;
   readonly keepMs: number;
   readonly onStuck: ((run: StuckRun) => unknown) | undefined;
 }
@@ -30,6 +34,8 @@ const sites = new WeakMap<ClusterManager, Site>();
 
 /** For a message to another run. Whoever sends it tries again later. */
 export const sendMs = 30_000;
+
+const leavingMax = 200;
 
 export class Site implements Stage {
   readonly runtime: Runtime;
@@ -64,7 +70,24 @@ export class Site implements Stage {
     workflow: Workflow,
     { stepsMax, ...rest }: Pick<Host, 'keepMs' | 'onStuck'> & { readonly stepsMax: number },
   ): Host {
-    return { ...rest, site: this, workflow, gate: new Gate(stepsMax) };
+    return {
+      ...rest,
+      site: this,
+      workflow,
+      gate: new Gate(stepsMax),
+      batches: new Set(),
+      exit: new Gate(leavingMax),
+    };
+  }
+
+  get nowMs(): number {
+    return Math.floor(this.runtime.wallMs());
+  }
+
+  /** Calls `body` when the functions of the runs have done all that they can at once. */
+  afterFunctions(body: () => void): void {
+    if (this.runtime.afterReactions === undefined) this.runtime.macrotask(body);
+    else this.runtime.afterReactions(body);
   }
 
   /** A name that no node makes again. */

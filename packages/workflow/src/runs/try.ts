@@ -46,6 +46,6 @@ export class Try {
 
   #end(end: { readonly value: unknown } | { readonly error: unknown }): void {
     this.#timer?.cancel();
-    this.#resolve({ ...end, tookMs: Math.round(this.#runtime.monotonicMs() - this.#beganMs) });
+    this.#resolve({ tookMs: Math.round(this.#runtime.monotonicMs() - this.#beganMs), ...end });
   }
 }

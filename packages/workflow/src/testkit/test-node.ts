@@ -78,6 +78,7 @@ export class TestNode implements AsyncDisposable {
     const runs = workflows(this.#cluster, protocol);
     return {
       get: (id) => this.#driven(runs.get(id)) as unknown as RunHandle<M>,
+      startAll: (...given) => this.#drive(runs.startAll(...given)),
       find: (...query) => this.#drive(runs.find(...query)),
       count: (...query) => this.#drive(runs.count(...query)),
     };

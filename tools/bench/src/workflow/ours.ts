@@ -30,7 +30,8 @@ export async function ourJobs(connectionString: string, { isLimited, work }: Job
     return number;
   });
   return {
-    enqueue: (numbers) => Promise.all(numbers.map((number) => runs.get(crypto.randomUUID()).start(number))),
+    enqueue: ([first = 0, ...more]) =>
+      more.length === 0 ? runs.get(crypto.randomUUID()).start(first) : runs.startAll([first, ...more]),
     areDone: async () => (await runs.find({ where: { state: 'running' }, limit: 1 })).items.length === 0,
     stop,
   };

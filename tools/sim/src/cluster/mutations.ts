@@ -298,6 +298,14 @@ const mutations: readonly Mutation[] = [
     replacement: '[...undoable]',
     ...inWorkflows,
   },
+  {
+    row: 'W3',
+    bug: 'a batch tries a run that has left it',
+    file: 'batches/batch.js',
+    text: 'this.#seated(at) === null && !this.#leaving.has(at)',
+    replacement: 'true',
+    ...inWorkflows,
+  },
 ];
 
 const testedBugs: readonly TestedBug[] = [

@@ -1,14 +1,15 @@
-// The program of a run with workflows: all nodes start, confirm and cancel trips. In the end each trip has done all of its steps, or undone all.
+// The program of a run with workflows: all nodes start, confirm and cancel trips, and start cards in batches. In the end each has done all of its steps, or undone all.
 import { pathToFileURL } from 'node:url';
 import { isActorError } from '@actor/core';
 import type { SimulatedProcess, Violation } from '@actor/testkit';
 import type * as Package from '@actor/workflow';
 import { World } from '../trips/world.ts';
-import type { Trips } from '../trips/trip.ts';
+import type { Cards, Trips } from '../trips/trip.ts';
 import type { Program } from './ticket-run.ts';
 
 /** The mean time between two trips of a process. */
 const tripMs = 1_000;
+const batchMs = 4_000;
 const patience = { timeoutMs: 120_000 };
 
 /** @param mutant - a folder with a copy of @actor/workflow, into which a bug was put */
@@ -17,6 +18,7 @@ export async function workflowRun(mutant: string | undefined): Promise<Program> 
     mutant === undefined ? '@actor/workflow' : pathToFileURL(`${mutant}/index.js`).href
   )) as typeof Package;
   const { allSteps, hostTrips, limit } = await import('../trips/trip.ts');
+  const { CardSender } = await import('../trips/cards.ts');
   const { WorkflowError } = subject;
   const unlessExpected = (error: unknown): void => {
     const isLate =
@@ -24,7 +26,8 @@ export async function workflowRun(mutant: string | undefined): Promise<Program> 
     if (!isLate && !isActorError(error)) throw error;
   };
   const world = new World();
-  const nodes = new Map<SimulatedProcess, Trips>();
+  const nodes = new Map<SimulatedProcess, { readonly trips: Trips; readonly cards: Cards }>();
+  const sender = new CardSender(world);
   /** By trip, what was acknowledged, and whether anybody has tried to cancel it. */
   const known = new Map<string, { isStarted?: true; mayBeCancelled?: true; isCancelled?: boolean }>();
 
@@ -58,14 +61,16 @@ export async function workflowRun(mutant: string | undefined): Promise<Program> 
 
   return {
     async workload(process) {
-      const trips = hostTrips(subject, process, world);
-      nodes.set(process, trips);
+      const { trips, cards } = hostTrips(subject, process, world);
+      nodes.set(process, { trips, cards });
       await process.started;
       process.every(tripMs, () => travel(process, trips).catch(unlessExpected));
+      process.every(batchMs, () => sender.send(process, cards).catch(unlessExpected));
     },
     async check({ processes }) {
-      const [trips] = [...processes.values()].flatMap((process) => nodes.get(process) ?? []) as [Trips];
-      await Promise.all([...known.keys()].map((id) => finish(trips, id)));
+      const [node] = [...processes.values()].flatMap((process) => nodes.get(process) ?? []);
+      if (node === undefined) throw new Error('No process is left.');
+      await Promise.all([sender.check(node.cards), ...[...known.keys()].map((id) => finish(node.trips, id))]);
       if (world.mostAtOnce > limit.atOnce)
         world.wrong.push(`${world.mostAtOnce} steps have run at once under a limit of ${limit.atOnce}.`);
     },

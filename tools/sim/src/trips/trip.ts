@@ -7,17 +7,22 @@ import type { Act, World } from './world.ts';
 
 const Trip = protocol('trip', { run: ask<void, void>(), confirmed: tell() });
 const Leg = protocol('leg', { run: ask<{ trip: string; name: string }, void>() });
+const Card = protocol('card', { run: ask<string, string>() });
 export type Trips = Package.Workflows<(typeof Trip)['messages']>;
+export type Cards = Package.Workflows<(typeof Card)['messages']>;
 
 export const limit = { name: 'desk', atOnce: 2 };
 const legs = ['back', 'out'];
 export const allSteps = [...legs, 'pay', 'reserve'].join();
 
+/** Cards are started together. Most end in their batch; this one has a second step, and has to leave it. */
+export const isPosted = (card: string): boolean => card.startsWith('posted');
+
 export function hostTrips(
   { workflow, workflows }: typeof Package,
   process: SimulatedProcess,
   world: World,
-): Trips {
+): { readonly trips: Trips; readonly cards: Cards } {
   const { cluster, runtime, random, heldMs } = process;
   const step = (run: Package.Run, act: Omit<Act, 'key'>, isLimited = false): Promise<void> =>
     run.step(
@@ -41,8 +46,16 @@ export function hostTrips(
     await run.until('confirmed');
     await step(run, { trip: id, name: 'pay', stage: 3 });
   });
+  const card = workflow(Card, async (run, name) => {
+    await step(run, { trip: run.id, name: 'write', stage: 1 });
+    if (isPosted(name)) await step(run, { trip: run.id, name: 'post', stage: 2 });
+    return name;
+  });
   // Clocks jump by days.
   const options = { store: replicatedState(), keepMs: Infinity, shards: 16 };
   workflows(cluster, leg, options);
-  return workflows(cluster, trip, options);
+  return {
+    trips: workflows(cluster, trip, options),
+    cards: workflows(cluster, card, { ...options, stepsMax: 3 }),
+  };
 }

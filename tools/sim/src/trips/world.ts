@@ -33,6 +33,11 @@ export class World {
     trip.standing.add(name);
   }
 
+  /** Somebody has been told that the trip has ended. */
+  ended(id: string): void {
+    this.#trip(id).stage = Infinity;
+  }
+
   undone(id: string, name: string): void {
     this.#trip(id).standing.delete(name);
   }

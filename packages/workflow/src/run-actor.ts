@@ -11,19 +11,24 @@ import {
   protocol,
   resume,
 } from '@actor/core';
-import { apply, type Change, emptyHistory, type History } from '../history/history.ts';
-import { asRefusal, resultOf, runMessages, type RunMessages } from '../messages.ts';
-import * as requests from './requests.ts';
-import { Runner } from './runner.ts';
-import type { Host } from './site.ts';
+import { Batch } from './batches/batch.ts';
+import { type Awaiting, meet } from './batches/outsiders.ts';
+import * as batches from './batches/requests.ts';
+import { apply, type Change, emptyHistory, type History } from './history/history.ts';
+import { asRefusal, resultOf, runMessages, type RunMessages } from './messages.ts';
+import * as requests from './runs/requests.ts';
+import { Runner } from './runs/runner.ts';
+import type { Host } from './runs/site.ts';
 
 /** What one life of the entity has beside its state. */
-export interface Life {
+export interface Life extends Awaiting {
   runner?: Runner;
+  /** Where the entity is one. */
+  batch?: Batch;
 }
 
 type Context = HandlerContext<Messages, History, Life>;
-type Request<P> = (runner: Runner, payload: P) => unknown;
+type Request<P> = (runner: Runner, payload: P, ctx: Context) => unknown;
 
 const own: {
   readonly [K in keyof RunMessages]: Request<Parameters<Handlers<RunMessages, History, Life>[K]>[1]>;
@@ -41,6 +46,13 @@ const own: {
     await runner.kept();
     return runner.host.site.places.holder(limit, turn);
   },
+  'workflow-batch'(runner, request, ctx) {
+    const start = batches.start(runner, request);
+    if (start !== undefined) ctx.args.batch = new Batch(runner, ctx, start);
+    return runner.kept();
+  },
+  'workflow-seat': (runner, request, ctx) => batches.seat(runner, ctx.args.batch, request),
+  'workflow-adopt': (runner, request, ctx) => batches.adopt(runner, request, ctx.args.cancellation),
   'workflow-wake'(runner, wakeMs) {
     runner.wake(wakeMs);
     return runner.kept();
@@ -53,6 +65,17 @@ async function run(runner: Runner, input: unknown): Promise<unknown> {
   return status === requests.later
     ? status
     : resultOf(`${runner.host.workflow.protocol.name} "${runner.id}"`, status);
+}
+
+/** Entities send these to each other. */
+const inner = ['batch', 'seat', 'adopt', 'turn', 'wake', 'tick'].map((name) => `workflow-${name}`);
+
+function withBatches(name: string, request: Request<never>): Request<never> {
+  if (inner.includes(name)) return request;
+  return (runner, payload, ctx) => {
+    if (runner.journal.history.round !== undefined) return request(runner, payload, ctx);
+    return meet(runner, ctx.args, { name, payload, handle: () => request(runner, payload, ctx) });
+  };
 }
 
 export function runActor(host: Host, stopTimeoutMs: number): Actor<Messages, History, Life> {
@@ -68,7 +91,7 @@ export function runActor(host: Host, stopTimeoutMs: number): Actor<Messages, His
   const all = { ...own, run, ...Object.fromEntries(tells.map(([name]) => [name, told(name)])) };
   const handler = (request: Request<never>) => async (ctx: Context, payload: unknown) => {
     try {
-      const answer = await request(ctx.args.runner as Runner, payload as never);
+      const answer = await request(ctx.args.runner as Runner, payload as never, ctx);
       return answer === requests.later ? ctx.stash() : answer;
     } catch (error) {
       throw asRefusal(kind, error);
@@ -80,10 +103,16 @@ export function runActor(host: Host, stopTimeoutMs: number): Actor<Messages, His
     apply(history, changes: readonly Change[]) {
       for (const change of changes) apply(history, change);
     },
-    on: Object.fromEntries(Object.entries(all).map(([name, request]) => [name, handler(request)])) as never,
+    on: Object.fromEntries(
+      Object.entries(all).map(([name, request]) => [name, handler(withBatches(name, request))]),
+    ) as never,
     supervise: resume(),
     stopTimeoutMs,
-    onStart: (ctx) => void (ctx.args.runner = new Runner(ctx, host)),
+    onStart(ctx) {
+      const { batch } = ctx.state;
+      const runner = (ctx.args.runner = new Runner(ctx, host));
+      if (batch !== undefined) ctx.args.batch = new Batch(runner, ctx, batch);
+    },
     onStop: (ctx) => ctx.args.runner?.end(ended),
   });
 }

@@ -1,0 +1,58 @@
+// Requests from outside for an id that `startAll` has given away. A run that is still in its batch is looked at there. For anything else it
+// is handed over, and the request waits for that.
+
+import { hasEnded } from '../history/history.ts';
+import type { CancelRequest, SeatRequest } from '../messages.ts';
+import { later, taken } from '../runs/requests.ts';
+import type { Runner } from '../runs/runner.ts';
+import type { RunStatus } from '../status.ts';
+import { isBatchId, type Seat, seatOf } from './ids.ts';
+
+export interface Outsider {
+  readonly name: string;
+  readonly payload: unknown;
+  /** As for any other run. */
+  readonly handle: () => unknown;
+}
+
+/** The entity of a run that is still in its batch. */
+export interface Awaiting {
+  cancellation?: CancelRequest | undefined;
+}
+
+const seatMs = 5_000;
+const looks = ['workflow-status', 'workflow-history'];
+const starts = ['run', 'workflow-start', 'workflow-schedule'];
+
+/** For an entity that has no round. */
+export function meet(runner: Runner, entity: Awaiting, outsider: Outsider): unknown {
+  const seat = seatOf(runner.id);
+  if (seat !== undefined) return meetSeated(runner, entity, seat, outsider);
+  if (isBatchId(runner.id) && !looks.includes(outsider.name))
+    throw taken(runner, 'is a batch, whose runs have ids of their own');
+  return outsider.handle();
+}
+
+async function meetSeated(
+  runner: Runner,
+  entity: Awaiting,
+  { batch, at }: Seat,
+  { name, payload, handle }: Outsider,
+): Promise<unknown> {
+  const { site, workflow } = runner.host;
+  const { ask } = site.ref(workflow.protocol.name, batch);
+  const askBatch = (wish: Omit<SeatRequest, 'at'>): Promise<RunStatus | undefined> =>
+    ask['workflow-seat']({ at, ...wish }, { timeoutMs: seatMs });
+  if (name === 'workflow-status' || name === 'workflow-result') {
+    const status = await askBatch({});
+    if (status === undefined) return handle();
+    if (name === 'workflow-status' || hasEnded(status)) return status;
+  }
+  const cancellation = name === 'workflow-cancel' ? ((payload ?? {}) as CancelRequest) : undefined;
+  if ((await askBatch({ leaves: true, cancels: cancellation && (cancellation.why ?? '') })) !== undefined) {
+    entity.cancellation ??= cancellation;
+    return later;
+  }
+  if (starts.includes(name)) throw taken(runner, 'is an id that only startAll gives away');
+  return handle();
+}

@@ -1,0 +1,77 @@
+// What a batch and the entities of its runs say to each other.
+
+import { ActorError } from '@actor/core';
+import type { BatchStart } from '../history/history.ts';
+import {
+  type AdoptRequest,
+  type BatchRequest,
+  type CancelRequest,
+  checkedPayload,
+  type SeatRequest,
+} from '../messages.ts';
+import { beganMsOf, cancel, taken } from '../runs/requests.ts';
+import type { Runner } from '../runs/runner.ts';
+import type { RunStatus } from '../status.ts';
+import type { Batch } from './batch.ts';
+import { isBatchId } from './ids.ts';
+
+/** Of one workflow at one node, with runs that have neither ended nor left. Whoever brings more has to wait. */
+const batchesMax = 1_000;
+
+/** Undefined when the batch has started before. */
+export function start(runner: Runner, request: BatchRequest): BatchStart | undefined {
+  const { host, journal } = runner;
+  const { values } = host.site;
+  const { protocol } = host.workflow;
+  const checked = (input: string, at: number): string => {
+    const what = `The input at ${at} of "${runner.id}"`;
+    return values.write(checkedPayload(protocol, 'run', values.read(input || undefined), what), what) ?? '';
+  };
+  if (!isBatchId(runner.id)) throw taken(runner, 'is no id of a batch');
+  const inputs =
+    protocol.methods.get('run')?.payload === undefined ? request.inputs : request.inputs.map(checked);
+  const before = journal.history.batch?.inputs;
+  if (before !== undefined) {
+    const isSame = (input: string, at: number): boolean =>
+      values.areSame(input || undefined, before[at] || undefined);
+    if (inputs.length === before.length && inputs.every(isSame)) return undefined;
+    throw taken(runner, 'was started with other inputs');
+  }
+  if (host.batches.size >= batchesMax)
+    throw new ActorError(
+      'ACTOR_MAILBOX_FULL',
+      `${protocol.name} has ${batchesMax} batches to do at this node.`,
+    );
+  const beganMs = beganMsOf(runner, request);
+  const batch = { token: host.site.token(), beganMs, isDelayed: beganMs > runner.nowMs, inputs };
+  journal.change({ is: 'batch', batch });
+  runner.summarize({ state: 'running', step: `a batch of ${inputs.length}` });
+  return batch;
+}
+
+/** No run leaves a batch that is not kept, and no caller hears of an end that is not. */
+export async function seat(
+  runner: Runner,
+  batch: Batch | undefined,
+  request: SeatRequest,
+): Promise<RunStatus | undefined> {
+  await runner.kept();
+  const status = batch?.seat(request);
+  await runner.kept();
+  return status;
+}
+
+/** @param cancellation - one that waits for the run: it takes effect before any step can begin */
+export function adopt(
+  runner: Runner,
+  { round, isDelayed, changes }: AdoptRequest,
+  cancellation: CancelRequest | undefined,
+): Promise<void> {
+  if (runner.journal.history.round === undefined) {
+    runner.beginRound(round.input, round.beganMs, round);
+    if (!isDelayed) runner.summarize({ state: 'running' });
+    for (const change of changes) runner.take(change);
+    if (cancellation !== undefined) return cancel(runner, cancellation).then(() => {});
+  }
+  return runner.kept();
+}

@@ -1,0 +1,89 @@
+// Cuts many inputs into batches, and starts those. The same key and inputs give the same batches, so a call can be made again.
+
+import { ActorError, type Protocol, type Runtime } from '@actor/core';
+import { optionRules as rules, optionsError, OptionTable, shown } from '@actor/core/plugin';
+import { seatsMax } from '../history/history.ts';
+import { bytesOf, type Values } from '../history/values.ts';
+import { checkedPayload, type RunRef } from '../messages.ts';
+import { repeat } from '../repeat.ts';
+import { beginningAt, startOptions, type StartOptions } from '../run-handle.ts';
+import { newToken } from '../token.ts';
+import { batchId, idAt } from './ids.ts';
+
+export interface StartAllOptions extends StartOptions {
+  /**
+   * The ids of the runs begin with it. The same key and inputs again start nothing, and give the same ids. 1 to 256 characters.
+   * @defaultValue a new one for each call
+   */
+  readonly key?: string | undefined;
+}
+
+export const startAllOptions: OptionTable<StartAllOptions, 'signal' | 'afterMs' | 'at' | 'key'> =
+  new OptionTable({ ...startOptions.rows, key: { rule: rules.text(256) } });
+
+export interface Target {
+  readonly protocol: Protocol;
+  readonly runtime: Runtime;
+  readonly values: Values;
+  readonly refOf: (id: string) => RunRef;
+}
+
+const inputsMax = 100_000;
+const batchMaxBytes = 200_000;
+/** So many batches are on their way at the same time. */
+const sendersMax = 16;
+
+export async function startAll(
+  target: Target,
+  inputs: Iterable<unknown>,
+  options: StartAllOptions | undefined,
+): Promise<readonly string[]> {
+  const { runtime, refOf } = target;
+  const { key = newToken(runtime), ...rest } = startAllOptions.read(options);
+  const { timeoutMs, signal, ...time } = startOptions.read(rest);
+  const untilMs = runtime.monotonicMs() + timeoutMs;
+  const batches = cut(keptInputs(target, inputs)).map((kept, number) => ({ id: batchId(key, number), kept }));
+  const waiting = batches.toReversed();
+  const send = async (): Promise<void> => {
+    for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) {
+      const [{ ask }, request] = [refOf(next.id), { inputs: next.kept, ...beginningAt(time) }];
+      await repeat(runtime, { timeoutMs, untilMs, signal }, (terms) => ask['workflow-batch'](request, terms));
+    }
+  };
+  try {
+    await Promise.all(Array.from({ length: sendersMax }, send));
+  } finally {
+    waiting.length = 0;
+  }
+  return batches.flatMap(({ id: batch, kept }) => kept.map((_, at) => idAt({ batch, at })));
+}
+
+/** One input that is wrong refuses all, before any has started. */
+function keptInputs({ protocol, values }: Target, inputs: Iterable<unknown>): readonly string[] {
+  if (typeof inputs !== 'object' || !(Symbol.iterator in Object(inputs)))
+    throw optionsError([{ path: 'inputs', message: `must be a list, not ${shown(inputs)}` }]);
+  const kept: string[] = [];
+  for (const input of inputs) {
+    if (kept.length === inputsMax)
+      throw new ActorError('ACTOR_CONFIG_INVALID', `inputs: one call starts at most ${inputsMax} runs.`);
+    const what = `The input at ${kept.length}`;
+    checkedPayload(protocol, 'run', input, what);
+    kept.push(values.write(input, what) ?? '');
+  }
+  return kept;
+}
+
+function cut(inputs: readonly string[]): readonly (readonly string[])[] {
+  const batches: string[][] = [];
+  let bytes = 0;
+  for (const input of inputs) {
+    const last = batches.at(-1);
+    bytes += bytesOf(input);
+    if (last !== undefined && last.length < seatsMax && bytes <= batchMaxBytes) last.push(input);
+    else {
+      batches.push([input]);
+      bytes = bytesOf(input);
+    }
+  }
+  return batches;
+}

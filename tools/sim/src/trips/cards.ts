@@ -1,0 +1,52 @@
+// Starts cards in batches, and looks at or cancels some while they are in there. In the end each has done all of its steps, or undone all.
+import type { SimulatedProcess } from '@actor/testkit';
+import { type Cards, isPosted } from './trip.ts';
+import type { World } from './world.ts';
+
+const inputs = ['a', 'b', 'posted c', 'd', 'posted e', 'f'];
+const patience = { timeoutMs: 120_000 };
+
+export class CardSender {
+  readonly #world: World;
+  readonly #keys: string[] = [];
+  /** By id: whether the answer to its cancellation was that it had not ended; undefined where none came. */
+  readonly #cancelled = new Map<string, boolean | undefined>();
+
+  constructor(world: World) {
+    this.#world = world;
+  }
+
+  async send({ random, runtime }: SimulatedProcess, cards: Cards): Promise<void> {
+    const key = `cards-${this.#keys.length}`;
+    this.#keys.push(key);
+    const ids = await cards.startAll(inputs, { key });
+    await new Promise<void>((resolve) => runtime.after(random.exponential(200), resolve));
+    const [seen, unwanted] = [cards.get(random.pick(ids)), cards.get(random.pick(ids))];
+    if ((await seen.status()).state === 'done') this.#world.ended(seen.id);
+    if (random.chance(0.5)) return;
+    this.#cancelled.set(unwanted.id, undefined);
+    this.#cancelled.set(unwanted.id, (await unwanted.cancel()).state !== 'done');
+  }
+
+  /** Each batch is started again, as by a caller who has got no answer. */
+  async check(cards: Cards): Promise<void> {
+    const batches = await Promise.all(this.#keys.map((key) => cards.startAll(inputs, { key, ...patience })));
+    await Promise.all(
+      batches.flatMap((ids) => ids.map((id, at) => this.#finish(cards, id, inputs[at] ?? ''))),
+    );
+  }
+
+  async #finish(cards: Cards, id: string, input: string): Promise<void> {
+    const [card, world] = [cards.get(id), this.#world];
+    await card.result(patience).catch(() => {});
+    const status = await card.status(patience);
+    const standing = world.standing(id);
+    const isRight =
+      status.state === 'done'
+        ? this.#cancelled.get(id) !== true &&
+          status.result === input &&
+          standing === (isPosted(input) ? 'post,write' : 'write')
+        : status.state === 'cancelled' && this.#cancelled.has(id) && standing === '';
+    if (!isRight) world.wrong.push(`${id} is ${JSON.stringify(status)}, and these steps stand: ${standing}.`);
+  }
+}
