@@ -56,6 +56,6 @@ export function hostTrips(
   workflows(cluster, leg, options);
   return {
     trips: workflows(cluster, trip, options),
-    cards: workflows(cluster, card, { ...options, stepsMax: 3 }),
+    cards: workflows(cluster, card, { ...options, stepsMax: 1 }),
   };
 }
