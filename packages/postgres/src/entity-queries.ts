@@ -5,8 +5,8 @@ import { Buffer } from 'node:buffer';
 import type { DuePage, DueQuery, IndexPage, IndexRange, ShardTally, StateIndex } from '@actor/core/plugin';
 
 import type { Database } from './database.ts';
-import { byteaIn, hitsIn, partsOf, type StoredHit, type StoredWake, wakeIn } from './index-content.ts';
-import { type IndexNames, keyIn, nameOf } from './index-names.ts';
+import { byteaIn, hitsIn, type StoredHit, type StoredWake, wakeIn } from './index-content.ts';
+import { type IndexNames, keyIn, nameOf, partsOf } from './index-names.ts';
 import type { Row } from './pool.ts';
 import type { Readiness } from './readiness.ts';
 import { quoted } from './schema.ts';

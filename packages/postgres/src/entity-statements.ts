@@ -3,7 +3,9 @@
 
 import type { Statement } from './database.ts';
 import type { KeyColumns } from './index-names.ts';
-import { quoted } from './schema.ts';
+import { type Item, listOf, type ListType, type Parameter } from './lists.ts';
+import { type RowAndTimes, rowCalls } from './row-calls.ts';
+import { quoted, type RowWrites } from './schema.ts';
 
 /** One of a statement that takes entities over. */
 export interface Claim extends KeyColumns {
@@ -15,15 +17,10 @@ export interface Claim extends KeyColumns {
 export const listings = { nothing: 0, key: 1, row: 2 } as const;
 
 /** What few writes have. Null leaves it as it is. */
-export interface Extras {
+export interface Extras extends RowAndTimes {
   /** A deletion drops the key, and the next write that lists the entity needs it. */
   readonly key: string | null;
   readonly exactKey: Buffer | null;
-  readonly row: string | null;
-  readonly revision: number | null;
-  /** With a revision, null drops it. */
-  readonly wake: string | null;
-  readonly notes: Buffer | null;
 }
 
 /** One of a statement that writes. `row` and `times` leave the state and its fence as they are. */
@@ -57,25 +54,31 @@ export class EntityStatements {
   readonly #entity: string;
   readonly #event: string;
   readonly #recorded: string;
+  readonly #rows: RowWrites;
   readonly #hasRows: boolean;
 
-  /** @param hasRows - whether the schema has that step. Without it, the statements are those of earlier releases */
-  constructor(schema: string, hasRows: boolean) {
+  /** @param rows - with `none`, the statements are those of earlier releases */
+  constructor(schema: string, rows: RowWrites) {
     const name = quoted(schema);
     this.#schema = name;
     this.#entity = `${name}.entity`;
     this.#event = `${name}.entity_event`;
     this.#recorded = `'${name.replaceAll("'", "''")}.event_recorded'`;
-    this.#hasRows = hasRows;
+    this.#rows = rows;
+    this.#hasRows = rows !== 'none';
   }
 
   /** A row for each that was taken over. */
   claim(clusterName: string, claims: readonly Claim[]): Statement {
     const isExact = this.#hasRows && claims.some(({ exactKey }) => exactKey !== null);
     const exact = (text: string): string => (isExact ? text : '');
-    const lists = (['id', 'key', 'epoch', ...(isExact ? (['exactKey'] as const) : [])] as const).map(
-      (column) => claims.map((claim) => claim[column]),
-    );
+    const list = (type: ListType, column: keyof Claim): unknown =>
+      listOf(
+        type,
+        claims.map((claim) => claim[column]),
+      );
+    const lists = [list('bytea', 'id'), list('text', 'key'), list('bigint', 'epoch')];
+    if (isExact) lists.push(list('bytea', 'exactKey'));
     return {
       text: `
         insert into ${this.#entity} as entity (cluster, id, key, owner${exact(', exact_key')})
@@ -118,11 +121,18 @@ export class EntityStatements {
     const hasExtras = this.#hasRows && writes.some((write) => write.extras !== undefined);
     if (first?.kind === 'save' && writes.length === 1 && !hasEvents && !hasExtras)
       return this.#plainSave(first);
-    const { text: given, values } = givenOf(writes, hasExtras ? allColumns : usualColumns);
-    const writing = this.#writing({ kind, hasEvents, hasExtras }, `$${values.length + 1}`);
+    const form = { kind, hasEvents, hasExtras };
+    const values: unknown[] = [];
+    const parameter: Parameter = (value) => `$${values.push(value)}`;
+    const given = givenOf(writes, hasExtras ? allColumns : usualColumns, parameter);
+    const { set, where } = this.#change(form, kind === 'append' ? parameter(valueMaxBytes) : '');
+    const calls = hasExtras ? rowCalls(writes, { schema: this.#schema, rows: this.#rows, parameter }) : [];
     return {
-      text: `with given as materialized (${given}), ${writing}`,
-      values: kind === 'append' ? [...values, valueMaxBytes] : values,
+      text: `with given as materialized (${given}), written as (
+        update ${this.#entity} as entity set ${set.join(', ')} from given where entity.id = given.id and ${where.join(' and ')}
+        returning given.id, given.version, given.is_marked, given.place
+      )${this.#events(form)} select place from ${['written', ...calls].join()}`,
+      values,
     };
   }
 
@@ -137,17 +147,6 @@ export class EntityStatements {
         ${this.#ifRows(', mark = $9')} where id = $1 and owner = $2 and version = $8${isNamed} returning 1 as place`,
       values,
     };
-  }
-
-  #writing(form: Form, valueMaxBytes: string): string {
-    const { set, where } = this.#change(form, valueMaxBytes);
-    const extras = `, case when index_row is not null then ${this.#schema}.put_row(id, index_row::jsonb) end,
-      case when revision is not null then ${this.#schema}.put_wake(id, revision, wake::jsonb, notes) end`;
-    const returned = form.hasExtras ? ', given.index_row, given.revision, given.wake, given.notes' : '';
-    return `written as (
-        update ${this.#entity} as entity set ${set.join(', ')} from given where entity.id = given.id and ${where.join(' and ')}
-        returning given.id, given.version, given.is_marked, given.place${returned}
-      )${this.#events(form)} select place${form.hasExtras ? extras : ''} from written`;
   }
 
   /** What becomes of the entity's own row, and on which conditions. */
@@ -211,7 +210,7 @@ const contents = {
 const isListedAtFence = `entity.epoch = given.epoch and entity.version = given.version and entity.mark <> 4 * entity.version
   and (entity.state is not null or entity.content is not null or entity.events > 0)`;
 
-type Column = readonly [name: string, type: string, of: (write: Write) => unknown];
+type Column = readonly [name: string, type: ListType, of: (write: Write) => Item];
 
 const usualColumns: readonly Column[] = [
   ['id', 'bytea', (write) => write.id],
@@ -228,26 +227,21 @@ const allColumns: readonly Column[] = [
   ...usualColumns,
   ['key', 'text', ({ extras }) => extras?.key],
   ['exact_key', 'bytea', ({ extras }) => extras?.exactKey],
-  ['index_row', 'text', ({ extras }) => extras?.row],
   ['revision', 'bigint', ({ extras }) => extras?.revision],
-  ['wake', 'text', ({ extras }) => extras?.wake],
-  ['notes', 'bytea', ({ extras }) => extras?.notes],
 ];
 
 /** The writes as a table. Lists are costly for the driver and the database, so what all writes have in common is sent once. */
-function givenOf(writes: readonly Write[], columns: readonly Column[]): Required<Statement> {
+function givenOf(writes: readonly Write[], columns: readonly Column[], parameter: Parameter): string {
   const [common, lists, names] = [[] as string[], [] as string[], [] as string[]];
-  const values = columns.map(([name, type, of], at) => {
+  for (const [name, type, of] of columns) {
     const all = writes.map(of);
-    if (all.every((value) => value === all[0])) {
-      common.push(`$${at + 1}::${type} as ${name}`);
-      return all[0];
+    if (all.every((value) => value === all[0])) common.push(`${parameter(all[0])}::${type} as ${name}`);
+    else {
+      lists.push(`${parameter(listOf(type, all))}::${type}[]`);
+      names.push(name);
     }
-    lists.push(`$${at + 1}::${type}[]`);
-    names.push(name);
-    return all;
-  });
+  }
   // In one order, so that two such statements don't wait for each other in a circle.
   const listed = `* from unnest(${lists.join()}) with ordinality as given (${names.join()}, place) order by id`;
-  return { text: `select ${[...common, lists.length === 0 ? '1 as place' : listed].join()}`, values };
+  return `select ${[...common, lists.length === 0 ? '1 as place' : listed].join()}`;
 }

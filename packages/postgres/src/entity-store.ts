@@ -32,6 +32,7 @@ import { IndexNames, keyColumns } from './index-names.ts';
 import { readOwn, readPast } from './past-events.ts';
 import type { Row } from './pool.ts';
 import { Readiness } from './readiness.ts';
+import type { RowWrites } from './schema.ts';
 
 /** In which an entity is saved together with the program's own tables. */
 export class Transaction {
@@ -73,8 +74,7 @@ export class EntityStore implements StateStore {
   readonly #life: StorageLife<OpenTables>;
   readonly #names: IndexNames;
   readonly #writing: EntityWrites;
-  readonly #withRows: EntityStatements;
-  readonly #withoutRows: EntityStatements;
+  readonly #statementsBy: Readonly<Record<RowWrites, EntityStatements>>;
   readonly #claims: Batches<Claim, Row | undefined>;
   /** One kind of write after the other: no statement has two. */
   readonly #writes: Readonly<Record<Write['kind'], Batches<Write, boolean>>>;
@@ -88,8 +88,8 @@ export class EntityStore implements StateStore {
     this.#options = options;
     this.#names = new IndexNames(options.clusterName);
     this.#writing = new EntityWrites(this.#names, options);
-    this.#withRows = new EntityStatements(schema, true);
-    this.#withoutRows = new EntityStatements(schema, false);
+    const statements = (rows: RowWrites): EntityStatements => new EntityStatements(schema, rows);
+    this.#statementsBy = { none: statements('none'), each: statements('each'), all: statements('all') };
     if (options.keepsEvents)
       this.eventsAfter = (position, { prefix }) =>
         readPast(this.#life.store.database, options, { position, prefix });
@@ -183,7 +183,7 @@ export class EntityStore implements StateStore {
   }
 
   get #statements(): EntityStatements {
-    return this.#life.store.readiness.hasRows ? this.#withRows : this.#withoutRows;
+    return this.#statementsBy[this.#life.store.readiness.rowWrites];
   }
 
   async #open(): Promise<OpenTables> {

@@ -1,6 +1,6 @@
 // A write as a statement takes it. All bytes are copied, and what the database need not be asked about is refused here.
 
-import { Buffer } from 'node:buffer';
+import { isDeepStrictEqual } from 'node:util';
 
 import type { ActorError } from '@actor/core';
 import {
@@ -17,7 +17,7 @@ import {
 
 import { contentOf, nothing } from './content.ts';
 import { type Extras, listings, type Write } from './entity-statements.ts';
-import { rowJson, wakeJson } from './index-content.ts';
+import { rowColumns, wakeColumns } from './index-content.ts';
 import { type IndexNames, keyColumns, kindOf } from './index-names.ts';
 
 export interface EntityWritesOptions {
@@ -26,7 +26,7 @@ export interface EntityWritesOptions {
 }
 
 const deletedMax = 10_000;
-const noExtras: Extras = { key: null, exactKey: null, row: null, revision: null, wake: null, notes: null };
+const noExtras: Extras = { key: null, exactKey: null, row: null, revision: null, wake: null };
 const noChange = { bytes: 0, ...nothing, isMarked: false, hasEvents: false };
 
 export class EntityWrites {
@@ -51,7 +51,7 @@ export class EntityWrites {
     const { program, json, content } = kind === 'delete' ? nothing : contentOf(change.bytes);
     const isMarked = kind === 'append' ? this.#options.keepsEvents && key.includes('/') : withdraws;
     const hasEvents = withdraws || events !== 0;
-    const listing = kind === 'delete' ? listings.nothing : listingOf(key, row);
+    const listing = kind === 'delete' ? listings.nothing : listingOf(key, row, version);
     const extras = this.#extras(
       key,
       listing === listings.row && typeof row === 'object' ? row : undefined,
@@ -109,10 +109,7 @@ export class EntityWrites {
   hasTimes(key: string, stored: StateTimes | undefined, { extras = noExtras }: Write): boolean {
     if (stored?.revision !== extras.revision) return false;
     if (stored.wake === undefined) return extras.wake === null;
-    return (
-      wakeJson(this.#names, key, stored.wake) === extras.wake &&
-      extras.notes?.equals(stored.wake.notes) === true
-    );
+    return isDeepStrictEqual(wakeColumns(this.#names, key, stored.wake), extras.wake);
   }
 
   refused(refusal: StateRefusal): ActorError {
@@ -131,11 +128,11 @@ export class EntityWrites {
     if (wake !== undefined && wake.notes.length > this.#options.valueMaxBytes / 2)
       throw this.refused('too-large');
     return {
-      ...noExtras,
-      row: row === undefined ? null : rowJson(this.#names, key, row),
+      key: null,
+      exactKey: null,
+      row: row === undefined ? null : rowColumns(this.#names, key, row),
       revision: times?.revision ?? null,
-      wake: wake === undefined ? null : wakeJson(this.#names, key, wake),
-      notes: wake === undefined ? null : Buffer.from(wake.notes),
+      wake: wake === undefined ? null : wakeColumns(this.#names, key, wake),
     };
   }
 }
@@ -148,10 +145,11 @@ export const named = (write: Write, key: string): Write => ({
 
 const isCount = (count: number): boolean => Number.isSafeInteger(count) && count > 0;
 
-const sizeOf = (extras: Extras | undefined): number =>
-  (extras?.row?.length ?? 0) + (extras?.notes?.length ?? 0);
+const sizeOf = ({ row, wake }: Extras = noExtras): number =>
+  (row === null ? 0 : 2 * row.entry.length + row.places.length) + (wake?.notes.length ?? 0);
 
-function listingOf(key: string, row: SaveWriteOptions['row']): Write['listing'] {
+function listingOf(key: string, row: SaveWriteOptions['row'], version: number): Write['listing'] {
   if (row === 'unlisted' || kindOf(key) === undefined) return listings.nothing;
-  return row === undefined ? listings.key : listings.row;
+  // The trigger leaves it to the row of a first write to list the entity.
+  return row === undefined || (row === 'same' && version === 1) ? listings.key : listings.row;
 }

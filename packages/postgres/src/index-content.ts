@@ -4,7 +4,7 @@ import { Buffer } from 'node:buffer';
 
 import type { IndexHit, IndexRow, IndexValue, Wake } from '@actor/core/plugin';
 
-import { hashBytes, type IndexNames, kindOf, nameOf, readable, shapeOf } from './index-names.ts';
+import { hashBytes, type IndexNames, kindOf, nameOf, readable } from './index-names.ts';
 
 /** What JSON lacks is in an array: a date as its milliseconds, and -0 as nothing. */
 type Exact = Exclude<IndexValue, Date> | readonly [number?];
@@ -21,35 +21,46 @@ export type StoredWake = readonly [
   notes: string,
 ];
 
-/** The lists and fields of a row or a query, as texts that PostgreSQL can keep. The lists come first. */
-export const partsOf = (lists: readonly string[], fields: readonly string[]): readonly string[] => [
-  ...lists.map((list) => `l${JSON.stringify(list)}`),
-  ...fields.map((field) => `f${JSON.stringify(field)}`),
-];
+/** A row of `entity_key`. `fields` is JSON, and `parts` and `places` are the texts of arrays. */
+export interface RowColumns {
+  readonly cluster: string;
+  readonly key: string;
+  readonly name: Buffer;
+  readonly shape: Buffer;
+  readonly fields: string;
+  readonly entry: string;
+  readonly parts: string;
+  readonly places: string;
+}
 
-/** For `put_row`. Null for a key that is never found. */
-export function rowJson(names: IndexNames, key: string, row: IndexRow): string | null {
+/** A row of `entity_wake`. */
+export interface WakeColumns extends Wake {
+  readonly scope: Buffer;
+  /** As JSON. */
+  readonly key: string;
+}
+
+/** Null for a key that is never found. */
+export function rowColumns(names: IndexNames, key: string, row: IndexRow): RowColumns | null {
   const kind = kindOf(key);
   if (kind === undefined) return null;
-  const scope = names.scope(kind);
+  const { shape, parts, prefixes } = names.shape(kind, Object.keys(row.places), Object.keys(row.fields));
+  const places = Object.values(row.places).map(
+    (place, at) => String.raw`"\\x${prefixes[at]}${Buffer.from(place).toString('hex')}"`,
+  );
   const fields = Object.entries(row.fields);
-  const parts = partsOf(Object.keys(row.places), Object.keys(row.fields));
-  const shape = shapeOf(scope, parts);
-  const places = Object.entries(row.places).map(([list, place]) => {
-    const whole = Buffer.concat([names.list(kind, list), shape.subarray(-hashBytes), place]);
-    return String.raw`"\\x${whole.toString('hex')}"`;
-  });
   const exact = Object.fromEntries(fields.map(([name, value]) => [name, exactOf(value)]));
-  return JSON.stringify({
+  const plain = Object.fromEntries(fields.map(([name, value]) => [readable(name), plainOf(value)]));
+  return {
     cluster: readable(names.clusterName),
     key: readable(key),
-    name: nameOf(scope, key).toString('hex'),
-    shape: shape.toString('hex'),
-    fields: Object.fromEntries(fields.map(([name, value]) => [readable(name), plainOf(value)])),
+    name: nameOf(names.scope(kind), key),
+    shape,
+    fields: JSON.stringify(plain),
     entry: `${JSON.stringify(key)},${JSON.stringify(exact)}`,
     parts,
     places: `{${places.join()}}`,
-  });
+  };
 }
 
 export function rowIn([entry, parts, places]: StoredRow): IndexRow {
@@ -72,12 +83,12 @@ export function hitsIn(stored: readonly StoredHit[]): readonly IndexHit[] {
   });
 }
 
-/** For `put_wake`, which takes the notes apart. */
-export function wakeJson(names: IndexNames, key: string, wake: Wake): string {
-  const { shard, dueMs, setMs, count, failed } = wake;
+/** The notes are copied. */
+export function wakeColumns(names: IndexNames, key: string, wake: Wake): WakeColumns {
+  const { shard, dueMs, setMs, count, failed, notes } = wake;
   const kind = kindOf(key);
-  const scope = kind === undefined ? '' : names.scope(kind).toString('hex');
-  return JSON.stringify({ scope, key: JSON.stringify(key), shard, dueMs, setMs, count, failed });
+  const scope = kind === undefined ? Buffer.alloc(0) : names.scope(kind);
+  return { scope, key: JSON.stringify(key), shard, dueMs, setMs, count, failed, notes: Buffer.from(notes) };
 }
 
 export function wakeIn([shard, dueMs, setMs, count, failed, notes]: StoredWake): Wake {

@@ -4,15 +4,31 @@
 import { Buffer } from 'node:buffer';
 import { hash } from 'node:crypto';
 
+import { textsOf } from './lists.ts';
+
 /** Of each hash. */
 export const hashBytes = 12;
 /** Any entity's key is shorter: a name and 1,024 bytes. A longer one would not fit into an index. */
 const keyMaxBytes = 2_000;
 
+/** A program may make up names of fields. */
+const knownMax = 1_000;
+
 const hashOf = (bytes: Buffer | string): Buffer => hash('sha256', bytes, 'buffer').subarray(0, hashBytes);
+
+/** What all rows of a kind have in common that have the same lists and fields. */
+export interface Shape {
+  readonly shape: Buffer;
+  /** The lists and fields, as the text of an array. */
+  readonly parts: string;
+  /** What the place in each list begins with, in hex. */
+  readonly prefixes: readonly string[];
+}
 
 export class IndexNames {
   readonly clusterName: string;
+  readonly #scopes = new Map<string, Buffer>();
+  readonly #shapes = new Map<string, Shape>();
 
   constructor(clusterName: string) {
     this.clusterName = clusterName;
@@ -25,18 +41,40 @@ export class IndexNames {
 
   /** What the names and shapes of a kind begin with. */
   scope(kind: string): Buffer {
-    return hashOf(bytesOf(`${this.clusterName}\0${kind}`));
+    return known(this.#scopes, kind, () => hashOf(bytesOf(`${this.clusterName}\0${kind}`)));
   }
 
   /** What the places of a list begin with. */
   list(kind: string, list: string): Buffer {
     return hashOf(JSON.stringify([this.clusterName, kind, list]));
   }
+
+  shape(kind: string, lists: readonly string[], fields: readonly string[]): Shape {
+    return known(this.#shapes, JSON.stringify([kind, lists, fields]), () => {
+      const parts = partsOf(lists, fields);
+      const ofParts = hashOf(parts.toSorted().join());
+      return {
+        shape: Buffer.concat([this.scope(kind), Buffer.of(1), ofParts]),
+        parts: textsOf(parts),
+        prefixes: lists.map((list) => Buffer.concat([this.list(kind, list), ofParts]).toString('hex')),
+      };
+    });
+  }
 }
 
-/** The same for all rows of a kind that have these lists and fields. */
-export const shapeOf = (scope: Buffer, parts: readonly string[]): Buffer =>
-  Buffer.concat([scope, Buffer.of(1), hashOf(parts.toSorted().join())]);
+function known<T>(all: Map<string, T>, key: string, make: () => T): T {
+  let one = all.get(key);
+  if (one !== undefined) return one;
+  if (all.size === knownMax) all.clear();
+  all.set(key, (one = make()));
+  return one;
+}
+
+/** The lists and fields of a row or a query, as texts that PostgreSQL can keep. The lists come first. */
+export const partsOf = (lists: readonly string[], fields: readonly string[]): readonly string[] => [
+  ...lists.map((list) => `l${JSON.stringify(list)}`),
+  ...fields.map((field) => `f${JSON.stringify(field)}`),
+];
 
 /** Undefined for a key that is never found, as those of the lists that a cluster keeps for itself. */
 export function kindOf(key: string): string | undefined {

@@ -5,7 +5,7 @@ import { ActorError, type Logger, type Runtime } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 
 import type { Database, Run } from './database.ts';
-import { hasRows, quoted } from './schema.ts';
+import { quoted, type RowWrites, rowWrites } from './schema.ts';
 
 export interface ReadinessOptions {
   readonly database: Pick<Database, 'query'>;
@@ -26,7 +26,7 @@ export class Readiness {
   readonly #schema: string;
   readonly #over = new AbortController();
   readonly #run: Run;
-  #hasRows = false;
+  #rowWrites: RowWrites = 'none';
   #isListed = false;
   #isUpgraded = false;
 
@@ -36,14 +36,18 @@ export class Readiness {
     this.#run = (statement) => options.database.query('preparing its tables for queries', statement);
   }
 
+  get rowWrites(): RowWrites {
+    return this.#rowWrites;
+  }
+
   /** Without the step, a store writes as an earlier release does. */
   get hasRows(): boolean {
-    return this.#hasRows;
+    return this.#rowWrites !== 'none';
   }
 
   /** Lists the first page, and the others while the node serves. */
   async start(): Promise<void> {
-    this.#hasRows = await hasRows(this.#run, this.#options.schema);
+    this.#rowWrites = await rowWrites(this.#run, this.#options.schema);
     const waitMs = await this.#advance();
     if (!this.#isListed) void this.#follow(waitMs);
   }
@@ -57,7 +61,7 @@ export class Readiness {
     if (this.#isListed) return;
     const after = await this.#list();
     if (after === null) return;
-    const why = this.#hasRows
+    const why = this.hasRows
       ? `PostgreSQL is still listing the entities that an earlier release has saved: ${Math.floor((after[0] ?? 0) / 2.56)} % are done.`
       : `The tables in "${this.#options.schema}" are still those of an earlier release. Start a node whose role may change them, while no backup runs.`;
     throw new ActorError('ACTOR_STORAGE_UNAVAILABLE', why, { outcome: 'none' });
@@ -85,8 +89,10 @@ export class Readiness {
   }
 
   async #lookForStep(run: Run): Promise<boolean> {
-    if (!this.#hasRows && (await hasRows(run, this.#options.schema))) this.#hasRows = true;
-    return this.#hasRows;
+    if (this.hasRows) return true;
+    const found = await rowWrites(run, this.#options.schema);
+    if (found !== 'none') this.#rowWrites = found;
+    return this.hasRows;
   }
 
   /** Lists one more page, unless another node does. @returns the last id that is listed, or null when all are */
@@ -109,7 +115,7 @@ export class Readiness {
   async #advance(): Promise<number> {
     try {
       await this.#list();
-      return this.#hasRows ? pageMs : retryMs;
+      return this.hasRows ? pageMs : retryMs;
     } catch (error) {
       if (!this.#over.signal.aborted)
         this.#options.logger.warn({ err: error }, 'the entities in PostgreSQL are not listed yet');

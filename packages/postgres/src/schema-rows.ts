@@ -5,7 +5,7 @@
 // a function keeps its plans, and has settings of its own, also behind PgBouncer.
 
 /** Each statement has one index that serves it. Whatever the statistics say, the planner has no other choice. Bytes in JSON are hex. */
-const byIndex = `set search_path from current set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off
+export const byIndex = `set search_path from current set enable_seqscan = off set enable_bitmapscan = off set enable_sort = off
   set plan_cache_mode = force_generic_plan set jit = off set bytea_output = hex`;
 
 const tables = `
@@ -145,10 +145,11 @@ const triggers = `
     when (old.version > 0 or old.revision > 0) execute function entity_dropped();
   revoke execute on function entity_changed(), entity_dropped() from public;`;
 
-const hit = (entry: string): string => `'["' || encode(substr(place, 25), 'hex') || '",' || ${entry} || ']'`;
+export const hit = (entry: string): string =>
+  `'["' || encode(substr(place, 25), 'hex') || '",' || ${entry} || ']'`;
 
 /** Times before 1970 are negative. */
-const turnAt = (ms: string): string => `int8send(${ms} + ${2 ** 53})`;
+export const turnAt = (ms: string): string => `int8send(${ms} + ${2 ** 53})`;
 
 const writing = `
   create function put_row(entity_id bytea, given jsonb) returns void language plpgsql strict ${byIndex} as $$
@@ -309,6 +310,6 @@ const rights = `
   end $$;`;
 
 /** Otherwise a temporary table of the caller could stand in for one of these. */
-const temporaryLast = `select set_config('search_path', current_setting('search_path') || ', pg_temp', true);`;
+export const temporaryLast = `select set_config('search_path', current_setting('search_path') || ', pg_temp', true);`;
 
 export const rowsStep: string = [temporaryLast, tables, listing, triggers, writing, reading, rights].join('');

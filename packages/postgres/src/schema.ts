@@ -4,6 +4,7 @@
 import { ActorError, type Logger } from '@actor/core';
 
 import type { Database, Run } from './database.ts';
+import { batchesStep } from './schema-batches.ts';
 import { onceStep } from './schema-once.ts';
 import { rowsStep } from './schema-rows.ts';
 
@@ -247,6 +248,7 @@ const steps: readonly Step[] = [
   },
   { since: 1, text: rowsStep },
   { since: 1, text: onceStep },
+  { since: 1, text: batchesStep },
 ];
 
 /** Two programs that start at once make the tables one after the other. Any number serves, as long as it is always the same. */
@@ -297,9 +299,13 @@ export async function openSchema(database: Database, schema: string, logger: Log
   }
 }
 
-/** Whether the tables have the step for keys, rows and times. */
-export async function hasRows(run: Run, schema: string): Promise<boolean> {
-  return (await readSteps(run, schema)).length > steps.findIndex(({ text }) => text === rowsStep);
+/** How the tables take rows and times: not at all, by a call for each entity, or by one call for all of a statement. */
+export type RowWrites = 'none' | 'each' | 'all';
+
+export async function rowWrites(run: Run, schema: string): Promise<RowWrites> {
+  const made = steps.slice(0, (await readSteps(run, schema)).length).map(({ text }) => text);
+  if (made.includes(batchesStep)) return 'all';
+  return made.includes(rowsStep) ? 'each' : 'none';
 }
 
 /** @returns as `readSteps` */

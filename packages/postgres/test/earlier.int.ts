@@ -8,7 +8,7 @@ import type { Statement } from '../src/database.ts';
 import { EntityStatements } from '../src/entity-statements.ts';
 import { IndexNames, keyColumns } from '../src/index-names.ts';
 
-const functions = `listed_as list_earlier entity_changed entity_dropped put_row put_wake read_beside load_beside
+const functions = `listed_as list_earlier entity_changed entity_dropped put_row put_wake put_rows put_wakes read_beside load_beside
   long_hit find_keys find_rows find_due tally_wakes`;
 const tables = 'entity_key entity_place entity_wake entity_cluster entity_listing';
 
@@ -20,6 +20,10 @@ export function withoutRows(schema: string): string {
     delete from ${schema}.schema_step where version >= 8`;
 }
 
+/** Takes back the step that writes all rows of a statement at once. */
+export const withoutBatches = (schema: string): string =>
+  `drop function ${schema}.put_rows, ${schema}.put_wakes; delete from ${schema}.schema_step where version >= 10`;
+
 export class Earlier {
   readonly #pool: Pool;
   readonly #statements: EntityStatements;
@@ -27,7 +31,7 @@ export class Earlier {
 
   constructor(pool: Pool, schema: string, clusterName = 'test') {
     this.#pool = pool;
-    this.#statements = new EntityStatements(schema, false);
+    this.#statements = new EntityStatements(schema, 'none');
     this.#names = new IndexNames(clusterName);
   }
 

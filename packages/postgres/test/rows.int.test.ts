@@ -7,7 +7,7 @@ import type { Statement } from '../src/database.ts';
 import { EmptyRows } from '../src/empty-rows.ts';
 import { postgres } from '../src/index.ts';
 import { isBouncerWanted } from './bouncer.int.ts';
-import { Earlier, withoutRows } from './earlier.int.ts';
+import { Earlier, withoutBatches, withoutRows } from './earlier.int.ts';
 import { hasPostgres, PostgresServer } from './server.int.ts';
 
 const runtime = systemRuntime();
@@ -168,6 +168,39 @@ describe.skipIf(!hasPostgres)('rows and times in PostgreSQL', () => {
     const keeper = await open('kept', { user: 'keeper' });
     await save(keeper, 'k/a', { row: rowAt('a'), times: timesAt(1) });
     expect(await found(keeper)).toBe('k/a |');
+  });
+
+  test.for(['at_once', 'one_by_one'])(
+    'of writes that go together, those that are taken have rows and times: %s',
+    async (schema) => {
+      const owner = await open(schema);
+      await sql(`create role ${schema} login; grant usage on schema ${schema} to ${schema};
+      grant select, insert, update, delete on all tables in schema ${schema} to ${schema}`);
+      if (schema === 'one_by_one') await sql(withoutBatches(schema));
+      const store = await open(schema, { user: schema });
+      const keys = ['k/a', 'k/b', 'k/c', 'k/"\\é', 'k/taken', 'k/plain', 'k/drops'];
+      await Promise.all(keys.map((key) => save(store, key, { row: rowAt('old'), times: timesAt(1) })));
+      await owner.load('k/taken', 2);
+      const written = (key: string): RowOptions => {
+        if (key === 'k/plain') return { row: 'same' };
+        return { row: rowAt(key), times: { ...(key !== 'k/drops' && timesAt(2)), revision: 2 } };
+      };
+      await Promise.allSettled(
+        keys.map((key) => store.save(key, bytes('[2]'), { epoch: 1, version: 2 }, written(key))),
+      );
+      for (const key of keys) {
+        const isOld = key === 'k/taken' || key === 'k/plain';
+        const { row, times } = await owner.load(key, 2);
+        expect({ row, times }, key).toEqual(isOld ? { row: rowAt('old'), times: timesAt(1) } : written(key));
+      }
+      expect(await owner.index.count(range)).toMatchObject({ count: keys.length });
+    },
+  );
+
+  test('a first write that keeps the row which it has not is listed', async () => {
+    const store = await open('unrowed');
+    await save(store, 'k/a', { row: 'same' });
+    expect(await found(store)).toBe('| k/a');
   });
 
   test('the sweep of empty rows, which earlier releases do alike, leaves an entity that waits', async () => {

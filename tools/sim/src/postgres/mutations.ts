@@ -48,9 +48,9 @@ const mutations: readonly Mutation[] = [
   {
     row: 'P4',
     bug: 'a row that moves in a list keeps its old place too',
-    file: 'schema-rows.js',
-    text: 'if old_places <> new_places then',
-    replacement: 'if false then',
+    file: 'schema-batches.js',
+    text: 'where before.place <> all (given.places)',
+    replacement: 'where false',
     size: { tickets: true },
     schedule: { faults: calm },
   },

@@ -1,0 +1,63 @@
+// The step of the schema that writes the rows and times of all entities of a statement at once. It follows the rules of `schema-rows.ts`,
+// whose functions for one entity stay for the programs that call them.
+//
+// Each function takes a list for each column. `nths` tells which write of the statement an item belongs to, and `taken` which writes count.
+
+import { byIndex, hit, temporaryLast, turnAt } from './schema-rows.ts';
+
+/** No table is joined: with the statistics of an empty table, a join would read all of its index. */
+const rows = `
+  create function put_rows(
+    taken bigint[], nths bigint[], ids bytea[], clusters text[], keys text[], names bytea[], shapes bytea[], all_fields text[], entries text[],
+    all_parts text[], all_places text[]
+  ) returns void language plpgsql ${byIndex} as $$
+  begin
+    with given as materialized (
+      select id, cluster, key, name, shape, fields, entry, parts, places::bytea[]
+      from unnest(nths, ids, clusters, keys, names, shapes, all_fields, entries, all_parts, all_places)
+        as given (nth, id, cluster, key, name, shape, fields, entry, parts, places)
+      where nth = any (taken)
+    ), dropped as (
+      delete from entity_place where ctid = any (array(
+        select (select ctid from entity_place where place = before.place and id = given.id)
+        from given, unnest((select places from entity_key where id = given.id)) as before (place) where before.place <> all (given.places)
+      ))
+    ), keyed as (
+      insert into entity_key select id, cluster, key, name, shape, fields::jsonb, entry, parts::text[], places from given
+      on conflict (id) do update set key = excluded.key, name = excluded.name, shape = excluded.shape, fields = excluded.fields,
+        entry = excluded.entry, parts = excluded.parts, places = excluded.places
+    )
+    insert into entity_place
+    select place, id, case when 2 * length(place) + octet_length(entry) <= 1200 then ${hit('entry')} end
+    from (select unnest(places) as place, id, entry from given) as placed
+    on conflict (place, id) do update set hit = excluded.hit where entity_place.hit is distinct from excluded.hit;
+  end $$;`;
+
+/** An item without notes drops the times. */
+const wakes = `
+  create function put_wakes(
+    taken bigint[], nths bigint[], ids bytea[], revisions bigint[], scopes bytea[], shards bigint[], dues bigint[], sets bigint[], counts bigint[],
+    failures bigint[], keys text[], all_notes bytea[]
+  ) returns void language plpgsql ${byIndex} as $$
+  begin
+    if array_position(all_notes, null) is not null then
+      delete from entity_wake where id = any (array(
+        select id from unnest(nths, ids, all_notes) as given (nth, id, notes) where nth = any (taken) and notes is null
+      ));
+    end if;
+    insert into entity_wake
+    select id, scope, shard, due_ms, set_ms, count, failed, revision, key, notes, ${turnAt('due_ms')} || id
+    from unnest(nths, ids, revisions, scopes, shards, dues, sets, counts, failures, keys, all_notes)
+      as given (nth, id, revision, scope, shard, due_ms, set_ms, count, failed, key, notes)
+    where nth = any (taken) and notes is not null
+    on conflict (id) do update set shard = excluded.shard, due_ms = excluded.due_ms, set_ms = excluded.set_ms, count = excluded.count,
+      failed = excluded.failed, revision = excluded.revision, notes = excluded.notes, turn = excluded.turn;
+  end $$;`;
+
+/** The first write of an entity leaves the mark 6 when it brings a row. That lists the entity, so the trigger has nothing to do. */
+const trigger = `
+  drop trigger written on entity;
+  create trigger written after update of version on entity for each row
+    when (new.mark - greatest(old.mark, 2) <> 4) execute function entity_changed();`;
+
+export const batchesStep: string = [temporaryLast, rows, wakes, trigger].join('');
