@@ -98,7 +98,9 @@ export class EntityState implements StateKeeper {
     this.#row =
       index &&
       new StateRow({
-        ...{ index, id: idOf(key), applied: (state, event) => format.applied(state, event) },
+        index,
+        id: idOf(key),
+        applied: (state, event) => format.applied(state, event),
         replay: (...parts) => format.replay(...parts, this.#initial).state,
       });
     this.#writer = new FencedWriter(options, fence, (why) => this.onLost(why));

@@ -205,7 +205,7 @@ export class KindTimes implements TimetableHome, ShardTimesHome {
     body: (timetable: Timetable) => Promise<void>,
   ): Promise<void> {
     const one = (id: string): Promise<void> => {
-      const timetable = this.hold({ ...place, id });
+      const timetable = this.hold({ id, ...place });
       return body(timetable).finally(() => timetable.release());
     };
     for (let at = 0; at < ids.length; at += takenMax) {

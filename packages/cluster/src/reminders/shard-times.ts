@@ -79,7 +79,7 @@ export class ShardTimes implements ShardReminders {
   }
 
   of(id: string): ByName {
-    return this.#home.known({ ...this.#place, id })?.stored.reminders ?? new Map();
+    return this.#home.known({ id, ...this.#place })?.stored.reminders ?? new Map();
   }
 
   async *doubtful(nowMs: number): AsyncIterable<readonly Entry[]> {
@@ -148,7 +148,7 @@ export class ShardTimes implements ShardReminders {
 
   /** Until a query finds the entity again. */
   setAside(id: string): void {
-    const timetable = this.#home.known({ ...this.#place, id });
+    const timetable = this.#home.known({ id, ...this.#place });
     if (timetable !== undefined) this.#remove(timetable);
   }
 
@@ -160,7 +160,7 @@ export class ShardTimes implements ShardReminders {
 
   /** A query has found the entity. */
   heard(id: string, times: StateTimes): void {
-    const timetable = this.#home.hold({ ...this.#place, id });
+    const timetable = this.#home.hold({ id, ...this.#place });
     timetable.heard(times);
     if (!this.#soon.has(timetable)) this.#sort(timetable);
     timetable.release();
@@ -225,7 +225,7 @@ export class ShardTimes implements ShardReminders {
   }
 
   async #with<T>(id: string, body: (timetable: Timetable) => Promise<T>): Promise<T> {
-    const timetable = this.#home.hold({ ...this.#place, id });
+    const timetable = this.#home.hold({ id, ...this.#place });
     try {
       return await body(timetable);
     } finally {

@@ -302,8 +302,9 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
   }
 
   #withHeaders(options: SaveOptions | undefined): KeepOptions | undefined {
-    const remind = options?.remind ?? undefined;
-    return remind === undefined ? (options ?? undefined) : { ...options, headers: this.headers };
+    const { within, remind, deleteAt } = options ?? {};
+    if ((remind ?? undefined) === undefined) return options ?? undefined;
+    return { within, remind, deleteAt, headers: this.headers };
   }
 
   #keep(body: (keeper: StateKeeper) => Promise<void>): Promise<void> {
@@ -355,7 +356,7 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
   #set(alarm: Omit<Alarm, 'headers'>): Timer {
     // Timers die with the state, and one of a dead state is born dead.
     if (!this.#mayBegin()) return { cancel: () => {} };
-    return this.#cell.timers().set({ ...alarm, headers: this.headers });
+    return this.#cell.timers().set({ headers: this.headers, ...alarm });
   }
 
   #message(): Sent | undefined {
