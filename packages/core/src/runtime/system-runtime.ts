@@ -14,6 +14,7 @@ import { systemThreads } from './system-threads.ts';
 const nodeTimerMaxMs = 2 ** 31 - 1;
 const delayWindowMs = 10_000;
 const delayResolutionMs = 10;
+const randomPoolBytes = 1_024;
 
 // The global `performance` is a getter, which takes a tenth of the time of an ask. Whoever fakes the clock in a test replaces it
 // together with `setTimeout`, which costs nothing to look at.
@@ -23,6 +24,7 @@ const monotonicMs = (): number => (setTimeout === atLoad.setTimeout ? atLoad.per
 /** The real clock, timers and randomness of this process. */
 export function systemRuntime(): Runtime {
   const delays = new DelayWindow();
+  const chance = new RandomBytes();
   const settled = Promise.resolve();
   // Twice as fast as Node's queueMicrotask, which makes an async resource for each call.
   const react = (body: () => void): void => void settled.then(body);
@@ -36,7 +38,7 @@ export function systemRuntime(): Runtime {
     afterReactions: (body) => fromOutside(reactAll, body),
     macrotask: (body) => void fromOutside(setImmediate, body),
     random: () => Math.random(),
-    randomBytes: (length) => randomFillSync(new Uint8Array(length)),
+    randomBytes: (length) => chance.take(length),
     loopDelay: () => delays.longestMs(),
     busyMs: () => performance.now() - performance.nodeTiming.idleTime,
     asyncContext: <T>() => new SystemContext<T>(),
@@ -74,6 +76,26 @@ class SystemTimer implements Timer {
     const restMs = this.#dueMs - performance.now();
     if (restMs > 0) this.#sleep(restMs);
     else this.#body();
+  }
+}
+
+// To ask the system takes as long for six bytes as for a thousand. Bytes that were given away don't stay here: they may be a secret.
+class RandomBytes {
+  readonly #pool = new Uint8Array(randomPoolBytes);
+  #used = randomPoolBytes;
+
+  take(length: number): Uint8Array {
+    const bytes = new Uint8Array(length);
+    if (bytes.length > randomPoolBytes / 16) return randomFillSync(bytes);
+    if (this.#used + bytes.length > randomPoolBytes) {
+      randomFillSync(this.#pool);
+      this.#used = 0;
+    }
+    for (let at = 0; at < bytes.length; at += 1) {
+      bytes[at] = this.#pool[this.#used] ?? 0;
+      this.#pool[this.#used++] = 0;
+    }
+    return bytes;
   }
 }
 
