@@ -63,17 +63,21 @@ function numberBytes(tag: number, value: number): Uint8Array {
 
 /** UTF-8, in which half a character counts as a code point: `TextEncoder` would make all halves equal. */
 function textBytes(text: string): readonly number[] {
-  const bytes: number[] = [];
-  for (const character of text) {
-    const point = character.codePointAt(0) ?? 0;
+  const bytes: number[] = [tags.text];
+  for (let at = 0; at < text.length && bytes.length <= 1 + textMaxBytes; at += 1) {
+    const point = text.codePointAt(at) ?? 0;
     const more = point < 0x80 ? 0 : point < 0x800 ? 1 : point < 0x1_0000 ? 2 : 3;
-    bytes.push(more === 0 ? point : ((0xff80 >> more) & 0xff) | (point >> (6 * more)));
-    for (let left = more - 1; left >= 0; left -= 1) bytes.push(0x80 | ((point >> (6 * left)) & 0x3f));
-    if (bytes.length > textMaxBytes) break;
+    bytes.push(textShift + (more === 0 ? point : ((0xff80 >> more) & 0xff) | (point >> (6 * more))));
+    for (let left = more - 1; left >= 0; left -= 1)
+      bytes.push(textShift + (0x80 | ((point >> (6 * left)) & 0x3f)));
+    if (more === 3) at += 1;
   }
-  const head = [tags.text, ...bytes.slice(0, textMaxBytes).map((byte) => byte + textShift)];
-  if (bytes.length <= textMaxBytes) return [...head, wholeText];
-  return [...head, cutText, ...hash('sha256', Buffer.from(text, 'utf16le'), 'buffer').subarray(0, hashBytes)];
+  if (bytes.length > 1 + textMaxBytes) {
+    const whole = hash('sha256', Buffer.from(text, 'utf16le'), 'buffer');
+    return [...bytes.slice(0, 1 + textMaxBytes), cutText, ...whole.subarray(0, hashBytes)];
+  }
+  bytes.push(wholeText);
+  return bytes;
 }
 
 function joined(parts: readonly ArrayLike<number>[]): Uint8Array {
