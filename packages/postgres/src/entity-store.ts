@@ -202,9 +202,9 @@ export class EntityStore implements StateStore {
   }
 
   async #write(key: string, change: StateWrite, fence: Fence, options?: SaveWriteOptions): Promise<void> {
-    const { database } = this.#life.store;
+    const { database, readiness } = this.#life.store;
     let write = this.#writing.state(key, change, fence, options);
-    if (options?.times !== undefined) await this.#demandUpgraded();
+    if (options?.times !== undefined && !readiness.isKnownUpgraded) await this.#demandUpgraded();
     for (let looks = 1; ; looks += 1) {
       if (await this.#writes[write.kind].add(write)) return;
       const found = await this.#look(database, write.id);

@@ -45,6 +45,10 @@ export class Readiness {
     return this.#rowWrites !== 'none';
   }
 
+  get isKnownUpgraded(): boolean {
+    return this.#isUpgraded;
+  }
+
   /** Lists the first page, and the others while the node serves. */
   async start(): Promise<void> {
     this.#rowWrites = await rowWrites(this.#run, this.#options.schema);

@@ -143,7 +143,8 @@ export class BoundedStore implements StateStore {
   ): Promise<void> {
     const written = this.#answer(call, 'unknown', body);
     const times = options?.times;
-    return times === undefined ? written : written.then(() => this.#check.after(call, key, fence, times));
+    if (times === undefined || this.#check.isCarried(call)) return written;
+    return written.then(() => this.#check.after(call, key, fence, times));
   }
 
   #bounded(index: StateIndex): StateIndex {
@@ -178,9 +179,18 @@ export class BoundedStore implements StateStore {
   #answer<T>(call: string, outcome: Outcome, body: () => Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       const timer = this.#runtime.after(answerMaxMs, () => reject(unanswered(call, outcome)));
-      // What it throws at once is a rejection too.
-      const answer = (async () => body())();
-      answer.then(resolve, reject).finally(() => timer.cancel());
+      const fail = (error: unknown): void => {
+        timer.cancel();
+        reject(error);
+      };
+      try {
+        Promise.resolve(body()).then((answer) => {
+          timer.cancel();
+          resolve(answer);
+        }, fail);
+      } catch (error) {
+        fail(error);
+      }
     });
   }
 }

@@ -28,7 +28,7 @@ export class FencedWriter {
   #isClosed = false;
   /** Calls that are not done. */
   #calls = 0;
-  #turn: Promise<void> = Promise.resolve();
+  #turn: Promise<void> | undefined;
 
   /** @param fence - of the last write that the load has found */
   constructor(target: WriteTarget, fence: Fence, onLost: (why: unknown) => void) {
@@ -58,14 +58,15 @@ export class FencedWriter {
   /** Calls take their turns, also when the actor does not wait for them. */
   inTurn(body: () => Promise<void>): Promise<void> {
     this.#calls += 1;
-    const done = this.#turn
-      .then(() => {
-        if (!this.#isClosed) return body();
-        const why = 'The entity has been deleted: nothing more is kept of it.';
-        throw new ActorError('ACTOR_TERMINATED', why);
-      })
-      .finally(() => (this.#calls -= 1));
-    this.#turn = done.catch(() => {});
+    const done = (this.#turn ?? Promise.resolve()).then(() => {
+      if (!this.#isClosed) return body();
+      throw new ActorError('ACTOR_TERMINATED', 'The entity has been deleted: nothing more is kept of it.');
+    });
+    const end = (): void => {
+      this.#calls -= 1;
+      if (this.#calls === 0) this.#turn = undefined;
+    };
+    this.#turn = done.then(end, end);
     return done;
   }
 

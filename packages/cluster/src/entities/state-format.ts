@@ -9,6 +9,7 @@ import {
   readVersion,
   type Serializer,
   storageCorrupt,
+  TaggedJson,
   withVersion,
 } from '@actor/core/plugin';
 import { defaultRemotingLimits } from '../remoting/limits.ts';
@@ -235,7 +236,8 @@ export class StateFormat {
       const marks = since < version ? [`${sinceMark} ${since} ${version}`] : [];
       const encoded = serializer.encode([...stored, ...marks]);
       // Its bytes are those of nobody else already.
-      const bytes = serializer instanceof Msgpack ? encoded : encoded.slice();
+      const bytes =
+        serializer instanceof Msgpack || serializer instanceof TaggedJson ? encoded : encoded.slice();
       return withVersion({ version: this.#upgrade.version, bytes });
     } catch (error) {
       if (!isActorError(error, 'ACTOR_NOT_SERIALIZABLE')) throw error;

@@ -17,9 +17,13 @@ export class TimesCheck {
     this.#logger = logger;
   }
 
+  /** The call is known to pass its times on. */
+  isCarried(call: WriteCall): boolean {
+    return this.#carries.get(call) === true;
+  }
+
   /** Resolves when the store has the times that were given with a write. */
   async after(call: WriteCall, key: string, { epoch }: Fence, times: StateTimes): Promise<void> {
-    if (this.#carries.get(call) === true) return;
     try {
       if (!this.#carries.has(call)) await this.#find(call, key, times);
       if (this.#carries.get(call) === false) await this.#store.index?.putTimes(key, times, epoch);

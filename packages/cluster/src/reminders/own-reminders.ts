@@ -81,10 +81,10 @@ export class OwnReminders implements ReminderKeeper {
     const given = options === undefined ? [] : maker.changesOf(this.#place.id, options);
     if (given.length > 0) {
       const carrier = this.#carrierOf([...this.#handled(receipts), ...given]);
-      return async (write) => {
-        await lists.demandTimes(this.#place);
-        return carrier(write);
-      };
+      return (write) =>
+        lists.isKnownToHaveTimes(this.#place)
+          ? carrier(write)
+          : lists.demandTimes(this.#place).then(() => carrier(write));
     }
     // The body of a transaction may call `remind`, which would wait for that transaction.
     const handled = options?.within === undefined ? this.#handled(receipts) : [];

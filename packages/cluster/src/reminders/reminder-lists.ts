@@ -85,6 +85,12 @@ export class ReminderLists extends ShardLists<ShardReminders> {
     return (await this.at(place)) instanceof ShardTimes;
   }
 
+  /** As `hasTimes`, but false while that would have to wait or throw. */
+  isKnownToHaveTimes({ shard, epoch }: Place): boolean {
+    const entry = this.entry(shard);
+    return entry?.list instanceof ShardTimes && entry.epoch === epoch;
+  }
+
   /** @throws {@link ActorError} ACTOR_CONFIG_INVALID */
   demandIndex(): KindTimes {
     if (this.times !== undefined) return this.times;
