@@ -8,3 +8,6 @@ export interface Development {
 
 /** Where its port is taken, an endpoint takes the next one, and tries so many. */
 export const devPortsMax = 100;
+
+/** A program that has not ended so long after SIGTERM is killed. */
+export const devKillAfterMs = 5_000;

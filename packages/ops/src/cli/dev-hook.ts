@@ -1,9 +1,11 @@
-// Is loaded before the program that `dev` runs. Gives each node that starts its console, and stops the nodes without a drain, so that a
-// change runs at once.
+// Is loaded before the program that `dev` runs, and holds it back while the process is a standby. Gives each node that starts its console,
+// and stops the nodes without a drain, so that a change runs at once.
 
 import { subscribe } from 'node:diagnostics_channel';
+import { once } from 'node:events';
 import type { ClusterManager } from '@actor/cluster';
 import { Admin } from '../admin.ts';
+import { devKillAfterMs } from '../development.ts';
 
 const stopMs = 1_000;
 /** For what the program does after its nodes have stopped. */
@@ -29,5 +31,46 @@ function attach(key: string, port: number): void {
   });
 }
 
-const { ACTOR_DEV_KEY: key, ACTOR_DEV_PORT: port } = process.env;
+/**
+ * Has Node read, compile and link these modules, and run none of them: they stand behind a module that throws. So they have no effect yet,
+ * and later run in the order in which the program imports them. False if one can't be loaded.
+ */
+function compile(urls: readonly string[]): Promise<boolean> {
+  const moduleOf = (code: string): string => `data:text/javascript,${encodeURIComponent(code)}`;
+  const imports = [moduleOf('throw "linked"'), ...urls].map((url) => `import ${JSON.stringify(url)};`);
+  return import(moduleOf(imports.join(''))).then(
+    () => false,
+    (thrown) => thrown === 'linked',
+  );
+}
+
+/** For when `dev` was killed. */
+function endAlone(): void {
+  process.kill(process.pid, 'SIGTERM');
+  setTimeout(() => process.kill(process.pid, 'SIGKILL'), devKillAfterMs).unref();
+}
+
+const {
+  ACTOR_DEV_KEY: key,
+  ACTOR_DEV_PORT: port,
+  ACTOR_DEV_LOADER: loader,
+  ACTOR_DEV_STANDBY: standby,
+} = process.env;
+// The threads and forks of the program load this file too, and must not wait.
+delete process.env['ACTOR_DEV_STANDBY'];
+if (standby !== undefined) {
+  if (!process.connected) process.exit(1);
+  process.once('disconnect', endAlone);
+  const [packages] = (await once(process, 'message')) as [string[]];
+  // Node would remember the failure. `dev` starts another process.
+  if (!(await compile(packages))) process.exit(1);
+}
+// After the packages, each of which would take two trips to the loader's thread.
+if (loader !== undefined) await import(loader);
+if (standby !== undefined) {
+  process.send?.('ready');
+  await once(process, 'message');
+  // A program that has nothing left to do ends.
+  process.channel?.unref();
+}
 if (key !== undefined) attach(key, Number(port));
