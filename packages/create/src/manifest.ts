@@ -44,8 +44,7 @@ export function manifestOf(
     private: true,
     type: 'module',
     scripts: {
-      // Left to itself, Node watches each file of each package too. That is slower, and Node 26 then loses a file that is saved by renaming.
-      dev: 'actor-ops dev --watch-path=src src/main.ts',
+      dev: 'actor-ops dev src/main.ts',
       test: 'tsx --test src/*.test.ts',
       build: web ? 'tsc && esbuild src/page.ts --bundle --minify --format=esm --outdir=dist/public' : 'tsc',
       start: 'node dist/main.js',

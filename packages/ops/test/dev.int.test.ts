@@ -1,9 +1,9 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 
 const main = fileURLToPath(new URL('../dist/cli/main.js', import.meta.url));
 // Within the package, where the program finds its imports.
@@ -44,14 +44,19 @@ function dev(args: readonly string[], env: object = {}): void {
     stream?.on('data', (bytes) => child.emit('output', (output += bytes)));
 }
 
+function write(path: string, text: string): void {
+  mkdirSync(dirname(join(folder, path)), { recursive: true });
+  writeFileSync(join(folder, path), text);
+}
+
 async function shows(...patterns: readonly RegExp[]): Promise<void> {
   while (!patterns.every((pattern) => pattern.test(output))) await once(child, 'output');
 }
 
 test('gives each node a page, and runs a change without a drain, at the same links', async () => {
-  const say = (word: string) => writeFileSync(join(folder, 'word.mjs'), `export const word = '${word}';`);
+  const say = (word: string) => write('word.mjs', `export const word = '${word}';`);
   const links = () => output.match(/(?<=Console of \w: )\S+/g) ?? [];
-  writeFileSync(join(folder, 'main.mjs'), program);
+  write('main.mjs', program);
   say('first');
   dev(['--port', '0', 'main.mjs', '--json', 'x'], { NODE_ENV: 'production' });
   await shows(/first --json,x/, /Console of a.*\n/, /Console of b.*\n/);
@@ -72,18 +77,90 @@ test('gives each node a page, and runs a change without a drain, at the same lin
   expect(await once(child, 'close')).toEqual([0, null]);
 });
 
-test('runs each change of a file that is saved by renaming another one over it', async () => {
-  const word = join(folder, 'inner', 'word.mjs');
-  mkdirSync(join(folder, 'inner'));
-  writeFileSync(join(folder, 'main.mjs'), `import './inner/word.mjs'; setInterval(() => {}, 1_000);`);
-  writeFileSync(word, `console.log('word 0');`);
+test('runs each change, however it is saved, and shows each failure until a save mends it', async () => {
+  write('main.mjs', `import './inner/word.mjs'; setInterval(() => {}, 1_000);`);
+  write('inner/word.mjs', `console.log('word 0');`);
   dev(['--port', '0', 'main.mjs']);
-  for (const number of [1, 2, 3]) {
-    await shows(new RegExp(`word ${number - 1}`));
-    writeFileSync(`${word}.tmp`, `console.log('word ${number}');`);
-    renameSync(`${word}.tmp`, word);
+  await shows(/word 0/);
+  for (const number of [1, 2]) {
+    write('inner/word.tmp', `console.log('word ${number}');`);
+    renameSync(join(folder, 'inner/word.tmp'), join(folder, 'inner/word.mjs'));
+    await shows(new RegExp(`word ${number}`));
   }
+  write('inner/word.mjs', `\nconst = 1;`);
+  await shows(/word\.mjs:2\n[^]*SyntaxError[^]*'main.mjs' has failed \(1\)/);
+  rmSync(join(folder, 'inner'), { recursive: true });
+  await shows(/ERR_MODULE_NOT_FOUND[^]*has failed/);
+  write('inner/word.mjs', `import './new/word.mjs';`);
+  await shows(/new.word\.mjs[^]*has failed/);
+  write('inner/new/word.mjs', `console.log('word 3');`);
   await shows(/word 3/);
+});
+
+test('watches what the program imports from elsewhere, and what --watch-path names', async () => {
+  write('src/main.mjs', `import '../lib/word.cjs'; console.log(process.argv.slice(2).join());`);
+  write('lib/word.cjs', `console.log('word 0');`);
+  write('texts/a.txt', '');
+  dev(['--port', '0', '--watch-path', 'texts', 'src/main.mjs', '--watch', 'x']);
+  await shows(/word 0\n--watch,x/, /has ended/);
+  write('lib/word.cjs', `console.log('word 1');`);
+  await shows(/word 1[^]*has ended/);
+  output = '';
+  write('texts/a.txt', 'more');
+  await shows(/Restarting/, /word 1/);
+});
+
+// Only Linux lists the children of a process in a file.
+describe.runIf(existsSync(`/proc/self/task/${process.pid}/children`))('the standby', () => {
+  const children = () =>
+    readFileSync(`/proc/${child.pid}/task/${child.pid}/children`, 'utf8').match(/\d+/g) ?? [];
+  const install = (version: number) =>
+    write(
+      'node_modules/tool/index.mjs',
+      `console.log('tool ${version} with', process.env.WORD, 'in', process.pid);`,
+    );
+  const save = (word: string) =>
+    write(
+      'main.mjs',
+      `import './first.mjs'; import 'tool/index.mjs'; setInterval(() => {}, 1_000); // ${word}`,
+    );
+  /** Its process id. */
+  const standby = (): Promise<string> =>
+    vi.waitUntil(() => children().find((id) => !output.includes(` in ${id}\n`)), { timeout: 50_000 });
+
+  beforeEach(async () => {
+    install(1);
+    write('first.mjs', `process.env.WORD += '!';`);
+    write('my.env', 'WORD=old');
+    save('first');
+    dev(['--port', '0', '--env-file', 'my.env', 'main.mjs']);
+    await shows(/tool 1 with old! in \d+\n/);
+  });
+
+  test('runs the next change, and no package before its turn', async () => {
+    const id = await standby();
+    save('second');
+    await shows(new RegExp(`in ${id}\n`));
+    expect(output).toMatch(/^tool 1 with old! in \d+\nRestarting 'main.mjs'\ntool 1 with old! in \d+\n$/);
+  });
+
+  test('is dropped when a package or the environment has changed', async () => {
+    const id = await standby();
+    install(2);
+    save('second');
+    await shows(/tool 2 with old! in \d+\n/);
+    expect(output).not.toContain(`in ${id}\n`);
+    await standby();
+    write('my.env', 'WORD=new');
+    await shows(/tool 2 with new!/);
+  });
+
+  test.each(['SIGINT', 'SIGKILL'] as const)('ends with the program when dev gets %s', async (signal) => {
+    await standby();
+    child.kill(signal);
+    // They share the output, which closes with the last of them.
+    expect(await once(child, 'close')).toEqual(signal === 'SIGINT' ? [0, null] : [null, signal]);
+  });
 });
 
 test.each([
