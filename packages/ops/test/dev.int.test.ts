@@ -110,6 +110,19 @@ test('watches what the program imports from elsewhere, and what --watch-path nam
   await shows(/Restarting/, /word 1/);
 });
 
+test('ends with the shell of an npm script', async () => {
+  write('main.mjs', `console.log('runs'); setInterval(() => {}, 1_000);`);
+  const env = { ...process.env, npm_lifecycle_event: 'dev' };
+  child = spawn('sh', ['-c', '"$0" "$1" dev --port 0 main.mjs; true', process.execPath, main], {
+    cwd: folder,
+    env,
+  });
+  await once(child.stdout!, 'data');
+  child.kill();
+  // The output closes with the last process that has it.
+  expect(await once(child, 'close')).toEqual([null, 'SIGTERM']);
+});
+
 // Only Linux lists the children of a process in a file.
 describe.runIf(existsSync(`/proc/self/task/${process.pid}/children`))('the standby', () => {
   const children = () =>

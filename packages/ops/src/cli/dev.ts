@@ -16,6 +16,7 @@ import { exitCode, Failure, type Shell } from './shell.ts';
 const keyBytes = 18;
 /** An editor may save in several steps, and several files at once. */
 const saveMs = 50;
+const parentCheckMs = 500;
 const settingsFiles = [
   '.env',
   'package.json',
@@ -40,6 +41,8 @@ export async function dev(args: readonly string[], shell: Shell): Promise<number
     ACTOR_DEV_LOADER: command.loader,
   };
   shell.signal.throwIfAborted();
+
+  if (shell.env['npm_lifecycle_event'] !== undefined) endWithParent();
 
   let wake: (() => void) | undefined;
   const watcher = new Watcher(
@@ -83,6 +86,16 @@ export async function dev(args: readonly string[], shell: Shell): Promise<number
     if (!isInTime) shell.say(`${name} did not end within ${devKillAfterMs} ms of SIGTERM, and was killed.\n`);
   }
   return exitCode.fine;
+}
+
+/** A package manager passes SIGTERM to the shell of its script, and a shell may end without passing it on. */
+function endWithParent(): void {
+  const parent = process.ppid;
+  const check = setInterval(() => {
+    if (process.ppid === parent) return;
+    clearInterval(check);
+    process.kill(process.pid, 'SIGTERM');
+  }, parentCheckMs).unref();
 }
 
 /** Found once, so that a page finds its node again after a restart, whatever other programs have ended meanwhile. */
