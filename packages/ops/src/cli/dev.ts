@@ -5,7 +5,6 @@ import { Buffer } from 'node:buffer';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
 import { systemRuntime } from '@actor/core';
 import { devKillAfterMs, devPortsMax } from '../development.ts';
 import { readDevArguments } from './dev-arguments.ts';
@@ -82,7 +81,10 @@ export async function dev(args: readonly string[], shell: Shell): Promise<number
       );
     await woken;
     if (!shell.signal.aborted) shell.say(`Restarting ${name}\n`);
-    const [isInTime] = await Promise.all([program.stop(), pause(saveMs)]);
+    const [isInTime] = await Promise.all([
+      program.stop(),
+      new Promise((resolve) => setTimeout(resolve, saveMs)),
+    ]);
     if (!isInTime) shell.say(`${name} did not end within ${devKillAfterMs} ms of SIGTERM, and was killed.\n`);
   }
   return exitCode.fine;
