@@ -32,7 +32,7 @@ export function create(args: readonly string[], shell: Shell): string {
   const manager = pnpmVersion === undefined ? 'npm' : 'pnpm';
   const way = relative(shell.cwd, place.folder);
   const steps = [
-    ...(way === '' ? [] : [`cd ${quoted(way)}`]),
+    ...(way === '' ? [] : [`cd ${quoted(way.replace(/^-/, './-'))}`]),
     `${manager} install`,
     ...(wish.features.includes('postgres')
       ? ['docker compose up --wait db   # or set DATABASE_URL in .env']

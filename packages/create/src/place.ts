@@ -1,7 +1,7 @@
 // Where the program goes, and what it is called. Nothing that is there already is overwritten.
 
 import { existsSync, readdirSync } from 'node:fs';
-import { basename, resolve } from 'node:path';
+import { basename, delimiter, resolve, sep } from 'node:path';
 import { attempt, Mistake } from './mistake.ts';
 
 export interface Place {
@@ -21,6 +21,10 @@ const nameMaxLength = 50;
 export function placeOf(target: string, cwd: string): Place {
   const [, scope, path = target] = /^@([^/\\]+)\/([^/\\]+)\/?$/.exec(target) ?? [];
   const folder = resolve(cwd, path);
+  // The first splits the PATH of npm's scripts. Node imports no file with a backslash in its path, and tsx none with a question mark.
+  const odd = [delimiter, '\\', '?'].find((sign) => sign !== sep && folder.includes(sign));
+  if (odd !== undefined)
+    throw new Mistake(`The program can't run in ${folder}, because of the "${odd}". Name another folder.`);
   const name = plain(basename(folder)) || 'app';
   const found = attempt(`Can't use ${folder}`, () => (existsSync(folder) ? readdirSync(folder) : []));
   const inTheWay = found.filter((one) => !harmless.test(one));

@@ -1,6 +1,6 @@
 # Three nodes on this machine. Each answers for every cart, and one of them may fail. # #if !postgres
 # Three nodes and their database on this machine. Each node answers for every cart, and two of them may fail. # #if postgres
-name: __name__
+name: '__name__'
 
 x-node: &node
   build: .

@@ -48,10 +48,13 @@ describe('the name', () => {
     ["Müller's Café!", "Müller's Café!", 'muller-s-cafe', `cd 'Müller'\\''s Café!'\n`],
     ['магазин', 'магазин', 'app', 'cd магазин\n'],
     ['@Acme/shop', 'shop', '@acme/shop', 'cd shop\n'],
+    ['./-shop', '-shop', 'shop', 'cd ./-shop\n'],
+    ['2024', '2024', '2024', 'cd 2024\n'],
     ['.', '.', 'here', 'Start it:\n\n  npm install\n'],
   ])('%s makes the folder %s and the package %s', (typed, folder, name, step) => {
     expect(make([typed])).toContain(step);
     expect(manifestIn(folder).name).toBe(name);
+    expect(parse(read(folder, 'compose.yaml'))).toMatchObject({ name: name.replace('@acme/', '') });
     expect(read(folder, 'src/node.ts')).toContain(`clusterName: '${name.replace('@acme/', '')}'`);
   });
 
@@ -79,6 +82,10 @@ test.each([
   [[], 'Name a folder'],
   [['My', 'Shop'], 'write "My Shop"'],
   [['shop', '--postgress'], 'There is no --postgress. There are --postgres, '],
+  [['shop', '-web'], 'There is no -web.'],
+  [['a:b/shop'], 'because of the ":"'],
+  [['shop?'], 'because of the "?"'],
+  [['a\\b'], 'because of the "\\"'],
   [['shop', '--web=false'], '--web takes no value'],
   [['shop', '--tarballs'], '--tarballs needs a folder'],
   [['shop', '--tarballs', '--web'], '--tarballs needs a folder'],
@@ -107,6 +114,19 @@ test('a flag counts behind the separator, which pnpm passes on', () => {
 test('a flag counts that npm has kept for itself', () => {
   make(['shop'], { ...npm, npm_config_web: 'true' });
   expect(existsSync(join(cwd, 'shop/src/page.ts'))).toBe(true);
+});
+
+test('a folder of tarballs counts that npm has kept for itself', () => {
+  create(['shop'], { cwd, env: { ...npm, npm_config_tarballs: tarballs } });
+  expect(existsSync(join(cwd, 'shop/tarballs'))).toBe(true);
+});
+
+test.each([
+  ['postgress', ['shop'], 'There is no --postgress.'],
+  ['workflows', ['shop'], 'There is no --workflows.'],
+  ['tarballs', ['shop', 'actor/tarballs'], 'Write it behind "--"'],
+])('--%s is refused when npm has kept it for itself', (flag, args, message) => {
+  expect(() => create(args, { cwd, env: { ...npm, [`npm_config_${flag}`]: 'true' } })).toThrow(message);
 });
 
 test('each program gets secrets of its own, which stay out of Git and the image', () => {

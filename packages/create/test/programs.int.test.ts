@@ -3,7 +3,7 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -119,6 +119,8 @@ describe.each(Object.entries(variants))('the program "%s"', (name, chosen) => {
     } else expect(await get(url)).toEqual(tea);
     if (chosen.includes('workflow')) {
       const order = `${url}/orders/1`;
+      for (const early of [fetch(order), fetch(`${order}/shipped`, { method: 'POST' })])
+        expect((await early).status).toBe(404);
       expect(await post(order, { product: 7 })).toMatchObject([400, { code: 'ACTOR_PAYLOAD_INVALID' }]);
       expect(await post(order, tea[0])).toEqual([202, undefined]);
       expect(await post(order, { product: 'ink' })).toEqual([409, { code: 'WORKFLOW_ID_TAKEN' }]);
@@ -185,4 +187,8 @@ test('in development a change runs, the carts stay, and the page needs no build'
   await program.says('has changed at');
   expect(await get(`${url}/carts/ada`)).toEqual(tea);
   expect(program.output).toContain('/#key=');
+
+  appendFileSync(join(cwd, '.env'), 'WORD=new\n');
+  appendFileSync(join(cwd, 'src/node.ts'), 'console.log(`The word is ${process.env.WORD}`);\n');
+  await program.says('The word is new');
 });

@@ -1,5 +1,6 @@
 // This node of the cluster. All that differs between machines comes from the environment.
 
+import { existsSync } from 'node:fs'; // #if !postgres
 import { ClusterManager, replicatedState } from '@actor/cluster'; // #if !postgres
 import { ClusterManager } from '@actor/cluster'; // #if postgres
 import { staticDiscovery } from '@actor/discovery-static'; // #if !postgres
@@ -9,6 +10,10 @@ import { memory } from '@actor/transport-memory';
 import { tcp } from '@actor/transport-tcp';
 import { db } from './database.ts'; // #if postgres
 
+// #if !postgres
+if (existsSync('.env')) process.loadEnvFile();
+
+// #end
 const {
   NODE_NAME = '', // its own for each node, and the same after a restart. Without it, the node runs alone
   NODE_HOST = NODE_NAME, // where the other nodes reach this one

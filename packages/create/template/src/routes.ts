@@ -20,13 +20,18 @@ export function routes(carts: EntityHandle<typeof Cart>, orders: Workflows<typeo
   app.get('/popular', async (c) => c.json(await popularProducts())); // #if postgres
   // #if workflow
 
-  app.get('/orders/:id', async (c) => c.json(await orders.get(c.req.param('id')).status()));
+  app.get('/orders/:id', async (c) => {
+    const status = await orders.get(c.req.param('id')).status();
+    return status.state === 'new' ? c.notFound() : c.json(status);
+  });
   app.post('/orders/:id', async (c) => {
     await orders.get(c.req.param('id')).start(await bodyOf(c)); // once for an id, however often it is sent
     return c.body(null, 202);
   });
   app.post('/orders/:id/shipped', async (c) => {
-    await orders.get(c.req.param('id')).tell.shipped();
+    const order = orders.get(c.req.param('id'));
+    if ((await order.status()).state === 'new') return c.notFound(); // it would keep the message for its start
+    await order.tell.shipped();
     return c.body(null, 202);
   });
   // #end
