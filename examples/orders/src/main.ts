@@ -33,15 +33,21 @@ const place = (id: string, cents: number, payWithinMs: number) =>
 const latestOrders = async () =>
   (await orders.find({ where: { customer }, orderBy: 'placedAt', descending: true })).items;
 
+const waitMs = 45_000;
+
 /** While nodes come and go, a question may fail. */
 async function until(isSo: () => Promise<boolean>): Promise<void> {
   const notYet = (error: unknown) => (isActorError(error) && error.retryable ? false : Promise.reject(error));
-  while (!(await isSo().catch(notYet))) await pause(100);
+  const late = AbortSignal.timeout(waitMs);
+  while (!(await isSo().catch(notYet))) {
+    if (late.aborted) throw new Error(`The demo has waited ${waitMs} ms in vain for ${isSo.toString()}`);
+    await pause(100);
+  }
 }
 
 try {
   await cluster.start();
-  while (cluster.members().length < 3) await pause(50);
+  await until(() => Promise.resolve(cluster.members().length >= 3));
   await place(book, 1_900, 60_000);
   await place(piano, 450_000, 60_000);
   for (const id of [book, piano]) {

@@ -5,6 +5,9 @@ import { silentLogger } from '@actor/core';
 import { postgres } from '@actor/postgres';
 import { tcp } from '@actor/transport-tcp';
 
+/** Clusters in one database are told apart by their names. */
+const clusterName = 'orders-demo';
+
 /** The shop's own tables. No constraint keeps a row from coming twice: `db.once` does. */
 export const tables = `
   create table if not exists booking (number serial primary key, order_id text not null, cents integer not null);
@@ -14,12 +17,12 @@ export const tables = `
 /** The shop's statistics. The index of the orders is a table already, and is never behind them. */
 export const statistics = `
   select fields->>'status' as status, count(*)::int as orders, sum((fields->>'cents')::int)::int as cents
-  from actor.entity_index where kind = 'order' group by 1 order by 1`;
+  from actor.entity_index where cluster = '${clusterName}' and kind = 'order' group by 1 order by 1`;
 
 export function shopNode(nodeName: string, connectionString: string, secret: string) {
   const db = postgres({ connectionString });
   const cluster = new ClusterManager({
-    clusterName: 'shop',
+    clusterName,
     nodeName,
     transport: tcp({ secret }),
     discovery: db.discovery,

@@ -1,6 +1,9 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { beforeAll, describe, expect, test } from 'vitest';
+import pg from 'pg';
+import { beforeAll, describe, expect, test, vi } from 'vitest';
+import { openDatabase } from '../src/database.ts';
+import { statistics } from '../src/shop.ts';
 
 const path = (relative: string): string => fileURLToPath(new URL(relative, import.meta.url));
 const finder = spawnSync(process.execPath, [path('../../../tools/postgres.mjs')], { encoding: 'utf8' });
@@ -33,5 +36,18 @@ describe.skipIf(finder.stdout.includes('"why"'))('the shop on PostgreSQL', () =>
   test('expires an order that nobody pays, lists the orders of the customer, and counts them in SQL', () => {
     expect(output).toMatch(/the latest orders of .*:\n.*pen: expired\n.*piano: cancelled\n.*book: shipped\n/);
     expect(output).toContain("{ status: 'expired', orders: 1, cents: 150 }");
+  });
+
+  test('does not count the orders of another cluster in the database', async ({ onTestFinished }) => {
+    vi.stubEnv('DATABASE_URL', '');
+    const database = await openDatabase();
+    const sql = new pg.Client(database.connectionString);
+    onTestFinished(() => sql.end().then(() => database.stop()));
+    await sql.connect();
+    await sql.query(`
+      create schema actor;
+      create view actor.entity_index as select cluster, 'order' as kind, '{"status":"placed","cents":5}'::jsonb as fields
+        from unnest(array['shop', 'orders-demo']) as cluster`);
+    expect((await sql.query(statistics)).rows).toEqual([{ status: 'placed', orders: 1, cents: 5 }]);
   });
 });
