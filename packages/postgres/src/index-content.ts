@@ -40,24 +40,31 @@ export interface WakeColumns extends Wake {
   readonly key: string;
 }
 
+/** In the text of an array. */
+const byteaStart = String.raw`\\x`;
+
 /** Null for a key that is never found. */
 export function rowColumns(names: IndexNames, key: string, row: IndexRow): RowColumns | null {
   const kind = kindOf(key);
   if (kind === undefined) return null;
-  const { shape, parts, prefixes } = names.shape(kind, Object.keys(row.places), Object.keys(row.fields));
-  const places = Object.values(row.places).map(
-    (place, at) => String.raw`"\\x${prefixes[at]}${Buffer.from(place).toString('hex')}"`,
+  const { shape, parts, prefixes, labels } = names.shape(
+    kind,
+    Object.keys(row.places),
+    Object.keys(row.fields),
   );
-  const fields = Object.entries(row.fields);
-  const exact = Object.fromEntries(fields.map(([name, value]) => [name, exactOf(value)]));
-  const plain = Object.fromEntries(fields.map(([name, value]) => [readable(name), plainOf(value)]));
+  const places = Object.values(row.places).map(
+    (place, at) => `${byteaStart}${prefixes[at]}${Buffer.from(place).toString('hex')}`,
+  );
+  const values = Object.values(row.fields);
+  const exact = labels.map(([label], at) => `${label}:${exactJson(values[at] ?? null)}`);
+  const plain = labels.map(([, label], at) => `${label}:${plainJson(values[at] ?? null)}`);
   return {
     cluster: readable(names.clusterName),
     key: readable(key),
     name: nameOf(names.scope(kind), key),
     shape,
-    fields: JSON.stringify(plain),
-    entry: `${JSON.stringify(key)},${JSON.stringify(exact)}`,
+    fields: `{${plain.join()}}`,
+    entry: `${JSON.stringify(key)},{${exact.join()}}`,
     parts,
     places: `{${places.join()}}`,
   };
@@ -98,9 +105,9 @@ export function wakeIn([shard, dueMs, setMs, count, failed, notes]: StoredWake):
 /** Bytes as PostgreSQL writes them into JSON. */
 export const byteaIn = (text: string): Buffer => Buffer.from(text.slice(2), 'hex');
 
-function exactOf(value: IndexValue): Exact {
-  if (typeof value === 'object' && value !== null) return [value.getTime()];
-  return Object.is(value, -0) ? [] : value;
+function exactJson(value: IndexValue): string {
+  if (typeof value === 'object') return value === null ? 'null' : `[${value.getTime()}]`;
+  return Object.is(value, -0) ? '[]' : JSON.stringify(value);
 }
 
 /** Changes what it is given. */
@@ -113,9 +120,9 @@ function fieldsIn(fields: ExactFields): IndexRow['fields'] {
   return fields as IndexRow['fields'];
 }
 
-function plainOf(value: IndexValue): Exact {
-  if (typeof value === 'string') return readable(value);
-  return typeof value === 'object' && value !== null ? timestampOf(value) : value;
+function plainJson(value: IndexValue): string {
+  if (typeof value === 'object') return value === null ? 'null' : `"${timestampOf(value)}"`;
+  return JSON.stringify(typeof value === 'string' ? readable(value) : value);
 }
 
 /** PostgreSQL reads no sign before a year, has no year 0, and begins in 4713 BC. */

@@ -23,6 +23,8 @@ export interface Shape {
   readonly parts: string;
   /** What the place in each list begins with, in hex. */
   readonly prefixes: readonly string[];
+  /** The name of each field as JSON: as it is, and as `readable` makes it. */
+  readonly labels: readonly (readonly [exact: string, plain: string])[];
 }
 
 export class IndexNames {
@@ -36,7 +38,11 @@ export class IndexNames {
 
   /** Of any string: also one that is no text, or too long for an index. */
   id(key: string): Buffer {
-    return hash('sha256', Buffer.from(`${this.clusterName}\0${key}`, 'utf16le'), 'buffer');
+    // By way of a text, it takes no memory outside the heap, and half the time.
+    return Buffer.from(
+      hash('sha256', Buffer.from(`${this.clusterName}\0${key}`, 'utf16le'), 'binary'),
+      'binary',
+    );
   }
 
   /** What the names and shapes of a kind begin with. */
@@ -57,6 +63,7 @@ export class IndexNames {
         shape: Buffer.concat([this.scope(kind), Buffer.of(1), ofParts]),
         parts: textsOf(parts),
         prefixes: lists.map((list) => Buffer.concat([this.list(kind, list), ofParts]).toString('hex')),
+        labels: fields.map((name) => [JSON.stringify(name), JSON.stringify(readable(name))]),
       };
     });
   }
@@ -88,7 +95,7 @@ export const nameOf = (scope: Buffer, key: string): Buffer => Buffer.concat([sco
 export const keyIn = (name: Buffer): string => textOf(name.subarray(hashBytes));
 
 /** With U+FFFD for the characters that PostgreSQL lacks. */
-export const readable = (text: string): string => text.replaceAll(/\0|\p{Surrogate}/gu, '\ufffd');
+export const readable = (text: string): string => text.toWellFormed().replaceAll('\0', '\ufffd');
 
 /** What `entity` has of a key. */
 export interface KeyColumns {

@@ -54,6 +54,7 @@ export class KindIndex {
   /** With the list by id, the shortest first. */
   readonly allLists: readonly List[];
   readonly #fields: (state: unknown) => unknown;
+  readonly #named: readonly (readonly [name: string, list: List])[];
   readonly #listed: readonly string[];
   #names: readonly string[] | undefined;
   /** Of other fields that stored rows have: whether this program makes them, for some states. */
@@ -64,6 +65,7 @@ export class KindIndex {
     this.#fields = fields;
     this.lists = Object.freeze(lists.map((list) => Object.freeze([...list])));
     this.allLists = [[], ...this.lists.toSorted((one, other) => one.length - other.length)];
+    this.#named = this.allLists.map((list) => [nameOf(list), list]);
     this.#listed = [...new Set(lists.flat())];
   }
 
@@ -113,8 +115,14 @@ export class KindIndex {
   /** @throws {@link ActorError} ACTOR_NOT_SERIALIZABLE when the fields are too long. */
   rowOf(id: string, fields: AnyFields): IndexRow {
     if (!fitsRow(fields)) throw refused('', `returns more than ${rowMaxBytes} bytes as JSON`);
-    const placeIn = (list: List): Uint8Array => placeOf([...list.map((name) => fields[name] ?? null), id]);
-    return { fields, places: Object.fromEntries(this.allLists.map((list) => [nameOf(list), placeIn(list)])) };
+    const byId = placeOf([id]);
+    const places: Record<string, Uint8Array> = {};
+    for (const [name, list] of this.#named)
+      places[name] = placeOf(
+        list.map((field) => fields[field] ?? null),
+        byId,
+      );
+    return { fields, places };
   }
 
   #call(state: unknown): Readonly<Record<string, unknown>> {

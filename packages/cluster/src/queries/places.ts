@@ -20,8 +20,9 @@ const hashBytes = 16;
 /** A text ends with one of these. Its own bytes are moved above both: UTF-8 leaves room for that. */
 const [wholeText, cutText, textShift] = [0, 1, 2];
 
-export function placeOf(values: readonly IndexValue[]): Uint8Array {
-  return joined(values.map(bytesOf));
+/** @param rest - the place of the values that follow */
+export function placeOf(values: readonly IndexValue[], rest: ArrayLike<number> = []): Uint8Array {
+  return joined([...values.map(bytesOf), rest]);
 }
 
 /** The places that begin with these values. An open end stops at the last value of the other end's type: no date is "before" null. */
