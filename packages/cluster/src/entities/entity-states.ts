@@ -26,7 +26,7 @@ export class EntityStates {
    * Takes a state over from whoever had it. Where nothing is agreed on, whoever comes later has it.
    * @throws what the store throws.
    */
-  async load(key: string, epoch: number | undefined, isNeeded?: () => boolean): Promise<EntityState> {
+  load(key: string, epoch: number | undefined, isNeeded?: () => boolean): Promise<EntityState> {
     const { store, format, runtime, isList, index } = this.#options;
     const load = async (since: number): Promise<EntityState> =>
       new EntityState(

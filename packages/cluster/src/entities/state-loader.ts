@@ -51,7 +51,7 @@ export class StateLoader {
     const { runtime, logger, standing, keeper, recall } = this.#options;
     for (let loads = 1; ; loads += 1) {
       try {
-        await this.#leaving.get(entityId);
+        if (this.#leaving.has(entityId)) await this.#leaving.get(entityId);
         const load = (): Promise<EntityState> => keeper(entityId, epoch, isNeeded);
         const loaded = await (activation.reminders?.load(load) ?? load());
         loaded.reminders = activation.reminders;
@@ -70,7 +70,7 @@ export class StateLoader {
           throw error;
         }
         unreadable.remove(entityId);
-        await recall?.began(entityId, shard);
+        if (recall !== undefined) await recall.began(entityId, shard);
         if (!isNeeded()) return 'unneeded';
         loaded.onLost = (error) => activation.lost(error);
         loaded.isNeeded = isNeeded;

@@ -163,9 +163,9 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
     const { ownReceipt } = this.#cell;
     const { state, receipts } = this.home;
     const all = ownReceipt === undefined ? receipts : [...receipts, ownReceipt];
-    return this.#keep(async (keeper) => {
-      await keeper.save({ state, receipts: all }, this.#withHeaders(options));
-      this.home.addReceipt(ownReceipt);
+    return this.#keep((keeper) => {
+      const saved = keeper.save({ state, receipts: all }, this.#withHeaders(options));
+      return ownReceipt === undefined ? saved : saved.then(() => this.home.addReceipt(ownReceipt));
     });
   }
 
