@@ -299,7 +299,7 @@ describe.skipIf(!hasPostgres)('rows and times in PostgreSQL', () => {
     expect(hits.map(({ wake }) => wake.dueMs)).toEqual(all.slice(0, 70));
   });
 
-  test('a page reads few blocks with no statistics, with those of empty tables, and with true ones', async () => {
+  test('a page and a write read little with no statistics, with those of empty tables, and with true ones', async () => {
     const [{ store, client, said }, writer] = [await watched('planned'), await open('planned')];
     const ids = Array.from({ length: 4_000 }, (_, at) => String(at).padStart(200, '0'));
     // A list that has the order is not sorted, and rows without a field that is asked for are not passed one by one.
@@ -323,9 +323,22 @@ describe.skipIf(!hasPostgres)('rows and times in PostgreSQL', () => {
       return plan['Shared Hit Blocks'] + plan['Shared Read Blocks'];
     };
     const stale = `update pg_class set reltuples = 0, relpages = 1 where relnamespace = 'planned'::regnamespace`;
+    const read = `select sum(seq_tup_read + idx_tup_fetch)::int as rows from pg_stat_xact_user_tables
+      where schemaname = 'planned' and relname <> 'entity'`;
     for (const statistics of ['select', stale, 'analyze']) {
       await client.query(`${statistics}; discard plans`);
       for (const statement of statements) expect(await blocks(statement), statement[0]).toBeLessThan(50);
+      await client.query('begin');
+      const before = (await client.query(read)).rows[0].rows;
+      await store.save(
+        `k/${ids[0]}`,
+        bytes('[2]'),
+        { epoch: 1, version: 2 },
+        { row: rowAt('moved'), times: { revision: 2 } },
+      );
+      const after = (await client.query(read)).rows[0].rows;
+      await client.query('rollback');
+      expect(after - before, statistics).toBeLessThan(10);
     }
   }, 60_000);
 });
