@@ -174,10 +174,11 @@ describe.skipIf(!hasPostgres)('rows and times in PostgreSQL', () => {
     'of writes that go together, those that are taken have rows and times: %s',
     async (schema) => {
       const owner = await open(schema);
-      await sql(`create role ${schema} login; grant usage on schema ${schema} to ${schema};
-      grant select, insert, update, delete on all tables in schema ${schema} to ${schema}`);
-      if (schema === 'one_by_one') await sql(withoutBatches(schema));
-      const store = await open(schema, { user: schema });
+      // A role that can't make the step that it lacks.
+      const guest = `create role guest login; grant usage on schema ${schema} to guest;
+        grant select, insert, update, delete on all tables in schema ${schema} to guest`;
+      if (schema === 'one_by_one') await sql(`${guest}; ${withoutBatches(schema)}`);
+      const store = await open(schema, { user: schema === 'one_by_one' ? 'guest' : 'shop' });
       const keys = ['k/a', 'k/b', 'k/c', 'k/"\\é', 'k/taken', 'k/plain', 'k/drops'];
       await Promise.all(keys.map((key) => save(store, key, { row: rowAt('old'), times: timesAt(1) })));
       await owner.load('k/taken', 2);
