@@ -3,6 +3,7 @@
 
 import { existsSync, type FSWatcher, readdirSync, statSync, watch } from 'node:fs';
 import { basename, dirname, extname, join, resolve, sep } from 'node:path';
+import { messageOf } from '@actor/core/plugin';
 
 const foldersMax = 1_000;
 /** What tools write there is no change of the program, and the program may write it at each start. */
@@ -104,7 +105,7 @@ export class Watcher {
     } catch (error) {
       if (this.#hasWarned || !existsSync(folder)) return false;
       this.#hasWarned = true;
-      this.#say(`A change in ${folder} will not restart the program: ${(error as Error).message}\n`);
+      this.#say(`A change in ${folder} will not restart the program: ${messageOf(error)}\n`);
       return false;
     }
   }
