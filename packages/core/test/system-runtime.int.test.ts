@@ -116,7 +116,8 @@ describe("Node's runtime", () => {
   test('gives clocks and chance', () => {
     const runtime = systemRuntime();
     expect(runtime.wallMs()).toBeGreaterThan(1_600_000_000_000);
-    expect(runtime.randomBytes(32)).not.toEqual(runtime.randomBytes(32));
+    const drawn = Array.from({ length: 300 }, (_, at) => runtime.randomBytes(12 + (at % 70)));
+    expect(new Set(drawn.map((bytes) => bytes.slice(-12).join())).size).toBe(drawn.length);
     expect(runtime.random()).toBeLessThan(1);
   });
 });
