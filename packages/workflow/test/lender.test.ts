@@ -29,7 +29,23 @@ test('an audit frees a place whose return was lost, and none that was lent while
   const answer = lender.audit('a');
   take('new');
   answer([], 0);
-  expect([take('next'), take('one too many')]).toEqual([0, undefined]);
+  expect([take('next'), take('one too many')]).toEqual([0, 'soon']);
+});
+
+test('a place goes to the first turn in the line, and all queue when one has waited in vain', () => {
+  const lender = new Lender();
+  lender.isSure = true;
+  const take = (turn: string, nowMs = 0) =>
+    lender.take({ turn, node: 'a', terms: { atOnce: 1 }, isInvited: false }, nowMs);
+  expect([take('5'), take('7'), take('6')]).toEqual([0, 'soon', 'soon']);
+  lender.give('5', 10);
+  expect([take('8', 10), take('7', 10), take('6', 10)]).toEqual(['soon', 'soon', 10]);
+  expect([take('8', 249), take('8', 250), take('7', 250), take('9', 251)]).toEqual([
+    'soon',
+    undefined,
+    undefined,
+    undefined,
+  ]);
 });
 
 test('no second has too many steps, however late some of them begin', () => {

@@ -2,6 +2,7 @@
 // It lends none before every node has said what it holds, so the limit also holds while its lender moves.
 
 import type { Limit } from '../run.ts';
+import { Line } from './line.ts';
 import { Pace } from './pace.ts';
 import { Queue, type Queued } from './queue.ts';
 
@@ -29,6 +30,7 @@ const invitedMax = 200;
 
 export class Lender {
   readonly queue: Queue = new Queue();
+  readonly line: Line = new Line();
   /** Every node has said which places it holds. */
   isSure = false;
   /** By their turns. */
@@ -39,6 +41,10 @@ export class Lender {
   /** The turn of that run. */
   #scout = '';
   #invited = 0;
+
+  get lent(): number {
+    return this.#places.size;
+  }
 
   /** Who holds places. */
   get nodes(): ReadonlySet<string> {
@@ -53,7 +59,7 @@ export class Lender {
   }
 
   /**
-   * When the step may begin; undefined when it has to queue.
+   * When the step may begin; undefined when it has to queue. With `soon` it is in the line, and asks again when a place is given back.
    * @param isInvited - it comes from the head of the queue
    */
   take(
@@ -64,7 +70,7 @@ export class Lender {
       isInvited,
     }: { readonly turn: string; readonly node: string; readonly terms: Terms; readonly isInvited: boolean },
     nowMs: number,
-  ): number | undefined {
+  ): number | 'soon' | undefined {
     this.#terms = terms;
     const known = this.#places.get(turn);
     if (known?.fromMs !== undefined && isInvited) {
@@ -73,6 +79,10 @@ export class Lender {
     }
     // It was counted when the nodes were asked, or invited before the terms were known.
     this.give(turn, nowMs);
+    const isOpen = this.isSure && this.queue.isEmpty && !isInvited;
+    const rank = isOpen ? this.line.rank(turn, nowMs) : undefined;
+    if (rank !== undefined && this.#places.size + rank >= (terms.atOnce ?? Infinity)) return 'soon';
+    this.line.leave(turn);
     const fromMs = this.#nextMs(nowMs);
     if (fromMs > nowMs + aheadMs || !(isInvited || this.queue.isEmpty)) return undefined;
     this.#lend(turn, node, fromMs, nowMs);

@@ -65,6 +65,8 @@ class LimitDriver {
   /** By workflow, when its queue was last read from the start. */
   readonly #readMs = new Map<string, number>();
   #look: Timer | undefined;
+  #lineEnd: Timer | undefined;
+  #isCalling = false;
   #hasAudit = false;
 
   constructor(cluster: ClusterManager, ctx: HandlerContext<LimitMessages, unknown, void>) {
@@ -82,6 +84,27 @@ class LimitDriver {
     if (isFresh && !this.lender.queue.isEmpty) return;
     this.#readMs.set(workflow, this.nowMs);
     this.lender.queue.note(workflow, '');
+  }
+
+  /** The message that is being handled comes again with `callLine`, at the latest when the time of the line is over. */
+  wait(): void {
+    const { line } = this.lender;
+    this.#ctx.stash();
+    this.#lineEnd ??= this.#ctx.after(Math.max(1, (line.endMs ?? 0) - this.nowMs), () => {
+      this.#lineEnd = undefined;
+      line.review(this.nowMs);
+      this.#ctx.unstashAll();
+    });
+  }
+
+  /** Once for all places that are given back together. */
+  callLine(): void {
+    if (this.#isCalling || this.lender.line.endMs === undefined) return;
+    this.#isCalling = true;
+    this.#cluster.system.runtime.macrotask(() => {
+      this.#isCalling = false;
+      if (!this.#ctx.stopping.aborted) this.#ctx.unstashAll();
+    });
   }
 
   /** Makes the moves that there are. The timer of the next audit keeps the entity loaded. */
@@ -169,12 +192,21 @@ export function limitActor(cluster: ClusterManager): Actor<LimitMessages, { driv
     stopTimeoutMs: auditMs,
     onStart: (ctx) => (ctx.state.driver = new LimitDriver(cluster, ctx)).audit(),
     on: {
-      take: handler(({ lender, nowMs }, take: Take) => {
+      take: handler((driver, take: Take) => {
+        const { lender, nowMs } = driver;
+        const { lent } = lender;
         const fromMs = lender.take(take, nowMs);
-        return fromMs === undefined ? undefined : Math.max(0, fromMs - nowMs);
+        // A lender that begins counts those that ask too.
+        if (lender.lent < lent) driver.callLine();
+        if (fromMs === 'soon') driver.wait();
+        return typeof fromMs === 'number' ? Math.max(0, fromMs - nowMs) : undefined;
       }),
       began: handler(({ lender, nowMs }, turn: string) => lender.began(turn, nowMs)),
-      give: handler(({ lender, nowMs }, turn: string) => lender.give(turn, nowMs)),
+      give: handler((driver, turn: string) => {
+        driver.lender.line.leave(turn);
+        driver.lender.give(turn, driver.nowMs);
+        driver.callLine();
+      }),
       queued: handler(
         (driver, { workflow, turn }: { readonly workflow: string; readonly turn?: string | undefined }) =>
           turn === undefined ? driver.found(workflow) : driver.lender.queue.note(workflow, turn),

@@ -16,6 +16,8 @@ export interface Ticket {
   readonly turn: string;
   /** From when on the step may begin, on the monotonic clock; undefined when it has to queue. Never rejects. */
   take(): Promise<number | undefined>;
+  /** `take` waits no longer. */
+  withdraw(): void;
   began(): void;
   /** Once, whatever has become of it. */
   give(): void;
@@ -89,6 +91,7 @@ export class Places {
       return was;
     };
     if (isInvited) hold();
+    const asking = new AbortController();
     return {
       limit,
       turn,
@@ -96,7 +99,9 @@ export class Places {
         try {
           hold();
           const request = { turn, node: cluster.self().nodeId, terms: { atOnce, perSecond }, isInvited };
-          const waitMs = await this.#limits.get(limit).ask.take(request, { timeoutMs: takeMs });
+          const waitMs = await this.#limits
+            .get(limit)
+            .ask.take(request, { timeoutMs: takeMs, signal: asking.signal });
           if (waitMs !== undefined) return cluster.system.runtime.monotonicMs() + waitMs;
           release();
           this.#noteFull(limit);
@@ -105,6 +110,7 @@ export class Places {
         }
         return undefined;
       },
+      withdraw: () => asking.abort(),
       began: () => void (perSecond !== undefined && this.#tell(limit)?.began(turn)),
       give: () => void (release() && this.#tell(limit)?.give(turn)),
     };

@@ -7,6 +7,7 @@ import type { Course, Task } from '../history/course.ts';
 import type { Wait } from '../history/history.ts';
 import { pauseOf } from '../history/waits.ts';
 import type { Ticket } from '../limits/places.ts';
+import type { StepContext } from '../run.ts';
 import { WorkflowError } from '../workflow-error.ts';
 import type { Gate, Pass } from './gate.ts';
 import type { Journal } from './journal.ts';
@@ -35,6 +36,28 @@ const aloneMaxMs = 60_000;
 /** Steps that wait in the memory of a node for their turn. Further ones sleep for a while. */
 const waitingMax = 10_000;
 const postponeMs = 30_000;
+
+/** Few steps ask for their signal, and it takes long to make one. */
+class Context implements StepContext {
+  readonly key: string;
+  readonly attempt: number;
+  declare readonly signal: AbortSignal;
+  readonly #controller: Pick<AbortController, 'signal'>;
+  /** Not of the prototype, so that a copy by `...` has it too. */
+  static readonly #signal: PropertyDescriptor = {
+    enumerable: true,
+    get(this: Context) {
+      return this.#controller.signal;
+    },
+  };
+
+  constructor(key: string, attempt: number, controller: Pick<AbortController, 'signal'>) {
+    this.key = key;
+    this.attempt = attempt;
+    this.#controller = controller;
+    Object.defineProperty(this, 'signal', Context.#signal);
+  }
+}
 
 export class Execution {
   readonly #owner: Owner;
@@ -73,7 +96,9 @@ export class Execution {
   /** It does not begin any more. One that has begun goes on. */
   withdraw(): void {
     this.#isWithdrawn = true;
-    if (this.#try === undefined) for (const pass of this.#passes) pass.leave();
+    if (this.#try !== undefined) return;
+    this.#ticket?.withdraw();
+    for (const pass of this.#passes) pass.leave();
   }
 
   /** The run is cancelled: its outcome is still kept. */
@@ -158,15 +183,7 @@ export class Execution {
     const { key, timeoutMs } = work;
     const attempt = (this.#wait?.tries ?? 0) + 1;
     this.#try = new Try(runtime, { name, timeoutMs }, (controller) =>
-      inStep.run(journal.history.round?.token ?? '', () =>
-        work.body({
-          key,
-          attempt,
-          get signal() {
-            return controller.signal;
-          },
-        }),
-      ),
+      inStep.run(journal.history.round?.token ?? '', () => work.body(new Context(key, attempt, controller))),
     );
     this.#ticket?.began();
     this.#owner.began?.();

@@ -13,8 +13,12 @@ export function statusOf(
   const { state, error, dueMs, limit } = summary;
   const step = (state === 'running' ? running : undefined) ?? summary.step;
   const result = values.read(summary.result);
-  const given = { state, sinceMs, step, error, dueMs, limit, cancelled: cancellation?.why, result };
-  for (const name of Object.keys(given) as (keyof typeof given)[])
-    if (given[name] === undefined) delete given[name];
-  return given;
+  const status: { -readonly [K in keyof RunStatus]: RunStatus[K] } = { state, sinceMs };
+  if (step !== undefined) status.step = step;
+  if (error !== undefined) status.error = error;
+  if (dueMs !== undefined) status.dueMs = dueMs;
+  if (limit !== undefined) status.limit = limit;
+  if (cancellation !== undefined) status.cancelled = cancellation.why;
+  if (result !== undefined) status.result = result;
+  return status;
 }
