@@ -43,7 +43,7 @@ export async function repeat<T>(
   }
 }
 
-const mayPass = (error: unknown): error is ActorError =>
+export const mayPass = (error: unknown): error is ActorError =>
   isActorError(error) &&
   (error.retryable || error.code === 'ACTOR_TERMINATED' || error.code === 'ACTOR_STORAGE_IO') &&
   error.code !== 'ACTOR_STORAGE_FULL';

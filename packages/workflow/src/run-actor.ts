@@ -52,7 +52,11 @@ const own: {
     return runner.kept();
   },
   'workflow-seat': (runner, request, ctx) => batches.seat(runner, ctx.args.batch, request),
-  'workflow-adopt': (runner, request, ctx) => batches.adopt(runner, request, ctx.args.cancellation),
+  'workflow-adopt': (runner, request, ctx) => {
+    // What has waited for the run goes before what has come since.
+    ctx.unstashAll();
+    return batches.adopt(runner, request, ctx.args.cancellation);
+  },
   'workflow-wake'(runner, wakeMs) {
     runner.wake(wakeMs);
     return runner.kept();
@@ -74,7 +78,7 @@ function withBatches(name: string, request: Request<never>): Request<never> {
   if (inner.includes(name)) return request;
   return (runner, payload, ctx) => {
     if (runner.journal.history.round !== undefined) return request(runner, payload, ctx);
-    return meet(runner, ctx.args, { name, payload, handle: () => request(runner, payload, ctx) });
+    return meet(runner, ctx, { name, payload, handle: () => request(runner, payload, ctx) });
   };
 }
 

@@ -51,7 +51,11 @@ export class Batch {
       // A step of theirs may have ended the first life.
       for (const at of this.#open) this.#handOver(at, isFirstLife ? [] : [{ is: 'life' }]);
     };
-    runner.kept().then(begin, () => {});
+    // Steps are no part of the ask that has started the batch: they may ask whoever has sent that.
+    runner.kept().then(
+      () => runner.host.site.afterFunctions(begin),
+      () => {},
+    );
   }
 
   /** The status of a run that has not left. One that is to leave does so as soon as its step has ended. */
@@ -151,9 +155,12 @@ export class Batch {
       try {
         await pass.entered;
         const { ask } = site.ref(workflow.protocol.name, id);
-        await repeat(site.runtime, { timeoutMs: sendMs, signal }, (terms) =>
-          ask['workflow-adopt'](request, terms),
-        );
+        const adopt = (): Promise<void> =>
+          repeat(site.runtime, { timeoutMs: sendMs, signal }, (terms) =>
+            ask['workflow-adopt'](request, terms),
+          );
+        // Outside of the handler: the entity of the run may be waiting for that, and this ask would count as a cycle.
+        await new Promise((resolve) => site.afterFunctions(() => resolve(adopt())));
         this.#leaving.delete(at);
         return this.#keep(at, 'left');
       } catch (error) {

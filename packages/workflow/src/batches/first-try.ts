@@ -26,7 +26,6 @@ export class FirstTry implements Owner {
   readonly #changes: Change[] = [];
   readonly #course: Course;
   #execution: Execution | undefined;
-  #isCancelled = false;
 
   /** The function begins to run. */
   constructor(options: FirstTryOptions) {
@@ -70,9 +69,9 @@ export class FirstTry implements Owner {
     await (this.#execution = new Execution(this, course, task)).run();
     course.takeOutcome();
     const outcome = [...this.#changes];
-    if (this.#isCancelled) return outcome;
     await this.#reacted();
-    return course.advance(site.nowMs) ? outcome : this.#ending(outcome);
+    // One that is to leave stays open, so that the next life of the batch hands it over if this one can't.
+    return this.isWithdrawn || course.advance(site.nowMs) ? outcome : this.#ending(outcome);
   }
 
   /** Its step doesn't begin any more. One that has begun goes on. */
@@ -83,7 +82,6 @@ export class FirstTry implements Owner {
 
   /** Its step is asked to end. The outcome is still kept, and the entity of the run undoes it. */
   abort(reason: unknown): void {
-    this.#isCancelled = true;
     this.withdraw();
     this.#execution?.abort(reason);
   }

@@ -2,7 +2,9 @@
 // is handed over, and the request waits for that.
 
 import { hasEnded } from '../history/history.ts';
-import type { CancelRequest, SeatRequest } from '../messages.ts';
+import { type CancelRequest, fromAnswer, type SeatRequest } from '../messages.ts';
+import { mayPass } from '../repeat.ts';
+import type { RunContext } from '../runs/journal.ts';
 import { later, taken } from '../runs/requests.ts';
 import type { Runner } from '../runs/runner.ts';
 import type { RunStatus } from '../status.ts';
@@ -18,19 +20,36 @@ export interface Outsider {
 /** The entity of a run that is still in its batch. */
 export interface Awaiting {
   cancellation?: CancelRequest | undefined;
+  /** The requests that wait will be shown to the batch again. */
+  asksAgain?: boolean;
 }
 
+type Context = RunContext & { readonly args: Awaiting };
+
 const seatMs = 5_000;
+const askAgainMs = 2_000;
 const looks = ['workflow-status', 'workflow-history'];
 const starts = ['run', 'workflow-start', 'workflow-schedule'];
 
 /** For an entity that has no round. */
-export function meet(runner: Runner, entity: Awaiting, outsider: Outsider): unknown {
+export function meet(runner: Runner, ctx: Context, outsider: Outsider): unknown {
   const seat = seatOf(runner.id);
-  if (seat !== undefined) return meetSeated(runner, entity, seat, outsider);
+  if (seat !== undefined) return orLater(ctx, meetSeated(runner, ctx.args, seat, outsider));
   if (isBatchId(runner.id) && !looks.includes(outsider.name))
     throw taken(runner, 'is a batch, whose runs have ids of their own');
   return outsider.handle();
+}
+
+/** A batch that was away, or had not started, or has moved since, doesn't know that a request waits. */
+async function orLater(ctx: Context, meeting: Promise<unknown>): Promise<unknown> {
+  const answer = await meeting;
+  if (answer !== later || ctx.args.asksAgain === true) return answer;
+  ctx.args.asksAgain = true;
+  ctx.after(askAgainMs, () => {
+    ctx.args.asksAgain = false;
+    ctx.unstashAll();
+  });
+  return later;
 }
 
 async function meetSeated(
@@ -48,10 +67,18 @@ async function meetSeated(
     if (status === undefined) return handle();
     if (name === 'workflow-status' || hasEnded(status)) return status;
   }
-  const cancellation = name === 'workflow-cancel' ? ((payload ?? {}) as CancelRequest) : undefined;
-  if ((await askBatch({ leaves: true, cancels: cancellation && (cancellation.why ?? '') })) !== undefined) {
-    entity.cancellation ??= cancellation;
-    return later;
+  const request = name === 'workflow-cancel' ? ((payload ?? {}) as CancelRequest) : undefined;
+  // No run of a batch is a child.
+  const cancellation = request?.parentKey === undefined ? request : undefined;
+  try {
+    if ((await askBatch({ leaves: true, cancels: cancellation && (cancellation.why ?? '') })) !== undefined) {
+      entity.cancellation ??= cancellation;
+      return later;
+    }
+  } catch (error) {
+    // Nobody sends a tell again.
+    if (workflow.protocol.methods.get(name)?.kind === 'tell' && mayPass(fromAnswer(error))) return later;
+    throw error;
   }
   if (starts.includes(name)) throw taken(runner, 'is an id that only startAll gives away');
   return handle();

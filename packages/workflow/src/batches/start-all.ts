@@ -28,6 +28,12 @@ export interface Target {
   readonly refOf: (id: string) => RunRef;
 }
 
+interface Input {
+  readonly text: string;
+  /** A batch gets the text, and keeps what the schema makes of it. This is the larger of both. */
+  readonly bytes: number;
+}
+
 const inputsMax = 100_000;
 const batchMaxBytes = 200_000;
 /** So many batches are on their way at the same time. */
@@ -59,30 +65,32 @@ export async function startAll(
 }
 
 /** One input that is wrong refuses all, before any has started. */
-function keptInputs({ protocol, values }: Target, inputs: Iterable<unknown>): readonly string[] {
+function keptInputs({ protocol, values }: Target, inputs: Iterable<unknown>): readonly Input[] {
   if (typeof inputs !== 'object' || !(Symbol.iterator in Object(inputs)))
     throw optionsError([{ path: 'inputs', message: `must be a list, not ${shown(inputs)}` }]);
-  const kept: string[] = [];
+  const kept: Input[] = [];
   for (const input of inputs) {
     if (kept.length === inputsMax)
       throw new ActorError('ACTOR_CONFIG_INVALID', `inputs: one call starts at most ${inputsMax} runs.`);
     const what = `The input at ${kept.length}`;
-    checkedPayload(protocol, 'run', input, what);
-    kept.push(values.write(input, what) ?? '');
+    const checked = checkedPayload(protocol, 'run', input, what);
+    const text = values.write(input, what) ?? '';
+    const checkedBytes = checked === input ? 0 : bytesOf(values.write(checked, what));
+    kept.push({ text, bytes: Math.max(bytesOf(text), checkedBytes) });
   }
   return kept;
 }
 
-function cut(inputs: readonly string[]): readonly (readonly string[])[] {
+function cut(inputs: readonly Input[]): readonly (readonly string[])[] {
   const batches: string[][] = [];
   let bytes = 0;
   for (const input of inputs) {
     const last = batches.at(-1);
-    bytes += bytesOf(input);
-    if (last !== undefined && last.length < seatsMax && bytes <= batchMaxBytes) last.push(input);
+    bytes += input.bytes;
+    if (last !== undefined && last.length < seatsMax && bytes <= batchMaxBytes) last.push(input.text);
     else {
-      batches.push([input]);
-      bytes = bytesOf(input);
+      batches.push([input.text]);
+      bytes = input.bytes;
     }
   }
   return batches;
