@@ -22,8 +22,8 @@ describe('a request for a run in a batch', () => {
     const runs = await world.node('a', echo(world, 1_000), { stepsMax: 1 });
     const all = await world.settle(runs.startAll(ids(9)));
     await world.pass(1_500);
-    expect(await world.settle(runs.get(all[0]!).history(), 100)).toMatchObject({ input: '"0"' });
-    expect(await world.settle(runs.get(all[8]!).cancel(), 100)).toMatchObject({
+    expect(await world.settle(runs.get(all.at(0)!).history(), 100)).toMatchObject({ input: '"0"' });
+    expect(await world.settle(runs.get(all.at(8)!).cancel(), 100)).toMatchObject({
       cancelled: 'no reason was given',
     });
   });
@@ -144,6 +144,6 @@ describe('startAll', () => {
     await expect(start([...new Array(100).fill(1), 200_000])).rejects.toThrow('The input at 100 has');
     expect(world.writes).toEqual([]);
     const all = await start(new Array(30).fill(50_000));
-    expect(await world.settle(runs.get(all[29]!).result())).toBe(50_000);
+    expect(await world.settle(runs.get(all.at(29)!).result())).toBe(50_000);
   });
 });

@@ -214,7 +214,7 @@ describe('a run in a batch', () => {
     const runs = await world.node('a', job, { stepsMax: 2, onStuck: ({ id }) => stuck.push(id) });
     const all = (await world.settle(runs.startAll(ids(6)))).map((id) => runs.get(id));
     await world.pass(100);
-    expect(await world.settle(all[0].status())).toMatchObject({ state: 'running', step: 'work' });
+    expect(await world.settle(all.at(0)!.status())).toMatchObject({ state: 'running', step: 'work' });
     for (const one of all.toReversed()) await world.settle(one.cancel('no'));
     await world.pass(1_000);
     for (const one of all)
@@ -236,10 +236,8 @@ describe('a run in a batch', () => {
   });
 
   test('does not begin because it is cancelled', async () => {
-    const [world, { job, inputs }] = [
-      new World(),
-      jobs((input) => (input === '0' ? world.sleep(9_000) : input)),
-    ];
+    const world = new World();
+    const { job, inputs } = jobs((input) => (input === '0' ? world.sleep(9_000) : input));
     const runs = await world.node('a', job, { stepsMax: 1, shards: 60 });
     await world.node('b', job, { stepsMax: 1, shards: 60 });
     const all = await world.settle(runs.startAll(ids(10)));
@@ -249,7 +247,10 @@ describe('a run in a batch', () => {
   });
 
   test('does not run again after a crash once it is kept, and else has the same key', async () => {
-    const [world, { job, tries }] = [new World(), jobs((input) => (tries.length === 3 ? never() : input))];
+    const [world, { job, tries }] = [
+      new World(),
+      jobs((input): unknown => (tries.length === 3 ? never() : input)),
+    ];
     const runs = await world.node('a', job, { stepsMax: 1 });
     const all = await world.settle(runs.startAll(ids(5)));
     await world.pass(100);
