@@ -41,6 +41,17 @@ describe('startAll', () => {
     ]);
   });
 
+  test('shares the writes of results also when many batches wait', async () => {
+    const world = new World();
+    world.storeMs = 6;
+    const { job, tries } = jobs((input) => world.sleep(5 + (Number(input) % 7)));
+    const runs = await world.node('a', job, { stepsMax: 20 });
+    await world.settle(runs.startAll(ids(2_000)));
+    await world.pass(5_000);
+    expect(tries).toHaveLength(2_000);
+    expect(world.writes.length).toBeLessThan(800);
+  });
+
   test('gives ids that work as those of any run, until keepMs is over', async () => {
     const [world, { job, tries }] = [new World(), jobs((input) => new Date(Number(input)))];
     const runs = await world.node('a', job);

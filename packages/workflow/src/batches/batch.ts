@@ -6,6 +6,7 @@ import { type BatchStart, type Change, historyOf, type Round, type Seated } from
 import { bytesOf, type Kept } from '../history/values.ts';
 import type { SeatRequest } from '../messages.ts';
 import { repeat } from '../repeat.ts';
+import type { Pass } from '../runs/gate.ts';
 import type { RunContext } from '../runs/journal.ts';
 import { statusOf } from '../runs/run-status.ts';
 import type { Runner } from '../runs/runner.ts';
@@ -15,7 +16,7 @@ import { WorkflowError } from '../workflow-error.ts';
 import { FirstTry } from './first-try.ts';
 import { idAt } from './ids.ts';
 
-/** A run whose results are longer together leaves, also when it is done. */
+/** A run leaves whose own result and that of its step are longer together, also when it is done. */
 const shortMaxBytes = 1_000;
 /** Until then the batch keeps those too, as far as all of its results fit into this. */
 const roomBytes = 200_000;
@@ -28,13 +29,14 @@ export class Batch {
   readonly #ctx: RunContext;
   readonly #start: BatchStart;
   readonly #tries = new Map<number, FirstTry>();
-  /** The runs that are on their way out, each with what lets it pass the queue. */
-  readonly #leaving = new Map<number, () => void>();
+  /** The runs that are on their way out, each with its place in the queue. One that leaves that is handed over at once. */
+  readonly #leaving = new Map<number, Pass>();
   /** The runs that have neither ended nor left. */
   readonly #open: Set<number>;
   readonly #life = new AbortController();
+  #turn: Pass | undefined;
   #next = 0;
-  #sliceEndMs = 0;
+  #sliceEndMs = -Infinity;
 
   /** Begins when its start is kept. */
   constructor(runner: Runner, ctx: RunContext, start: BatchStart) {
@@ -47,7 +49,7 @@ export class Batch {
     runner.onEnd = (error) => this.#end(error);
     ctx.stopping.addEventListener('abort', () => this.#stop());
     const begin = (): void => {
-      if (isFirstLife && !start.isDelayed) return this.#tryNext();
+      if (isFirstLife && !start.isDelayed) return this.#takeTurn();
       // A step of theirs may have ended the first life.
       for (const at of this.#open) this.#handOver(at, isFirstLife ? [] : [{ is: 'life' }]);
     };
@@ -67,7 +69,7 @@ export class Batch {
     if (leaves && attempt !== undefined) attempt.withdraw();
     else if (leaves) {
       this.#handOver(at);
-      this.#leaving.get(at)?.();
+      this.#leaving.get(at)?.leave();
     }
     const { host, nowMs } = this.#runner;
     const history = historyOf(this.#roundOf(at), seated ?? [], nowMs);
@@ -84,14 +86,26 @@ export class Batch {
     return { number: 1, token: `${token}.${at}`, input: inputs[at] || undefined, beganMs };
   }
 
+  #takeTurn(): void {
+    const { turns, site } = this.#runner.host;
+    if (this.#isStopping) return;
+    const { entered } = (this.#turn = turns.enter());
+    if (entered !== undefined) return void entered.then(() => this.#tryNext());
+    this.#sliceEndMs = site.runtime.monotonicMs() + sliceMs;
+    this.#tryNext();
+  }
+
+  get #isStopping(): boolean {
+    return this.#ctx.stopping.aborted || this.#life.signal.aborted;
+  }
+
   /** One run at a time waits for a place among the steps of the node. */
   #tryNext(): void {
     const ctx = this.#ctx;
     const { runtime } = this.#runner.host.site;
     const isUntried = (at: number): boolean => this.#seated(at) === null && !this.#leaving.has(at);
     while (this.#next < this.#start.inputs.length && !isUntried(this.#next)) this.#next += 1;
-    if (ctx.stopping.aborted || this.#next === this.#start.inputs.length) return;
-    if (this.#next === 0) this.#sliceEndMs = runtime.monotonicMs() + sliceMs;
+    if (this.#isStopping || this.#next === this.#start.inputs.length) return this.#turn?.leave();
     if (runtime.monotonicMs() <= this.#sliceEndMs) return ctx.work(this.#try(this.#next++));
     ctx.after(0, () => {
       this.#sliceEndMs = runtime.monotonicMs() + sliceMs;
@@ -116,7 +130,7 @@ export class Batch {
     const isKept = isShort || this.#hasRoom(bytes);
     if (isKept && changes.length > 0) this.#keep(at, changes);
     if (!isShort || this.#open.has(at) || attempt.isWithdrawn) this.#handOver(at, isKept ? [] : changes);
-    if (attempt.isWithdrawn) this.#leaving.get(at)?.();
+    if (attempt.isWithdrawn) this.#leaving.get(at)?.leave();
     if (!hasBegun) this.#tryNext();
   }
 
@@ -151,7 +165,7 @@ export class Batch {
     ];
     while (!signal.aborted) {
       const pass = exit.enter();
-      this.#leaving.set(at, () => pass.leave());
+      this.#leaving.set(at, pass);
       try {
         await pass.entered;
         const { ask } = site.ref(workflow.protocol.name, id);
@@ -175,12 +189,14 @@ export class Batch {
 
   /** The entity is to move. Steps under way may end, and nothing waits for its turn any more. */
   #stop(): void {
+    this.#turn?.leave();
     for (const attempt of this.#tries.values()) attempt.withdraw();
-    for (const pass of this.#leaving.values()) pass();
+    for (const pass of this.#leaving.values()) pass.leave();
   }
 
   #end(reason: unknown): void {
     this.#life.abort(reason);
+    this.#turn?.leave();
     this.#runner.host.batches.delete(this);
     for (const attempt of this.#tries.values()) attempt.drop(reason);
   }

@@ -24,7 +24,9 @@ export interface Host {
   readonly gate: Gate;
   /** Its batches that have runs to try or to hand over. */
   readonly batches: Set<object>;
-  /** For the runs that leave those. */
+  /** For those that try their runs. The fewer at a time, the more results share a write. */
+  readonly turns: Gate;
+  /** For the runs that leave their batches. */
   readonly exit: Gate;
   readonly keepMs: number;
   readonly onStuck: ((run: StuckRun) => unknown) | undefined;
@@ -35,6 +37,7 @@ const sites = new WeakMap<ClusterManager, Site>();
 /** For a message to another run. Whoever sends it tries again later. */
 export const sendMs = 30_000;
 
+const tryingMax = 2;
 const leavingMax = 200;
 
 export class Site implements Stage {
@@ -76,6 +79,7 @@ export class Site implements Stage {
       workflow,
       gate: new Gate(stepsMax),
       batches: new Set(),
+      turns: new Gate(tryingMax),
       exit: new Gate(leavingMax),
     };
   }
