@@ -39,6 +39,26 @@ test('ctx.stopping aborts with its state, and the next state has another one', a
   expect(second.reason).toMatchObject({ code: 'ACTOR_TERMINATED' });
 });
 
+test('work hears that its actor stops while it is under way, also when it begins after that', async () => {
+  const [world, heard] = [new World(), [] as string[]];
+  const endless = new Promise(() => {});
+  const worker = actor(protocol('worker', {}), {
+    on: {},
+    onStart(ctx) {
+      ctx.work(Promise.resolve(), () => heard.push('done before'));
+      ctx.work(endless, () => {
+        throw new Error('broken');
+      });
+      ctx.work(endless, () => heard.push('under way'));
+    },
+    onStop: (ctx) => ctx.work(endless, () => heard.push('late')),
+  });
+  const ref = world.system.spawn(worker);
+  await world.pass(10);
+  await world.value(world.system.stopActor(ref));
+  expect(heard).toEqual(['under way', 'late']);
+});
+
 test('what is unstashed beside the handlers runs without a further message', async () => {
   const world = new World();
   const ref = world.system.spawn(guard);

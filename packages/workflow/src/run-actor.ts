@@ -15,7 +15,7 @@ import { Batch } from './batches/batch.ts';
 import { type Awaiting, meet } from './batches/outsiders.ts';
 import * as batches from './batches/requests.ts';
 import { apply, type Change, emptyHistory, type History } from './history/history.ts';
-import { asRefusal, resultOf, runMessages, type RunMessages } from './messages.ts';
+import { asRefusal, resultOf, runMessages, type RunMessages, type StartRequest } from './messages.ts';
 import * as requests from './runs/requests.ts';
 import { Runner } from './runs/runner.ts';
 import type { Host } from './runs/site.ts';
@@ -93,9 +93,12 @@ export function runActor(host: Host, stopTimeoutMs: number): Actor<Messages, His
         throw error;
       });
   const all = { ...own, run, ...Object.fromEntries(tells.map(([name]) => [name, told(name)])) };
-  const handler = (request: Request<never>) => async (ctx: Context, payload: unknown) => {
+  const handler = (name: string, request: Request<never>) => async (ctx: Context, payload: unknown) => {
+    const runner = ctx.args.runner as Runner;
+    runner.isWatched ||=
+      name === 'workflow-start' ? (payload as StartRequest).waits === true : !inner.includes(name);
     try {
-      const answer = await request(ctx.args.runner as Runner, payload as never, ctx);
+      const answer = await request(runner, payload as never, ctx);
       return answer === requests.later ? ctx.stash() : answer;
     } catch (error) {
       throw asRefusal(kind, error);
@@ -108,7 +111,7 @@ export function runActor(host: Host, stopTimeoutMs: number): Actor<Messages, His
       for (const change of changes) apply(history, change);
     },
     on: Object.fromEntries(
-      Object.entries(all).map(([name, request]) => [name, handler(withBatches(name, request))]),
+      Object.entries(all).map(([name, request]) => [name, handler(name, withBatches(name, request))]),
     ) as never,
     supervise: resume(),
     stopTimeoutMs,

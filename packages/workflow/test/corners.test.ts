@@ -132,6 +132,18 @@ test('jobs that are cancelled in a queue use up nothing of its rate', async () =
   expect(Math.floor((Number(times[1]) - Number(times[0])) / 1_000)).toBe(1);
 });
 
+test('a job leaves memory with its end, unless somebody has asked about it', async () => {
+  const world = new World();
+  const runs = await world.node(
+    'a',
+    workflow(Job, (run) => run.step('work', () => world.sleep(100))),
+  );
+  await world.settle(Promise.all([runs.get('alone').start(''), runs.get('watched').run('')]));
+  await world.pass(100);
+  await world.settle(Promise.all([runs.get('alone').result(), runs.get('watched').result()]));
+  expect(world.loads.sort()).toEqual(['job/alone', 'job/alone', 'job/watched']);
+});
+
 test('a run wakes after its store has refused its writes for longer than a reminder is tried', async () => {
   const world = new World();
   const runs = await world.node(

@@ -196,11 +196,28 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
     });
   }
 
-  work(promise: PromiseLike<unknown>): void {
-    const { works } = this.#cell;
+  work(promise: PromiseLike<unknown>, onStopping?: () => void): void {
+    const cell = this.#cell;
+    const { works } = cell;
+    const failed = (error: unknown): void =>
+      cell.kernel.log('warn', { actor: cell.path, err: error }, 'work beside the handlers failed');
+    const stop = (): void => {
+      try {
+        onStopping?.();
+      } catch (error) {
+        failed(error);
+      }
+    };
     works?.begin('other');
-    const done = (): void => works?.end('other');
-    this.#watch(Promise.resolve(promise), 'work beside the handlers failed').then(done, done);
+    const unlisten = onStopping && (this.#isOver() ? void stop() : cell.whenStopping(stop));
+    const done = (): void => {
+      unlisten?.();
+      works?.end('other');
+    };
+    Promise.resolve(promise).then(done, (error: unknown) => {
+      failed(error);
+      done();
+    });
   }
 
   async delete(): Promise<void> {

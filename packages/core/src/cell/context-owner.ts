@@ -30,6 +30,8 @@ export interface ContextOwner {
   readonly isRunning: boolean;
   /** Aborts when the present state is to end. */
   readonly stopping: AbortSignal;
+  /** Calls `body` then, or at once. Gives what takes that back. */
+  whenStopping(body: () => void): () => void;
   /** Whether the present state began with this context. */
   owns(context: object): boolean;
   order(order: Order): void;

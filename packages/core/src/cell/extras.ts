@@ -37,6 +37,8 @@ export class Extras<C extends Child<C>> {
   restarts: Restarts | undefined = undefined;
   /** That of `ctx.stopping`; `true` when the state is to end, and nobody has asked for the signal. */
   stopping: AbortController | true | undefined = undefined;
+  /** Called with it. */
+  stoppers: Set<() => void> | undefined = undefined;
   /** Why the state ends, or the actor has ended. */
   ending: StopReason | undefined = undefined;
 }

@@ -61,12 +61,26 @@ export abstract class RunLoop extends Place implements Runnable {
     return stopping === true ? AbortSignal.abort(terminated(this.address, 'stops')) : stopping.signal;
   }
 
+  whenStopping(body: () => void): () => void {
+    const extras = this.extra();
+    if (extras.stopping === true) body();
+    else (extras.stoppers ??= new Set()).add(body);
+    return () => void extras.stoppers?.delete(body);
+  }
+
   /** The present state is to end. */
   protected announceEnd(): void {
     const extras = this.extra();
-    const { stopping = true } = extras;
+    const { stopping = true, stoppers } = extras;
     extras.stopping = true;
+    extras.stoppers = undefined;
     if (stopping !== true) this.abort(undefined, stopping);
+    if (stoppers === undefined) return;
+    // They run as this actor, whoever stops it.
+    const before = this.kernel.current;
+    this.kernel.current = this;
+    for (const body of stoppers) body();
+    this.kernel.current = before;
   }
 
   protected isTearingDown(): boolean {

@@ -151,7 +151,8 @@ export interface Context<M extends Messages, S, A> extends CommonContext<M, A> {
 /** What handlers and hooks get. Programs may make a {@link Context} for their tests, so what has come later is here. */
 export interface HandlerContext<M extends Messages, S, A> extends Context<M, S, A> {
   now(): number;
-  work(promise: PromiseLike<unknown>): void;
+  /** @param onStopping - called when `stopping` aborts, or has aborted, while the work is under way. It costs less than that signal */
+  work(promise: PromiseLike<unknown>, onStopping?: () => void): void;
   /**
    * Aborts as soon as this state is to end: the entity will move or rest, or the actor stops or restarts. Begin nothing new then.
    * Before a move, what is under way may still finish and save, within `stopTimeoutMs`.

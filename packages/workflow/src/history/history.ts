@@ -162,14 +162,15 @@ export const emptyHistory = (): History => ({
   lives: 0,
 });
 
-export const copyOf = (history: History): History => ({
-  ...history,
-  entries: [...history.entries],
-  spares: [...history.spares],
-  waits: { ...history.waits },
-  inbox: [...history.inbox],
-  receipts: [...history.receipts],
-});
+/** Not by `...`: each field that such a copy gains later would cost V8 a new hidden class. */
+export const copyOf = (history: History): History =>
+  Object.assign(emptyHistory(), history, {
+    entries: [...history.entries],
+    spares: [...history.spares],
+    waits: { ...history.waits },
+    inbox: [...history.inbox],
+    receipts: [...history.receipts],
+  });
 
 /** What a run is when its round begins then. */
 export const summaryAtStart = (beganMs: number, nowMs: number): Summary =>

@@ -35,7 +35,7 @@ export class Journal {
     this.#ctx = ctx;
     this.#host = host;
     this.history = copyOf(ctx.state);
-    this.kept = this.#times = { ...ctx.state };
+    this.kept = this.#times = copyOf(ctx.state);
   }
 
   get isAhead(): boolean {

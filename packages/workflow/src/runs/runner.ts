@@ -44,6 +44,8 @@ export class Runner implements Owner {
   readonly id: string;
   /** Called when the entity has ended, or its journal has failed. */
   onEnd: ((error: unknown) => void) | undefined;
+  /** Somebody has asked about it in this life. A job that nobody has leaves memory with its end. */
+  isWatched = false;
   readonly #ctx: RunContext;
   readonly #executions = new Set<Execution>();
   #course: Course | undefined;
@@ -60,6 +62,7 @@ export class Runner implements Owner {
   #mayTell = true;
   #hasAnswers = false;
   #hasCounted = false;
+  #hasEndedIt = false;
   #hasTurn = false;
   #isWriting = false;
   #isStopping = false;
@@ -69,7 +72,6 @@ export class Runner implements Owner {
     this.host = host;
     this.id = ctx.entityId ?? '';
     this.journal = new Journal(ctx, host);
-    ctx.stopping.addEventListener('abort', () => this.#stop());
     const { state, needsVersion = Infinity } = ctx.state.summary;
     if (state === 'stuck' && needsVersion <= host.workflow.version) this.retry();
     else if (state !== 'new') this.#turnSoon();
@@ -121,6 +123,7 @@ export class Runner implements Owner {
     this.#mayTell = true;
     if (state === 'stuck')
       this.log.error({ err: this.#course?.fault?.error, step: summary.step }, 'a run is stuck');
+    this.#hasEndedIt = state === 'done' && this.#course !== undefined && !isUntold;
     if (state === 'stuck' || hasEnded(summary)) this.#endCourse('The run has ended.');
   }
 
@@ -200,18 +203,18 @@ export class Runner implements Owner {
   }
 
   /** The entity is to move or rest. Steps under way may end; the next node begins the others. */
-  #stop(): void {
+  readonly #stop = (): void => {
     this.#isStopping = true;
     for (const execution of this.#executions) execution.withdraw();
     if (this.#endWork !== undefined || this.#timer !== undefined) this.#turnSoon();
-  }
+  };
 
   /** When the function has done all that it can at once. */
   #turnSoon(): void {
     if (this.#hasTurn || this.#failure !== undefined) return;
     this.#hasTurn = true;
     if (this.#endWork === undefined)
-      this.#ctx.work(new Promise<void>((resolve) => (this.#endWork = resolve)));
+      this.#ctx.work(new Promise<void>((resolve) => (this.#endWork = resolve)), this.#stop);
     this.host.site.afterFunctions(this.#turn);
   }
 
@@ -235,6 +238,7 @@ export class Runner implements Owner {
     if (isBusy || this.#hasTurn || this.#executions.size > 0 || this.#telling !== undefined) return;
     this.#endWork?.();
     this.#endWork = undefined;
+    if (this.#hasEndedIt && !this.isWatched) this.#ctx.stop();
   };
 
   /** True when the function has begun. */
@@ -338,6 +342,7 @@ export class Runner implements Owner {
       },
     );
     this.#timer = { timer, key };
+    this.#ctx.stopping.addEventListener('abort', this.#stop);
   }
 
   /** Tells the parent of the end, or `onStuck`. The reminder brings the next try. */
