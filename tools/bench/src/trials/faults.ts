@@ -37,14 +37,18 @@ async function inWaves(
 }
 
 /** Counting loads no run, so each has to go on by itself. */
-async function judge(nodes: Nodes, ids: readonly string[]): Promise<{ again: number; newer: number }> {
-  const isOver = async (): Promise<boolean> => (await nodes.ask(0, 'count', 'done')) === ids.length;
+async function judge(
+  nodes: Nodes,
+  ids: readonly string[],
+  isOver = async (): Promise<boolean> => (await nodes.ask(0, 'count', 'done')) === ids.length,
+  stepsOf = (_at: number): readonly string[] => steps,
+): Promise<{ again: number; newer: number }> {
   const late = await until('all runs to be done', isOver).catch((error: unknown) => error as Error);
   const [statuses, deeds] = [await nodes.ask(0, 'statuses', ids), deedsIn(nodes.seat.dir)];
   const seen = { again: 0, newer: 0 };
   for (const [at, status] of statuses.entries()) {
     const own = deeds.filter(({ run }) => run === ids[at]);
-    const expected = own.some(({ step }) => step === added.name) ? longer : steps;
+    const expected = own.some(({ step }) => step === added.name) ? longer : stepsOf(at);
     const wrong =
       status.state === 'done' ? wrongWith(own, expected, status.result) : `it is ${JSON.stringify(status)}`;
     if (wrong !== undefined) throw new Error(`${ids[at]}: ${wrong}.`);
@@ -58,16 +62,41 @@ async function judge(nodes: Nodes, ids: readonly string[]): Promise<{ again: num
 const rightly = (runs: number, again: number): string =>
   `${runs} runs are right, no kept step ran again, ${again} interrupted steps did`;
 
+async function killOne(nodes: Nodes, random: RandomStream): Promise<void> {
+  const victim = random.pick(nodes.all);
+  await nodes.kill(victim);
+  await pause(random.between(0, 2_000));
+  await nodes.start(victim);
+}
+
 export async function kill(nodes: Nodes, terms: Terms): Promise<string> {
   const { random, runs } = terms;
   const kills = Math.ceil(runs / waveRuns);
-  const { again } = await inWaves(nodes, terms, kills, async () => {
-    const victim = random.pick(nodes.all);
-    await nodes.kill(victim);
-    await pause(random.between(0, 2_000));
-    await nodes.start(victim);
-  });
+  const { again } = await inWaves(nodes, terms, kills, () => killOne(nodes, random));
   return `${kills} kills: ${rightly(runs, again)}`;
+}
+
+/** Most jobs end in their batch. Each tenth has a second step, and leaves it. */
+export async function batches(nodes: Nodes, { random, runs }: Terms): Promise<string> {
+  const kills = 3;
+  const ids: string[] = [];
+  const stepsOf = (at: number): readonly string[] => steps.slice(0, at % 10 === 0 ? 2 : 1);
+  for (let wave = 0; wave < kills; wave++) {
+    const plans = Array.from({ length: runs }, (_, at) => ({
+      steps: stepsOf(ids.length + at).length,
+      stepMs: random.between(0, 600),
+    }));
+    ids.push(...(await nodes.ask(random.pick(nodes.all), 'startAll', plans)));
+    await pause(random.between(100, 600));
+    await killOne(nodes, random);
+  }
+  const { again } = await judge(
+    nodes,
+    ids,
+    async () => (await nodes.ask(0, 'count', 'running')) === 0,
+    stepsOf,
+  );
+  return `${kills} kills: ${rightly(ids.length, again)}`;
 }
 
 export async function deploy(nodes: Nodes, terms: Terms): Promise<string> {

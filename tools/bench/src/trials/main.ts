@@ -2,13 +2,13 @@
 import { inspect, parseArgs } from 'node:util';
 import { RandomStream } from '@actor/core/testkit';
 import { load, machine } from '../machine.ts';
-import { deploy, kill, poison, restart, type Terms } from './faults.ts';
+import { batches, deploy, kill, poison, restart, type Terms } from './faults.ts';
 import { memory, rate } from './limits.ts';
 import type { Store } from './member.ts';
 import { Nodes } from './nodes.ts';
 
 const trials: Readonly<Record<string, (nodes: Nodes, terms: Terms) => Promise<string>>> = {
-  ...{ kill, deploy, restart, poison, rate, memory },
+  ...{ kill, batches, deploy, restart, poison, rate, memory },
 };
 const stores: readonly Store[] = ['raft', 'postgres', 'lmdb'];
 

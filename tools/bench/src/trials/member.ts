@@ -50,6 +50,7 @@ function nodeAt(seat: Seat) {
     async start({ ids, plan }: { readonly ids: readonly string[]; readonly plan: Plan }): Promise<void> {
       await Promise.all(ids.map((id) => runs.get(id).start(plan)));
     },
+    startAll: (plans: readonly Plan[]) => runs.startAll(plans),
     count: (state: RunStatus['state']) => runs.count({ where: { state } }),
     statuses: (ids: readonly string[]) => Promise.all(ids.map((id) => runs.get(id).status())),
     loaded: () => cluster.inspect().entities?.find(({ kind }) => kind === 'trial')?.count ?? 0,
