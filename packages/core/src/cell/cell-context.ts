@@ -209,7 +209,8 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
       }
     };
     works?.begin('other');
-    const unlisten = onStopping && (this.#isOver() ? void stop() : cell.whenStopping(stop));
+    const unlisten = onStopping === undefined || this.#isOver() ? undefined : cell.whenStopping(stop);
+    if (unlisten === undefined) stop();
     const done = (): void => {
       unlisten?.();
       works?.end('other');

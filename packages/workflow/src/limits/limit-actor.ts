@@ -65,7 +65,7 @@ class LimitDriver {
   /** By workflow, when its queue was last read from the start. */
   readonly #readMs = new Map<string, number>();
   #look: Timer | undefined;
-  #lineEnd: Timer | undefined;
+  #watchesLine = false;
   #isCalling = false;
   #hasAudit = false;
 
@@ -90,8 +90,10 @@ class LimitDriver {
   wait(): void {
     const { line } = this.lender;
     this.#ctx.stash();
-    this.#lineEnd ??= this.#ctx.after(Math.max(1, (line.endMs ?? 0) - this.nowMs), () => {
-      this.#lineEnd = undefined;
+    if (this.#watchesLine) return;
+    this.#watchesLine = true;
+    this.#ctx.after(Math.max(1, (line.endMs ?? 0) - this.nowMs), () => {
+      this.#watchesLine = false;
       line.review(this.nowMs);
       this.#ctx.unstashAll();
     });
