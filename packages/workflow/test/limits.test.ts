@@ -48,6 +48,16 @@ test('short jobs at several nodes keep to their limit without the writes of a qu
   expect([seen.begins.length, seen.most, world.writes.length]).toEqual([60, 4, 120]);
 });
 
+test('steps that overflow the line in memory do not pass those in it', async () => {
+  const world = new World();
+  const { seen, at } = jobs(world, { name: 'one', atOnce: 1 }, 20);
+  const runs = await world.node('a', at('a'), { stepsMax: 1_000 });
+  await world.settle(runs.get('first').run('0'));
+  await world.settle(Promise.all(ids(510).map((id) => runs.get(id).start('0'))));
+  await world.until(() => seen.order.length > 5);
+  expect(seen.order.slice(1, 6)).toEqual(ids(5));
+});
+
 test('a rate below one a second holds for jobs that come one by one', async () => {
   const world = new World();
   const { seen, at } = jobs(world, { name: 'slow', perSecond: 0.01 });

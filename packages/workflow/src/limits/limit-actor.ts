@@ -101,7 +101,7 @@ class LimitDriver {
 
   /** Once for all places that are given back together. */
   callLine(): void {
-    if (this.#isCalling || this.lender.line.endMs === undefined) return;
+    if (this.#isCalling || !this.#watchesLine) return;
     this.#isCalling = true;
     this.#cluster.system.runtime.macrotask(() => {
       this.#isCalling = false;
@@ -198,8 +198,8 @@ export function limitActor(cluster: ClusterManager): Actor<LimitMessages, { driv
         const { lender, nowMs } = driver;
         const { lent } = lender;
         const fromMs = lender.take(take, nowMs);
-        // A lender that begins counts those that ask too.
-        if (lender.lent < lent) driver.callLine();
+        // A lender that begins counts those that ask too. And a step that goes to the queue must not get there long before the line.
+        if (lender.lent < lent || fromMs === undefined) driver.callLine();
         if (fromMs === 'soon') driver.wait();
         return typeof fromMs === 'number' ? Math.max(0, fromMs - nowMs) : undefined;
       }),
