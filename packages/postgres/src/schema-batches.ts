@@ -3,7 +3,7 @@
 //
 // Each function takes a list for each column. `nths` tells which write of the statement an item belongs to, and `taken` which writes count.
 
-import { byIndex, hit, temporaryLast, turnAt } from './schema-rows.ts';
+import { byIndex, grantToWriters, hit, temporaryLast, turnAt } from './schema-rows.ts';
 
 /** No table is joined: with the statistics of an empty table, a join would read all of its index. */
 const rows = `
@@ -60,4 +60,6 @@ const trigger = `
   create trigger written after update of version on entity for each row
     when (new.mark - greatest(old.mark, 2) <> 4) execute function entity_changed();`;
 
-export const batchesStep: string = [temporaryLast, rows, wakes, trigger].join('');
+const rights = grantToWriters('execute on function put_rows, put_wakes');
+
+export const batchesStep: string = [temporaryLast, rows, wakes, trigger, rights].join('');

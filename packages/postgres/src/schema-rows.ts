@@ -295,7 +295,7 @@ const reading = `
   end $$;`;
 
 /** Running nodes use the new tables as soon as they see the step. So each role that may save entities gets its rights with it. */
-const rights = `
+export const grantToWriters = (...rights: readonly string[]): string => `
   do $$
   declare
     writer text;
@@ -304,10 +304,17 @@ const rights = `
       select distinct case when grantee = 0 then 'public' else grantee::regrole::text end
       from pg_class, aclexplode(coalesce(relacl, acldefault('r', relowner))) where oid = 'entity'::regclass and privilege_type = 'UPDATE'
     loop
-      execute 'grant select, insert, update, delete on entity_key, entity_place, entity_wake, entity_cluster, entity_listing to ' || writer;
-      execute 'grant select on entity_index to ' || writer;
+      ${rights.map((right) => `execute 'grant ${right} to ' || writer;`).join(' ')}
     end loop;
   end $$;`;
+
+/** Not every database lets everybody call a new function. */
+const rights = grantToWriters(
+  'select, insert, update, delete on entity_key, entity_place, entity_wake, entity_cluster, entity_listing',
+  'select on entity_index',
+  'execute on function listed_as, list_earlier, put_row, put_wake, read_beside, load_beside',
+  'execute on function long_hit, find_keys, find_rows, find_due, tally_wakes',
+);
 
 /** Otherwise a temporary table of the caller could stand in for one of these. */
 export const temporaryLast = `select set_config('search_path', current_setting('search_path') || ', pg_temp', true);`;

@@ -198,6 +198,21 @@ describe.skipIf(!hasPostgres)('rows and times in PostgreSQL', () => {
     },
   );
 
+  test.skipIf(isBouncerWanted)(
+    'a role that saves may call the new functions, also where not everybody may',
+    async () => {
+      await earlier('strict');
+      await sql(`create role writer login; grant usage on schema strict to writer;
+      grant select, insert, update, delete on all tables in schema strict to writer;
+      alter default privileges revoke execute on functions from public`);
+      await open('strict');
+      await sql('alter default privileges grant execute on functions to public');
+      const store = await open('strict', { user: 'writer' });
+      await save(store, 'k/a', { row: rowAt('a'), times: timesAt(1) });
+      expect([await found(store), (await store.load('k/a', 1)).times]).toEqual(['k/a |', timesAt(1)]);
+    },
+  );
+
   test('a first write that keeps the row which it has not is listed', async () => {
     const store = await open('unrowed');
     await save(store, 'k/a', { row: 'same' });
