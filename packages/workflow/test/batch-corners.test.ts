@@ -147,3 +147,15 @@ describe('startAll', () => {
     expect(await world.settle(runs.get(all.at(29)!).result())).toBe(50_000);
   });
 });
+
+test('a batch with a higher priority passes those that wait', async () => {
+  const [world, order] = [new World(), [] as string[]];
+  const job = workflow(Job, (run, input) =>
+    run.step('work', () => world.sleep(10).then(() => order.push(input)), { priority: Number(input) }),
+  );
+  const runs = await world.node('a', job, { stepsMax: 10 });
+  await world.settle(runs.startAll(Array.from({ length: 800 }, () => '0')));
+  await world.settle(runs.startAll(['9', '9', '9']));
+  await world.until(() => order.length === 803);
+  expect(order.lastIndexOf('9')).toBeLessThan(300);
+});

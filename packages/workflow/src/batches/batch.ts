@@ -36,7 +36,7 @@ export class Batch {
   readonly #life = new AbortController();
   #turn: Pass | undefined;
   #next = 0;
-  #sliceEndMs = -Infinity;
+  #sliceEndMs = 0;
 
   /** Begins when its start is kept. */
   constructor(runner: Runner, ctx: RunContext, start: BatchStart) {
@@ -49,7 +49,8 @@ export class Batch {
     runner.onEnd = (error) => this.#end(error);
     ctx.stopping.addEventListener('abort', () => this.#stop());
     const begin = (): void => {
-      if (isFirstLife && !start.isDelayed) return this.#takeTurn();
+      this.#beginSlice();
+      if (isFirstLife && !start.isDelayed) return this.#tryNext();
       // A step of theirs may have ended the first life.
       for (const at of this.#open) this.#handOver(at, isFirstLife ? [] : [{ is: 'life' }]);
     };
@@ -86,13 +87,16 @@ export class Batch {
     return { number: 1, token: `${token}.${at}`, input: inputs[at] || undefined, beganMs };
   }
 
-  #takeTurn(): void {
-    const { turns, site } = this.#runner.host;
-    if (this.#isStopping) return;
-    const { entered } = (this.#turn = turns.enter());
-    if (entered !== undefined) return void entered.then(() => this.#tryNext());
-    this.#sliceEndMs = site.runtime.monotonicMs() + sliceMs;
-    this.#tryNext();
+  /** After its first run, whose priority is taken for that of the batch, it waits for its turn. */
+  #goOn(priority: number): void {
+    if (this.#turn !== undefined || this.#isStopping) return this.#tryNext();
+    const { entered } = (this.#turn = this.#runner.host.turns.enter(priority));
+    if (entered === undefined) this.#tryNext();
+    else void entered.then(() => this.#tryNext());
+  }
+
+  #beginSlice(): void {
+    this.#sliceEndMs = this.#runner.host.site.runtime.monotonicMs() + sliceMs;
   }
 
   get #isStopping(): boolean {
@@ -108,7 +112,7 @@ export class Batch {
     if (this.#isStopping || this.#next === this.#start.inputs.length) return this.#turn?.leave();
     if (runtime.monotonicMs() <= this.#sliceEndMs) return ctx.work(this.#try(this.#next++));
     ctx.after(0, () => {
-      this.#sliceEndMs = runtime.monotonicMs() + sliceMs;
+      this.#beginSlice();
       this.#tryNext();
     });
   }
@@ -116,9 +120,9 @@ export class Batch {
   async #try(at: number): Promise<void> {
     const { host, log, id: batch } = this.#runner;
     let hasBegun = false;
-    const began = (): void => {
+    const began = (priority: number): void => {
       hasBegun = true;
-      this.#tryNext();
+      this.#goOn(priority);
     };
     const attempt = new FirstTry({ host, log, id: idAt({ batch, at }), round: this.#roundOf(at), began });
     this.#tries.set(at, attempt);
@@ -131,7 +135,7 @@ export class Batch {
     if (isKept && changes.length > 0) this.#keep(at, changes);
     if (!isShort || this.#open.has(at) || attempt.isWithdrawn) this.#handOver(at, isKept ? [] : changes);
     if (attempt.isWithdrawn) this.#leaving.get(at)?.leave();
-    if (!hasBegun) this.#tryNext();
+    if (!hasBegun) this.#goOn(0);
   }
 
   #hasRoom(bytes: number): boolean {

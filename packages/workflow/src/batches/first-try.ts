@@ -12,7 +12,7 @@ export interface FirstTryOptions {
   readonly id: string;
   readonly round: Round;
   /** Its step has begun. */
-  readonly began: () => void;
+  readonly began: (priority: number) => void;
 }
 
 export class FirstTry implements Owner {
@@ -20,7 +20,7 @@ export class FirstTry implements Owner {
   readonly journal: { readonly history: History };
   /** The batch tries a run in one life only, and counts that when it hands the run over. */
   readonly isCounted = true;
-  readonly began: () => void;
+  readonly began: (priority: number) => void;
   isWithdrawn = false;
   readonly #options: FirstTryOptions;
   readonly #changes: Change[] = [];

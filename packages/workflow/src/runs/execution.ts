@@ -25,7 +25,7 @@ export interface Owner {
   /** Resolves when all changes until now are kept. */
   kept(): Promise<void>;
   /** The step has begun. */
-  began?(): void;
+  began?(priority: number): void;
 }
 
 /** After so many lives in vain, a run is suspected of ending its process. */
@@ -186,7 +186,7 @@ export class Execution {
       inStep.run(journal.history.round?.token ?? '', () => work.body(new Context(key, attempt, controller))),
     );
     this.#ticket?.began();
-    this.#owner.began?.();
+    this.#owner.began?.(work.priority);
     if (work.isOwn !== true) tries.add(this);
     const outcome = await this.#try.outcome;
     tries.delete(this);
