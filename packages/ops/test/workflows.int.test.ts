@@ -52,6 +52,9 @@ test('the command counts the runs, lists the stuck ones, and retries or cancels 
   expect(await command('bob', 'retry', 'parcel', 'a')).toMatch(/^3 .*needs the right "call"/);
   expect(await command('ann', 'retry', 'parcel')).toMatch(/^2 Write "workflows retry WORKFLOW ID"/);
   expect(await command('ann', 'retry', 'parcel', 'c')).toBe('1 The run parcel/c does not exist.\n');
+  expect(await command('ann', 'cancel', 'parcel', 'k/batch-0')).toMatch(
+    /^2 .*is a batch, whose runs have ids/,
+  );
   printer.hasPaper = true;
   expect(await command('ann', 'retry', 'parcel', 'a')).toMatch(/^0 The run parcel\/a is/);
   expect(await parcels.get('a').result()).toBe('Ada');

@@ -68,6 +68,9 @@ async function act(
     message: `workflow-${action}`,
     payload,
   });
+  const refusal: unknown =
+    outcome.kind === 'failed' && Reflect.get(Object(outcome.details) as object, 'message');
+  if (typeof refusal === 'string') throw new Failure(plain(refusal), exitCode.mistake);
   if (outcome.kind === 'failed')
     throw new Failure(
       `${outcome.why}${outcome.mayHaveRun ? ' It may have happened; it is safe to repeat.' : ''}`,
