@@ -307,7 +307,17 @@ export default defineConfig({
         'no-restricted-properties': 'off',
         'import/no-nodejs-modules': [
           'error',
-          { allow: [...seamless, 'node:child_process', 'node:fs', 'node:module', 'node:os', 'node:path'] },
+          {
+            allow: [
+              ...seamless,
+              'node:child_process',
+              'node:fs',
+              'node:module',
+              'node:os',
+              'node:path',
+              'node:tty',
+            ],
+          },
         ],
       },
     },

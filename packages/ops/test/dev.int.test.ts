@@ -1,6 +1,15 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
@@ -107,7 +116,60 @@ test('watches what the program imports from elsewhere, and what --watch-path nam
   await shows(/word 1[^]*has ended/);
   output = '';
   write('texts/a.txt', 'more');
-  await shows(/Restarting/, /word 1/);
+  await shows(/Restarting 'src.main.mjs': texts.a.txt has changed/, /word 1/);
+});
+
+test('watches the target of a linked .env, and what tsconfig.json extends', async () => {
+  write('main.mjs', '');
+  write('shared/env', '');
+  symlinkSync('shared/env', join(folder, '.env'));
+  write('tsconfig.json', '{ "extends": ["./shared/base"] } // a comment');
+  write('shared/base.json', '{}');
+  dev(['--port', '0', 'main.mjs']);
+  await shows(/has ended/);
+  for (const file of ['env', 'base.json']) {
+    write(`shared/${file}`, '{ }');
+    await shows(new RegExp(`${file} has changed[^]*has ended`));
+  }
+});
+
+test('runs with settings that were saved while the process started', async () => {
+  write('my.env', 'WORD=old');
+  write(
+    'save.cjs',
+    `if (process.env.WORD === 'old') require('node:fs').writeFileSync('my.env', 'WORD=newer');`,
+  );
+  write('main.mjs', `console.log('word', process.env.WORD);`);
+  dev(['--port', '0', '--env-file=my.env', '--require=./save.cjs', 'main.mjs']);
+  await shows(/has ended/);
+  expect(output).toContain('word newer');
+});
+
+test('adds no message to those of a fork or a thread', async () => {
+  write('fork.mjs', `process.send('fork', () => process.disconnect());`);
+  write('thread.mjs', `(await import('node:worker_threads')).parentPort.postMessage('thread');`);
+  write(
+    'main.mjs',
+    `(await import('node:child_process')).fork('fork.mjs').on('message', (message) => console.log(message));
+    new (await import('node:worker_threads')).Worker('./thread.mjs').on('message', (message) => console.log(message));`,
+  );
+  dev(['--port', '0', 'main.mjs']);
+  await shows(/^fork$/m, /^thread$/m);
+  expect(output).not.toContain('watch:');
+});
+
+test('outlasts a program that is slow to end, also after a second Ctrl-C', async () => {
+  write(
+    'main.mjs',
+    `process.on('SIGTERM', () => console.log('stops')); process.stdin.resume(); console.log('runs');`,
+  );
+  dev(['--port', '0', 'main.mjs']);
+  await shows(/runs/);
+  child.kill('SIGINT');
+  await shows(/stops/);
+  child.kill('SIGINT');
+  child.stdin?.end();
+  expect(await once(child, 'close')).toEqual([0, null]);
 });
 
 test('ends with the shell of an npm script', async () => {
@@ -154,7 +216,7 @@ describe.runIf(existsSync(`/proc/self/task/${process.pid}/children`))('the stand
     const id = await standby();
     save('second');
     await shows(new RegExp(`in ${id}\n`));
-    expect(output).toMatch(/^tool 1 with old! in \d+\nRestarting 'main.mjs'\ntool 1 with old! in \d+\n$/);
+    expect(output).toMatch(/^tool 1 with old! in \d+\nRestarting 'main.mjs'.*\ntool 1 with old! in \d+\n$/);
   });
 
   test('is dropped when a package or the environment has changed', async () => {

@@ -3,6 +3,7 @@
 
 import { subscribe } from 'node:diagnostics_channel';
 import { once } from 'node:events';
+import { ReadStream } from 'node:tty';
 import type { ClusterManager } from '@actor/cluster';
 import { Admin } from '../admin.ts';
 import { devKillAfterMs } from '../development.ts';
@@ -44,6 +45,25 @@ function compile(urls: readonly string[]): Promise<boolean> {
   );
 }
 
+/**
+ * Node reports what it loads while it finds this variable. Forks and threads must not get it, or they would send their reports to the
+ * program, as messages. They get no property that is inherited and not enumerable.
+ */
+function keepReportsToThisProcess(): void {
+  delete process.env['WATCH_REPORT_DEPENDENCIES'];
+  const hidden = { WATCH_REPORT_DEPENDENCIES: { value: '1', writable: true } };
+  Object.setPrototypeOf(process.env, Object.create(Object.prototype, hidden) as object);
+}
+
+/** See `DevProcess.readsKeys`. */
+function reportRawMode(): void {
+  const setRawMode = Reflect.get(ReadStream.prototype, 'setRawMode');
+  ReadStream.prototype.setRawMode = function (mode) {
+    if (mode && process.connected) process.send?.('raw');
+    return setRawMode.call(this, mode);
+  };
+}
+
 /** For when `dev` was killed. */
 function endAlone(): void {
   process.kill(process.pid, 'SIGTERM');
@@ -61,6 +81,8 @@ delete process.env['ACTOR_DEV_STANDBY'];
 if (standby !== undefined) {
   if (!process.connected) process.exit(1);
   process.once('disconnect', endAlone);
+  keepReportsToThisProcess();
+  reportRawMode();
   const [packages] = (await once(process, 'message')) as [string[]];
   // Node would remember the failure. `dev` starts another process.
   if (!(await compile(packages))) process.exit(1);

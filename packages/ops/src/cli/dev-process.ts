@@ -26,6 +26,11 @@ export class DevProcess {
   readonly ended: Promise<number | string>;
   /** False if it has ended instead. */
   readonly isReady: Promise<boolean>;
+  /**
+   * Whether it has put the terminal into raw mode. A standby that started now would put that mode back at its own end, as Node does, and
+   * Ctrl-C would no longer end `dev`.
+   */
+  readsKeys = false;
   readonly #child: ChildProcess;
   /** Of the files that it has read as a standby. */
   readonly #stamps = new Map<string, string>();
@@ -50,8 +55,9 @@ export class DevProcess {
     };
     this.isReady = new Promise((resolve) => {
       void this.ended.then(() => resolve(false));
-      child.on('message', (message: Report | 'ready' | null) => {
+      child.on('message', (message: Report | 'ready' | 'raw' | null) => {
         if (message === 'ready') return resolve(true);
+        if (message === 'raw') return void (this.readsKeys = true);
         for (const path of message?.['watch:require'] ?? []) if (typeof path === 'string') note(path);
         for (const url of message?.['watch:import'] ?? [])
           if (url.startsWith('file:')) note(fileURLToPath(url), url);

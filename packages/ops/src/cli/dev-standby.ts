@@ -5,6 +5,8 @@ import { DevProcess, type Launch } from './dev-process.ts';
 
 /** The standby starts when the program has loaded nothing for so long, so that it takes no processor from the program's start. */
 const settleMs = 300;
+/** Code that runs before the program may write a setting at each start. */
+const retriesMax = 3;
 
 export class Standby {
   readonly #launch: Launch;
@@ -27,21 +29,23 @@ export class Standby {
   }
 
   /** A process that waits for `run()`, unless Node itself has refused to start. The caller stops it. */
-  async take(): Promise<DevProcess> {
+  async take(retries: number = retriesMax): Promise<DevProcess> {
     this.#cancel();
-    if (this.#next !== undefined && !((await this.#next.isReady) && this.#next.isFresh())) {
-      await this.#next.stop();
-      this.#next = undefined;
-      this.#packages.clear();
-    }
+    const isNew = this.#next === undefined;
     const taken = (this.#next ??= new DevProcess(this.#launch, []));
     if (this.#isClosed) await taken.stop();
     const isReady = await taken.isReady;
     this.#next = undefined;
+    // A new process can be stale too: a file may be saved while it starts.
+    if (retries > 0 && (isReady ? !taken.isFresh() : !isNew)) {
+      await taken.stop();
+      this.#packages.clear();
+      return this.take(retries - 1);
+    }
     if (isReady && this.#isAllowed && !this.#isClosed)
       this.#timer = setTimeout(() => {
         this.#cancel();
-        this.#next = new DevProcess(this.#launch, [...this.#packages]);
+        if (!taken.readsKeys) this.#next = new DevProcess(this.#launch, [...this.#packages]);
       }, settleMs);
     return taken;
   }

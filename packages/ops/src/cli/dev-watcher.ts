@@ -1,7 +1,7 @@
 // Notices a change of the program's files. It watches folders: many editors, and git, save a file by putting a new one in its place, and a
 // watch of the file would stay with the old one.
 
-import { existsSync, type FSWatcher, readdirSync, statSync, watch } from 'node:fs';
+import { existsSync, type FSWatcher, readdirSync, realpathSync, statSync, watch } from 'node:fs';
 import { basename, dirname, extname, join, resolve, sep } from 'node:path';
 import { messageOf } from '@actor/core/plugin';
 
@@ -12,7 +12,7 @@ const generated = /^(\.|(node_modules|dist|build|out|public|coverage)$)/;
 const scratch = /^[.#]|~$/;
 
 export class Watcher {
-  readonly #changed: () => void;
+  readonly #changed: (path: string) => void;
   readonly #say: (text: string) => void;
   readonly #watchers = new Map<string, FSWatcher>();
   readonly #files = new Set<string>();
@@ -20,18 +20,20 @@ export class Watcher {
   readonly #trees: { readonly root: string; readonly counts: (name: string) => boolean }[] = [];
   #hasWarned = false;
 
-  constructor(changed: () => void, say: (text: string) => void) {
+  constructor(changed: (path: string) => void, say: (text: string) => void) {
     this.#changed = changed;
     this.#say = say;
   }
 
-  /** The file need not exist yet. */
+  /** The file need not exist yet. Of a symbolic link, the target counts too. */
   addFile(path: string): void {
     const file = resolve(path);
     this.#files.add(file);
     // The outer folder tells when a build makes the inner one anew.
     for (const folder of [dirname(file), dirname(dirname(file))])
       if (!this.#watchers.has(folder)) this.#watch(folder);
+    const target = targetOf(file);
+    if (target !== file) this.addFile(target);
   }
 
   /** A file, or all that is in a folder. */
@@ -95,7 +97,7 @@ export class Watcher {
       if (this.#watchers.size >= foldersMax) throw new Error(`${foldersMax} folders are watched already`);
       const watcher = watch(folder, (event, name) => {
         const path = join(folder, name ?? '');
-        if ((event === 'rename' && this.#visit(path)) || this.#counts(path)) this.#changed();
+        if ((event === 'rename' && this.#visit(path)) || this.#counts(path)) this.#changed(path);
       });
       this.#watchers.set(
         folder,
@@ -108,6 +110,14 @@ export class Watcher {
       this.#say(`A change in ${folder} will not restart the program: ${messageOf(error)}\n`);
       return false;
     }
+  }
+}
+
+function targetOf(file: string): string {
+  try {
+    return realpathSync(file);
+  } catch {
+    return file;
   }
 }
 

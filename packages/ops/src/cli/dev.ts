@@ -2,9 +2,11 @@
 // console, and its port. It does not use `node --watch`, which waits 200 ms and then starts from nothing.
 
 import { Buffer } from 'node:buffer';
+import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, relative, resolve as absolute } from 'node:path';
 import { systemRuntime } from '@actor/core';
 import { devKillAfterMs, devPortsMax } from '../development.ts';
 import { readDevArguments } from './dev-arguments.ts';
@@ -16,14 +18,7 @@ const keyBytes = 18;
 /** An editor may save in several steps, and several files at once. */
 const saveMs = 50;
 const parentCheckMs = 500;
-const settingsFiles = [
-  '.env',
-  'package.json',
-  'tsconfig.json',
-  'package-lock.json',
-  'pnpm-lock.yaml',
-  'yarn.lock',
-];
+const settingsFiles = ['.env', 'package.json', 'package-lock.json', 'pnpm-lock.yaml', 'yarn.lock'];
 
 export async function dev(args: readonly string[], shell: Shell): Promise<number> {
   const command = readDevArguments(args, shell.env['NODE_OPTIONS']);
@@ -42,13 +37,15 @@ export async function dev(args: readonly string[], shell: Shell): Promise<number
   shell.signal.throwIfAborted();
 
   if (shell.env['npm_lifecycle_event'] !== undefined) endWithParent();
+  // A second Ctrl-C must not end this process before it has killed a program that hangs.
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => {});
 
-  let wake: (() => void) | undefined;
+  let wake: ((changed: string) => void) | undefined;
   const watcher = new Watcher(
-    () => wake?.(),
+    (path) => wake?.(relative('.', path)),
     (text) => shell.say(text),
   );
-  const settings = [...settingsFiles, ...command.envFiles];
+  const settings = [...settingsFiles, ...tsconfigFiles(), ...command.envFiles];
   watcher.addSources(command.program);
   for (const path of command.watchPaths) watcher.addPath(path);
   for (const path of settings) watcher.addFile(path);
@@ -64,7 +61,7 @@ export async function dev(args: readonly string[], shell: Shell): Promise<number
   shell.signal.addEventListener('abort', () => {
     watcher.close();
     void standby.close();
-    wake?.();
+    wake?.('');
   });
 
   const name = `'${command.program}'`;
@@ -72,15 +69,15 @@ export async function dev(args: readonly string[], shell: Shell): Promise<number
     const program = await standby.take();
     if (shell.signal.aborted) break;
     // The program reads its files only now, so it sees each earlier change.
-    const woken = new Promise<undefined>((resolve) => (wake = () => resolve(undefined)));
+    const woken = new Promise<string>((resolve) => (wake = resolve));
     program.run();
-    const end = await Promise.race([program.ended, woken]);
+    const end = await Promise.race([program.ended, woken.then(() => undefined)]);
     if (end !== undefined && !shell.signal.aborted)
       shell.say(
         `${name} has ${end === 0 ? 'ended' : `failed (${end})`}. It runs again when you save a file.\n`,
       );
-    await woken;
-    if (!shell.signal.aborted) shell.say(`Restarting ${name}\n`);
+    const changed = await woken;
+    if (!shell.signal.aborted) shell.say(`Restarting ${name}: ${changed} has changed.\n`);
     const [isInTime] = await Promise.all([
       program.stop(),
       new Promise((resolve) => setTimeout(resolve, saveMs)),
@@ -88,6 +85,21 @@ export async function dev(args: readonly string[], shell: Shell): Promise<number
     if (!isInTime) shell.say(`${name} did not end within ${devKillAfterMs} ms of SIGTERM, and was killed.\n`);
   }
   return exitCode.fine;
+}
+
+/** `tsconfig.json` and the files that it extends. tsx reads them when it starts, so in the standby. */
+function tsconfigFiles(): Set<string> {
+  const files = new Set([absolute('tsconfig.json')]);
+  for (const file of files)
+    try {
+      // The file may have comments, so it is no JSON.
+      const bases = /"extends"\s*:\s*("[^"]*"|\[[^\]]*\])/.exec(readFileSync(file, 'utf8'))?.[1];
+      for (const base of bases?.match(/"[^"]*"/g) ?? [])
+        files.add(createRequire(file).resolve(base.slice(1, -1)));
+    } catch {
+      // It is missing. Whoever needs it says so.
+    }
+  return files;
 }
 
 /** A package manager passes SIGTERM to the shell of its script, and a shell may end without passing it on. */
