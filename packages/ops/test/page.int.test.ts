@@ -141,7 +141,12 @@ describe.runIf(hasChromium)('the inspector page', () => {
   test('leads by the keyboard from what is wrong to the table about it, and opens the table', async () => {
     const { page } = await open(large(0));
     await verdict(page, 'node-100 does not answer').waitFor();
-    for (const key of ['Tab', 'Enter', 'Tab', 'Enter']) await page.keyboard.press(key);
+    // The page sets the focus when it hears of the new address, which may be after the next key.
+    await page.evaluate("window.moves = 0; addEventListener('hashchange', () => (window.moves += 1))");
+    for (const moves of [1, 2]) {
+      for (const key of ['Tab', 'Enter']) await page.keyboard.press(key);
+      await expect.poll(() => page.evaluate('window.moves')).toBe(moves);
+    }
     const members = page.getByRole('region', { name: 'Members' });
     expect(await members.evaluate((element) => element.matches(':focus'))).toBe(true);
     expect(await members.getByRole('rowheader').count()).toBe(8);
