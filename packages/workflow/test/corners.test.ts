@@ -2,7 +2,8 @@
 
 import { ask, protocol } from '@actor/core';
 import { expect, test } from 'vitest';
-import { workflow } from '../src/index.ts';
+import { Directory } from '../src/directory.ts';
+import { workflow, workflows } from '../src/index.ts';
 import { day, ids, Job, World } from './world.ts';
 
 const Part = protocol('part', { run: ask<string, unknown>() });
@@ -142,6 +143,24 @@ test('a job leaves memory with its end, unless somebody has asked about it', asy
   await world.pass(100);
   await world.settle(Promise.all([runs.get('alone').result(), runs.get('watched').result()]));
   expect(world.loads.sort()).toEqual(['job/alone', 'job/alone', 'job/watched']);
+});
+
+test('a child does not begin when its start comes after its cancellation, and its id stays free', async () => {
+  const [world, steps] = [new World(), [] as string[]];
+  const job = workflow(Job, (run, input) => run.step('work', () => steps.push(input)));
+  await world.node('a', job);
+  const refOf = (id: string) => Directory.of(world.cluster('a')).runs('job').get(id);
+  const parent = { workflow: 'job', id: 'parent', key: 'its step' };
+  for (const id of ['child', 'unused'])
+    await world.settle(refOf(id).ask['workflow-cancel']({ parentKey: parent.key }));
+  await world.deploy(job);
+  const late = refOf('child').ask['workflow-start']({ input: 'late', parent });
+  await expect(world.settle(late)).rejects.toMatchObject({ refusal: { name: 'WORKFLOW_CANCELLED' } });
+  const next = workflows(world.cluster('a'), Job);
+  await world.settle(next.get('child').run('other'));
+  expect(steps).toEqual(['other']);
+  await world.jump(day);
+  expect(await world.settle(next.count({ where: { state: 'new' } }))).toBe(0);
 });
 
 test('a run wakes after its store has refused its writes for longer than a reminder is tried', async () => {

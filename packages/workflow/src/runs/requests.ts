@@ -60,6 +60,8 @@ export function start(
   const input = keptPayload(runner, 'run', request.input, isChecked);
   const first = history.first ?? history.round;
   if (history.schedule !== undefined) throw taken(runner, 'is a schedule');
+  if (first === undefined && parent !== undefined && isCalledOff(runner, parent.key))
+    throw new WorkflowError('WORKFLOW_CANCELLED', `${nameOf(runner)} was cancelled before its start.`);
   if (first === undefined) runner.beginRound(input, beganMsOf(runner, request), { parent });
   else if (parent !== undefined && parent.key !== history.parent?.key)
     throw taken(runner, 'was started by somebody else');
@@ -127,11 +129,25 @@ export async function cancel(runner: Runner, request: CancelRequest = {}): Promi
   const { why = 'no reason was given', undo = true, parentKey } = request;
   const { journal } = runner;
   const { summary, parent } = journal.history;
-  if (parentKey !== undefined && parentKey !== parent?.key) return { state: 'new', sinceMs: 0 };
+  if (parentKey !== undefined && parentKey !== parent?.key) {
+    if (summary.state === 'new') await callOff(runner, parentKey);
+    return { state: 'new', sinceMs: 0 };
+  }
   if (summary.state === 'scheduled') journal.remind({ name: 'schedule', time: null });
   if (summary.state !== 'new' && !hasEnded(summary)) runner.cancel(why.slice(0, 1_000), undo);
   return status(runner);
 }
+
+/** The start of a child may still be on its way. So its end is kept as a message, which goes with time, or when another run takes the id. */
+function callOff(runner: Runner, key: string): Promise<void> {
+  const end = { name: childEnd, key, atMs: runner.nowMs };
+  if (!isCalledOff(runner, key) && runner.journal.history.inbox.length < inboxMax)
+    runner.take({ is: 'message', message: end, isKeyed: false });
+  return runner.kept();
+}
+
+const isCalledOff = ({ journal }: Runner, key: string): boolean =>
+  journal.history.inbox.some((one) => one.name === childEnd && one.key === key);
 
 export async function history(runner: Runner): Promise<RunHistory> {
   const { round, entries, cancellation } = runner.journal.history;
