@@ -163,6 +163,30 @@ test('a child does not begin when its start comes after its cancellation, and it
   expect(await world.settle(next.count({ where: { state: 'new' } }))).toBe(0);
 });
 
+test('a suspect begins only when the outcome of the one before it is kept', async () => {
+  const world = new World();
+  const [begun, unkept] = [[] as string[], [] as string[]];
+  const writesOf = (id: string) => world.writes.filter((key) => key === `job/${id}`).length;
+  let last: { id: string; writes: number } | undefined;
+  const job = workflow(Job, (run) =>
+    run.step('work', () => {
+      if (begun.push(run.id) <= 60) return new Promise(() => {});
+      if (last !== undefined && writesOf(last.id) === last.writes) unkept.push(last.id);
+      last = { id: run.id, writes: writesOf(run.id) };
+      return undefined;
+    }),
+  );
+  const runs = await world.node('a', job);
+  await world.settle(Promise.all(ids(20).map((id) => runs.get(id).start(''))));
+  for (const lives of [1, 2, 3]) {
+    await world.until(() => begun.length === 20 * lives);
+    await world.deploy(job);
+  }
+  world.storeMs = 20;
+  await world.until(() => begun.length === 80);
+  expect(unkept).toEqual([]);
+});
+
 test('a run wakes after its store has refused its writes for longer than a reminder is tried', async () => {
   const world = new World();
   const runs = await world.node(

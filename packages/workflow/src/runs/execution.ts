@@ -86,6 +86,8 @@ export class Execution {
     try {
       if ((await this.#prepare()) && this.#isWanted) await this.#perform();
       else this.#course.released(this.#task, this.#isWanted ? this.#waitsFor : undefined);
+      // The next suspect may end the process, and would take this outcome with it.
+      if (this.#alone !== undefined) await this.#owner.kept();
     } finally {
       this.#alone?.cancel();
       this.#ticket?.give();
