@@ -35,7 +35,7 @@ export class Journal {
     this.#ctx = ctx;
     this.#host = host;
     this.history = copyOf(ctx.state);
-    this.kept = this.#times = copyOf(ctx.state);
+    this.kept = this.#times = { ...ctx.state };
   }
 
   get isAhead(): boolean {
@@ -45,10 +45,7 @@ export class Journal {
   /** The next write keeps something that a caller may wait for. */
   get hasAnswers(): boolean {
     return this.#changes.some(
-      (one) =>
-        one.is === 'answer' ||
-        one.is === 'round' ||
-        (one.is === 'summary' && finalStates.includes(one.summary.state)),
+      (one) => one.is === 'answer' || (one.is === 'summary' && finalStates.includes(one.summary.state)),
     );
   }
 
