@@ -2,7 +2,7 @@
 // that is being written, is held until that ends.
 
 import type { Timer } from '@actor/core';
-import { assert, type FileSystem, type PluginContext } from '@actor/core/plugin';
+import { assert, type FileSystem, type PluginContext, systemCode } from '@actor/core/plugin';
 
 import type { SnapshotPlace } from './snapshot-file.ts';
 
@@ -97,7 +97,10 @@ export class Retention {
           continue;
         }
         this.#heldUntilMs.delete(name);
-        await files.unlink(`${dir}/${name}`);
+        await files.unlink(`${dir}/${name}`).catch((error: unknown) => {
+          // A concurrent sweep has removed it.
+          if (systemCode(error) !== 'ENOENT') throw error;
+        });
       }
     } catch (error) {
       logger.warn({ err: error }, 'An old snapshot could not be removed');

@@ -1,6 +1,6 @@
 import { Chronicle } from '@actor/core/testkit';
 import { describe, expect, test } from 'vitest';
-import { World } from './world.ts';
+import { bytes, World } from './world.ts';
 
 /** Snapshots are taken often, and nothing from before them stays. */
 const options = { snapshotAfterBytes: 2_000, keepEntries: 0 };
@@ -198,3 +198,14 @@ test.each([1, 10, 80])(
     expect(length).toBe(entries * 1_001 - 1);
   },
 );
+
+test('groups that remove their old snapshots at the same time log no warning', async () => {
+  const world = await World.running('a', { snapshotAfterBytes: 5_000, keepEntries: 0 });
+  const { raft, complaints } = world.node('a');
+  const named = await world.settle(
+    Promise.all([...'xyz'].map((name) => raft.replicate(name, new Chronicle()))),
+  );
+  for (let round = 0; round < 20; round += 1)
+    await world.settle(Promise.all([raft, ...named].map((group) => group.propose(bytes('A'.repeat(3_000))))));
+  expect(complaints).toEqual([]);
+});
