@@ -22,6 +22,7 @@ import {
   type ConsensusContext,
   isError,
   messageOf,
+  onAbort,
   optionsError,
   pause,
   type PluginChange,
@@ -34,10 +35,13 @@ import { configuration } from './core/configuration.ts';
 import { openChannels } from './driver/channels.ts';
 import { type Client, demandLevel } from './driver/client.ts';
 import { Disk } from './driver/disk.ts';
+import { DiskOwner } from './driver/disk-owner.ts';
 import { Formation } from './driver/formation.ts';
 import { Host, type Seat } from './driver/host.ts';
 import { controlGroup } from './driver/replica.ts';
 import { Leaders, stopped } from './driver/leaders.ts';
+import { ownReport } from './driver/own-report.ts';
+import { PeerReports } from './driver/peer-reports.ts';
 import { formatPlace } from './members/place.ts';
 import { decodeConfiguration, encodeConfiguration } from './driver/record.ts';
 import type { Charter } from './members/founding-message.ts';
@@ -53,6 +57,14 @@ import {
 
 interface CallTable<Options> {
   readonly read: (options: Options | undefined) => NoInfer<Options> & { readonly timeoutMs: number };
+}
+
+/** What the start prepares for joining the cluster. */
+interface Startup {
+  readonly disk: Disk;
+  readonly owner: DiskOwner;
+  readonly reports: PeerReports;
+  readonly place: string;
 }
 
 /** What Raft promises, whatever its options are. */
@@ -91,8 +103,11 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
   #pace: Pace;
   readonly #leaders: Leaders;
   readonly #named = new Map<string, Promise<ConsensusGroup>>();
+  /** Aborts when the node stops, or its start is cancelled. */
+  readonly #ending = new AbortController();
   #disk: Disk | undefined;
   #formation: Formation | undefined;
+  #reports: PeerReports | undefined;
   #host: Host | undefined;
   #control: Seat | undefined;
   #clusterId: string | undefined;
@@ -212,9 +227,9 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
     return this.#host?.settled === 1 + this.#named.size;
   }
 
-  /** ACTOR_STORAGE_FULL while the disk of this node takes nothing. */
+  /** ACTOR_STORAGE_FULL while this node's disk is full. ACTOR_NO_QUORUM while a peer follows another leader. */
   get trouble(): ActorError | undefined {
-    return this.#disk?.refusal;
+    return this.#disk?.refusal ?? this.#reports?.conflict;
   }
 
   /**
@@ -261,33 +276,47 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
   }
 
   async #start({ signal }: StartOptions): Promise<void> {
-    const { nodeId, addresses, logger } = this.#context;
+    const context = this.#context;
+    const { runtime, nodeId, addresses, logger } = context;
     const failed = (error: unknown): void => this.#failed(error);
+    const unlisten = signal && onAbort(signal, () => this.#ending.abort());
     try {
       const { storage, peers } = this.#options;
-      const disk = await Disk.open({ context: this.#context, storage, peers, signal, failed });
+      const disk = await Disk.open({ context, storage, signal, failed });
       this.#disk = disk;
       if (!disk.log.durable)
         logger.warn(
           {},
           'Raft keeps its log in memory: if most nodes stop at the same time, all of it is lost. `fileStorage` keeps it on disk',
         );
-      const place = formatPlace({ nodeId, address: addresses.own() });
-      const enter = (charter: Charter): Promise<void> =>
-        (this.#entering ??= this.#enter(charter, disk, place));
       const { charter } = disk.identity.founding ?? {};
-      if (charter === undefined) demandExpectation(this.#options, this.#context);
-      else await enter(charter);
+      if (charter === undefined) demandExpectation(this.#options, context);
       signal?.throwIfAborted();
       if (this.#stopping !== undefined) return;
-      this.#formation = new Formation({
-        ...{ context: this.#context, options: this.#options, identity: disk.identity, place },
-        isAlone: () => this.leader() === undefined,
-        chosen: (chosen) => void enter(chosen).catch(failed),
-        reminded: (watermarks) => this.#host?.remind(watermarks),
+      const place = formatPlace({ nodeId, address: addresses.own() });
+      const owner = new DiskOwner({ disk, context, peers });
+      const reports = new PeerReports({
+        runtime,
+        logger,
+        own: () => ownReport(disk, owner.claim, this.#host?.report() ?? []),
+        electionMs: () => 2 * this.#pace.electionTimeoutMs,
       });
-      this.#leaders.start();
+      this.#reports = reports;
+      const enter = (chosen: Charter): Promise<void> =>
+        (this.#entering ??= this.#enter(chosen, { disk, owner, reports, place }));
+      this.#formation = new Formation({
+        ...{ context, options: this.#options, identity: disk.identity, reports, place },
+        isAlone: () => this.leader() === undefined,
+        chosen: (chosen) => void (charter === undefined && enter(chosen).catch(failed)),
+        reported: (peer, report) => this.#host?.review(peer, report),
+      });
       this.#formation.start();
+      if (charter === undefined) this.#leaders.start();
+      // A cluster runs its discovery only after the start, so a node that has to ask its peers can't wait for them here.
+      else if (owner.claim !== 'running' && context.areCandidatesKnown?.() === false)
+        enter(charter).catch(failed);
+      else await enter(charter);
+      signal?.throwIfAborted();
     } catch (error) {
       // Whoever stops it waits for this.
       if (this.#stopping === undefined) {
@@ -295,18 +324,22 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
         await this.stop();
       }
       throw error;
+    } finally {
+      unlisten?.();
     }
   }
 
   /** There is a cluster, and this node takes part in it. */
   async #enter(
     { clusterId, foundedMs, configuration: founders }: Charter,
-    disk: Disk,
-    place: string,
+    { disk, owner, reports, place }: Startup,
   ): Promise<void> {
-    if (this.#stopping !== undefined) return;
+    const { signal } = this.#ending;
+    if (signal.aborted) return;
     this.#clusterId = clusterId;
     this.#foundedMs = foundedMs;
+    await owner.confirm(reports, signal);
+    if (signal.aborted) return;
     const { machine } = this.#context;
     const host = new Host({
       ...{ context: this.#context, options: this.#options, pace: this.#pace, disk, clusterId, place },
@@ -319,6 +352,7 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
   }
 
   async #stop(deadlineMs: number): Promise<void> {
+    this.#ending.abort();
     await this.#starting?.catch(() => {});
     this.#formation?.stop();
     await this.#host?.stop(deadlineMs);

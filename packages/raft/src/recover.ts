@@ -12,12 +12,11 @@ import {
 } from '@actor/core/plugin';
 import { type Configuration, configuration } from './core/configuration.ts';
 import type { Entry } from './core/entry.ts';
-import { demandSound } from './driver/disk.ts';
-import { readIdentity, writeIdentity } from './driver/identity.ts';
-import { configurationOf } from './driver/opening.ts';
-import { parsePlace } from './members/place.ts';
+import { demandSound, snapshotsOf } from './driver/disk.ts';
+import { type IdentityRecord, readIdentity, writeIdentity } from './driver/identity.ts';
+import { readGroups } from './driver/stored-groups.ts';
+import { formatPlace, parsePlace } from './members/place.ts';
 import { storage } from './options.ts';
-import { controlGroup } from './driver/replica.ts';
 import { toLogEntry } from './driver/record.ts';
 import type { FileStorageContext } from './storage/wal/wal.ts';
 
@@ -95,17 +94,20 @@ export async function recover(options: RecoverOptions): Promise<Recovery> {
     demandSound(log);
     const found = readIdentity(log);
     if (found?.founding?.charter === undefined) throw noMember();
-    // Nobody has taken in yet who it is under its new name.
-    const identity = { ...found, ...found.former, former: undefined };
+    // The old watermarks would make the new sole voter take itself for an outdated image.
+    const identity = { ...found, former: undefined, watermarks: undefined, soleSince: undefined };
     const { founding } = found;
     const { charter } = found.founding;
-    const own = await configurationOf(log, controlGroup, charter.configuration);
-    const place = own.places[identity.id];
+    const snapshots = snapshotsOf(log, { runtime, files, logger: silentLogger });
+    const stored = await readGroups({ log, snapshots }, charter.configuration);
+    const place = placeOf(found, stored[0]?.configuration ?? charter.configuration);
     if (place === undefined) throw noMember();
     const groups: RecoveredGroup[] = [];
     const writes: LogWrite[] = [];
-    for (const number of log.groups().filter((group) => group >= controlGroup)) {
-      const { voters, places } = await configurationOf(log, number, own);
+    for (const {
+      number,
+      configuration: { voters, places },
+    } of stored) {
       groups.push({ number, last: log.state(number).last, voters: voters.map((id) => nodeAt(places[id])) });
       writes.push(takeOver(log, number, configuration([identity.id], [], { [identity.id]: place })));
     }
@@ -121,6 +123,17 @@ export async function recover(options: RecoverOptions): Promise<Recovery> {
   } finally {
     await log.stop();
   }
+}
+
+/**
+ * Returns the place of the disk's node. A disk that has taken a new id, as a restored or renamed one does, may be listed only under an
+ * earlier id. The node corrects the address when it leads.
+ */
+function placeOf({ id, nodeId, former }: IdentityRecord, { places }: Configuration): string | undefined {
+  const listed =
+    places[id] ?? places[former?.id ?? id] ?? Object.values(places).find((one) => nodeAt(one) === nodeId);
+  if (listed === undefined || nodeId === undefined) return listed;
+  return formatPlace({ ...parsePlace(listed), nodeId });
 }
 
 /** In the name of a leader that never was. */

@@ -50,6 +50,14 @@ export const isJoint = (config: Configuration): boolean => config.outgoing.lengt
 export const isVoter = (config: Configuration, id: PeerId): boolean =>
   config.voters.includes(id) || config.outgoing.includes(id);
 
+/** Returns the voters of both halves, ascending. */
+export const votersOf = (config: Configuration): readonly PeerId[] =>
+  sorted([...config.voters, ...config.outgoing]);
+
+/** Returns whether this node decides alone. */
+export const isSoleVoter = ({ voters, outgoing }: Configuration, id: PeerId): boolean =>
+  voters.length === 1 && voters[0] === id && outgoing.every((voter) => voter === id);
+
 /** Everybody who receives the log, ascending. */
 export const membersOf = (
   config: Pick<Configuration, 'voters' | 'outgoing' | 'learners'>,

@@ -8,6 +8,8 @@ export interface CandidatesOptions {
   readonly peers: readonly NodeAddress[];
   /** Nobody needs to be found any more. */
   readonly signal: AbortSignal;
+  /** The pause between two dials of one address. @defaultValue `discoveryIntervalMs` */
+  readonly redialMs?: number;
 }
 
 interface Dial {
@@ -62,7 +64,8 @@ export class Candidates {
       if (isActorError(error))
         context.logger.debug({ err: error, address: formatAddress(address) }, 'No node answers there yet');
     }
-    dial.againMs = context.runtime.monotonicMs() + context.timing.discoveryIntervalMs;
+    const { redialMs = context.timing.discoveryIntervalMs } = this.#options;
+    dial.againMs = context.runtime.monotonicMs() + redialMs;
   }
 
   #isSelf(address: NodeAddress): boolean {

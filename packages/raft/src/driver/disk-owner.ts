@@ -1,88 +1,174 @@
-// A disk belongs to one node. One that starts under another name was copied, or its node was renamed, and nobody can tell which: the
-// node that it belonged to may run, and have promised what the copy does not know. So it goes on as a new member, with the log
-// that it has. Only where the others are no majority without its vote does it keep that, unless the node that it belonged to answers.
+// Decides at startup which member this node is. A disk has one member id for all its groups, and no two nodes may use the same id.
+//
+// A disk that starts under another name was either copied or renamed, and the disk can't tell which. The node becomes a new member and
+// keeps its log, unless some group has no quorum without the old id. Such a node, and any sole voter, could be an old image that
+// leads a second log. So it asks its peers first, and gives up the id if they know of a later state or the id is in use.
 import type { NodeAddress, NodeId } from '@actor/core';
-import { type ConsensusContext, type LogStorage, onAbort } from '@actor/core/plugin';
-import { isVoter } from '../core/configuration.ts';
+import { type ConsensusContext, pause } from '@actor/core/plugin';
+import { type Configuration, isSoleVoter, isVoter } from '../core/configuration.ts';
+import type { PeerId } from '../core/peer.ts';
 import { voteResult } from '../core/quorum.ts';
+import {
+  compareLogs,
+  divergedError,
+  hasSameHistory,
+  isAhead,
+  type Mismatch,
+  type OwnLog,
+} from '../members/log-comparison.ts';
+import { type Claim, claims } from '../members/node-report.ts';
 import { parsePlace } from '../members/place.ts';
-import { type IdentityRecord, newId, readIdentity, writeIdentity } from './identity.ts';
-import { configurationOf } from './opening.ts';
-import { controlGroup } from './replica.ts';
+import { Candidates } from './candidates.ts';
+import type { Disk } from './disk.ts';
+import type { PeerReport, PeerReports } from './peer-reports.ts';
 
-export interface ClaimOptions {
-  readonly log: LogStorage;
+export interface DiskOwnerOptions {
+  readonly disk: Disk;
   readonly context: ConsensusContext;
-  /** Where other nodes may be. */
+  /** Addresses at which other nodes may be. */
   readonly peers: readonly NodeAddress[];
-  readonly signal: AbortSignal | undefined;
 }
 
-/**
- * Makes sure that no other node is the member that this disk is.
- * @throws {@link ActorError} ACTOR_STORAGE_FOREIGN, _IO, _CORRUPT, _FULL; the signal's reason.
- */
-export async function claimDisk(options: ClaimOptions): Promise<void> {
-  const { log, context } = options;
-  const { nodeId, runtime, logger } = context;
-  const record = readIdentity(log);
-  if (record === undefined || record.nodeId === nodeId) return;
-  const write = (next: Partial<IdentityRecord>): Promise<void> =>
-    log.append([writeIdentity({ ...record, nodeId, ...next, version: record.version + 1 })]);
-  const { former } = record;
-  if (former?.nodeId === nodeId) return write({ id: former.id, former: undefined });
-  const owner = await otherOwner(record, options);
-  if (owner === undefined) return write({});
-  const why =
-    'The disk belonged to another node, so this one joins as a new member. If that node was renamed, and this one finds no leader, ' +
-    'start it under the old name';
-  logger.warn({ owner }, why);
-  return write({ id: newId(runtime), former: former ?? { id: record.id, nodeId: owner } });
+/** A reason to give up the disk's member id. */
+interface Objection {
+  readonly kind: Mismatch | 'in-use';
+  readonly peer: NodeId;
+  readonly group?: number;
 }
 
-/** The node that may be the member of this disk, if it is not this one. */
-async function otherOwner(record: IdentityRecord, options: ClaimOptions): Promise<NodeId | undefined> {
-  const { log, context, peers } = options;
-  const { id, founding } = record;
-  const charter = founding?.charter;
-  // It has promised nothing but to found a cluster.
-  if (charter === undefined) return record.nodeId;
-  const configuration = await configurationOf(log, controlGroup, charter.configuration);
-  const place = configuration.places[id];
-  const known = place === undefined ? undefined : parsePlace(place);
-  const owner = known?.nodeId === context.nodeId ? undefined : (record.nodeId ?? known?.nodeId);
-  const isDispensable = voteResult(configuration, (voter) => voter !== id) === 'won';
-  if (owner === undefined || isDispensable || !isVoter(configuration, id)) return owner;
-  const addresses = [
-    ...(known === undefined ? [] : [known.address]),
-    ...peers,
-    ...(context.candidates?.() ?? []),
-  ];
-  return (await isThere(owner, addresses, options)) ? owner : undefined;
+const pollMs = 20;
+
+export class DiskOwner {
+  readonly #options: DiskOwnerOptions;
+  /** The node that wrote the disk, if that is another node. */
+  readonly #previous: NodeId | undefined;
+  #claim: Claim;
+
+  constructor(options: DiskOwnerOptions) {
+    const { disk, context } = options;
+    this.#options = options;
+    if (disk.identity.former?.nodeId === context.nodeId) disk.identity.revert();
+    this.#previous = previousOwner(disk, context.nodeId);
+    this.#claim = this.#previous === undefined ? 'starting' : 'renamed';
+    if (!this.#mustAsk()) this.#decide(this.#previous === undefined);
+  }
+
+  get claim(): Claim {
+    return this.#claim;
+  }
+
+  /**
+   * Asks the peers if that is necessary, and sets the disk's id. Takes at most `leaderTimeoutMs`. Decides nothing once the signal aborts.
+   * @throws {@link ActorError} ACTOR_STORAGE_FOREIGN if the log has diverged from the cluster's.
+   */
+  async confirm(reports: PeerReports, signal: AbortSignal): Promise<void> {
+    if (this.#claim === 'running') return;
+    const objection = await this.#ask(reports, signal);
+    if (signal.aborted) return;
+    if (objection?.kind === 'diverged') throw divergedError(objection.group ?? 0, objection.peer);
+    if (objection !== undefined && this.#previous === undefined) {
+      const why =
+        objection.kind === 'behind'
+          ? 'The disk is older than what this node has confirmed to others: it joins again as a new member. If the cluster has no other voter, call recover() on the node with the longest log'
+          : 'Another node is running with a copy of this disk, so this node joins as a new member';
+      this.#options.context.logger.warn({ peer: objection.peer, group: objection.group }, why);
+    }
+    this.#decide(objection === undefined);
+  }
+
+  #mustAsk(): boolean {
+    const { groups, identity } = this.#options.disk;
+    const { id } = identity;
+    const isCritical = this.#previous === undefined ? isSoleVoter : isNeeded;
+    return groups.some(({ configuration }) => isCritical(configuration, id));
+  }
+
+  #decide(keepsId: boolean): void {
+    const { disk, context } = this.#options;
+    const owner = this.#previous;
+    this.#claim = 'running';
+    if (keepsId) return disk.identity.assignTo(context.nodeId);
+    disk.identity.replace(context.nodeId, owner);
+    if (owner === undefined) return;
+    const why =
+      'The disk belonged to another node, so this one joins as a new member. If that node was renamed, and this one finds no leader, ' +
+      'start it under the old name';
+    context.logger.warn({ owner }, why);
+  }
+
+  /** Waits until every known address has answered, a peer has shown that this node can join, or the time is up. */
+  async #ask(reports: PeerReports, signal: AbortSignal): Promise<Objection | undefined> {
+    const { disk, context, peers } = this.#options;
+    const { runtime, timing, logger } = context;
+    const places = disk.groups.flatMap(({ configuration }) => Object.values(configuration.places));
+    const members = places.map(parsePlace).filter(({ nodeId }) => nodeId !== context.nodeId);
+    const dialling = new AbortController();
+    const candidates = new Candidates({
+      context,
+      peers: [...peers, ...members.map(({ address }) => address)],
+      signal: dialling.signal,
+      redialMs: timing.retryDelayMs,
+    });
+    const untilMs = runtime.monotonicMs() + timing.leaderTimeoutMs;
+    let diverged: Objection | undefined;
+    try {
+      for (; !signal.aborted; await pause(runtime, pollMs, signal)) {
+        candidates.look(false);
+        const objections = reports.all.flatMap(([peer, report]) => this.#objectionOf(peer, report) ?? []);
+        // One peer that knows this log's history outweighs those that have not heard of it.
+        const joinable = objections.find(({ kind }) => kind !== 'diverged');
+        if (joinable !== undefined) return joinable;
+        diverged ??= objections[0];
+        const areAllKnown = context.areCandidatesKnown?.() !== false && candidates.areKnown;
+        if (areAllKnown && reports.unanswered.length === 0) return diverged;
+        if (runtime.monotonicMs() >= untilMs) break;
+      }
+    } finally {
+      dialling.abort();
+    }
+    if (diverged !== undefined || signal.aborted) return diverged;
+    const silentOwner = reports.unanswered.find((nodeId) => nodeId === this.#previous);
+    if (silentOwner !== undefined) return { kind: 'in-use', peer: silentOwner };
+    logger.info({}, 'Not all peers have answered, so this node continues with the configuration on its disk');
+    return undefined;
+  }
+
+  #objectionOf(peer: NodeId, report: PeerReport): Objection | undefined {
+    const { groups, identity } = this.#options.disk;
+    const logs = groups.map((group) => identity.logOf(group.number, group));
+    const isInUse = this.#yieldsTo(peer, report);
+    const mismatchOf = (log: OwnLog): Mismatch | undefined => {
+      const { configuration, id } = log;
+      if (isSoleVoter(configuration, id))
+        return isInUse && !hasSameHistory(log, report) ? 'diverged' : compareLogs(log, report);
+      // The group has gone on without the old id, so a renamed node has no reason to keep it.
+      const isSpare = this.#previous !== undefined && isNeeded(configuration, id) && isAhead(report, log);
+      return isSpare ? 'behind' : compareLogs(log, report);
+    };
+    for (const kind of ['diverged', 'behind'] as const) {
+      const log = logs.find((one) => mismatchOf(one) === kind);
+      if (log !== undefined) return { kind, peer, group: log.group };
+    }
+    return isInUse ? { kind: 'in-use', peer } : undefined;
+  }
+
+  /** Returns whether the peer has the same id, and the better claim to it. */
+  #yieldsTo(peer: NodeId, { id, claim }: PeerReport): boolean {
+    const { disk, context } = this.#options;
+    if (claim === undefined) return peer === this.#previous;
+    const lead = claims.indexOf(claim) - claims.indexOf(this.#claim);
+    return id === disk.identity.id && (lead > 0 || (lead === 0 && peer < context.nodeId));
+  }
 }
 
-/** Whether that node answers at one of the addresses. */
-async function isThere(
-  owner: NodeId,
-  addresses: readonly NodeAddress[],
-  { context, signal }: Pick<ClaimOptions, 'context' | 'signal'>,
-): Promise<boolean> {
-  const { runtime, timing } = context;
-  const search = new AbortController();
-  const end = (): void => search.abort();
-  const unlisten = signal && onAbort(signal, end);
-  const timer = runtime.after(timing.leaderTimeoutMs, end);
-  const answers = addresses.map(async (address) => {
-    const { nodeId } = await context.addresses.connect(address, { signal: search.signal });
-    if (nodeId !== owner) throw new Error(`It is ${nodeId} that answers there.`);
-  });
-  const isFound = await Promise.any(answers).then(
-    () => true,
-    () => false,
-  );
-  timer.cancel();
-  unlisten?.();
-  end();
-  signal?.throwIfAborted();
-  return isFound;
+/** Returns whether the other voters have no quorum without this member. */
+const isNeeded = (configuration: Configuration, id: PeerId): boolean =>
+  isVoter(configuration, id) && voteResult(configuration, (voter) => voter !== id) !== 'won';
+
+function previousOwner({ identity, groups: [control] }: Disk, nodeId: NodeId): NodeId | undefined {
+  if (identity.nodeId === nodeId) return undefined;
+  // The first release doesn't store the name in the identity, and leaves it unchanged when its node is renamed.
+  const place = control?.configuration.places[identity.id];
+  const listed = place === undefined ? undefined : parsePlace(place).nodeId;
+  return listed === nodeId ? undefined : (identity.nodeId ?? listed);
 }

@@ -1,17 +1,15 @@
 // What a node has on its disk: the log of all groups, their snapshots, and who it is. Without a directory it is in memory.
-import { ActorError, isActorError, type NodeAddress, type Runtime } from '@actor/core';
+import { ActorError, isActorError, type Runtime } from '@actor/core';
 import type { ConsensusContext, LogStorage, PluginContext } from '@actor/core/plugin';
 import { memoryFiles } from '../snapshot/memory-files.ts';
 import { SnapshotStore } from '../snapshot/store.ts';
 import { openChannel } from './channels.ts';
-import { claimDisk } from './disk-owner.ts';
-import { Identity } from './identity.ts';
+import { Identity, readIdentity } from './identity.ts';
 import { Journal } from './journal.ts';
+import { readGroups, type StoredGroup } from './stored-groups.ts';
 
 export interface DiskOptions {
   readonly context: ConsensusContext;
-  /** Where other nodes may be. */
-  readonly peers: readonly NodeAddress[];
   readonly storage: (context: PluginContext) => LogStorage;
   readonly signal: AbortSignal | undefined;
   /** It takes nothing more. */
@@ -29,10 +27,16 @@ export class Disk {
   readonly journal: Journal;
   readonly snapshots: SnapshotStore;
   readonly identity: Identity;
+  /** The groups as they were at startup. Empty if the disk did not belong to a cluster then. */
+  readonly groups: readonly StoredGroup[];
   readonly #runtime: Runtime;
   #snapshotRefusal: { readonly error: ActorError; readonly untilMs: number } | undefined;
 
-  private constructor(log: LogStorage, snapshots: SnapshotStore, { context, failed }: DiskOptions) {
+  private constructor(
+    { log, snapshots, groups }: Pick<Disk, 'log' | 'snapshots' | 'groups'>,
+    { context, failed }: DiskOptions,
+  ) {
+    this.groups = groups;
     this.#runtime = context.runtime;
     this.log = log;
     this.snapshots = snapshots;
@@ -42,19 +46,17 @@ export class Disk {
 
   /** @throws {@link ActorError} ACTOR_STORAGE_LOCKED, _FOREIGN, _IO, _CORRUPT; the signal's reason. */
   static async open(options: DiskOptions): Promise<Disk> {
-    const { context, storage, signal, peers } = options;
+    const { context, storage, signal } = options;
     const log = storage(context);
     await log.start({ signal });
     try {
       demandSound(log);
-      await claimDisk({ log, context, peers, signal });
-      const { runtime, logger } = context;
-      const files = log.directory === undefined ? memoryFiles(runtime) : context.files;
-      const directory = { dir: log.directory ?? 'snapshots', files, runtime, logger };
+      const charter = readIdentity(log)?.founding?.charter;
       const frameMaxBytes = openChannel(context, 'raft-snapshots').frameMaxBytes - chunkHeadBytes;
-      const snapshots = new SnapshotStore(directory, { chunkBytes: Math.min(chunkMaxBytes, frameMaxBytes) });
+      const snapshots = snapshotsOf(log, context, Math.min(chunkMaxBytes, frameMaxBytes));
       await snapshots.start();
-      return new Disk(log, snapshots, options);
+      const groups = charter === undefined ? [] : await readGroups({ log, snapshots }, charter.configuration);
+      return new Disk({ log, snapshots, groups }, options);
     } catch (error) {
       await log.stop();
       throw error;
@@ -78,6 +80,18 @@ export class Disk {
     this.snapshots.stop();
     await this.log.stop();
   }
+}
+
+/** Returns the store of the snapshots that belong to the log. */
+export function snapshotsOf(
+  log: LogStorage,
+  { runtime, logger, files }: Pick<PluginContext, 'runtime' | 'logger' | 'files'>,
+  chunkBytes: number = chunkMaxBytes,
+): SnapshotStore {
+  const { directory } = log;
+  const place =
+    directory === undefined ? { dir: 'snapshots', files: memoryFiles(runtime) } : { dir: directory, files };
+  return new SnapshotStore({ ...place, runtime, logger }, { chunkBytes });
 }
 
 /**

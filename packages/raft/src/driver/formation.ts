@@ -1,5 +1,5 @@
 // Brings a node to its cluster: it founds one with whoever is there, or learns of one that is. Afterwards it tells others that
-// still look for it.
+// still look for it, and exchanges reports with its peers over the same channel.
 import type { NodeId, Timer } from '@actor/core';
 import type { Channel, ConsensusContext, PeerIdentity } from '@actor/core/plugin';
 import {
@@ -14,19 +14,21 @@ import type { CompleteOptions } from '../options.ts';
 import { Candidates } from './candidates.ts';
 import { openChannel } from './channels.ts';
 import type { Identity } from './identity.ts';
+import type { PeerReport, PeerReports } from './peer-reports.ts';
 
 export interface FormationOptions {
   readonly context: ConsensusContext;
   readonly options: CompleteOptions;
   readonly identity: Identity;
+  readonly reports: PeerReports;
   /** Where this node is. */
   readonly place: string;
   /** It knows of no leader. */
   readonly isAlone: () => boolean;
   /** There is a cluster. Called once. */
   readonly chosen: (charter: Charter) => void;
-  /** Another node remembers that. */
-  readonly reminded: (watermarks: readonly Watermark[]) => void;
+  /** Called with each report from a peer of the same cluster. */
+  readonly reported: (peer: NodeId, report: PeerReport) => void;
 }
 
 const tickMs = 50;
@@ -40,7 +42,6 @@ export class Formation {
   readonly #channel: Channel;
   readonly #life = new AbortController();
   readonly #candidates: Candidates;
-  readonly #linked = new Set<NodeId>();
   readonly #warned = new Set<string>();
   #founding: Founding | undefined;
   #isFounded = false;
@@ -59,10 +60,9 @@ export class Formation {
   start(): void {
     this.#ends = [
       this.#channel.receive((from, bytes) => this.#receive(from, bytes)),
-      this.#channel.onLink(({ nodeId }, isUp) => {
-        if (isUp) this.#linked.add(nodeId);
-        else this.#linked.delete(nodeId);
-        if (isUp) this.#founding?.meet(nodeId);
+      this.#channel.onLink((peer, isUp) => {
+        this.#options.reports.link(peer, isUp);
+        if (isUp) this.#founding?.meet(peer.nodeId);
         void this.#run();
       }),
     ];
@@ -78,11 +78,11 @@ export class Formation {
 
   /** This node remembers it, and so do the others. */
   remember(watermarks: readonly Watermark[]): void {
-    const { identity } = this.#options;
+    const { identity, reports } = this.#options;
     const news = identity.remember(watermarks);
     const { charter } = identity.founding ?? {};
     if (news.length === 0 || charter === undefined) return;
-    for (const nodeId of this.#linked) this.#send(nodeId, { kind: 'chosen', charter, watermarks: news });
+    for (const nodeId of reports.linked) this.#sendChosen(nodeId, charter, news);
   }
 
   #tick(): void {
@@ -92,6 +92,10 @@ export class Formation {
       if (this.#founding !== undefined) this.#founding.tick(tickMs);
       else if (this.#candidates.areKnown || this.#elapsedMs >= countMs) this.#beginWhenCounted();
       void this.#run();
+    } else {
+      // A member of any release answers this with `chosen`.
+      for (const nodeId of this.#options.reports.due())
+        this.#send(nodeId, { kind: 'seek', expect: 1, round: 0 });
     }
     const restMs = this.#isFounded ? calmTickMs : tickMs;
     this.#timer = this.#options.context.runtime.after(restMs, () => this.#tick());
@@ -115,7 +119,7 @@ export class Formation {
       settleMs: Math.max(options.bootstrapSettleMs, 1),
       random: () => runtime.random(),
     });
-    for (const linked of this.#linked) this.#founding.meet(linked);
+    for (const linked of this.#options.reports.linked) this.#founding.meet(linked);
     void this.#run();
   }
 
@@ -133,11 +137,10 @@ export class Formation {
 
   #do({ messages, chosen, strangers }: FoundingBatch): void {
     const { watermarks } = this.#options.identity;
-    for (const { to, message } of messages)
-      this.#send(
-        to,
-        message.kind === 'chosen' && watermarks.length > 0 ? { ...message, watermarks } : message,
-      );
+    for (const { to, message } of messages) {
+      if (message.kind === 'chosen') this.#sendChosen(to, message.charter, watermarks);
+      else this.#send(to, message);
+    }
     for (const stranger of strangers) this.#warn(stranger);
     if (chosen === undefined || this.#isFounded) return;
     this.#isFounded = true;
@@ -145,24 +148,42 @@ export class Formation {
   }
 
   #send(to: NodeId, message: FoundingMessage): void {
-    this.#channel.send(to, new TextEncoder().encode(JSON.stringify(message)));
+    this.#channel.send(to, encode(message));
+  }
+
+  /** Adds this node's report. If the message is too large for a frame, it leaves out the oldest items and the last groups. */
+  #sendChosen(to: NodeId, charter: Charter, watermarks: readonly Watermark[]): void {
+    const own = this.#options.reports.own();
+    for (
+      let count = Math.max(1, watermarks.length, own.groups.length, own.runs.length);
+      count > 0;
+      count >>= 1
+    ) {
+      const report = { ...own, groups: own.groups.slice(0, count), runs: own.runs.slice(-count) };
+      const bytes = encode({ kind: 'chosen', charter, watermarks: watermarks.slice(-count), report });
+      if (bytes.length <= this.#channel.frameMaxBytes) return void this.#channel.send(to, bytes);
+    }
+    this.#send(to, { kind: 'chosen', charter });
   }
 
   #receive({ nodeId }: PeerIdentity, bytes: Uint8Array): void {
     const message = parse(bytes);
     if (isFoundingMessage(message)) {
-      if (message.kind === 'chosen') this.#recall(message);
+      if (message.kind === 'chosen') this.#onChosen(nodeId, message);
       this.#founding?.step(nodeId, message);
     } else
       this.#options.context.logger.warn({ peer: nodeId }, 'A node says what makes no sense about founding');
     void this.#run();
   }
 
-  #recall({ charter, watermarks = [] }: Chosen): void {
-    const { identity, reminded } = this.#options;
-    if (watermarks.length === 0 || charter.clusterId !== identity.founding?.charter?.clusterId) return;
-    identity.remember(watermarks);
-    reminded(watermarks);
+  #onChosen(peer: NodeId, { charter, report, watermarks = [] }: Chosen): void {
+    const { identity, reports, reported } = this.#options;
+    const own = identity.founding?.charter;
+    if (own === undefined) return;
+    if (own.clusterId !== charter.clusterId) return reports.receiveForeign(peer);
+    const received = reports.receive(peer, report, watermarks);
+    identity.remember(received.watermarks);
+    reported(peer, received);
   }
 
   /** Once for each node. One that expects another number is none as long as it may found the cluster, or join it. */
@@ -179,6 +200,8 @@ export class Formation {
     this.#options.context.logger.warn({ peer, ...fields }, why);
   }
 }
+
+const encode = (message: FoundingMessage): Uint8Array => new TextEncoder().encode(JSON.stringify(message));
 
 function parse(bytes: Uint8Array): unknown {
   try {

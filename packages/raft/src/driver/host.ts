@@ -2,8 +2,9 @@
 // awake have one turn together, so that what they write and send goes together.
 import { ActorError, type GroupInspection, type NodeId, type StateMachine } from '@actor/core';
 import type { ConsensusContext, PeerIdentity } from '@actor/core/plugin';
-import { type Configuration, isVoter, membersOf } from '../core/configuration.ts';
+import { type Configuration, isVoter, membersOf, votersOf } from '../core/configuration.ts';
 import type { CompleteOptions, Pace } from '../options.ts';
+import type { GroupReport } from '../members/node-report.ts';
 import type { Watermark } from '../members/watermarks.ts';
 import { readRequest } from '../snapshot/snapshot-file.ts';
 import { SnapshotTransfer } from '../snapshot/transfer.ts';
@@ -21,6 +22,7 @@ import { type Leaders, stopped } from './leaders.ts';
 import { Mail } from './mail.ts';
 import { Members, type MembersOptions } from './members.ts';
 import { openCore } from './opening.ts';
+import type { PeerReport } from './peer-reports.ts';
 import { controlGroup, Replica } from './replica.ts';
 import { StaleDisk } from './stale-disk.ts';
 import { type Tunables, Tuning } from './tuning.ts';
@@ -102,12 +104,13 @@ export class Host {
     this.#expectations = new Expectations(runtime);
     this.#mail = new Mail({
       ...{ context, clusterId },
-      isThere: (nodeId) => nodeId === context.nodeId || this.#calls.isLinked(nodeId),
+      isLinked: (nodeId) => this.#calls.isLinked(nodeId),
       received: (from, messages) => this.#received(from, messages),
     });
     this.#staleDisk = new StaleDisk({
       ...{ disk, runtime, logger: context.logger, nodeId: context.nodeId, confirmed: options.confirmed },
       ...{ mail: this.#mail, seats: this.#seats, wake: (group) => this.#wake(group) },
+      failed: options.failed,
     });
     this.#calls = new Calls(openChannel(context, 'raft-calls'), this.#expectations);
     this.#bulk = new Calls(openChannel(context, 'raft-snapshots'), this.#expectations);
@@ -169,7 +172,7 @@ export class Host {
     const members = new Members(
       this.#tuning.add<Omit<MembersOptions, keyof Tunables>>({
         ...{ group, leaders, runtime, logger, addresses, clusterId, place, electionTicks },
-        ...{ calls: this.#calls, isDurable: log.durable, formerId: () => identity.formerId },
+        ...{ calls: this.#calls, isDurable: log.durable, formerId: () => identity.former?.id },
         isBarred: (nodeId) => this.#seats.get(controlGroup)?.group.replica.isBarred(nodeId) === true,
         hasLeft: (nodeId) => context.hasLeft?.(nodeId) === true,
         learn: (id, nodeId) => this.#mail.learn(id, nodeId),
@@ -177,7 +180,7 @@ export class Host {
     );
     const seat = { group, leaders, client, members };
     this.#seats.set(number, seat);
-    this.remind(identity.watermarks);
+    this.#staleDisk.opened(group);
     leaders.start();
     members.look();
     // There is no leader to wait for: it votes alone, or the group is new.
@@ -212,9 +215,20 @@ export class Host {
     return seats.map((seat) => inspectSeat(seat, names?.get(seat.group.number) ?? 'cluster'));
   }
 
-  /** Others remember that of the voters, of which this node may be one. */
-  remind(watermarks: readonly Watermark[]): void {
-    this.#staleDisk.remind(watermarks);
+  /** Returns the state of each open group, for the peers. */
+  report(): readonly GroupReport[] {
+    return [...this.#seats.values()].map(({ group: { number, core }, client }) => ({
+      group: number,
+      commit: core.commitIndex,
+      voters: votersOf(core.committedConfiguration),
+      term: core.term,
+      leader: client.leader(),
+    }));
+  }
+
+  /** Checks this node's logs against a peer's report. */
+  review(peer: NodeId, report: PeerReport): void {
+    this.#guard(() => this.#staleDisk.review(peer, report));
   }
 
   /** Gives away the votes of this node. False when that could not be done in time for all groups. */
@@ -288,9 +302,7 @@ export class Host {
   #received({ nodeId }: PeerIdentity, messages: readonly GroupMessage[]): void {
     for (const { group: number, message } of messages) {
       const group = this.#seats.get(number)?.group;
-      if (group === undefined) continue;
-      this.#staleDisk.hear(group, message);
-      if (this.#staleDisk.isRenewing) return;
+      if (group === undefined || !this.#staleDisk.admits(group, message, nodeId)) continue;
       const isNew = message.kind === 'install-snapshot' && message.snapshot.index > group.core.commitIndex;
       if (isNew) this.#installs.take(group, message, nodeId);
       else this.#guard(() => group.step(message));
@@ -331,6 +343,7 @@ export class Host {
     this.#awake.clear();
     for (const group of awake) {
       this.#turning = group;
+      this.#staleDisk.look(group);
       group.turn();
       this.#seats.get(group.number)?.members.look();
     }

@@ -4,6 +4,8 @@ import { ActorError, type NodeId, type Runtime } from '@actor/core';
 import type { LogStorage, LogWrite, PluginContext } from '@actor/core/plugin';
 import type { PeerId } from '../core/peer.ts';
 import type { FoundingState } from '../members/founding.ts';
+import type { OwnLog } from '../members/log-comparison.ts';
+import { type SoloRun, withRun, withRunsOf } from '../members/solo-runs.ts';
 import { type Watermark, Watermarks } from '../members/watermarks.ts';
 import type { Journal } from './journal.ts';
 
@@ -16,6 +18,10 @@ export interface IdentityRecord {
   readonly founding?: FoundingState | undefined;
   /** The first release drops them. */
   readonly watermarks?: readonly Watermark[] | undefined;
+  /** The starts of sole voters in the history of each group's log. */
+  readonly runs?: readonly SoloRun[] | undefined;
+  /** For each group in which this member is the sole voter: an index from which on it has been. */
+  readonly soleSince?: Readonly<Record<number, number>> | undefined;
   /** Counts how often it was written. */
   readonly version: number;
 }
@@ -41,6 +47,7 @@ export function writeIdentity({ version, ...record }: IdentityRecord): LogWrite 
   return { group, snapshot: { index: version, term: 0, data } };
 }
 
+/** A change takes effect at once. The journal makes it durable before any vote or entry that is written after it. */
 export class Identity {
   readonly #journal: Journal;
   readonly #runtime: Runtime;
@@ -55,16 +62,23 @@ export class Identity {
   ) {
     this.#journal = journal;
     this.#runtime = runtime;
-    this.#record = { ...(readIdentity(log) ?? { id: newId(runtime), version: 0 }), nodeId };
+    this.#record = readIdentity(log) ?? { id: newId(runtime), nodeId, version: 0 };
     this.#watermarks = new Watermarks(this.#record.watermarks);
   }
 
   get id(): PeerId {
     return this.#record.id;
   }
-  /** The member that this disk was under another name, until it is settled as a new one. */
-  get formerId(): PeerId | undefined {
-    return this.#record.former?.id;
+  /** The name of the node that wrote the disk last. */
+  get nodeId(): NodeId | undefined {
+    return this.#record.nodeId;
+  }
+  /** The member that this disk was under another name, until it has settled as a new one. */
+  get former(): IdentityRecord['former'] {
+    return this.#record.former;
+  }
+  get runs(): readonly SoloRun[] {
+    return this.#record.runs ?? [];
   }
   get founding(): FoundingState | undefined {
     return this.#record.founding;
@@ -86,6 +100,47 @@ export class Identity {
     return news;
   }
 
+  /** Returns what is compared with the logs of peers. */
+  logOf(group: number, { lastIndex, configuration }: Pick<OwnLog, 'lastIndex' | 'configuration'>): OwnLog {
+    const { id, runs } = this;
+    return { group, id, lastIndex, configuration, runs, soleSince: this.#record.soleSince?.[group] };
+  }
+
+  /** Records that this member, as the sole voter, is about to write the entries after `index`. */
+  startRun(group: number, index: number): void {
+    void this.#write({ runs: withRun(this.runs, { group, id: newId(this.#runtime), index }) });
+  }
+
+  /** Takes over the runs that the leader of the group knows. */
+  copyRuns(group: number, leaders: readonly SoloRun[]): void {
+    const known = this.runs;
+    const runs = withRunsOf(known, group, leaders);
+    if (runs !== known) void this.#write({ runs });
+  }
+
+  /** Records that this member is the group's sole voter at `index`, or with undefined, that it is not. */
+  setSole(group: number, index: number | undefined): void {
+    const { [group]: since, ...others } = this.#record.soleSince ?? {};
+    if ((since === undefined) === (index === undefined)) return;
+    void this.#write({ soleSince: index === undefined ? others : { ...others, [group]: index } });
+  }
+
+  /** Gives the disk, with its id, to that node. */
+  assignTo(nodeId: NodeId): void {
+    if (this.nodeId !== nodeId) void this.#write({ nodeId });
+  }
+
+  /** Gives the disk to that node under a new id. @param owner - The node that had the disk before, if it is another one. */
+  replace(nodeId: NodeId, owner: NodeId | undefined): void {
+    const former = this.former ?? (owner === undefined ? undefined : { id: this.id, nodeId: owner });
+    void this.#write({ id: newId(this.#runtime), nodeId, former, soleSince: undefined });
+  }
+
+  /** Goes back to the former name and id. */
+  revert(): void {
+    void this.#write({ ...this.former, former: undefined });
+  }
+
   /** The cluster counts on who this disk is, so it never goes back to who it was. */
   settle(): void {
     if (this.#record.former !== undefined) void this.#write({ former: undefined });
@@ -93,7 +148,7 @@ export class Identity {
 
   /** The disk is that of another member from now on. Resolves when that is durable. */
   async renew(): Promise<PeerId> {
-    await this.#write({ id: newId(this.#runtime) });
+    await this.#write({ id: newId(this.#runtime), soleSince: undefined });
     return this.id;
   }
 

@@ -8,10 +8,9 @@ import { openChannel } from './channels.ts';
 import { decodeFrame, encodeFrame, entryFrameBytes, type GroupMessage, sizeOfMessage } from './wire.ts';
 
 export interface MailOptions {
-  readonly context: Pick<PluginContext, 'channel' | 'logger'>;
+  readonly context: Pick<PluginContext, 'channel' | 'logger' | 'nodeId'>;
   readonly clusterId: string;
-  /** This node, or one that is linked. */
-  readonly isThere: (nodeId: NodeId) => boolean;
+  readonly isLinked: (nodeId: NodeId) => boolean;
   readonly received: (from: PeerIdentity, messages: readonly GroupMessage[]) => void;
 }
 
@@ -71,7 +70,10 @@ export class Mail {
   learn(id: PeerId, nodeId: NodeId): boolean {
     const known = this.#nodes.get(id);
     if (known === nodeId) return true;
-    if (known !== undefined && this.#options.isThere(known)) return false;
+    const { context, isLinked } = this.#options;
+    // An id that this node has given up may be in use on a copy of its disk.
+    const isInUse = known === context.nodeId ? id === this.#self : known !== undefined && isLinked(known);
+    if (isInUse) return false;
     this.#nodes.set(id, nodeId);
     for (const oldest of this.#nodes.keys()) {
       if (this.#nodes.size <= membersMax) break;

@@ -20,32 +20,26 @@ export interface OpeningOptions {
 
 const readMaxBytes = 16_777_216;
 
-/** @throws {@link ActorError} ACTOR_STORAGE_CORRUPT, ACTOR_STORAGE_IO. */
-async function readLog(log: LogStorage, number: number): Promise<readonly Entry[]> {
-  const { base, last } = log.state(number);
-  const entries: Entry[] = [];
-  while (base.index + entries.length < last.index) {
-    const from = base.index + entries.length + 1;
-    for (const entry of await log.read(number, from, last.index, readMaxBytes)) entries.push(toEntry(entry));
-  }
-  return entries;
-}
-
-/** The members of a group as its log has them: the last configuration counts, committed or not. */
-export async function configurationOf(
+/**
+ * Yields the entries of a group in batches: those after the given index, or else all.
+ * @throws {@link ActorError} ACTOR_STORAGE_CORRUPT, ACTOR_STORAGE_IO.
+ */
+export async function* entriesOf(
   log: LogStorage,
   number: number,
-  first: Configuration,
-): Promise<Configuration> {
-  const changed = (await readLog(log, number)).findLast((entry) => entry.kind === 'config');
-  if (changed !== undefined) return changed.configuration;
-  const { snapshot } = log.state(number);
-  return snapshot === undefined ? first : toMark(snapshot).configuration;
+  after = 0,
+): AsyncIterable<readonly Entry[]> {
+  const { base, last } = log.state(number);
+  for (let from = Math.max(after, base.index) + 1; from <= last.index;) {
+    const entries = await log.read(number, from, last.index, readMaxBytes);
+    from += entries.length;
+    yield entries.map(toEntry);
+  }
 }
 
 /**
  * Brings the replica to the state of the last snapshot; what comes after it is applied when it is known to be committed.
- * @throws {@link ActorError} as {@link readLog}; ACTOR_STORAGE_FULL for a new group.
+ * @throws {@link ActorError} as {@link entriesOf}; ACTOR_STORAGE_FULL for a new group.
  */
 export async function openCore(options: OpeningOptions): Promise<Raft> {
   const { number, configuration, log, store, replica, core } = options;
@@ -53,7 +47,8 @@ export async function openCore(options: OpeningOptions): Promise<Raft> {
   if (!log.groups().includes(number))
     await log.append([{ group: number, hardState: { term: 0, vote: '', commit: 0 } }]);
   const state = log.state(number);
-  const entries = await readLog(log, number);
+  const entries: Entry[] = [];
+  for await (const batch of entriesOf(log, number)) for (const entry of batch) entries.push(entry);
   const snapshot =
     state.snapshot === undefined ? { index: 0, term: 0, configuration } : toMark(state.snapshot);
   const { index, term } = snapshot;

@@ -36,6 +36,10 @@ export class Replica {
     return this.#groups.get(name);
   }
 
+  get groups(): readonly NamedGroup[] {
+    return [...this.#groups.values()];
+  }
+
   /** Of groups beside the one that has this state. */
   get names(): ReadonlyMap<number, string> {
     return new Map(Array.from(this.#groups, ([name, { number }]) => [number, name]));

@@ -1,6 +1,7 @@
 // What nodes without a cluster say to each other. Plain data that survives JSON; who sent it is known from the link.
 import type { Configuration } from '../core/configuration.ts';
 import type { PeerId } from '../core/peer.ts';
+import { isNodeReport, type NodeReport } from './node-report.ts';
 import { isPlace } from './place.ts';
 import { areWatermarks, type Watermark } from './watermarks.ts';
 
@@ -73,6 +74,8 @@ export interface Chosen {
   readonly charter: Charter;
   /** What the sender remembers of the voters. The first release passes over it. */
   readonly watermarks?: readonly Watermark[] | undefined;
+  /** The sender's disk and leaders. Earlier releases neither send nor read it. */
+  readonly report?: NodeReport | undefined;
 }
 
 export type FoundingMessage = Seek | Prepare | Promised | Accept | AcceptReply | Chosen;
@@ -80,8 +83,9 @@ export type FoundingMessage = Seek | Prepare | Promised | Accept | AcceptReply |
 /** Whether a value from another node is a message, all the way down. */
 export function isFoundingMessage(value: unknown): value is FoundingMessage {
   if (!isObject(value)) return false;
-  const { kind, expect, round, ballot, charter, candidate, accepted, watermarks } = value;
-  if (kind === 'chosen') return isCharter(charter) && (watermarks === undefined || areWatermarks(watermarks));
+  const { kind, expect, round, ballot, charter, candidate, accepted, watermarks = [], report } = value;
+  if (kind === 'chosen')
+    return isCharter(charter) && areWatermarks(watermarks) && (report === undefined || isNodeReport(report));
   if (!isWhole(expect, 1)) return false;
   if (kind === 'seek') return isWhole(round, 0);
   if (!isBallot(ballot)) return false;

@@ -98,3 +98,36 @@ test('what counts from the beginning of the log is higher after it, also by a cl
   await world.leader();
   expect(world.node('a').raft.foundedMs).toBeGreaterThan(foundedMs);
 });
+
+test('recover accepts a restored disk that has taken a new id, and the node then leads', async () => {
+  const world = await World.running('abc');
+  const { nodeId: leader } = await world.leader();
+  await world.propose(leader, 'one');
+  await world.simulation.advance(1_000);
+  const restored = world.followers().map(({ nodeId }) => [nodeId, world.image(nodeId)] as const);
+  await world.propose(leader, 'two');
+  await world.simulation.advance(61_000);
+  for (const [name, image] of restored) {
+    world.crash(name);
+    world.restore(name, image);
+  }
+  await world.simulation.advance(5_000);
+  await world.start(restored.map(([name]) => name).join(''));
+  await world.simulation.advance(5_000);
+  const [left = ''] = restored[0] ?? [];
+  expect(world.node(left).complaints.join()).toContain('The disk is older');
+  for (const name of 'abc') world.crash(name);
+  await world.settle(run(world, left, true));
+  await world.start(left);
+  expect(await world.read(left)).toBe('one');
+});
+
+test('recover names the voters of each group, not those of the cluster', async () => {
+  const world = await World.running('a');
+  await world.settle(world.node('a').raft.replicate('orders', new Chronicle()));
+  await world.start('bc', { bootstrapExpect: 9 });
+  await world.until(() => world.members('a') === 'a b c', 'three voters');
+  world.crash('a');
+  const { groups } = await world.settle(run(world, 'a'));
+  expect(groups.map(({ voters }) => voters.toSorted().join(''))).toEqual(['abc', 'a']);
+});

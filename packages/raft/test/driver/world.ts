@@ -14,6 +14,7 @@ import {
   type Timing,
   type TransportFactory,
 } from '@actor/core';
+import type { ConsensusContext } from '@actor/core/plugin';
 import {
   Chronicle,
   FaultNetwork,
@@ -55,6 +56,8 @@ export interface NodeOptions extends RaftOptions {
   readonly process?: string;
   readonly machine?: Chronicle;
   readonly metrics?: Metrics;
+  /** What a cluster's discovery adds to the context. */
+  readonly discovery?: Pick<ConsensusContext, 'candidates' | 'areCandidatesKnown'>;
 }
 
 export interface WorldOptions extends RaftOptions {
@@ -117,6 +120,7 @@ export class World {
       disk = this.disk(nodeId),
       machine = new Chronicle(),
       metrics = noMetrics,
+      discovery,
       ...own
     } = options;
     const runtime = this.simulation.runtime(process);
@@ -133,7 +137,14 @@ export class World {
     const peers = this.#names.map((name) => formatAddress(this.addressOf(name)));
     const storage = fileStorage({ dir: 'data', segmentBytes: 262_144 });
     const plugin = raft({ storage, peers, ...this.#options, ...own });
-    const node = { nodeId, runtime, host, machine, complaints, raft: plugin({ ...host.context, machine }) };
+    const node = {
+      nodeId,
+      runtime,
+      host,
+      machine,
+      complaints,
+      raft: plugin({ ...host.context, ...discovery, machine }),
+    };
     this.nodes.set(nodeId, node);
     return node;
   }

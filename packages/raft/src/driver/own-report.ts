@@ -1,0 +1,17 @@
+// Builds the report that this node sends to its peers.
+import { votersOf } from '../core/configuration.ts';
+import { type Claim, type GroupReport, type NodeReport, reportedGroupsMax } from '../members/node-report.ts';
+import type { Disk } from './disk.ts';
+
+/** @param open - The groups that are open. The others are reported as they were on the disk at startup. */
+export function ownReport(
+  { identity, groups }: Disk,
+  claim: Claim,
+  open: readonly GroupReport[],
+): NodeReport {
+  const closed = groups
+    .filter(({ number }) => !open.some(({ group }) => group === number))
+    .map(({ number, commit, committed }) => ({ group: number, commit, voters: votersOf(committed) }));
+  const all = [...open, ...closed].sort((a, b) => a.group - b.group);
+  return { id: identity.id, claim, groups: all.slice(0, reportedGroupsMax), runs: identity.runs };
+}

@@ -1,0 +1,161 @@
+// The latest report of each linked peer. It decides which peers to ask again, and notices peers that follow another leader.
+import { ActorError, type Logger, type NodeId, type Runtime } from '@actor/core';
+import type { PeerIdentity } from '@actor/core/plugin';
+import type { PeerId } from '../core/peer.ts';
+import type { PeerLogs } from '../members/log-comparison.ts';
+import type { Claim, GroupReport, NodeReport } from '../members/node-report.ts';
+import type { Watermark } from '../members/watermarks.ts';
+
+/** A peer's answer. `id` and `claim` are absent if the peer runs an earlier release. */
+export interface PeerReport extends PeerLogs {
+  readonly id: PeerId | undefined;
+  readonly claim: Claim | undefined;
+}
+
+export interface PeerReportsOptions {
+  readonly runtime: Runtime;
+  readonly logger: Logger;
+  /** Returns this node's own report. */
+  readonly own: () => NodeReport;
+  /** Returns how long an election can take, in milliseconds. */
+  readonly electionMs: () => number;
+}
+
+interface Peer {
+  readonly incarnation: number;
+  /** `foreign`: the peer belongs to a cluster that was founded separately. */
+  report?: PeerReport | 'foreign';
+  /** The two nodes were in different terms, or named different leaders, when the report arrived. */
+  differed?: boolean;
+  conflict?: Conflict | undefined;
+}
+
+/** The two nodes have named these leaders in every report from `firstMs` to `lastMs`. */
+interface Conflict {
+  readonly text: string;
+  readonly firstMs: number;
+  readonly lastMs: number;
+  /** Set once the conflict has outlasted an election. */
+  readonly error: ActorError | undefined;
+}
+
+/** A peer in conflict is asked every second. After this long without an answer, its last report no longer counts. */
+const conflictExpiryMs = 5_000;
+
+export class PeerReports {
+  readonly #options: PeerReportsOptions;
+  readonly #peers = new Map<NodeId, Peer>();
+  #rounds = 0;
+
+  constructor(options: PeerReportsOptions) {
+    this.#options = options;
+  }
+
+  own(): NodeReport {
+    return this.#options.own();
+  }
+
+  get linked(): readonly NodeId[] {
+    return [...this.#peers.keys()];
+  }
+
+  /** The linked peers that have not answered yet. */
+  get unanswered(): readonly NodeId[] {
+    return this.linked.filter((nodeId) => this.#peers.get(nodeId)?.report === undefined);
+  }
+
+  /** The answers of the linked peers of this cluster. */
+  get all(): readonly (readonly [NodeId, PeerReport])[] {
+    return [...this.#peers].flatMap(([nodeId, { report }]) =>
+      report === undefined || report === 'foreign' ? [] : [[nodeId, report] as const],
+    );
+  }
+
+  /** Set while a peer has named another leader than this node for longer than an election. */
+  get conflict(): ActorError | undefined {
+    const expiredMs = this.#options.runtime.monotonicMs() - conflictExpiryMs;
+    for (const { conflict } of this.#peers.values())
+      if (conflict?.error !== undefined && conflict.lastMs > expiredMs) return conflict.error;
+    return undefined;
+  }
+
+  link({ nodeId, incarnation }: PeerIdentity, isUp: boolean): void {
+    if (isUp) this.#peers.set(nodeId, { incarnation });
+    // The link of an earlier incarnation may go down after that of the next one is up.
+    else if (this.#peers.get(nodeId)?.incarnation === incarnation) this.#peers.delete(nodeId);
+  }
+
+  /** Returns the peers to ask now: those that may have changed, and one of the others in turn. */
+  due(): readonly NodeId[] {
+    const own = this.own();
+    const turn = (this.#rounds += 1) % Math.max(1, this.#peers.size);
+    return [...this.#peers].flatMap(([nodeId, { report, differed = false }], at) => {
+      if (report === undefined) return nodeId;
+      if (report === 'foreign' || report.id === undefined) return [];
+      return at === turn || differed || differ(own, report) ? nodeId : [];
+    });
+  }
+
+  receiveForeign(nodeId: NodeId): void {
+    const peer = this.#peers.get(nodeId);
+    if (peer !== undefined) peer.report = 'foreign';
+  }
+
+  /** Stores an answer. Returns it without the watermarks that can't be trusted. */
+  receive(nodeId: NodeId, sent: NodeReport | undefined, watermarks: readonly Watermark[]): PeerReport {
+    const own = this.own();
+    const groups = sent?.groups ?? [];
+    // A sole voter that leads beside our leader confirms its own entries, which say nothing about the real member of that id.
+    const rivals = groups.filter(
+      ({ group, voters, leader }) =>
+        voters.length === 1 && leader !== undefined && leader !== reportOf(own, group)?.leader,
+    );
+    const trusted = watermarks.filter((mark) => !rivals.some(({ group }) => group === mark.group));
+    const report = { id: sent?.id, claim: sent?.claim, groups, runs: sent?.runs ?? [], watermarks: trusted };
+    const peer = this.#peers.get(nodeId);
+    if (peer !== undefined) {
+      peer.report = report;
+      peer.differed = differ(own, report);
+      peer.conflict = this.#conflictWith(nodeId, conflictText(own, nodeId, report), peer.conflict);
+    }
+    return report;
+  }
+
+  #conflictWith(peer: NodeId, text: string | undefined, before: Conflict | undefined): Conflict | undefined {
+    if (text === undefined) return undefined;
+    const { runtime, logger, electionMs } = this.#options;
+    const lastMs = runtime.monotonicMs();
+    if (before?.text !== text || lastMs - before.lastMs > conflictExpiryMs)
+      return { text, firstMs: lastMs, lastMs, error: undefined };
+    if (before.error !== undefined || lastMs - before.firstMs <= electionMs()) return { ...before, lastMs };
+    const error = new ActorError('ACTOR_NO_QUORUM', text, { outcome: 'none', details: { peer } });
+    logger.error({ err: error }, 'The cluster has two leaders');
+    return { ...before, lastMs, error };
+  }
+}
+
+type Groups = Pick<NodeReport, 'groups'>;
+
+const reportOf = ({ groups }: Groups, number: number): GroupReport | undefined =>
+  groups.find(({ group }) => group === number);
+
+/** Returns the two reports of each group that is open on both nodes. */
+function pairs(own: Groups, peer: Groups): readonly (readonly [GroupReport, GroupReport])[] {
+  return own.groups.flatMap((ours) => {
+    const theirs = reportOf(peer, ours.group);
+    return ours.term === undefined || theirs?.term === undefined ? [] : [[ours, theirs] as const];
+  });
+}
+
+const differ = (own: Groups, peer: Groups): boolean =>
+  pairs(own, peer).some(([ours, theirs]) => ours.term !== theirs.term || ours.leader !== theirs.leader);
+
+function conflictText(own: Groups, nodeId: NodeId, peer: Groups): string | undefined {
+  for (const [{ group, leader: ours }, { leader: theirs }] of pairs(own, peer))
+    if (ours !== undefined && theirs !== undefined && ours !== theirs)
+      return (
+        `Raft group ${group} has two leaders: this node follows "${ours}", and node "${nodeId}" follows "${theirs}". ` +
+        'One of them was probably started from a disk image. Stop that side and move its data directories away.'
+      );
+  return undefined;
+}

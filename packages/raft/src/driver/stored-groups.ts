@@ -1,0 +1,70 @@
+// Reads the members of every group on a disk, before any group is open.
+import type { StateMachine } from '@actor/core';
+import type { LogStorage } from '@actor/core/plugin';
+import { type Configuration, configuration } from '../core/configuration.ts';
+import type { SnapshotStore } from '../snapshot/store.ts';
+import { entriesOf } from './opening.ts';
+import { decodeConfiguration, toMark } from './record.ts';
+import { controlGroup, Replica } from './replica.ts';
+
+export interface StoredGroup {
+  readonly number: number;
+  readonly lastIndex: number;
+  readonly commit: number;
+  /** The last configuration in the log, committed or not. */
+  readonly configuration: Configuration;
+  /** The configuration at `commit`. */
+  readonly committed: Configuration;
+}
+
+export interface StoredLogs {
+  readonly log: LogStorage;
+  readonly snapshots: SnapshotStore;
+}
+
+/**
+ * Returns the groups in the order of their numbers.
+ * @param founders - The first configuration of the control group.
+ * @throws {@link ActorError} ACTOR_STORAGE_CORRUPT, ACTOR_STORAGE_IO.
+ */
+export async function readGroups(disk: StoredLogs, founders: Configuration): Promise<readonly StoredGroup[]> {
+  const { log } = disk;
+  const numbers = [controlGroup, ...log.groups().filter((number) => number > controlGroup)];
+  const groups: StoredGroup[] = [];
+  let named: ReadonlyMap<number, Configuration> | undefined;
+  for (const number of numbers.sort((a, b) => a - b)) {
+    const { snapshot, last, hardState } = log.state(number);
+    const commit = Math.max(hardState.commit, snapshot?.index ?? 0);
+    let first = snapshot === undefined ? undefined : toMark(snapshot).configuration;
+    first ??= number === controlGroup ? founders : (named ??= await readFounders(disk)).get(number);
+    first ??= configuration([]);
+    let [latest, committed] = [first, first];
+    for await (const entries of entriesOf(log, number, snapshot?.index))
+      for (const entry of entries) {
+        if (entry.kind !== 'config') continue;
+        latest = entry.configuration;
+        if (entry.index <= commit) committed = latest;
+      }
+    groups.push({ number, lastIndex: last.index, commit, configuration: latest, committed });
+  }
+  return groups;
+}
+
+const nothing = new Uint8Array(0);
+
+const noState: StateMachine = {
+  apply: () => nothing,
+  query: () => nothing,
+  async *snapshot() {},
+  async restore() {},
+};
+
+/** The first configuration of a named group is stored only in the state of the control group. */
+async function readFounders({ log, snapshots }: StoredLogs): Promise<ReadonlyMap<number, Configuration>> {
+  const replica = new Replica(noState);
+  const { index = 0, term = 0 } = log.state(controlGroup).snapshot ?? {};
+  if (index > 0) await replica.restore(snapshots.read({ group: controlGroup, index, term }));
+  for await (const entries of entriesOf(log, controlGroup, index))
+    for (const entry of entries) if (entry.kind === 'command') replica.apply(entry.data, entry);
+  return new Map(replica.groups.map((group) => [group.number, decodeConfiguration(group.configuration)]));
+}

@@ -1,0 +1,74 @@
+// Decides from a peer's report whether this node's log is still the log of its group.
+//
+// With one or two voters, no entry is committed without each of them. If a peer knows of a committed entry that such a voter lacks,
+// the voter's disk is an old image. A sole voter may also have continued that image on its own, and then the two logs can't be merged.
+import { ActorError, type NodeId } from '@actor/core';
+import { type Configuration, isSoleVoter } from '../core/configuration.ts';
+import type { PeerId } from '../core/peer.ts';
+import type { GroupReport } from './node-report.ts';
+import { runAt, type SoloRun } from './solo-runs.ts';
+import type { Watermark } from './watermarks.ts';
+
+/** One group's log on this node. */
+export interface OwnLog {
+  readonly group: number;
+  readonly id: PeerId;
+  readonly lastIndex: number;
+  /** The last configuration in the log, committed or not. */
+  readonly configuration: Configuration;
+  /** If this node is the sole voter: an index from which on it has been, without interruption. */
+  readonly soleSince: number | undefined;
+  readonly runs: readonly SoloRun[];
+}
+
+/** What a peer knows. A peer of an earlier release sends only watermarks. */
+export interface PeerLogs {
+  readonly groups: readonly GroupReport[];
+  readonly runs: readonly SoloRun[];
+  readonly watermarks: readonly Watermark[];
+}
+
+/**
+ * `behind`: the log is a prefix of the group's log, and lacks entries that this member has acknowledged. `diverged`: it has entries
+ * that the group's log does not have.
+ */
+export type Mismatch = 'behind' | 'diverged';
+
+/** Returns undefined if the peer knows nothing that contradicts this log. */
+export function compareLogs(own: OwnLog, peer: PeerLogs): Mismatch | undefined {
+  const { group, id, lastIndex, configuration, soleSince = lastIndex } = own;
+  if (!isInEveryQuorum(configuration, id)) return undefined;
+  const { commit = 0, voters = [] } = peer.groups.find((report) => report.group === group) ?? {};
+  const isBehind = isAhead(peer, own);
+  // A peer with a sole voter may be the image, and must not cost a group of two one of its votes.
+  if (!isSoleVoter(configuration, id)) return isBehind && voters.length !== 1 ? 'behind' : undefined;
+  if (isBehind) return hasSameHistory(own, peer) ? 'behind' : 'diverged';
+  return commit >= soleSince && voters.some((voter) => voter !== id) ? 'diverged' : undefined;
+}
+
+/** Returns whether the peer knows of a committed entry beyond the end of this log. */
+export function isAhead({ groups, watermarks }: PeerLogs, { group, lastIndex }: OwnLog): boolean {
+  return (
+    groups.some((report) => report.group === group && report.commit > lastIndex) ||
+    watermarks.some((mark) => mark.group === group && mark.index > lastIndex)
+  );
+}
+
+/** Returns whether the peer's log continues the run that wrote this node's last entry. */
+export function hasSameHistory({ group, lastIndex, runs }: OwnLog, peer: PeerLogs): boolean {
+  return runAt(runs, group, lastIndex) === runAt(peer.runs, group, lastIndex);
+}
+
+/** Both halves of a joint configuration must need the member, because the leader may leave it without another acknowledgement. */
+function isInEveryQuorum({ voters, outgoing }: Configuration, id: PeerId): boolean {
+  const needs = (half: readonly PeerId[]): boolean => half.length <= 2 && half.includes(id);
+  return needs(voters) && (outgoing.length === 0 || needs(outgoing));
+}
+
+export function divergedError(group: number, peer: NodeId | undefined): ActorError {
+  const why =
+    `The log of Raft group ${group} on this node has diverged from ${peer === undefined ? 'the cluster' : `that of node "${peer}"`}: ` +
+    'an old disk image was started and has led the group on its own. Move the data directory of the outdated side away and start ' +
+    'it again, so that it joins as a new node. If this log is the right one, call recover() on it.';
+  return new ActorError('ACTOR_STORAGE_FOREIGN', why, { details: { group, peer } });
+}

@@ -1,0 +1,51 @@
+// What a node tells its peers about its disk and its leaders. Peers use it to detect a restored or copied disk, and a second leader.
+import type { NodeId } from '@actor/core';
+import type { PeerId } from '../core/peer.ts';
+import { areSoloRuns, type SoloRun } from './solo-runs.ts';
+
+/**
+ * How strongly a node claims its member id, from weakest to strongest: it is starting with the disk of another node; it is starting
+ * with its own disk; it is running as that member.
+ */
+export const claims = ['renamed', 'starting', 'running'] as const;
+export type Claim = (typeof claims)[number];
+
+export interface NodeReport {
+  readonly id: PeerId;
+  readonly claim: Claim;
+  /** Every group on the disk, whether or not the application has opened it. */
+  readonly groups: readonly GroupReport[];
+  readonly runs: readonly SoloRun[];
+}
+
+export interface GroupReport {
+  readonly group: number;
+  /** The highest index that the node knows to be committed. */
+  readonly commit: number;
+  /** The voters at that index, from both halves of a joint configuration. Empty if the node does not know them. */
+  readonly voters: readonly PeerId[];
+  /** Absent while the group is not open. */
+  readonly term?: number | undefined;
+  readonly leader?: NodeId | undefined;
+}
+
+/** A report covers at most this many groups, those with the lowest numbers. */
+export const reportedGroupsMax = 256;
+
+/** Validates a report that came from another node. */
+export function isNodeReport(value: unknown): value is NodeReport {
+  if (typeof value !== 'object' || value === null) return false;
+  const { id, claim, groups, runs } = value as Readonly<Record<string, unknown>>;
+  const areGroups =
+    Array.isArray(groups) && groups.length <= reportedGroupsMax && groups.every(isGroupReport);
+  return isWhole(id) && claims.includes(claim as Claim) && areGroups && areSoloRuns(runs);
+}
+
+function isGroupReport(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return false;
+  const { group, commit, voters, term = 0, leader = '' } = value as Readonly<Record<string, unknown>>;
+  const areVoters = Array.isArray(voters) && voters.every(isWhole);
+  return [group, commit, term].every(isWhole) && areVoters && typeof leader === 'string';
+}
+
+const isWhole = (value: unknown): boolean => Number.isSafeInteger(value) && Number(value) >= 0;

@@ -1,0 +1,109 @@
+// A disk has one member id for all its groups, so a rename is decided and finished over all of them.
+import { Chronicle } from '@actor/core/testkit';
+import { expect, test } from 'vitest';
+import { fileStorage, type RaftOptions } from '../../src/index.ts';
+import { bytes, text, World, type WorldOptions } from './world.ts';
+
+const settled = (world: World, names: string, withinMs?: number): Promise<void> =>
+  world.until(
+    () => [...names].every((name) => world.node(name).raft.isSettled),
+    `${names} are settled`,
+    withinMs,
+  );
+
+const open = (world: World, name: string) =>
+  world.settle(world.node(name).raft.replicate('ledger', new Chronicle()));
+
+/** Three voters, of which only node a keeps the group "ledger". */
+async function withPrivateGroup(options: WorldOptions = {}): Promise<World> {
+  const world = await World.running('a', options);
+  await world.settle((await open(world, 'a')).propose(bytes('first')));
+  await world.start('bc', { bootstrapExpect: 9 });
+  await settled(world, 'abc');
+  for (let n = 0; n < 20; n += 1) await world.propose('b', 'more');
+  return world;
+}
+
+test.each([
+  ['log', {}],
+  ['snapshot', { snapshotAfterBytes: 500, keepEntries: 0 }],
+])('a renamed node stays the only voter of a group whose founding is in the %s', async (_, options) => {
+  const world = await withPrivateGroup(options);
+  await world.stop('a');
+  world.restore('d', world.disk('a'));
+  await world.start('d');
+  expect(text(await world.settle((await open(world, 'd')).read()))).toBe('first');
+  await world.until(() => world.members('b') === 'b c d', 'the cluster knows its new name');
+});
+
+test('a copy of a running node does not lead the group of which that node is the only voter', async () => {
+  const world = await withPrivateGroup();
+  world.restore('d', world.image('a'));
+  await world.start('d');
+  const ledger = await open(world, 'd');
+  await settled(world, 'd');
+  expect(ledger.leader()).toBe('a');
+});
+
+test('an original that returns after its copy has taken its id joins as a new member', async () => {
+  const world = await withPrivateGroup();
+  await world.stop('a');
+  world.restore('d', world.image('a'));
+  await world.start('d');
+  await world.settle((await open(world, 'd')).propose(bytes('second')));
+  await world.start('a', { peers: ['d1:1'] });
+  expect(text(await world.settle((await open(world, 'a')).read()))).toBe('first second');
+  await settled(world, 'a');
+  expect(world.members('b')).toBe('(a) b c d');
+});
+
+test('a renamed node has its vote within seconds in a group that it opens after the cluster has settled', async () => {
+  const world = await World.running('abc');
+  await world.settle(
+    Promise.all([...'abc'].map((name) => world.node(name).raft.replicate('ledger', new Chronicle()))),
+  );
+  await settled(world, 'abc');
+  world.crash('a');
+  world.restore('d', world.disk('a'));
+  await world.start('d');
+  await settled(world, 'd');
+  await world.simulation.advance(1_000);
+  await open(world, 'd');
+  await settled(world, 'd', 5_000);
+  const voters = (): string | undefined => world.node('d').raft.inspect()[1]?.voters.join(' ');
+  await world.until(() => voters() === 'b c d', 'it has its vote', 1_000);
+});
+
+test('a disk that is copied while the cluster is being founded gets an id of its own', async () => {
+  const world = new World('abd', { bootstrapExpect: 2, bootstrapSettleMs: 100 });
+  let isCopied = false;
+  const storage: RaftOptions['storage'] = (context) => {
+    const log = fileStorage({ dir: 'data', segmentBytes: 262_144 })(context);
+    const append = log.append.bind(log);
+    // The first write stores the id with a promise. The charter comes with a later one.
+    log.append = async (writes) => {
+      await append(writes);
+      if (!isCopied) world.restore('d', world.image('a'));
+      isCopied = true;
+    };
+    return log;
+  };
+  await world.start('a', { storage });
+  await world.start('b');
+  await world.leader();
+  await world.start('d');
+  await world.until(() => world.members('b') === 'a b d', 'all three vote');
+  expect(world.node('d').complaints.join()).toContain('The disk belonged to another node');
+});
+
+test('a copy does not take the vote of an original that is linked but silent for a moment', async () => {
+  const world = await World.running('abc');
+  const { nodeId: leader } = await world.leader();
+  const original = world.follower();
+  world.restore('d', world.image(original.nodeId));
+  await world.start('d');
+  await settled(world, 'd');
+  original.runtime.pause(5_000);
+  await world.simulation.advance(4_000);
+  expect(world.members(leader)).toBe('a b c (d)');
+});

@@ -1,0 +1,257 @@
+// Disk images from the time when a node was the only voter. Such a disk can elect itself, so it must ask its peers first.
+import { expect, test } from 'vitest';
+import { fileStorage, recover } from '../../src/index.ts';
+import { bytes, failureOf, World } from './world.ts';
+
+const settled = (world: World, names: string): Promise<void> =>
+  world.until(() => [...names].every((name) => world.node(name).raft.isSettled), `${names} are settled`);
+
+const peersOf = (names: string): string[] => [...names].map((name) => `${name}1:1`);
+
+async function restart(world: World, name: string): Promise<void> {
+  await world.stop(name);
+  await world.start(name);
+  await world.leader();
+}
+
+/** Node a founds a cluster and is imaged while stopped. Then b, c and d join, and "two" is committed. */
+async function grown({ restarts = 0 } = {}) {
+  const world = await World.running('a');
+  await world.propose('a', 'one');
+  for (let n = 0; n < restarts; n += 1) await restart(world, 'a');
+  await world.stop('a');
+  const image = world.image('a');
+  await world.start('a');
+  for (let n = 0; n < restarts; n += 1) await restart(world, 'a');
+  await world.start('bcd', { bootstrapExpect: 9 });
+  await settled(world, 'abcd');
+  await world.propose('b', 'two');
+  await world.simulation.advance(2_000);
+  return { world, image };
+}
+
+async function expectOneCluster(world: World, name: string): Promise<void> {
+  await settled(world, name);
+  await world.leader();
+  expect(await world.propose(name, 'three')).toBe('3');
+  for (const other of world.nodes.keys()) expect(await world.read(other)).toBe('one two three');
+}
+
+test.each([
+  ['a', 'left'],
+  ['a', 'crashed'],
+  ['e', 'left'],
+  ['e', 'crashed'],
+  ['e', 'kept running'],
+])('an image of the first node joins as %s after that node has %s', async (name, fate) => {
+  const { world, image } = await grown();
+  if (fate === 'left') await world.leave('a');
+  if (fate === 'crashed') world.crash('a');
+  await world.leader();
+  world.restore(name, image);
+  await world.start(name, { peers: peersOf('b') });
+  expect(world.node(name).raft.status()).toBe('follower');
+  await expectOneCluster(world, name);
+});
+
+test('an image joins although the first node was restarted before and after it was taken', async () => {
+  const { world, image } = await grown({ restarts: 2 });
+  await world.leave('a');
+  world.restore('e', image);
+  await world.start('e', { peers: peersOf('bcd') });
+  await expectOneCluster(world, 'e');
+});
+
+test('an image waits for a discovery that answers after the start', async () => {
+  const { world, image } = await grown();
+  await world.leave('a');
+  world.restore('e', image);
+  let found: string[] = [];
+  const discovery = {
+    candidates: () => found.map((name) => world.addressOf(name)),
+    areCandidatesKnown: () => found.length > 0,
+  };
+  await world.start('e', { peers: [], discovery });
+  await world.simulation.advance(2_000);
+  expect(world.node('e').raft.leader()).toBeUndefined();
+  found = ['b', 'c'];
+  await expectOneCluster(world, 'e');
+});
+
+test.each(['a', 'e'])(
+  'an image that has led as %s behind a partition stops when it meets the cluster',
+  async (name) => {
+    const { world, image } = await grown();
+    await world.leave('a');
+    world.restore(name, image);
+    const heal = world.network.isolate(name);
+    // Its log gets longer than the cluster's, and is compacted.
+    await world.start(name, { peers: peersOf('bcd'), snapshotAfterBytes: 500, keepEntries: 0 });
+    for (let n = 0; n < 50; n += 1) await world.propose(name, 'fork');
+    await world.stop(name);
+    await world.start(name, { peers: peersOf('bcd') });
+    const events = world.node(name).raft.events();
+    heal();
+    await world.until(() => world.node(name).raft.status() === 'stopped', 'the image has stopped');
+    const errors = [];
+    for await (const event of events) if (event.kind === 'failed') errors.push(event.error);
+    expect(errors).toMatchObject([
+      { code: 'ACTOR_STORAGE_FOREIGN', message: expect.stringContaining('diverged') },
+    ]);
+    world.crash(name);
+    await expectOneCluster(world, 'b');
+  },
+);
+
+test('an image that has led without peers is refused when it is restarted with them', async () => {
+  const { world, image } = await grown();
+  await world.leave('a');
+  world.restore('e', image);
+  const heal = world.network.isolate('e');
+  await world.start('e', { peers: [] });
+  // The original has written other entries under the same indexes and the same term.
+  await world.propose('e', 'fork');
+  await world.stop('e');
+  heal();
+  const { host, raft } = world.make('e', { peers: peersOf('bcd') });
+  await world.settle(host.start());
+  expect(await world.failure(raft.start())).toBe('ACTOR_STORAGE_FOREIGN none');
+  world.crash('e');
+  world.wipe('e');
+  await world.start('e', { peers: peersOf('bcd') });
+  await expectOneCluster(world, 'e');
+});
+
+test('a sole voter and its copy that both lead report the conflict, until one of them is stopped', async () => {
+  const world = await World.running('a');
+  await world.start('b', { bootstrapExpect: 9 });
+  await settled(world, 'b');
+  await world.propose('a', 'one');
+  world.restore('e', world.image('a'));
+  const heal = world.network.isolate('e');
+  await world.start('e', { peers: peersOf('ab') });
+  for (let n = 0; n < 5; n += 1) await world.propose('e', 'fork');
+  await world.simulation.advance(61_000);
+  heal();
+  await world.until(
+    () => [...'abe'].every((name) => world.node(name).raft.trouble !== undefined),
+    'all notice',
+  );
+  expect(world.node('b').raft.trouble?.message).toContain('this node follows "a", and node "e" follows "e"');
+  await world.stop('e');
+  await world.until(
+    () => [...'ab'].every((name) => world.node(name).raft.trouble === undefined),
+    'it is over',
+  );
+  await restart(world, 'a');
+  expect(await world.propose('b', 'two')).toBe('2');
+  expect(await world.read('b')).toBe('one two');
+});
+
+test('elections are no conflict', async () => {
+  const world = await World.running('abcde');
+  for (let n = 0; n < 3; n += 1) {
+    const { runtime } = await world.leader();
+    runtime.pause(4_000);
+    for (let ms = 0; ms < 8_000; ms += 100) {
+      await world.simulation.advance(100);
+      for (const { raft } of world.nodes.values()) expect(raft.trouble).toBeUndefined();
+    }
+  }
+});
+
+test('of two copies that start together without the original, one leads and the other joins it', async () => {
+  const world = await World.running('a');
+  await world.propose('a', 'one');
+  await world.stop('a');
+  for (const name of 'de') world.restore(name, world.image('a'));
+  await world.start('de', { peers: peersOf('de') });
+  await settled(world, 'de');
+  expect(world.members('e')).toBe('d (e)');
+  expect(await world.read('e')).toBe('one');
+});
+
+test('the last node of a cluster that has shrunk leads, whether former members answer or not', async () => {
+  const world = await World.running('abc');
+  await world.propose('a', 'one');
+  await world.leave('b');
+  await world.leave('c');
+  await restart(world, 'a');
+  await world.stop('a');
+  await world.start('bc');
+  await world.start('a');
+  expect(await world.propose('a', 'two')).toBe('2');
+  expect(world.node('a').complaints).toEqual([]);
+});
+
+test('a sole voter without peers does not wait, and one that waits for peers stops at once', async () => {
+  const world = await World.running('a');
+  await world.stop('a');
+  const startMs = world.simulation.nowMs;
+  await world.start('a');
+  await world.leader();
+  await world.stop('a');
+  const { host, raft } = world.make('a', { peers: peersOf('bc') });
+  await world.settle(host.start());
+  const started = raft.start();
+  await world.simulation.advance(200);
+  expect(raft.status()).toBe('follower');
+  await world.settle(Promise.all([raft.stop(), started]));
+  expect(world.simulation.nowMs - startMs).toBeLessThan(1_000);
+});
+
+test('a restored sole voter does not overwrite what only its observer has', async () => {
+  const world = await World.running('a');
+  await world.start('b', { bootstrapExpect: 9 });
+  await settled(world, 'b');
+  const image = world.image('a');
+  await world.propose('b', 'one');
+  expect(await world.read('b')).toBe('one');
+  world.crash('a');
+  world.restore('a', image);
+  await world.start('a');
+  expect(await world.settle(failureOf(world.node('a').raft.propose(bytes('lost'))))).toBe(
+    'ACTOR_NO_QUORUM none',
+  );
+  expect(world.node('a').complaints.join()).toContain('call recover()');
+  for (const name of 'ab') world.crash(name);
+  const runtime = world.simulation.runtime('tool');
+  const storage = fileStorage({ dir: 'data', segmentBytes: 262_144 });
+  const files = world.disk('b').of(runtime);
+  await world.settle(recover({ storage, runtime, files, clusterName: 'test', acceptLoss: true }));
+  await world.start('b');
+  expect(await world.read('b')).toBe('one');
+});
+
+test('an observer whose log contradicts that of a restored sole voter stops', async () => {
+  const world = await World.running('a');
+  await world.start('b', { bootstrapExpect: 9 });
+  await settled(world, 'b');
+  const image = world.image('a');
+  await world.propose('b', 'one');
+  expect(await world.read('b')).toBe('one');
+  await world.propose('b', 'two');
+  await world.simulation.advance(100);
+  for (const name of 'ab') world.crash(name);
+  world.restore('a', image);
+  await world.start('a');
+  for (let n = 0; n < 5; n += 1) await world.propose('a', 'fork');
+  await world.start('b');
+  await world.until(() => world.node('b').raft.status() === 'stopped', 'the observer has stopped');
+  expect(world.node('b').complaints.join()).toContain('Raft has stopped');
+});
+
+test('a renamed image of one of two voters takes a new id if the cluster has gone on', async () => {
+  const world = await World.running('ab');
+  await world.propose('a', 'one');
+  const image = world.image('a');
+  await world.start('c');
+  await settled(world, 'c');
+  await world.propose('a', 'two');
+  world.crash('a');
+  await world.leader();
+  world.restore('e', image);
+  await world.start('e');
+  expect(world.node('e').complaints.join()).toContain('The disk belonged to another node');
+  await expectOneCluster(world, 'e');
+});
