@@ -288,6 +288,11 @@ export default defineConfig({
       files: ['packages/ops/src/**/*.ts'],
       rules: { 'import/no-nodejs-modules': ['error', { allow: [...seamless, 'node:http'] }] },
     },
+    // The rest of the Consul discovery uses no socket, and runs in simulations.
+    {
+      files: ['packages/discovery-consul/src/http-connection.ts'],
+      rules: { 'import/no-nodejs-modules': ['error', { allow: ['node:http', 'node:https'] }] },
+    },
     // The rest of the gateway knows no socket, and runs in simulations.
     {
       files: ['packages/gateway/src/{gateway.ts,http/*.ts}'],

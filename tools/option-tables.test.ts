@@ -29,6 +29,7 @@ import {
 import { stateStoreOptions } from '../packages/core/src/plugin/state-limits.ts';
 import { stopOptions, systemOptions } from '../packages/core/src/system/system.ts';
 import { poolOptions } from '../packages/core/src/threads/pool.ts';
+import { consulOptions } from '../packages/discovery-consul/src/options.ts';
 import { dnsOptions } from '../packages/discovery-dns/src/options.ts';
 import { etcdOptions } from '../packages/discovery-etcd/src/options.ts';
 import { staticOptions } from '../packages/discovery-static/src/static.ts';
@@ -108,6 +109,7 @@ const documented: readonly (readonly [pages: string[], table: { rows: Rows }, of
   [[page('state-stores')], replicatedStateOptions, 'replicated'],
   [[page('state-stores')], lmdbStateOptions, 'lmdb'],
   [[page('raft-log')], fileStorageOptions],
+  [[readme('discovery-consul')], consulOptions],
   [[readme('discovery-dns')], dnsOptions],
   [[readme('discovery-etcd')], etcdOptions],
   [[readme('discovery-static')], staticOptions],
@@ -226,6 +228,7 @@ test('each option of a node and of its plugins says how it changes', () => {
     raftOptions,
     gossipOptions,
     postgresOptions,
+    consulOptions,
     dnsOptions,
     etcdOptions,
     staticOptions,

@@ -34,6 +34,7 @@ import {
   transportContext,
   transportSuite,
 } from '../packages/core/src/testkit/index.ts';
+import { consul } from '../packages/discovery-consul/src/index.ts';
 import { dns } from '../packages/discovery-dns/src/index.ts';
 import { etcd } from '../packages/discovery-etcd/src/index.ts';
 import { staticDiscovery } from '../packages/discovery-static/src/index.ts';
@@ -138,6 +139,7 @@ const factories: readonly Case[] = [
   ['replicatedState', replicatedState, {}, 'totalMaxBytes'],
   ['heartbeats', heartbeats, {}, 'phiThreshold'],
   ['dns', dns, { type: 'srv', name: 'nodes.test' }, 'timeoutMs'],
+  ['consul', consul, { address: 'consul.test:8500' }, 'ttlMs'],
   ['etcd', etcd, { hosts: 'http://etcd.test:2379' }, 'leaseTtlMs'],
   ['staticDiscovery', (o) => staticDiscovery([], o), {}, 'resolve'],
   ['gossip', gossip, {}, 'graceMs'],

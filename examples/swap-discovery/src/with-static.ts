@@ -1,7 +1,8 @@
 // One of three nodes that find each other. Run it three times, each with a name, a port and where to look:
 //   node dist/with-static.js node-1 8081 127.0.0.1:8081,127.0.0.1:8082,127.0.0.1:8083
 //   node dist/with-etcd.js node-1 8081 http://127.0.0.1:2379
-// The two programs are the same but for the line with `discovery:`.
+//   node dist/with-consul.js node-1 8081 localhost:8500
+// The three programs differ only in the line with `discovery:`.
 
 import { ClusterManager } from '@actor/cluster';
 import { actor, ask, formatAddress, protocol, silentLogger } from '@actor/core';

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { afterEach, describe, expect, test } from 'vitest';
+import { ConsulAgent, hasConsul } from '../../../packages/discovery-consul/test/consul-agent.int.ts';
 import { EtcdServer, hasEtcd } from '../../../packages/discovery-etcd/test/etcd-server.int.ts';
 import { freePorts, Program } from '../../../tools/program.ts';
 
@@ -21,14 +22,15 @@ async function meet(file: string, where: (ports: readonly number[]) => string): 
   expect(await Promise.all(ends)).toEqual([0, 0, 0]);
 }
 
-test('the two programs differ in one line, and that is the one with the discovery', () => {
-  const [withStatic = [], withEtcd = []] = ['with-static', 'with-etcd'].map((name) =>
+test.each([
+  ['with-etcd', "  discovery: plugins.etcd({ hosts: where.split(',') }),"],
+  ['with-consul', '  discovery: plugins.consul({ address: where }),'],
+])('%s differs from with-static only in the line with the discovery', (program, expected) => {
+  const [withStatic = [], other = []] = ['with-static', program].map((name) =>
     readFileSync(new URL(`../src/${name}.ts`, import.meta.url), 'utf8').split('\n'),
   );
-  expect(withStatic).toHaveLength(withEtcd.length);
-  expect(withEtcd.filter((line, index) => line !== withStatic[index])).toEqual([
-    "  discovery: plugins.etcd({ hosts: where.split(',') }),",
-  ]);
+  expect(withStatic).toHaveLength(other.length);
+  expect(other.filter((line, index) => line !== withStatic[index])).toEqual([expected]);
 });
 
 test('three nodes find each other by a list of addresses', async () => {
@@ -43,6 +45,18 @@ describe.skipIf(!hasEtcd)('with a real etcd', () => {
       expect(server.ctl('get', '--prefix', '--keys-only', '/actor/swap/')).toBe('');
     } finally {
       await server.close();
+    }
+  });
+});
+
+describe.skipIf(!hasConsul)('with a real Consul', () => {
+  test('three nodes find each other through it', async () => {
+    const agent = await ConsulAgent.start();
+    try {
+      await meet('with-consul.js', () => agent.url);
+      expect(await agent.instances('actor-swap')).toEqual([]);
+    } finally {
+      await agent.close();
     }
   });
 });

@@ -5,6 +5,7 @@ import { announcements } from './targets/announcements.ts';
 import { channels } from './targets/channels.ts';
 import { clients } from './targets/clients.ts';
 import { consensus } from './targets/consensus.ts';
+import { consul } from './targets/consul.ts';
 import { answers, values } from './targets/discovery.ts';
 import { envelopes } from './targets/envelopes.ts';
 import { founding } from './targets/founding.ts';
@@ -30,7 +31,7 @@ export const targets: Readonly<Record<string, FuzzTarget>> = {
   ...{ hello, frames, channels, handshakes, envelopes, payloads },
   ...{ heartbeats, announcements, gossip, datagrams, inspections, loads },
   ...{ consensus, requests, founding, replicas, shards, states, kept, tables },
-  ...{ segments, snapshots, records, answers, values, clients },
+  ...{ segments, snapshots, records, answers, values, consul, clients },
 };
 
 export function targetOf(name: string): FuzzTarget {

@@ -1,0 +1,145 @@
+// The four calls of Consul's HTTP API that the discovery uses. Each call is idempotent and has a timeout. The callers do the retrying.
+
+import { ActorError, isActorError, type Runtime } from '@actor/core';
+import { onAbort } from '@actor/core/plugin';
+import { networkError, statusError, type FailedCall } from './agent-errors.ts';
+import type { AgentRequest, AgentResponse, Connection } from './connection.ts';
+import { tokenText, type ConsulSettings } from './options.ts';
+import { decodeInstances, type Instance, type ServiceDefinition } from './service-entry.ts';
+
+/** A call rejects with the reason of the first of these signals that aborts. */
+export type Signals = readonly (AbortSignal | undefined)[];
+
+/** Makes a read wait up to `waitMs` for a change after `index`. */
+export interface Blocking {
+  readonly index: number;
+  readonly waitMs: number;
+}
+
+export interface Listing {
+  /** Consul's index of this result, or 0 if the response had no valid one. */
+  readonly index: number;
+  readonly instances: readonly Instance[];
+}
+
+export class AgentClient {
+  readonly serviceName: string;
+  readonly #connection: Connection;
+  readonly #settings: ConsulSettings;
+  readonly #runtime: Runtime;
+  #reconnects = 0;
+
+  constructor(serviceName: string, connection: Connection, settings: ConsulSettings, runtime: Runtime) {
+    this.serviceName = serviceName;
+    this.#connection = connection;
+    this.#settings = settings;
+    this.#runtime = runtime;
+  }
+
+  /** Lists all instances of the service, including unhealthy ones. */
+  async list(signals: Signals, blocking?: Blocking): Promise<Listing> {
+    const action = 'list the nodes';
+    const query = blocking === undefined ? '' : `?index=${blocking.index}&wait=${blocking.waitMs}ms`;
+    const path = `/v1/health/service/${encodeURIComponent(this.serviceName)}${query}`;
+    // Consul adds up to a sixteenth of the wait time as jitter.
+    const waitMs = Math.ceil(((blocking?.waitMs ?? 0) * 17) / 16);
+    const response = await this.#call(action, { method: 'GET', path }, signals, waitMs);
+    const instances = decodeInstances(response.body);
+    if (instances === undefined) {
+      const cause = new TypeError('the response is not a JSON list; check discovery.address');
+      throw networkError(this.#failedCall(action), cause);
+    }
+    const index = Number(response.index);
+    return { index: Number.isSafeInteger(index) && index > 0 ? index : 0, instances };
+  }
+
+  /** Creates or replaces a service instance with a TTL check. */
+  async register(service: ServiceDefinition, signals: Signals): Promise<void> {
+    const { ttlMs, deregisterAfterMs } = this.#settings;
+    const body = JSON.stringify({
+      ...service,
+      Name: this.serviceName,
+      Check: {
+        CheckID: checkId(service.ID),
+        Name: 'Actor node heartbeat',
+        Status: 'passing',
+        TTL: `${ttlMs}ms`,
+        DeregisterCriticalServiceAfter: `${deregisterAfterMs}ms`,
+      },
+    });
+    const path = '/v1/agent/service/register';
+    await this.#call('register the node', { method: 'PUT', path, body }, signals);
+  }
+
+  /** Marks the instance's check as passing and restarts its TTL. */
+  async heartbeat(serviceId: string, signals: Signals): Promise<void> {
+    const path = `/v1/agent/check/pass/${encodeURIComponent(checkId(serviceId))}`;
+    await this.#call('renew the health check', { method: 'PUT', path }, signals);
+  }
+
+  /** Deletes the instance. It is not an error if the agent doesn't know it. */
+  async deregister(serviceId: string, signals: Signals): Promise<void> {
+    const path = `/v1/agent/service/deregister/${encodeURIComponent(serviceId)}`;
+    try {
+      await this.#call('deregister the node', { method: 'PUT', path }, signals);
+    } catch (error) {
+      // The status is 404 or 500, depending on the version of Consul.
+      if (!isActorError(error) || !/unknown service/i.test(error.message)) throw error;
+    }
+  }
+
+  /** Applies a new token or new certificates. Calls in flight are sent again with them. */
+  reconnect(): void {
+    this.#reconnects += 1;
+    this.#connection.close();
+  }
+
+  close(): void {
+    this.#connection.close();
+  }
+
+  async #call(action: string, request: AgentRequest, signals: Signals, waitMs = 0): Promise<AgentResponse> {
+    for (;;) {
+      for (const signal of signals) signal?.throwIfAborted();
+      const reconnects = this.#reconnects;
+      try {
+        return await this.#attempt(action, request, signals, waitMs + this.#settings.requestTimeoutMs);
+      } catch (error) {
+        for (const signal of signals) signal?.throwIfAborted();
+        if (reconnects === this.#reconnects) throw error;
+      }
+    }
+  }
+
+  async #attempt(
+    action: string,
+    request: AgentRequest,
+    signals: Signals,
+    timeoutMs: number,
+  ): Promise<AgentResponse> {
+    const call = this.#failedCall(action);
+    const attempt = new AbortController();
+    const timer = this.#runtime.after(timeoutMs, () => {
+      attempt.abort(new ActorError('ACTOR_DISCOVERY_UNAVAILABLE', `no response within ${timeoutMs} ms`));
+    });
+    const unsubscribes = signals.map((signal) => signal && onAbort(signal, () => attempt.abort()));
+    let response: AgentResponse;
+    try {
+      response = await this.#connection.send(request, attempt.signal);
+    } catch (error) {
+      throw networkError(call, attempt.signal.aborted ? attempt.signal.reason : error);
+    } finally {
+      timer.cancel();
+      for (const unsubscribe of unsubscribes) unsubscribe?.();
+    }
+    if (response.status !== 200) throw statusError(call, response);
+    return response;
+  }
+
+  #failedCall(action: string): FailedCall {
+    const token = tokenText(this.#settings.token);
+    return { url: this.#connection.url, action, serviceName: this.serviceName, token };
+  }
+}
+
+const checkId = (serviceId: string): string => `service:${serviceId}`;

@@ -1,0 +1,106 @@
+// Reads the nodes from Consul's catalog, and compares each result with this process's own registrations. Consul returns an empty list
+// without an error if it has lost its data or if the token lacks `node:read`. A node can detect both, because it must see itself.
+
+import { ActorError, type Logger, type NodeId, type Runtime } from '@actor/core';
+import type { AgentClient, Blocking, Signals } from './agent-client.ts';
+import type { KnownNodes } from './known-nodes.ts';
+import type { Registration } from './registration.ts';
+import type { Instance, NamedNode } from './service-entry.ts';
+
+export interface CatalogOptions {
+  readonly clusterName: string;
+  readonly client: AgentClient;
+  readonly known: KnownNodes;
+  readonly registrations: ReadonlyMap<NodeId, Registration>;
+  readonly runtime: Runtime;
+  readonly logger: Logger;
+}
+
+export interface CatalogResult {
+  readonly index: number;
+  readonly nodes: readonly NamedNode[];
+}
+
+const invalidWarningIntervalMs = 60_000;
+const loggedIdMaxChars = 200;
+
+export class Catalog {
+  readonly #options: CatalogOptions;
+  /** `lost` is the state between disappearing from the list and the first read after registering again. */
+  readonly #visibility = new WeakMap<Registration, 'listed' | 'lost' | 'warned'>();
+  #lastIndex = 0;
+  #nextInvalidWarningMs = -Infinity;
+
+  constructor(options: CatalogOptions) {
+    this.#options = options;
+  }
+
+  /** @throws {@link ActorError} if the request fails, or if the list is empty although this process has registered a node. */
+  async read(signals: Signals, blocking?: Blocking): Promise<CatalogResult> {
+    const { client, known, registrations, runtime } = this.#options;
+    // A response may not reflect what happened after its request was sent.
+    const indexBefore = this.#lastIndex;
+    const accepted = [...registrations.values()].filter((each) => each.wasAccepted);
+    const current = accepted.filter((each) => each.isCurrent);
+    const { index, instances } = await client.list(signals, blocking).catch((error: unknown) => {
+      if (!signals.some((signal) => signal?.aborted)) known.disrupt();
+      throw error;
+    });
+
+    if (index < indexBefore) known.disrupt();
+    this.#lastIndex = index;
+    const own = [...registrations.values()];
+    for (const each of own) this.#checkVisibility(each, instances, current.includes(each) && each.isCurrent);
+    const nodes = known.update(this.#healthyNodes(instances), runtime.monotonicMs());
+    if (nodes.length > 0 || !own.some((each) => accepted.includes(each))) return { index, nodes };
+    throw new ActorError(
+      'ACTOR_DISCOVERY_UNAVAILABLE',
+      `Consul lists no healthy instance of "${client.serviceName}", although this node has registered. ` +
+        'If this persists, check that the ACL token has node:read and that the agent is healthy.',
+    );
+  }
+
+  #checkVisibility(registration: Registration, instances: readonly Instance[], isExpected: boolean): void {
+    const { client, known, logger } = this.#options;
+    const { serviceId } = registration;
+    const instance = instances.find((each) => each.serviceId === serviceId);
+    const before = this.#visibility.get(registration);
+    if (instance !== undefined && instance.criticalCheck === undefined) {
+      this.#visibility.set(registration, 'listed');
+      if (before === 'warned') logger.info({ serviceId }, 'Consul lists this node again');
+    } else if (before === 'listed') {
+      this.#visibility.set(registration, 'lost');
+      logger.info({ serviceId }, 'Consul stopped listing this node; registering again');
+      known.disrupt();
+      registration.refresh();
+    } else if (isExpected && before !== 'warned') {
+      this.#visibility.set(registration, 'warned');
+      logger.warn(
+        { serviceId, serviceName: client.serviceName, check: instance?.criticalCheck },
+        instance === undefined
+          ? 'this node is registered in Consul but cannot see itself, so it may miss other nodes too; check that the ACL token has node:read'
+          : 'a Consul health check of this node or its agent is critical, so other nodes cannot discover this node',
+      );
+    }
+  }
+
+  #healthyNodes(instances: readonly Instance[]): readonly NamedNode[] {
+    const nodes: NamedNode[] = [];
+    for (const { serviceId, clusterName, criticalCheck, node } of instances) {
+      if (typeof node === 'string') this.#warnInvalid(serviceId, node);
+      // Clusters can share a service: by the `serviceName` option, or because Consul ignores the case of service names.
+      else if (clusterName === this.#options.clusterName && criticalCheck === undefined) nodes.push(node);
+    }
+    return nodes;
+  }
+
+  #warnInvalid(serviceId: string, reason: string): void {
+    const { runtime, logger } = this.#options;
+    if (runtime.monotonicMs() < this.#nextInvalidWarningMs) return;
+    this.#nextInvalidWarningMs = runtime.monotonicMs() + invalidWarningIntervalMs;
+    logger.warn(
+      { serviceId: serviceId.slice(0, loggedIdMaxChars), reason },
+      'ignoring an instance of the Consul service that is not a valid node',
+    );
+  }
+}

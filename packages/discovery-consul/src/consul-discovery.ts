@@ -1,0 +1,166 @@
+// Implements Discovery on Consul: a node registers itself as a service instance, and finds the others as the healthy instances.
+
+import { ActorError, isActorError, type NodeId, type NodeInfo } from '@actor/core';
+import type { Discovery, PluginChange, PluginContext } from '@actor/core/plugin';
+import { AgentClient } from './agent-client.ts';
+import { Catalog } from './catalog.ts';
+import type { Connection } from './connection.ts';
+import { KnownNodes } from './known-nodes.ts';
+import { watchNodes } from './node-watch.ts';
+import { consulOptions, type ConsulSettings } from './options.ts';
+import { Registration } from './registration.ts';
+import { encodeService } from './service-entry.ts';
+
+/** The parts of the plugin context that the discovery uses. */
+export type ConsulContext = Pick<PluginContext, 'clusterName' | 'nodeId' | 'runtime' | 'logger'>;
+
+interface Abortable {
+  readonly signal?: AbortSignal | undefined;
+}
+
+const stopDeadlineMs = 5_000;
+
+export class ConsulDiscovery implements Discovery {
+  /** Nodes register one by one, so a list may lack some of the initial nodes. */
+  readonly complete = false;
+  readonly #settings: ConsulSettings;
+  readonly #context: ConsulContext;
+  readonly #client: AgentClient;
+  readonly #known: KnownNodes;
+  readonly #catalog: Catalog;
+  readonly #registrations = new Map<NodeId, Registration>();
+  readonly #deregistrations = new Set<Promise<void>>();
+  /** Aborts reads when `stop` is called. */
+  readonly #stopped = new AbortController();
+  /** Aborts deregistrations when `stop` runs out of time. */
+  readonly #deadline = new AbortController();
+  #stopping: Promise<void> | undefined;
+
+  constructor(settings: ConsulSettings, connection: Connection, context: ConsulContext) {
+    const { clusterName, runtime, logger } = context;
+    // Without the prefix, a load balancer for an HTTP service of the same name would send requests to the cluster port.
+    const serviceName = settings.serviceName ?? `actor-${clusterName}`;
+    this.#settings = settings;
+    this.#context = context;
+    this.#client = new AgentClient(serviceName, connection, settings, runtime);
+    // Each running node contacts its agent three times per TTL, so one TTL is enough for all to register again.
+    this.#known = new KnownNodes(settings.ttlMs);
+    this.#catalog = new Catalog({
+      clusterName,
+      client: this.#client,
+      known: this.#known,
+      registrations: this.#registrations,
+      runtime,
+      logger,
+    });
+  }
+
+  /** Sends one request, so that an invalid token fails the start. An unavailable agent only causes a warning. */
+  async start({ signal }: Abortable = {}): Promise<void> {
+    try {
+      await this.#client.list([signal, this.#stopped.signal]);
+    } catch (error) {
+      if (signal?.aborted || !isActorError(error, 'ACTOR_DISCOVERY_UNAVAILABLE')) throw error;
+      this.#context.logger.warn({ err: error }, 'Consul is unavailable; starting without it and retrying');
+    }
+  }
+
+  /** Ends all watches, and deregisters all nodes within the deadline. */
+  stop({ deadlineMs }: { readonly deadlineMs?: number | undefined } = {}): Promise<void> {
+    return (this.#stopping ??= this.#stop(deadlineMs ?? stopDeadlineMs));
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
+  prepareChange({ options }: PluginChange): () => void {
+    const next = consulOptions.changed(this.#settings, options);
+    const hasNewCredentials = next.token !== this.#settings.token || next.tls !== this.#settings.tls;
+    return () => {
+      Object.assign(this.#settings, next);
+      if (!hasNewCredentials) return;
+      this.#client.reconnect();
+      // The agent updates the catalog with the token that registered the service, and that token may be revoked next.
+      for (const registration of this.#registrations.values()) registration.refresh();
+    };
+  }
+
+  async discover({ signal }: Abortable = {}): Promise<readonly NodeInfo[]> {
+    const { nodes } = await this.#catalog.read([signal, this.#stopped.signal]);
+    return nodes;
+  }
+
+  watch({ signal }: Abortable = {}): AsyncIterable<readonly NodeInfo[]> {
+    const { runtime, logger } = this.#context;
+    const options = { catalog: this.#catalog, known: this.#known, settings: this.#settings, runtime, logger };
+    return watchNodes(options, [signal, this.#stopped.signal]);
+  }
+
+  /** Keeps the node registered until `deregister` or `stop`. If the first attempt fails, it rejects and retries in the background. */
+  async register(node: NodeInfo): Promise<void> {
+    this.#stopped.signal.throwIfAborted();
+    const { clusterName, runtime, logger } = this.#context;
+    const { nodeId = this.#context.nodeId } = node;
+    const service = encodeService(clusterName, { ...node, nodeId });
+    let registration = this.#registrations.get(nodeId);
+    if (registration === undefined) {
+      registration = new Registration(
+        { ID: this.#newServiceId(nodeId), ...service },
+        {
+          client: this.#client,
+          settings: this.#settings,
+          runtime,
+          logger,
+          onFailure: () => this.#known.disrupt(),
+          deadline: this.#deadline.signal,
+        },
+      );
+      this.#registrations.set(nodeId, registration);
+    } else {
+      registration.refresh({ ID: registration.serviceId, ...service });
+    }
+    await registration.accepted();
+  }
+
+  /** Removes a registration that this discovery made. If that fails, the registration expires with its TTL. */
+  async deregister(nodeId: NodeId): Promise<void> {
+    const ending = this.#registrations.get(nodeId)?.end();
+    if (ending === undefined) return;
+    this.#registrations.delete(nodeId);
+    this.#known.forget(nodeId);
+    this.#deregistrations.add(ending);
+    try {
+      await ending;
+    } finally {
+      this.#deregistrations.delete(ending);
+    }
+  }
+
+  async #stop(deadlineMs: number): Promise<void> {
+    const { runtime, logger } = this.#context;
+    this.#stopped.abort(new ActorError('ACTOR_NODE_STOPPED', 'The Consul discovery has been stopped.'));
+    const timer = runtime.after(deadlineMs, () => {
+      const message = `Consul did not confirm the deregistration within ${deadlineMs} ms.`;
+      this.#deadline.abort(new ActorError('ACTOR_DISCOVERY_UNAVAILABLE', message));
+    });
+    const ending = [...this.#registrations.keys()].map((nodeId) =>
+      this.deregister(nodeId).catch((error: unknown) => {
+        logger.warn(
+          { err: error },
+          'failed to deregister from Consul; the registration expires with its TTL',
+        );
+      }),
+    );
+    await Promise.allSettled([...ending, ...this.#deregistrations]);
+    timer.cancel();
+    this.#client.close();
+  }
+
+  /** The random suffix prevents a process that stops late from deregistering its replacement, which has the same node id. */
+  #newServiceId(nodeId: NodeId): string {
+    const suffix = Buffer.from(this.#context.runtime.randomBytes(4)).toString('hex');
+    // Consul redirects a path with "/../" or "//" in it, even if the slashes are percent-encoded.
+    return `${this.#client.serviceName}-${nodeId}-${suffix}`.replace(/[^\w.-]/g, '_');
+  }
+}

@@ -1,0 +1,77 @@
+// Sends HTTP requests to the agent over keep-alive sockets. It doesn't follow redirects, so the token goes only to the configured address.
+
+import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from 'node:http';
+import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
+import { assert } from '@actor/core/plugin';
+import { formatAgentAddress, parseAgentAddress, type AgentAddress } from './agent-address.ts';
+import type { AgentRequest, AgentResponse, Connection } from './connection.ts';
+import { tokenText, type ConsulSettings } from './options.ts';
+
+export class HttpConnection implements Connection {
+  readonly #settings: ConsulSettings;
+  #pool: HttpAgent | undefined;
+
+  constructor(settings: ConsulSettings) {
+    this.#settings = settings;
+  }
+
+  get url(): string {
+    return formatAgentAddress(this.#address());
+  }
+
+  async send({ method, path, body }: AgentRequest, signal: AbortSignal): Promise<AgentResponse> {
+    const { scheme, ...target } = this.#address();
+    const token = tokenText(this.#settings.token);
+    const headers = {
+      ...(token !== '' && { 'x-consul-token': token }),
+      ...(body !== undefined && { 'content-type': 'application/json' }),
+    };
+    const agent = (this.#pool ??= scheme === 'https' ? this.#tlsPool() : new HttpAgent({ keepAlive: true }));
+    const request = scheme === 'https' ? httpsRequest : httpRequest;
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      request({ ...target, agent, method, path, headers, signal }, resolve)
+        .on('error', reject)
+        .end(body);
+    });
+    return {
+      status: response.statusCode ?? 0,
+      index: response.headers['x-consul-index']?.toString(),
+      body: await readBody(response, this.#settings.responseMaxBytes),
+    };
+  }
+
+  close(): void {
+    this.#pool?.destroy();
+    this.#pool = undefined;
+  }
+
+  #address(): AgentAddress {
+    const address = parseAgentAddress(this.#settings.address, this.#settings.tls !== undefined);
+    assert(typeof address !== 'string', 'The address of the Consul agent was not validated.');
+    return address;
+  }
+
+  #tlsPool(): HttpsAgent {
+    const { ca, cert, key, serverName } = this.#settings.tls ?? {};
+    return new HttpsAgent({
+      keepAlive: true,
+      ...(ca !== undefined && { ca: Buffer.from(ca) }),
+      ...(cert !== undefined && { cert: Buffer.from(cert) }),
+      ...(key !== undefined && { key: Buffer.from(key) }),
+      ...(serverName !== undefined && { servername: serverName }),
+    });
+  }
+}
+
+async function readBody(response: AsyncIterable<Buffer>, maxBytes: number): Promise<string> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of response) {
+    bytes += chunk.length;
+    // Leaving the loop destroys the socket.
+    if (bytes > maxBytes)
+      throw new RangeError(`the response is larger than discovery.responseMaxBytes (${maxBytes})`);
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks).toString();
+}

@@ -1,0 +1,3 @@
+export type { ConsulContext } from './consul-discovery.ts';
+export { consul } from './consul.ts';
+export type { ConsulOptions, ConsulTls } from './options.ts';

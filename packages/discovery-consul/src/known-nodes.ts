@@ -1,0 +1,60 @@
+// Decides which nodes to report. After an agent restarts, Consul may list none or only some of the running nodes until each has registered
+// again. So for a grace period after a disruption, nodes that were listed before it are still reported.
+
+import type { NodeId } from '@actor/core';
+import { compareCodePoints } from '@actor/core/plugin';
+import type { NamedNode } from './service-entry.ts';
+
+interface Entry {
+  readonly node: NamedNode;
+  /** Set while Consul doesn't list the node. A further disruption doesn't extend it. */
+  readonly expiresAtMs?: number;
+}
+
+export class KnownNodes {
+  readonly #graceMs: number;
+  #entries = new Map<NodeId, Entry>();
+  #isDisrupted = false;
+  #graceEndMs = -Infinity;
+
+  constructor(graceMs: number) {
+    this.#graceMs = graceMs;
+  }
+
+  /** Records that Consul was unavailable or lost data. The grace period starts with the next update. */
+  disrupt(): void {
+    this.#isDisrupted = true;
+  }
+
+  /** Takes the healthy nodes that Consul lists, and returns the nodes to report, sorted by id. */
+  update(listed: readonly NamedNode[], nowMs: number): readonly NamedNode[] {
+    if (this.#isDisrupted) this.#graceEndMs = nowMs + this.#graceMs;
+    this.#isDisrupted = false;
+
+    const entries = new Map<NodeId, Entry>();
+    for (const node of listed) {
+      // A node that crashed and restarted is listed twice until the old check expires.
+      const other = entries.get(node.nodeId)?.node;
+      if (other === undefined || (node.incarnation ?? 0) > (other.incarnation ?? 0))
+        entries.set(node.nodeId, { node });
+    }
+    for (const [nodeId, { node, expiresAtMs = this.#graceEndMs }] of this.#entries)
+      if (!entries.has(nodeId) && nowMs < expiresAtMs) entries.set(nodeId, { node, expiresAtMs });
+    this.#entries = entries;
+    return [...entries.values()]
+      .map(({ node }) => node)
+      .toSorted((a, b) => compareCodePoints(a.nodeId, b.nodeId));
+  }
+
+  /** Drops a node that is known to have deregistered, even during a grace period. */
+  forget(nodeId: NodeId): void {
+    this.#entries.delete(nodeId);
+  }
+
+  /** The time at which the next unlisted node is dropped, or Infinity if there is none. */
+  get nextExpiryMs(): number {
+    let nextMs = Infinity;
+    for (const { expiresAtMs = Infinity } of this.#entries.values()) nextMs = Math.min(nextMs, expiresAtMs);
+    return nextMs;
+  }
+}

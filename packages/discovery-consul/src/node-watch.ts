@@ -1,0 +1,57 @@
+// Follows the nodes with blocking queries, by the rules in https://developer.hashicorp.com/consul/api-docs/features/blocking.
+
+import { isDeepStrictEqual } from 'node:util';
+import type { Logger, NodeInfo, Runtime } from '@actor/core';
+import { pause } from '@actor/core/plugin';
+import type { Signals } from './agent-client.ts';
+import type { Catalog } from './catalog.ts';
+import type { KnownNodes } from './known-nodes.ts';
+import type { ConsulSettings } from './options.ts';
+import { backoffMs, RateLimiter } from './pacing.ts';
+
+export interface WatchOptions {
+  readonly catalog: Catalog;
+  readonly known: KnownNodes;
+  readonly settings: ConsulSettings;
+  readonly runtime: Runtime;
+  readonly logger: Logger;
+}
+
+/** Yields the nodes, and again after each change, until a signal aborts. It yields nothing while Consul is unavailable. */
+export async function* watchNodes(
+  { catalog, known, settings, runtime, logger }: WatchOptions,
+  signals: Signals,
+): AsyncGenerator<readonly NodeInfo[]> {
+  const isAborted = (): boolean => signals.some((signal) => signal?.aborted);
+  const limiter = new RateLimiter();
+  let reported: readonly NodeInfo[] | undefined;
+  /** Zero makes the next query return immediately. */
+  let index = 0;
+  let failures = 0;
+  while (!isAborted()) {
+    const delayMs = limiter.take(runtime.monotonicMs(), settings.watchIntervalMs);
+    if (delayMs > 0) await pause(runtime, delayMs, ...signals);
+    // The end of a grace period changes the result without a change in Consul. A wait of zero would mean five minutes.
+    const untilExpiryMs = Math.ceil(known.nextExpiryMs - runtime.monotonicMs());
+    const waitMs = Math.max(1, Math.min(settings.watchWaitMs, untilExpiryMs));
+    let nodes: readonly NodeInfo[] | undefined;
+    try {
+      const result = await catalog.read(signals, index === 0 ? undefined : { index, waitMs });
+      const resultIndex = Math.max(1, result.index);
+      index = resultIndex < index ? 0 : resultIndex;
+      nodes = result.nodes;
+      if (failures > 0) logger.info('watching Consul again');
+      failures = 0;
+    } catch (error) {
+      if (isAborted()) return;
+      // The old index could block too long: Consul may come back without its data, and a new permission doesn't change the index.
+      index = 0;
+      failures += 1;
+      logger[failures === 1 ? 'warn' : 'debug']({ err: error }, 'failed to watch Consul; retrying');
+      await pause(runtime, backoffMs(settings, failures, runtime.random()), ...signals);
+    }
+    if (nodes === undefined || isDeepStrictEqual(nodes, reported)) continue;
+    reported = nodes;
+    yield nodes;
+  }
+}

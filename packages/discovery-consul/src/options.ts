@@ -1,0 +1,216 @@
+// The options of consul(), with their defaults and validation.
+
+import { X509Certificate } from 'node:crypto';
+import { createSecureContext } from 'node:tls';
+import {
+  messageOf,
+  type OptionRule,
+  optionRules as rules,
+  OptionTable,
+  type SettledOptions,
+} from '@actor/core/plugin';
+import { parseAgentAddress } from './agent-address.ts';
+
+/** TLS settings for the connection to the agent. Certificates and keys are PEM contents, not file paths. */
+export interface ConsulTls {
+  /**
+   * The CA certificate that signed the agent's certificate, or several of them concatenated.
+   * @defaultValue the CAs that Node trusts
+   */
+  readonly ca?: string | Uint8Array | undefined;
+  /** The client certificate, for an agent with `verify_incoming`. It requires `key`. */
+  readonly cert?: string | Uint8Array | undefined;
+  /** The private key of `cert`. */
+  readonly key?: string | Uint8Array | undefined;
+  /**
+   * The name that the agent's certificate must have, such as `client.dc1.consul`.
+   * @defaultValue the host in `address`
+   */
+  readonly serverName?: string | undefined;
+}
+
+/** The options of `consul()`. */
+export interface ConsulOptions {
+  /**
+   * The HTTP API of the local agent: `host:port`, `http://…`, `https://…` or `unix:///path`. It must always lead to the same agent,
+   * because only that agent knows the node's health check. An address without a scheme uses HTTPS if `tls` is set.
+   * @defaultValue '127.0.0.1:8500'
+   */
+  readonly address?: string | undefined;
+  /**
+   * The Consul service that the nodes register as. It must be the same on all nodes.
+   * @defaultValue `actor-` followed by the cluster name
+   */
+  readonly serviceName?: string | undefined;
+  /**
+   * An ACL token with `service:write` on the service and `node:read`. Surrounding whitespace is ignored, and an empty token is not sent.
+   * @defaultValue none: the agent uses its default token
+   */
+  readonly token?: string | Uint8Array | undefined;
+  /**
+   * Certificates for HTTPS and mutual TLS.
+   * @defaultValue none
+   */
+  readonly tls?: ConsulTls | undefined;
+  /**
+   * The TTL of the node's health check, which is how long a crashed node stays listed. The node renews it three times per TTL.
+   * @defaultValue 10_000
+   */
+  readonly ttlMs?: number | undefined;
+  /**
+   * How long after the TTL has expired the agent deletes the registration. Consul's minimum is one minute.
+   * @defaultValue 60_000
+   */
+  readonly deregisterAfterMs?: number | undefined;
+  /**
+   * The timeout of one request. A blocking query gets this in addition to its wait time.
+   * @defaultValue 2_000
+   */
+  readonly requestTimeoutMs?: number | undefined;
+  /**
+   * The delay after the first failed request. It doubles with each further failure, and has jitter.
+   * @defaultValue 100
+   */
+  readonly backoffMinMs?: number | undefined;
+  /**
+   * The longest delay between two attempts.
+   * @defaultValue 5_000
+   */
+  readonly backoffMaxMs?: number | undefined;
+  /**
+   * How long a blocking query waits for a change. With the sixteenth that Consul adds, the default stays under the 60 s idle timeout of
+   * many proxies.
+   * @defaultValue 55_000
+   */
+  readonly watchWaitMs?: number | undefined;
+  /**
+   * The rate limit of blocking queries: after a burst of two, a watch sends one query per interval.
+   * @defaultValue 1_000
+   */
+  readonly watchIntervalMs?: number | undefined;
+  /**
+   * The largest response that is read. A node takes about 1.5 KB plus its metadata.
+   * @defaultValue 16 MiB
+   */
+  readonly responseMaxBytes?: number | undefined;
+}
+
+type WithoutDefault = 'serviceName' | 'token' | 'tls';
+
+/** The options with defaults applied. The parts of one discovery share this object and read it at each use, so they see changes. */
+export type ConsulSettings = SettledOptions<ConsulOptions, WithoutDefault>;
+
+/** Returns the token as it is sent, or an empty string if there is none. */
+export function tokenText(token: ConsulOptions['token']): string {
+  return Buffer.from(token ?? '')
+    .toString()
+    .trim();
+}
+
+const isStringOrBytes = (value: unknown): value is string | Uint8Array =>
+  typeof value === 'string' || value instanceof Uint8Array;
+
+const address: OptionRule = (value, show) => {
+  if (typeof value !== 'string') return rules.string(value, show);
+  const parsed = parseAgentAddress(value, false);
+  return typeof parsed === 'string' ? parsed : undefined;
+};
+
+const token: OptionRule = (value, show) => {
+  if (!isStringOrBytes(value)) return `must be a string or bytes, not ${show(value)}`;
+  return /^[!-~]*$/.test(tokenText(value))
+    ? undefined
+    : 'must be only the SecretID of the token, but it contains spaces, line breaks or non-ASCII characters';
+};
+
+const serviceName: OptionRule = (value, show) =>
+  typeof value === 'string' && value.toLowerCase() === 'consul'
+    ? 'must not be "consul", which is the service of the Consul servers'
+    : rules.matching(
+        /^[a-z\d][\w.-]{0,254}$/i,
+        'up to 255 letters, digits, hyphens, dots and underscores, starting with a letter or digit',
+      )(value, show);
+
+const pem: OptionRule = (value, show) => {
+  if (!isStringOrBytes(value)) return `must be PEM as a string or bytes, not ${show(value)}`;
+  return Buffer.from(value).includes('-----BEGIN ')
+    ? undefined
+    : 'is not PEM; pass the contents of the file, not its path';
+};
+
+function loadFailure(load: () => unknown): string | undefined {
+  try {
+    load();
+    return undefined;
+  } catch (error) {
+    return `cannot be loaded: ${messageOf(error)}`;
+  }
+}
+
+const tlsOptions = new OptionTable<ConsulTls, keyof ConsulTls>(
+  {
+    ca: { rule: pem, secret: true },
+    cert: { rule: pem, secret: true },
+    key: { rule: pem, secret: true },
+    serverName: { rule: rules.matching(/^(?![\d.]+$)[\w.-]+$/, 'a DNS name') },
+  },
+  {
+    together: ({ ca, cert, key }) => ({
+      ca: ca !== undefined && loadFailure(() => new X509Certificate(ca)),
+      cert: cert === undefined && key !== undefined && 'is required with key',
+      key:
+        cert !== undefined &&
+        (key === undefined
+          ? 'is required with cert'
+          : loadFailure(() => createSecureContext({ cert: Buffer.from(cert), key: Buffer.from(key) }))),
+    }),
+  },
+);
+
+const dayMs = 86_400_000;
+/** Consul's upper limit for the wait time of a blocking query. */
+const tenMinutesMs = 600_000;
+
+export const consulOptions: OptionTable<ConsulOptions, WithoutDefault> = new OptionTable(
+  {
+    address: {
+      rule: address,
+      default: '127.0.0.1:8500',
+      secret: true,
+      change: { restart: 'the node is registered with that agent' },
+    },
+    serviceName: {
+      rule: serviceName,
+      change: { never: 'nodes with different service names don’t find each other' },
+    },
+    token: { rule: token, secret: true, change: 'node' },
+    tls: { rule: tlsOptions.rule, secret: true, change: 'node' },
+    ttlMs: {
+      rule: rules.whole(1_000, dayMs),
+      default: 10_000,
+      change: { restart: 'it is part of the registered health check' },
+    },
+    deregisterAfterMs: {
+      rule: rules.whole(60_000, dayMs),
+      default: 60_000,
+      change: { restart: 'it is part of the registered health check' },
+    },
+    requestTimeoutMs: { rule: rules.whole(1, tenMinutesMs), default: 2_000, change: 'node' },
+    backoffMinMs: { rule: rules.whole(1, tenMinutesMs), default: 100, change: 'node' },
+    backoffMaxMs: { rule: rules.whole(1, tenMinutesMs), default: 5_000, change: 'node' },
+    watchWaitMs: { rule: rules.whole(100, tenMinutesMs), default: 55_000, change: 'node' },
+    watchIntervalMs: { rule: rules.whole(1, tenMinutesMs), default: 1_000, change: 'node' },
+    responseMaxBytes: { rule: rules.whole(1_024, 2 ** 28), default: 16 * 2 ** 20, change: 'node' },
+  },
+  {
+    under: 'discovery',
+    takesNull: true,
+    together: ({ address, tls, backoffMinMs, backoffMaxMs }) => ({
+      tls:
+        tls !== undefined &&
+        /^\s*(http|unix):\/\//i.test(address) &&
+        'is set, but discovery.address is not an https:// address',
+      backoffMaxMs: backoffMaxMs < backoffMinMs && 'must not be less than discovery.backoffMinMs',
+    }),
+  },
+);

@@ -1,0 +1,21 @@
+// Computes the delays between requests: backoff after failures, and the rate limit of blocking queries.
+
+import type { ConsulSettings } from './options.ts';
+
+/** Returns the delay after `failures` consecutive failures: exponential, capped, and reduced by up to half by `random`. */
+export function backoffMs(settings: ConsulSettings, failures: number, random: number): number {
+  const fullMs = Math.min(settings.backoffMaxMs, settings.backoffMinMs * 2 ** (failures - 1));
+  return fullMs * (1 - random / 2);
+}
+
+/** A token bucket with a burst of two, which Consul's documentation recommends for blocking queries. */
+export class RateLimiter {
+  #fullAtMs = -Infinity;
+
+  /** Takes a token, and returns how long the caller must wait before using it. */
+  take(nowMs: number, intervalMs: number): number {
+    const delayMs = Math.max(0, this.#fullAtMs - intervalMs - nowMs);
+    this.#fullAtMs = Math.max(this.#fullAtMs, nowMs) + intervalMs;
+    return delayMs;
+  }
+}

@@ -1,0 +1,115 @@
+// Keeps one node registered with the agent and its TTL check passing. One loop sends all requests, so they cannot overtake each other.
+// After any failure the loop registers again: that is idempotent, and the agent may have lost its state.
+
+import { ActorError, type Logger, type Runtime } from '@actor/core';
+import { pause } from '@actor/core/plugin';
+import type { AgentClient } from './agent-client.ts';
+import type { ConsulSettings } from './options.ts';
+import { backoffMs } from './pacing.ts';
+import type { ServiceDefinition } from './service-entry.ts';
+
+export interface RegistrationOptions {
+  readonly client: AgentClient;
+  readonly settings: ConsulSettings;
+  readonly runtime: Runtime;
+  readonly logger: Logger;
+  /** Called after each failed request. */
+  readonly onFailure: () => void;
+  /** Cancels all requests, including the final deregistration. */
+  readonly deadline: AbortSignal;
+}
+
+interface Waiter {
+  readonly resolve: () => void;
+  readonly reject: (error: unknown) => void;
+}
+
+export class Registration {
+  readonly #options: RegistrationOptions;
+  readonly #loop: Promise<void>;
+  #service: ServiceDefinition;
+  /** Counts the reasons to register. The agent is up to date when `#sentVersion` equals it. */
+  #version = 1;
+  #sentVersion = 0;
+  #waiters: Waiter[] = [];
+  #wake = new AbortController();
+  #isEnded = false;
+
+  constructor(service: ServiceDefinition, options: RegistrationOptions) {
+    this.#service = service;
+    this.#options = options;
+    this.#loop = this.#run();
+  }
+
+  get serviceId(): string {
+    return this.#service.ID;
+  }
+
+  /** Whether the agent has accepted the registration at least once. */
+  get wasAccepted(): boolean {
+    return this.#sentVersion > 0;
+  }
+
+  /** Whether the agent has the current registration, as far as this node knows. */
+  get isCurrent(): boolean {
+    return this.#sentVersion === this.#version;
+  }
+
+  /** Resolves when the agent has accepted the registration. Rejects if the next attempt fails; the loop keeps trying. */
+  accepted(): Promise<void> {
+    return new Promise((resolve, reject) => this.#waiters.push({ resolve, reject }));
+  }
+
+  /** Registers again without delay, optionally with a new definition. */
+  refresh(service: ServiceDefinition = this.#service): void {
+    this.#service = service;
+    this.#version += 1;
+    this.#wake.abort();
+  }
+
+  /** Stops the loop and deregisters. It waits for a request in flight, which could otherwise recreate the registration. */
+  async end(): Promise<void> {
+    this.#isEnded = true;
+    this.#wake.abort();
+    await this.#loop;
+    await this.#options.client.deregister(this.serviceId, [this.#options.deadline]);
+  }
+
+  async #run(): Promise<void> {
+    const { settings, runtime, logger, onFailure } = this.#options;
+    const { serviceId } = this;
+    let failures = 0;
+    while (!this.#isEnded) {
+      this.#wake = new AbortController();
+      let delayMs = settings.ttlMs / 3;
+      try {
+        await this.#send();
+        if (failures > 0) logger.info({ serviceId }, 'the node is registered in Consul again');
+        failures = 0;
+      } catch (error) {
+        if (this.#isEnded) break;
+        failures += 1;
+        this.#version += 1;
+        onFailure();
+        const level = failures === 1 ? 'warn' : 'debug';
+        logger[level]({ err: error, serviceId }, 'failed to update the registration in Consul; retrying');
+        for (const { reject } of this.#waiters.splice(0)) reject(error);
+        // A longer backoff would let the check expire after the agent is back.
+        delayMs = Math.min(delayMs, backoffMs(settings, failures, runtime.random()));
+      }
+      await pause(runtime, delayMs, this.#wake.signal);
+    }
+    const ended = new ActorError('ACTOR_NODE_STOPPED', 'The node was deregistered while it was registering.');
+    for (const { reject } of this.#waiters.splice(0)) reject(ended);
+  }
+
+  async #send(): Promise<void> {
+    const { client, deadline } = this.#options;
+    const version = this.#version;
+    if (!this.isCurrent) await client.register(this.#service, [deadline]);
+    // Registering over an existing check keeps its status, which may be critical, so a heartbeat always follows.
+    await client.heartbeat(this.serviceId, [deadline]);
+    this.#sentVersion = version;
+    if (this.isCurrent) for (const { resolve } of this.#waiters.splice(0)) resolve();
+  }
+}

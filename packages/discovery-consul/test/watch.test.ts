@@ -1,0 +1,117 @@
+import { beforeEach, describe, expect, test } from 'vitest';
+import { FakeAgent } from './fake-agent.ts';
+import { idsOf, recordWatch } from './observers.ts';
+
+let agent: FakeAgent;
+beforeEach(() => void (agent = new FakeAgent()));
+const advance = (ms: number): Promise<void> => agent.simulation.advance(ms);
+
+describe('blocking queries', () => {
+  test('a quiet service costs one query per wait time, and is reported once', async () => {
+    const reports = recordWatch(agent.discovery('a'));
+    await advance(120_000);
+    expect(agent.queries).toEqual(['', ...Array<string>(3).fill('index=100&wait=55000ms')]);
+    expect(reports).toEqual(['']);
+    expect(agent.warnings).toEqual([]);
+  });
+
+  test('the index is reset when it goes backwards', async () => {
+    recordWatch(agent.discovery('a'));
+    await advance(5_000);
+    agent.change(40);
+    await advance(5_000);
+    expect(agent.queries).toEqual(['', 'index=100&wait=55000ms', '', 'index=40&wait=55000ms']);
+  });
+
+  test.each(['0', '-1', 'soon', undefined])('an index of %s is replaced by 1', async (index) => {
+    agent.index = 1;
+    agent.rewrite = (response) => ({ ...response, index });
+    recordWatch(agent.discovery('a'));
+    await advance(10_000);
+    expect(agent.queries).toEqual(['', 'index=1&wait=55000ms']);
+  });
+
+  test('constant changes are read twice without delay, then once per interval', async () => {
+    agent.rewrite = (response) => ((agent.index += 1), response);
+    recordWatch(agent.discovery('a'));
+    await advance(3_500);
+    expect(agent.requests.map(({ atMs }) => Math.round(atMs / 100) * 100)).toEqual([
+      0, 0, 1_000, 2_000, 3_000,
+    ]);
+  });
+
+  test('a query that the agent never answers times out, and the watch starts over', async () => {
+    const reports = recordWatch(agent.discovery('a'));
+    await advance(1_000);
+    agent.state = 'hanging';
+    await advance(58_000);
+    agent.state = 'up';
+    await agent.registered('b');
+    await advance(2_000);
+    expect(agent.queries.slice(0, 3)).toEqual(['', 'index=100&wait=55000ms', '']);
+    expect(reports).toEqual(['', 'b']);
+  });
+
+  test('an outage causes one warning, and retries back off to the maximum', async () => {
+    agent.state = 'down';
+    const reports = recordWatch(agent.discovery('a'));
+    await advance(100_000);
+    agent.requests.length = 0;
+    await advance(100_000);
+    expect(agent.requests.length).toBeGreaterThanOrEqual(20);
+    expect(agent.requests.length).toBeLessThanOrEqual(40);
+    expect(reports).toEqual([]);
+    expect(agent.warnings).toEqual(['failed to watch Consul; retrying']);
+  });
+});
+
+describe('after the agent has lost its data', () => {
+  test('nodes stay reported while they register again, and one that does not is dropped after a TTL', async () => {
+    const [a, , c] = [await agent.registered('a'), await agent.registered('b'), await agent.registered('c')];
+    const reports = recordWatch(a);
+    await advance(5_000);
+    agent.crash();
+    await agent.simulation.settle(c.stop());
+    await advance(60_000);
+    agent.state = 'up';
+    await advance(9_000);
+    expect(reports).toEqual(['a,b,c']);
+    await advance(8_000);
+    expect(reports).toEqual(['a,b,c', 'a,b']);
+    expect(agent.warnings.join()).not.toContain('node:read');
+  });
+
+  test('a node that saw no failed request notices that it is missing, and registers again at once', async () => {
+    const [a] = [await agent.registered('a'), await agent.registered('b')];
+    await agent.simulation.settle(a.discover());
+    agent.services.clear();
+    agent.change();
+    expect(idsOf(await agent.simulation.settle(a.discover()))).toBe('a,b');
+    await advance(10);
+    expect(agent.services.size).toBe(1);
+  });
+
+  test('a process that only reads notices the lower index', async () => {
+    await agent.registered('b');
+    const reader = agent.discovery('reader');
+    await agent.simulation.settle(reader.discover());
+    agent.crash();
+    agent.state = 'up';
+    expect(idsOf(await agent.simulation.settle(reader.discover()))).toBe('b');
+  });
+
+  test('repeated outages do not keep a departed node listed', async () => {
+    const [a, b] = [await agent.registered('a'), await agent.registered('b')];
+    const reports = recordWatch(a);
+    await advance(1_000);
+    agent.crash();
+    await agent.simulation.settle(b.stop());
+    for (let outage = 0; outage < 5; outage += 1) {
+      agent.state = 'up';
+      await advance(5_000);
+      agent.crash();
+      await advance(100);
+    }
+    expect(reports).toEqual(['a,b', 'a']);
+  });
+});
