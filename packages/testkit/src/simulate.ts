@@ -12,6 +12,7 @@ import {
   RandomStream,
   type Simulation,
 } from '@actor/core/testkit';
+import { DiskImages } from './disk-images.ts';
 import { Guard } from './guard.ts';
 import type { History } from './history.ts';
 import { checkHistory } from './promises.ts';
@@ -53,6 +54,12 @@ export interface SimulateOptions {
    */
   readonly renewals?: boolean | undefined;
   /**
+   * For Raft with its log on disk: the cluster grows from one voter, and disk images are taken at random moments. With `renewals`, a
+   * node that has left comes back with one of these images, under the image's name or another one.
+   * @defaultValue false
+   */
+  readonly images?: boolean | undefined;
+  /**
    * The program of the nodes.
    * @defaultValue {@link mixedWorkload}: actors that tell, ask, stream to and watch each other, for G1, G2, G3, G5 and G6
    */
@@ -90,6 +97,7 @@ export const simulateOptions: OptionTable<SimulateOptions, Unset> = new OptionTa
   durationMs: { rule: rules.whole(1) },
   faults: { rule: kindsOrSchedule },
   renewals: { rule: rules.flag, default: false },
+  images: { rule: rules.flag, default: false },
   workload: { rule: rules.callable },
   reconfigure: { rule: rules.flag, default: false },
   // The nodes check it.
@@ -111,6 +119,8 @@ export interface CalmCluster {
 
 /** Nodes form a cluster in peace first. */
 const formMs = 2_000;
+/** The first node of a growing cluster is alone for at least this long. */
+const aloneMs = 1_200;
 /** Asks of the workload that began before the calm are over after this. */
 const restMs = 7_000;
 
@@ -136,11 +146,12 @@ class Run {
   readonly #injection: FaultInjection;
   /** The default program needs none: it is checked by lint. */
   readonly #guard: Guard | undefined;
+  readonly #images: DiskImages | undefined;
   readonly #durationMs: number;
   readonly #calmMs: number;
 
   constructor(options: SimulateOptions) {
-    const { seed, nodes, faults, config, renewals } = simulateOptions.read(options);
+    const { seed, nodes, faults, config, renewals, images } = simulateOptions.read(options);
     const { durationMs = durationOf(config) } = options;
     // A store keeps old owners from their work by itself, so that half of the seeds have none.
     const hasStore = config.consensus !== undefined && new RandomStream(seed).fork('store').chance(0.5);
@@ -158,6 +169,7 @@ class Run {
     this.#guard = options.workload && new Guard((text) => this.#cluster.fail({ promise: 'seeded', text }));
     this.#cluster = new SimulatedCluster({
       ...{ seed, nodeIds, workload, renewals, guard: this.#guard },
+      image: images ? () => this.#images?.pick() : undefined,
       config: hotEntities ? { ...eagerBalancing, ...config } : config,
     });
     this.#durationMs = durationMs;
@@ -171,6 +183,7 @@ class Run {
       const kinds = faults === undefined ? {} : { kinds: faults };
       this.#schedule = planFaults({ seed, nodes: nodeIds, fromMs: formMs, untilMs, ...kinds });
     }
+    this.#images = images ? new DiskImages(this.#cluster.simulation, this.#schedule) : undefined;
     this.#injection = new FaultInjection(this.#cluster);
     options.outside?.(this.#cluster.simulation);
   }
@@ -221,10 +234,23 @@ class Run {
     const { simulation, nodes } = this.#cluster;
     this.#injection.start(this.#schedule, (fault) => this.#injection.begin(this.#cluster.named(fault)));
     const random = simulation.random('start');
-    for (const node of nodes.values()) simulation.after(random.below(500), () => node.start());
+    if (this.#images !== undefined) this.#grow(this.#images, random);
+    else for (const node of nodes.values()) simulation.after(random.below(500), () => node.start());
     await simulation.run({ untilMs: this.#calmMs });
     // News of metadata and of settings may still be on its way; the check at rest includes it.
     this.#cluster.fail(...checkHeals(this.#views().map(withoutNews), []));
+  }
+
+  /** The first node runs alone and is imaged, then the others join. Further images are of any node at any moment. */
+  #grow(images: DiskImages, random: RandomStream): void {
+    const { simulation } = this.#cluster;
+    const nodes = [...this.#cluster.nodes.values()];
+    for (const [at, node] of nodes.entries()) {
+      simulation.after(at === 0 ? 0 : random.between(aloneMs, formMs), () => node.start());
+      if (at === 0) simulation.after(random.between(aloneMs / 2, aloneMs), () => images.add(node.image()));
+      for (const untilMs of [formMs + aloneMs, this.#calmMs / 2])
+        simulation.after(random.between(aloneMs, untilMs), () => images.add(node.image()));
+    }
   }
 
   async #rest(): Promise<void> {

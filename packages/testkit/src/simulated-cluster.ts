@@ -7,6 +7,7 @@ import { ActorError, type NodeId, type Overrides, silentLogger, type SystemStats
 import { isError, stackOf, withoutGaps } from '@actor/core/plugin';
 import { type Fault, FaultNetwork, type RandomStream, Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
+import type { DiskImage } from './disk-images.ts';
 import { Evictions } from './evictions.ts';
 import type { Guard } from './guard.ts';
 import type { ProcessId } from './history.ts';
@@ -31,6 +32,8 @@ export interface SimulatedClusterOptions {
   readonly guard: Guard | undefined;
   /** See {@link SimulateOptions}. */
   readonly renewals: boolean;
+  /** Given if the cluster grows from its first node. Returns an image that a renewed node may start from. */
+  readonly image: (() => DiskImage | undefined) | undefined;
 }
 
 export class SimulatedCluster {
@@ -47,7 +50,7 @@ export class SimulatedCluster {
   readonly #violations: Violation[] = [];
   readonly #calm = new AbortController();
 
-  constructor({ seed, nodeIds, workload, config, guard, renewals }: SimulatedClusterOptions) {
+  constructor({ seed, nodeIds, workload, config, guard, renewals, image }: SimulatedClusterOptions) {
     // Every process of the run may listen, and Node warns of a leak from the eleventh on.
     setMaxListeners(0, this.#calm.signal);
     this.simulation = new Simulation({ seed });
@@ -81,6 +84,9 @@ export class SimulatedCluster {
       },
     );
     this.#evictions = evictions;
+    // Only the first disk of the first node founds a growing cluster. All others wait to be taken in.
+    const joining = image && { bootstrapExpect: nodeIds.length + 1 };
+    const founding = image && { bootstrapExpect: 1 };
     this.nodes = new Map(
       nodeIds.map((nodeId) => {
         const options = { nodeId, nodeIds, workload, addressOf, guard, evictions };
@@ -89,7 +95,14 @@ export class SimulatedCluster {
           simulation: this.simulation,
           recorder: this.recorder,
           calm: this.#calm.signal,
-          config: { ...shared, nodeName: nodeId, host: nodeId },
+          config: {
+            ...shared,
+            ...(nodeId === nodeIds[0] ? founding : joining),
+            nodeName: nodeId,
+            host: nodeId,
+          },
+          renewedConfig: joining ?? {},
+          image: () => image?.(),
           mayRenew: () => renewals && this.#areOthersReady(nodeId),
           originals: () => (config.consensus === undefined ? [] : this.#othersOf(nodeId)),
           vanish: (address) => void fabric.crash(address),

@@ -11,6 +11,7 @@ import {
 } from '@actor/core';
 import { type RandomStream, SimulatedFiles, type Simulation } from '@actor/core/testkit';
 import type { Evictions } from './evictions.ts';
+import type { DiskImage } from './disk-images.ts';
 import type { Guard } from './guard.ts';
 import type { Observation, ProcessId } from './history.ts';
 import type { View } from './promises/heals.ts';
@@ -29,6 +30,10 @@ export interface SimulatedNodeOptions {
   readonly mayRenew: (nodeId: NodeId) => boolean;
   /** The nodes whose disk a renewed one may get a copy of. They run whenever `mayRenew` says yes. */
   readonly originals: () => readonly SimulatedNode[];
+  /** Returns an earlier disk image for a renewed node, if one may be restored now. */
+  readonly image: () => DiskImage | undefined;
+  /** Replaces options in `config` once the node has lost its first disk. */
+  readonly renewedConfig: Pick<ClusterConfig, 'bootstrapExpect'>;
   readonly calm: AbortSignal;
   /** Everything but what belongs to a process. */
   readonly config: Omit<ClusterConfig, 'runtime' | 'files'>;
@@ -73,6 +78,7 @@ export class SimulatedNode {
   /** How many names the node has had. */
   #names = 1;
   #hasLeft = false;
+  #isRenewed = false;
   #processes = 0;
   #process: SimulatedProcess | undefined;
   #leaving: Promise<void> | undefined;
@@ -110,6 +116,7 @@ export class SimulatedNode {
     const files = this.#disk.of(runtime);
     const cluster: ClusterManager = new ClusterManager({
       ...{ ...config, runtime, files },
+      ...(this.#isRenewed && this.#options.renewedConfig),
       nodeName: this.#names === 1 ? nodeId : `${nodeId}${renamed}${this.#names}`,
       ...(consensus && { consensus }),
     });
@@ -171,6 +178,11 @@ export class SimulatedNode {
     return this.#leaving;
   }
 
+  /** Returns a copy of the disk as it is now. */
+  image(): DiskImage {
+    return { nodeId: this.nodeId, names: this.#names, disk: this.#disk.image(`${this.nodeId}/image`) };
+  }
+
   pause(forMs: number, suspended: boolean): void {
     if (this.#process === undefined) return;
     this.#process.runtime.pause(forMs, { suspended });
@@ -216,14 +228,16 @@ export class SimulatedNode {
     };
   }
 
-  /** As in a rolling deploy: the disk is empty or the copy of a member's, and often the name is another one. */
+  /** As in a rolling deploy: the disk is empty, an earlier image or the copy of a member's, and often the name is another one. */
   #renew(): void {
     const { simulation, nodeId } = this.#options;
     const originals = this.#options.originals();
     const isCopy = originals.length > 0 && this.#copying.chance(copiedShare);
-    this.#disk = isCopy
-      ? this.#copying.pick(originals).#disk.image(nodeId)
-      : new SimulatedFiles({ simulation, node: nodeId });
+    const image = this.#options.image();
+    const source = image?.disk ?? (isCopy ? this.#copying.pick(originals).#disk : undefined);
+    this.#disk = source?.image(nodeId) ?? new SimulatedFiles({ simulation, node: nodeId });
+    this.#isRenewed = true;
+    if (image?.nodeId === nodeId) this.#names = image.names;
     if (this.#renewal.chance(0.5)) this.#names = Math.min(this.#names + 1, namesMax);
   }
 

@@ -23,6 +23,8 @@ export interface Size {
   readonly mode?: string;
   /** Nodes of a cluster come back with empty or copied disks and other names. */
   readonly renewals?: boolean;
+  /** The cluster grows from one voter, and nodes are restored from disk images of any earlier moment. */
+  readonly images?: boolean;
   /** Nodes of a cluster change their settings, and those of the whole cluster. */
   readonly reconfigure?: boolean;
   /** The only entities are those that are found by their states, and woken. */
@@ -54,7 +56,8 @@ export function replayCommand({ simulation, seed, size }: Job): string {
   const nodes = size?.nodes === undefined ? '' : ` --nodes ${size.nodes}`;
   const mode = size?.mode === undefined ? '' : ` --mode ${size.mode}`;
   const renewals = size?.renewals === true ? ' --renewals' : '';
+  const images = size?.images === true ? ' --images' : '';
   const tickets = size?.tickets === true ? ' --tickets' : '';
   const workflows = size?.workflows === true ? ' --workflows' : '';
-  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${renewals}${tickets}${workflows}`;
+  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${renewals}${images}${tickets}${workflows}`;
 }

@@ -16,6 +16,7 @@ const usage = `Usage:
   pnpm sim cluster | gossip | raft [--seeds N] [--first-seed S | --fresh] [--nodes n] [--minutes m]
   pnpm sim cluster [--mode alone | raft | gossip | both]   left out, the seed decides
   pnpm sim cluster [--renewals]          whoever leaves comes back with an empty or a copied disk; else in half of the runs
+  pnpm sim cluster | raft --images       the cluster grows from one voter, and old disk images are restored; else in some of the runs
   pnpm sim cluster | postgres --tickets  only entities that are found by their states and woken; else in some of the runs
   pnpm sim cluster --workflows           only workflows with a limit, children and cancellation; else in some of the runs
   pnpm sim postgres [--seeds N] [--first-seed S | --fresh] [--nodes n] [--minutes m]   processes on a real PostgreSQL, in real time
@@ -37,6 +38,7 @@ const options = {
   row: { type: 'string' },
   mode: { type: 'string' },
   renewals: { type: 'boolean' },
+  images: { type: 'boolean' },
   workflows: { type: 'boolean' },
   tickets: { type: 'boolean' },
   grid: { type: 'boolean' },
@@ -101,11 +103,18 @@ async function main(): Promise<boolean> {
 
 const sizeOf = (
   nodes: number | undefined,
-  { mode, renewals, tickets, workflows }: Pick<Size, 'mode' | 'renewals' | 'tickets' | 'workflows'>,
+  {
+    mode,
+    renewals,
+    images,
+    tickets,
+    workflows,
+  }: Pick<Size, 'mode' | 'renewals' | 'images' | 'tickets' | 'workflows'>,
 ): Size => ({
   ...(nodes === undefined ? {} : { nodes }),
   ...(mode === undefined ? {} : { mode }),
   ...(renewals === undefined ? {} : { renewals }),
+  ...(images === undefined ? {} : { images }),
   ...(tickets === undefined ? {} : { tickets }),
   ...(workflows === undefined ? {} : { workflows }),
 });

@@ -57,21 +57,24 @@ export async function simulateCluster(job: Job): Promise<Outcome> {
   // The bug of a run with workflows is in their package.
   testkit ??= load(size.workflows === true ? undefined : job.mutant);
   const { describeFailure, simulate } = await testkit;
-  const mode = size.mode ?? modeOf(seed, size.workflows === true);
+  const mode = size.mode ?? modeOf(seed, size.workflows === true || size.images === true);
   const config = modes[mode];
   if (config === undefined) throw new TypeError(`There is no mode "${mode}", only ${names.join(', ')}.`);
   // As often as not, whoever leaves comes back as in a rolling deploy.
+  const quarter = Math.floor(Math.abs(seed) / (2 * drawn.length)) % 4;
   const {
     nodes = 5,
     faultsMs = 11_500,
     // With the disk of a node alone its whole cluster is gone.
-    renewals = nodes > 1 && Math.floor(Math.abs(seed) / drawn.length) % 2 === 1,
+    renewals = nodes > 1 && (size.images === true || Math.floor(Math.abs(seed) / drawn.length) % 2 === 1),
+    images = job.mutant === undefined && renewals && config.consensus !== undefined && quarter > 0,
     // A known bug is looked for in the runs that were chosen for it.
     reconfigure = job.mutant === undefined && seed % 3 !== 0,
     tickets = job.mutant === undefined && seed % 5 === 0,
     workflows = job.mutant === undefined && !tickets && config.consensus !== undefined && seed % 7 === 6,
   } = size;
-  const isDeploy = renewals && Math.floor(Math.abs(seed) / (2 * drawn.length)) % 4 === 3;
+  // Random faults seldom leave a moment in which an image may be restored.
+  const isDeploy = renewals && (quarter === 3 || (images && quarter !== 1));
   // A schedule comes from a file, and `simulate` checks it.
   const faults =
     (schedule as FaultSchedule | undefined) ?? (isDeploy ? deploy(seed, nodes, faultsMs) : undefined);
@@ -88,6 +91,7 @@ export async function simulateCluster(job: Job): Promise<Outcome> {
       durationMs,
       config,
       renewals,
+      images,
       reconfigure,
       faults,
       workload,

@@ -5,6 +5,7 @@ import {
   type FaultHabits,
   faultHabits,
   type FaultSchedule,
+  type RandomStream,
   type Timed,
 } from '@actor/core/testkit';
 
@@ -25,8 +26,8 @@ type DiskFault = Timed &
     | { readonly kind: 'rotten-snapshot'; readonly node: NodeId }
     /** The node comes back with a copy of the disk of another one, which runs. */
     | { readonly kind: 'copied-disk'; readonly node: NodeId; readonly from: NodeId }
-    /** An image is taken of its disk. It is restored when all other faults are over. */
-    | { readonly kind: 'old-image'; readonly node: NodeId }
+    /** An image is taken of its disk. When all other faults are over, it is restored on the same node, or else on `onto`. */
+    | { readonly kind: 'old-image'; readonly node: NodeId; readonly onto?: NodeId }
     | { readonly kind: 'failing-sync'; readonly node: NodeId }
     | { readonly kind: 'stalled-sync'; readonly node: NodeId }
     /** Each sync takes so much longer. */
@@ -56,6 +57,16 @@ type Succession = Timed & { readonly kind: 'succession' };
 export type GroupFault = DrawnFault | Succession;
 
 export type GroupSchedule = FaultSchedule<GroupFault>;
+
+/** Half of the images are restored under the name of their node. */
+export function oldImage(
+  timed: Timed,
+  node: NodeId,
+  random: RandomStream,
+  nodes: readonly NodeId[],
+): DiskFault & { readonly kind: 'old-image' } {
+  return { ...timed, kind: 'old-image', node, onto: random.chance(0.5) ? node : random.pick(nodes) };
+}
 
 /** For an election timeout of 300 ms. */
 const habits: FaultHabits<DrawnFault> = {
@@ -121,7 +132,7 @@ const habits: FaultHabits<DrawnFault> = {
     lastsMs: [1, 2_000],
   },
   'old-image': {
-    draw: (timed, random, nodes) => ({ ...timed, kind: 'old-image', node: random.pick(nodes) }),
+    draw: (timed, random, nodes) => oldImage(timed, random.pick(nodes), random, nodes),
     everyMs: 10_000,
     lastsMs: [1, 2],
   },

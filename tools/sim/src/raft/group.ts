@@ -7,7 +7,7 @@ import { Client } from './client.ts';
 import { Invariants } from './invariants.ts';
 import { Node } from './node.ts';
 import { Oracle } from './oracle.ts';
-import type { Plan } from './plan.ts';
+import { aloneMs, type Plan } from './plan.ts';
 import { Story } from './story.ts';
 import type { Subject } from './subject.ts';
 
@@ -76,7 +76,10 @@ export class Group implements Stage {
     const { simulation, nodes, oracle } = this;
     const plan = this.#plan;
     const random = simulation.random('start');
-    for (const node of nodes) simulation.after(random.below(500), () => node.start());
+    for (const [at, node] of nodes.entries()) {
+      const delayMs = plan.images && at > 0 ? aloneMs + random.below(aloneMs) : random.below(500);
+      simulation.after(delayMs, () => node.start());
+    }
     let lastId = 0;
     const nextId = (): number => (lastId += 1);
     const answered = (count: number): void => void (this.answered += count);

@@ -3,13 +3,17 @@
 import { FaultInjection, type Mend } from '@actor/core/testkit';
 import type { GroupFault, GroupSchedule, LeaderFate } from './faults.ts';
 import type { Group } from './group.ts';
-import type { Node } from './node.ts';
+import type { Image, Node } from './node.ts';
 import { Operator } from './operator.ts';
+
+/** Each restore waits for a calm group, which takes long. */
+const restoresMax = 4;
 
 export class GroupInjection {
   readonly #group: Group;
   readonly #common: FaultInjection;
   readonly #operator: Operator;
+  readonly #images: { readonly image: Image; readonly onto: Node }[] = [];
 
   constructor(group: Group) {
     this.#group = group;
@@ -36,11 +40,22 @@ export class GroupInjection {
     return this.#operator.admitAll(end);
   }
 
-  /** Restores the images that were taken, one after the other: the leader is there, and remembers what each machine had. */
+  /**
+   * Restores the oldest images, one after the other: the leader is there, and remembers what each machine had. If the group can do
+   * without it, the original of an image that starts under another name is down meanwhile.
+   */
   async restoreImages(isWell: () => Promise<boolean>): Promise<void> {
-    for (const node of this.#group.nodes) {
-      if (!node.hasImage || !(await isWell())) continue;
-      if (node !== this.#group.leader && this.#operator.canLose(node)) node.restore();
+    const { simulation } = this.#group;
+    for (const { image, onto } of this.#images) {
+      if (!(await isWell())) return;
+      const { leader } = this.#group;
+      if (onto === leader || !this.#operator.canLose(onto)) continue;
+      const original = image.node;
+      if (original !== onto && original !== leader && this.#operator.canLose(onto, original)) {
+        original.crash();
+        simulation.after(3_000, () => original.start());
+      }
+      onto.restore(image);
     }
   }
 
@@ -162,7 +177,8 @@ export class GroupInjection {
         return () => node.start();
       }
       case 'old-image':
-        if (!node.member.isHurt) node.keepImage();
+        if (!node.member.isHurt && this.#images.length < restoresMax)
+          this.#images.push({ image: node.image(), onto: this.#group.node(fault.onto ?? fault.node) });
         return undefined;
       case 'failing-sync':
         node.failSync();

@@ -23,6 +23,11 @@ const inTurns = (
 };
 const underCopies = inTurns((node, atMs, from) => ({ kind: 'copied-disk', atMs, forMs: 100, node, from }));
 const underImages = inTurns((node, atMs) => ({ kind: 'old-image', atMs, forMs: 1, node }));
+/** The first node is imaged while it is the only voter. */
+const underGrowth = {
+  size: { nodes: 3, clients: 4, faultsMs: 10_000, images: true },
+  schedule: { faults: [{ kind: 'old-image', atMs: 2_000, forMs: 1, node: 'node-1' } as const] },
+};
 const mutations: readonly Mutation[] = [
   {
     row: 'R1',
@@ -158,7 +163,7 @@ const mutations: readonly Mutation[] = [
     row: 'R29',
     bug: 'a copy of a disk is the member that it was copied from',
     file: 'driver/disk-owner.js',
-    text: 'if (record === undefined || record.nodeId === nodeId)',
+    text: 'if (identity.nodeId === nodeId)',
     replacement: 'if (true)',
     ...underCopies,
   },
@@ -166,16 +171,24 @@ const mutations: readonly Mutation[] = [
     row: 'R29',
     bug: 'a machine that was restored from an old image goes on as the member that it was',
     file: 'driver/stale-disk.js',
-    text: 'if ((core.term >= term && core.lastIndex >= index) || this.#isRenewing)',
-    replacement: 'if (true)',
+    text: 'if (group.core.term < term || group.core.lastIndex < index)',
+    replacement: 'if (false)',
     ...underImages,
+  },
+  {
+    row: 'R29',
+    bug: 'an image of the first node leads without asking its peers',
+    file: 'driver/disk-owner.js',
+    text: 'if (!this.#mustAsk())',
+    replacement: 'if (true)',
+    ...underGrowth,
   },
   {
     row: 'R29',
     bug: 'a node whose disk was wiped comes back as the member that it was',
     file: 'driver/identity.js',
-    text: '{ id: newId(runtime), version: 0 }',
-    replacement: "{ id: 1 + Number(runtime.node.split('-')[1]), version: 0 }",
+    text: '{ id: newId(runtime), nodeId, version: 0 }',
+    replacement: "{ id: 1 + Number(runtime.node.split('-')[1]), nodeId, version: 0 }",
   },
   {
     row: 'R30',

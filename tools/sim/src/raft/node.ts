@@ -55,6 +55,14 @@ export interface Process {
   readonly clients: Set<() => void>;
 }
 
+/** A node's disk as it was at some moment. */
+export interface Image {
+  readonly node: Node;
+  /** The member that the disk was. */
+  readonly id: number;
+  readonly disk: SimulatedFiles;
+}
+
 /** What an operator does about a process that has ended by itself, after so long. */
 const repairMs = 300;
 const graceMs = 2_000;
@@ -67,8 +75,6 @@ export class Node implements FaultyNode {
   #disks = 0;
   #disk: SimulatedFiles;
   #member: Member;
-  /** What its disk was at some time, as long as that is the same disk. */
-  #image: SimulatedFiles | undefined;
   #process: Process | undefined;
   #isLeaving = false;
   #offsetMs = 0;
@@ -109,9 +115,11 @@ export class Node implements FaultyNode {
     const member = this.#member;
     const storage = subject.fileStorage({ dir: 'data', segmentBytes: plan.segmentBytes });
     const peers = nodeIds.map((peer) => formatAddress({ host: peer, port: 1 }));
+    const isFounder = nodeId === nodeIds[0] && this.#disks === 1;
     const raft = subject.raft({
       peers,
       ...plan.raft,
+      ...(plan.images && { bootstrapExpect: isFounder ? 1 : nodeIds.length + 1 }),
       storage: (own) => new WatchedLog(storage(own), member),
     })({
       ...host.context,
@@ -162,18 +170,13 @@ export class Node implements FaultyNode {
     this.#replace(this.#newMember(member.id), disk.image(`${this.nodeId}/copy`));
   }
 
-  get hasImage(): boolean {
-    return this.#image !== undefined;
+  image(): Image {
+    return { node: this, id: this.#member.id, disk: this.#disk.image(`${this.nodeId}/image`) };
   }
 
-  keepImage(): void {
-    this.#image = this.#disk.image(`${this.nodeId}/image`);
-  }
-
-  /** Its machine is what it was when the image was taken, and runs. */
-  restore(): void {
-    const image = this.#image;
-    if (image !== undefined) this.#replace(this.#newMember(), image);
+  /** The node restarts from an image, its own or that of another node. */
+  restore({ node, id, disk }: Image): void {
+    this.#replace(this.#newMember(node === this ? undefined : id), disk);
     this.start();
   }
 
@@ -308,7 +311,6 @@ export class Node implements FaultyNode {
   #replace(member: Member, disk?: SimulatedFiles): void {
     this.crash();
     this.#member.isHurt = true;
-    this.#image = undefined;
     this.#member = member;
     this.#disk = disk ?? this.#newDisk();
   }

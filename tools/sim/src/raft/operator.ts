@@ -27,12 +27,12 @@ export class Operator {
   }
 
   /**
-   * Whether a majority of sound disks is left without that of the node: of the voters, and of all nodes as long as some of
+   * Whether a majority of sound disks is left without those of the nodes: of the voters, and of all nodes as long as some of
    * them do not know yet that there is a cluster. Who is being taken out does not count, as that may come at any moment.
    */
-  canLose(node: Node): boolean {
+  canLose(...lost: readonly Node[]): boolean {
     const { nodes, invariants } = this.#options;
-    const others = nodes.filter((other) => other !== node && !this.#outside.has(other));
+    const others = nodes.filter((other) => !lost.includes(other) && !this.#outside.has(other));
     const sound = others.map(({ member }) => member).filter(({ isFounded, isHurt }) => isFounded && !isHurt);
     return (
       sound.length * 2 > nodes.length &&

@@ -18,6 +18,8 @@ export interface Plan {
   readonly noticeMs: number | null;
   readonly habits: ClientHabits;
   readonly snapshots: SnapshotHabits;
+  /** The first node founds the group alone, and is imaged before the others join. */
+  readonly images: boolean;
 }
 
 /** What the state machine's snapshots are like. */
@@ -40,6 +42,9 @@ interface ClientHabits {
   /** The share of clients that make their writes safe to repeat. */
   readonly sessions: number;
 }
+
+/** In a group that grows, the first node is alone for at least this long. */
+export const aloneMs = 3_000;
 
 /** @param given What is not left to the seed. */
 export function planOf(seed: number, given: Size = {}): Plan {
@@ -71,6 +76,7 @@ export function planOf(seed: number, given: Size = {}): Plan {
       sessions: random.pick([0, 0.5, 1]),
     },
     snapshots: { ballastBytes: random.pick([0, 0, 50_000]), takesMs: random.pick([0, 0, 300, 2_000]) },
+    images: random.chance(0.4),
   };
   return { ...plan, ...given };
 }

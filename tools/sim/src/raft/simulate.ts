@@ -1,19 +1,19 @@
 // One run of a simulated group: nodes found it and work, faults come and go, all heals, and the group has to work again. A run is
 // a function of its job.
-import { drawFaults } from '@actor/core/testkit';
+import { drawFaults, RandomStream } from '@actor/core/testkit';
 import { type Job, type Outcome, replayCommand } from '../job.ts';
-import { type GroupFault, type GroupSchedule, habitsOf } from './faults.ts';
+import { type GroupFault, type GroupSchedule, habitsOf, oldImage } from './faults.ts';
 import { Group } from './group.ts';
 import { checkHealth, go, isWell } from './health.ts';
 import { GroupInjection } from './injection.ts';
-import { planOf } from './plan.ts';
+import { aloneMs, type Plan, planOf } from './plan.ts';
 import { load } from './subject.ts';
 
 const shownMax = 5;
 
 export async function simulateRaft(job: Job): Promise<Outcome> {
   const { seed, size, isTold, mutant } = job;
-  const plan = planOf(seed, size);
+  const plan = planOf(seed, mutant === undefined ? size : { images: false, ...size });
   const group = new Group({ seed, plan, subject: await load(mutant), isTold });
   const injection = new GroupInjection(group);
   const { simulation, violations, story } = group;
@@ -21,7 +21,7 @@ export async function simulateRaft(job: Job): Promise<Outcome> {
   const untilMs = plan.calmMs + plan.faultsMs;
   const schedule =
     job.schedule === undefined
-      ? drawFaults(habitsOf(plan.raft.electionTimeoutMs), { seed, nodes, fromMs: plan.calmMs, untilMs })
+      ? draw(seed, plan, nodes)
       : within(job.schedule as GroupSchedule, nodes, untilMs);
   const clients = new AbortController();
   try {
@@ -40,7 +40,7 @@ export async function simulateRaft(job: Job): Promise<Outcome> {
   } catch (error) {
     group.fail(`an event has thrown: ${error instanceof Error ? error.stack : String(error)}`);
   }
-  const { nodes: count, clients: clientsCount, faultsMs } = plan;
+  const { nodes: count, clients: clientsCount, faultsMs, images } = plan;
   const stats = {
     virtualMs: Math.round(simulation.nowMs),
     events: simulation.events,
@@ -49,17 +49,35 @@ export async function simulateRaft(job: Job): Promise<Outcome> {
   };
   const traceHash = simulation.traceHash();
   return {
-    job: { ...job, size: { nodes: count, clients: clientsCount, faultsMs }, schedule },
+    job: { ...job, size: { nodes: count, clients: clientsCount, faultsMs, images }, schedule },
     ...{ traceHash, stats },
     failure: violations.length === 0 ? undefined : describe(job, { violations, traceHash, stats }),
     ...(story === undefined ? {} : { story: story.lines }),
   };
 }
 
+function draw(seed: number, plan: Plan, nodes: readonly string[]): GroupSchedule {
+  const { raft, calmMs, faultsMs, images } = plan;
+  const drawn = drawFaults(habitsOf(raft.electionTimeoutMs), {
+    seed,
+    nodes,
+    fromMs: calmMs,
+    untilMs: calmMs + faultsMs,
+  });
+  if (!images) return drawn;
+  // One image of the sole voter, and one from the time in which the group grows.
+  const random = new RandomStream(seed).fork('images');
+  const early = [random.between(0, aloneMs), random.between(aloneMs, 2 * aloneMs)].map((atMs) =>
+    oldImage({ atMs, forMs: 1 }, nodes[0] ?? '', random, nodes),
+  );
+  return { faults: [...early, ...drawn.faults].sort((a, b) => a.atMs - b.atMs) };
+}
+
 /** What a schedule says of this run, which may be smaller than the one that it was made for. */
 function within({ faults }: GroupSchedule, nodes: readonly string[], untilMs: number): GroupSchedule {
   const named = (fault: GroupFault): readonly string[] => {
     if (fault.kind === 'copied-disk') return [fault.node, fault.from];
+    if (fault.kind === 'old-image') return [fault.node, fault.onto ?? fault.node];
     if ('node' in fault) return [fault.node];
     return fault.kind === 'power-cut' ? fault.nodes : [];
   };
