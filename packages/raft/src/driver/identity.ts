@@ -159,7 +159,7 @@ export class Identity {
 }
 
 /** Of 52 bits, so that no two disks ever have the same. */
-export function newId(runtime: Runtime): PeerId {
+function newId(runtime: Runtime): PeerId {
   const view = new DataView(runtime.randomBytes(8).buffer);
   return 1 + (view.getUint32(0) % 2 ** 20) * 2 ** 32 + view.getUint32(4);
 }
