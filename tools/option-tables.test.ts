@@ -1,7 +1,7 @@
 // The tables of options in the docs say what the tables in the code do: the same names, and the same defaults.
 import { describe, expect, test } from 'vitest';
 import { configOptions, limitOptions } from '../packages/cluster/src/config/config-check.ts';
-import { defaultConfig } from '../packages/cluster/src/config/config.ts';
+import { defaultsOf } from '../packages/cluster/src/config/config.ts';
 import { entityOptions } from '../packages/cluster/src/entities/entity-options.ts';
 import { heartbeatOptions } from '../packages/cluster/src/membership/heartbeat-options.ts';
 import { clusterChangeOptions } from '../packages/cluster/src/node/cluster-change.ts';
@@ -72,7 +72,7 @@ const without = ({ rows }: { rows: Rows }, ...names: string[]): { rows: Rows } =
   rows: Object.fromEntries(Object.entries(rows).filter(([name]) => !names.includes(name))),
 });
 
-const clusterDefaults = new Map<string, unknown>(Object.entries(defaultConfig()));
+const clusterDefaults = new Map<string, unknown>(Object.entries(defaultsOf({})));
 const cluster = Object.entries<OptionRow>(configOptions.rows).map(
   ([name, row]) => [name, { default: clusterDefaults.get(name), ...row }] as const,
 );

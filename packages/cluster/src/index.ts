@@ -22,7 +22,7 @@ export type {
   ShownReminder,
   ShownState,
 } from './console/questions.ts';
-export { defaultConfig } from './config/config.ts';
+export { type DefaultConfig, defaultConfig, type Editable } from './config/default-config.ts';
 export type {
   ClusterConfig,
   ClusterDefaults,

@@ -234,7 +234,7 @@ describe('the names', () => {
       readonly nodeName: string;
       readonly transport: TransportFactory;
     }>();
-    const defaults = Object.keys(api.defaultConfig()).toSorted();
+    const defaults = Object.getOwnPropertyNames(api.defaultConfig()).toSorted();
     expect(defaults).toEqual([
       'appVersion',
       'askTimeoutMs',

@@ -233,7 +233,7 @@ export interface NodeChanges extends Reconfiguration {
     | undefined;
 }
 
-/** The defaults that do not depend on other options. */
+/** The options that have a default value. */
 export interface ClusterDefaults {
   readonly host: string;
   readonly port: number;

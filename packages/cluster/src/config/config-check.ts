@@ -154,10 +154,6 @@ const { rows } = configOptions;
 
 const presetOption = new OptionTable<Pick<ClusterConfig, 'preset'>>({ preset: rows.preset });
 
-const addressesOption = new OptionTable<{ readonly addresses: readonly unknown[] }>({
-  addresses: { rule: rows.joinAddresses.rule, required: true },
-});
-
 /**
  * `defaultsOf` says what the options are that it leaves out.
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID with every fault.
@@ -177,8 +173,17 @@ export function checkPreset(preset: Preset): void {
   refuse(presetOption.issues({ preset }));
 }
 
-/** @throws {@link ActorError} ACTOR_CONFIG_INVALID with each entry that can't be dialled. */
-export function toAddresses(addresses: readonly (string | NodeAddress)[]): readonly NodeAddress[] {
-  refuse(addressesOption.issues({ addresses }));
+/**
+ * @param path - the name of the list in an error
+ * @throws {@link ActorError} ACTOR_CONFIG_INVALID with each entry that can't be dialled.
+ */
+export function toAddresses(
+  addresses: readonly (string | NodeAddress)[],
+  path = 'addresses',
+): readonly NodeAddress[] {
+  const table = new OptionTable<Readonly<Record<string, readonly unknown[]>>>({
+    [path]: { rule: rows.joinAddresses.rule, required: true },
+  });
+  refuse(table.issues({ [path]: addresses }));
   return addresses.map((entry) => parseAddress(typeof entry === 'string' ? entry : formatAddress(entry)));
 }

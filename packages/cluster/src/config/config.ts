@@ -14,7 +14,7 @@ import {
 } from '@actor/core/plugin';
 import { pino } from 'pino';
 import type { ClusterConfig, ClusterDefaults, LogLevel, Preset } from './cluster-config.ts';
-import { checkConfig, checkPreset, configOptions, toAddresses } from './config-check.ts';
+import { checkConfig, configOptions, toAddresses } from './config-check.ts';
 import { defaultRemotingLimits } from '../remoting/limits.ts';
 import { msgpack } from '../remoting/msgpack.ts';
 
@@ -46,17 +46,8 @@ const paces: Readonly<Record<Preset, Pace>> = {
   fast: { heartbeatIntervalMs: 100, electionTimeoutMs: 300, leaseMs: 800 },
 };
 
-/**
- * What an option is when the config does not say.
- * @throws {@link ActorError} ACTOR_CONFIG_INVALID when there is no such preset.
- */
-export function defaultConfig(preset: Preset = 'default'): ClusterDefaults {
-  checkPreset(preset);
-  return defaultsFor(paces[preset]);
-}
-
 /** Of a config that may be wrong in anything, its preset included. */
-export function defaultsOf(config: ClusterConfig): ClusterDefaults {
+export function defaultsOf(config: Partial<ClusterConfig>): ClusterDefaults {
   const { preset = 'default', heartbeatIntervalMs, suspectTimeoutMs } = config;
   const pace = Object.hasOwn(paces, preset) ? paces[preset] : paces.default;
   const leaseMs = pace === paces.default ? (suggestedLeaseMs(config) ?? pace.leaseMs) : pace.leaseMs;
@@ -64,7 +55,7 @@ export function defaultsOf(config: ClusterConfig): ClusterDefaults {
   return defaultsFor({ ...pace, leaseMs, ...own }, suspectTimeoutMs);
 }
 
-function suggestedLeaseMs({ consensus, enableConsensus }: ClusterConfig): number | undefined {
+function suggestedLeaseMs({ consensus, enableConsensus }: Partial<ClusterConfig>): number | undefined {
   return typeof consensus === 'function' && enableConsensus !== false ? consensus.leaseMs : undefined;
 }
 
