@@ -7,7 +7,7 @@ import {
   type StateStoreFactory,
   type StopOptions,
 } from '@actor/core';
-import type { StateStoreContext } from '@actor/core/plugin';
+import { checkPlugin, type StateStoreContext } from '@actor/core/plugin';
 
 import { EntityStateMachine } from '../state/state-machine.ts';
 import { BoundedStore } from './bounded-store.ts';
@@ -33,14 +33,10 @@ export class StateStores {
 
   /**
    * @param mayLose - whether the states may be lost with this node
-   * @throws {@link ActorError} ACTOR_CONFIG_INVALID when they are, and may not.
+   * @throws {@link ActorError} ACTOR_CONFIG_INVALID when they are, and may not, or when the store lacks a method.
    */
   open(factory: StateStoreFactory, mayLose: boolean): BoundedStore {
-    const { context, replicate } = this.#options;
-    const join = replicate && ((name: string, machine: StateMachine) => this.#join(name, machine));
-    const store =
-      this.#stores.get(factory) ??
-      new BoundedStore(factory({ ...context, replicate: join }), context.runtime, context.logger);
+    const store = this.#stores.get(factory) ?? this.#create(factory);
     if (store.scope === 'node' && !mayLose) {
       const why =
         'store: it keeps states at this node alone, so that they are lost with it. Take replicatedState() or a database, or say stateLoss: "accepted".';
@@ -65,6 +61,14 @@ export class StateStores {
     this.#isStopped = true;
     const stops = await Promise.allSettled([...this.#stores.values()].map((store) => store.stop(options)));
     for (const stop of stops) if (stop.status === 'rejected') throw stop.reason;
+  }
+
+  #create(factory: StateStoreFactory): BoundedStore {
+    const { context, replicate } = this.#options;
+    const join = replicate && ((name: string, machine: StateMachine) => this.#join(name, machine));
+    const store = factory({ ...context, replicate: join });
+    checkPlugin('store', store, context.logger);
+    return new BoundedStore(store, context.runtime, context.logger);
   }
 
   /** Stores of one name are one store. */

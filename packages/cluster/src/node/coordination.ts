@@ -13,6 +13,7 @@ import type { PluginContext } from '@actor/core/plugin';
 import type { ClusterEvent, NodeRole } from './cluster-event.ts';
 import type { CompleteConfig } from '../config/config.ts';
 import { LastingContext } from './lasting-context.ts';
+import { LeaderWatch } from './leader-watch.ts';
 import { loadRulesOf } from '../load/load-rules.ts';
 import { AgreedOwnership } from '../ownership/agreed-ownership.ts';
 import type { Agreement } from '../ownership/agreement.ts';
@@ -39,6 +40,7 @@ export interface CoordinationOptions {
 export class Coordination {
   readonly ownership: AgreedOwnership;
   readonly consensus: Consensus;
+  readonly leaderWatch: LeaderWatch;
   readonly #options: CoordinationOptions;
   readonly #lasting: LastingContext;
   readonly #over = new AbortController();
@@ -70,6 +72,7 @@ export class Coordination {
         'consensus: it must put everything in one order, as raft() does; gossip() belongs under gossip.',
         { details: { path: 'consensus' } },
       );
+    this.leaderWatch = new LeaderWatch(this.consensus, context);
   }
 
   attach(context: PluginContext): void {
@@ -122,6 +125,7 @@ export class Coordination {
 
   #note(event: ConsensusEvent): void {
     const { report, failed } = this.#options;
+    this.leaderWatch.note(event);
     if (event.kind === 'leader-changed') {
       if (event.leader !== undefined) this.ownership.setOutage(undefined);
       report(event);

@@ -343,6 +343,7 @@ export class Incarnation {
     return [
       ...new Set(outages.flatMap((outage) => (outage ? `${outage.code}: ${outage.message}` : []))),
       ...(coordination?.ownership.delay === undefined ? [] : [coordination.ownership.delay]),
+      ...(coordination?.leaderWatch.reasons ?? []),
       ...this.#refusals,
       ...(isSettled
         ? []

@@ -3,6 +3,7 @@
 
 import { isActorError, type Logger, type OptionIssue } from '@actor/core';
 import {
+  checkPlugin,
   messageOf,
   type PluginChange,
   type Reconfigurable,
@@ -40,12 +41,16 @@ export class PluginChanges {
     return this.#plugins.get('consensus')?.prepareChange !== undefined;
   }
 
-  /** The factories of the config, whose plugins have all changes so far. */
+  /** The factories of the config, whose plugins are checked and have all changes so far. */
   factories(now: () => Circumstances): Pick<CompleteConfig, Slot> {
     const kept =
-      <Context, Plugin extends Reconfigurable>(slot: Slot, factory: (context: Context) => Plugin) =>
+      <Context extends { readonly logger: Logger }, Plugin extends Reconfigurable>(
+        slot: Slot,
+        factory: (context: Context) => Plugin,
+      ) =>
       (context: Context): Plugin => {
         const plugin = factory(context);
+        checkPlugin(slot, plugin, context.logger);
         const options = this.#changed.get(slot);
         if (options !== undefined) plugin.prepareChange?.({ ...now(), options })();
         this.#plugins.set(slot, plugin);

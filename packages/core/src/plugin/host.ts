@@ -16,6 +16,7 @@ import { Addresses } from './address-book.ts';
 import { Channels } from './channels.ts';
 import type { AddressBook, PluginContext, Timing } from './context.ts';
 import { PeerFeatures } from './features.ts';
+import { checkPlugin } from './plugin-check.ts';
 import { silentLogger, type Logger } from '../runtime/logger.ts';
 import { noMetrics, type Metrics } from '../runtime/metrics.ts';
 import type { NodeAddress, NodeId } from '../runtime/node.ts';
@@ -124,7 +125,7 @@ const hostOptions = new OptionTable<
 
 /**
  * Makes the host, and its transport in it, but starts neither.
- * @throws {@link ActorError} ACTOR_CONFIG_INVALID with every fault of the options.
+ * @throws {@link ActorError} ACTOR_CONFIG_INVALID with every fault of the options, or the methods that the transport lacks.
  *
  * @example
  * const host = pluginHost({ nodeId: 'a', clusterName: 'shop', transport: tcp({ secret }) });
@@ -163,6 +164,7 @@ class Host implements PluginHost {
       signal: this.#life.signal,
     };
     const transport = options.transport({ ...environment, cluster: options.cluster });
+    checkPlugin('transport', transport, environment.logger);
     const channels: Channels = new Channels({
       transport,
       addressOf: (nodeId) => this.#addresses.addressOf(nodeId),

@@ -52,6 +52,7 @@ export * from './lane.ts';
 export * from './log-gate.ts';
 export * from './log-storage.ts';
 export type { Membership, MembershipContext, MembershipFactory } from './membership.ts';
+export * from './plugin-check.ts';
 export * from './serializer.ts';
 export { compareCodePoints, firstOf } from './sorted-list.ts';
 export { type CatalogQuestion, catalogReads, type StateCatalog } from './state-catalog.ts';

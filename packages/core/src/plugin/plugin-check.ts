@@ -1,0 +1,81 @@
+// Checks that what a plugin's factory returned has the methods of its interface, so that a gap is reported at startup and by name. Methods
+// that no host calls, such as a transport's `broadcast`, are not checked.
+
+import { optionsError } from '../options/issue.ts';
+import type { Logger } from '../runtime/logger.ts';
+
+/** The option that a plugin is passed as. `gossip` takes a membership, `storage` a log storage and `store` a state store. */
+export type PluginOption = 'transport' | 'discovery' | 'gossip' | 'consensus' | 'storage' | 'store';
+
+interface Shape {
+  readonly interfaceName: string;
+  /** A node can't run without these members. */
+  readonly required: readonly string[];
+  /** A node runs without these members, but the features that use them fail. */
+  readonly expected?: readonly string[];
+}
+
+/** The members that are not methods, each with its `typeof`. */
+const properties: Readonly<Record<string, string>> = {
+  kind: 'string',
+  supports: 'object',
+  guarantees: 'object',
+};
+
+const shapes: Readonly<Record<PluginOption, Shape>> = {
+  transport: {
+    interfaceName: 'Transport',
+    required: ['start', 'stop', 'address', 'send', 'receive', 'onLink', 'supports'],
+    expected: ['kind'],
+  },
+  discovery: {
+    interfaceName: 'Discovery',
+    required: ['start', 'discover'],
+    expected: ['stop', 'watch', 'register', 'deregister'],
+  },
+  gossip: {
+    interfaceName: 'Membership',
+    required: ['start', 'stop', 'self', 'members', 'watch', 'join'],
+    expected: ['leave', 'setMetadata'],
+  },
+  consensus: {
+    interfaceName: 'Consensus',
+    required: ['start', 'stop', 'propose', 'read', 'status', 'leader', 'events', 'nodes', 'guarantees'],
+  },
+  storage: {
+    interfaceName: 'LogStorage',
+    required: ['start', 'stop', 'damage', 'groups', 'state', 'read', 'append'],
+  },
+  store: {
+    interfaceName: 'StateStore',
+    required: ['start', 'load', 'save'],
+    expected: ['stop', 'append', 'delete'],
+  },
+};
+
+/**
+ * Rejects a plugin that a node can't run with, and logs a warning for one that lacks a method that only some features need.
+ * @throws {@link ActorError} ACTOR_CONFIG_INVALID with the names in the message and in `details.missing`.
+ */
+export function checkPlugin(option: PluginOption, plugin: unknown, logger: Logger): void {
+  const { interfaceName, required, expected = [] } = shapes[option];
+  const lacks = (name: string): boolean => {
+    const value: unknown = Reflect.get(Object(plugin) as object, name);
+    return value === null || typeof value !== (properties[name] ?? 'function');
+  };
+  const [missing, absent] = [required.filter(lacks), expected.filter(lacks)];
+  const describe = (names: readonly string[]): string =>
+    `lacks ${names.map((name) => (name in properties ? name : `${name}()`)).join(', ')} of the ${interfaceName} interface`;
+
+  if (missing.length > 0) {
+    const all = [...missing, ...absent];
+    const isPlugin = Object(plugin) === plugin && lacks('then');
+    const hint = isPlugin ? undefined : 'its factory must return the plugin, and must not be async';
+    throw optionsError([{ path: option, message: describe(all), hint }], { details: { missing: all } });
+  }
+  if (absent.length > 0)
+    logger.warn(
+      { plugin: option, missing: absent },
+      `${option} ${describe(absent)}, so some features will fail.`,
+    );
+}
