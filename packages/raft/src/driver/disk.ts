@@ -1,6 +1,6 @@
 // What a node has on its disk: the log of all groups, their snapshots, and who it is. Without a directory it is in memory.
 import { ActorError, isActorError, type Runtime } from '@actor/core';
-import type { ConsensusContext, LogStorage, PluginContext } from '@actor/core/plugin';
+import { checkPlugin, type ConsensusContext, type LogStorage, type PluginContext } from '@actor/core/plugin';
 import { memoryFiles } from '../snapshot/memory-files.ts';
 import { SnapshotStore } from '../snapshot/store.ts';
 import { openChannel } from './channels.ts';
@@ -48,6 +48,7 @@ export class Disk {
   static async open(options: DiskOptions): Promise<Disk> {
     const { context, storage, signal } = options;
     const log = storage(context);
+    checkPlugin('storage', log, context.logger);
     await log.start({ signal });
     try {
       demandSound(log);
