@@ -180,14 +180,14 @@ export class ClusterManager<const C extends ClusterConfig = ClusterConfig> imple
   }
 
   /**
-   * Joins the nodes at the addresses by hand, and remembers them.
+   * Joins the cluster of the node at an address, such as `localhost:8081`, or at any address of a list. The addresses are remembered.
    * @throws {@link ActorError} ACTOR_NO_ROUTE when none of them answered, or the code of a refusal.
    */
   async join(
-    addresses: readonly (string | NodeAddress)[],
+    addresses: string | NodeAddress | readonly (string | NodeAddress)[],
     options: { readonly signal?: AbortSignal | undefined } = {},
   ): Promise<void> {
-    const parsed = toAddresses(addresses);
+    const parsed = toAddresses([addresses].flat());
     startOptions.check(options);
     this.#requireLife();
     await this.#incarnations.join(parsed, options.signal);
@@ -277,9 +277,16 @@ export class ClusterManager<const C extends ClusterConfig = ClusterConfig> imple
     return this.system.ref(protocol, address, options);
   }
 
-  /** Sends by address, without a contract. */
+  /**
+   * Sends a message to an address such as `tcp://other-node:8080/greeter`, without a protocol and without waiting for the handler. Resolves
+   * with `no-route` when the node is not a member: {@link ClusterManager.join} it first.
+   */
   send(address: string, message: Message): Promise<SendResult> {
-    return Promise.resolve(this.system.send(address, message));
+    const result = this.system.send(address, message);
+    // Applications in JavaScript may pass a ref.
+    const isWaiting = result === 'accepted' && typeof address === 'string';
+    const lookup = isWaiting ? this.#incarnations.current?.pendingLookup(address) : undefined;
+    return lookup?.then((isMember) => (isMember ? result : 'no-route')) ?? Promise.resolve(result);
   }
 
   /**

@@ -21,10 +21,5 @@ test('a host name that was given to join leads to the member that answered there
   expect(await two.ref(Box, `${alias}/box`).ask.echo('there')).toBe('there');
   expect(await two.ref(Box, `${one.address}/box`).ask.echo('there')).toBe('there');
 
-  await expect(one.ref(Box, `${alias}/box`).ask.echo(1)).rejects.toMatchObject({
-    code: 'ACTOR_NO_ROUTE',
-    details: { members: [one.address, two.address] },
-  });
-  await expect(one.join([alias])).rejects.toMatchObject({ code: 'ACTOR_NO_ROUTE' });
   expect(await one.ref(Box, `${alias}/box`).ask.echo('here')).toBe('here');
 });

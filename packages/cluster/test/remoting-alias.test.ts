@@ -79,9 +79,9 @@ describe('an address under which a member was dialled', () => {
     const aliases: Record<string, string> = {};
     const a = await world.start('a', 1, undefined, { aliases });
     a.system.spawn(box, { name: 'box' });
-    const ref = a.system.ref(Box, 'memory://localhost:1/box');
+    const ref = a.system.ref(Box, 'memory://other.name:1/box');
     expect(ref.tell.put(1)).toBe('no-route');
-    aliases['localhost:1'] = 'a';
+    aliases['other.name:1'] = 'a';
     expect(await world.sim.settle(ref.ask.echo(2))).toBe(2);
   });
 });
@@ -90,11 +90,16 @@ describe('an address of no member', () => {
   test('is an ACTOR_NO_ROUTE that lists where members are', async () => {
     const world = new World();
     const [a, b] = await world.pair();
-    for (const address of ['memory://nowhere:1/box', 'udp://b/box', 'memory://::no address/box']) {
+    const rewrite = 'Write the address as memory://host:port/path.';
+    for (const [address, advice] of [
+      ['memory://nowhere:1/box', "If that node is running, join it first: await cluster.join('nowhere:1')."],
+      ['udp://b/box', rewrite],
+      ['memory://::no address/box', rewrite],
+    ] as const) {
       const error = await world.sim.settle(failureOf(a.system.ref(Box, address).ask.echo(1)));
       expect(error).toMatchObject({
         code: 'ACTOR_NO_ROUTE',
-        message: `No member of the cluster is at ${address}; members are at ${a.remoting.origin}, ${b.remoting.origin}.`,
+        message: `No member of the cluster is at ${address}; members are at ${a.remoting.origin}, ${b.remoting.origin}. ${advice}`,
         details: { members: [a.remoting.origin, b.remoting.origin] },
       });
     }
@@ -107,7 +112,7 @@ describe('an address of no member', () => {
       a.remoting.peerUp({ nodeId: `n${i}`, incarnation: 1, address: { host: `n${i}`, port: 1 } });
     }
     const error = await world.sim.settle(failureOf(a.system.ref(Box, 'memory://x:1/box').ask.echo(1)));
-    expect((error as Error).message).toMatch(/n6:1 and 13 more\.$/);
+    expect((error as Error).message).toMatch(/n6:1 and 13 more\. /);
   });
 });
 

@@ -320,6 +320,11 @@ export class Incarnation {
     return recipient.locate === undefined ? this.#options.config.nodeId : recipient.locate();
   }
 
+  /** See {@link Remoting.pendingLookup}. */
+  pendingLookup(address: string): Promise<boolean> | undefined {
+    return this.#remoting?.pendingLookup(address);
+  }
+
   /** What programs read of entities. */
   get reading(): Pick<Entities, 'events' | 'answerers' | 'find' | 'keptOf'> {
     if (this.#entities === undefined)

@@ -5,7 +5,7 @@
 
 import { Buffer } from 'node:buffer';
 import { type ActorRef, isActorError, isActorRef } from '@actor/core';
-import { messageOf, type Serializer, hidesContent } from '@actor/core/plugin';
+import { canonicalAddressOf, messageOf, type Serializer, hidesContent } from '@actor/core/plugin';
 import { addExtension, Packr, Unpackr } from 'msgpackr';
 import { isManyBytes, leadOf, manyBytes } from './byte-payload.ts';
 import { errorExtension } from './error-payload.ts';
@@ -47,7 +47,7 @@ addExtension(errorExtension);
 addExtension({
   Class: anyRef,
   type: refType,
-  write: (ref: ActorRef) => [ref.address, ref.uid ?? null, ref.protocolName ?? null],
+  write: (ref: ActorRef) => [canonicalAddressOf(ref), ref.uid ?? null, ref.protocolName ?? null],
   read: (parts: unknown) => new ForeignRef(parts),
 });
 

@@ -17,6 +17,7 @@ const noUid = Number.MAX_SAFE_INTEGER;
 
 export class RemoteRecipient implements Recipient {
   readonly address: string;
+  readonly canonicalAddress: string | undefined;
   readonly uid: number | undefined;
   readonly path: string;
   /** The number of its path, among these texts of a session. */
@@ -24,11 +25,13 @@ export class RemoteRecipient implements Recipient {
   pathNumber = 0;
   readonly #session: RecipientSession;
 
-  constructor(session: RecipientSession, address: string, uid: number | undefined) {
+  /** @param advertised - the origin that the node advertises, where `address` uses another name of it */
+  constructor(session: RecipientSession, address: string, uid: number | undefined, advertised?: string) {
     this.#session = session;
     this.address = address;
     this.uid = uid === undefined || isUid(uid) ? uid : noUid;
     this.path = splitAddress(address).path;
+    this.canonicalAddress = advertised && `${advertised}/${this.path}`;
   }
 
   get isStale(): boolean {

@@ -26,6 +26,8 @@ import {
   Nobody,
 } from '@actor/core/plugin';
 import { type Handshake, writeHandshake, readHandshake } from './handshake.ts';
+import { HostNames } from './host-names.ts';
+import { LookupQueue } from './lookup-queue.ts';
 import { SessionTable, type SessionTableOptions } from './session-table.ts';
 import {
   defaultRemotingLimits,
@@ -62,11 +64,18 @@ export interface RemotingOptions extends SessionTableOptions {
   readonly features?: PeerFeatures | undefined;
 }
 
+/** At most this many addresses that lead to no member get a warning. */
+const warningsMax = 100;
+
 export class Remoting implements Bridge {
   readonly origin: string;
   readonly #options: RemotingOptions;
   #limits: RemotingLimits;
   readonly #sessions: SessionTable;
+  readonly #hosts: HostNames;
+  readonly #lookups: LookupQueue;
+  readonly #warned = new Set<string>();
+  readonly #discard: Discard = (...letter) => this.#localSystem?.discard(...letter);
   readonly #endings: (() => void)[] = [];
   readonly #waiters = new Set<() => void>();
   readonly #deadlines: Deadlines;
@@ -78,7 +87,15 @@ export class Remoting implements Bridge {
     this.#options = options;
     this.#deadlines = new Deadlines(options.runtime);
     this.#limits = { ...defaultRemotingLimits, ...options.limits };
-    this.#sessions = new SessionTable(options);
+    // Only the hosts of TCP addresses are known to be DNS names.
+    this.#hosts = new HostNames({ ...options, usesDns: options.scheme === 'tcp' });
+    this.#sessions = new SessionTable(options, this.#hosts);
+    this.#lookups = new LookupQueue({
+      lookUp: (origin) => this.#hosts.refresh(this.#sessions.hostsBehind(origin)),
+      resolve: (address, uid) => this.#member(address, uid) ?? this.#nonMember(address, uid),
+      discard: this.#discard,
+      onDrained: () => this.#settleWaiters(),
+    });
     this.origin = this.#sessions.origin;
     options.features?.offer(partsFeature);
     options.features?.offer(longAddresses);
@@ -103,6 +120,8 @@ export class Remoting implements Bridge {
   stop(solitude: 'for-now' | 'for-good' = 'for-good'): void {
     for (const ending of this.#endings.splice(0)) ending();
     for (const session of this.#sessions.all) this.#end(session, 'stopped');
+    this.#hosts.stop();
+    this.#lookups.drainAll();
     this.#localSystem?.detach(solitude);
     this.#localSystem = undefined;
   }
@@ -124,6 +143,7 @@ export class Remoting implements Bridge {
     if (known !== undefined) this.#end(known, 'replaced');
     const former = this.#sessions.atOrigin(this.#sessions.originOf(peer));
     if (former !== undefined) this.#end(former, 'replaced');
+    this.#hosts.expire();
     this.#open(this.#localSystem, peer, { number: 1, peerNumberMin: 1, limits: this.#limits });
   }
 
@@ -157,20 +177,55 @@ export class Remoting implements Bridge {
   }
 
   recipient(address: string, uid: number | undefined): Recipient {
-    const { origin, path } = splitAddress(address);
-    const session = this.#sessions.at(origin);
+    const { origin } = splitAddress(address);
+    // A message must not overtake those that wait for the same origin.
+    if (this.#lookups.has(origin)) return this.#lookups.recipient(address, uid);
+    const session = this.#sessions.atOrigin(origin);
     if (session !== undefined) return new RemoteRecipient(session, address, uid);
-    const localSystem = this.#localSystem;
-    // The origin may be another name of this node.
-    if (localSystem !== undefined && this.#sessions.nodeAt(origin) === this.#options.self.nodeId)
-      return localSystem.local(path, uid);
-    const discard: Discard = (...letter) => localSystem?.discard(...letter);
-    return new Nobody(address, uid, discard, () => this.#sessions.noMemberAt(address));
+    const member = this.#member(address, uid);
+    const hosts = this.#sessions.hostsBehind(origin);
+    if (this.#hosts.areFresh(hosts)) return member ?? this.#nonMember(address, uid);
+    if (member === undefined) return this.#lookups.recipient(address, uid);
+    void this.#hosts.refresh(hosts);
+    return member;
+  }
+
+  /** While messages to the address wait for a DNS lookup, returns a promise of whether it has led to a member. */
+  pendingLookup(address: string): Promise<boolean> | undefined {
+    const { origin } = splitAddress(address);
+    return this.#lookups.drained(origin)?.then(() => this.#sessions.nodeAt(origin) !== undefined);
   }
 
   /** Whether there is a session with the node at that origin. A member that had this node's address before is not reached. */
   reaches(origin: string): boolean {
     return origin !== this.origin && this.#sessions.at(origin) !== undefined;
+  }
+
+  /** Resolves an address under any name that is known for a member, this node included. */
+  #member(address: string, uid: number | undefined): Recipient | undefined {
+    const { origin, path } = splitAddress(address);
+    const nodeId = this.#sessions.nodeAt(origin);
+    if (nodeId === this.#options.self.nodeId) return this.#localSystem?.local(path, uid);
+    const session = nodeId === undefined ? undefined : this.#sessions.ofNode(nodeId);
+    return session && new RemoteRecipient(session, address, uid, this.#sessions.originOf(session.peer));
+  }
+
+  #nonMember(address: string, uid: number | undefined): Recipient {
+    const discard: Discard = (envelope, recipient, reason) => {
+      const detail = this.#sessions.whyNoMemberAt(address);
+      // The caller of an ask gets an error, but the result of a tell is easy to overlook.
+      if (envelope.reply === undefined) this.#warnOnce(splitAddress(address).origin, detail);
+      this.#discard(envelope, recipient, reason, detail);
+    };
+    return new Nobody(address, uid, discard, () => this.#sessions.noMemberAt(address));
+  }
+
+  /** The loss of a member is in the log already. */
+  #warnOnce(origin: string, detail: string): void {
+    if (this.#sessions.isFormer(origin) || this.#warned.has(origin) || this.#warned.size >= warningsMax)
+      return;
+    this.#warned.add(origin);
+    this.#options.logger.warn({ origin }, `A message was not sent. ${detail}`);
   }
 
   #receive(from: PeerIdentity, bytes: Uint8Array): void {
@@ -306,7 +361,7 @@ export class Remoting implements Bridge {
   }
 
   #settleWaiters(): void {
-    if (this.#waiters.size === 0 || !this.#sessions.isIdle) return;
+    if (this.#waiters.size === 0 || !this.#sessions.isIdle || !this.#lookups.isEmpty) return;
     const waiters = [...this.#waiters];
     this.#waiters.clear();
     for (const waiter of waiters) waiter();

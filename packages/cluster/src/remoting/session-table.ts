@@ -1,9 +1,18 @@
 // The present session with each peer: by its node, and by the address that refs have.
 
-import { ActorError, formatAddress, isActorError, type NodeId, parseAddress } from '@actor/core';
+import {
+  ActorError,
+  formatAddress,
+  isActorError,
+  type NodeAddress,
+  type NodeId,
+  parseAddress,
+} from '@actor/core';
 import type { AddressBook, PeerIdentity } from '@actor/core/plugin';
+import type { HostNames } from './host-names.ts';
 import type { PeerSession } from './peer-session.ts';
 import type { Peer } from './peer.ts';
+import { splitAddress } from './remote-recipient.ts';
 
 export interface SessionTableOptions {
   /** Knows nodes also by the names that they were dialled by. */
@@ -15,6 +24,7 @@ export interface SessionTableOptions {
 
 /** So many members are named to whoever asks for one that is none. */
 const listedMax = 8;
+const formerMax = 1_024;
 
 export class SessionTable {
   /** Where this node is reached: `tcp://host:port`. */
@@ -22,8 +32,12 @@ export class SessionTable {
   readonly #options: SessionTableOptions;
   readonly #byNode = new Map<NodeId, PeerSession>();
   readonly #byOrigin = new Map<string, PeerSession>();
+  /** The origins of members that are gone, the oldest first. */
+  readonly #former = new Set<string>();
+  readonly #hosts: HostNames;
 
-  constructor(options: SessionTableOptions) {
+  constructor(options: SessionTableOptions, hosts: HostNames) {
+    this.#hosts = hosts;
     this.#options = options;
     this.origin = this.originOf(options.self);
   }
@@ -42,13 +56,19 @@ export class SessionTable {
 
   add(session: PeerSession): void {
     this.#byNode.set(session.peer.nodeId, session);
-    this.#byOrigin.set(this.originOf(session.peer), session);
+    const origin = this.originOf(session.peer);
+    this.#byOrigin.set(origin, session);
+    this.#former.delete(origin);
   }
 
   /** False when the node has another one already. */
   remove(session: PeerSession): boolean {
     const origin = this.originOf(session.peer);
-    if (this.#byOrigin.get(origin) === session) this.#byOrigin.delete(origin);
+    if (this.#byOrigin.get(origin) === session) {
+      this.#byOrigin.delete(origin);
+      this.#former.add(origin);
+      for (const oldest of this.#former) if (this.#former.size > formerMax) this.#former.delete(oldest);
+    }
     return this.#byNode.get(session.peer.nodeId) === session && this.#byNode.delete(session.peer.nodeId);
   }
 
@@ -76,29 +96,73 @@ export class SessionTable {
     return nodeId === undefined ? undefined : this.#byNode.get(nodeId);
   }
 
-  /** The node at an origin that is not as the node writes it: in other letters, or with a name that was dialled. */
+  /** Returns the node at an origin that may use other letters, a name that was dialled, or a name that resolves to the node's IP address. */
   nodeAt(origin: string): NodeId | undefined {
-    const { scheme, addresses, self } = this.#options;
+    const { addresses, self } = this.#options;
+    const address = this.#parse(origin);
+    if (address === undefined) return undefined;
+    const plain = this.originOf({ address });
+    if (plain === this.origin) return self.nodeId;
+    const known = this.#byOrigin.get(plain)?.peer.nodeId ?? addresses.nodeAt(address);
+    if (known !== undefined && (known === self.nodeId || this.#byNode.has(known))) return known;
+    const [match, ...others] = this.#candidatesFor(address).filter((member) =>
+      this.#hosts.isSameHost(address.host, member.address.host),
+    );
+    // A name with the IP addresses of several members identifies none of them.
+    return others.length === 0 ? match?.nodeId : undefined;
+  }
+
+  /** Returns the hosts that decide whether an origin is another name of a member. It is empty when no lookup could make it one. */
+  hostsBehind(origin: string): readonly string[] {
+    const address = this.#parse(origin);
+    if (address === undefined) return [];
+    const hosts = this.#candidatesFor(address).map((member) => member.address.host);
+    return hosts.length === 0 ? [] : [address.host, ...hosts];
+  }
+
+  /** Whether a member has advertised this origin and is gone. */
+  isFormer(origin: string): boolean {
+    return this.#former.has(origin);
+  }
+
+  /** Explains why an address leads to no member, and what to do. */
+  whyNoMemberAt(actor: string): string {
+    const members = this.#origins;
+    const listed = members.slice(0, listedMax).join(', ');
+    const more = members.length > listedMax ? ` and ${members.length - listedMax} more` : '';
+    const address = this.#parse(splitAddress(actor).origin);
+    const advice =
+      address === undefined
+        ? `Write the address as ${this.#options.scheme}://host:port/path.`
+        : `If that node is running, join it first: await cluster.join('${formatAddress(address)}').`;
+    return `No member of the cluster is at ${actor}; members are at ${listed}${more}. ${advice}`;
+  }
+
+  noMemberAt(actor: string): ActorError {
+    const details = { actor, members: this.#origins };
+    return new ActorError('ACTOR_NO_ROUTE', this.whyNoMemberAt(actor), { details });
+  }
+
+  get #origins(): readonly string[] {
+    return [this.origin, ...this.#byOrigin.keys()];
+  }
+
+  /** The address of a former member is never another name: its IP address may have passed to a different node. */
+  #candidatesFor(address: NodeAddress): readonly Peer[] {
+    if (this.isFormer(this.originOf({ address }))) return [];
+    const members = [this.#options.self, ...this.all.map(({ peer }) => peer)];
+    return members.filter((member) => member.address.port === address.port);
+  }
+
+  /** Returns undefined for an origin of another scheme, or one that is not an address. */
+  #parse(origin: string): NodeAddress | undefined {
     const [written = ''] = origin.split('://', 1);
-    if (written.trim().toLowerCase() !== scheme) return undefined;
+    if (written.trim().toLowerCase() !== this.#options.scheme) return undefined;
     try {
-      const address = parseAddress(origin);
-      const plain = this.originOf({ address });
-      if (plain === this.origin) return self.nodeId;
-      return this.#byOrigin.get(plain)?.peer.nodeId ?? addresses.nodeAt(address);
+      return parseAddress(origin);
     } catch (error) {
-      // It is no address at all.
       if (isActorError(error, 'ACTOR_CONFIG_INVALID')) return undefined;
       throw error;
     }
-  }
-
-  /** What to say when nobody is at the address of an actor. */
-  noMemberAt(actor: string): ActorError {
-    const members = [this.origin, ...this.#byOrigin.keys()];
-    const listed = members.slice(0, listedMax).join(', ');
-    const more = members.length > listedMax ? ` and ${members.length - listedMax} more` : '';
-    const why = `No member of the cluster is at ${actor}; members are at ${listed}${more}.`;
-    return new ActorError('ACTOR_NO_ROUTE', why, { details: { actor, members } });
   }
 }

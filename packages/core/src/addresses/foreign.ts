@@ -18,6 +18,8 @@ export class Foreign implements Recipient {
   readonly #addresses: Resolving;
   #way: Recipient | undefined;
   #changes = 0;
+  /** Stand-ins for the watchers that came while the address was not resolved yet. */
+  #relays: Map<Watcher, Watcher> | undefined;
 
   constructor(addresses: Resolving, address: string, uid: number | undefined) {
     this.#addresses = addresses;
@@ -31,16 +33,30 @@ export class Foreign implements Recipient {
     return way instanceof LocalPath ? way : undefined;
   }
 
+  get canonicalAddress(): string | undefined {
+    return this.#resolved().canonicalAddress;
+  }
+
   send(envelope: Envelope): SendResult {
     return this.#resolved().send(envelope);
   }
 
   watch(watcher: Watcher): void {
-    this.#resolved().watch(watcher);
+    const way = this.#resolved();
+    // The address may yet turn out to be a local one. The watcher must still be told of the address that it has watched.
+    if (way.isStale === true && this.#relays?.has(watcher) !== true) {
+      const terminated = (): void => {
+        this.#relays?.delete(watcher);
+        watcher.terminated(this);
+      };
+      (this.#relays ??= new Map()).set(watcher, { terminated });
+    }
+    way.watch(this.#relays?.get(watcher) ?? watcher);
   }
 
   unwatch(watcher: Watcher): void {
-    this.#resolved().unwatch(watcher);
+    this.#resolved().unwatch(this.#relays?.get(watcher) ?? watcher);
+    this.#relays?.delete(watcher);
   }
 
   #resolved(): Recipient {

@@ -52,13 +52,20 @@ export interface DeadLetter {
   /** The address of the sending actor; undefined when it came from outside actors. */
   readonly sender: string | undefined;
   readonly reason: DeadLetterReason;
+  /** The cause and what to do, where `reason` doesn't say: for example, that the node is not a member and must be joined. */
+  readonly detail?: string | undefined;
 }
 
 /**
  * Counts and publishes a message that is given up. It does not settle the reply.
  * @experimental
  */
-export type Discard = (envelope: Envelope, recipient: string, reason: DeadLetterReason) => void;
+export type Discard = (
+  envelope: Envelope,
+  recipient: string,
+  reason: DeadLetterReason,
+  detail?: string,
+) => void;
 
 /** True where it isn't known whether the message was processed; such letters are counted apart. */
 export function isOutcomeUnknown(reason: DeadLetterReason): boolean {

@@ -14,6 +14,8 @@ export interface Watcher {
 export interface Recipient {
   /** `<origin>/<path>`, for example `tcp://127.0.0.1:8081/cart` or `actor://shop/cart`. */
   readonly address: string;
+  /** The address with the origin that its node advertises, where `address` uses another name of that node. */
+  readonly canonicalAddress?: string | undefined;
   /** The one life of the actor that is meant; undefined means whoever lives at the address now. */
   readonly uid: number | undefined;
   /** True once its way is gone, such as a session. Whoever has kept it resolves the address again. */

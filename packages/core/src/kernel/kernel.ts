@@ -136,13 +136,14 @@ export class Kernel {
   }
 
   /** Counts, logs and publishes a message that nobody has processed. It doesn't settle the reply. */
-  discard(message: Discarded, recipient: string, reason: DeadLetterReason): void {
+  discard(message: Discarded, recipient: string, reason: DeadLetterReason, detail?: string): void {
     const { method, payload, sender } = message;
     this.deadLetter({
       message: { name: method.name, payload, kind: method.kind },
       recipient,
       sender: sender?.address,
       reason,
+      ...(detail !== undefined && { detail }),
     });
   }
 

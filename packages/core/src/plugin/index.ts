@@ -75,7 +75,7 @@ export * from './state-write.ts';
 export * from './storage-error.ts';
 export * from './storage-life.ts';
 export * from './transport.ts';
-export { sendEnvelope } from '../ref/handle.ts';
+export { canonicalAddressOf, sendEnvelope } from '../ref/handle.ts';
 export { InterceptedRecipient } from '../ref/intercepted-recipient.ts';
 export { mayFareBetter } from '../ref/retry.ts';
 export { homeOf, shardOf } from '../ref/router.ts';

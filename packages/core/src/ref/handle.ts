@@ -63,6 +63,13 @@ export class Handle<P extends Protocol> implements ActorRef<P> {
     return Handle.innermost(Handle.wayOf(ref));
   }
 
+  static canonicalAddressOf(ref: ActorRef): string {
+    // A ref from another copy of this package can't be looked into.
+    if (!(#recipient in ref)) return ref.address;
+    const recipient = Handle.innermost(ref.#recipient);
+    return recipient.canonicalAddress ?? recipient.address;
+  }
+
   /** What is behind a way. */
   static innermost(way: Recipient): Recipient {
     const bare = way instanceof HeadedRecipient ? way.inner : way;
@@ -155,4 +162,12 @@ Object.defineProperty(Handle.prototype, refBrand, { value: true });
  */
 export function sendEnvelope(to: ActorRef, envelope: Envelope): SendResult {
   return Handle.send(to, envelope);
+}
+
+/**
+ * Returns the address of a ref as every node understands it. A name such as `localhost` may mean something else on another node.
+ * @experimental
+ */
+export function canonicalAddressOf(ref: ActorRef): string {
+  return Handle.canonicalAddressOf(ref);
 }

@@ -52,6 +52,11 @@ export interface Runtime {
    * @defaultValue nobody can tell
    */
   readonly machine?: string | undefined;
+  /**
+   * Resolves a host name to its IP addresses, as a dial would. Rejects when the name is unknown.
+   * @defaultValue no name but `localhost` is resolved
+   */
+  lookupHost?(host: string): Promise<readonly string[]>;
   /** Without it, actors that could have threads of their own run in this one. */
   readonly threads?: Threads | undefined;
 }

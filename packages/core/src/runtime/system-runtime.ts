@@ -2,6 +2,7 @@
 // asynchronous context, is switched on by its first use.
 
 import { randomFillSync } from 'node:crypto';
+import { lookup } from 'node:dns/promises';
 import { monitorEventLoopDelay, type IntervalHistogram } from 'node:perf_hooks';
 
 import type { Runtime, Timer } from './runtime.ts';
@@ -43,6 +44,7 @@ export function systemRuntime(): Runtime {
     busyMs: () => performance.now() - performance.nodeTiming.idleTime,
     asyncContext: <T>() => new SystemContext<T>(),
     machine: systemMachine(),
+    lookupHost: async (host) => (await lookup(host, { all: true })).map(({ address }) => address),
     threads: systemThreads,
   };
 }

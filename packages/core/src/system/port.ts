@@ -118,8 +118,8 @@ export class Port implements BridgePort {
     this.#kernel.sent += 1;
   }
 
-  readonly discard: Discard = (envelope, recipient, reason) =>
-    this.#kernel.discard(envelope, recipient, reason);
+  readonly discard: Discard = (envelope, recipient, reason, detail) =>
+    this.#kernel.discard(envelope, recipient, reason, detail);
 
   deadLetter(letter: DeadLetter): void {
     this.#kernel.deadLetter(letter);

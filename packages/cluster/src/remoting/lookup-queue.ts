@@ -1,0 +1,119 @@
+// Holds the messages and watches for an origin while a DNS lookup decides whether it is another name of a member. When the lookup ends, they
+// go on in their order, to the member or to the dead letters.
+
+import { ActorError, type SendResult } from '@actor/core';
+import type { Discard, Envelope, Recipient, Watcher } from '@actor/core/plugin';
+import { splitAddress } from './remote-recipient.ts';
+
+export interface LookupQueueOptions {
+  /** Resolves within a bounded time, and never rejects. */
+  readonly lookUp: (origin: string) => Promise<void>;
+  /** Returns the recipient without a further lookup. */
+  readonly resolve: (address: string, uid: number | undefined) => Recipient;
+  readonly discard: Discard;
+  readonly onDrained: () => void;
+}
+
+type Target = Pick<Recipient, 'address' | 'uid'>;
+type Item = Target & ({ readonly envelope: Envelope } | { readonly watcher: Watcher });
+
+interface Queue {
+  readonly items: Set<Item>;
+  readonly drained: Promise<void>;
+}
+
+/** Messages and watches, over all origins. */
+const itemsMax = 10_000;
+
+export class LookupQueue {
+  readonly #options: LookupQueueOptions;
+  readonly #queues = new Map<string, Queue>();
+  #size = 0;
+
+  constructor(options: LookupQueueOptions) {
+    this.#options = options;
+  }
+
+  get isEmpty(): boolean {
+    return this.#queues.size === 0;
+  }
+
+  has(origin: string): boolean {
+    return this.#queues.has(origin);
+  }
+
+  /** Resolves when what waits for the origin has gone on; undefined when nothing waits. */
+  drained(origin: string): Promise<void> | undefined {
+    return this.#queues.get(origin)?.drained;
+  }
+
+  /** The recipient is always stale, so a ref resolves its address again for each use. The first use starts the lookup. */
+  recipient(address: string, uid: number | undefined): Recipient {
+    const recipient: Recipient = {
+      address,
+      uid,
+      isStale: true,
+      send: (envelope) =>
+        this.#add({ address, uid, envelope }) ? 'accepted' : this.#reject(address, envelope),
+      watch: (watcher) => {
+        if (!this.#add({ address, uid, watcher })) watcher.terminated(recipient);
+      },
+      unwatch: (watcher) => this.#unwatch(recipient, watcher),
+      locate: () => undefined,
+    };
+    return recipient;
+  }
+
+  /** Passes everything on without waiting for the lookups. */
+  drainAll(): void {
+    for (const origin of [...this.#queues.keys()]) this.#drain(origin);
+  }
+
+  #add(item: Item): boolean {
+    if (this.#size >= itemsMax) return false;
+    const { origin } = splitAddress(item.address);
+    const queue = this.#queues.get(origin) ?? {
+      items: new Set(),
+      drained: this.#options.lookUp(origin).then(() => this.#drain(origin)),
+    };
+    this.#queues.set(origin, queue);
+    queue.items.add(item);
+    this.#size += 1;
+    return true;
+  }
+
+  #reject(address: string, envelope: Envelope): SendResult {
+    const why = `Can't send to ${address}: ${itemsMax} messages already wait for DNS lookups. Retry later.`;
+    this.#options.discard(envelope, address, 'queue-full', why);
+    envelope.reply?.reject(new ActorError('ACTOR_SEND_QUEUE_FULL', why, { details: { actor: address } }));
+    return 'rejected';
+  }
+
+  #unwatch({ address, uid }: Target, watcher: Watcher): void {
+    const items = this.#queues.get(splitAddress(address).origin)?.items ?? new Set();
+    for (const item of items) {
+      if (!('watcher' in item) || item.watcher !== watcher || item.address !== address || item.uid !== uid)
+        continue;
+      items.delete(item);
+      this.#size -= 1;
+    }
+    // The watch may be older than this lookup.
+    this.#options.resolve(address, uid).unwatch(watcher);
+  }
+
+  #drain(origin: string): void {
+    const { resolve, discard, onDrained } = this.#options;
+    const items = this.#queues.get(origin)?.items ?? new Set();
+    // The queue stays in place during the loop, so that what a watcher sends from here goes behind the rest.
+    for (const item of items) {
+      items.delete(item);
+      this.#size -= 1;
+      const { address, uid } = item;
+      if ('watcher' in item) resolve(address, uid).watch(item.watcher);
+      else if (item.envelope.reply?.withdrawn === undefined) resolve(address, uid).send(item.envelope);
+      else discard(item.envelope, address, item.envelope.reply.withdrawn);
+    }
+    this.#queues.delete(origin);
+    onDrained();
+  }
+}
