@@ -55,6 +55,9 @@ const outdated = Object.values({
     'memory.. names the option that is wrong',
     'a wrong (value|total)MaxBytes is refused where it is written',
   ],
+  'a spread of defaultConfig() copies the derived timeouts': [
+    'of the options that are required, and of those with a default of their own',
+  ],
   'a space behind an address is refused': ['is not read from "127.0.0.1:8081 "'],
   'a simulated run may lack a kind of fault that was asked for': [
     'has only the kinds that are asked for, and these as with all of them',

@@ -1,12 +1,13 @@
 // The examples of every page and of every `@example` comment, as a reader would try them: against the built packages.
 // A block ```ts is a whole program, which compiles, runs and ends; ```ts check only compiles. A first line `// cart.ts`
 // names the file, so that a later block of the same page can import it. The ports 8080 and 8081 stand for free ones.
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
-import { beforeAll, describe, expect, test } from 'vitest';
+import { createInterface } from 'node:readline';
+import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { packages, read, root, sources, written } from '../../workspace.ts';
 
 interface Example {
@@ -113,6 +114,28 @@ function run(paths: readonly string[]): readonly Run[] {
   ];
 }
 
+/** Starts a compiled program of the guide to the basic API as its own process. */
+function startBasic(name: string) {
+  const file = join(scratch, 'dist/docs-guides-basic-api', `${name}.js`);
+  const child = spawn(process.execPath, [file], { stdio: ['ignore', 'pipe', 'inherit'] });
+  onTestFinished(() => void child.kill('SIGKILL'));
+  const printed: string[] = [];
+  const lines = createInterface(child.stdout).on('line', (line) => {
+    // Warnings and errors of the log stay in.
+    if (!line.startsWith('{"level":30')) printed.push(line);
+  });
+  const ended = once(child, 'close').then(([code]: unknown[]) => ({ code, printed }));
+  const prints = (text: string): Promise<void> =>
+    new Promise((resolve, reject) => {
+      if (printed.includes(text)) resolve();
+      lines.on('line', (line) => line === text && resolve());
+      void ended.then(() =>
+        reject(new Error(`${name} ended without printing "${text}": ${printed.join('\n')}`)),
+      );
+    });
+  return { child, ended, prints };
+}
+
 describe('the examples', () => {
   let complaints = '';
   let runs: readonly Run[] = [];
@@ -170,6 +193,23 @@ describe('the examples', () => {
 
   test.each(firstPages)('%s: nothing in it alarms a newcomer', (path) => {
     expect(printedBy(path).filter((line) => /^\{"level":[4-6]0/.test(line))).toEqual([]);
+  });
+
+  test.each([
+    { server: 'other-node', serverPrints: ['ready', 'Hello, Ada'], client: 'my-node', prints: ['accepted'] },
+    { server: 'first', serverPrints: ['ready'], client: 'second', prints: ['first alive', 'second alive'] },
+  ])('the basic API: $client and $server run as two processes over TCP', async (pair) => {
+    const server = startBasic(pair.server);
+    await server.prints('ready');
+    expect(await startBasic(pair.client).ended).toEqual({ code: 0, printed: pair.prints });
+    for (const line of pair.serverPrints) await server.prints(line);
+    server.child.kill('SIGTERM');
+    expect(await server.ended).toEqual({ code: 0, printed: pair.serverPrints });
+  });
+
+  test('the basic API needs no cast', () => {
+    const programs = all.filter(({ path }) => path === 'docs/guides/basic-api.md');
+    expect(programs.map(({ code }) => code).join('')).not.toMatch(/\b(as|any)\b|[\w)\]]!/);
   });
 
   test.each(guides)('%s: Node runs its TypeScript as it stands', (path) => {
