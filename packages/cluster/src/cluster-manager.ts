@@ -38,7 +38,7 @@ import { logEvent, type ClusterEvent, type ClusterStatus, type NodeRole } from '
 import { toAddresses } from './config/config-check.ts';
 import type { CompleteConfig } from './config/config.ts';
 import type { ClusterConfig, NodeChanges } from './config/cluster-config.ts';
-import { type DefaultConfig, plainConfig } from './config/default-config.ts';
+import { type ConfigFromDefaults, plainConfig } from './config/default-config.ts';
 import { NodeConsole } from './console/node-console.ts';
 import type { ConsoleQuestions } from './console/questions.ts';
 import { type EndingNode, stepsOfFailure, stepsToLeave, stepsToStop } from './node/ending.ts';
@@ -94,7 +94,9 @@ const defaultDeadlineMs = endOptions.rows.deadlineMs.default;
  * await cluster.start();
  * ```
  */
-export class ClusterManager<const C extends ClusterConfig = ClusterConfig> implements AsyncDisposable {
+export class ClusterManager<
+  const C extends ClusterConfig | ConfigFromDefaults = ClusterConfig,
+> implements AsyncDisposable {
   /** The actors of this node. They outlive its lives and end with `stop`. */
   readonly system: ActorSystem;
   readonly #incarnations: Incarnations;
@@ -122,7 +124,7 @@ export class ClusterManager<const C extends ClusterConfig = ClusterConfig> imple
   readonly #endReport: Unsubscribe | undefined;
 
   /** @throws {@link ActorError} ACTOR_CONFIG_INVALID with every fault of the config in `details.faults`. */
-  constructor(config: C | DefaultConfig) {
+  constructor(config: C) {
     this.#settings = new Settings(plainConfig(config));
     const { nodeName, runtime, logger, askTimeoutMs, interceptors, metrics } = this.#config;
     this.system = new ActorSystem({ name: nodeName, runtime, logger, askTimeoutMs, interceptors, metrics });

@@ -22,7 +22,12 @@ export type {
   ShownReminder,
   ShownState,
 } from './console/questions.ts';
-export { type DefaultConfig, defaultConfig, type Editable } from './config/default-config.ts';
+export {
+  type ConfigFromDefaults,
+  type DefaultConfig,
+  defaultConfig,
+  type Editable,
+} from './config/default-config.ts';
 export type {
   ClusterConfig,
   ClusterDefaults,

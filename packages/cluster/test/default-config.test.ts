@@ -1,5 +1,6 @@
 // Starting from `defaultConfig()` means the same as leaving the options out.
 
+import { actor, protocol } from '@actor/core';
 import { raft } from '@actor/raft';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { describe, expect, test } from 'vitest';
@@ -56,6 +57,23 @@ test('the cluster is named "default" unless the application names it', () => {
 
 test('a config without a node name and a transport is rejected with both names', () => {
   expect(() => new ClusterManager(defaultConfig())).toThrow(/^nodeName .*; transport /);
+});
+
+test('a spread config accepts every form of an option, and its type knows the consensus', async () => {
+  const options = { nodeName: 'a', transport, consensus: raft(), logLevel: 'silent' } as const;
+  const node = new ClusterManager({
+    ...defaultConfig(),
+    ...options,
+    joinAddresses: ['a:1'],
+    remoting: { windowMaxFrames: 7 },
+  });
+  const entity = actor(protocol('entity', {}), { on: {} });
+  expect(node.entities(entity, { exclusive: true }).get('1').address).toBe('entity://entity/1');
+  const nodes: readonly ClusterManager[] = [
+    node,
+    new ClusterManager(Object.assign(defaultConfig(), options)),
+  ];
+  for (const one of nodes) await one.stop();
 });
 
 test('an edit does not reach the next default config', () => {

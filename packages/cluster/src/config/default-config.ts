@@ -21,6 +21,9 @@ export interface DefaultConfig
   remoting: Editable<RemotingLimits>;
 }
 
+/** A config that starts from `defaultConfig()`. The node checks at run time that it has a `nodeName` and a `transport`. */
+export type ConfigFromDefaults = Partial<ClusterConfig> & Readonly<Record<keyof ClusterDefaults, unknown>>;
+
 const derived = [
   'heartbeatIntervalMs',
   'electionTimeoutMs',
@@ -80,7 +83,7 @@ export function defaultConfig(preset: Preset = 'default'): DefaultConfig {
 }
 
 /** Returns the options that the application has set, as a plain config. The caller still has to check them. */
-export function plainConfig(config: ClusterConfig | DefaultConfig): ClusterConfig {
+export function plainConfig(config: ClusterConfig | ConfigFromDefaults): ClusterConfig {
   const isFromDefaults = Object.hasOwn(Object(config) as object, defaultClusterName);
   const plain = isFromDefaults ? { clusterName: Reflect.get(config, defaultClusterName), ...config } : config;
   return plain as ClusterConfig;
