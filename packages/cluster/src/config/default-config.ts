@@ -84,7 +84,7 @@ export function defaultConfig(preset: Preset = 'default'): DefaultConfig {
 
 /** Returns the options that the application has set, as a plain config. The caller still has to check them. */
 export function plainConfig(config: ClusterConfig | ConfigFromDefaults): ClusterConfig {
-  const isFromDefaults = Object.hasOwn(Object(config) as object, defaultClusterName);
-  const plain = isFromDefaults ? { clusterName: Reflect.get(config, defaultClusterName), ...config } : config;
-  return plain as ClusterConfig;
+  if (!Object.hasOwn(Object(config) as object, defaultClusterName)) return config as ClusterConfig;
+  const clusterName: unknown = Reflect.get(config, defaultClusterName);
+  return { clusterName, ...config } as ClusterConfig;
 }
