@@ -58,6 +58,10 @@ const outdated = Object.values({
   'a spread of defaultConfig() copies the derived timeouts': [
     'of the options that are required, and of those with a default of their own',
   ],
+  'join() refuses a single address': [
+    'refuses addresses that are none, all at once, and a list that is none',
+  ],
+  'a node does not know itself as localhost': ['a host name that was given to join leads to the member'],
   'a space behind an address is refused': ['is not read from "127.0.0.1:8081 "'],
   'a simulated run may lack a kind of fault that was asked for': [
     'has only the kinds that are asked for, and these as with all of them',

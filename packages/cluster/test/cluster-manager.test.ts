@@ -103,15 +103,15 @@ describe('joining by hand', () => {
     expect(a.status()).toBe('running');
   });
 
-  test('refuses addresses that are none, all at once, and a list that is none', async () => {
+  test('refuses invalid addresses, all of a list at once', async () => {
     const a = await world.start('a', { joinAddresses: [] });
     await expect(a.join(['nowhere', 'b.test:1', 'c.test:0'])).rejects.toMatchObject({
       code: 'ACTOR_CONFIG_INVALID',
       details: { faults: [{ path: 'addresses[0]' }, { path: 'addresses[2]' }] },
     });
-    await expect(a.join('b.test:1' as unknown as string[])).rejects.toMatchObject({
+    await expect(a.join('b.test')).rejects.toMatchObject({
       code: 'ACTOR_CONFIG_INVALID',
-      details: { faults: [{ path: 'addresses', message: 'must be a list, not "b.test:1"' }] },
+      details: { faults: [{ message: '"b.test" is no address; write host:port or [ipv6]:port' }] },
     });
     await expect(a.join([])).rejects.toMatchObject({ code: 'ACTOR_NO_ROUTE' });
     await expect(a.join(['a.test:1'])).rejects.toMatchObject({ code: 'ACTOR_NO_ROUTE' });
