@@ -95,7 +95,10 @@ export function unpack(release) {
     mkdirSync(dirname(join(target, 'src', path)), { recursive: true });
     writeFileSync(join(target, 'src', path), text);
   }
-  const config = { extends: '../../../../tsconfig.base.json', compilerOptions };
+  // Only the releases with a browser client have programs that need the DOM.
+  const hasPages = Object.keys(programs).some((path) => path.startsWith('packages/client/'));
+  const lib = ['es2023', 'es2024.string', 'esnext.disposable', ...(hasPages ? ['dom'] : [])];
+  const config = { extends: '../../../../tsconfig.base.json', compilerOptions: { ...compilerOptions, lib } };
   writeFileSync(join(target, 'tsconfig.json'), JSON.stringify(config));
   return target;
 }

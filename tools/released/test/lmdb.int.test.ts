@@ -92,3 +92,29 @@ describe.each(['e5a0424', '7e99e9b5'])('states in lmdb, of release %s, which kno
     await withStore(today(dir), async ({ index }) => expect(await index.countKeys('k')).toBe(1));
   });
 });
+
+test('release 7561df54 reads the states and rows that today’s store adds to its file', async ({
+  onTestFinished,
+}) => {
+  const root = mkdtempSync(join(tmpdir(), 'lmdb-states-'));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const earlier: typeof today = await releasedLmdbStore('7561df54', root);
+  const dir = join(root, 'states');
+  await withStore(earlier(dir), (store) => save(store, 'k/1', Buffer.of(1), { row }));
+  await withStore(today(dir), (store) => save(store, 'k/2', Buffer.of(2), { row }));
+  await withStore(earlier(dir), async (store) => {
+    expect([...((await store.load('k/2', 1)).value ?? [])]).toEqual([2]);
+    const range = {
+      kind: 'k',
+      list: 'by',
+      fields: ['at'],
+      behindMax: 9,
+      from: Buffer.of(),
+      before: Buffer.of(255),
+    };
+    expect(await store.index.find(range, { limit: 9 })).toMatchObject({
+      hits: [{ key: 'k/1' }, { key: 'k/2' }],
+      behind: [],
+    });
+  });
+});

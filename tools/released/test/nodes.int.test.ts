@@ -15,6 +15,7 @@ const keys = Array.from({ length: 10 }, (_, number) => `register-${number}`);
 
 describe.each(releases())('a cluster of release %s', (release) => {
   const isFirst = release === 'e5a0424';
+  const knowsUpgrades = !isFirst && release !== '7e99e9b5';
   const previous = join(folder, `${release}.mjs`);
   let world: EntityWorld;
   beforeAll(async () => {
@@ -67,15 +68,21 @@ describe.each(releases())('a cluster of release %s', (release) => {
     },
   );
 
-  test('and of today: a change of settings for all nodes is refused, and names those of the release', async () => {
-    const { code, value } = await world.ask(1, 'reconfigure-cluster', '', { leaseMs: 700 });
-    expect([code, value]).toEqual(['ACTOR_PROTOCOL_MISMATCH', ['node-0', 'node-2', 'node-4']]);
-  });
+  test.skipIf(knowsUpgrades)(
+    'and of today: a change of settings for all nodes is refused, and names those of the release',
+    async () => {
+      const { code, value } = await world.ask(1, 'reconfigure-cluster', '', { leaseMs: 700 });
+      expect([code, value]).toEqual(['ACTOR_PROTOCOL_MISMATCH', ['node-0', 'node-2', 'node-4']]);
+    },
+  );
 
-  test('and of today: an upgrade is refused, and names those of the release', async () => {
-    const { code, value } = await world.ask(1, 'upgrade');
-    expect([code, value]).toEqual(['ACTOR_PROTOCOL_MISMATCH', ['node-0', 'node-2', 'node-4']]);
-  });
+  test.skipIf(knowsUpgrades)(
+    'and of today: an upgrade is refused, and names those of the release',
+    async () => {
+      const { code, value } = await world.ask(1, 'upgrade');
+      expect([code, value]).toEqual(['ACTOR_PROTOCOL_MISMATCH', ['node-0', 'node-2', 'node-4']]);
+    },
+  );
 
   test('its nodes tell and ask each other’s entities', async () => {
     for (const [number, key] of keys.entries()) {

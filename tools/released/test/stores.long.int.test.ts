@@ -104,7 +104,7 @@ describe.skipIf(!hasPostgres).each(cases)(
       await reminded();
     }, 180_000);
 
-    test.runIf(consensus === 'PostgreSQL')(
+    test.runIf(consensus === 'PostgreSQL' && release === '7e99e9b5')(
       'has its lists of reminders taken over after an upgrade',
       async () => {
         await Promise.all(keys.map((key) => ask('a', 'remind', { key, afterMs: 3_600_000 })));

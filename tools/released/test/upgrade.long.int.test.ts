@@ -23,6 +23,7 @@ function withErrorLog(program: string, path: string): string {
 
 describe.each(releases())('the replicated states of release %s', { timeout: 180_000 }, (release) => {
   const previous = join(folder, `${release}.mjs`);
+  const hasIndex = !['e5a0424', '7e99e9b5'].includes(release);
   let world: EntityWorld;
   beforeAll(async () => {
     writeFileSync(previous, released(release, 'node.mjs.br'));
@@ -61,13 +62,17 @@ describe.each(releases())('the replicated states of release %s', { timeout: 180_
 
   test('are rolled back from a log and from snapshots of today', async () => {
     await renew(present);
-    expect(await world.ask(0, 'keys')).toMatchObject({ code: 'ACTOR_CONFIG_INVALID' });
+    if (hasIndex) expect(await ask(0, 'keys', '')).toHaveLength(keys.length);
+    else expect(await world.ask(0, 'keys')).toMatchObject({ code: 'ACTOR_CONFIG_INVALID' });
     await put('second');
     await fill();
     await ask(0, 'put', 'one', 'third');
     await renew(previous);
     expect(await values(1)).toEqual(['third', 'second', 'second']);
   });
+
+  // The remaining tests are about the upgrade that adds the index.
+  if (hasIndex) return;
 
   test('are not upgraded while a node of the release is a member', async () => {
     for (const node of [0, 1]) {
