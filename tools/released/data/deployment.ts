@@ -1,0 +1,98 @@
+// Runs the application of the fixtures in this process, on one kind of storage and at a chosen date.
+
+import { join } from 'node:path';
+import { ClusterManager, replicatedState } from '@actor/cluster';
+import { type Runtime, silentLogger, systemRuntime } from '@actor/core';
+import { postgres } from '@actor/postgres';
+import { fileStorage, raft } from '@actor/raft';
+import { lmdbStateStore, lmdbStorage } from '@actor/storage-lmdb';
+import { memory, memoryFabric } from '@actor/transport-memory';
+import { type Call, type Environment, install, journal } from './application.ts';
+
+/**
+ * - `raft`: one node whose data is all in log entries.
+ * - `raft-cluster`: three nodes that grew from one voter, with snapshots.
+ * - `lmdb`: one node with its log and its states in LMDB.
+ * - `postgres`: one node with discovery, consensus and states in PostgreSQL.
+ */
+export const backends = ['raft', 'raft-cluster', 'lmdb', 'postgres'] as const;
+export type Backend = (typeof backends)[number];
+
+/** The date on the writer's clock, a Monday. The tests count from it, so they don't depend on the real date. */
+export const writtenMs = Date.parse('2026-01-05T12:00:00Z');
+
+export interface DeploymentOptions {
+  readonly backend: Backend;
+  /** The data directory, or the connection string for PostgreSQL. */
+  readonly location: string;
+  readonly version: Environment['version'];
+  /** The date at which the clocks of the nodes start. */
+  readonly startMs: number;
+}
+
+export type AppNode = Awaited<ReturnType<Deployment['start']>>;
+
+export class Deployment {
+  readonly calls: Call[] = [];
+  readonly #options: DeploymentOptions;
+  readonly #fabric = memoryFabric();
+  readonly #clusters: ClusterManager[] = [];
+  readonly #clockOffsetMs: number;
+
+  constructor(options: DeploymentOptions) {
+    this.#options = options;
+    this.#clockOffsetMs = options.startMs - Date.now();
+  }
+
+  /** Starts all nodes of the backend, and returns the first one. */
+  async startAll(): Promise<AppNode> {
+    const others = this.#options.backend === 'raft-cluster' ? ['b', 'c'] : [];
+    const [first] = await Promise.all([this.start('a'), ...others.map((name) => this.start(name))]);
+    return first;
+  }
+
+  async start(nodeName: string) {
+    const { db, store, ...plugins } = this.#plugins(nodeName);
+    const runtime: Runtime = {
+      ...systemRuntime(),
+      wallMs: () => Date.now() + this.#clockOffsetMs,
+      machine: `machine-${nodeName}`,
+    };
+    const cluster = new ClusterManager({
+      ...{
+        clusterName: 'bank',
+        nodeName,
+        host: nodeName,
+        port: 1,
+        joinAddresses: nodeName === 'a' ? [] : ['a:1'],
+      },
+      ...{ transport: memory({ fabric: this.#fabric }), logger: silentLogger, runtime, leaseMs: 2_000 },
+      ...plugins,
+    });
+    this.#clusters.push(cluster);
+    await cluster.start();
+    const application = install(cluster, store, { version: this.#options.version, calls: this.calls });
+    return { ...application, cluster, db, journal: await cluster.replicate('journal', journal()) };
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all(this.#clusters.splice(0).map((cluster) => cluster.stop({ deadlineMs: 2_000 })));
+  }
+
+  #plugins(nodeName: string) {
+    const { backend, location } = this.#options;
+    if (backend === 'postgres') {
+      const db = postgres({ connectionString: location, keepEvents: true });
+      return { db, store: db.state, consensus: db.consensus, discovery: db.discovery };
+    }
+    const dir = join(location, nodeName);
+    if (backend === 'lmdb') {
+      const storage = lmdbStorage({ dir: join(dir, 'log') });
+      return { store: lmdbStateStore({ dir: join(dir, 'states') }), consensus: raft({ storage }) };
+    }
+    const snapshots = backend === 'raft-cluster' && { snapshotAfterBytes: 4_096, keepEntries: 0 };
+    // Segments are preallocated, and the default size is 64 MiB.
+    const storage = fileStorage({ dir, segmentBytes: 262_144 });
+    return { store: replicatedState(), consensus: raft({ storage, ...snapshots }) };
+  }
+}

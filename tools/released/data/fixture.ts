@@ -1,0 +1,47 @@
+// The content of `releases/<release>/data-<backend>.json.br`.
+
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { brotliDecompressSync } from 'node:zlib';
+import type { Reminder } from '@actor/core';
+import type { RunHistory, RunStatus } from '@actor/workflow';
+import type { Call } from './application.ts';
+import type { Backend } from './deployment.ts';
+
+/** What the release reported just before its data was copied. */
+export interface Observed {
+  readonly calls: readonly Call[];
+  readonly epoch: number;
+  /** The token of a lock that was still held. */
+  readonly lockToken: number;
+  readonly reminders: Readonly<Record<string, readonly Reminder[]>>;
+  readonly jobs: Readonly<Record<string, { readonly status: RunStatus; readonly history: RunHistory }>>;
+  /** The run ids of each `startAll`, by its key. */
+  readonly batches: Readonly<Record<'finished' | 'open' | 'delayed', readonly string[]>>;
+}
+
+export interface Fixture {
+  readonly observed: Observed;
+  /** The files of the data directory in base64, by relative path. */
+  readonly files?: Readonly<Record<string, string>>;
+  /** The output of `pg_dump`. */
+  readonly sql?: string;
+}
+
+const fileOf = (release: string, backend: Backend): URL =>
+  new URL(`../releases/${release}/data-${backend}.json.br`, import.meta.url);
+
+export const releasesWithData = (): string[] =>
+  readdirSync(new URL('../releases', import.meta.url)).filter((release) =>
+    existsSync(fileOf(release, 'raft')),
+  );
+
+export const readFixture = (release: string, backend: Backend): Fixture =>
+  JSON.parse(brotliDecompressSync(readFileSync(fileOf(release, backend))).toString()) as Fixture;
+
+export function restoreFiles({ files = {} }: Fixture, dir: string): void {
+  for (const [path, content] of Object.entries(files)) {
+    mkdirSync(dirname(join(dir, path)), { recursive: true });
+    writeFileSync(join(dir, path), content, 'base64');
+  }
+}

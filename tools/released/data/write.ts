@@ -1,0 +1,209 @@
+// Fills each backend with entities, reminders and workflow runs in every state, and copies its data while the nodes still run.
+// The copy is what a crash would leave, with steps in progress and a lock held. `add-data.mjs` runs this file.
+
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, relative } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { brotliCompressSync } from 'node:zlib';
+import { message, reliable } from '@actor/core';
+import type { RunState } from '@actor/workflow';
+import { PostgresServer } from '../../../packages/postgres/test/server.int.ts';
+import { dayMs } from './application.ts';
+import { type AppNode, type Backend, backends, Deployment, writtenMs } from './deployment.ts';
+import type { Fixture, Observed } from './fixture.ts';
+
+async function until(what: string, isTrue: () => boolean | Promise<boolean>): Promise<void> {
+  for (const deadlineMs = Date.now() + 60_000; !(await isTrue()); await sleep(20))
+    if (Date.now() > deadlineMs) throw new Error(`Timed out waiting for: ${what}`);
+}
+
+/** Version 1 of the application runs on one node, and shuts down gracefully. */
+async function writeFirstVersion({ accounts, jobs, journal }: AppNode): Promise<void> {
+  await journal.propose(Buffer.from('first'));
+  await accounts.get('old').ask.open({ owner: 'bob' });
+  await reliable(accounts.get('old')).tell.deposit(7);
+  await accounts.remind('failed', 'retired', { afterMs: 60_000 }, message('retired') as never);
+  await jobs.get('versioned').start('versioned');
+  await until('versioned', async () => (await jobs.get('versioned').status()).state === 'waiting');
+}
+
+async function writeEntities({ accounts, sensors }: AppNode): Promise<void> {
+  await accounts.get('saved').ask.open({ owner: 'ada' });
+  await accounts.get('events').ask.open({ owner: 'ada' });
+  for (const amount of [10, 20])
+    await reliable(accounts.get('events')).tell.deposit(amount, { key: `deposit-${amount}` });
+  await reliable(accounts.get('only-events')).tell.deposit(5);
+  await reliable(accounts.get('noted')).tell.note('hello', { key: 'note-1' });
+  await accounts.get('ünï/cødé 🙂').ask.open({ owner: 'zoë' });
+  await accounts.get('expiring').ask.open({ owner: 'eve', deleteInMs: 2 * dayMs });
+  await accounts.get('deleted').ask.open({ owner: 'ada' });
+  await reliable(accounts.get('deleted')).tell.deposit(9, { key: 'deposit-9' });
+  await reliable(accounts.get('deleted')).tell.close();
+  await sensors.get('sensor').ask.ping();
+
+  await accounts.get('reminded').ask.open({ owner: 'bob', remindInMs: 2 * dayMs });
+  const times = {
+    once: { at: new Date(writtenMs + 2 * dayMs) },
+    daily: { cron: '0 9 * * *', timezone: 'Europe/Berlin' },
+    distant: { afterMs: 400 * dayMs },
+  };
+  for (const [name, time] of Object.entries(times))
+    await accounts.remind('reminded', name, time, message('note', name));
+  await accounts.remind('stateless', 'once', times.once, message('note', 'once'));
+  await accounts.remind('flaky', 'mail', { afterMs: 0 }, message('flakyNote', 'mail'));
+  await until('a failed attempt', async () => ((await accounts.reminders('flaky'))[0]?.failures ?? 0) > 0);
+  await until(
+    'a failed reminder',
+    async () => (await accounts.reminders('failed'))[0]?.failure !== undefined,
+  );
+}
+
+/** Returns the ids of the runs. */
+async function writeJobs({ jobs }: AppNode, hasCalled: (name: string) => Promise<void>): Promise<string[]> {
+  const ids = ['versioned'];
+  const reach = async (id: string, state: RunState): Promise<void> => {
+    await until(`${id} is ${state}`, async () => (await jobs.get(id).status()).state === state);
+    ids.push(id);
+  };
+  const start = async (id: string, state: RunState, input = id): Promise<void> => {
+    await jobs.get(id).start(input);
+    await reach(id, state);
+  };
+  for (const id of ['running', 'parallel', 'limit-holder', 'undoing']) await start(id, 'running');
+  for (const name of ['running work', 'parallel fast', 'limit-holder print', 'undoing undo charge=charge'])
+    await hasCalled(name);
+  for (const id of ['queued', 'queued-urgent']) await start(id, 'queued');
+  for (const id of ['sleeping', 'retrying']) await start(id, 'sleeping');
+  for (const id of ['waiting', 'timing-out', 'asked', 'inbox', 'caught', 'parent', 'again'])
+    await start(id, 'waiting');
+  await reach('parent-child', 'waiting');
+  for (const id of ['stuck', 'stuck-undoing']) await start(id, 'stuck');
+  await start('stuck-unreported', 'stuck', 'stuck');
+  await start('done', 'done');
+
+  await jobs.get('asked').ask.quote(21, { key: 'quote-1' });
+  await jobs.get('asked').tell.approve('ann', { key: 'approval-1' });
+  await jobs.get('inbox').tell.approve('ann', { key: 'approval-1' });
+  await jobs.get('new').tell.approve('early');
+  await reach('new', 'new');
+  await jobs.get('cancelled').start('waiting');
+  await until('cancelled waits', async () => (await jobs.get('cancelled').status()).state === 'waiting');
+  await jobs.get('cancelled').cancel('no longer needed');
+  await reach('cancelled', 'cancelled');
+  await jobs.get('delayed').start('delayed', { afterMs: 2 * dayMs });
+  await reach('delayed', 'sleeping');
+  await jobs.get('schedule').every({ cron: '0 9 * * *', timezone: 'Europe/Berlin' }, 'scheduled');
+  await reach('schedule', 'scheduled');
+  return ids;
+}
+
+async function writeBatches({ tasks }: AppNode): Promise<Observed['batches']> {
+  const batches = {
+    finished: await tasks.startAll(['one', 'two'], { key: 'finished' }),
+    open: await tasks.startAll(['quick', 'failing', 'hanging'], { key: 'open' }),
+    delayed: await tasks.startAll(['later'], { key: 'delayed', afterMs: 2 * dayMs }),
+  };
+  const expected = 'done,done,done,stuck,running,sleeping';
+  const runs = Object.values(batches).flatMap((ids) => ids.map((id) => tasks.get(id)));
+  await until(
+    expected,
+    async () =>
+      (await Promise.all(runs.map((run) => run.status()))).map(({ state }) => state).join() === expected,
+  );
+  return batches;
+}
+
+async function writeSecondVersion(node: AppNode, { calls }: Deployment): Promise<Observed> {
+  const { cluster, accounts, jobs, journal, db } = node;
+  await cluster.upgrade({ timeoutMs: 30_000 });
+  await cluster.reconfigureCluster({ electionTimeoutMs: 900 }, { timeoutMs: 30_000 });
+  // The long line is more than `snapshotAfterBytes`, so the group has a snapshot and an entry after it.
+  for (const line of ['long'.padEnd(5_000), 'last']) await journal.propose(Buffer.from(line));
+  const { token: lockToken } = await cluster.lock('audit');
+  await writeEntities(node);
+  await db?.once('invoice-1', async () => ({ number: 1 }), { keepMs: 36_500 * dayMs });
+  // Reading events gives them positions. The event of `late` has none yet.
+  if (db !== undefined) await accounts.events({ after: 0 }).next();
+  await reliable(accounts.get('late')).tell.deposit(1);
+  const ids = await writeJobs(node, (call) => until(call, () => calls.some(({ name }) => name === call)));
+  const batches = await writeBatches(node);
+
+  const each = async <T>(keys: readonly string[], read: (key: string) => Promise<T>) =>
+    Object.fromEntries(await Promise.all(keys.map(async (key) => [key, await read(key)] as const)));
+  return {
+    ...{ calls: [...calls], lockToken, batches, epoch: await accounts.get('saved').ask.epoch() },
+    reminders: await each(['reminded', 'stateless', 'failed'], (id) => accounts.reminders(id)),
+    jobs: await each(ids, async (id) => ({
+      status: await jobs.get(id).status(),
+      history: await jobs.get(id).history(),
+    })),
+  };
+}
+
+async function waitForThreeNodes({ cluster }: AppNode): Promise<void> {
+  await until('three voters', () => cluster.inspect().groups.every(({ voters }) => voters.length === 3));
+  // Gives the new nodes the time to take over shards.
+  await sleep(10_000);
+}
+
+/** Writes enough for a snapshot of the shard table with its lock, and for one of all states. */
+async function forceSnapshots({ cluster, accounts }: AppNode): Promise<void> {
+  for (let count = 0; count < 50; count += 1) await (await cluster.lock('padding')).release();
+  await reliable(accounts.get('padding')).tell.note('x'.repeat(60_000));
+  await accounts.delete('padding');
+}
+
+/** Lock files are left out, because they name a process of this machine. */
+function readFiles(dir: string): Record<string, string> {
+  const paths = readdirSync(dir, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile() && !/lock|owner/i.test(entry.name))
+    .map((entry) => join(entry.parentPath, entry.name));
+  return Object.fromEntries(paths.map((path) => [relative(dir, path), readFileSync(path, 'base64')]));
+}
+
+/** Returns plain SQL without the commands that only `psql` understands. */
+const dump = (connectionString: string): string =>
+  execFileSync('pg_dump', ['--inserts', '--no-owner', '--no-privileges', connectionString], {
+    encoding: 'utf8',
+    maxBuffer: Infinity,
+  }).replaceAll(/^\\(un)?restrict .*$/gm, '');
+
+async function write(backend: Backend, location: string): Promise<Fixture> {
+  const first = new Deployment({ backend, location, version: 1, startMs: writtenMs - 3_600_000 });
+  await writeFirstVersion(await first.start('a'));
+  await first.stop();
+
+  const second = new Deployment({ backend, location, version: 2, startMs: writtenMs });
+  const node = await second.startAll();
+  if (backend === 'raft-cluster') await waitForThreeNodes(node);
+  const observed = await writeSecondVersion(node, second);
+  if (backend === 'raft-cluster') await forceSnapshots(node);
+  // Lets the writes in the background finish.
+  await sleep(1_000);
+  const data = backend === 'postgres' ? { sql: dump(location) } : { files: readFiles(location) };
+  await second.stop();
+  return { observed, ...data };
+}
+
+export async function writeFixtures(folder: string): Promise<void> {
+  const dir = mkdtempSync(join(tmpdir(), 'released-data-'));
+  const server = new PostgresServer();
+  try {
+    await server.start();
+    for (const backend of backends) {
+      const fixture = await write(
+        backend,
+        backend === 'postgres' ? server.connectionString : join(dir, backend),
+      );
+      // The flag refuses to replace the fixture of a release.
+      writeFileSync(join(folder, `data-${backend}.json.br`), brotliCompressSync(JSON.stringify(fixture)), {
+        flag: 'wx',
+      });
+    }
+  } finally {
+    await server.remove();
+    rmSync(dir, { recursive: true });
+  }
+}
