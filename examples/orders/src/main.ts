@@ -14,6 +14,8 @@ import { shopNode, statistics, tables } from './shop.ts';
 const database = await openDatabase();
 const { connectionString } = database;
 const sql = new pg.Pool({ connectionString });
+// Without a listener, a restart of PostgreSQL would end this process.
+sql.on('error', (error) => console.error(`Lost a connection to PostgreSQL: ${error.message}`));
 await sql.query(tables);
 
 const secret = randomBytes(32).toString('base64');

@@ -4,6 +4,7 @@
 import type { Outcome, Runtime } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 
+import { checkOut } from './connection-guard.ts';
 import {
   databaseError,
   endedEarly,
@@ -32,12 +33,6 @@ export interface Statement {
 
 /** Runs one statement after the other. */
 export type Run = (statement: Statement) => Promise<QueryResult>;
-
-/**
- * Connections whose loss ends no process. The pool listens to those that nobody uses, and stops that when it is ended: a server that
- * goes at the same time would be heard by nobody.
- */
-const guarded = new WeakSet<Connection>();
 
 /** Of the time that a client waits: so the server's answer, that it has given up as well, still arrives. */
 const serverShare = 0.9;
@@ -128,7 +123,7 @@ export class Database {
   }
 
   async #connect(doing: string): Promise<Connection> {
-    const connecting = this.#options.pool.connect();
+    const connecting = checkOut(this.#options.pool);
     try {
       return await within(this.#options, connecting);
     } catch (error) {
@@ -151,8 +146,6 @@ class Session {
     this.#options = options;
     this.#doing = doing;
     this.connection = connection;
-    if (!guarded.has(connection)) connection.on('error', () => {});
-    guarded.add(connection);
     connection.on('error', this.#failed);
   }
 

@@ -1,6 +1,7 @@
 // One connection of the program's own pool, kept for as long as a part of this package is open, so that its statements never wait behind
 // those of the program. It serves one after the other; a connection that was lost is replaced with the next statement.
 
+import { checkOut } from './connection-guard.ts';
 import type { Connection, Pool } from './pool.ts';
 
 export class HeldConnection implements Pool {
@@ -18,7 +19,7 @@ export class HeldConnection implements Pool {
   async connect(): Promise<Connection> {
     while (this.#isBusy) await new Promise<void>((resolve) => this.#waiting.push(resolve));
     if (this.#held === undefined) {
-      const connection = await this.#pool.connect();
+      const connection = await checkOut(this.#pool);
       // Nobody waits for one that is being opened, as that may take for ever: whoever is second goes back to the pool.
       if (this.#held !== undefined) return connection;
       this.#held = this.#hold(connection);

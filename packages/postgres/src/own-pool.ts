@@ -4,6 +4,7 @@
 import { systemCode } from '@actor/core/plugin';
 import pg from 'pg';
 
+import { guardPool } from './connection-guard.ts';
 import { serverMaxMs } from './database.ts';
 import type { Connection, Pool } from './pool.ts';
 
@@ -39,8 +40,7 @@ export class OwnPool implements Pool {
       ...{ max, connectionTimeoutMillis: answerMaxMs, keepAlive: true, Client: OwnClient },
       ...{ application_name: 'actor', statement_timeout: serverMaxMs(answerMaxMs) },
     });
-    // The loss of a connection that nobody uses would end the process, and the next statement gets another one.
-    this.#pool.on('error', () => {});
+    guardPool(this.#pool);
   }
 
   async connect(): Promise<Connection> {

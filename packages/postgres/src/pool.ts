@@ -24,6 +24,9 @@ export interface Connection {
 export interface Pool {
   connect(): Promise<Connection>;
   readonly options?: { readonly max?: number | undefined } | undefined;
-  /** Hears of connections that are lost while nobody uses them. */
+  /**
+   * Reports the loss of idle connections. It is also called with the event `acquire` of `pg.Pool`, so a wrapper should forward all events:
+   * otherwise a connection has no error listener right after its login.
+   */
   on?(event: 'error', listener: (error: Error) => void): unknown;
 }

@@ -9,6 +9,7 @@ import {
 } from '@actor/core';
 import { type ConsensusFactory, type DiscoveryFactory } from '@actor/core/plugin';
 
+import { guardPool } from './connection-guard.ts';
 import { demandConnectionString } from './connection-string.ts';
 import { Connections } from './connections.ts';
 import type { Database } from './database.ts';
@@ -55,8 +56,7 @@ export class Postgres {
   constructor(options: PostgresOptions) {
     const { pool, connectionString, schema, connectionsMax, valueMaxBytes, keepEvents } =
       postgresOptions.read(options);
-    // As for connections of its own: the loss of one that nobody uses would end the process.
-    pool?.on?.('error', () => {});
+    if (pool !== undefined) guardPool(pool);
     demandConnectionString(connectionString);
     this.#schema = schema;
     const one = { connectionString, pool, schema };

@@ -1,0 +1,44 @@
+// Keeps an error listener on every connection at all times, because an `error` event without one ends the process.
+//
+// A `pg.Pool` listens only while a connection is idle, and removes its listener just before it resolves `connect()`. If the server's
+// shutdown message arrives in the same read as the end of the login, the error is emitted before any code after that `await` runs.
+// The pool emits `acquire` before it removes its listener, so that is where ours is added.
+
+import type { Connection, Pool } from './pool.ts';
+
+interface AcquireEvents {
+  on?(event: 'acquire', listener: (connection: Connection) => void): unknown;
+}
+
+const guardedPools = new WeakSet<object>();
+/** The first error of each guarded connection, or undefined while it has had none. */
+const firstErrors = new WeakMap<Connection, Error | undefined>();
+
+/** Makes sure that the loss of a connection of this pool never ends the process, also while the application uses that connection. */
+export function guardPool(pool: Pick<Pool, 'on'>): void {
+  if (guardedPools.has(pool)) return;
+  guardedPools.add(pool);
+  // The pool has already dropped the idle connection that it reports here.
+  pool.on?.('error', () => {});
+  (pool as unknown as AcquireEvents).on?.('acquire', guardConnection);
+}
+
+/**
+ * Takes a connection from the pool.
+ * @throws the error of a connection that was lost before the caller could use it.
+ */
+export async function checkOut(pool: Pool): Promise<Connection> {
+  const connection = await pool.connect();
+  // Other pools than that of `pg` may have no `acquire` event.
+  guardConnection(connection);
+  const error = firstErrors.get(connection);
+  if (error === undefined) return connection;
+  connection.release(error);
+  throw error;
+}
+
+function guardConnection(connection: Connection): void {
+  if (firstErrors.has(connection)) return;
+  firstErrors.set(connection, undefined);
+  connection.on('error', (error) => firstErrors.set(connection, firstErrors.get(connection) ?? error));
+}
