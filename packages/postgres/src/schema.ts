@@ -6,6 +6,7 @@ import { ActorError, type Logger } from '@actor/core';
 import type { Database, Run } from './database.ts';
 import { batchesStep } from './schema-batches.ts';
 import { onceStep } from './schema-once.ts';
+import { restoreStep } from './schema-restore.ts';
 import { rowsStep } from './schema-rows.ts';
 
 interface Step {
@@ -249,6 +250,7 @@ const steps: readonly Step[] = [
   { since: 1, text: rowsStep },
   { since: 1, text: onceStep },
   { since: 1, text: batchesStep },
+  { since: 1, text: restoreStep(`coalesce(server_history(), ${placeInServer})`) },
 ];
 
 /** Two programs that start at once make the tables one after the other. Any number serves, as long as it is always the same. */

@@ -24,6 +24,19 @@ export function withoutRows(schema: string): string {
 export const withoutBatches = (schema: string): string =>
   `drop function ${schema}.put_rows, ${schema}.put_wakes; delete from ${schema}.schema_step where version >= 10`;
 
+/** Takes back step 11, so that `restored()` sets no pause and counts from the time in milliseconds. */
+export const withEarlierRestore = `
+  create or replace function actor.restored() returns void language sql set search_path to actor as $$
+    update cluster_head head set floor = next.place, last_index = next.place, term = term + 1000000, server = server_history(),
+      leader = null, leader_key = null, leader_until = to_timestamp(0)
+    from (
+      select cluster, greatest(max(last_index) + 1000000, extract(epoch from clock_timestamp()) * 1000)::bigint as place
+      from cluster_head group by cluster
+    ) next where next.cluster = head.cluster;
+    update event_head set history = '';
+  $$;
+  delete from actor.schema_step where version >= 11`;
+
 export class Earlier {
   readonly #pool: Pool;
   readonly #statements: EntityStatements;

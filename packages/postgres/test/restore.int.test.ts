@@ -1,26 +1,30 @@
 import { ClusterManager } from '@actor/cluster';
-import { actor, ask, protocol, silentLogger } from '@actor/core';
+import { actor, ask, protocol, reliable, silentLogger, tell } from '@actor/core';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { Client } from 'pg';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 
 import { postgres } from '../src/index.ts';
+import { withEarlierRestore } from './earlier.int.ts';
 import { copying, hasDump, hasPostgres, PostgresServer } from './server.int.ts';
 
-const Order = protocol('order', { pay: ask<number, { readonly cents: number; readonly epoch: number }>() });
+const Order = protocol('order', {
+  pay: tell<number>(),
+  look: ask<void, { readonly cents: number; readonly epoch: number }>(),
+});
 const order = actor(Order, {
   state: () => ({ cents: 0 }),
   apply: (state, cents: number) => void (state.cents += cents),
   on: {
-    async pay(ctx, cents) {
-      await ctx.record(cents);
-      return { cents: ctx.state.cents, epoch: ctx.epoch ?? 0 };
-    },
+    pay: (ctx, cents) => ctx.record(cents),
+    look: (ctx) => ({ cents: ctx.state.cents, epoch: ctx.epoch ?? 0 }),
   },
 });
 
 /** A service that tells nothing of its server, as some clouds do. */
 const silence = `create or replace function actor.server_history() returns text language sql as 'select null::text'`;
+
+const leaseMs = 500;
 
 describe.skipIf(!hasPostgres)('a backup', () => {
   let server: PostgresServer;
@@ -36,19 +40,23 @@ describe.skipIf(!hasPostgres)('a backup', () => {
   const sql = async (database: string, ...all: readonly string[]) => {
     const client = new Client({ connectionString: at(database) });
     await client.connect();
-    for (const text of all) await client.query(text);
+    let rows: unknown[] = [];
+    for (const text of all) ({ rows } = await client.query(text));
     await client.end();
+    return rows;
   };
   const start = async (database: string) => {
     const db = postgres({ connectionString: at(database), keepEvents: true });
     node = new ClusterManager({
       ...{ clusterName: 'shop', nodeName: 'a', transport: memory({ fabric: memoryFabric() }) },
-      ...{ logger: silentLogger, discovery: db.discovery, consensus: db.consensus, leaseMs: 500 },
+      ...{ logger: silentLogger, discovery: db.discovery, consensus: db.consensus, leaseMs },
     });
     await node.start();
     const orders = node.entities(order, { store: db.state, shards: 4 });
     const pay = async (cents: number) => {
-      const paid = await orders.get('7').ask.pay(cents, { timeoutMs: 20_000 });
+      // On a busy machine the short lease can end during the write, whose outcome is then unknown.
+      await reliable(orders.get('7')).tell.pay(cents);
+      const paid = await orders.get('7').ask.look(undefined, { timeoutMs: 20_000 });
       const lock = await node?.lock('till', { timeoutMs: 20_000 });
       await lock?.release();
       return { ...paid, token: lock?.token ?? 0 };
@@ -110,4 +118,75 @@ describe.skipIf(!hasPostgres)('a backup', () => {
 
   test('that a service has restored does so, too, if it tells nothing of its server', () =>
     restoreAnew('served', byCopy, true));
+
+  const restored = 'select actor.restored()';
+  describe.each([
+    { name: 'called', when: 'restored() is called', statements: [restored] },
+    { name: 'silent', when: 'the server has no identity', statements: [silence, restored] },
+    { name: 'noticed', when: 'only the nodes notice the restore', statements: [] },
+    {
+      name: 'older',
+      when: 'it has the restored() of schema step 10',
+      statements: [withEarlierRestore, restored],
+    },
+  ])('of a busy cluster', ({ name, when, statements }) => {
+    test(`is used after a pause, with higher tokens and epochs each time, when ${when}`, async () => {
+      await sql('postgres', `create database ${name}`);
+      await (await start(name)).pay(5);
+      await stop();
+      let lost = { token: 0, epoch: 0 };
+      for (const copy of [`${name}_1`, `${name}_2`]) {
+        await byCopy(name, copy);
+        await sql(copy, ...statements);
+        const startedMs = performance.now();
+        const shop = await start(copy);
+        expect(performance.now() - startedMs).toBeGreaterThan(leaseMs);
+        const next = await shop.pay(1);
+        await stop();
+        expect(next.token).toBeGreaterThan(lost.token);
+        expect(next.epoch).toBeGreaterThan(lost.epoch);
+        expect(next.token).toBeLessThan(Number.MAX_SAFE_INTEGER);
+        // The copy ran for longer than a lease. At 500,000 entries a second, its numbers would have reached these.
+        lost = { token: next.token + 500 * leaseMs, epoch: next.epoch + 500 * leaseMs };
+      }
+    });
+  });
+
+  test('from before the first event was read gives later events higher positions, without restored()', async () => {
+    await sql('postgres', 'create database unread');
+    await (await start('unread')).pay(5);
+    await stop();
+    await byCopy('unread', 'unread_again');
+    const lost = await start('unread');
+    await lost.pay(10);
+    const [, last] = await lost.read(0, 2);
+    await stop();
+    const [first] = await (await start('unread_again')).read(0, 1);
+    expect(first?.position).toBeGreaterThan(last?.position ?? Infinity);
+  });
+
+  test('that is missing altogether gives higher tokens than the cluster did after a restore', async () => {
+    await sql('postgres', 'create database dropped');
+    await start('dropped');
+    await stop();
+    await sql('dropped', restored);
+    const lost = await (await start('dropped')).pay(5);
+    await stop();
+    await sql('dropped', 'drop schema actor cascade');
+    expect((await (await start('dropped')).pay(5)).token).toBeGreaterThan(lost.token);
+  });
+
+  test('that a node has used since its restore is not paused by the schema upgrade', async () => {
+    await sql('postgres', 'create database used');
+    await start('used');
+    await stop();
+    await sql('used', restored);
+    await (await start('used')).pay(5);
+    await stop();
+    const floors = () => sql('used', 'select floor from actor.cluster_head');
+    const before = await floors();
+    await sql('used', withEarlierRestore);
+    await start('used');
+    expect(await floors()).toEqual(before);
+  });
 });

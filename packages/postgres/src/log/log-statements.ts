@@ -1,6 +1,7 @@
 // What is said to PostgreSQL about the logs of a cluster. The first value of each statement is the name of the cluster.
 
 import { quoted } from '../schema.ts';
+import { floorAbove, leap, nowUs } from './floor.ts';
 
 /** A moment as a text that names it: for whoever compares it, and doesn't trust the clock that it is of. */
 export const moment = (column: string): string => `extract(epoch from ${column})::text`;
@@ -16,11 +17,6 @@ export const isDurable = `set_config('synchronous_commit',
 export const isOpen = 'paused_until <= to_timestamp(0)';
 
 const looksBatchesMax = 256;
-/**
- * Above what a log may have lost, so that no index and no term comes twice. Nobody knows how much has come since an old backup: no log grows
- * by more than an entry in a millisecond for long, so indexes also go on above the time.
- */
-const leap = 1_000_000;
 
 type Texts<Name extends string> = Readonly<Record<Name, string>>;
 
@@ -51,7 +47,7 @@ export function logStatements(
         coalesce(own.paused_until, to_timestamp(0)), $4, first.index
       from (select 1) one left join ${head} own on own.cluster = $1 and own.log = ''
         cross join lateral (
-          select case when $2 = '' then (extract(epoch from clock_timestamp()) * 1000)::bigint else coalesce(own.floor, 0) end as index
+          select case when $2 = '' then ${nowUs} else coalesce(own.floor, 0) end as index
         ) first where ${isDurable}
       on conflict do nothing`,
     append: `
@@ -67,7 +63,7 @@ export function logStatements(
       update ${head} h set last_index = next.floor, floor = next.floor, term = h.term + ${leap}, server = ${history}, leader = null,
         leader_key = null, leader_until = to_timestamp(0), paused_until = clock_timestamp() + $4 * interval '1 ms'
       from (
-        select greatest(greatest(max(last_index), $3::bigint) + ${leap}, extract(epoch from clock_timestamp()) * 1000)::bigint as floor
+        select ${floorAbove('greatest(max(last_index), $3::bigint)')} as floor
         from ${head} where cluster = $1
       ) next
       where h.cluster = $1 and h.floor = $2 and ${isDurable} returning 1`,
