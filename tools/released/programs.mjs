@@ -86,7 +86,7 @@ export async function releasedLmdbStore(release, directory) {
   return (await import(pathToFileURL(file).href)).storeIn;
 }
 
-/** Writes the programs, with a `tsconfig.json`, and returns their folder. */
+/** Writes the programs, with a `tsconfig*.json` for each project, and returns their folder. */
 export function unpack(release) {
   const target = join(folder, '.cache', release);
   rmSync(target, { recursive: true, force: true });
@@ -95,11 +95,23 @@ export function unpack(release) {
     mkdirSync(dirname(join(target, 'src', path)), { recursive: true });
     writeFileSync(join(target, 'src', path), text);
   }
-  // Only the releases with a browser client have programs that need the DOM.
-  const hasPages = Object.keys(programs).some((path) => path.startsWith('packages/client/'));
-  const lib = ['es2023', 'es2024.string', 'esnext.disposable', ...(hasPages ? ['dom'] : [])];
-  const config = { extends: '../../../../tsconfig.base.json', compilerOptions: { ...compilerOptions, lib } };
-  writeFileSync(join(target, 'tsconfig.json'), JSON.stringify(config));
+  // The types of the DOM and those of React conflict with other programs, so each gets a project of its own.
+  const paths = (isWanted) =>
+    Object.keys(programs)
+      .filter(isWanted)
+      .map((path) => `src/${path}`);
+  const pages = paths((path) => path.includes('/src/page/'));
+  const withReact = paths((path) => /from '(@actor\/client\/)?react/.test(programs[path]));
+  const write = (name, config) =>
+    writeFileSync(
+      join(target, name),
+      JSON.stringify({ extends: '../../../../tsconfig.base.json', compilerOptions, ...config }),
+    );
+  write('tsconfig.json', { exclude: [...pages, ...withReact] });
+  const lib = ['es2023', 'esnext.disposable', 'dom'];
+  if (pages.length > 0)
+    write('tsconfig.pages.json', { compilerOptions: { ...compilerOptions, lib }, include: pages });
+  if (withReact.length > 0) write('tsconfig.react.json', { include: withReact });
   return target;
 }
 

@@ -2,7 +2,7 @@
 import { defineConfig } from 'vitest/config';
 
 /** These read sources and fixtures of their release, which a user does not have. */
-const ofSources = '**/{browser,page-script,recipes,released}.test.ts';
+const ofSources = '**/{browser,page-script,recipes,released,size}.test.ts';
 
 export default defineConfig({
   test: {

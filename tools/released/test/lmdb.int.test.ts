@@ -101,7 +101,9 @@ test('release 7561df54 reads the states and rows that today’s store adds to it
   const earlier: typeof today = await releasedLmdbStore('7561df54', root);
   const dir = join(root, 'states');
   await withStore(earlier(dir), (store) => save(store, 'k/1', Buffer.of(1), { row }));
-  await withStore(today(dir), (store) => save(store, 'k/2', Buffer.of(2), { row }));
+  await withStore(today(dir), (store) =>
+    save(store, 'k/2', Buffer.of(2), { row: { ...row, places: { by: Buffer.of(2) } } }),
+  );
   await withStore(earlier(dir), async (store) => {
     expect([...((await store.load('k/2', 1)).value ?? [])]).toEqual([2]);
     const range = {

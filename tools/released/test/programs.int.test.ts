@@ -1,6 +1,7 @@
 // Programs that were written against a release, its public tests and examples among them, fit the packages as they are today.
 // They compile here. `pnpm released` runs them as well.
 import { spawnSync } from 'node:child_process';
+import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { packages, root } from '../../workspace.ts';
@@ -10,5 +11,8 @@ const tsc = (...args: readonly string[]): string =>
   spawnSync(join(root, 'node_modules/.bin/tsc'), args, { cwd: root, encoding: 'utf8' }).stdout;
 
 test.each(releases())('programs of release %s compile', (release) => {
-  expect(tsc('-b', ...packages.map(({ path }) => path)) || tsc('-p', unpack(release))).toBe('');
+  expect(tsc('-b', ...packages.map(({ path }) => path))).toBe('');
+  const folder = unpack(release);
+  for (const name of readdirSync(folder).filter((file) => file.startsWith('tsconfig')))
+    expect(tsc('-p', join(folder, name))).toBe('');
 });
