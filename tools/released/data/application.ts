@@ -108,78 +108,83 @@ function stepBody({ version, calls }: Environment, id: string, name: string, fau
 }
 
 /** The input of a job selects its scenario. Every job first completes the step `reserve`, which must never run again. */
-function jobWorkflow(environment: Environment) {
-  async function scenario(run: Run<typeof Job.messages>, input: string): Promise<string> {
-    const body = (name: string, fault?: () => Promise<never>) => stepBody(environment, run.id, name, fault);
-    const undo = (name: string, fault?: () => Promise<never>) => ({
-      undo: (result: string | undefined, context: StepContext) =>
-        body(`undo ${name}=${result}`, fault)(context),
-    });
-    const approval = async (): Promise<string> => (await run.until('approve')).payload;
+// oxlint-disable-next-line max-lines-per-function -- one short case for each scenario
+async function runJob(
+  environment: Environment,
+  run: Run<typeof Job.messages>,
+  input: string,
+): Promise<string> {
+  const body = (name: string, fault?: () => Promise<never>) => stepBody(environment, run.id, name, fault);
+  const undo = (name: string, fault?: () => Promise<never>) => ({
+    undo: (result: string | undefined, context: StepContext) =>
+      body(`undo ${name}=${result}`, fault)(context),
+  });
+  const approval = async (): Promise<string> => (await run.until('approve')).payload;
 
-    await run.step('reserve', body('reserve'), undo('reserve'));
-    switch (input) {
-      case 'running':
-        return run.step('work', body('work', never));
-      case 'parallel':
-        return (
-          await Promise.all([run.step('slow', body('slow', never)), run.step('fast', body('fast'))])
-        ).join();
-      case 'sleeping':
-        await run.sleep('nap', 2 * dayMs);
-        return run.step('work', body('work'));
-      case 'waiting':
-        return approval();
-      case 'timing-out':
-        return (
-          (await run.until('approve', { timeoutMs: 2 * dayMs }))?.payload ?? run.step('work', body('work'))
-        );
-      case 'asked': {
-        const { payload, reply } = await run.until('quote');
-        reply(payload * 2);
-        return `${await approval()},${await approval()}`;
-      }
-      case 'inbox':
-        (await run.until('quote')).reply(0);
-        return `${await approval()},${await approval()}`;
-      case 'limit-holder':
-        return run.step('print', body('print', never), { limit });
-      case 'queued':
-      case 'queued-urgent':
-        return run.step('print', body('print'), { limit, priority: input === 'queued' ? 0 : 5 });
-      case 'retrying':
-        return run.step('work', body('work', fail), { retry: { minMs: 2 * dayMs, maxMs: 2 * dayMs } });
-      case 'caught': {
-        const code = await run.step('work', body('work', fail), noRetry).catch((error) => error.code);
-        return `${code},${await approval()}`;
-      }
-      case 'parent':
-        return [
-          await run.child('first', Task, 'quick'),
-          await run.child('second', Job, 'waiting', { id: `${run.id}-child` }),
-        ].join();
-      case 'undoing':
-      case 'stuck-undoing':
-        await run.step('charge', body('charge'), {
-          ...noRetry,
-          ...undo('charge', input === 'undoing' ? never : fail),
-        });
-        await run.step('ship', body('ship'), undo('ship'));
-        throw run.cancel('out of stock');
-      case 'stuck':
-        return run.step('work', body('work', fail), noRetry);
-      case 'again':
-        return run.again('waiting');
-      case 'versioned': {
-        const path = run.version > 1 ? await run.step('check', body('check')) : 'unchecked';
-        return `${path},${await approval()}`;
-      }
-      default:
-        return input;
+  await run.step('reserve', body('reserve'), undo('reserve'));
+  switch (input) {
+    case 'running':
+      return run.step('work', body('work', never));
+    case 'parallel':
+      return (
+        await Promise.all([run.step('slow', body('slow', never)), run.step('fast', body('fast'))])
+      ).join();
+    case 'sleeping':
+      await run.sleep('nap', 2 * dayMs);
+      return run.step('work', body('work'));
+    case 'waiting':
+      return approval();
+    case 'timing-out':
+      return (
+        (await run.until('approve', { timeoutMs: 2 * dayMs }))?.payload ?? run.step('work', body('work'))
+      );
+    case 'asked': {
+      const { payload, reply } = await run.until('quote');
+      reply(payload * 2);
+      return `${await approval()},${await approval()}`;
     }
+    case 'inbox':
+      (await run.until('quote')).reply(0);
+      return `${await approval()},${await approval()}`;
+    case 'limit-holder':
+      return run.step('print', body('print', never), { limit });
+    case 'queued':
+    case 'queued-urgent':
+      return run.step('print', body('print'), { limit, priority: input === 'queued' ? 0 : 5 });
+    case 'retrying':
+      return run.step('work', body('work', fail), { retry: { minMs: 2 * dayMs, maxMs: 2 * dayMs } });
+    case 'caught': {
+      const code = await run.step('work', body('work', fail), noRetry).catch((error) => error.code);
+      return `${code},${await approval()}`;
+    }
+    case 'parent':
+      return [
+        await run.child('first', Task, 'quick'),
+        await run.child('second', Job, 'waiting', { id: `${run.id}-child` }),
+      ].join();
+    case 'undoing':
+    case 'stuck-undoing':
+      await run.step('charge', body('charge'), {
+        ...noRetry,
+        ...undo('charge', input === 'undoing' ? never : fail),
+      });
+      await run.step('ship', body('ship'), undo('ship'));
+      throw run.cancel('out of stock');
+    case 'stuck':
+      return run.step('work', body('work', fail), noRetry);
+    case 'again':
+      return run.again('waiting');
+    case 'versioned': {
+      const path = run.version > 1 ? await run.step('check', body('check')) : 'unchecked';
+      return `${path},${await approval()}`;
+    }
+    default:
+      return input;
   }
-  return workflow(Job, scenario, { version: environment.version });
 }
+
+const jobWorkflow = (environment: Environment) =>
+  workflow(Job, (run, input) => runJob(environment, run, input), { version: environment.version });
 
 /** A workflow of one step, which can finish inside a batch. */
 function taskWorkflow(environment: Environment) {

@@ -24,7 +24,7 @@ async function writeFirstVersion({ accounts, jobs, journal }: AppNode): Promise<
   await journal.propose(Buffer.from('first'));
   await accounts.get('old').ask.open({ owner: 'bob' });
   await reliable(accounts.get('old')).tell.deposit(7);
-  await accounts.remind('failed', 'retired', { afterMs: 60_000 }, message('retired') as never);
+  await accounts.remind('failed', 'retired', { afterMs: 60_000 }, message('retired'));
   await jobs.get('versioned').start('versioned');
   await until('versioned', async () => (await jobs.get('versioned').status()).state === 'waiting');
 }

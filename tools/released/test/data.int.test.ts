@@ -33,7 +33,11 @@ const sameServer = `
 async function runSql(connectionString: string, text: string): Promise<void> {
   const client = new pg.Client({ connectionString }).on('error', () => {});
   await client.connect();
-  await client.query(text).finally(() => client.end());
+  try {
+    await client.query(text);
+  } finally {
+    await client.end();
+  }
 }
 
 /** Returns the location of a new copy of the data. */
@@ -66,7 +70,7 @@ function open(fixture: Fixture, backend: Backend, options: { afterMs: number; is
     node: () => node,
     names,
     /** Waits for a call without sending a message, so only stored timers can have caused it. */
-    async called(name: string): Promise<Call | undefined> {
+    called: async (name: string): Promise<Call | undefined> => {
       await eventually(() => expect(names()).toContain(name));
       return deployment.calls.find((call) => call.name === name);
     },
@@ -334,6 +338,8 @@ for (const { release, backend } of cases) {
     ['three days later', threeDaysLater],
   ] as const)
     describe(`data of release ${release} on ${backend}`, { concurrent: true, skip }, () => {
-      describe(when, { concurrent: false }, () => tests(fixture, backend));
+      describe(when, { concurrent: false }, () => {
+        tests(fixture, backend);
+      });
     });
 }
