@@ -120,23 +120,26 @@ describe.skipIf(!hasPostgres)('a backup', () => {
     restoreAnew('served', byCopy, true));
 
   const restored = 'select actor.restored()';
-  describe.each([
-    { name: 'called', when: 'restored() is called', statements: [restored] },
-    { name: 'silent', when: 'the server has no identity', statements: [silence, restored] },
-    { name: 'noticed', when: 'only the nodes notice the restore', statements: [] },
-    {
-      name: 'older',
-      when: 'it has the restored() of schema step 10',
-      statements: [withEarlierRestore, restored],
-    },
-  ])('of a busy cluster', ({ name, when, statements }) => {
-    test(`is used after a pause, with higher tokens and epochs each time, when ${when}`, async () => {
-      await sql('postgres', `create database ${name}`);
-      await (await start(name)).pay(5);
+  /** Each leap adds at least 1,000,000, which is a second of the clock. Only a test restores a log so soon after it has started or leapt. */
+  const waitSeconds = (seconds: number) => sql('postgres', `select pg_sleep(${seconds})`);
+
+  describe('of a busy cluster is used after a pause, with higher tokens and epochs each time,', () => {
+    beforeAll(async () => {
+      await sql('postgres', 'create database busy');
+      await (await start('busy')).pay(5);
       await stop();
+      await waitSeconds(2);
+    });
+
+    test.each<[string, string, string[]]>([
+      ['when restored() is called', 'called', [restored]],
+      ['when the server has no identity', 'silent', [silence, restored]],
+      ['when only the nodes notice the restore', 'noticed', []],
+      ['when it has the restored() of schema step 10', 'older', [withEarlierRestore, restored]],
+    ])('%s', async (_, name, statements) => {
       let lost = { token: 0, epoch: 0 };
       for (const copy of [`${name}_1`, `${name}_2`]) {
-        await byCopy(name, copy);
+        await byCopy('busy', copy);
         await sql(copy, ...statements);
         const startedMs = performance.now();
         const shop = await start(copy);
@@ -172,6 +175,7 @@ describe.skipIf(!hasPostgres)('a backup', () => {
     await sql('dropped', restored);
     const lost = await (await start('dropped')).pay(5);
     await stop();
+    await waitSeconds(1);
     await sql('dropped', 'drop schema actor cascade');
     expect((await (await start('dropped')).pay(5)).token).toBeGreaterThan(lost.token);
   });
