@@ -436,11 +436,12 @@ export class ClusterManager<
   /**
    * A plugin of this node by its class, for what it does beside its work for the cluster:
    * `cluster.plugin(GossipConsensus).map('prices')`. A new life of the node has new plugins.
+   * On the consensus, as in `cluster.plugin(RaftConsensus)`, `propose(bytes)` sets one value for the whole cluster, and `read()` returns it.
    * @throws {@link ActorError} ACTOR_CONFIG_INVALID when the config has none of that class; ACTOR_NODE_NOT_STARTED.
    */
   plugin<T>(type: abstract new (...args: never[]) => T): T {
     const { membership } = this.#requireLife();
-    const consensus = this.#incarnations.coordination?.consensus;
+    const consensus = this.#incarnations.coordination?.applicationConsensus;
     for (const plugin of [membership, consensus]) if (plugin instanceof type) return plugin;
     throw new ActorError('ACTOR_CONFIG_INVALID', `The config of this node has no ${type.name}.`, {
       details: { path: 'plugin', value: type.name },

@@ -179,10 +179,20 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
     };
   }
 
+  /**
+   * Commits the value, and resolves when the state machine has applied it. On `cluster.plugin(RaftConsensus)` it replaces the one value
+   * that the cluster stores for the application.
+   * @throws {@link ActorError} see {@link ConsensusGroup.propose}.
+   */
   propose(value: Uint8Array, options?: ProposeOptions): Promise<CommittedReceipt> {
     return this.#withClient(proposeOptions, options, (client, rest) => client.propose(value, rest));
   }
 
+  /**
+   * Returns the state machine's reply to `query`. On `cluster.plugin(RaftConsensus)` it returns the value that was committed last, or no
+   * bytes before the first. The read is linearizable unless `level` says otherwise.
+   * @throws {@link ActorError} see {@link ConsensusGroup.read}.
+   */
   async read(options?: ReadOptions): Promise<Uint8Array> {
     // Later the client says so.
     if (this.#control === undefined) demandLevel(this.guarantees.reads, readOptions.read(options).level);

@@ -9,7 +9,8 @@ import {
   type NodeId,
   type StopOptions,
 } from '@actor/core';
-import type { PluginContext } from '@actor/core/plugin';
+import { PeerFeatures, type PluginContext } from '@actor/core/plugin';
+import { applicationConsensus } from './application-consensus.ts';
 import type { ClusterEvent, NodeRole } from './cluster-event.ts';
 import type { CompleteConfig } from '../config/config.ts';
 import { LastingContext } from './lasting-context.ts';
@@ -17,6 +18,8 @@ import { LeaderWatch } from './leader-watch.ts';
 import { loadRulesOf } from '../load/load-rules.ts';
 import { AgreedOwnership } from '../ownership/agreed-ownership.ts';
 import type { Agreement } from '../ownership/agreement.ts';
+import { ApplicationValue } from '../ownership/application-value.ts';
+import { PeerReleases } from '../ownership/peer-releases.ts';
 
 export interface CoordinationOptions {
   /** Asked anew at each use: the cluster may agree on other settings. */
@@ -41,6 +44,9 @@ export class Coordination {
   readonly ownership: AgreedOwnership;
   readonly consensus: Consensus;
   readonly leaderWatch: LeaderWatch;
+  /** The consensus as the application gets it. Its `propose` can't write commands of the cluster. */
+  readonly applicationConsensus: Consensus;
+  readonly #peers = new PeerReleases();
   readonly #options: CoordinationOptions;
   readonly #lasting: LastingContext;
   readonly #over = new AbortController();
@@ -58,6 +64,7 @@ export class Coordination {
       context,
       keep,
       amended,
+      peers: this.#peers,
       rules: loadRulesOf(config()),
       leaseMs: () => config().leaseMs,
     });
@@ -73,10 +80,22 @@ export class Coordination {
         { details: { path: 'consensus' } },
       );
     this.leaderWatch = new LeaderWatch(this.consensus, context);
+    const { nodeId, runtime } = context;
+    this.applicationConsensus = applicationConsensus(
+      this.consensus,
+      new ApplicationValue({
+        nodeId,
+        runtime,
+        consensus: this.consensus,
+        table: machine,
+        peers: this.#peers,
+      }),
+    );
   }
 
   attach(context: PluginContext): void {
     this.#lasting.attach(context);
+    if (context.features instanceof PeerFeatures) this.#peers.attach(context.features);
   }
 
   detach(): void {

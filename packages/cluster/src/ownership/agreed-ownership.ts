@@ -11,11 +11,11 @@ import {
   type NodeId,
   type ProposeOptions,
   type Runtime,
-  type StateMachine,
   type Unsubscribe,
 } from '@actor/core';
 import { assert, type Channel, type PeerIdentity, type PluginContext } from '@actor/core/plugin';
 import { type Agreement, longestLeaseMs } from './agreement.ts';
+import { valueFeature } from './application-value.ts';
 import { decodeReport, type LoadReport } from '../load/load-report.ts';
 import type { LoadRules } from '../load/load-rules.ts';
 import type { NodeLoad } from '../load/node-load.ts';
@@ -27,6 +27,7 @@ import type { Holder } from './lock-queues.ts';
 import { type LockOwnership, Locks } from './locks.ts';
 import { OutgrownShards } from './outgrown-shards.ts';
 import type { Owner, Ownership } from './ownership.ts';
+import type { PeerReleases } from './peer-releases.ts';
 import { type Amending, type Era, rowsVersion, ShardTable } from './shard-table.ts';
 import type { ChangedKinds, Kind } from './kind.ts';
 import type { Host, Seat } from './host.ts';
@@ -56,6 +57,7 @@ export interface AgreedOwnershipOptions {
   /** The table has other settings. */
   readonly amended: (agreement: Agreement) => void;
   readonly rules: LoadRules;
+  readonly peers: PeerReleases;
   /** The cluster keeps states in that group. Called again and again. */
   readonly keep: (group: string) => void;
 }
@@ -88,7 +90,6 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   /** Shards that are let go with the next word to the others. */
   #released: Released[] = [];
   readonly #features: PluginContext['features'];
-  readonly #linked = new Set<NodeId>();
   #consensus: Consensus | undefined;
   #nodeId: NodeId | undefined;
   #tenancy: Tenancy | undefined;
@@ -113,6 +114,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     this.#features = context.features;
     this.#features?.offer(surpassing);
     this.#features?.offer(loadReports);
+    this.#features?.offer(valueFeature);
     this.#reports = context.channel('load-reports', 'control');
     this.#balancer = new Balancer({
       ...{ table: this.#table, rules, runtime: context.runtime, logger: context.logger },
@@ -129,7 +131,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   }
 
   /** What the consensus has to keep alike on all nodes. */
-  get machine(): StateMachine {
+  get machine(): ShardTable {
     return this.#table;
   }
 
@@ -203,10 +205,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     });
     this.#coordinator = coordinator;
     const endings = [
-      this.#channel.onLink(({ nodeId: other }, isUp) => {
-        if (isUp) this.#linked.add(other);
-        else this.#linked.delete(other);
-      }),
+      this.#channel.onLink(({ nodeId: other }, isUp) => this.#options.peers.setLinked(other, isUp)),
       this.#channel.receive((from, bytes) => this.#receive(from, bytes)),
       this.#reports.receive((from, bytes) => this.#hear(from, decodeReport(bytes))),
     ];
@@ -354,7 +353,9 @@ export class AgreedOwnership implements Ownership, LockOwnership {
 
   async surpass(kind: string, shard: number, epoch: number, seen: number): Promise<void> {
     // A node without this command would have to stop once it is in the log.
-    const isKnown = [...this.#linked].every((nodeId) => this.#features?.isKnownBy(nodeId, surpassing));
+    const isKnown = this.#options.peers.linked.every((nodeId) =>
+      this.#features?.isKnownBy(nodeId, surpassing),
+    );
     if (!isKnown || !this.isHeld || this.#table.shards(kind)[shard]?.epoch !== epoch) return;
     try {
       await this.submit({ do: 'surpass', since: 2, kind, shard, epoch, seen });

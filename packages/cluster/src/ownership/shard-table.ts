@@ -11,8 +11,10 @@ import {
   type LaterCommand,
   type Move,
   readCommand,
+  readValue,
   type TableCommand,
   tableVersion,
+  valueVersion,
 } from './table-command.ts';
 import { readSnapshot, type TableSnapshot } from './table-snapshot.ts';
 
@@ -37,7 +39,7 @@ export type Entry =
 /** What came of a `lock`: the claim is in the queue, or too many are. */
 export type Queueing = 'queued' | 'full';
 
-/** What came of an `amend` or an `upgrade`: its index, which is the version of the settings, or the nodes whose release doesn't know the command. */
+/** What came of an `amend`, an `upgrade` or an `enable-value`: its index, which is the version of the settings, or the nodes whose release doesn't know the command. */
 export type Amending = { readonly version: number } | { readonly outdated: readonly NodeId[] };
 
 /**
@@ -66,6 +68,7 @@ export class ShardTable implements StateMachine {
   #epochMin = 0;
   #agreement = noAgreement;
   #era: Era = 'new';
+  #value: Uint8Array | undefined;
 
   /**
    * @param changed - called after each command about hosts and shards, and after a snapshot
@@ -91,6 +94,11 @@ export class ShardTable implements StateMachine {
     return this.#era;
   }
 
+  /** The value that the application proposed last. It is undefined until values are enabled. */
+  get value(): Uint8Array | undefined {
+    return this.#value;
+  }
+
   shards(kind: string): readonly Shard[] {
     return this.#shards.get(kind) ?? [];
   }
@@ -101,17 +109,22 @@ export class ShardTable implements StateMachine {
    * were renewed, and would have another table than they have.
    */
   apply(entry: Uint8Array, at: LogPlace): Uint8Array {
-    const command = readCommand(entry);
     this.#begin(at);
+    const value = readValue(entry);
+    if (value !== undefined && this.#value !== undefined) {
+      this.#value = new Uint8Array(value);
+      return new Uint8Array();
+    }
+    const command = readCommand(entry);
     const result = command && this.#do(command, at);
     // Who owns what is worked out anew then, which is not for each lock.
     if (command !== undefined && command.do !== 'lock' && command.do !== 'unlock') this.#tell();
     return encode(result ?? null);
   }
 
-  /** Every node has the whole table: whoever reads through the log wants to know that it is up to date, not what is in it. */
+  /** Returns the application's value, not a copy of it. The cluster itself reads only to confirm that its table is up to date. */
   query(): Uint8Array {
-    return new Uint8Array();
+    return this.#value ?? new Uint8Array();
   }
 
   snapshot(): AsyncIterable<Uint8Array> {
@@ -131,6 +144,8 @@ export class ShardTable implements StateMachine {
       kinds,
       locks,
       isNew,
+      isUpgraded = since === rowsVersion,
+      value,
       epochMin = 0,
       agreement = noAgreement,
     } = readSnapshot(Buffer.concat(parts));
@@ -150,7 +165,8 @@ export class ShardTable implements StateMachine {
     this.locks.restore(locks);
     this.#epochMin = epochMin;
     this.#agreement = agreement;
-    this.#era = since >= rowsVersion ? 'upgraded' : isNew === true ? 'new' : 'mixed';
+    this.#era = isUpgraded ? 'upgraded' : isNew === true ? 'new' : 'mixed';
+    this.#value = value === undefined ? undefined : Buffer.from(value, 'base64');
     this.#touched = undefined;
     this.#tell();
   }
@@ -180,6 +196,7 @@ export class ShardTable implements StateMachine {
         return undefined;
       case 'amend':
       case 'upgrade':
+      case 'enable-value':
         return this.#amend(command, index);
       case 'adopt':
         if (command.version === this.#agreement.version)
@@ -213,10 +230,14 @@ export class ShardTable implements StateMachine {
     return [...this.#hosts.values()].every(({ knows }) => knows >= version);
   }
 
-  #amend(command: TableCommand & { readonly do: 'amend' | 'upgrade' }, index: number): Amending {
+  #amend(
+    command: TableCommand & { readonly do: 'amend' | 'upgrade' | 'enable-value' },
+    index: number,
+  ): Amending {
     const outdated = [...this.#hosts.values()].filter(({ knows }) => knows < command.since);
     if (outdated.length > 0) return { outdated: outdated.map(({ nodeId }) => nodeId) };
     if (command.do === 'upgrade') this.#era = 'upgraded';
+    else if (command.do === 'enable-value') this.#value ??= new Uint8Array();
     else this.#agreement = amended(this.#agreement, command, index, [...this.#hosts.keys()]);
     return { version: index };
   }
@@ -331,6 +352,10 @@ export class ShardTable implements StateMachine {
       ...(this.#era === 'new' && { isNew: true }),
     };
     const [epochMin, agreement] = [this.#epochMin, this.#agreement];
+    if (this.#value !== undefined) {
+      const [value, isUpgraded] = [Buffer.from(this.#value).toString('base64'), this.#era === 'upgraded'];
+      return encode({ ...snapshot, since: valueVersion, epochMin, agreement, isUpgraded, value });
+    }
     if (this.#era === 'upgraded') return encode({ ...snapshot, since: rowsVersion, epochMin, agreement });
     if (agreement.version > 0) return encode({ ...snapshot, since: 3, epochMin, agreement });
     return encode(epochMin === 0 ? snapshot : { ...snapshot, since: 2, epochMin });

@@ -7,7 +7,13 @@ import type { Kind } from './kind.ts';
 import type { Host } from './host.ts';
 
 /** The latest version of the commands that this program knows. */
-export const tableVersion = 4;
+export const tableVersion = 5;
+/** The version that added the application's value. */
+export const valueVersion = 5;
+/** No release will use a higher version. */
+const versionMax = 255;
+/** The first byte of an entry that holds the application's value. It can't occur in UTF-8, so no command starts with it. */
+const valueMark = 0xff;
 
 export type Move = readonly [kind: string, shard: number, epoch: number, to: number];
 
@@ -55,7 +61,9 @@ export type TableCommand =
   /** The host has a lease by that version of the settings, and counts no earlier one any more. */
   | { readonly do: 'adopt'; readonly since: 3; readonly host: number; readonly version: number }
   /** Nodes that don't know this command are kept out from now on: the stores get what they would misread. */
-  | { readonly do: 'upgrade'; readonly since: 4 };
+  | { readonly do: 'upgrade'; readonly since: 4 }
+  /** The table stores the application's value from here on. Nodes that don't know this command would lose the value, and are kept out. */
+  | { readonly do: 'enable-value'; readonly since: 5 };
 
 /** A command that this version has no word for. */
 export interface LaterCommand {
@@ -75,6 +83,19 @@ const shardsMax = 65_536;
 /** Later owners need room above it. */
 const seenMax = 2 ** 52;
 
+/** Returns the log entry that sets the application's value. It holds a copy of the value. */
+export function valueEntry(value: Uint8Array): Uint8Array {
+  const entry = new Uint8Array(1 + value.length);
+  entry[0] = valueMark;
+  entry.set(value, 1);
+  return entry;
+}
+
+/** Returns the application's value in the entry, or undefined if the entry holds something else. */
+export function readValue(entry: Uint8Array): Uint8Array | undefined {
+  return entry[0] === valueMark ? entry.subarray(1) : undefined;
+}
+
 /** Undefined when it is none, of whatever version. */
 export function readCommand(entry: Uint8Array): TableCommand | LaterCommand | undefined {
   let command: unknown;
@@ -85,7 +106,9 @@ export function readCommand(entry: Uint8Array): TableCommand | LaterCommand | un
   }
   if (!isRecord(command)) return undefined;
   const { since } = command;
-  if (isWhole(since) && since > tableVersion) return { do: 'later', since };
+  // Earlier releases wrote the application's values to the log unwrapped, and such a value may have a field `since` too.
+  if (isWhole(since) && since > tableVersion)
+    return isText(command['do']) && since <= versionMax ? { do: 'later', since } : undefined;
   return isCommand(command) ? (command as unknown as TableCommand) : undefined;
 }
 
@@ -103,6 +126,7 @@ function isCommand(command: Fields): boolean {
       ? isSettings(command['settings']) && isTime(command['leaseMs'])
       : command['do'] === 'adopt' && isWhole(command['host']) && isWhole(command['version']);
   if (command['since'] === 4) return command['do'] === 'upgrade';
+  if (command['since'] === 5) return command['do'] === 'enable-value';
   switch (command['do']) {
     case 'enter':
       return (

@@ -29,6 +29,10 @@ export interface TableSnapshot {
   readonly agreement?: Agreement | undefined;
   /** See `ShardTable.era`. Earlier releases pass over it, and leave it out. @defaultValue false */
   readonly isNew?: boolean | undefined;
+  /** Since version 5, which does not imply `upgrade` as version 4 does. @defaultValue whether `since` is 4 */
+  readonly isUpgraded?: boolean | undefined;
+  /** Since version 5: the application's value, in base64. @defaultValue values are not enabled */
+  readonly value?: string | undefined;
 }
 
 /**
@@ -54,6 +58,7 @@ function isSnapshot(value: unknown): value is TableSnapshot {
     isListOf(value['kinds'], isKindWithShards) &&
     isListOf(value['locks'], isQueue) &&
     (value['epochMin'] === undefined || isWhole(value['epochMin'])) &&
+    (value['value'] === undefined || isText(value['value'])) &&
     (value['agreement'] === undefined || isAgreement(value['agreement']))
   );
 }

@@ -3,7 +3,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Host } from '../../src/ownership/host.ts';
 import { ShardTable } from '../../src/ownership/shard-table.ts';
-import { encode, tableVersion } from '../../src/ownership/table-command.ts';
+import { encode, tableVersion, valueEntry } from '../../src/ownership/table-command.ts';
 
 const host = { nodeId: 'a', incarnation: 1, origin: 'tcp://a:1', metadata: {}, appVersion: '', knows: 1 };
 const kinds = [{ name: 'cart', shards: 4, where: {} }];
@@ -38,6 +38,7 @@ test.each([
   ['a release of no list', encode({ do: 'release', host: 1, shards: 'cart' })],
   ['a lock without a ticket', encode({ do: 'lock', name: 'nightly', host: 1 })],
   ['an eviction of nobody', encode({ do: 'evict', term: 1 })],
+  ['a value before values are enabled', valueEntry(Buffer.from('blue'))],
 ])('%s in the log does nothing, and stops nobody', async (_, entry) => {
   const table = tableWith();
   const before = await contentOf(table);
@@ -55,6 +56,18 @@ describe('a command of a later version', () => {
     expect(await contentOf(table)).toBe(before);
   });
 
+  test('stops a node also while the table has no hosts', () => {
+    expect(() => new ShardTable(() => {}).apply(later, at)).toThrow(/renew its program/);
+  });
+
+  test.each([
+    { member: 'ada', since: 2019 },
+    { member: 'ada', since: tableVersion + 1 },
+    { do: 'laundry', since: 2019 },
+  ])('is not confused with the value %j, which an earlier release has logged unwrapped', (value) => {
+    expect(new ShardTable(() => {}).apply(encode(value), at)).toEqual(encode(null));
+  });
+
   test('stops a node that was away while all hosts were renewed', () => {
     const mismatch = expect.objectContaining({ code: 'ACTOR_PROTOCOL_MISMATCH' }) as Error;
     expect(() => tableWith({ knows: tableVersion + 1 }).apply(later, at)).toThrow(mismatch);
@@ -70,6 +83,30 @@ test.each([
   const before = await contentOf(table);
   expect(table.apply(encode(entry), at)).toEqual(encode(null));
   expect(await contentOf(table)).toBe(before);
+});
+
+describe('the application’s value', () => {
+  const enable = encode({ do: 'enable-value', since: 5 });
+
+  test('is not enabled while a host runs an earlier release', async () => {
+    const table = tableWith({ knows: 4 });
+    const before = await contentOf(table);
+    expect(table.apply(enable, at)).toEqual(encode({ outdated: ['a'] }));
+    expect(await contentOf(table)).toBe(before);
+  });
+
+  test.each(['new', 'upgraded'])(
+    'is in a snapshot that earlier releases refuse, and the era stays %s',
+    async (era) => {
+      const table = tableWith({ knows: 5 });
+      if (era === 'upgraded') table.apply(encode({ do: 'upgrade', since: 4 }), at);
+      for (const entry of [enable, valueEntry(Uint8Array.of(0, 255)), enable]) table.apply(entry, at);
+      const copy = new ShardTable(() => {});
+      await copy.restore(table.snapshot());
+      expect([[...copy.query()], copy.era]).toEqual([[0, 255], era]);
+      expect(JSON.parse(await contentOf(table))).toMatchObject({ since: 5 });
+    },
+  );
 });
 
 test('a snapshot of a later version is refused, one of this version is read', async () => {

@@ -22,6 +22,7 @@ const nameable = /^[\x21-\x7e]{1,64}$/;
 export class PeerFeatures implements Features {
   readonly #offered = new Set<string>();
   readonly #known = new Map<NodeId, ReadonlySet<string>>();
+  readonly #listeners: ((nodeId: NodeId, names: readonly string[]) => void)[] = [];
 
   get offered(): readonly string[] {
     return [...this.#offered];
@@ -46,6 +47,12 @@ export class PeerFeatures implements Features {
 
   introduced(nodeId: NodeId, names: readonly string[]): void {
     this.#known.set(nodeId, new Set(names));
+    for (const listener of this.#listeners) listener(nodeId, names);
+  }
+
+  /** Calls the listener whenever a peer has said which features it has. */
+  onIntroduced(listener: (nodeId: NodeId, names: readonly string[]) => void): void {
+    this.#listeners.push(listener);
   }
 
   gone(nodeId: NodeId): void {

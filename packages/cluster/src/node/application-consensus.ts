@@ -1,0 +1,24 @@
+// The consensus as `ClusterManager.plugin()` returns it. Any plugin's own `propose` writes commands of the shard table, so the
+// application gets a view of the plugin in which `propose` and `read` go to the application's value.
+
+import type { Consensus } from '@actor/core';
+import type { ApplicationValue } from '../ownership/application-value.ts';
+
+/** Returns a view that is an instance of the plugin's class, and forwards everything but `propose` and `read` to the plugin. */
+export function applicationConsensus(plugin: Consensus, value: ApplicationValue): Consensus {
+  const replaced = new Map<PropertyKey, unknown>([
+    ['propose', value.propose.bind(value)],
+    ['read', value.read.bind(value)],
+  ]);
+  // The target is not the plugin itself, because a proxy can't replace the methods of a frozen target.
+  return new Proxy(Object.create(plugin) as Consensus, {
+    getPrototypeOf: () => Reflect.getPrototypeOf(plugin),
+    get(_, key) {
+      const member: unknown = replaced.get(key) ?? Reflect.get(plugin, key);
+      if (typeof member !== 'function' || replaced.has(key) || key === 'constructor') return member;
+      // Private fields exist only on the plugin.
+      return member.bind(plugin) as unknown;
+    },
+    set: (_, key, member) => Reflect.set(plugin, key, member),
+  });
+}

@@ -1,0 +1,168 @@
+// The application's `propose` and `read` on the cluster's consensus: a register that holds the value that was committed last.
+//
+// A value shares the log with the commands of the shard table, so it is always wrapped in an entry that no command can be mistaken for.
+// Earlier releases would ignore that entry and leave the value out of their snapshots. So the first proposal checks that no member runs
+// such a release, and commits `enable-value`, which they can't pass.
+
+import { types } from 'node:util';
+import {
+  ActorError,
+  type Consensus,
+  isActorError,
+  type NodeId,
+  type ProposeOptions,
+  type ReadOptions,
+  type Receipt,
+  type Runtime,
+} from '@actor/core';
+import { pause, proposeOptions, readOptions } from '@actor/core/plugin';
+import type { PeerReleases } from './peer-releases.ts';
+import { ProposalQueue } from './proposal-queue.ts';
+import type { Amending, ShardTable } from './shard-table.ts';
+import { decode, encode, type TableCommand, valueEntry, valueVersion } from './table-command.ts';
+
+/** The feature of nodes that store the application's value. */
+export const valueFeature = 'application-value';
+
+export interface ApplicationValueOptions {
+  readonly nodeId: NodeId;
+  readonly consensus: Consensus;
+  readonly table: ShardTable;
+  readonly peers: PeerReleases;
+  readonly runtime: Runtime;
+}
+
+/** Returns the signal of a call, and the time that it has left. */
+type Remaining = () => Pick<ProposeOptions, 'signal'> & { readonly timeoutMs: number };
+
+const pollMs = 50;
+/** Pending reads count against the same budget of the consensus as proposals and lease renewals. */
+const readsMax = 32_768;
+
+export class ApplicationValue {
+  readonly #options: ApplicationValueOptions;
+  readonly #queue: ProposalQueue;
+  /** False until a proposal of this node has found values enabled. Until then proposals run one by one, to stay in order. */
+  #isEnabled = false;
+  #reads = 0;
+
+  constructor(options: ApplicationValueOptions) {
+    this.#options = options;
+    this.#queue = new ProposalQueue(options.runtime, () => !this.#isEnabled);
+  }
+
+  /** Commits a copy of the value. */
+  async propose(value: Uint8Array, given?: ProposeOptions): Promise<Receipt> {
+    const { consensus, runtime } = this.#options;
+    const options = proposeOptions.read(given);
+    if (!types.isUint8Array(value)) throw notBytes();
+    const entry = valueEntry(value);
+    const untilMs = runtime.monotonicMs() + options.timeoutMs;
+    const remaining: Remaining = () => ({
+      signal: options.signal,
+      timeoutMs: Math.max(1, untilMs - runtime.monotonicMs()),
+    });
+    return this.#queue.run(entry.length, remaining(), async () => {
+      if (!this.#isEnabled) await this.#enable(remaining);
+      const receipt = await consensus.propose(entry, { ...given, ...remaining() }).catch((error: unknown) => {
+        throw withValueSize(error, entry);
+      });
+      if (receipt.kind !== 'committed' || receipt.result.length === 0) return receipt;
+      // A log that was restored from a backup may have lost `enable-value`.
+      this.#isEnabled = false;
+      const why = 'The value was not stored, because the log of the cluster has been restored. Retry.';
+      throw new ActorError('ACTOR_PROPOSAL_DROPPED', why);
+    });
+  }
+
+  /** Returns a copy of the value. There is only one value, so `query` is ignored. */
+  async read(given?: ReadOptions): Promise<Uint8Array> {
+    readOptions.read(given);
+    if (this.#reads >= readsMax) throw tooManyReads();
+    this.#reads += 1;
+    try {
+      return new Uint8Array(await this.#options.consensus.read({ ...given, query: undefined }));
+    } finally {
+      this.#reads -= 1;
+    }
+  }
+
+  async #enable(remaining: Remaining): Promise<void> {
+    const { consensus, table } = this.#options;
+    // A node that has just started knows neither the table nor the members.
+    if (table.value === undefined) await consensus.read(remaining());
+    await this.#requireCurrentReleases(remaining);
+    if (table.value === undefined) {
+      const command = encode({ do: 'enable-value', since: valueVersion } satisfies TableCommand);
+      const receipt = await consensus.propose(command, remaining()).catch((error: unknown) => {
+        throw notProposed(error);
+      });
+      const result = receipt.kind === 'committed' ? decode<Amending | null>(receipt.result) : null;
+      // A leader of an earlier release returns no result.
+      if (result === null) throw outdated([consensus.leader() ?? 'the leader']);
+      if ('outdated' in result) throw outdated(result.outdated);
+    }
+    this.#isEnabled = true;
+  }
+
+  /** Waits for members whose release is not known yet, unless another node enables values meanwhile. */
+  async #requireCurrentReleases(remaining: Remaining): Promise<void> {
+    const { consensus, table, peers, runtime } = this.#options;
+    while (table.value === undefined) {
+      const members = [...new Set(consensus.nodes().map(({ nodeId }) => nodeId))];
+      const earlier = [...new Set([...members, ...peers.linked])].filter(
+        (id) => this.#supports(id) === false,
+      );
+      if (earlier.length > 0) throw outdated(earlier.toSorted());
+      const unknown = members.filter((id) => this.#supports(id) === undefined);
+      if (unknown.length === 0) return;
+      const { timeoutMs, signal } = remaining();
+      if (timeoutMs <= pollMs || consensus.status() === 'stopped') throw unreachable(unknown.toSorted());
+      await pause(runtime, pollMs, signal);
+      signal?.throwIfAborted();
+    }
+  }
+
+  #supports(nodeId: NodeId): boolean | undefined {
+    const { peers, table, nodeId: self } = this.#options;
+    if (nodeId === self) return true;
+    const host = [...table.hosts.values()].findLast((one) => one.nodeId === nodeId);
+    return peers.supports(nodeId, valueFeature) ?? (host && host.knows >= valueVersion);
+  }
+}
+
+/** The caller's value was not sent, whatever has become of `enable-value`. */
+function notProposed(error: unknown): unknown {
+  if (!isActorError(error) || error.outcome !== 'unknown') return error;
+  const why = 'The value was not proposed, because the cluster did not confirm that it accepts values.';
+  return new ActorError(error.code, why, { outcome: 'none', cause: error });
+}
+
+/** The consensus counts the header of the entry, which the caller knows nothing of. */
+function withValueSize(error: unknown, entry: Uint8Array): unknown {
+  const { limitBytes: entryMaxBytes } = isActorError(error, 'ACTOR_FRAME_TOO_LARGE') ? error.details : {};
+  if (typeof entryMaxBytes !== 'number') return error;
+  const [bytes, limitBytes] = [entry.length - 1, entryMaxBytes - 1];
+  const why = `The value has ${bytes} bytes, and the limit is ${limitBytes}.`;
+  return new ActorError('ACTOR_FRAME_TOO_LARGE', why, { details: { bytes, limitBytes }, cause: error });
+}
+
+function notBytes(): ActorError {
+  const why = 'value: must be a Uint8Array. To propose a string, pass Buffer.from(text).';
+  return new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'value' } });
+}
+
+function tooManyReads(): ActorError {
+  const why = `${readsMax} reads are pending on this node. Wait for them, then retry.`;
+  return new ActorError('ACTOR_PROPOSAL_DROPPED', why, { details: { reason: 'full' } });
+}
+
+function outdated(nodes: readonly NodeId[]): ActorError {
+  const why = `The value was not proposed: the release of @actor/cluster on ${nodes.join(', ')} can't store it. Deploy this release to all nodes first.`;
+  return new ActorError('ACTOR_PROTOCOL_MISMATCH', why, { outcome: 'none', details: { nodes } });
+}
+
+function unreachable(nodes: readonly NodeId[]): ActorError {
+  const why = `The value was not proposed: ${nodes.join(', ')} can't be reached, and may run a release that can't store it. Start that node, or remove it with removeNode().`;
+  return new ActorError('ACTOR_NO_ROUTE', why, { outcome: 'none', details: { nodes } });
+}

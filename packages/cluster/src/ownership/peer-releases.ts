@@ -1,0 +1,44 @@
+// Remembers which features each peer offered when it last connected. A command that earlier releases can't follow must not be proposed
+// while such a release is in the cluster, and a member that is down can't be asked.
+
+import type { NodeId } from '@actor/core';
+import type { PeerFeatures } from '@actor/core/plugin';
+
+/** Beyond this, the peer that connected longest ago is forgotten. */
+const peersMax = 4_096;
+
+export class PeerReleases {
+  readonly #offered = new Map<NodeId, readonly string[]>();
+  readonly #linked = new Set<NodeId>();
+  #features: PeerFeatures | undefined;
+
+  /** Follows the handshakes of a new incarnation of this node. */
+  attach(features: PeerFeatures): void {
+    this.#features = features;
+    features.onIntroduced((nodeId, names) => {
+      this.#offered.delete(nodeId);
+      this.#offered.set(nodeId, names);
+      for (const oldest of this.#offered.keys()) {
+        if (this.#offered.size <= peersMax) break;
+        this.#offered.delete(oldest);
+      }
+    });
+  }
+
+  setLinked(nodeId: NodeId, isUp: boolean): void {
+    if (isUp) this.#linked.add(nodeId);
+    else this.#linked.delete(nodeId);
+  }
+
+  /** The peers that this node has a link to. */
+  get linked(): readonly NodeId[] {
+    return [...this.#linked];
+  }
+
+  /** Returns whether the peer has the feature, or had it when it was last seen. Returns undefined if that is not known. */
+  supports(nodeId: NodeId, feature: string): boolean | undefined {
+    // A peer that is in its handshake may have restarted with another release.
+    if (this.#linked.has(nodeId) && this.#features?.isIntroduced(nodeId) !== true) return undefined;
+    return this.#offered.get(nodeId)?.includes(feature);
+  }
+}

@@ -1,0 +1,95 @@
+// Admits the application's proposals to the consensus in call order, a few megabytes at a time. The consensus has one budget for all
+// pending calls: without this queue, a burst of large values would use it up, and lease renewals would be refused.
+
+import { ActorError, type ProposeOptions, type Runtime } from '@actor/core';
+import { onAbort } from '@actor/core/plugin';
+
+/** One proposal is always admitted, whatever its size. */
+const admittedMaxBytes = 4 * 1_048_576;
+const queuedMaxBytes = 64 * 1_048_576;
+/** What a call costs in addition to its value. */
+const callBytes = 1_024;
+
+interface Waiter {
+  readonly bytes: number;
+  readonly start: () => void;
+}
+
+export class ProposalQueue {
+  readonly #runtime: Runtime;
+  readonly #isExclusive: () => boolean;
+  readonly #waiting = new Set<Waiter>();
+  #admittedBytes = 0;
+  #queuedBytes = 0;
+
+  /** @param isExclusive - while it returns true, only one proposal is admitted at a time */
+  constructor(runtime: Runtime, isExclusive: () => boolean) {
+    this.#runtime = runtime;
+    this.#isExclusive = isExclusive;
+  }
+
+  /**
+   * Calls `propose` when there is capacity for it.
+   * @throws {@link ActorError} ACTOR_PROPOSAL_DROPPED if the queue is full, ACTOR_NO_QUORUM on timeout; the signal's reason.
+   */
+  run<T>(
+    valueBytes: number,
+    { timeoutMs, signal }: Pick<ProposeOptions, 'signal'> & { readonly timeoutMs: number },
+    propose: () => Promise<T>,
+  ): Promise<T> {
+    const bytes = valueBytes + callBytes;
+    return new Promise<T>((resolve, reject) => {
+      signal?.throwIfAborted();
+      if (this.#queuedBytes > 0 && this.#queuedBytes + bytes > queuedMaxBytes) throw queueFull();
+      let stopWaiting = (): void => {};
+      const finish = (): void => {
+        stopWaiting();
+        this.#queuedBytes -= bytes;
+        if (!this.#waiting.delete(waiter)) this.#admittedBytes -= bytes;
+        this.#admit();
+      };
+      const start = (): void => {
+        stopWaiting();
+        propose().finally(finish).then(resolve, reject);
+      };
+      const waiter = { bytes, start };
+      this.#waiting.add(waiter);
+      this.#queuedBytes += bytes;
+      this.#admit();
+      if (!this.#waiting.has(waiter)) return;
+      const giveUp = (reason: Error): void => {
+        finish();
+        reject(reason);
+      };
+      const timer =
+        timeoutMs === Infinity
+          ? undefined
+          : this.#runtime.after(timeoutMs, () => giveUp(timedOut(timeoutMs)));
+      const unlisten = signal && onAbort(signal, () => giveUp(signal.reason as Error));
+      stopWaiting = () => {
+        timer?.cancel();
+        unlisten?.();
+      };
+    });
+  }
+
+  #admit(): void {
+    for (const waiter of this.#waiting) {
+      const hasCapacity = !this.#isExclusive() && this.#admittedBytes + waiter.bytes <= admittedMaxBytes;
+      if (this.#admittedBytes > 0 && !hasCapacity) return;
+      this.#waiting.delete(waiter);
+      this.#admittedBytes += waiter.bytes;
+      waiter.start();
+    }
+  }
+}
+
+function queueFull(): ActorError {
+  const why = 'The proposal queue of this node is full (64 MiB). Wait for earlier proposals, then retry.';
+  return new ActorError('ACTOR_PROPOSAL_DROPPED', why, { details: { reason: 'full' } });
+}
+
+function timedOut(timeoutMs: number): ActorError {
+  const why = `The value was not proposed: earlier proposals of this node were not committed within ${timeoutMs} ms.`;
+  return new ActorError('ACTOR_NO_QUORUM', why, { outcome: 'none', details: { timeoutMs } });
+}
