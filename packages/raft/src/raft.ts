@@ -45,6 +45,7 @@ import { PeerReports } from './driver/peer-reports.ts';
 import { formatPlace } from './members/place.ts';
 import { decodeConfiguration, encodeConfiguration } from './driver/record.ts';
 import type { Charter } from './members/founding-message.ts';
+import { readFoundingTime } from './members/founding-time.ts';
 import {
   agreedPace,
   changed,
@@ -111,7 +112,7 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
   #host: Host | undefined;
   #control: Seat | undefined;
   #clusterId: string | undefined;
-  #foundedMs: number | undefined;
+  #founded = readFoundingTime(undefined);
   #starting: Promise<void> | undefined;
   #entering: Promise<void> | undefined;
   #stopping: Promise<void> | undefined;
@@ -220,7 +221,12 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
   }
 
   get foundedMs(): number | undefined {
-    return this.#foundedMs;
+    return this.#founded.ms;
+  }
+
+  /** Undefined in a cluster that an earlier release has founded; see {@link Consensus}. */
+  get foundedUs(): number | undefined {
+    return this.#founded.us;
   }
 
   nodes(): readonly ConsensusNode[] {
@@ -347,7 +353,7 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
     const { signal } = this.#ending;
     if (signal.aborted) return;
     this.#clusterId = clusterId;
-    this.#foundedMs = foundedMs;
+    this.#founded = readFoundingTime(foundedMs);
     await owner.confirm(reports, signal);
     if (signal.aborted) return;
     const { machine } = this.#context;

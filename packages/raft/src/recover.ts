@@ -15,6 +15,7 @@ import type { Entry } from './core/entry.ts';
 import { demandSound, snapshotsOf } from './driver/disk.ts';
 import { type IdentityRecord, readIdentity, writeIdentity } from './driver/identity.ts';
 import { readGroups } from './driver/stored-groups.ts';
+import { recoveryTime } from './members/founding-time.ts';
 import { formatPlace, parsePlace } from './members/place.ts';
 import { storage } from './options.ts';
 import { toLogEntry } from './driver/record.ts';
@@ -59,9 +60,6 @@ export interface Recovery {
   /** For the person who decides. */
   readonly risks: readonly string[];
 }
-
-/** So many entries may be lost: where the clock was set back, what counts from the beginning of the log goes on above them. */
-const lostMax = 1_000_000;
 
 const risks = [
   'What the lost nodes had acknowledged and this one does not have is lost. Compare the logs of all nodes that are left first.',
@@ -114,7 +112,7 @@ export async function recover(options: RecoverOptions): Promise<Recovery> {
     if (acceptLoss) {
       // Under another id nobody of the old cluster is heard.
       const clusterId = Buffer.from(runtime.randomBytes(8)).toString('hex');
-      const foundedMs = Math.max(Math.floor(runtime.wallMs()), (charter.foundedMs ?? 0) + lostMax);
+      const foundedMs = recoveryTime(runtime, charter.foundedMs ?? 0);
       const renamed = { ...founding, charter: { ...charter, clusterId, foundedMs } };
       writes.push(writeIdentity({ ...identity, founding: renamed, version: identity.version + 1 }));
       await log.append(writes);

@@ -28,10 +28,11 @@ import { type LockOwnership, Locks } from './locks.ts';
 import { OutgrownShards } from './outgrown-shards.ts';
 import type { Owner, Ownership } from './ownership.ts';
 import type { PeerReleases } from './peer-releases.ts';
-import { type Amending, type Era, rowsVersion, ShardTable } from './shard-table.ts';
+import { type Amending, type Era, rowsVersion, type Shard, ShardTable } from './shard-table.ts';
 import type { ChangedKinds, Kind } from './kind.ts';
 import type { Host, Seat } from './host.ts';
 import { decode, encode, halvesAfter, type TableCommand, tableVersion } from './table-command.ts';
+import { StaleEpochs, surpassFeature } from './stale-epochs.ts';
 import { Succession, type SuccessionOptions } from './succession.ts';
 import { Tenancy } from './tenancy.ts';
 
@@ -65,9 +66,6 @@ export interface AgreedOwnershipOptions {
 type Patience = Pick<ProposeOptions, 'timeoutMs' | 'signal'>;
 type Released = readonly [kind: string, shard: number, epoch: number];
 
-/** The table can go on above the epochs of an earlier log. */
-const surpassing = 'surpass-epochs';
-
 export class AgreedOwnership implements Ownership, LockOwnership {
   readonly locks: Locks;
   readonly #runtime: Runtime;
@@ -87,6 +85,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   });
   readonly #listeners = new Set<(kinds: ChangedKinds) => void>();
   readonly #outgrown: OutgrownShards;
+  readonly #epochs: StaleEpochs;
   /** Shards that are let go with the next word to the others. */
   #released: Released[] = [];
   readonly #features: PluginContext['features'];
@@ -112,7 +111,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     this.#logger = context.logger;
     this.#channel = context.channel('leases', 'control');
     this.#features = context.features;
-    this.#features?.offer(surpassing);
+    this.#features?.offer(surpassFeature);
     this.#features?.offer(loadReports);
     this.#features?.offer(valueFeature);
     this.#reports = context.channel('load-reports', 'control');
@@ -125,6 +124,12 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     });
     this.#ownLeaseMs = leaseMs();
     this.locks = new Locks(this, context.runtime);
+    this.#epochs = new StaleEpochs({
+      ...{ table: this.#table, peers: options.peers, runtime: context.runtime, logger: context.logger },
+      foundedUs: () => this.#consensus?.foundedUs,
+      submit: (command) => this.submit(command),
+      gaveUp: () => this.#changed(),
+    });
     this.#outgrown = new OutgrownShards(this.#table, context.runtime, (kind) =>
       this.#changed(new Set([kind])),
     );
@@ -197,6 +202,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
         return longestMs();
       },
       balancer: this.#balancer,
+      epochs: this.#epochs,
       answerSelf: (message) => this.#tenancy?.answered(message),
       elected: () => {
         this.#tenancy?.renew();
@@ -296,7 +302,8 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   holderOf(lock: string): Holder | undefined {
     const holder = this.#table.locks.holderOf(lock);
     // The indexes that tokens are made of begin anew with the log.
-    return holder && { ...holder, token: holder.token + (this.#consensus?.foundedMs ?? 0) };
+    const offset = this.#consensus?.foundedUs ?? this.#consensus?.foundedMs ?? 0;
+    return holder && { ...holder, token: holder.token + offset };
   }
 
   async submit(command: TableCommand): Promise<unknown> {
@@ -312,13 +319,19 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     const shard = this.#table.shards(kind)[number];
     const host = shard?.owner === undefined ? undefined : this.#table.hosts.get(shard.owner);
     if (shard === undefined || host === undefined) return undefined;
-    const { nodeId, origin, id } = host;
+    const { nodeId, origin } = host;
     // What an earlier life of this node has owned waits here too, until the leader gives it away.
     const isHere = nodeId === this.#nodeId;
-    const isStaying = id === this.#tenancy?.id && !this.#tenancy.isLeaving;
-    const isLeaving =
-      shard.next !== undefined || (isHere && (!isStaying || this.#outgrown.isDue(kind, number, shard.epoch)));
+    const isLeaving = isHere
+      ? this.#mustMove(kind, number, shard) || this.#epochs.isStale(kind, number, shard.epoch)
+      : shard.next !== undefined;
     return { nodeId, origin, epoch: shard.epoch, isHere, isLeaving };
+  }
+
+  /** Returns whether a shard that the table gives to this node has to go to another host. */
+  #mustMove(kind: string, number: number, { owner, next, epoch }: Shard): boolean {
+    const isStaying = owner === this.#tenancy?.id && this.#tenancy?.isLeaving === false;
+    return next !== undefined || !isStaying || this.#outgrown.isDue(kind, number, epoch);
   }
 
   get outage(): ActorError | undefined {
@@ -339,6 +352,12 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     const shard = this.#table.shards(kind)[number];
     // What an earlier life has owned is not this one's to give.
     if (host === undefined || shard?.owner !== host || shard.epoch !== epoch) return false;
+    if (this.#epochs.isStale(kind, number, epoch) && !this.#mustMove(kind, number, shard)) {
+      const isOwned = (): boolean => this.entry === host && this.#table.shards(kind)[number]?.epoch === epoch;
+      this.#epochs.raise(kind, number, epoch, isOwned);
+      // The shard stays here. If it has to move after all, the caller releases it again.
+      return false;
+    }
     // A node that leaves lets hundreds go at once.
     if (this.#released.length === 0) this.#runtime.microtask(() => this.#letGo(host));
     this.#released.push([kind, number, epoch]);
@@ -351,20 +370,10 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     return true;
   }
 
-  async surpass(kind: string, shard: number, epoch: number, seen: number): Promise<void> {
-    // A node without this command would have to stop once it is in the log.
-    const isKnown = this.#options.peers.linked.every((nodeId) =>
-      this.#features?.isKnownBy(nodeId, surpassing),
-    );
-    if (!isKnown || !this.isHeld || this.#table.shards(kind)[shard]?.epoch !== epoch) return;
-    try {
-      await this.submit({ do: 'surpass', since: 2, kind, shard, epoch, seen });
-    } catch (error) {
-      this.#logger.debug(
-        { err: error, entities: kind, shard },
-        'the epochs of an earlier log are not surpassed yet',
-      );
-    }
+  surpass(kind: string, shard: number, epoch: number, seen: number): Promise<void> {
+    const isCurrent = this.isHeld && this.#table.shards(kind)[shard]?.epoch === epoch;
+    if (isCurrent && this.#epochs.report(kind, shard, epoch, seen)) this.#changed(new Set([kind]));
+    return Promise.resolve();
   }
 
   #letGo(host: number): void {
@@ -409,12 +418,14 @@ export class AgreedOwnership implements Ownership, LockOwnership {
 
   stop(): void {
     this.locks.stop();
+    this.#epochs.stop();
     this.#unsubscribe();
     this.#coordinator?.stop();
     this.#tenancy?.stop();
   }
 
-  #changed(kinds?: ChangedKinds): void {
+  #changed(touched?: ChangedKinds): void {
+    const kinds = this.#epochs.review() ? undefined : touched;
     const { agreement } = this.#table;
     if (agreement.version !== this.#version) {
       this.#version = agreement.version;

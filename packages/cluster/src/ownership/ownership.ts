@@ -12,7 +12,7 @@ export interface Owner {
   readonly epoch: number | undefined;
   /** It is this node. */
   readonly isHere: boolean;
-  /** It lets the shard go, to another that is ready. */
+  /** It lets the shard go: to another node that is ready, or to itself in a higher epoch. */
   readonly isLeaving: boolean;
 }
 
@@ -36,7 +36,7 @@ export interface Ownership {
   readonly isHeld: boolean;
   /** Why nobody can become the owner of anything now; undefined as long as somebody can. */
   readonly outage: ActorError | undefined;
-  /** Everything of the shard has ended here, which is to leave. False when this life of the node can't let it go. */
+  /** Everything of the shard has ended here, which is to leave. False when this life of the node can't let it go, or only raises its epoch. */
   release(kind: string, shard: number, epoch: number | undefined): boolean;
   /**
    * The shard has a state that only a program with that version can read. True when it goes to a node with such a program; it
@@ -45,7 +45,7 @@ export interface Ownership {
   outgrown(kind: string, shard: number, epoch: number | undefined, stateVersion: number): boolean;
   /**
    * A store has seen a later epoch for that shard than the one in which this node owns it. Where that comes from an earlier log, the shard gets
-   * an epoch above it. Resolves when that is decided, or can't be.
+   * an epoch above it. Until then it counts as leaving: its handlers finish, and `release` raises the epoch. Does not wait for that.
    */
   surpass(kind: string, shard: number, epoch: number, seen: number): Promise<void>;
   /** Called whenever an answer may have changed, with the kinds that it is about. `isHeld` is about all. */

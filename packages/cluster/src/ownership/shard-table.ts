@@ -90,6 +90,11 @@ export class ShardTable implements StateMachine {
     return this.#agreement;
   }
 
+  /** Every new owner gets at least this epoch. */
+  get epochMin(): number {
+    return this.#epochMin;
+  }
+
   get era(): Era {
     return this.#era;
   }

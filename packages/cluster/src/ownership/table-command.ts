@@ -81,7 +81,7 @@ export function halvesAfter<P>(error: unknown, shards: readonly P[]): readonly (
 
 const shardsMax = 65_536;
 /** Later owners need room above it. */
-const seenMax = 2 ** 52;
+export const seenMax: number = 2 ** 52;
 
 /** Returns the log entry that sets the application's value. It holds a copy of the value. */
 export function valueEntry(value: Uint8Array): Uint8Array {

@@ -150,6 +150,12 @@ export interface Consensus<G extends Guarantees = Guarantees>
    * @defaultValue the indexes of a new log are above those of earlier ones
    */
   readonly foundedMs?: number | undefined;
+  /**
+   * The same time in microseconds. A log grows by less than one entry per microsecond, so this number is above every lock token and epoch
+   * of an earlier log, and the cluster counts both from here.
+   * @defaultValue tokens count from `foundedMs`, and epochs from 1
+   */
+  readonly foundedUs?: number | undefined;
   /** Those that take part, as this node knows it. */
   nodes(): readonly ConsensusNode[];
   /** Each group that this node takes part in, the cluster's own first. It costs little, as people look often. */

@@ -9,6 +9,7 @@ import {
   isFoundingMessage,
 } from '../members/founding-message.ts';
 import { Founding, type FoundingBatch, type Stranger } from '../members/founding.ts';
+import { foundingTime } from '../members/founding-time.ts';
 import type { Watermark } from '../members/watermarks.ts';
 import type { CompleteOptions } from '../options.ts';
 import { Candidates } from './candidates.ts';
@@ -114,7 +115,7 @@ export class Formation {
     this.#founding = new Founding({
       ...{ id: identity.id, place, nodeId, expect, state: identity.founding },
       clusterId: Buffer.from(runtime.randomBytes(8)).toString('hex'),
-      foundedMs: Math.floor(runtime.wallMs()),
+      foundedMs: foundingTime(runtime),
       votersMax: options.votersMax,
       settleMs: Math.max(options.bootstrapSettleMs, 1),
       random: () => runtime.random(),

@@ -8,7 +8,7 @@ import { areWatermarks, type Watermark } from './watermarks.ts';
 /** What a cluster begins with. Every member, also one that joins much later, founds its log on it. */
 export interface Charter {
   readonly clusterId: string;
-  /** When that was, in milliseconds since 1970. The first release leaves it out, and passes it on. */
+  /** When that was, usually in microseconds since 1970: see founding-time.ts. The first release leaves it out, and passes it on. */
   readonly foundedMs?: number | undefined;
   /** The first voters and their places; nobody else, and not joint. */
   readonly configuration: Configuration;

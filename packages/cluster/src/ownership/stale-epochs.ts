@@ -1,0 +1,144 @@
+// Finds and raises the epochs that an earlier log may have used already. An epoch is stale if a store has seen a higher one, or if it is
+// below the time at which this log was founded. A shard with a stale epoch counts as leaving, so its handlers finish as they do before a
+// move. Only then does its owner propose `surpass`, which gives it a higher epoch.
+
+import type { Logger, Runtime } from '@actor/core';
+import { pause } from '@actor/core/plugin';
+import type { PeerReleases } from './peer-releases.ts';
+import type { ShardTable } from './shard-table.ts';
+import { seenMax, type TableCommand } from './table-command.ts';
+
+/** The feature of nodes that know `surpass`. Any other node would have to stop once that command is in the log. */
+export const surpassFeature = 'surpass-epochs';
+const surpassVersion = 2;
+
+export interface StaleEpochsOptions {
+  readonly table: ShardTable;
+  readonly peers: PeerReleases;
+  readonly runtime: Runtime;
+  readonly logger: Logger;
+  /** See `Consensus.foundedUs`. */
+  readonly foundedUs: () => number | undefined;
+  readonly submit: (command: TableCommand) => Promise<unknown>;
+  /** Called when epochs that were stale can't be raised, and have to be used as they are. */
+  readonly gaveUp: () => void;
+}
+
+const retryMs = 200;
+/** How long a raise waits for a linked peer to say which features it has. */
+const handshakeMaxMs = 3_000;
+
+export class StaleEpochs {
+  readonly #options: StaleEpochsOptions;
+  /** The highest epoch that a store has reported for a shard, and the shard's epoch at that time. It has one entry per shard at most. */
+  readonly #reported = new Map<string, { readonly epoch: number; readonly seen: number }>();
+  readonly #stopped = new AbortController();
+  readonly #raising = new Set<string>();
+  /** Every epoch of this log has to be at least this. It is 0 in a cluster that must stay open to releases without `surpass`. */
+  #floor = 0;
+  #hasMetEarlierRelease = false;
+
+  constructor(options: StaleEpochsOptions) {
+    this.#options = options;
+  }
+
+  /** Recomputes the floor after the table has changed. Returns true if it is different, which concerns all shards. */
+  review(): boolean {
+    const { table, foundedUs } = this.#options;
+    const before = this.#floor;
+    const isKnown = this.#isSurpassKnown();
+    this.#hasMetEarlierRelease ||= isKnown === false;
+    const mayRollBack = table.era === 'mixed' || (table.era === 'new' && this.#hasMetEarlierRelease);
+    this.#floor = mayRollBack || isKnown === false ? 0 : Math.min(foundedUs() ?? 0, seenMax);
+    return this.#floor !== before;
+  }
+
+  isStale(kind: string, shard: number, epoch: number): boolean {
+    return this.#target(kind, shard, epoch) !== undefined;
+  }
+
+  /** Records that a store has refused the epoch because it has seen a higher one. Returns false if the epoch can't be raised. */
+  report(kind: string, shard: number, epoch: number, seen: number): boolean {
+    if (seen < epoch || seen > seenMax || this.#isSurpassKnown() !== true) return false;
+    const highest = Math.max(seen, this.#target(kind, shard, epoch) ?? 0);
+    this.#reported.set(`${kind}/${shard}`, { epoch, seen: highest });
+    return true;
+  }
+
+  /** True until the table gives new owners an epoch above the floor by itself. */
+  get needsFloor(): boolean {
+    return this.#options.table.epochMin < this.#floor && this.#isSurpassKnown() === true;
+  }
+
+  /** Raises a shard that has just got its owner above the floor, and with it every later owner of any shard. Never rejects. */
+  async setFloor(kind: string, shard: number): Promise<void> {
+    const epoch = this.#options.table.shards(kind)[shard]?.epoch ?? 0;
+    if (this.needsFloor) await this.#surpass(kind, shard, epoch, Math.max(epoch, this.#floor));
+  }
+
+  /** Raises the epoch of a shard in which nothing runs, in the background. It retries while the epoch is stale and `isOwned` is true. */
+  raise(kind: string, shard: number, epoch: number, isOwned: () => boolean): void {
+    const key = `${kind}/${shard}/${epoch}`;
+    if (this.#raising.has(key)) return;
+    this.#raising.add(key);
+    // The caller is in the middle of a review of its shards, which `gaveUp` would start again.
+    this.#options.runtime.microtask(() => {
+      void this.#raise(kind, shard, epoch, isOwned).finally(() => this.#raising.delete(key));
+    });
+  }
+
+  stop(): void {
+    this.#stopped.abort();
+  }
+
+  async #raise(kind: string, shard: number, epoch: number, isOwned: () => boolean): Promise<void> {
+    const { runtime } = this.#options;
+    let unknownMs = 0;
+    while (!this.#stopped.signal.aborted) {
+      const seen = this.#target(kind, shard, epoch);
+      if (seen === undefined || !isOwned()) return;
+      const isKnown = this.#isSurpassKnown();
+      if (isKnown === false || unknownMs >= handshakeMaxMs) return this.#giveUp(kind, shard);
+      if (isKnown) await this.#surpass(kind, shard, epoch, seen);
+      else unknownMs += retryMs;
+      if (isOwned()) await pause(runtime, retryMs, this.#stopped.signal);
+    }
+  }
+
+  /** Returns the epoch that the shard has to exceed, or undefined if its epoch is not stale. */
+  #target(kind: string, shard: number, epoch: number): number | undefined {
+    const reported = this.#reported.size === 0 ? undefined : this.#reported.get(`${kind}/${shard}`);
+    if (reported?.epoch === epoch) return reported.seen;
+    return epoch < this.#floor ? this.#floor : undefined;
+  }
+
+  /** Returns whether all hosts and linked peers know `surpass`, or undefined while a peer has not said so yet. */
+  #isSurpassKnown(): boolean | undefined {
+    const { table, peers } = this.#options;
+    // Releases without `surpass` can't follow the log of an upgraded cluster anyway.
+    const linked = table.era === 'upgraded' ? [] : peers.linked;
+    const answers = linked.map((nodeId) => peers.supports(nodeId, surpassFeature));
+    for (const { knows } of table.hosts.values()) answers.push(knows >= surpassVersion);
+    if (answers.includes(false)) return false;
+    return answers.includes(undefined) ? undefined : true;
+  }
+
+  async #surpass(kind: string, shard: number, epoch: number, seen: number): Promise<void> {
+    const { submit, logger } = this.#options;
+    try {
+      await submit({ do: 'surpass', since: surpassVersion, kind, shard, epoch, seen });
+    } catch (error) {
+      logger.debug({ err: error, entities: kind, shard }, 'failed to raise the epoch of a shard');
+    }
+  }
+
+  #giveUp(kind: string, shard: number): void {
+    this.#options.logger.warn(
+      { entities: kind, shard },
+      'epochs are not raised above those of an earlier log, because a node may run a release that can’t follow that',
+    );
+    this.#reported.delete(`${kind}/${shard}`);
+    this.#hasMetEarlierRelease = true;
+    this.#options.gaveUp();
+  }
+}
