@@ -6,6 +6,7 @@ import type { SimulatedConfig } from '@actor/testkit';
 import { type Job, type Outcome, replayCommand } from '../job.ts';
 import { load } from './subject.ts';
 import { ticketRun } from './ticket-run.ts';
+import { withValues } from './value-run.ts';
 import { workflowRun } from './workflow-run.ts';
 
 const consensus = raft({ storage: fileStorage({ dir: 'data', segmentBytes: 65_536 }) });
@@ -79,11 +80,13 @@ export async function simulateCluster(job: Job): Promise<Outcome> {
   const faults =
     (schedule as FaultSchedule | undefined) ?? (isDeploy ? deploy(seed, nodes, faultsMs) : undefined);
   const durationMs = faultsMs + (config.gossip === undefined ? peaceMs : gossipPeaceMs);
-  const { workload, check, judged } = workflows
+  const program = workflows
     ? await workflowRun(job.mutant)
     : tickets
       ? await ticketRun(config.consensus !== undefined, job.mutant === undefined)
-      : {};
+      : undefined;
+  const hasValues = program !== undefined && config.consensus !== undefined && job.mutant === undefined;
+  const { workload, check, judged } = hasValues ? withValues(program) : (program ?? {});
   const ran = await simulate({
     ...{
       seed,
