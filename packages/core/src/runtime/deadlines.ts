@@ -30,7 +30,7 @@ export class Deadlines {
   readonly #heads: (Pending | undefined)[] = Array.from({ length: slots });
   readonly #fire = (): void => this.#turn();
   readonly #rest = (): void => {
-    this.#resting = false;
+    this.#restTimer = undefined;
     this.#restMs = this.#wasUsed ? Math.min(2 * this.#restMs, restMaxMs) : slotMs;
     if (this.#count > 0) return;
     if (this.#wasUsed) this.#restLater();
@@ -40,7 +40,7 @@ export class Deadlines {
   #timer: Timer | undefined;
   /** No deadline is earlier. */
   #armedMs = Infinity;
-  #resting = false;
+  #restTimer: Timer | undefined;
   #restMs = slotMs;
   /** An entry has come since the rest began. */
   #wasUsed = false;
@@ -69,14 +69,21 @@ export class Deadlines {
     entry.before = undefined;
     entry.after = undefined;
     this.#count -= 1;
-    if (this.#count === 0 && !this.#resting) this.#restLater();
+    if (this.#count === 0 && this.#restTimer === undefined) this.#restLater();
+  }
+
+  /** Cancels the timers at once if no entry is pending, so that they don't delay the end of the process. */
+  disarmIfIdle(): void {
+    if (this.#count > 0) return;
+    this.#restTimer?.cancel();
+    this.#restTimer = undefined;
+    this.#disarm();
   }
 
   /** Disarming at once would set and cancel a timer for each ask of a sequence. The longer that goes on, the longer is the rest. */
   #restLater(): void {
-    this.#resting = true;
     this.#wasUsed = false;
-    this.#runtime.after(this.#restMs, this.#rest);
+    this.#restTimer = this.#runtime.after(this.#restMs, this.#rest);
   }
 
   /** Some of the entries, `max` at most: those whose deadline comes first, and some whose deadline is seconds away. */

@@ -37,6 +37,11 @@ export class Expectations {
     }
     return new Expectation(this.#deadlines, this.#runtime.monotonicMs() + timeoutMs, options);
   }
+
+  /** See {@link Deadlines.disarmIfIdle}. */
+  disarmIfIdle(): void {
+    this.#deadlines.disarmIfIdle();
+  }
 }
 
 const nobody = (): void => {};

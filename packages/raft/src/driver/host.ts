@@ -260,6 +260,7 @@ export class Host {
     this.#calls.close();
     this.#bulk.close();
     await Promise.all([...ends, this.#installs.stop(why)]);
+    this.#expectations.disarmIfIdle();
   }
 
   #serve(): void {
