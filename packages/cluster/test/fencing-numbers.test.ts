@@ -163,7 +163,7 @@ describe('when a store has seen a higher epoch', () => {
     seemFirstRelease('c');
     await world.of('abc', { consensus });
     const add = await host(world.node('a'));
-    await expect(settle(add('rare', 0))).rejects.toThrow();
+    await expect(settle(add('rare', 0))).rejects.toMatchObject({ code: 'ACTOR_REMOTE' });
     expect(await settle(add('busy', 0))).toBe(1);
     expect(surpasses()).toEqual([]);
     await settle(world.node('c').stop());
