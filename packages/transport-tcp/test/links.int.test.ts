@@ -10,6 +10,7 @@ import {
   RawSocket,
   rawHello,
   rawLink,
+  rawServer,
   say,
   secret,
   start,
@@ -189,9 +190,11 @@ describe('a link', () => {
   });
 
   test('that is lost while a listener sends again delivers the older frames first', async () => {
-    const a = await start({ queueMaxBytes: 64 * mebibyte }, { nodeId: 'a' });
-    const to = { host: '127.0.0.1', port: 1 };
-    const [, stalled] = await rawLink(a.address, 'x', { frameMaxBytes: 64 * mebibyte });
+    // Waiting frames are dropped after `maxRetries` failed dials. The long backoff keeps them until the peer is back.
+    const a = await start({ queueMaxBytes: 64 * mebibyte, backoffMinMs: 120_000 }, { nodeId: 'a' });
+    const to = await rawServer((socket) => socket.destroy());
+    const identity = { nodeId: 'x', incarnation: 1, address: to };
+    const [, stalled] = await rawLink(a.address, 'x', { identity, frameMaxBytes: 64 * mebibyte });
     await until(() => links(a).length === 1, 'the link');
     a.transport.onLink((_, up) => up || a.transport.send(to, Buffer.from('younger'), 'user'));
     stalled?.socket.pause();
@@ -200,8 +203,9 @@ describe('a link', () => {
     await until(() => (stalled?.socket.readableLength ?? 0) > 0, 'the large frame to be under way');
     stalled?.socket.destroy();
     await until(() => links(a).includes('-x#1'), 'link-down');
+    await dialFailure(a);
     // As a node that was told of a link that there is not: the other side dials it, too.
-    const [, user] = await rawLink(a.address, 'x', { linkId: 'b'.repeat(16), isFresh: true });
+    const [, user] = await rawLink(a.address, 'x', { identity, linkId: 'b'.repeat(16), isFresh: true });
     await until(() => user?.received.includes('younger') === true, 'both frames');
     expect(user?.received).toEqual(joined([Buffer.from('older'), Buffer.from('younger')]));
   });
