@@ -1,5 +1,5 @@
-// What `npm test` runs. The unit tests of all packages are one project, so that the workers load the sources once, and code that is warm
-// for one package is warm for the next.
+// Runs tests against the sources, including those tagged `long`: for `pnpm coverage`, `test:unit`, `test:sim` and `test:int`. The unit tests
+// of all packages are one project, so that the workers load the sources once, and code that is warm for one package is warm for the next.
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { integration, unit } from './vitest.shared.ts';

@@ -1,4 +1,4 @@
-// A project for each package, for `--project core`. Whole runs take vitest.all.config.ts.
+// A project for each package, for `--project core`. `npm test` uses vitest.quick.config.ts.
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { integration, unit } from './vitest.shared.ts';

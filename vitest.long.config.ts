@@ -1,7 +1,14 @@
-// What `pnpm test:long` runs: benchmarks, soaks, and the seeds that `npm test` leaves out.
+// What `pnpm test:long` runs: benchmarks, soaks, the tests tagged `long`, and the seeds that `npm test` leaves out.
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
-import { integration, unit } from './vitest.shared.ts';
+import { read, written } from './tools/workspace.ts';
+import { built, simulationFlags, testsTagged } from './vitest.built.ts';
+import { integration } from './vitest.shared.ts';
+
+/** Vitest would load each of these files only to skip all of its tests. */
+const withoutLongTests = written().filter(
+  (path) => path.endsWith('.test.ts') && !/['"]long['"]|@module-tag long\b/.test(read(path)),
+);
 
 export default defineConfig({
   test: {
@@ -14,22 +21,25 @@ export default defineConfig({
       }),
       // The oldest that is supported, and the newest.
       ...[13, 18].map((version) =>
-        integration(`postgres-${version}`, {
+        built(`postgres-${version}:int`, {
           include: ['packages/postgres/test/{consensus,entity-store,schema,restore}.int.test.ts'],
           env: { POSTGRES_VERSION: String(version) },
         }),
       ),
-      integration('postgres-behind-pgbouncer', {
+      built('postgres-behind-pgbouncer:int', {
         include: ['packages/postgres/test/*.int.test.ts'],
+        exclude: ['**/*.long.int.test.ts'],
         env: { BEHIND: 'pgbouncer' },
       }),
-      unit('seeds', {
+      built('seeds', {
         include: [
           'packages/testkit/test/{cluster,consensus,services,sizes}.sim.test.ts',
           'packages/postgres/test/cluster.sim.test.ts',
         ],
         env: { SEEDS: 'rest' },
+        execArgv: simulationFlags,
       }),
+      ...testsTagged('long', withoutLongTests),
     ],
   },
 });

@@ -8,7 +8,12 @@ const fromSource = { resolve: { conditions }, ssr: { resolve: { conditions } } }
  * Only what hangs takes so long: no test may fail because its machine is busy. And no module has state of its own, so one file can't
  * disturb the next, and they share what they import.
  */
-const ours = { testTimeout: 60_000, hookTimeout: 60_000, isolate: false };
+export const ours = {
+  testTimeout: 60_000,
+  hookTimeout: 60_000,
+  isolate: false,
+  tags: [{ name: 'long', description: 'Runs in `pnpm test:long` instead of `npm test`.' }],
+};
 
 interface Changes {
   readonly include?: string[];
@@ -25,6 +30,12 @@ export const unit = (name: string, changes: Changes = {}): ReturnType<typeof def
       ...changes,
     },
   });
+
+/** The tests of `packages/cluster` that run a second time, with gossip for their membership. */
+export const withGossip = {
+  include: ['test/{cluster-promises,cluster-*.sim,ends,incarnations,lifecycle}.test.ts'],
+  env: { MEMBERSHIP: 'gossip' },
+};
 
 /** Packages whose tests start threads. Node loads those past the test runner, so the tests take what is built too. */
 const threaded = new Set(['core']);

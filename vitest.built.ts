@@ -1,0 +1,67 @@
+// The projects of `npm test` and `pnpm test:long`. Both commands build first, so their tests import the built packages. Node loads those
+// directly, which takes a third less CPU time than running the sources through Vitest's module runner.
+import { availableParallelism } from 'node:os';
+import { defineProject, type Plugin, type TestUserConfig } from 'vitest/config';
+import { ours, withGossip } from './vitest.shared.ts';
+
+type Project = ReturnType<typeof defineProject>;
+type Options = Pick<
+  TestUserConfig,
+  'include' | 'exclude' | 'env' | 'execArgv' | 'maxWorkers' | 'sequence' | 'tagsFilter'
+>;
+
+/** Redirects imports of `packages/NAME/src/FILE.ts` to `packages/NAME/dist/FILE.js`. */
+const sourceToBuild: Plugin = {
+  name: 'source-to-build',
+  enforce: 'pre',
+  async resolveId(id, importer, options) {
+    const found = await this.resolve(id, importer, options);
+    return (
+      found && { ...found, id: found.id.replace(/(\/packages\/[^/]+)\/src\/(.+)\.ts$/, '$1/dist/$2.js') }
+    );
+  },
+};
+
+export const built = (name: string, options: Options): Project =>
+  defineProject({
+    plugins: [sourceToBuild],
+    test: { name, ...ours, server: { deps: { external: [/\/packages\/[^/]+\/dist\//] } }, ...options },
+  });
+
+/** Simulated clusters run a lot of code briefly: inlining costs the compiler more time than it saves. */
+export const simulationFlags = [
+  '--no-turbo-inlining',
+  '--min-semi-space-size=32',
+  '--max-semi-space-size=32',
+];
+
+/**
+ * Returns the projects for the tests that match the tag expression, in all files except `*.long.int.test.ts` and `excluded`.
+ * There are few projects because each one starts new workers, which have to load and optimize the packages again.
+ */
+export function testsTagged(expression: 'long' | '!long', excluded: readonly string[] = []): Project[] {
+  const tagsFilter = [expression];
+  return [
+    built('unit', {
+      include: ['{packages,examples,tools}/*/test/**/*.test.ts', 'tools/*.test.ts'],
+      exclude: ['**/*.int.test.ts', ...excluded],
+      execArgv: simulationFlags,
+      tagsFilter,
+    }),
+    built('unit-gossip', {
+      include: withGossip.include.map((pattern) => `packages/cluster/${pattern}`),
+      exclude: [...excluded],
+      env: withGossip.env,
+      execArgv: simulationFlags,
+      tagsFilter,
+    }),
+    built('int', {
+      include: ['{packages,examples}/*/test/**/*.int.test.ts', 'tools/{,*/test/}*.int.test.ts'],
+      exclude: ['**/*.long.int.test.ts', ...excluded],
+      // These tests mostly wait for timers and other processes, so a small machine runs more of them than it has cores.
+      maxWorkers: Math.max(4, availableParallelism()),
+      sequence: { groupOrder: 1 },
+      tagsFilter,
+    }),
+  ];
+}
