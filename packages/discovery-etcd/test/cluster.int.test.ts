@@ -42,8 +42,7 @@ describe.skipIf(!hasEtcd)('a cluster that found itself through etcd', () => {
       .map(({ nodeId }) => nodeId)
       .toSorted()
       .join();
-  const keys = (): readonly string[] =>
-    server.ctl('get', '--prefix', '--keys-only', '/actor/shop/').split('\n').filter(Boolean);
+  const keys = (): Promise<readonly string[]> => server.keys('/actor/shop/');
 
   beforeEach(async () => {
     lapsed = 0;
@@ -73,7 +72,7 @@ describe.skipIf(!hasEtcd)('a cluster that found itself through etcd', () => {
     await time.eventually(() => membersOf(b) === 'a,b,c', 'c is a member');
 
     await server.run();
-    await time.eventually(() => keys().length === 3, 'all are listed again');
+    await expect.poll(keys, { timeout: 30_000 }).toHaveLength(3);
     const d = await start('d');
     await time.eventually(() => membersOf(d) === 'a,b,c,d', 'd finds them through etcd');
   });
@@ -83,7 +82,7 @@ describe.skipIf(!hasEtcd)('a cluster that found itself through etcd', () => {
     const b = await start('b');
     await time.eventually(() => membersOf(a) === 'a,b', 'a and b find each other');
     await b.stop();
-    expect(keys()).toEqual(['/actor/shop/nodes/a']);
+    expect(await keys()).toEqual(['/actor/shop/nodes/a']);
   });
 
   test('is not harmed by an entry that leads nowhere: it costs a failed dial', async () => {

@@ -1,7 +1,7 @@
 // A real etcd for the tests: found or fetched by tools/etcd.mjs, started on free ports with its data in a temporary folder,
 // killed, paused and wiped as a test wants it.
 
-import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
+import { execFile, spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -9,6 +9,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 
 const finder = fileURLToPath(new URL('../../../tools/etcd.mjs', import.meta.url));
 const found = JSON.parse(spawnSync(process.execPath, [finder], { encoding: 'utf8' }).stdout) as {
@@ -117,6 +118,14 @@ export class EtcdServer {
 
   resume(): void {
     this.#process?.kill('SIGCONT');
+  }
+
+  /** Lists the keys with this prefix without blocking the event loop, which the nodes of a test share. Use it for polling. */
+  async keys(prefix: string): Promise<readonly string[]> {
+    const args = ['--endpoints', this.url, 'get', '--prefix', '--keys-only', prefix];
+    const env = { ...process.env, ETCDCTL_API: '3' };
+    const { stdout } = await promisify(execFile)(join(folder, 'etcdctl'), args, { env });
+    return stdout.split('\n').filter(Boolean);
   }
 
   /** What etcdctl prints. */
