@@ -19,6 +19,11 @@ export class LeaseState {
   /** The revision of the last write that still stands. */
   #writtenAt: number | undefined;
   #losses = 0;
+  /**
+   * True right after a grant or renewal. When requests take over a third of the lease, a renewal is always due, and without a turn of
+   * its own the key would never be written.
+   */
+  #isWriteTurn = false;
 
   /** The lease to give back at the end, also one that may have lapsed. */
   get lease(): string | undefined {
@@ -39,18 +44,22 @@ export class LeaseState {
     const lease = this.#lease;
     if (lease === undefined) return { kind: 'grant' };
     const renewInMs = lease.sinceMs + lease.ttlMs / 3 - nowMs;
+    const mayWrite = renewInMs > 0 || this.#isWriteTurn;
+    this.#isWriteTurn = false;
+    if (mayWrite && this.#writtenAt === undefined) return { kind: 'put', lease: lease.id };
     if (renewInMs <= 0) return { kind: 'renew', lease: lease.id };
-    if (this.#writtenAt === undefined) return { kind: 'put', lease: lease.id };
     return { kind: 'wait', ms: renewInMs };
   }
 
   granted(id: string, ttlMs: number, sentMs: number): void {
     this.#lease = { id, ttlMs, sinceMs: sentMs };
     this.#writtenAt = undefined;
+    this.#isWriteTurn = true;
   }
 
   written(revision: number): void {
     this.#writtenAt = revision;
+    this.#isWriteTurn = false;
   }
 
   /** `ttlMs` 0: etcd no longer knows it. */
@@ -58,6 +67,7 @@ export class LeaseState {
     if (this.#lease === undefined) return;
     if (ttlMs <= 0) this.lost();
     else this.#lease = { id: this.#lease.id, ttlMs, sinceMs: sentMs };
+    this.#isWriteTurn = true;
   }
 
   /** The lease is gone, and what was written under it. */

@@ -26,6 +26,8 @@ export type Manner = 'well' | 'away' | 'silent' | 'unwilling';
 
 export class FakeEtcd {
   readonly calls: string[] = [];
+  /** How long each request takes. */
+  latencyMs = 1;
   readonly #simulation: Simulation;
   readonly #runtime: Runtime;
   readonly #manners = new Map<string, Manner>();
@@ -135,7 +137,7 @@ export class FakeEtcd {
   #call<T>(host: string, name: string, body: () => T): Promise<T> {
     this.calls.push(`${host} ${name}`);
     return new Promise((resolve, reject) => {
-      this.#runtime.after(1, () => {
+      this.#runtime.after(this.latencyMs, () => {
         const manner = this.#manners.get(host) ?? 'well';
         if (manner === 'silent') return;
         if (manner === 'well') resolve(body());

@@ -58,6 +58,14 @@ test('a key that a listing misses is written again, unless the listing is older 
   expect(state.missed(7)).toBe(false);
 });
 
+test('renewals that are always due take turns with a write that keeps failing', () => {
+  const state = new LeaseState();
+  state.granted('7', 9_000, 0);
+  expect([state.next(3_000).kind, state.next(3_100).kind]).toEqual(['put', 'renew']);
+  state.renewed(9_000, 3_100);
+  expect([state.next(6_100).kind, state.next(6_200).kind]).toEqual(['put', 'renew']);
+});
+
 test('a renewal that is due comes before a write, so that the write finds its lease', () => {
   const state = written();
   state.outdate();

@@ -12,6 +12,16 @@ test('a registration is kept up by a renewal every third of its lease', async ()
   expect(world.etcd.calls.filter((call) => call.endsWith(' put'))).toHaveLength(1);
 });
 
+test('the key is written, and written again, when each request takes over a third of the lease', async () => {
+  const world = new World();
+  world.etcd.latencyMs = 1_100;
+  const a = await world.registered('a', { leaseTtlMs: 3_000 });
+  expect(world.etcd.keys).toEqual([key]);
+  await world.simulation.advance(10_000);
+  await world.simulation.settle(a.register(nodeOf('a', 2)));
+  expect(await world.simulation.settle(a.discover())).toMatchObject([nodeOf('a', 2)]);
+});
+
 describe('a registration outlives', () => {
   test('the loss of its lease', async () => {
     const world = new World();
