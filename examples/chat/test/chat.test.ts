@@ -6,6 +6,7 @@ import { raft } from '@actor/raft';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Room } from '../src/contract.ts';
+import { KnownPeople } from '../src/page/known-people.ts';
 import { linesMax, textMaxLength } from '../src/rules.ts';
 import { chat } from '../src/server/chat.ts';
 import { Guests, passMs } from '../src/server/guests.ts';
@@ -88,6 +89,23 @@ test('who reloads has not left, and who stops typing is forgotten', async () => 
   bob.close();
   await simulation.advance(3_000);
   expect(ada.seen).toEqual(['ada,bob|bob', 'ada,bob|', 'ada|']);
+});
+
+test('a person who is offline while the list moves to another node stays visible for 30 seconds', async () => {
+  const { simulation, presences } = await oneNode();
+  const people = new KnownPeople();
+  people.update({ here: ['ada', 'bob', 'cy'], sinceMs: 0, isComplete: true });
+  const open = (subject: string) => withHeaders(presences.get('lobby'), { subject }).stream.join();
+  const shown: string[] = [];
+  void (async () => {
+    for await (const list of open('ada')) shown.push(people.update(list).join());
+  })().catch(() => {});
+  await simulation.advance(10_000);
+  await simulation.settle(open('bob')[Symbol.asyncIterator]().next());
+  await simulation.advance(19_000);
+  expect(new Set(shown)).toEqual(new Set(['ada,bob,cy']));
+  await simulation.advance(2_000);
+  expect(shown.at(-1)).toBe('ada,bob');
 });
 
 test('a pass holds for a day, and only with its signature', () => {

@@ -3,25 +3,20 @@
 import type { ClientRef } from '@actor/client';
 import type { Presence } from '../contract.ts';
 import { avatar, byId, element, nameOf } from './dom.ts';
+import { KnownPeople } from './known-people.ts';
 import { forever, me } from './session.ts';
 
 export async function showPeople(presence: ClientRef<typeof Presence>, signal: AbortSignal): Promise<void> {
-  let known: string[] = [];
-  /** Who was here before the list moved, and has not found it yet. */
-  let awaited: string[] = [];
-  let sinceMs: number | undefined;
+  const people = new KnownPeople();
   for await (const list of presence.stream.join(undefined, { ...forever, signal })) {
-    const { here, typing, isComplete } = list;
-    if (list.sinceMs !== sinceMs) [sinceMs, awaited] = [list.sinceMs, known];
-    awaited = isComplete ? [] : awaited.filter((user) => !here.includes(user));
-    known = [...here, ...awaited].sort();
+    const known = people.update(list);
     byId('people').replaceChildren(
       ...known.map((user) =>
         element('li', user === me ? 'me' : '', avatar(user), element('span', 'name', nameOf(user))),
       ),
     );
     byId('count').textContent = `${known.length} here`;
-    byId('typing').textContent = sentence(typing.filter((user) => user !== me).map(nameOf));
+    byId('typing').textContent = sentence(list.typing.filter((user) => user !== me).map(nameOf));
   }
 }
 
