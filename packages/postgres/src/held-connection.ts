@@ -10,6 +10,7 @@ export class HeldConnection implements Pool {
   /** Ends the hold on the connection. */
   #drop: (error: Error | undefined) => void = () => {};
   #isBusy = false;
+  #hasEnded = false;
   readonly #waiting: (() => void)[] = [];
 
   constructor(pool: Pool) {
@@ -22,6 +23,8 @@ export class HeldConnection implements Pool {
       const connection = await checkOut(this.#pool);
       // Nobody waits for one that is being opened, as that may take for ever: whoever is second goes back to the pool.
       if (this.#held !== undefined) return connection;
+      // A stop that missed its deadline still sends statements. Holding their connection would block the application's `pool.end()` forever.
+      if (this.#hasEnded) return connection;
       this.#held = this.#hold(connection);
     }
     this.#isBusy = true;
@@ -31,6 +34,9 @@ export class HeldConnection implements Pool {
   /** Gives the connection back to the program. One in the middle of something is of no use. */
   end(): void {
     this.#drop(this.#isBusy ? new Error('Its last statement has no answer.') : undefined);
+    this.#hasEnded = true;
+    this.#isBusy = false;
+    for (const wake of this.#waiting.splice(0)) wake();
   }
 
   #hold(connection: Connection): Connection {

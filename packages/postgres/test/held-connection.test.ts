@@ -81,3 +81,32 @@ describe('a held connection', () => {
     expect(pool.back).toEqual(['2']);
   });
 });
+
+describe('a held connection that has ended', () => {
+  test('returns a connection that was still being opened, so that the pool can end', async () => {
+    const pool = new TestPool();
+    const held = new HeldConnection(pool);
+    const connecting = held.connect();
+    held.end();
+    pool.open();
+    (await connecting).release();
+    expect(pool.back).toEqual(['1']);
+  });
+
+  test('serves the statements that were waiting, and returns their connections', async () => {
+    const pool = new TestPool();
+    const held = new HeldConnection({
+      connect() {
+        const connecting = pool.connect();
+        pool.open();
+        return connecting;
+      },
+    });
+    const first = await held.connect();
+    const waiting = [1, 2].map(async () => (await held.connect()).release());
+    held.end();
+    first.release();
+    await Promise.all(waiting);
+    expect(pool.back).toEqual(['1 broken', '2', '3']);
+  });
+});
