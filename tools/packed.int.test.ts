@@ -1,5 +1,6 @@
 // What a user gets: every package packed, installed with npm in an empty folder, type-checked and run there. The
 // workspace's own resolution hides mistakes in `files`, `exports` and dependencies; this does not.
+// @module-tag long
 import { mkdtempSync, readFileSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -11,14 +11,21 @@ const documents = all.filter((path) => path.endsWith('.md'));
 // These name what they forbid.
 const exempt = ['tools/tidy.test.ts', 'tools/lint.test.ts'];
 
+const linesByPath = new Map<string, readonly string[]>();
+function linesOf(path: string): readonly string[] {
+  const lines = linesByPath.get(path) ?? read(path).split('\n');
+  linesByPath.set(path, lines);
+  return lines;
+}
+
 /** Every line that matches, as `path:line text`: an empty list is a pass, and a failure reads like a compiler's. */
 const matches = (paths: readonly string[], pattern: RegExp): readonly string[] =>
   paths
     .filter((path) => !exempt.includes(path))
     .flatMap((path) =>
-      read(path)
-        .split('\n')
-        .flatMap((line, index) => (pattern.test(line) ? [`${path}:${index + 1} ${line.trim()}`] : [])),
+      linesOf(path)
+        .map((line, index) => (pattern.test(line) ? `${path}:${index + 1} ${line.trim()}` : undefined))
+        .filter((match) => match !== undefined),
     );
 
 describe('names', () => {

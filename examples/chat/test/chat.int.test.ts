@@ -1,4 +1,5 @@
 // The whole chat in Chromium: three processes, and two people whose networks fail. The tests are one story, in one room.
+// @module-tag long
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';

@@ -36,7 +36,7 @@ async function oneNode(word = ' la') {
   return { simulation, lobby, post, history, calls, ...others };
 }
 
-test('a room keeps its last lines only, and can store them at their largest', async () => {
+test('a room keeps its last lines only, and can store them at their largest', { tags: 'long' }, async () => {
   const { simulation, post, history } = await oneNode('語'.repeat(750));
   for (let lines = 0; lines < linesMax + 20; lines += 2) {
     await post('@bot '.padEnd(textMaxLength, '\u0001'));

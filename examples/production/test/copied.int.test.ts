@@ -1,5 +1,6 @@
 // The folder as people use it: copied away from the repository, with the packages as tarballs, and built as its Dockerfile says. There is no
 // Docker: each step of the file is done in a folder, and the program is the first process of its own, as in a container.
+// @module-tag long
 
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';

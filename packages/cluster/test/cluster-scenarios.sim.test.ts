@@ -20,31 +20,35 @@ const counterOf = (by: ClusterManager, name: string) => by.ref(Counter, `memory:
 const falls = (name: string): string[] => world.story(name).filter((each) => /suspect|dead/.test(each));
 
 describe('starting', () => {
-  test('sixteen at once: each sees others when it runs, and reaches whom it sees; all agree, and nobody is suspected', async () => {
-    const clusters = [...sixteen].map((name) => world.make(name));
-    const results = new Map<string, number>();
-    const starting = clusters.map(async (cluster) => {
-      cluster.registerActor(counter, { name: 'counter' });
-      await cluster.start();
-      const others = cluster.members().filter((member) => member.nodeId !== cluster.self().nodeId);
-      expect(others.length).toBeGreaterThan(0);
-      for (const { nodeId } of others) {
-        const result = counterOf(cluster, nodeId).tell.add(1);
-        results.set(result, (results.get(result) ?? 0) + 1);
+  test(
+    'sixteen at once: each sees others when it runs, and reaches whom it sees; all agree, and nobody is suspected',
+    { tags: 'long' },
+    async () => {
+      const clusters = [...sixteen].map((name) => world.make(name));
+      const results = new Map<string, number>();
+      const starting = clusters.map(async (cluster) => {
+        cluster.registerActor(counter, { name: 'counter' });
+        await cluster.start();
+        const others = cluster.members().filter((member) => member.nodeId !== cluster.self().nodeId);
+        expect(others.length).toBeGreaterThan(0);
+        for (const { nodeId } of others) {
+          const result = counterOf(cluster, nodeId).tell.add(1);
+          results.set(result, (results.get(result) ?? 0) + 1);
+        }
+      });
+      await world.simulation.settle(Promise.all(starting));
+      expect([...results.keys()]).toEqual(['accepted']);
+      await world.agree(sixteen, 5_000);
+      await world.simulation.advance(5_000);
+      for (const name of sixteen) expect(falls(name)).toEqual([]);
+      for (const name of sixteen) {
+        const ups = world.story(name).filter((each) => each.startsWith('up '));
+        expect(new Set(ups).size).toBe(ups.length);
       }
-    });
-    await world.simulation.settle(Promise.all(starting));
-    expect([...results.keys()]).toEqual(['accepted']);
-    await world.agree(sixteen, 5_000);
-    await world.simulation.advance(5_000);
-    for (const name of sixteen) expect(falls(name)).toEqual([]);
-    for (const name of sixteen) {
-      const ups = world.story(name).filter((each) => each.startsWith('up '));
-      expect(new Set(ups).size).toBe(ups.length);
-    }
-  });
+    },
+  );
 
-  test('a node that joins fifteen reaches all of them as soon as it runs', async () => {
+  test('a node that joins fifteen reaches all of them as soon as it runs', { tags: 'long' }, async () => {
     await world.of(sixteen.slice(0, 15));
     const p = world.make('p');
     // In the very turn in which it runs.
@@ -90,22 +94,26 @@ describe('trouble', () => {
     return () => (isOver = true);
   }
 
-  test('a node that is blocked for ten seconds under load makes no other flap, and is back with its actors', async () => {
-    for (const cluster of await world.of('abc')) cluster.registerActor(counter, { name: 'counter' });
-    const ends = [busy('b', 'c'), busy('c', 'b'), busy('b', 'a'), busy('a', 'c')];
-    await world.simulation.advance(3_000);
-    world.simulation.pause('a', 10_000);
-    await world.simulation.advance(15_000);
-    await world.agree('abc', 30_000);
-    for (const end of ends) end();
-    for (const name of 'bc') {
-      expect(falls(name).filter((each) => !each.endsWith(' a'))).toEqual([]);
-    }
-    // It excuses the silence of its own sleep.
-    expect(falls('a').filter((each) => each !== 'declared-dead')).toEqual([]);
-    await world.simulation.advance(10_000);
-    expect(await world.simulation.settle(counterOf(world.node('b'), 'a').ask.total())).toBeGreaterThan(0);
-  });
+  test(
+    'a node that is blocked for ten seconds under load makes no other flap, and is back with its actors',
+    { tags: 'long' },
+    async () => {
+      for (const cluster of await world.of('abc')) cluster.registerActor(counter, { name: 'counter' });
+      const ends = [busy('b', 'c'), busy('c', 'b'), busy('b', 'a'), busy('a', 'c')];
+      await world.simulation.advance(3_000);
+      world.simulation.pause('a', 10_000);
+      await world.simulation.advance(15_000);
+      await world.agree('abc', 30_000);
+      for (const end of ends) end();
+      for (const name of 'bc') {
+        expect(falls(name).filter((each) => !each.endsWith(' a'))).toEqual([]);
+      }
+      // It excuses the silence of its own sleep.
+      expect(falls('a').filter((each) => each !== 'declared-dead')).toEqual([]);
+      await world.simulation.advance(10_000);
+      expect(await world.simulation.settle(counterOf(world.node('b'), 'a').ask.total())).toBeGreaterThan(0);
+    },
+  );
 
   test('two alone, one of them blocked for five seconds: a suspicion, and no death', async () => {
     await world.of('ab');

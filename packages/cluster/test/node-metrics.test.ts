@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { expect, test } from 'vitest';
 import { actor, type Labels, memoryStateStore, message, type Metrics, protocol, tell } from '@actor/core';
 import { World } from './world.ts';

@@ -1,4 +1,5 @@
 // What busy machines, cut networks and strangers do to nodes in processes of their own.
+// @module-tag long
 
 import { fork } from 'node:child_process';
 import { randomBytes } from 'node:crypto';

@@ -59,36 +59,44 @@ describe('G6 death watch, G7 heals', () => {
     expect(death).toMatchObject({ member: { incarnation: first.self.incarnation } });
   });
 
-  test('a process that was stopped comes back with a new incarnation and its actors, without a restart', async () => {
-    const child = world.spawn({ nodeName: 'b' });
-    const first = await child.running();
-    const ref = world.observer.ref(Cart, `${first.address}/cart`);
-    ref.tell.add(7);
-    expect(await ref.ask.total()).toBe(7);
-    child.process.kill('SIGSTOP');
-    await world.sees('b', 'member-dead');
-    child.process.kill('SIGCONT');
-    const isBack = (): boolean =>
-      child.last?.status === 'running' && (child.last.self?.incarnation ?? 0) > first.self.incarnation;
-    await time.eventually(isBack, 'the child has a new life');
-    const again = child.last?.self?.incarnation ?? 0;
-    await time.eventually(() => world.isAlive('b', again), 'the new life is a member');
-    expect(child.last?.address).toBe(first.address);
-    expect(await ref.ask.total()).toBe(7);
-  });
+  test(
+    'a process that was stopped comes back with a new incarnation and its actors, without a restart',
+    { tags: 'long' },
+    async () => {
+      const child = world.spawn({ nodeName: 'b' });
+      const first = await child.running();
+      const ref = world.observer.ref(Cart, `${first.address}/cart`);
+      ref.tell.add(7);
+      expect(await ref.ask.total()).toBe(7);
+      child.process.kill('SIGSTOP');
+      await world.sees('b', 'member-dead');
+      child.process.kill('SIGCONT');
+      const isBack = (): boolean =>
+        child.last?.status === 'running' && (child.last.self?.incarnation ?? 0) > first.self.incarnation;
+      await time.eventually(isBack, 'the child has a new life');
+      const again = child.last?.self?.incarnation ?? 0;
+      await time.eventually(() => world.isAlive('b', again), 'the new life is a member');
+      expect(child.last?.address).toBe(first.address);
+      expect(await ref.ask.total()).toBe(7);
+    },
+  );
 
-  test('a process that slept while another took its place elsewhere stops, and leaves the other alone', async () => {
-    const sleeper = world.spawn({ nodeName: 'b' });
-    await sleeper.running();
-    sleeper.process.kill('SIGSTOP');
-    const second = await world.spawn({ nodeName: 'b' }).running();
-    await time.eventually(() => world.isAlive('b', second.self.incarnation), 'the second is a member');
-    sleeper.process.kill('SIGCONT');
-    await time.eventually(() => sleeper.last?.status === 'failed', 'the first has failed');
-    expect(sleeper.last?.code).toBe('ACTOR_NAME_TAKEN');
-    expect(await world.observer.ref(Cart, `${second.address}/cart`).ask.total()).toBe(0);
-    expect(world.isAlive('b', second.self.incarnation)).toBe(true);
-  });
+  test(
+    'a process that slept while another took its place elsewhere stops, and leaves the other alone',
+    { tags: 'long' },
+    async () => {
+      const sleeper = world.spawn({ nodeName: 'b' });
+      await sleeper.running();
+      sleeper.process.kill('SIGSTOP');
+      const second = await world.spawn({ nodeName: 'b' }).running();
+      await time.eventually(() => world.isAlive('b', second.self.incarnation), 'the second is a member');
+      sleeper.process.kill('SIGCONT');
+      await time.eventually(() => sleeper.last?.status === 'failed', 'the first has failed');
+      expect(sleeper.last?.code).toBe('ACTOR_NAME_TAKEN');
+      expect(await world.observer.ref(Cart, `${second.address}/cart`).ask.total()).toBe(0);
+      expect(world.isAlive('b', second.self.incarnation)).toBe(true);
+    },
+  );
 
   test('a process that stops in order is seen to leave', async () => {
     const child = world.spawn({ nodeName: 'b' });

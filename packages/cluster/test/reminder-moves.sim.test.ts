@@ -67,33 +67,41 @@ const remindAll = (afterMs: number, ms = 0): Promise<unknown> =>
   settle(Promise.all(ids.map((id) => handle('a').remind(id, 'x', { afterMs }, message('ring', ms)))));
 const sorted = (): string[] => rung.map(({ id }) => id).toSorted((a, b) => Number(a) - Number(b));
 
-test('reminders that only the nodes themselves keep come in time, though each of them was replaced', async () => {
-  await start('abc');
-  await remindAll(120_000);
-  for (const name of 'abc') {
-    world.crash(name);
-    await pass(10_000);
-    takeIn(await world.start(name, world.withRaft(name)));
-    await world.agree('abc');
-  }
-  expect(rung).toEqual([]);
-  await pass(120_000);
-  expect(sorted()).toEqual(ids);
-});
+test(
+  'reminders that only the nodes themselves keep come in time, though each of them was replaced',
+  { tags: 'long' },
+  async () => {
+    await start('abc');
+    await remindAll(120_000);
+    for (const name of 'abc') {
+      world.crash(name);
+      await pass(10_000);
+      takeIn(await world.start(name, world.withRaft(name)));
+      await world.agree('abc');
+    }
+    expect(rung).toEqual([]);
+    await pass(120_000);
+    expect(sorted()).toEqual(ids);
+  },
+);
 
-test('an entity that keeps what it does handles each once, though its node is lost before that is noted', async () => {
-  await start('abc');
-  await remindAll(10_000);
-  let lost: string | undefined;
-  onKept = (name) => {
-    if (name === 'a' || lost !== undefined) return;
-    lost = name;
-    world.crash(name);
-  };
-  await pass(60_000);
-  expect(lost).toBeDefined();
-  for (const id of ids) expect(await settle(handle('a').get(id).ask.count())).toBe(1);
-});
+test(
+  'an entity that keeps what it does handles each once, though its node is lost before that is noted',
+  { tags: 'long' },
+  async () => {
+    await start('abc');
+    await remindAll(10_000);
+    let lost: string | undefined;
+    onKept = (name) => {
+      if (name === 'a' || lost !== undefined) return;
+      lost = name;
+      world.crash(name);
+    };
+    await pass(60_000);
+    expect(lost).toBeDefined();
+    for (const id of ids) expect(await settle(handle('a').get(id).ask.count())).toBe(1);
+  },
+);
 
 test('one that comes while the shard gets another owner is sent there', async () => {
   const runtime = world.simulation.runtime('x');
@@ -150,24 +158,28 @@ test('a reminder whose message the program has lost comes once a program has it 
   expect(await settle(handle('a').reminders('7'))).toEqual([]);
 });
 
-test('a singleton that sets its nightly job at each start does not miss the night in which it was away', async () => {
-  const Job = protocol('job', { run: tell() });
-  let runs = 0;
-  const job = actor(Job, {
-    onStart: (ctx) => ctx.remind('nightly', { cron: '0 3 * * *' }, message('run')),
-    on: { run: () => void (runs += 1) },
-  });
-  const start = async (): Promise<void> => {
-    const node = await world.start('a', { ...world.withRaft('a'), joinAddresses: [] });
-    node.singleton(job, { name: 'nightly', store: replicatedState() });
-    await pass(5_000);
-  };
-  await start();
-  world.crash('a');
-  await pass(30 * 3_600_000);
-  expect(runs).toBe(0);
-  await start();
-  expect(runs).toBe(1);
-  await pass(3_600_000);
-  expect(runs).toBe(1);
-});
+test(
+  'a singleton that sets its nightly job at each start does not miss the night in which it was away',
+  { tags: 'long' },
+  async () => {
+    const Job = protocol('job', { run: tell() });
+    let runs = 0;
+    const job = actor(Job, {
+      onStart: (ctx) => ctx.remind('nightly', { cron: '0 3 * * *' }, message('run')),
+      on: { run: () => void (runs += 1) },
+    });
+    const start = async (): Promise<void> => {
+      const node = await world.start('a', { ...world.withRaft('a'), joinAddresses: [] });
+      node.singleton(job, { name: 'nightly', store: replicatedState() });
+      await pass(5_000);
+    };
+    await start();
+    world.crash('a');
+    await pass(30 * 3_600_000);
+    expect(runs).toBe(0);
+    await start();
+    expect(runs).toBe(1);
+    await pass(3_600_000);
+    expect(runs).toBe(1);
+  },
+);

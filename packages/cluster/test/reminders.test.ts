@@ -137,21 +137,25 @@ describe.each(ways)('a reminder that is kept %s', (way) => {
     expect(await settle(bells.get('7').ask.count())).toBe(1);
   });
 
-  test('recurs by a cron line in its timezone, once where daylight saving begins or ends', async () => {
-    const { runtime } = world.seat('a');
-    runtime.jump(Date.UTC(2026, 2, 28, 0) - now());
-    await set('night', { cron: '30 2 * * *', timezone: 'Europe/Berlin' });
-    for (const date of ['03-28', '03-29', '03-30', '10-24', '10-25', '10-26']) {
-      runtime.jump(Date.parse(`2026-${date}T00:00Z`) - now());
-      await pass(2 * hour);
-    }
-    const minutes = rung.map(({ atMs }) => new Date(atMs).toISOString().slice(5, 16));
-    expect(minutes).toEqual([
-      ...['03-28T01:30', '03-29T01:00', '03-30T00:30'],
-      // It comes once for the half year that the clock has jumped over.
-      ...['10-24T00:00', '10-24T00:30', '10-25T00:30', '10-26T01:30'],
-    ]);
-  });
+  test(
+    'recurs by a cron line in its timezone, once where daylight saving begins or ends',
+    { tags: 'long' },
+    async () => {
+      const { runtime } = world.seat('a');
+      runtime.jump(Date.UTC(2026, 2, 28, 0) - now());
+      await set('night', { cron: '30 2 * * *', timezone: 'Europe/Berlin' });
+      for (const date of ['03-28', '03-29', '03-30', '10-24', '10-25', '10-26']) {
+        runtime.jump(Date.parse(`2026-${date}T00:00Z`) - now());
+        await pass(2 * hour);
+      }
+      const minutes = rung.map(({ atMs }) => new Date(atMs).toISOString().slice(5, 16));
+      expect(minutes).toEqual([
+        ...['03-28T01:30', '03-29T01:00', '03-30T00:30'],
+        // It comes once for the half year that the clock has jumped over.
+        ...['10-24T00:00', '10-24T00:30', '10-25T00:30', '10-26T01:30'],
+      ]);
+    },
+  );
 
   test('comes in time by a clock that was set, and not twice', async () => {
     const { runtime } = world.seat('a');
@@ -231,7 +235,7 @@ describe.each(ways)('a reminder that is kept %s', (way) => {
     expect(whats()).toEqual(names.toReversed());
   });
 
-  test('waits for a store that is away, however long, and comes once', async () => {
+  test('waits for a store that is away, however long, and comes once', { tags: 'long' }, async () => {
     await set('a', { afterMs: minute });
     const load = store.load.bind(store);
     store.load = () => Promise.reject(new Error('ECONNREFUSED'));

@@ -196,7 +196,7 @@ describe('what a handler of another node has thrown', () => {
   });
 });
 
-test('whatever a peer tells of an error, there is one', () => {
+test('whatever a peer tells of an error, there is one', { tags: 'long' }, () => {
   const key = fc.constantFrom(
     'remote',
     'refusal',

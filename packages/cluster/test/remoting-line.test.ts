@@ -49,24 +49,28 @@ describe('numbers', () => {
 });
 
 describe('a text that begins with a byte order mark', () => {
-  test('arrives as a key, a value of any length, a name and a key of `reliable`', async () => {
-    const world = new World();
-    const [a, b] = await world.pair();
-    const paid = rowsOn(b, ['row', '\uFEFFrow']);
-    const ref = a.system.ref(Row, b.at('row'));
-    const names = ['row', '\uFEFFrow'].map((name) => a.system.ref(Row, b.at(name)).ask.name());
-    expect(await world.sim.settle(Promise.all(names))).toEqual(['row', '\uFEFFrow']);
-    for (const length of [0, 20, 30, 31, 62, 300, 9_000]) {
-      const text = `\uFEFF${'é'.repeat(length)}`;
-      const bytes = new Uint8Array(Buffer.from(text));
-      for (const row of [text, [text, { text }], { [text]: 1, bytes, text, b: ['\uFEFF', text, '😀'] }])
-        for (let times = 0; times < 4; times += 1)
-          expect(await world.sim.settle(ref.ask.add(row))).toEqual(row);
-    }
-    for (const key of ['a', '\uFEFFa', '\uFEFF\uFEFFa'])
-      await world.sim.settle(reliable(ref).tell.pay(1, { key }));
-    expect(paid).toEqual([1, 1, 1]);
-  });
+  test(
+    'arrives as a key, a value of any length, a name and a key of `reliable`',
+    { tags: 'long' },
+    async () => {
+      const world = new World();
+      const [a, b] = await world.pair();
+      const paid = rowsOn(b, ['row', '\uFEFFrow']);
+      const ref = a.system.ref(Row, b.at('row'));
+      const names = ['row', '\uFEFFrow'].map((name) => a.system.ref(Row, b.at(name)).ask.name());
+      expect(await world.sim.settle(Promise.all(names))).toEqual(['row', '\uFEFFrow']);
+      for (const length of [0, 20, 30, 31, 62, 300, 9_000]) {
+        const text = `\uFEFF${'é'.repeat(length)}`;
+        const bytes = new Uint8Array(Buffer.from(text));
+        for (const row of [text, [text, { text }], { [text]: 1, bytes, text, b: ['\uFEFF', text, '😀'] }])
+          for (let times = 0; times < 4; times += 1)
+            expect(await world.sim.settle(ref.ask.add(row))).toEqual(row);
+      }
+      for (const key of ['a', '\uFEFFa', '\uFEFF\uFEFFa'])
+        await world.sim.settle(reliable(ref).tell.pay(1, { key }));
+      expect(paid).toEqual([1, 1, 1]);
+    },
+  );
 });
 
 /** What a value is where it arrives; no value for one that can't travel. */
@@ -185,55 +189,62 @@ const Any = protocol('any', {
   make: ask<number, unknown>(),
 });
 
-test('for any payloads, over one long session and both ways, each arrives as it is or fails alone', async () => {
-  await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 100, maxLength: 400 }), async (steps) => {
-      const world = new World();
-      const nodes = await world.pair();
-      const names = ['a', 'b', '\uFEFFa', 'é', 'x'.repeat(200), 'c', 'd', 'e'];
-      const got = nodes.map(() => names.map((): unknown[] => []));
-      for (const [at, { system }] of nodes.entries())
-        for (const [to, name] of names.entries())
-          system.spawn(
-            actor(Any, {
-              on: {
-                put: (_ctx, value) => void got[at]?.[to]?.push(value),
-                echo: (_ctx, value) => (got[at]?.[to]?.push(value), value),
-                make: (_ctx, index) => steps[index]?.odd.make(),
+test(
+  'for any payloads, over one long session and both ways, each arrives as it is or fails alone',
+  { tags: 'long' },
+  async () => {
+    await fc.assert(
+      fc.asyncProperty(fc.array(step, { minLength: 100, maxLength: 400 }), async (steps) => {
+        const world = new World();
+        const nodes = await world.pair();
+        const names = ['a', 'b', '\uFEFFa', 'é', 'x'.repeat(200), 'c', 'd', 'e'];
+        const got = nodes.map(() => names.map((): unknown[] => []));
+        for (const [at, { system }] of nodes.entries())
+          for (const [to, name] of names.entries())
+            system.spawn(
+              actor(Any, {
+                on: {
+                  put: (_ctx, value) => void got[at]?.[to]?.push(value),
+                  echo: (_ctx, value) => (got[at]?.[to]?.push(value), value),
+                  make: (_ctx, index) => steps[index]?.odd.make(),
+                },
+              }),
+              { name },
+            );
+        const expected = nodes.map(() => names.map((): unknown[] => []));
+        const answers: Promise<void>[] = [];
+        for (const [index, { how, isBack, to, odd: sent, timeoutMs, isLast }] of steps.entries()) {
+          const [one, two] = nodes;
+          const [from, there, at] = isBack ? ([two, one, 0] as const) : ([one, two, 1] as const);
+          const ref = from.system.ref(Any, there.at(names[to] ?? ''));
+          if (how !== 'answer' && sent.isRefused !== true) expected[at]?.[to]?.push(sent.arrives);
+          if (how === 'tell') expect(ref.tell.put(sent.make())).toBe(sent.isRefused ? 'dropped' : 'accepted');
+          else {
+            const asked =
+              how === 'ask' ? ref.ask.echo(sent.make(), { timeoutMs }) : ref.ask.make(index, { timeoutMs });
+            const check = asked.then(
+              (value) => deepStrictEqual([value], [sent.arrives]),
+              (error: unknown) => {
+                // Some can't even be looked at where they are made.
+                if (sent.isRefused !== true || !isActorError(error)) throw error;
+                expect(['ACTOR_NOT_SERIALIZABLE', 'ACTOR_REMOTE']).toContain(error.code);
               },
-            }),
-            { name },
-          );
-      const expected = nodes.map(() => names.map((): unknown[] => []));
-      const answers: Promise<void>[] = [];
-      for (const [index, { how, isBack, to, odd: sent, timeoutMs, isLast }] of steps.entries()) {
-        const [one, two] = nodes;
-        const [from, there, at] = isBack ? ([two, one, 0] as const) : ([one, two, 1] as const);
-        const ref = from.system.ref(Any, there.at(names[to] ?? ''));
-        if (how !== 'answer' && sent.isRefused !== true) expected[at]?.[to]?.push(sent.arrives);
-        if (how === 'tell') expect(ref.tell.put(sent.make())).toBe(sent.isRefused ? 'dropped' : 'accepted');
-        else {
-          const asked =
-            how === 'ask' ? ref.ask.echo(sent.make(), { timeoutMs }) : ref.ask.make(index, { timeoutMs });
-          const check = asked.then(
-            (value) => deepStrictEqual([value], [sent.arrives]),
-            (error: unknown) => {
-              // Some can't even be looked at where they are made.
-              if (sent.isRefused !== true || !isActorError(error)) throw error;
-              expect(['ACTOR_NOT_SERIALIZABLE', 'ACTOR_REMOTE']).toContain(error.code);
-            },
-          );
-          check.catch(() => {});
-          answers.push(check);
+            );
+            check.catch(() => {});
+            answers.push(check);
+          }
+          if (isLast) await world.sim.advance(1);
         }
-        if (isLast) await world.sim.advance(1);
-      }
-      await world.sim.settle(Promise.all(answers));
-      await world.sim.advance(100);
-      deepStrictEqual(got, expected);
-      for (const { errors, warnings } of nodes)
-        expect([errors, warnings.filter((warning) => warning.includes('makes no sense'))]).toEqual([[], []]);
-    }),
-    { numRuns: 25, endOnFailure: true },
-  );
-});
+        await world.sim.settle(Promise.all(answers));
+        await world.sim.advance(100);
+        deepStrictEqual(got, expected);
+        for (const { errors, warnings } of nodes)
+          expect([errors, warnings.filter((warning) => warning.includes('makes no sense'))]).toEqual([
+            [],
+            [],
+          ]);
+      }),
+      { numRuns: 25, endOnFailure: true },
+    );
+  },
+);

@@ -65,7 +65,7 @@ const { value: anything } = fc.letrec((tie) => ({
   ),
 }));
 
-test('for any value, after itself or another one, both ways bring the same', () => {
+test('for any value, after itself or another one, both ways bring the same', { tags: 'long' }, () => {
   fc.assert(
     fc.property(anything, anything, fc.boolean(), fc.integer({ min: 20, max: 300 }), (a, b, isSame, room) => {
       const [expected, usual] = arrivals(a, { after: isSame ? a : b, room });

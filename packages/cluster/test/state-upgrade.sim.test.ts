@@ -107,22 +107,26 @@ async function bidAll(name: string): Promise<readonly string[]> {
 
 const refused = 'ACTOR_SHARD_MOVING, retryable: true';
 
-test('during a deploy no entity is refused, also when a node is lost that has the later program', async () => {
-  await found({ a: first, b: first, c: first });
-  expect(new Set(await bidAll('c'))).toEqual(new Set(['first']));
-  await renew('a', second);
-  expect(new Set(await bidAll('c'))).toEqual(new Set(['first', 'second']));
-  await renew('b', second);
-  const before = await bidAll('c');
-  expect(new Set(before)).toEqual(new Set(['first', 'second']));
-  world.crash('a');
-  await world.simulation.advance(8_000);
-  expect(await bidAll('c')).toEqual(before);
-  await world.start('a', world.withRaft('a'));
-  host('a', second);
-  await renew('c', second);
-  expect(new Set(await bidAll('c'))).toEqual(new Set(['second']));
-});
+test(
+  'during a deploy no entity is refused, also when a node is lost that has the later program',
+  { tags: 'long' },
+  async () => {
+    await found({ a: first, b: first, c: first });
+    expect(new Set(await bidAll('c'))).toEqual(new Set(['first']));
+    await renew('a', second);
+    expect(new Set(await bidAll('c'))).toEqual(new Set(['first', 'second']));
+    await renew('b', second);
+    const before = await bidAll('c');
+    expect(new Set(before)).toEqual(new Set(['first', 'second']));
+    world.crash('a');
+    await world.simulation.advance(8_000);
+    expect(await bidAll('c')).toEqual(before);
+    await world.start('a', world.withRaft('a'));
+    host('a', second);
+    await renew('c', second);
+    expect(new Set(await bidAll('c'))).toEqual(new Set(['second']));
+  },
+);
 
 test('an earlier program refuses what a later one has stored, and hands it to the next node that has that', async () => {
   shards = 1;
@@ -141,7 +145,7 @@ test('an earlier program refuses what a later one has stored, and hands it to th
   expect(new Set(await bidAll('b'))).toEqual(new Set(['second']));
 });
 
-test('a rollback loses nothing: the later program finds what it has stored', async () => {
+test('a rollback loses nothing: the later program finds what it has stored', { tags: 'long' }, async () => {
   await found({ a: second, b: second, c: second });
   await bidAll('a');
   for (const name of 'abc') await renew(name, first);
@@ -150,14 +154,18 @@ test('a rollback loses nothing: the later program finds what it has stored', asy
   expect(new Set(await bidAll('a'))).toEqual(new Set(['second']));
 });
 
-test('a program without `apply` loses no event that was recorded: the entity does not begin', async () => {
-  await found({ a: first, b: first, c: first });
-  await bidAll('a');
-  for (const name of 'abc') await renew(name, careless);
-  expect(new Set(await bidAll('a'))).toEqual(new Set(['ACTOR_REMOTE, retryable: false']));
-  for (const name of 'abc') await renew(name, first);
-  expect(new Set(await bidAll('a'))).toEqual(new Set(['first']));
-});
+test(
+  'a program without `apply` loses no event that was recorded: the entity does not begin',
+  { tags: 'long' },
+  async () => {
+    await found({ a: first, b: first, c: first });
+    await bidAll('a');
+    for (const name of 'abc') await renew(name, careless);
+    expect(new Set(await bidAll('a'))).toEqual(new Set(['ACTOR_REMOTE, retryable: false']));
+    for (const name of 'abc') await renew(name, first);
+    expect(new Set(await bidAll('a'))).toEqual(new Set(['first']));
+  },
+);
 
 test('without a consensus, an entity goes to a node that can read its state, or is refused with the reason', async () => {
   shards = 32;

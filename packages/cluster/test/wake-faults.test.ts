@@ -83,6 +83,7 @@ const idsOf = (length: number): string[] => Array.from({ length }, (_, number) =
 
 test.each(['with', 'without'])(
   'what waits in the mailbox of an entity that moves can still be called off, %s a consensus',
+  { tags: 'long' },
   async (how) => {
     const own = how === 'with' ? Object.fromEntries([...'abc'].map((n) => [n, world.withRaft(n)])) : {};
     const nodes = await world.of('abc', {}, own);

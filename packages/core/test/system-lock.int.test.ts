@@ -93,18 +93,22 @@ describe.runIf(isLinux)('a directory', () => {
     expect(await ask(root)).toBe('free');
   });
 
-  test('that a killed process had is given to one of many that ask at once, or to none', async () => {
-    for (let round = 0; round < 10; round += 1) {
-      const [dead] = await start(root);
-      await kill(dead);
-      const asked = Array.from({ length: 8 }, () => systemFiles().lock(root));
-      const answers = await Promise.allSettled(asked);
-      const locks = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
-      expect(locks.length).toBeLessThanOrEqual(1);
-      for (const lock of locks) await lock.release();
-      expect(await ask(root)).toBe('free');
-    }
-  });
+  test(
+    'that a killed process had is given to one of many that ask at once, or to none',
+    { tags: 'long' },
+    async () => {
+      for (let round = 0; round < 10; round += 1) {
+        const [dead] = await start(root);
+        await kill(dead);
+        const asked = Array.from({ length: 8 }, () => systemFiles().lock(root));
+        const answers = await Promise.allSettled(asked);
+        const locks = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []));
+        expect(locks.length).toBeLessThanOrEqual(1);
+        for (const lock of locks) await lock.release();
+        expect(await ask(root)).toBe('free');
+      }
+    },
+  );
 });
 
 describe('without sockets', () => {

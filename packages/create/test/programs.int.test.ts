@@ -1,5 +1,6 @@
 // Each variant as its user gets it: made by the packed command, tested, built, and started as its Dockerfile and Compose file say.
 // The variants share one install, of which each sees only the packages that it names.
+// @module-tag long
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';

@@ -1,5 +1,6 @@
 // What only a real browser can show: which cookies it sends, what it lets a page read, and what it does to a tab in the background.
 // Pages load the built client by an import map.
+// @module-tag long
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createServer, type RequestListener } from 'node:http';

@@ -26,7 +26,7 @@ describe('a cut', () => {
     expect(new Set(world.internet.wires.map(({ gateway }) => gateway?.nodeId)).size).toBe(3);
   });
 
-  test('a thousand cuts leave one session, and nothing else', async () => {
+  test('a thousand cuts leave one session, and nothing else', { tags: 'long' }, async () => {
     const world = await World.of('abc');
     const { lobby } = world.client();
     for (const text of numbers(1_000)) {

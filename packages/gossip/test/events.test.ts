@@ -37,22 +37,26 @@ function bySender({ heard }: Node): Record<string, string[]> {
 
 const bad = { lost: 0.3, doubled: 0.2 };
 
-test('every member hears each event once and in the order of its sender, though messages are lost, doubled and overtake each other', () => {
-  for (let seed = 1; seed <= 3; seed += 1) {
-    const { group, nodes } = groupOf(8, { seed, delayMs: 60 });
-    group.faults = bad;
-    for (const number of numbers(100)) {
-      for (const node of nodes) emit(group, node, number);
-      group.pass(50);
+test(
+  'every member hears each event once and in the order of its sender, though messages are lost, doubled and overtake each other',
+  { tags: 'long' },
+  () => {
+    for (let seed = 1; seed <= 3; seed += 1) {
+      const { group, nodes } = groupOf(8, { seed, delayMs: 60 });
+      group.faults = bad;
+      for (const number of numbers(100)) {
+        for (const node of nodes) emit(group, node, number);
+        group.pass(50);
+      }
+      group.pass(30_000);
+      const all = Object.fromEntries(nodes.map(({ identity }) => [identity.nodeId, numbers(100)]));
+      for (const node of nodes) {
+        expect(bySender(node)).toEqual(all);
+        expect(node.gaps).toBe(0);
+      }
     }
-    group.pass(30_000);
-    const all = Object.fromEntries(nodes.map(({ identity }) => [identity.nodeId, numbers(100)]));
-    for (const node of nodes) {
-      expect(bySender(node)).toEqual(all);
-      expect(node.gaps).toBe(0);
-    }
-  }
-});
+  },
+);
 
 test('one event now and then reaches all within a second, with no message lost', () => {
   const { group, nodes } = groupOf(8);

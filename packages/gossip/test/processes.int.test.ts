@@ -1,4 +1,5 @@
 // Real processes on one machine that speak by datagrams. `NODES=30 pnpm --filter @actor/gossip test:int` for more of them.
+// @module-tag long
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';

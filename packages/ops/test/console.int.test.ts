@@ -1,4 +1,5 @@
 // The views of the console in a browser, with a real node.
+// @module-tag long
 
 import { once } from 'node:events';
 import { createServer } from 'node:http';

@@ -1,4 +1,5 @@
 // The alerts and the dashboard that the package ships, with a real Prometheus that reads three nodes.
+// @module-tag long
 
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { ClusterManager } from '@actor/cluster';

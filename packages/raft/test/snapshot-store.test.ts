@@ -105,7 +105,7 @@ describe('a snapshot that can’t be written', () => {
 });
 
 describe('a snapshot that has changed', () => {
-  test('is never read as if it had not, whatever byte it is', async () => {
+  test('is never read as if it had not, whatever byte it is', { tags: 'long' }, async () => {
     const node = await started();
     await node.write(place(5), state('x', 250));
     const [name] = await node.names();
@@ -125,7 +125,7 @@ describe('a snapshot that has changed', () => {
 });
 
 describe('a node that loses its power while it writes a snapshot', () => {
-  test('has the one before or the new one, as a whole, at any moment', async () => {
+  test('has the one before or the new one, as a whole, at any moment', { tags: 'long' }, async () => {
     const found = new Set<string>();
     for (let seed = 1; seed <= 150; seed += 1) {
       const node = await started(seed);

@@ -95,7 +95,7 @@ async function run(seed: number): Promise<number> {
 describe('a log that crashes at any moment', () => {
   test(
     'has what was acknowledged, and nothing that was never appended, for any seed',
-    { timeout: 600_000 },
+    { tags: 'long', timeout: 600_000 },
     async () => {
       let lost = 0;
       for (let seed = firstSeed; seed < firstSeed + runs; seed += 1) {

@@ -172,7 +172,7 @@ describe('a batch that was cut off by a crash', () => {
 describe('each byte of a small log, flipped,', () => {
   const flips = [0x01, 0x80, 0xff];
 
-  test('is damage that is reported, or changes nothing', { timeout: 60_000 }, async () => {
+  test('is damage that is reported, or changes nothing', { tags: 'long', timeout: 60_000 }, async () => {
     const machine = new Machine();
     const log = await machine.open();
     const data = new Uint8Array(1_200);

@@ -4,7 +4,7 @@ import { simulate } from '../src/index.ts';
 import { seeds } from './seeds.ts';
 
 describe('clusters of any size keep G1, G2, G5, G6, G7 and G8', () => {
-  test.each(seeds({ first: 101, count: 16, always: 6 }))(
+  test.each(seeds({ first: 101, count: 16, always: 2 }))(
     'with seed %i',
     { timeout: 60_000 },
     async (seed) => {

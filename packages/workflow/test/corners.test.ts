@@ -187,20 +187,24 @@ test('a suspect begins only when the outcome of the one before it is kept', asyn
   expect(unkept).toEqual([]);
 });
 
-test('a run wakes after its store has refused its writes for longer than a reminder is tried', async () => {
-  const world = new World();
-  const runs = await world.node(
-    'a',
-    workflow(Job, (run) => run.sleep('rest', 60_000)),
-  );
-  await world.settle(runs.get('1').start(''));
-  await world.pass(100);
-  world.isFull = true;
-  await world.pass(3_000_000);
-  world.isFull = false;
-  await world.pass(1_300_000);
-  expect(await world.settle(runs.count({ where: { state: 'done' } }))).toBe(1);
-});
+test(
+  'a run wakes after its store has refused its writes for longer than a reminder is tried',
+  { tags: 'long' },
+  async () => {
+    const world = new World();
+    const runs = await world.node(
+      'a',
+      workflow(Job, (run) => run.sleep('rest', 60_000)),
+    );
+    await world.settle(runs.get('1').start(''));
+    await world.pass(100);
+    world.isFull = true;
+    await world.pass(3_000_000);
+    world.isFull = false;
+    await world.pass(1_300_000);
+    expect(await world.settle(runs.count({ where: { state: 'done' } }))).toBe(1);
+  },
+);
 
 test('a run with large inputs, messages and results reaches its own bound, and not that of the store', async () => {
   const [world, ran, large] = [new World(), [] as string[], 'x'.repeat(99_000)];

@@ -92,7 +92,7 @@ test('a function that awaits something else is late, and not changed', async () 
   expect(await world.settle(one.result())).toBe('here');
 });
 
-test('on Raft, runs end right through crashes, and each step has one key', async () => {
+test('on Raft, runs end right through crashes, and each step has one key', { tags: 'long' }, async () => {
   const keys = new Map<string, Set<string>>();
   const code = workflow(Job, async (run, id) => {
     let text = '';

@@ -25,19 +25,23 @@ function jobs(world: World, limit: Limit, stepMs = 0) {
 const inBusiestSecond = (times: readonly number[]): number =>
   Math.max(...times.map((from) => times.filter((one) => one >= from && one - from < 999.9999).length));
 
-test('100 a second means 95 to 100 in the whole cluster, also with a slow store', async () => {
-  const world = new World();
-  world.storeMs = 30;
-  const { seen, at } = jobs(world, { name: 'smtp', atOnce: 20, perSecond: 100 }, 50);
-  const runs = await world.node('a', at('a'));
-  for (const name of ['b', 'c']) await world.node(name, at(name));
-  await world.settle(Promise.all(ids(300).map((id) => runs.get(id).start('0'))));
-  await world.until(() => seen.begins.length === 300);
-  const perSecond = 299_000 / (Math.max(...seen.begins) - Math.min(...seen.begins));
-  expect(perSecond).toBeGreaterThanOrEqual(95);
-  expect(inBusiestSecond(seen.begins)).toBeLessThanOrEqual(100);
-  expect(seen.most).toBeLessThanOrEqual(20);
-});
+test(
+  '100 a second means 95 to 100 in the whole cluster, also with a slow store',
+  { tags: 'long' },
+  async () => {
+    const world = new World();
+    world.storeMs = 30;
+    const { seen, at } = jobs(world, { name: 'smtp', atOnce: 20, perSecond: 100 }, 50);
+    const runs = await world.node('a', at('a'));
+    for (const name of ['b', 'c']) await world.node(name, at(name));
+    await world.settle(Promise.all(ids(300).map((id) => runs.get(id).start('0'))));
+    await world.until(() => seen.begins.length === 300);
+    const perSecond = 299_000 / (Math.max(...seen.begins) - Math.min(...seen.begins));
+    expect(perSecond).toBeGreaterThanOrEqual(95);
+    expect(inBusiestSecond(seen.begins)).toBeLessThanOrEqual(100);
+    expect(seen.most).toBeLessThanOrEqual(20);
+  },
+);
 
 test('short jobs at several nodes keep to their limit without the writes of a queue', async () => {
   const world = new World();
@@ -48,7 +52,7 @@ test('short jobs at several nodes keep to their limit without the writes of a qu
   expect([seen.begins.length, seen.most, world.writes.length]).toEqual([60, 4, 120]);
 });
 
-test('steps that overflow the line in memory do not pass those in it', async () => {
+test('steps that overflow the line in memory do not pass those in it', { tags: 'long' }, async () => {
   const world = new World();
   const { seen, at } = jobs(world, { name: 'one', atOnce: 1 }, 20);
   const runs = await world.node('a', at('a'), { stepsMax: 1_000 });
@@ -137,27 +141,34 @@ test.each(
   expect([await world.settle(runs.count({ where: { state: 'done' } })), seen.most]).toEqual([16, 4]);
 });
 
-test('jobs that wait for a limit are not in memory, are not touched, and outlive every node', async () => {
-  const world = new World();
-  const count = Number(process.env['JOBS'] ?? 450);
-  const { seen, at } = jobs(world, { name: 'one', atOnce: 1 }, 3_600_000);
-  const runs = await world.node('a', at('a'));
-  await world.settle(Promise.all(ids(count).map((id) => runs.get(id).start('0'))));
-  await world.pass(30_000);
-  const loaded = () =>
-    world
-      .cluster('a')
-      .inspect()
-      .entities.find(({ kind }) => kind === 'job')?.count;
-  expect([loaded(), await world.settle(runs.count({ where: { state: 'queued' } }))]).toEqual([1, count - 1]);
-  world.writes.length = world.loads.length = 0;
-  await world.pass(120_000);
-  expect([world.loads, new Set(world.writes).size]).toEqual([[], 1]);
-  const quick = jobs(world, { name: 'one', atOnce: 50 });
-  await world.deploy(quick.at('a'));
-  await world.until(() => quick.seen.order.length === count, 40_000);
-  expect([seen.order.length, new Set(quick.seen.order).size]).toEqual([1, count]);
-});
+test(
+  'jobs that wait for a limit are not in memory, are not touched, and outlive every node',
+  { tags: 'long' },
+  async () => {
+    const world = new World();
+    const count = Number(process.env['JOBS'] ?? 450);
+    const { seen, at } = jobs(world, { name: 'one', atOnce: 1 }, 3_600_000);
+    const runs = await world.node('a', at('a'));
+    await world.settle(Promise.all(ids(count).map((id) => runs.get(id).start('0'))));
+    await world.pass(30_000);
+    const loaded = () =>
+      world
+        .cluster('a')
+        .inspect()
+        .entities.find(({ kind }) => kind === 'job')?.count;
+    expect([loaded(), await world.settle(runs.count({ where: { state: 'queued' } }))]).toEqual([
+      1,
+      count - 1,
+    ]);
+    world.writes.length = world.loads.length = 0;
+    await world.pass(120_000);
+    expect([world.loads, new Set(world.writes).size]).toEqual([[], 1]);
+    const quick = jobs(world, { name: 'one', atOnce: 50 });
+    await world.deploy(quick.at('a'));
+    await world.until(() => quick.seen.order.length === count, 40_000);
+    expect([seen.order.length, new Set(quick.seen.order).size]).toEqual([1, count]);
+  },
+);
 
 test('a node runs stepsMax steps at a time, the higher priority first', async () => {
   const [world, order] = [new World(), [] as string[]];

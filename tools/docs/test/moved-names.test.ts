@@ -1,4 +1,5 @@
 // What an editor says to a program that imports a name of `@actor/core/plugin`, from there and from `@actor/core`.
+// @module-tag long
 import { fileURLToPath } from 'node:url';
 import ts from 'typescript';
 import { expect, test } from 'vitest';

@@ -1,4 +1,5 @@
 // G10: nodes of each release that is promised, and nodes of today, in one cluster, on each other's disks.
+// @module-tag long
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,5 +1,6 @@
 // Programs that were written against a release, its public tests and examples among them, fit the packages as they are today.
 // They compile here. `pnpm released` runs them as well.
+// @module-tag long
 import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';

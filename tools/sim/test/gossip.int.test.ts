@@ -1,4 +1,5 @@
 // Gossip among a thousand nodes, and small groups under faults, by the command that a person calls.
+// @module-tag long
 import { expect, test } from 'vitest';
 import { sim } from './command.int.ts';
 

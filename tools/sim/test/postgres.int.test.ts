@@ -1,4 +1,5 @@
 // Clusters on a real PostgreSQL under faults, by the command that a person calls.
+// @module-tag long
 import { expect, test } from 'vitest';
 import { hasPostgres } from '../../../packages/postgres/test/server.int.ts';
 import { sim } from './command.int.ts';

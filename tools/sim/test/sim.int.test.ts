@@ -1,4 +1,5 @@
 // The command as a person calls it: in processes of its own, by its exit code and what it prints.
+// @module-tag long
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -120,7 +120,7 @@ test('a state that can’t be indexed is named, until it is deleted', async () =
   expect(await settle(orders.count({ where: { total: {} } }))).toBe(3);
 });
 
-test('a build that gets nowhere ends, and queries say why', async () => {
+test('a build that gets nowhere ends, and queries say why', { tags: 'long' }, async () => {
   await fill(await deploy(), 300);
   const fields = vi.fn<Index['fields']>(({ total }) => ({
     total: total === 0 ? 0 : (total as never)['a']['b'],

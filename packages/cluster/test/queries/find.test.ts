@@ -88,7 +88,7 @@ describe.each(Object.entries(stores))('with %s', (_, storeOf) => {
     await world.simulation.advance(2_000);
   });
 
-  test('each query finds what a scan does', async () => {
+  test('each query finds what a scan does', { tags: 'long' }, async () => {
     const random = new RandomStream(_.length);
     const states = new Map<string, OrderState>();
     for (let step = 1; step <= 300; step += 1) {

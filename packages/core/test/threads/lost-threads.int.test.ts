@@ -79,7 +79,7 @@ describe('a thread that is lost', () => {
     expect(await ref.ask.add({ a: 1, b: 2 })).toBe(3);
   });
 
-  test('for want of memory says so, and takes no other with it', async () => {
+  test('for want of memory says so, and takes no other with it', { tags: 'long' }, async () => {
     const { ref } = start({ threads: 2, heapMaxMb: 64 });
     const [error, other] = await Promise.all([failure(ref.ask.fill()), ref.ask.compute(500)]);
     expect(error).toMatchObject({
@@ -106,7 +106,7 @@ test('what is given up leaves no trace in the thread', async () => {
   expect(system.stats()).toMatchObject({ sent: 41, reportedUnknown: 0 });
 });
 
-test('every message is accounted for, whatever becomes of the threads', async () => {
+test('every message is accounted for, whatever becomes of the threads', { tags: 'long' }, async () => {
   const { ref, system } = start({ threads: 2, policy: 'least-mailbox' });
   let seed = 3;
   const chance = (): number => (seed = (seed * 16_807) % 2_147_483_647) / 2_147_483_647;

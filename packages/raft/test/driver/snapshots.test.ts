@@ -35,7 +35,7 @@ describe('R28: a node that was away for longer than the log goes back', () => {
     expect(world.node(away).complaints).toEqual([]);
   });
 
-  test('gets one although nodes go on writing, and crash again and again', async () => {
+  test('gets one although nodes go on writing, and crash again and again', { tags: 'long' }, async () => {
     for (const losesPower of [false, true]) {
       const world = await World.running('abc', { ...options, seed: losesPower ? 2 : 1 });
       const { nodeId } = await world.leader();
