@@ -2,6 +2,7 @@
 // directly, which takes a third less CPU time than running the sources through Vitest's module runner.
 import { availableParallelism } from 'node:os';
 import { defineProject, type Plugin, type TestUserConfig } from 'vitest/config';
+import { read, written } from './tools/workspace.ts';
 import { ours, withGossip } from './vitest.shared.ts';
 
 type Project = ReturnType<typeof defineProject>;
@@ -35,11 +36,25 @@ export const simulationFlags = [
   '--max-semi-space-size=32',
 ];
 
+type TagExpression = 'long' | '!long';
+
+/** Vitest would load these files only to skip all of their tests, and loading one may download a browser. */
+function filesWithout(expression: TagExpression): string[] {
+  return written()
+    .filter((path) => path.endsWith('.test.ts'))
+    .filter((path) => {
+      const text = read(path);
+      const isAllLong = /^\/\/ @module-tag long$/m.test(text);
+      return expression === '!long' ? isAllLong : !/'long'|@module-tag/.test(text);
+    });
+}
+
 /**
- * Returns the projects for the tests that match the tag expression, in all files except `*.long.int.test.ts` and `excluded`.
+ * Returns the projects for the tests that match the tag expression, in all files except `*.long.int.test.ts`.
  * There are few projects because each one starts new workers, which have to load and optimize the packages again.
  */
-export function testsTagged(expression: 'long' | '!long', excluded: readonly string[] = []): Project[] {
+export function testsTagged(expression: TagExpression): Project[] {
+  const excluded = filesWithout(expression);
   const tagsFilter = [expression];
   return [
     built('unit', {
@@ -50,7 +65,7 @@ export function testsTagged(expression: 'long' | '!long', excluded: readonly str
     }),
     built('unit-gossip', {
       include: withGossip.include.map((pattern) => `packages/cluster/${pattern}`),
-      exclude: [...excluded],
+      exclude: excluded,
       env: withGossip.env,
       execArgv: simulationFlags,
       tagsFilter,

@@ -1,14 +1,8 @@
 // What `pnpm test:long` runs: benchmarks, soaks, the tests tagged `long`, and the seeds that `npm test` leaves out.
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
-import { read, written } from './tools/workspace.ts';
 import { built, simulationFlags, testsTagged } from './vitest.built.ts';
 import { integration } from './vitest.shared.ts';
-
-/** Vitest would load each of these files only to skip all of its tests. */
-const withoutLongTests = written().filter(
-  (path) => path.endsWith('.test.ts') && !/['"]long['"]|@module-tag long\b/.test(read(path)),
-);
 
 export default defineConfig({
   test: {
@@ -39,7 +33,7 @@ export default defineConfig({
         env: { SEEDS: 'rest' },
         execArgv: simulationFlags,
       }),
-      ...testsTagged('long', withoutLongTests),
+      ...testsTagged('long'),
     ],
   },
 });

@@ -9,7 +9,7 @@ const names = ['chromium', 'chromium-browser', 'google-chrome', 'google-chrome-s
 const runs = (path) => /^(Chromium|Google Chrome) \d/.test(quiet(path, ['--version']).stdout ?? '');
 
 /** The path of the program, or a sentence saying why there is none. */
-export function findChromium() {
+function findChromium() {
   const { CHROMIUM_BIN: given, CHROMIUM_MISSING: why } = process.env;
   // Somebody looked already, and it takes long to look in vain.
   if (why) return { why };
@@ -51,11 +51,6 @@ exec "$here/usr/lib/chromium/chromium" "$@"
   );
   chmodSync(path, 0o755);
   return path;
-}
-
-/** For people: what a missing Chromium means for the tests. */
-export function chromiumBanner(why) {
-  return `\n  !! The tests in a browser are SKIPPED: ${why}.\n  !! Install Chromium, or set CHROMIUM_BIN to its path.\n`;
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) console.log(JSON.stringify(findChromium()));

@@ -1,5 +1,6 @@
 // Breaks every house rule on purpose, in a scratch copy of the workspace, and sees the linter refuse it.
 // A rule that nobody has seen fire is a comment.
+// @module-tag long
 import { spawnSync } from 'node:child_process';
 import {
   copyFileSync,

@@ -8,15 +8,10 @@ const runs = (folder) =>
   ['prometheus', 'promtool'].every((name) => quiet(join(folder, name), ['--version']).status === 0);
 
 /** The folder that has both programs, or a sentence saying why there is none. */
-export const findPrometheus = () =>
+const findPrometheus = () =>
   findPrograms({
     ...{ name: 'PROMETHEUS', title: 'Prometheus', program: 'prometheus' },
     ...{ packages: () => ['prometheus'], runs },
   });
-
-/** For people: what a missing Prometheus means for the tests. */
-export function prometheusBanner(why) {
-  return `\n  !! The tests of metrics and alerts are SKIPPED: ${why}.\n  !! Install Prometheus, or set PROMETHEUS_BIN to a folder that has prometheus and promtool.\n`;
-}
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) console.log(JSON.stringify(findPrometheus()));

@@ -1,4 +1,5 @@
 // Shards move by their work, on simulated nodes whose entities compute.
+// @module-tag long
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { BusyWorld, ids } from './busy-world.ts';
 

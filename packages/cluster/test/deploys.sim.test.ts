@@ -1,4 +1,5 @@
 // Nodes are renewed one after the other while customers ask. A load balancer follows the health of the nodes, a moment late.
+// @module-tag long
 
 import { actor, ask, protocol } from '@actor/core';
 import { raft } from '@actor/raft';

@@ -1,4 +1,5 @@
 // `cluster.upgrade()` while nodes crash and entities are written: no reminder of a list is lost or comes back, and queries find what is stored.
+// @module-tag long
 
 import { actor, ask, isActorError, message, protocol, tell } from '@actor/core';
 import { RandomStream } from '@actor/core/testkit';

@@ -1,4 +1,5 @@
 // Clients write to one room and read it, while their sockets are cut and stall, and the cluster has every fault that the simulator knows.
+// @module-tag long
 import { connect, isActorError, reliable } from '@actor/client';
 import { replicatedState } from '@actor/cluster';
 import { actor, ask, FeedSource, protocol, stream, tell } from '@actor/core';

@@ -1,4 +1,5 @@
 // Who may do what at an admin endpoint with `authenticate`.
+// @module-tag long
 
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, request } from 'node:http';

@@ -1,4 +1,5 @@
 // The runs of a real workflow, on the command line and on the page. Both know `@actor/workflow` only by its messages and its stored state.
+// @module-tag long
 
 import { ask, memoryStateStore, protocol } from '@actor/core';
 import { workflow, workflows, type WorkflowsOptions } from '@actor/workflow';

@@ -1,4 +1,5 @@
 // What nodes with a consensus have acknowledged stays, whatever is lost.
+// @module-tag long
 import { replicatedState } from '@actor/cluster';
 import { actor, ask, protocol } from '@actor/core';
 import { fileStorage, raft } from '@actor/raft';

@@ -1,4 +1,5 @@
 // Rolling deploys under the mixed workload. Random faults seldom renew a node: it has to leave, and come back while all others are ready.
+// @module-tag long
 import { type Logger, silentLogger } from '@actor/core';
 import { fileStorage, raft } from '@actor/raft';
 import { expect, test } from 'vitest';

@@ -1,4 +1,5 @@
 // Actors that come and go on lists of what can be found, and values that are published, while everything goes wrong.
+// @module-tag long
 import { actor, type ActorRef, protocol, tell, topic } from '@actor/core';
 import { describe, expect, test, vi } from 'vitest';
 import { simulate, type SimulatedProcess } from '../src/index.ts';
@@ -56,7 +57,7 @@ class Program {
 }
 
 describe('G1, G2 and G7: values come in order and once, and all nodes find exactly the actors that live', () => {
-  test.each(seeds({ first: 301, count: 8, always: 1 }))('with seed %i', async (seed) => {
+  test.each(seeds({ first: 301, count: 8, always: 2 }))('with seed %i', async (seed) => {
     const program = new Program();
     let found = 0;
     await simulate({

@@ -1,4 +1,5 @@
 // Queries beside a scan of the entities, with replicated states, while nodes crash and come back with other programs.
+// @module-tag long
 
 import { isActorError } from '@actor/core';
 import { RandomStream } from '@actor/core/testkit';

@@ -1,5 +1,6 @@
 // Somebody renews node after node, each with an empty disk, and follows nothing but whether the last one is settled. Meanwhile processes
 // are killed, also the leader's, and links break. What was acknowledged stays, and the cluster goes on.
+// @module-tag long
 import { expect, test } from 'vitest';
 import { World } from './world.ts';
 

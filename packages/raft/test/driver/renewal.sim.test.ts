@@ -1,5 +1,6 @@
 // Nodes that come back with empty disks, or under other names, one after the other: whoever waits until the last one is settled
 // never goes below a majority.
+// @module-tag long
 import { describe, expect, test } from 'vitest';
 import { memoryStorage } from '../../src/index.ts';
 import { World } from './world.ts';
