@@ -53,7 +53,7 @@ async function leave(name: string): Promise<void> {
 }
 
 describe('a node that leaves for good', () => {
-  test('is replaced by a new one under another name, again and again', async () => {
+  test('is replaced by a new one under another name, again and again', { tags: 'long' }, async () => {
     await start('abc');
     await vote('abc');
     let balance = await deposit('a');
@@ -129,12 +129,16 @@ describe('a node that stops', () => {
     ['abc', 'at once'],
     ['abcde', 'one after the other'],
     ['abcde', 'at once'],
-  ] as const)('with all others (%s, %s) is back with them and their data', async ([names, how]) => {
-    await start(names);
-    await vote(names);
-    expect(await deposit('a')).toBe(1);
-    for (const some of how === 'at once' ? [names] : names) await stop(some);
-    await start(names);
-    expect(await deposit('b')).toBe(2);
-  });
+  ] as const)(
+    'with all others (%s, %s) is back with them and their data',
+    { tags: 'long' },
+    async ([names, how]) => {
+      await start(names);
+      await vote(names);
+      expect(await deposit('a')).toBe(1);
+      for (const some of how === 'at once' ? [names] : names) await stop(some);
+      await start(names);
+      expect(await deposit('b')).toBe(2);
+    },
+  );
 });

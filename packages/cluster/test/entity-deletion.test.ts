@@ -157,7 +157,7 @@ describe('an entity that is deleted', () => {
     expect(began).toEqual(['7', '7']);
   });
 
-  test('leaves room for as many others as come and go', async () => {
+  test('leaves room for as many others as come and go', { tags: 'long' }, async () => {
     for (let number = 0; number < 300; number += 1) {
       await add(`${number}`, 'a line of a few words');
       await settle(orders.get(`${number}`).ask.finish());
@@ -172,7 +172,7 @@ describe('an entity that is deleted', () => {
   });
 });
 
-test('what was deleted is neither remembered nor repeated at its next node', async () => {
+test('what was deleted is neither remembered nor repeated at its next node', { tags: 'long' }, async () => {
   const configs = Object.fromEntries([...'abc'].map((name) => [name, world.withRaft(name)]));
   await world.of('abc', {}, configs);
   const host = (name: string): Orders =>
@@ -255,15 +255,19 @@ describe.each(ways)('an entity with reminders %s whose store goes away while it 
     return orders;
   }
 
-  test.each(moments)('is deleted by a reminder, whole and once (call %i)', async (moment) => {
-    const { store, arm } = fragile();
-    const orders = await hostOf(store);
-    await settle(orders.remind('7', 'close', { afterMs: 1_000 }, message('close')));
-    arm(moment);
-    await pass(3_600_000);
-    expect(await insist(() => orders.reminders('7'))).toEqual([]);
-    expect(await insist(() => orders.get('7').ask.add('pen'))).toBe(1);
-  });
+  test.each(moments)(
+    'is deleted by a reminder, whole and once (call %i)',
+    { tags: 'long' },
+    async (moment) => {
+      const { store, arm } = fragile();
+      const orders = await hostOf(store);
+      await settle(orders.remind('7', 'close', { afterMs: 1_000 }, message('close')));
+      arm(moment);
+      await pass(3_600_000);
+      expect(await insist(() => orders.reminders('7'))).toEqual([]);
+      expect(await insist(() => orders.get('7').ask.add('pen'))).toBe(1);
+    },
+  );
 
   test.each(moments)('is deleted for whoever asks until he hears so (call %i)', async (moment) => {
     const { store, arm } = fragile();

@@ -101,28 +101,32 @@ test('an entity that is to stop when its start fails refuses what was sent to it
 test.each([
   ['stops', 10, (ctx: { stop: () => void }) => ctx.stop()],
   ['deletes itself', 1, (ctx: { delete: () => Promise<void> }) => ctx.delete()],
-])('an entity that %s as soon as it has begun begins once for each message', async (_, tries, onStart) => {
-  const node = await world.start('a', { joinAddresses: [] });
-  let begun = 0;
-  const brief = actor(Clerk, {
-    state: () => ({}),
-    on: { hello: () => 'hello', note: () => {} },
-    onStart: (ctx) => {
-      begun += 1;
-      return onStart(ctx);
-    },
-  });
-  const clerks = node.entities(brief, { store: memoryStateStore(), stateLoss: 'accepted' });
-  clerks.get('x').tell.note();
-  await world.simulation.advance(60_000);
-  expect(begun).toBe(1);
-  await expect(settle(clerks.get('x').ask.hello())).rejects.toMatchObject({ code: 'ACTOR_TERMINATED' });
-  expect(begun).toBe(2);
-  // As often as any other that fails; a deletion takes it along.
-  await settle(clerks.remind('x', 'later', { afterMs: 0 }, message('note')));
-  await world.simulation.advance(7_200_000);
-  expect(begun).toBe(2 + tries);
-});
+])(
+  'an entity that %s as soon as it has begun begins once for each message',
+  { tags: 'long' },
+  async (_, tries, onStart) => {
+    const node = await world.start('a', { joinAddresses: [] });
+    let begun = 0;
+    const brief = actor(Clerk, {
+      state: () => ({}),
+      on: { hello: () => 'hello', note: () => {} },
+      onStart: (ctx) => {
+        begun += 1;
+        return onStart(ctx);
+      },
+    });
+    const clerks = node.entities(brief, { store: memoryStateStore(), stateLoss: 'accepted' });
+    clerks.get('x').tell.note();
+    await world.simulation.advance(60_000);
+    expect(begun).toBe(1);
+    await expect(settle(clerks.get('x').ask.hello())).rejects.toMatchObject({ code: 'ACTOR_TERMINATED' });
+    expect(begun).toBe(2);
+    // As often as any other that fails; a deletion takes it along.
+    await settle(clerks.remind('x', 'later', { afterMs: 0 }, message('note')));
+    await world.simulation.advance(7_200_000);
+    expect(begun).toBe(2 + tries);
+  },
+);
 
 test('a message for a singleton that stops by itself just then begins it anew', async () => {
   const node = await world.start('a', { joinAddresses: [] });

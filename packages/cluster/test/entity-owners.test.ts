@@ -53,23 +53,27 @@ async function whoLivesAt(name: string, handle: Clerks): Promise<string> {
   throw new Error(`nobody lives at ${name}`);
 }
 
-test('an entity that its node has lost says nothing more, though the node has a lease again', async () => {
-  const handle = await clerks('abc');
-  await world.simulation.advance(5_000);
-  const id = await whoLivesAt('a', handle);
-  const answer = handle.get(id).ask.wait(20_000, { timeoutMs: 60_000 });
-  answer.catch(() => {});
-  await world.simulation.advance(10);
-  const heal = world.network.isolate('a');
-  await world.simulation.advance(6_000);
-  heal();
-  await world.simulation.advance(10_000);
-  expect(await whoLivesAt('a', handle)).toBeDefined();
-  await expect(world.simulation.settle(answer)).rejects.toMatchObject({
-    code: 'ACTOR_LEASE_LOST',
-    outcome: 'unknown',
-  });
-});
+test(
+  'an entity that its node has lost says nothing more, though the node has a lease again',
+  { tags: 'long' },
+  async () => {
+    const handle = await clerks('abc');
+    await world.simulation.advance(5_000);
+    const id = await whoLivesAt('a', handle);
+    const answer = handle.get(id).ask.wait(20_000, { timeoutMs: 60_000 });
+    answer.catch(() => {});
+    await world.simulation.advance(10);
+    const heal = world.network.isolate('a');
+    await world.simulation.advance(6_000);
+    heal();
+    await world.simulation.advance(10_000);
+    expect(await whoLivesAt('a', handle)).toBeDefined();
+    await expect(world.simulation.settle(answer)).rejects.toMatchObject({
+      code: 'ACTOR_LEASE_LOST',
+      outcome: 'unknown',
+    });
+  },
+);
 
 test('an ask that was given up while it waited for an owner does not run later', async () => {
   const handle = await clerks('ab');

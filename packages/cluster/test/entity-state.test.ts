@@ -163,6 +163,7 @@ test('a state that is saved holds what was recorded before, and nothing that the
 
 test.each([1, 2, 3, 4, 5])(
   'whatever is recorded and saved at once, in a store that is late and fails, the next owner finds what was acknowledged (%i)',
+  { tags: 'long' },
   async (seed) => {
     const random = new RandomStream(seed);
     const next = owners(troubledStore(seed));
@@ -238,7 +239,7 @@ test('a shard remembers each entity that lives, whatever else begins and ends at
   expect((await open(2)).ids.toSorted()).toEqual(ids.toSorted());
 });
 
-test('a change of a long list costs about as much as one of a short list', async () => {
+test('a change of a long list costs about as much as one of a short list', { tags: 'long' }, async () => {
   const store = newStore();
   let writtenBytes = 0;
   for (const call of ['save', 'append'] as const) {

@@ -42,7 +42,7 @@ const account = actor(Account, {
 });
 
 describe('the state of an entity', () => {
-  test('that was kept outlives its node, without a database', async () => {
+  test('that was kept outlives its node, without a database', { tags: 'long' }, async () => {
     const names = 'abc';
     const nodes = await world.of(
       names,

@@ -76,7 +76,7 @@ test('when its log can’t be opened', async () => {
   expect(left).toEqual(new Set());
 });
 
-test('when another process has its name, and it kept states for the cluster', async () => {
+test('when another process has its name, and it kept states for the cluster', { tags: 'long' }, async () => {
   const left = await failed(async (world, changes) => {
     await world.of('ac', {}, { a: world.withRaft('a'), c: world.withRaft('c') });
     const first = world.make('b', changes);

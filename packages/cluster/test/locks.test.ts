@@ -232,22 +232,26 @@ describe('who waits for a lock', () => {
     expect(nodes.map((node) => node.inspect().ownership?.lockClaims)).toEqual([1, 1, 1]);
   });
 
-  test('goes on waiting through a partition, and through the next life of his node', async () => {
-    await start('abc');
-    const held = await settle(lock('a'));
-    const order: Lock[] = [];
-    waiting('b', order);
-    await advance(1_000);
-    world.network.isolate('b');
-    await advance(30_000);
-    world.network.heal();
-    await world.agree('abc');
-    expect(order).toEqual([]);
-    await settle(held.release());
-    await advance(5_000);
-    expect(order).toHaveLength(1);
-    expect(order[0]?.isHeld).toBe(true);
-  });
+  test(
+    'goes on waiting through a partition, and through the next life of his node',
+    { tags: 'long' },
+    async () => {
+      await start('abc');
+      const held = await settle(lock('a'));
+      const order: Lock[] = [];
+      waiting('b', order);
+      await advance(1_000);
+      world.network.isolate('b');
+      await advance(30_000);
+      world.network.heal();
+      await world.agree('abc');
+      expect(order).toEqual([]);
+      await settle(held.release());
+      await advance(5_000);
+      expect(order).toHaveLength(1);
+      expect(order[0]?.isHeld).toBe(true);
+    },
+  );
 
   test('is told that nobody can decide, where no majority is there', async () => {
     await start('abc');

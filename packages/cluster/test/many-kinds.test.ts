@@ -68,26 +68,30 @@ describe.each(Object.entries(modes))('with %s', (_, config) => {
     expect(new Set([...reviewed, ...named])).toEqual(new Set(['late0']));
   });
 
-  test('the reviews of each kind, as nodes start, join and leave, do not grow with the kinds', async () => {
-    const reviews = vi.spyOn(EntityHost.prototype, 'review');
-    async function reviewsEach(count: number): Promise<number> {
-      await world.stop();
-      world = new World();
-      reviews.mockClear();
-      const all = kinds(count);
-      const nodes = [...'abcd'].map((name) => world.make(name, config(name)));
-      declare(nodes, all);
-      await world.simulation.settle(Promise.all(nodes.slice(0, 3).map((node) => node.start())));
-      await greet(all);
-      await world.simulation.settle(world.node('d').start());
-      await world.simulation.advance(2_000);
-      await world.simulation.settle(world.node('d').leave());
-      await greet(all);
-      return reviews.mock.calls.length / count;
-    }
-    const usual = await reviewsEach(4);
-    expect(await reviewsEach(40)).toBeLessThan(1.5 * usual);
-  });
+  test(
+    'the reviews of each kind, as nodes start, join and leave, do not grow with the kinds',
+    { tags: 'long' },
+    async () => {
+      const reviews = vi.spyOn(EntityHost.prototype, 'review');
+      async function reviewsEach(count: number): Promise<number> {
+        await world.stop();
+        world = new World();
+        reviews.mockClear();
+        const all = kinds(count);
+        const nodes = [...'abcd'].map((name) => world.make(name, config(name)));
+        declare(nodes, all);
+        await world.simulation.settle(Promise.all(nodes.slice(0, 3).map((node) => node.start())));
+        await greet(all);
+        await world.simulation.settle(world.node('d').start());
+        await world.simulation.advance(2_000);
+        await world.simulation.settle(world.node('d').leave());
+        await greet(all);
+        return reviews.mock.calls.length / count;
+      }
+      const usual = await reviewsEach(4);
+      expect(await reviewsEach(40)).toBeLessThan(1.5 * usual);
+    },
+  );
 });
 
 test('an idle leader looks at no shards', async () => {

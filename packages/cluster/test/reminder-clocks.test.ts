@@ -100,7 +100,7 @@ describe.each(ways)('%s', (way) => {
       return node.entities(bell, { store: () => store, stateLoss: 'accepted' });
     };
 
-    test('brings no reminder again that its entity has handled', async () => {
+    test('brings no reminder again that its entity has handled', { tags: 'long' }, async () => {
       await settle((await begin()).remind('7', 'once', { afterMs: minute }, message('ring')));
       isNoted = false;
       await pass(2 * minute);

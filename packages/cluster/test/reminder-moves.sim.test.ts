@@ -130,14 +130,18 @@ test('one that comes while the shard gets another owner is sent there', async ()
   expect(resent).toMatchObject([['a', { method: envelope.method, payload: envelope.payload }]]);
 });
 
-test('a handler that is under way when its node leaves comes to its end, and does not run again', async () => {
-  await start('abc');
-  await remindAll(5_000, 1_000);
-  await world.simulation.runUntil(() => rung.some(({ node }) => node === 'b'), { what: 'b has rung' });
-  await settle(world.node('b').leave());
-  await pass(60_000);
-  expect(sorted()).toEqual(ids);
-});
+test(
+  'a handler that is under way when its node leaves comes to its end, and does not run again',
+  { tags: 'long' },
+  async () => {
+    await start('abc');
+    await remindAll(5_000, 1_000);
+    await world.simulation.runUntil(() => rung.some(({ node }) => node === 'b'), { what: 'b has rung' });
+    await settle(world.node('b').leave());
+    await pass(60_000);
+    expect(sorted()).toEqual(ids);
+  },
+);
 
 test('a reminder whose message the program has lost comes once a program has it again', async () => {
   const renew = async (host: (node: ClusterManager) => unknown): Promise<void> => {

@@ -157,7 +157,7 @@ describe.each(ways)('a reminder that is kept %s', (way) => {
     },
   );
 
-  test('comes in time by a clock that was set, and not twice', async () => {
+  test('comes in time by a clock that was set, and not twice', { tags: 'long' }, async () => {
     const { runtime } = world.seat('a');
     await set('noon', { at: now() + 10 * hour });
     runtime.jump(9 * hour);
@@ -179,16 +179,20 @@ describe.each(ways)('a reminder that is kept %s', (way) => {
     expect(whats()).toEqual(['a']);
   });
 
-  test('that recurs goes on at its times, though the clock was a year ahead for a while', async () => {
-    const { runtime } = world.seat('a');
-    await set('hourly', { cron: '0 * * * *' });
-    runtime.jump(365 * day);
-    await pass(3 * hour);
-    rung = [];
-    runtime.jump(-365 * day);
-    await pass(3 * hour + minute);
-    expect(rung).toHaveLength(3);
-  });
+  test(
+    'that recurs goes on at its times, though the clock was a year ahead for a while',
+    { tags: 'long' },
+    async () => {
+      const { runtime } = world.seat('a');
+      await set('hourly', { cron: '0 * * * *' });
+      runtime.jump(365 * day);
+      await pass(3 * hour);
+      rung = [];
+      runtime.jump(-365 * day);
+      await pass(3 * hour + minute);
+      expect(rung).toHaveLength(3);
+    },
+  );
 
   test('that fails is tried again with growing pauses, ten times, and then shown as failed', async () => {
     await set('fail', { afterMs: 0 });
@@ -208,7 +212,7 @@ describe.each(ways)('a reminder that is kept %s', (way) => {
     expect(told).toEqual(['a reminder has failed, and is not tried again for its time']);
   });
 
-  test('leaves little in the state of its entity, however often it comes', async () => {
+  test('leaves little in the state of its entity, however often it comes', { tags: 'long' }, async () => {
     let stateBytes = 0;
     const save = store.save.bind(store);
     store.save = (key, value, ...rest) => {
@@ -270,15 +274,19 @@ describe.each(ways)('a reminder that is kept %s', (way) => {
     expect(whats()).toEqual(['a']);
   });
 
-  test('is noted as done though the store fails just then, and does not come again', async () => {
-    await set('a', { afterMs: minute });
-    keeping.onWrite = () => Promise.reject(new Error('ECONNREFUSED'));
-    await pass(hour);
-    keeping.onWrite = (write) => write();
-    await pass(hour);
-    expect(await settle(bells.get('7').ask.count())).toBe(1);
-    expect(await settle(bells.reminders('7'))).toEqual([]);
-  });
+  test(
+    'is noted as done though the store fails just then, and does not come again',
+    { tags: 'long' },
+    async () => {
+      await set('a', { afterMs: minute });
+      keeping.onWrite = () => Promise.reject(new Error('ECONNREFUSED'));
+      await pass(hour);
+      keeping.onWrite = (write) => write();
+      await pass(hour);
+      expect(await settle(bells.get('7').ask.count())).toBe(1);
+      expect(await settle(bells.reminders('7'))).toEqual([]);
+    },
+  );
 
   test('shares a write with others that are set at the same time', async () => {
     await settle(bells.remind('7', 'first', { afterMs: hour }, message('ring', 'x')));
@@ -294,7 +302,7 @@ describe.each(ways)('a reminder that is kept %s', (way) => {
     expect(writes).toBeLessThan(5);
   });
 
-  test('that recurs and fails goes on with its next time', async () => {
+  test('that recurs and fails goes on with its next time', { tags: 'long' }, async () => {
     await set('fail', { cron: '0 * * * *' });
     await pass(4 * hour);
     const minutes = rung.map(({ atMs }) => Math.floor((atMs % hour) / minute));
@@ -395,28 +403,32 @@ describe.each(ways)('a reminder that is kept %s', (way) => {
     });
   });
 
-  test('is refused when the others take all of the room, which is free again after them', async () => {
-    const ids = Array.from({ length: 1_000 }, (_, number) => `${number}`);
-    // The room is that of a shard, or that of an entity.
-    const placeOf = (id: string): [string, string] => (way === 'in lists' ? [id, 'a'] : ['7', id]);
-    const setAll = (): Promise<PromiseSettledResult<void>[]> =>
-      settle(
-        Promise.allSettled(
-          ids.map((id) =>
-            bells.remind(...placeOf(id), { afterMs: minute }, message('ring', 'x'.repeat(100))),
+  test(
+    'is refused when the others take all of the room, which is free again after them',
+    { tags: 'long' },
+    async () => {
+      const ids = Array.from({ length: 1_000 }, (_, number) => `${number}`);
+      // The room is that of a shard, or that of an entity.
+      const placeOf = (id: string): [string, string] => (way === 'in lists' ? [id, 'a'] : ['7', id]);
+      const setAll = (): Promise<PromiseSettledResult<void>[]> =>
+        settle(
+          Promise.allSettled(
+            ids.map((id) =>
+              bells.remind(...placeOf(id), { afterMs: minute }, message('ring', 'x'.repeat(100))),
+            ),
           ),
-        ),
-      );
-    const first = await setAll();
-    const kept = first.filter(({ status }) => status === 'fulfilled').length;
-    expect(kept).toBeGreaterThan(150);
-    expect(first.find(({ status }) => status === 'rejected')).toMatchObject({
-      reason: { code: 'ACTOR_STORAGE_FULL', details: { limitBytes: 50_000 } },
-    });
-    await pass(hour);
-    expect(rung).toHaveLength(kept);
-    expect((await setAll()).filter(({ status }) => status === 'fulfilled')).toHaveLength(kept);
-  });
+        );
+      const first = await setAll();
+      const kept = first.filter(({ status }) => status === 'fulfilled').length;
+      expect(kept).toBeGreaterThan(150);
+      expect(first.find(({ status }) => status === 'rejected')).toMatchObject({
+        reason: { code: 'ACTOR_STORAGE_FULL', details: { limitBytes: 50_000 } },
+      });
+      await pass(hour);
+      expect(rung).toHaveLength(kept);
+      expect((await setAll()).filter(({ status }) => status === 'fulfilled')).toHaveLength(kept);
+    },
+  );
 });
 
 test('entities without a store refuse reminders, and say what to do', async () => {

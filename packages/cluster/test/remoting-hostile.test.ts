@@ -95,69 +95,73 @@ function changed(frame: Buffer, changes: Changes): Buffer {
   }, frame);
 }
 
-test('for any such frames, nothing is thrown, no message of another node is harmed, and what is kept is bounded', async () => {
-  await fc.assert(
-    fc.asyncProperty(frames, async (sent) => {
-      const world = new World({ limits: { requestsMax: 100, watchesMax: 20 } });
-      const [a, b] = await world.pair();
-      const c = await world.start('c');
-      const got: unknown[] = [];
-      const counting = actor(Box, {
-        on: {
-          put: (ctx, value) => void (ctx.sender === undefined || got.push(value)),
-          echo: (_ctx, value) => value,
-          async *count() {
-            yield 1;
+test(
+  'for any such frames, nothing is thrown, no message of another node is harmed, and what is kept is bounded',
+  { tags: 'long' },
+  async () => {
+    await fc.assert(
+      fc.asyncProperty(frames, async (sent) => {
+        const world = new World({ limits: { requestsMax: 100, watchesMax: 20 } });
+        const [a, b] = await world.pair();
+        const c = await world.start('c');
+        const got: unknown[] = [];
+        const counting = actor(Box, {
+          on: {
+            put: (ctx, value) => void (ctx.sender === undefined || got.push(value)),
+            echo: (_ctx, value) => value,
+            async *count() {
+              yield 1;
+            },
           },
-        },
-      });
-      b.system.spawn(counting, { name: 'box' });
-      const ref = a.system.ref(Box, b.at('box'));
-      const Sender = protocol('sender', { send: tell<number>() });
-      const sender = a.system.spawn(
-        actor(Sender, { on: { send: (_ctx, value) => void ref.tell.put(value) } }),
-      );
-      c.remoting.stop();
-      c.host.addresses.learn('b', b.self.address);
-      b.remoting.peerUp(c.self);
-      const channel = c.host.context.channel('actors', 'user');
-      const header = { type: 'actor', session: 1, from: 1, to: 1, ack: 0, greeting: false } as const;
-      const handshake = writeHandshake({
-        serializer: 'msgpack',
-        frameMaxBytes: 2 ** 26,
-        peerNumberMin: 1,
-      });
-      const first = Buffer.concat([Buffer.alloc(frameHeaderBytes), handshake]);
-      writeHeader(first, 0, { ...header, sequence: 0 });
-      channel.send('b', first);
-      const outbox = new Outbox({
-        limits: defaultRemotingLimits,
-        serializer: msgpack(),
-        origin: 'memory://c:1',
-        channelHeadBytes: 0,
-      });
-      for (const [index, { envelopes, changes, sequence, twice }] of sent.entries()) {
-        sender.tell.send(index);
-        const batch = write(outbox, envelopes);
-        if (batch === undefined) continue;
-        const frame = Buffer.concat([batch.frame, batch.tail ?? Buffer.alloc(0)]);
-        writeHeader(frame, 0, { ...header, sequence: sequence ?? index + 1 });
-        const hostile = changed(frame, changes);
-        for (let i = 0; i < (twice ? 2 : 1); i += 1) channel.send('b', Uint8Array.from(hostile));
-        await world.sim.advance(1);
-      }
-      await world.sim.advance(100);
-      expect(got).toEqual(sent.map((_, index) => index));
-      expect(await world.sim.settle(ref.ask.echo('still'))).toBe('still');
-      expect(a.errors).toEqual([]);
-      // It may introduce itself with another serializer, which is said once.
-      const others = b.errors.filter((error) => !error.startsWith('Node c encodes payloads as'));
-      expect([others, b.errors.length <= 1]).toEqual([[], true]);
-      expect(b.warnings.length).toBeLessThan(64);
-      b.remoting.peerGone('c', 1, 'dead');
-      await world.sim.advance(10);
-      expect(a.system.stats()).toMatchObject({ deadLettered: 0, reportedUnknown: 0 });
-    }),
-    { numRuns: 60, endOnFailure: true },
-  );
-});
+        });
+        b.system.spawn(counting, { name: 'box' });
+        const ref = a.system.ref(Box, b.at('box'));
+        const Sender = protocol('sender', { send: tell<number>() });
+        const sender = a.system.spawn(
+          actor(Sender, { on: { send: (_ctx, value) => void ref.tell.put(value) } }),
+        );
+        c.remoting.stop();
+        c.host.addresses.learn('b', b.self.address);
+        b.remoting.peerUp(c.self);
+        const channel = c.host.context.channel('actors', 'user');
+        const header = { type: 'actor', session: 1, from: 1, to: 1, ack: 0, greeting: false } as const;
+        const handshake = writeHandshake({
+          serializer: 'msgpack',
+          frameMaxBytes: 2 ** 26,
+          peerNumberMin: 1,
+        });
+        const first = Buffer.concat([Buffer.alloc(frameHeaderBytes), handshake]);
+        writeHeader(first, 0, { ...header, sequence: 0 });
+        channel.send('b', first);
+        const outbox = new Outbox({
+          limits: defaultRemotingLimits,
+          serializer: msgpack(),
+          origin: 'memory://c:1',
+          channelHeadBytes: 0,
+        });
+        for (const [index, { envelopes, changes, sequence, twice }] of sent.entries()) {
+          sender.tell.send(index);
+          const batch = write(outbox, envelopes);
+          if (batch === undefined) continue;
+          const frame = Buffer.concat([batch.frame, batch.tail ?? Buffer.alloc(0)]);
+          writeHeader(frame, 0, { ...header, sequence: sequence ?? index + 1 });
+          const hostile = changed(frame, changes);
+          for (let i = 0; i < (twice ? 2 : 1); i += 1) channel.send('b', Uint8Array.from(hostile));
+          await world.sim.advance(1);
+        }
+        await world.sim.advance(100);
+        expect(got).toEqual(sent.map((_, index) => index));
+        expect(await world.sim.settle(ref.ask.echo('still'))).toBe('still');
+        expect(a.errors).toEqual([]);
+        // It may introduce itself with another serializer, which is said once.
+        const others = b.errors.filter((error) => !error.startsWith('Node c encodes payloads as'));
+        expect([others, b.errors.length <= 1]).toEqual([[], true]);
+        expect(b.warnings.length).toBeLessThan(64);
+        b.remoting.peerGone('c', 1, 'dead');
+        await world.sim.advance(10);
+        expect(a.system.stats()).toMatchObject({ deadLettered: 0, reportedUnknown: 0 });
+      }),
+      { numRuns: 60, endOnFailure: true },
+    );
+  },
+);

@@ -45,7 +45,7 @@ describe('an object with more than 65,535 keys', () => {
   const large = Object.fromEntries(Array.from({ length: 70_000 }, (_, at) => [`user-${at}`, at]));
   const roomy = { ...limits, elementsMax: 1_000_000 };
 
-  test('arrives, and is stored, where all who may have to read it can', () => {
+  test('arrives, and is stored, where all who may have to read it can', { tags: 'long' }, () => {
     const encoder = new PayloadEncoder({ limits: roomy, sharesShapes: true, isLargeRead: () => true });
     const decoder = new PayloadDecoder({ limits: roomy, ref });
     deepStrictEqual(decoder.decode(...encoded(encoder, decoder, large)), large);
@@ -53,20 +53,24 @@ describe('an object with more than 65,535 keys', () => {
     deepStrictEqual(store.decode(store.encode([large])), [large]);
   });
 
-  test('is refused where a node of an earlier release would refuse it, and may be a Map there', () => {
-    const encoder = new PayloadEncoder({ limits: roomy, sharesShapes: true });
-    for (const encode of [
-      (value: unknown) => encoder.encode(value),
-      (value: unknown) => msgpack().encode(value),
-    ]) {
-      const { code, message } = failure(() => encode(large));
-      expect([code, message]).toEqual([
-        'ACTOR_NOT_SERIALIZABLE',
-        expect.stringContaining('more than 65535 keys'),
-      ]);
-      encode(new Map(Object.entries(large)));
-    }
-  });
+  test(
+    'is refused where a node of an earlier release would refuse it, and may be a Map there',
+    { tags: 'long' },
+    () => {
+      const encoder = new PayloadEncoder({ limits: roomy, sharesShapes: true });
+      for (const encode of [
+        (value: unknown) => encoder.encode(value),
+        (value: unknown) => msgpack().encode(value),
+      ]) {
+        const { code, message } = failure(() => encode(large));
+        expect([code, message]).toEqual([
+          'ACTOR_NOT_SERIALIZABLE',
+          expect.stringContaining('more than 65535 keys'),
+        ]);
+        encode(new Map(Object.entries(large)));
+      }
+    },
+  );
 });
 
 describe('payloads', () => {
@@ -117,7 +121,7 @@ describe('payloads', () => {
     expect([...msgpack().encode(new Error('x'))].slice(0, 5)).toEqual([0xd4, 0x65, 0, 0x93, 0xa5]);
   });
 
-  test('for any JSON-like values, one after the other over one pair, arrive equal', () => {
+  test('for any JSON-like values, one after the other over one pair, arrive equal', { tags: 'long' }, () => {
     fc.assert(
       fc.property(
         fc.array(fc.anything({ withDate: true, withBigInt: true, withMap: true, withSet: true }), {
@@ -147,26 +151,30 @@ describe('payloads', () => {
     }
   });
 
-  test('with too many values are refused before all are read, and no peer is blamed', () => {
-    let read = 0;
-    const count = {
-      get: (target: object, key: string) => ((read += 1), Reflect.get(target, key) as unknown),
-    };
-    const refused = (value: unknown): ActorError => failure(() => pair().encoder.encode(value));
-    const list = Array<unknown>(300_000).fill(1);
-    expect(refused(new Proxy(list, count))).toMatchObject({ details: { path: 'payload' } });
-    expect(read).toBeLessThan(10);
-    const rows = { rows: new Proxy(list.fill({ id: 1 }), count) };
-    expect(refused(rows)).toMatchObject({ details: { path: 'payload.rows' } });
-    expect(read).toBeLessThan(100_100);
-    for (const value of [list, rows, [list.fill(1)]]) {
-      const { code, message, cause } = refused(value);
-      expect([code, `${message} ${String(cause)}`]).toEqual([
-        'ACTOR_NOT_SERIALIZABLE',
-        expect.not.stringContaining('peer'),
-      ]);
-    }
-  });
+  test(
+    'with too many values are refused before all are read, and no peer is blamed',
+    { tags: 'long' },
+    () => {
+      let read = 0;
+      const count = {
+        get: (target: object, key: string) => ((read += 1), Reflect.get(target, key) as unknown),
+      };
+      const refused = (value: unknown): ActorError => failure(() => pair().encoder.encode(value));
+      const list = Array<unknown>(300_000).fill(1);
+      expect(refused(new Proxy(list, count))).toMatchObject({ details: { path: 'payload' } });
+      expect(read).toBeLessThan(10);
+      const rows = { rows: new Proxy(list.fill({ id: 1 }), count) };
+      expect(refused(rows)).toMatchObject({ details: { path: 'payload.rows' } });
+      expect(read).toBeLessThan(100_100);
+      for (const value of [list, rows, [list.fill(1)]]) {
+        const { code, message, cause } = refused(value);
+        expect([code, `${message} ${String(cause)}`]).toEqual([
+          'ACTOR_NOT_SERIALIZABLE',
+          expect.not.stringContaining('peer'),
+        ]);
+      }
+    },
+  );
 
   test('of bytes have memory of their own, that holds nothing else', () => {
     const { travel } = pair();
@@ -370,26 +378,30 @@ describe('bytes of a peer', () => {
     expect(decode(0xd4, 0x72, 0x60, 0x91, 0xa1, 0x61, 1)).toEqual({ a: 1 });
   });
 
-  test('for any garbage, give a value or ACTOR_BAD_FRAME, and the next payload is whole', () => {
-    const { encoder, decoder } = pair();
-    const value = { sku: 'book', qty: 2, tags: ['a', 'b'] };
-    for (let i = 0; i < 4; i += 1) encoded(encoder, decoder, value);
-    const interesting = fc.oneof(
-      fc.nat(255),
-      fc.constantFrom(0x40, 0x60, 0x72, 0xd4, 0xd5, 0xc7, 0x41, 0x73, 0x65, 0x74, 0x78),
-    );
-    fc.assert(
-      fc.property(fc.array(interesting, { maxLength: 40 }), (garbage) => {
-        try {
-          decoder.decode(Buffer.from(garbage), 0, garbage.length);
-        } catch (error) {
-          expect(isActorError(error, 'ACTOR_BAD_FRAME')).toBe(true);
-        }
-        expect(decoder.decode(...encoded(encoder, decoder, value))).toEqual(value);
-      }),
-      { numRuns: 3_000 },
-    );
-  });
+  test(
+    'for any garbage, give a value or ACTOR_BAD_FRAME, and the next payload is whole',
+    { tags: 'long' },
+    () => {
+      const { encoder, decoder } = pair();
+      const value = { sku: 'book', qty: 2, tags: ['a', 'b'] };
+      for (let i = 0; i < 4; i += 1) encoded(encoder, decoder, value);
+      const interesting = fc.oneof(
+        fc.nat(255),
+        fc.constantFrom(0x40, 0x60, 0x72, 0xd4, 0xd5, 0xc7, 0x41, 0x73, 0x65, 0x74, 0x78),
+      );
+      fc.assert(
+        fc.property(fc.array(interesting, { maxLength: 40 }), (garbage) => {
+          try {
+            decoder.decode(Buffer.from(garbage), 0, garbage.length);
+          } catch (error) {
+            expect(isActorError(error, 'ACTOR_BAD_FRAME')).toBe(true);
+          }
+          expect(decoder.decode(...encoded(encoder, decoder, value))).toEqual(value);
+        }),
+        { numRuns: 3_000 },
+      );
+    },
+  );
 
   test('for any flipped byte of a good payload, give a value or ACTOR_BAD_FRAME', () => {
     const { encoder, decoder } = pair();

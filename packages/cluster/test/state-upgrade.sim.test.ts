@@ -128,22 +128,26 @@ test(
   },
 );
 
-test('an earlier program refuses what a later one has stored, and hands it to the next node that has that', async () => {
-  shards = 1;
-  await found({ a: second, b: first, c: first });
-  expect(new Set(await bidAll('b'))).toEqual(new Set(['second']));
-  world.crash('a');
-  await world.simulation.advance(8_000);
-  expect(new Set(await bidAll('b'))).toEqual(new Set([refused]));
-  // To delete a state nobody has to read it.
-  await settle(world.node('b').entities(Auction).delete('0'));
-  answered.delete('0');
-  expect((await bidAll('b')).slice(0, 2)).toEqual(['first', refused]);
-  await world.start('a', world.withRaft('a'));
-  host('a', second);
-  await world.simulation.advance(3_000);
-  expect(new Set(await bidAll('b'))).toEqual(new Set(['second']));
-});
+test(
+  'an earlier program refuses what a later one has stored, and hands it to the next node that has that',
+  { tags: 'long' },
+  async () => {
+    shards = 1;
+    await found({ a: second, b: first, c: first });
+    expect(new Set(await bidAll('b'))).toEqual(new Set(['second']));
+    world.crash('a');
+    await world.simulation.advance(8_000);
+    expect(new Set(await bidAll('b'))).toEqual(new Set([refused]));
+    // To delete a state nobody has to read it.
+    await settle(world.node('b').entities(Auction).delete('0'));
+    answered.delete('0');
+    expect((await bidAll('b')).slice(0, 2)).toEqual(['first', refused]);
+    await world.start('a', world.withRaft('a'));
+    host('a', second);
+    await world.simulation.advance(3_000);
+    expect(new Set(await bidAll('b'))).toEqual(new Set(['second']));
+  },
+);
 
 test('a rollback loses nothing: the later program finds what it has stored', { tags: 'long' }, async () => {
   await found({ a: second, b: second, c: second });

@@ -273,7 +273,7 @@ describe('`deleteAt`', () => {
     expect(await count()).toBe(1);
   });
 
-  test('waits for a store that refuses for hours', async () => {
+  test('waits for a store that refuses for hours', { tags: 'long' }, async () => {
     await save({ deleteAt: now() + minute });
     const write = store.delete.bind(store);
     store.delete = () => Promise.reject(new ActorError('ACTOR_STORAGE_CORRUPT', 'No.', { outcome: 'none' }));

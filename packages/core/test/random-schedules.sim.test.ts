@@ -345,7 +345,7 @@ describe('whatever happens to a few actors', () => {
 
   test(
     'G2, G5, G6 and G8 hold, senders are true, and nothing goes on when all have stopped',
-    { timeout: 60_000 },
+    { tags: 'long', timeout: 60_000 },
     async () => {
       const directives = fc.array(directive, { minLength: names.length, maxLength: names.length });
       const steps = fc.array(step, { maxLength: 60, size: 'max' });

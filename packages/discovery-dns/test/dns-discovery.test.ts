@@ -217,34 +217,38 @@ describe('watch', () => {
     await end(stage, reading);
   });
 
-  test('says nothing during an outage, asks ever more rarely, and warns once a minute', async () => {
-    const stage = scene({ ...bySrv, intervalMs: 1_000, backoffMaxMs: 8_000 });
-    const { simulation, resolver, warnings } = stage;
-    resolver.srvRecords = [srv('a', 1)];
-    const { seen, reading } = watched(stage);
-    await simulation.advance(10);
-    resolver.srvRecords = new Error('SERVFAIL');
-    const times: number[] = [];
-    for (let known = 1; simulation.nowMs < 90_000;) {
+  test(
+    'says nothing during an outage, asks ever more rarely, and warns once a minute',
+    { tags: 'long' },
+    async () => {
+      const stage = scene({ ...bySrv, intervalMs: 1_000, backoffMaxMs: 8_000 });
+      const { simulation, resolver, warnings } = stage;
+      resolver.srvRecords = [srv('a', 1)];
+      const { seen, reading } = watched(stage);
       await simulation.advance(10);
-      if (resolver.asked.length > known) times.push(simulation.nowMs);
-      known = resolver.asked.length;
-    }
-    const pauses = times.slice(1).map((time, index) => time - (times[index] ?? 0));
-    for (const [index, pauseMs] of pauses.entries()) {
-      const leastMs = [1_000, 2_000, 4_000][index] ?? 8_000;
-      expect(pauseMs).toBeGreaterThanOrEqual(leastMs - 10);
-      expect(pauseMs).toBeLessThanOrEqual(leastMs * 1.25 + 10);
-    }
-    expect(warnings).toHaveLength(2);
+      resolver.srvRecords = new Error('SERVFAIL');
+      const times: number[] = [];
+      for (let known = 1; simulation.nowMs < 90_000;) {
+        await simulation.advance(10);
+        if (resolver.asked.length > known) times.push(simulation.nowMs);
+        known = resolver.asked.length;
+      }
+      const pauses = times.slice(1).map((time, index) => time - (times[index] ?? 0));
+      for (const [index, pauseMs] of pauses.entries()) {
+        const leastMs = [1_000, 2_000, 4_000][index] ?? 8_000;
+        expect(pauseMs).toBeGreaterThanOrEqual(leastMs - 10);
+        expect(pauseMs).toBeLessThanOrEqual(leastMs * 1.25 + 10);
+      }
+      expect(warnings).toHaveLength(2);
 
-    resolver.srvRecords = [srv('a', 1)];
-    await simulation.advance(10_000);
-    resolver.srvRecords = [srv('a', 1), srv('b', 1)];
-    await simulation.advance(1_260);
-    expect(seen).toEqual(['a', 'a,b']);
-    await end(stage, reading);
-  });
+      resolver.srvRecords = [srv('a', 1)];
+      await simulation.advance(10_000);
+      resolver.srvRecords = [srv('a', 1), srv('b', 1)];
+      await simulation.advance(1_260);
+      expect(seen).toEqual(['a', 'a,b']);
+      await end(stage, reading);
+    },
+  );
 
   test('ends at once when its signal aborts while the reader is busy with what it was told', async () => {
     const { simulation, resolver, discovery } = scene();

@@ -180,18 +180,22 @@ describe('calls', () => {
 });
 
 describe('streams', () => {
-  test('many fast streams get all their values, and their credit is taken for no flood', async () => {
-    const world = await World.of();
-    world.internet.delayMs = 0.1;
-    for (let id = 1; id <= 700; id += 1) world.stage.lines.push({ id, by: '', text: '' });
-    const { lobby } = world.client();
-    const reads = numbers(20).map(() => reading(lobby.stream.lines({ after: 0 }, { aheadMax: 1 })));
-    await world.pass(2_000);
-    expect([reads.every(({ values }) => values.length === 700), world.internet.wires.length]).toEqual([
-      true,
-      1,
-    ]);
-  });
+  test(
+    'many fast streams get all their values, and their credit is taken for no flood',
+    { tags: 'long' },
+    async () => {
+      const world = await World.of();
+      world.internet.delayMs = 0.1;
+      for (let id = 1; id <= 700; id += 1) world.stage.lines.push({ id, by: '', text: '' });
+      const { lobby } = world.client();
+      const reads = numbers(20).map(() => reading(lobby.stream.lines({ after: 0 }, { aheadMax: 1 })));
+      await world.pass(2_000);
+      expect([reads.every(({ values }) => values.length === 700), world.internet.wires.length]).toEqual([
+        true,
+        1,
+      ]);
+    },
+  );
 
   test.each(['a', 'b'])('at node %s, streams that fill a slow line get all their values', async (node) => {
     const world = await World.of('ab');

@@ -38,7 +38,7 @@ function placed(
 
 const firstSeen = (texts: readonly string[]): number => JSON.parse(texts[0] ?? '{}').seen ?? 0;
 
-test('both sides count frames alike, whatever is sent and wherever it is cut', async () => {
+test('both sides count frames alike, whatever is sent and wherever it is cut', { tags: 'long' }, async () => {
   const script = fc.array(fc.tuple(fc.constantFrom(...steps), fc.nat(60)), { minLength: 5, maxLength: 40 });
   const property = fc.asyncProperty(script, async (all) => {
     const world = await World.of('ab', { callsPerSecond: 50, resumeMs: 600_000 });

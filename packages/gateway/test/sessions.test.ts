@@ -7,7 +7,7 @@ import { numbers, reading, World } from './world.ts';
 const resume = (last: Line | undefined): { after: number } => ({ after: last?.id ?? 0 });
 
 describe('a cut', () => {
-  test('200 asks through 20 cuts over three nodes run once each, in order', async () => {
+  test('200 asks through 20 cuts over three nodes run once each, in order', { tags: 'long' }, async () => {
     const world = await World.of('abc');
     const { lobby } = world.client({ askTimeoutMs: 60_000 });
     const lines = reading(lobby.stream.lines({ after: 0 }));
@@ -176,28 +176,32 @@ describe('the loss of a node', () => {
     if (lost === 'b') expect(world.service('c').inspect()['relayed']).toBe(0);
   });
 
-  test('in a drain clients move spread over time, relayed ones too, and no ask fails', async () => {
-    const world = await World.of('abc');
-    const clients = numbers(36).map((at) => world.client({ token: `user-${at}` }));
-    let [isOver, asks] = [false, 0];
-    const asking = clients.map(async ({ lobby }) => {
-      for (; !isOver; asks += 1) await Promise.all([lobby.ask.me(), world.stage.pause(200)]);
-    });
-    await world.pass(500);
-    for (const wire of world.internet.open.slice(0, 10)) wire.cut();
-    await world.pass(1_500);
-    const before = world.internet.wires.length;
-    const stopping = world.node('b').stop({ drainMs: 5_000 });
-    await world.pass(4_990);
-    expect(world.service('b').inspect()).toMatchObject({ sessions: 0, relayed: 0 });
-    await world.settle(stopping);
-    isOver = true;
-    await world.settle(Promise.all(asking));
-    const times = world.internet.wires.slice(before).map(({ dialledMs }) => dialledMs);
-    expect(Math.max(...times) - Math.min(...times)).toBeGreaterThan(2_500);
-    expect(asks).toBeGreaterThan(1_000);
-    expect(world.errors).toEqual([]);
-  });
+  test(
+    'in a drain clients move spread over time, relayed ones too, and no ask fails',
+    { tags: 'long' },
+    async () => {
+      const world = await World.of('abc');
+      const clients = numbers(36).map((at) => world.client({ token: `user-${at}` }));
+      let [isOver, asks] = [false, 0];
+      const asking = clients.map(async ({ lobby }) => {
+        for (; !isOver; asks += 1) await Promise.all([lobby.ask.me(), world.stage.pause(200)]);
+      });
+      await world.pass(500);
+      for (const wire of world.internet.open.slice(0, 10)) wire.cut();
+      await world.pass(1_500);
+      const before = world.internet.wires.length;
+      const stopping = world.node('b').stop({ drainMs: 5_000 });
+      await world.pass(4_990);
+      expect(world.service('b').inspect()).toMatchObject({ sessions: 0, relayed: 0 });
+      await world.settle(stopping);
+      isOver = true;
+      await world.settle(Promise.all(asking));
+      const times = world.internet.wires.slice(before).map(({ dialledMs }) => dialledMs);
+      expect(Math.max(...times) - Math.min(...times)).toBeGreaterThan(2_500);
+      expect(asks).toBeGreaterThan(1_000);
+      expect(world.errors).toEqual([]);
+    },
+  );
 
   test('in a drain, a slow ask does not make later ones expire', async () => {
     const world = await World.of('ab');

@@ -85,20 +85,24 @@ class World {
 
 const udp = new Keyring('a secret of all these nodes');
 
-test('S10: no datagram is larger than a packet, whatever members say of themselves; the rest goes over the transport', async () => {
-  const world = new World();
-  const ids = Array.from({ length: 12 }, (_, index) => `node-${index}`);
-  const places = await world.cluster(ids, { udp }, { about: 'x'.repeat(480) });
-  for (const { node } of places) node.setMetadata({ about: 'y'.repeat(480) });
-  places[0]?.node.map('notes').set('long', 'z'.repeat(5_000));
-  await world.simulation.advance(20_000);
-  for (const { node } of places) {
-    expect(node.members().map(({ metadata }) => metadata['about'])).toEqual(ids.map(() => 'y'.repeat(480)));
-    expect(node.map('notes').get('long')).toHaveLength(5_000);
-  }
-  expect(world.sizes.length).toBeGreaterThan(500);
-  expect(Math.max(...world.sizes)).toBeLessThanOrEqual(1_400);
-});
+test(
+  'S10: no datagram is larger than a packet, whatever members say of themselves; the rest goes over the transport',
+  { tags: 'long' },
+  async () => {
+    const world = new World();
+    const ids = Array.from({ length: 12 }, (_, index) => `node-${index}`);
+    const places = await world.cluster(ids, { udp }, { about: 'x'.repeat(480) });
+    for (const { node } of places) node.setMetadata({ about: 'y'.repeat(480) });
+    places[0]?.node.map('notes').set('long', 'z'.repeat(5_000));
+    await world.simulation.advance(20_000);
+    for (const { node } of places) {
+      expect(node.members().map(({ metadata }) => metadata['about'])).toEqual(ids.map(() => 'y'.repeat(480)));
+      expect(node.map('notes').get('long')).toHaveLength(5_000);
+    }
+    expect(world.sizes.length).toBeGreaterThan(500);
+    expect(Math.max(...world.sizes)).toBeLessThanOrEqual(1_400);
+  },
+);
 
 test('among nodes of this release, only who asks for admission sends datagrams that all releases open', async () => {
   const world = new World();

@@ -131,6 +131,7 @@ function after(scenario: Scenario, seconds: number): Look {
 
 test.each([healthy, lostNode, partition, stuckHandler, fullMailbox, large])(
   'top fits the screen, and has the nodes in it',
+  { tags: 'long' },
   (scenario) => {
     for (const [columns, rows] of [
       [40, 12],

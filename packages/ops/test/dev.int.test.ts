@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
@@ -86,48 +88,40 @@ test('gives each node a page, and runs a change without a drain, at the same lin
   expect(await once(child, 'close')).toEqual([0, null]);
 });
 
-test(
-  'runs each change, however it is saved, and shows each failure until a save mends it',
-  { tags: 'long' },
-  async () => {
-    write('main.mjs', `import './inner/word.mjs'; setInterval(() => {}, 1_000);`);
-    write('inner/word.mjs', `console.log('word 0');`);
-    dev(['--port', '0', 'main.mjs']);
-    await shows(/word 0/);
-    for (const number of [1, 2]) {
-      write('inner/word.tmp', `console.log('word ${number}');`);
-      renameSync(join(folder, 'inner/word.tmp'), join(folder, 'inner/word.mjs'));
-      await shows(new RegExp(`word ${number}`));
-    }
-    write('inner/word.mjs', `\nconst = 1;`);
-    await shows(/word\.mjs:2\n[^]*SyntaxError[^]*'main.mjs' has failed \(1\)/);
-    rmSync(join(folder, 'inner'), { recursive: true });
-    await shows(/ERR_MODULE_NOT_FOUND[^]*has failed/);
-    write('inner/word.mjs', `import './new/word.mjs';`);
-    await shows(/new.word\.mjs[^]*has failed/);
-    write('inner/new/word.mjs', `console.log('word 3');`);
-    await shows(/word 3/);
-  },
-);
+test('runs each change, however it is saved, and shows each failure until a save mends it', async () => {
+  write('main.mjs', `import './inner/word.mjs'; setInterval(() => {}, 1_000);`);
+  write('inner/word.mjs', `console.log('word 0');`);
+  dev(['--port', '0', 'main.mjs']);
+  await shows(/word 0/);
+  for (const number of [1, 2]) {
+    write('inner/word.tmp', `console.log('word ${number}');`);
+    renameSync(join(folder, 'inner/word.tmp'), join(folder, 'inner/word.mjs'));
+    await shows(new RegExp(`word ${number}`));
+  }
+  write('inner/word.mjs', `\nconst = 1;`);
+  await shows(/word\.mjs:2\n[^]*SyntaxError[^]*'main.mjs' has failed \(1\)/);
+  rmSync(join(folder, 'inner'), { recursive: true });
+  await shows(/ERR_MODULE_NOT_FOUND[^]*has failed/);
+  write('inner/word.mjs', `import './new/word.mjs';`);
+  await shows(/new.word\.mjs[^]*has failed/);
+  write('inner/new/word.mjs', `console.log('word 3');`);
+  await shows(/word 3/);
+});
 
-test(
-  'watches what the program imports from elsewhere, and what --watch-path names',
-  { tags: 'long' },
-  async () => {
-    write('src/main.mjs', `import '../lib/word.cjs'; console.log(process.argv.slice(2).join());`);
-    write('lib/word.cjs', `console.log('word 0');`);
-    write('texts/a.txt', '');
-    dev(['--port', '0', '--watch-path', 'texts', 'src/main.mjs', '--watch', 'x']);
-    await shows(/word 0\n--watch,x/, /has ended/);
-    write('lib/word.cjs', `console.log('word 1');`);
-    await shows(/word 1[^]*has ended/);
-    output = '';
-    write('texts/a.txt', 'more');
-    await shows(/Restarting 'src.main.mjs': texts.a.txt has changed/, /word 1/);
-  },
-);
+test('watches what the program imports from elsewhere, and what --watch-path names', async () => {
+  write('src/main.mjs', `import '../lib/word.cjs'; console.log(process.argv.slice(2).join());`);
+  write('lib/word.cjs', `console.log('word 0');`);
+  write('texts/a.txt', '');
+  dev(['--port', '0', '--watch-path', 'texts', 'src/main.mjs', '--watch', 'x']);
+  await shows(/word 0\n--watch,x/, /has ended/);
+  write('lib/word.cjs', `console.log('word 1');`);
+  await shows(/word 1[^]*has ended/);
+  output = '';
+  write('texts/a.txt', 'more');
+  await shows(/Restarting 'src.main.mjs': texts.a.txt has changed/, /word 1/);
+});
 
-test('watches the target of a linked .env, and what tsconfig.json extends', { tags: 'long' }, async () => {
+test('watches the target of a linked .env, and what tsconfig.json extends', async () => {
   write('main.mjs', '');
   write('shared/env', '');
   symlinkSync('shared/env', join(folder, '.env'));
@@ -141,7 +135,7 @@ test('watches the target of a linked .env, and what tsconfig.json extends', { ta
   }
 });
 
-test('runs with settings that were saved while the process started', { tags: 'long' }, async () => {
+test('runs with settings that were saved while the process started', async () => {
   write('my.env', 'WORD=old');
   write(
     'save.cjs',
@@ -153,7 +147,7 @@ test('runs with settings that were saved while the process started', { tags: 'lo
   expect(output).toContain('word newer');
 });
 
-test('adds no message to those of a fork or a thread', { tags: 'long' }, async () => {
+test('adds no message to those of a fork or a thread', async () => {
   write('fork.mjs', `process.send('fork', () => process.disconnect());`);
   write('thread.mjs', `(await import('node:worker_threads')).parentPort.postMessage('thread');`);
   write(
@@ -166,7 +160,7 @@ test('adds no message to those of a fork or a thread', { tags: 'long' }, async (
   expect(output).not.toContain('watch:');
 });
 
-test('outlasts a program that is slow to end, also after a second Ctrl-C', { tags: 'long' }, async () => {
+test('outlasts a program that is slow to end, also after a second Ctrl-C', async () => {
   write(
     'main.mjs',
     `process.on('SIGTERM', () => console.log('stops')); process.stdin.resume(); console.log('runs');`,
@@ -180,7 +174,7 @@ test('outlasts a program that is slow to end, also after a second Ctrl-C', { tag
   expect(await once(child, 'close')).toEqual([0, null]);
 });
 
-test('ends with the shell of an npm script', { tags: 'long' }, async () => {
+test('ends with the shell of an npm script', async () => {
   write('main.mjs', `console.log('runs'); setInterval(() => {}, 1_000);`);
   const env = { ...process.env, npm_lifecycle_event: 'dev' };
   child = spawn('sh', ['-c', '"$0" "$1" dev --port 0 main.mjs; true', process.execPath, main], {
@@ -194,7 +188,7 @@ test('ends with the shell of an npm script', { tags: 'long' }, async () => {
 });
 
 // Only Linux lists the children of a process in a file.
-describe.runIf(existsSync(`/proc/self/task/${process.pid}/children`))('the standby', { tags: 'long' }, () => {
+describe.runIf(existsSync(`/proc/self/task/${process.pid}/children`))('the standby', () => {
   const children = () =>
     readFileSync(`/proc/${child.pid}/task/${child.pid}/children`, 'utf8').match(/\d+/g) ?? [];
   const install = (version: number) =>

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import type { Fault } from '@actor/core/testkit';
 import { checkMinorityStops, mixedWorkload, simulate, type SimulateOptions } from '@actor/testkit';
 import { describe, expect, test } from 'vitest';

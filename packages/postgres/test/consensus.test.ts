@@ -77,19 +77,23 @@ describe('nodes that agree through a database', () => {
     expect(events.flat()).toEqual([]);
   });
 
-  test('begin with a snapshot when they come late, and when they have slept for long', async () => {
-    const { nodes, all } = await trio(() => new Tally());
-    const [a] = all;
-    nodes.simulation.pause('c', 30_000);
-    for (let at = 0; at < 36; at += 1) await settle(nodes, a.propose(new Uint8Array(1_000_000)));
-    await nodes.passage.pass(10_000);
-    const machine = new Tally();
-    const late = await nodes.start('d', machine);
-    expect(text(await settle(nodes, late.read()))).toBe('36');
-    expect(machine.applied).toBeLessThan(36);
-    await nodes.passage.pass(30_000);
-    expect(text(await settle(nodes, all[2].read()))).toBe('36');
-  });
+  test(
+    'begin with a snapshot when they come late, and when they have slept for long',
+    { tags: 'long' },
+    async () => {
+      const { nodes, all } = await trio(() => new Tally());
+      const [a] = all;
+      nodes.simulation.pause('c', 30_000);
+      for (let at = 0; at < 36; at += 1) await settle(nodes, a.propose(new Uint8Array(1_000_000)));
+      await nodes.passage.pass(10_000);
+      const machine = new Tally();
+      const late = await nodes.start('d', machine);
+      expect(text(await settle(nodes, late.read()))).toBe('36');
+      expect(machine.applied).toBeLessThan(36);
+      await nodes.passage.pass(30_000);
+      expect(text(await settle(nodes, all[2].read()))).toBe('36');
+    },
+  );
 
   test('catch up over a line that takes too long for much at once', async () => {
     const { nodes, all } = await trio(() => new Tally());
@@ -180,7 +184,7 @@ describe('nodes that agree through a database', () => {
       expect(d.status()).toBe('leader');
     });
 
-    test('take out who is gone for long, and nobody else', async () => {
+    test('take out who is gone for long, and nobody else', { tags: 'long' }, async () => {
       const { nodes, all } = await trio();
       const [a, b] = all;
       nodes.database.setClock(byMs);

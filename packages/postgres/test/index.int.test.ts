@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { silentLogger, systemRuntime } from '@actor/core';
 import { realTime, stateIndexSuite } from '@actor/core/testkit';
 import { Pool } from 'pg';

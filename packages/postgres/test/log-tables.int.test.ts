@@ -1,4 +1,5 @@
 // What statements do that arrive after their node has given them up, perhaps minutes later, and what a crash of the server leaves of them.
+// @module-tag long
 
 import { silentLogger, systemRuntime } from '@actor/core';
 import { Pool } from 'pg';

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import type { Consensus, Logger } from '@actor/core';
 import { silentLogger } from '@actor/core';
 import { Chronicle } from '@actor/core/testkit';

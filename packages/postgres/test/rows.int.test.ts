@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { silentLogger, type StateStore, systemRuntime } from '@actor/core';
 import type { IndexRow, RowOptions, StateIndex } from '@actor/core/plugin';
 import { Pool } from 'pg';

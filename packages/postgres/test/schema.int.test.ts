@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { type Logger, silentLogger, type StateStore, systemRuntime } from '@actor/core';
 import { Client } from 'pg';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import { hasPostgres, PostgresServer } from './server.int.ts';

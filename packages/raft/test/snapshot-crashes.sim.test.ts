@@ -107,18 +107,22 @@ class Run {
   }
 }
 
-test('a snapshot is installed as a whole or not at all, for any seed', { timeout: 600_000 }, async () => {
-  const counts = { installed: 0, failed: 0, begun: 0 };
-  for (let seed = firstSeed; seed < firstSeed + runs; seed += 1) {
-    const run = new Run(seed);
-    await run.run().catch((error: unknown) => {
-      throw new Error(`seed ${seed}`, { cause: error });
-    });
-    counts.installed += run.counts.installed;
-    counts.failed += run.counts.failed;
-    counts.begun += run.counts.begun;
-  }
-  // Else the crashes came when nothing was under way.
-  expect(counts.begun - counts.installed - counts.failed).toBeGreaterThan(runs);
-  expect(counts.installed).toBeGreaterThan(runs);
-});
+test(
+  'a snapshot is installed as a whole or not at all, for any seed',
+  { tags: 'long', timeout: 600_000 },
+  async () => {
+    const counts = { installed: 0, failed: 0, begun: 0 };
+    for (let seed = firstSeed; seed < firstSeed + runs; seed += 1) {
+      const run = new Run(seed);
+      await run.run().catch((error: unknown) => {
+        throw new Error(`seed ${seed}`, { cause: error });
+      });
+      counts.installed += run.counts.installed;
+      counts.failed += run.counts.failed;
+      counts.begun += run.counts.begun;
+    }
+    // Else the crashes came when nothing was under way.
+    expect(counts.begun - counts.installed - counts.failed).toBeGreaterThan(runs);
+    expect(counts.installed).toBeGreaterThan(runs);
+  },
+);

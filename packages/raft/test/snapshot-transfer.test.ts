@@ -112,7 +112,7 @@ describe('a transfer that is interrupted', () => {
     expect(await follower.read(place(7))).toEqual(state('a', 1_950));
   });
 
-  test('loses no more than 4 MiB with the power', async () => {
+  test('loses no more than 4 MiB with the power', { tags: 'long' }, async () => {
     const chunkBytes = 524_288;
     await nodes({}, { store: { chunkBytes } });
     await leader.write(place(7), state('a', 11 * chunkBytes - 1));

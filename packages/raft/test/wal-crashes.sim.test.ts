@@ -133,7 +133,7 @@ const textOf = (group: number, entry: LogEntry | undefined): string =>
 describe('a log of which any byte has changed', () => {
   test(
     'reports damage, and never gives out what was not written, for any seed',
-    { timeout: 600_000 },
+    { tags: 'long', timeout: 600_000 },
     async () => {
       let lost = 0;
       for (let seed = firstSeed; seed < firstSeed + runs; seed += 1) {

@@ -78,7 +78,7 @@ async function open(machine: Machine, outage: Outage): Promise<WriteAheadLog | u
 }
 
 describe.each([0, 0.5, 1])('a log without space for one call, of which %d was done,', (share) => {
-  test('refuses an append at most, and goes on: nothing is lost or damaged', async () => {
+  test('refuses an append at most, and goes on: nothing is lost or damaged', { tags: 'long' }, async () => {
     const refusals = new Set<number>();
     for (let call = 1, isMet = true; isMet; call += 1) {
       const machine = new Machine(call);
@@ -96,7 +96,7 @@ describe.each([0, 0.5, 1])('a log without space for one call, of which %d was do
     expect(refusals).toEqual(new Set([0, 1]));
   });
 
-  test('has nothing of what was refused when the power goes', async () => {
+  test('has nothing of what was refused when the power goes', { tags: 'long' }, async () => {
     for (let call = 1, isMet = true; isMet; call += 1) {
       const machine = new Machine(call);
       const outage = new Outage(call, share);

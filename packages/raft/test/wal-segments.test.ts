@@ -117,7 +117,7 @@ describe('a log that changes its segment', () => {
 
 test(
   'a log that loses its power while it removes many segments misses none between two others',
-  { timeout: 60_000 },
+  { tags: 'long', timeout: 60_000 },
   async () => {
     const counts = new Set<number>();
     for (let seed = 1; seed <= 15; seed += 1) {

@@ -1,5 +1,6 @@
 // The same random appends to three storages, some of which don't fit: each answers the same and tells the same, also in its
 // next life.
+// @module-tag long
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
 // A process of its own that is killed while it appends, on the real disk: what it said was durable is there.
+// @module-tag long
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';

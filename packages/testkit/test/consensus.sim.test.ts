@@ -1,4 +1,5 @@
 // As cluster.sim.test.ts, with nodes that agree on who owns what, and keep it on disks.
+// @module-tag long
 import { fileStorage, raft } from '@actor/raft';
 import { describe, expect, test } from 'vitest';
 import { simulate } from '../src/index.ts';
@@ -7,7 +8,7 @@ import { seeds } from './seeds.ts';
 const config = { consensus: raft({ storage: fileStorage({ dir: 'data', segmentBytes: 65_536 }) }) };
 
 describe('five nodes with a consensus keep G4 and G9 too, and their entities answer in one order', () => {
-  test.each(seeds({ first: 201, count: 8, always: 1 }))(
+  test.each(seeds({ first: 201, count: 8, always: 2 }))(
     'with seed %i',
     { timeout: 120_000 },
     async (seed) => {

@@ -93,7 +93,7 @@ describe('a simulated actor', () => {
   });
 });
 
-test('a run is the same, watched or not', async () => {
+test('a run is the same, watched or not', { tags: 'long' }, async () => {
   const { traceHash } = await simulate({ ...base, seed: 3 });
   const watched = await simulate({ ...base, seed: 3, workload: mixedWorkload() });
   expect(watched.traceHash).toBe(traceHash);

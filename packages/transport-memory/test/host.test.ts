@@ -101,7 +101,7 @@ describe('hosts over a transport', () => {
     expect(heard).toEqual(['+a#1', 'a:5']);
   });
 
-  test('refuse a payload that does not fit a frame with its header', async () => {
+  test('refuse a payload that does not fit a frame with its header', { tags: 'long' }, async () => {
     const [a, b] = [await start('a'), await start('b')];
     await connect(a, b);
     const { frameMaxBytes } = a.transport.supports;

@@ -41,7 +41,7 @@ describe('startAll', () => {
     ]);
   });
 
-  test('shares the writes of results also when many batches wait', async () => {
+  test('shares the writes of results also when many batches wait', { tags: 'long' }, async () => {
     const world = new World();
     world.storeMs = 6;
     const { job, tries } = jobs((input) => world.sleep(5 + (Number(input) % 7)));
@@ -288,17 +288,21 @@ describe('a run in a batch', () => {
     expect([states, lives()]).toEqual([['done', 'done', 'stuck', 'done', 'done'], 10]);
   });
 
-  test.each([10, 5_000])('with a result of %i bytes runs once though nodes leave', async (bytes) => {
-    const world = new World({ hasRaft: true });
-    const { job, inputs } = jobs(() => world.sleep(300).then(() => 'x'.repeat(bytes)));
-    const runs = await world.node('a', job, { stepsMax: 10 });
-    for (const name of ['b', 'c']) await world.node(name, job, { stepsMax: 10 });
-    await world.settle(runs.startAll(ids(400), { key: 'k' }));
-    await world.pass(400);
-    for (const name of ['b', 'c']) await world.stop(name);
-    await world.pass(20_000);
-    expect(inputs().sort()).toEqual(ids(400).sort());
-  });
+  test.each([10, 5_000])(
+    'with a result of %i bytes runs once though nodes leave',
+    { tags: 'long' },
+    async (bytes) => {
+      const world = new World({ hasRaft: true });
+      const { job, inputs } = jobs(() => world.sleep(300).then(() => 'x'.repeat(bytes)));
+      const runs = await world.node('a', job, { stepsMax: 10 });
+      for (const name of ['b', 'c']) await world.node(name, job, { stepsMax: 10 });
+      await world.settle(runs.startAll(ids(400), { key: 'k' }));
+      await world.pass(400);
+      for (const name of ['b', 'c']) await world.stop(name);
+      await world.pass(20_000);
+      expect(inputs().sort()).toEqual(ids(400).sort());
+    },
+  );
 
   test('does not run again when its store is away for a while', async () => {
     const world = new World();

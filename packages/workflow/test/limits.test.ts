@@ -126,7 +126,7 @@ test.each(
     ['killed', name],
     ['stopped', name],
   ]),
-)('a limit holds and its queue goes on when a node is %s: %s', async (how, lost) => {
+)('a limit holds and its queue goes on when a node is %s: %s', { tags: 'long' }, async (how, lost) => {
   const world = new World({ hasRaft: how === 'stopped' });
   const { seen, at } = jobs(world, { name: 'few', atOnce: 4 }, 8_000);
   const nodes = new Map<string, Awaited<ReturnType<typeof world.node<typeof Job.messages>>>>();

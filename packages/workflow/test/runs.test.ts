@@ -75,7 +75,7 @@ describe('an order', () => {
       '"parcel" was cancelled: lost',
       [...packed, 'label', 'void label', 'refund paid'],
     ],
-  ])('%s, with a crash at each write in turn', async (_, plan, end, effects) => {
+  ])('%s, with a crash at each write in turn', { tags: 'long' }, async (_, plan, end, effects) => {
     const { crashes } = await testWorkflow(
       order,
       async (orders, { sleep, runsOf }) => {
@@ -254,26 +254,30 @@ describe('a run', () => {
     });
   });
 
-  test('of a schedule starts at each time, also through crashes, until that is cancelled', async () => {
-    const keys = new Map<string, string>();
-    const code = workflow(Job, (run, to) => run.step('send', ({ key }) => void keys.set(key, to)));
-    await testWorkflow(
-      code,
-      async (runs, { sleep }) => {
-        keys.clear();
-        const digest = runs.get('digest');
-        for (const to of ['all', 'some'])
-          await digest
-            .every({ cron: '0 9 * * MON', timezone: 'Europe/Berlin' }, to)
-            .then(() => sleep(7 * day));
-        await expect(digest.start('')).rejects.toMatchObject({ code: 'WORKFLOW_ID_TAKEN' });
-        await digest.cancel();
-        await sleep(7 * day);
-        expect([...keys.values()]).toEqual(['all', 'some']);
-      },
-      { crashes: true },
-    );
-  });
+  test(
+    'of a schedule starts at each time, also through crashes, until that is cancelled',
+    { tags: 'long' },
+    async () => {
+      const keys = new Map<string, string>();
+      const code = workflow(Job, (run, to) => run.step('send', ({ key }) => void keys.set(key, to)));
+      await testWorkflow(
+        code,
+        async (runs, { sleep }) => {
+          keys.clear();
+          const digest = runs.get('digest');
+          for (const to of ['all', 'some'])
+            await digest
+              .every({ cron: '0 9 * * MON', timezone: 'Europe/Berlin' }, to)
+              .then(() => sleep(7 * day));
+          await expect(digest.start('')).rejects.toMatchObject({ code: 'WORKFLOW_ID_TAKEN' });
+          await digest.cancel();
+          await sleep(7 * day);
+          expect([...keys.values()]).toEqual(['all', 'some']);
+        },
+        { crashes: true },
+      );
+    },
+  );
 
   test('takes `run`, its tells and the messages of tools from any ref', async () => {
     const world = new World();
@@ -323,7 +327,7 @@ describe('bounds and mistakes', () => {
     ['a limit without a number', (run) => run.step('a', () => {}, { limit: { name: 'x' } }), 'limit.atOnce'],
     ['a sleep that is no time', (run) => run.sleep('a', Number.NaN), 'milliseconds, or a date'],
     ['a wait for no message', (run) => run.until('nothing' as never), 'a message of "job"'],
-  ])('a run with %s is stuck, and the error says why', async (_, body, message) => {
+  ])('a run with %s is stuck, and the error says why', { tags: 'long' }, async (_, body, message) => {
     expect(await outcomeOf(body)).toMatchObject({
       state: 'stuck',
       error: { message: expect.stringContaining(message) },

@@ -5,6 +5,7 @@ import { order, shop } from './shop.ts';
 describe('an entity', () => {
   test.each(['cluster', 'node'] as const)(
     'is read from any node, and not loaded by that (a store for the %s)',
+    { tags: 'long' },
     async (where) => {
       const { world, orders, settle, ask, idAt } = await shop({ passivateAfterMs: 1_000 }, where);
       const id = await idAt('b');
@@ -47,7 +48,7 @@ describe('an entity', () => {
     ]);
   });
 
-  test('is read by another node while its owner stands still, which keeps it', async () => {
+  test('is read by another node while its owner stands still, which keeps it', { tags: 'long' }, async () => {
     const { world, orders, settle, idAt } = await shop();
     const [owner, other] = world.node('c').leader() === 'b' ? ['a', 'b'] : ['b', 'a'];
     const id = await idAt(owner);
@@ -146,7 +147,7 @@ describe('a call', () => {
     expect(await call('hang', '')).toMatchObject({ code: 'ACTOR_ASK_TIMEOUT', mayHaveRun: true });
   });
 
-  test('is not sent again when its node is late', async () => {
+  test('is not sent again when its node is late', { tags: 'long' }, async () => {
     const { world, orders, settle, ask, idAt } = await shop();
     const id = await idAt('a');
     world.simulation.pause('a', 2_000);

@@ -153,7 +153,7 @@ async function failures(membership: () => MembershipFactory, only: RegExp): Prom
 }
 
 describe('the membership suite', () => {
-  test('passes sound heartbeats behind the same wrapper', async () => {
+  test('passes sound heartbeats behind the same wrapper', { tags: 'long' }, async () => {
     expect(await failures(() => broken(() => ({})), /./)).toEqual([]);
   });
 

@@ -49,20 +49,24 @@ async function behind(list: string): Promise<readonly string[] | undefined> {
   return (await store.index?.count({ kind: 'order', list, from, before, fields: [], behindMax: 9 }))?.behind;
 }
 
-test('a new list is refused as retryable until it is whole, and no entity begins for it', async () => {
-  await fill(await deploy(), 700);
-  const orders = await deploy(byTotal);
-  began.length = 0;
-  expect(await settle(orders.count())).toBe(700);
-  const answers = new Set<unknown>();
-  for (let tries = 0; tries < 20; tries += 1) {
-    const counting = orders.count({ where: { total: 3 } });
-    answers.add(await settle(counting.catch((error: ActorError) => `${error.retryable} ${error.message}`)));
-    await pass(10);
-  }
-  expect([...answers]).toEqual(['true The list "total" of "order" is being built: try again later.', 70]);
-  expect(began).toEqual([]);
-});
+test(
+  'a new list is refused as retryable until it is whole, and no entity begins for it',
+  { tags: 'long' },
+  async () => {
+    await fill(await deploy(), 700);
+    const orders = await deploy(byTotal);
+    began.length = 0;
+    expect(await settle(orders.count())).toBe(700);
+    const answers = new Set<unknown>();
+    for (let tries = 0; tries < 20; tries += 1) {
+      const counting = orders.count({ where: { total: 3 } });
+      answers.add(await settle(counting.catch((error: ActorError) => `${error.retryable} ${error.message}`)));
+      await pass(10);
+    }
+    expect([...answers]).toEqual(['true The list "total" of "order" is being built: try again later.', 70]);
+    expect(began).toEqual([]);
+  },
+);
 
 test('a node builds its lists after its start, and reads one state where they are whole', async () => {
   await fill(await deploy(), 300);

@@ -51,7 +51,7 @@ describe('states on three nodes', () => {
     },
   );
 
-  test('outlive all of them, when each is replaced before the next one ends', async () => {
+  test('outlive all of them, when each is replaced before the next one ends', { tags: 'long' }, async () => {
     const { nodes, stores } = await trio();
     const { simulation } = nodes;
     const [first] = stores;

@@ -72,19 +72,23 @@ describe('a table of states', () => {
     }
   });
 
-  test('gives the memory of what was replaced back, also where a state beside it stays as it is', () => {
-    const table = new StateTable();
-    for (let version = 1; version <= 60; version += 1)
-      for (let at = 0; at < 1_000; at += 1) {
-        save(table, `busy ${at}`, version, 1_000);
-        if (at % 16 === 0) save(table, `lasting ${version} ${at}`, 1, 1_000);
-      }
-    const states = [...table.entries()];
-    expect(states).toHaveLength(1_000 + 60 * 63);
-    const sizeBytes = [...buffersOf(table)].reduce((sum, { byteLength }) => sum + byteLength, 0);
-    // 64 MB were written.
-    expect(sizeBytes).toBeLessThan(2 * 1_000 * states.length + 256 * 2 * 16_384);
-  });
+  test(
+    'gives the memory of what was replaced back, also where a state beside it stays as it is',
+    { tags: 'long' },
+    () => {
+      const table = new StateTable();
+      for (let version = 1; version <= 60; version += 1)
+        for (let at = 0; at < 1_000; at += 1) {
+          save(table, `busy ${at}`, version, 1_000);
+          if (at % 16 === 0) save(table, `lasting ${version} ${at}`, 1, 1_000);
+        }
+      const states = [...table.entries()];
+      expect(states).toHaveLength(1_000 + 60 * 63);
+      const sizeBytes = [...buffersOf(table)].reduce((sum, { byteLength }) => sum + byteLength, 0);
+      // 64 MB were written.
+      expect(sizeBytes).toBeLessThan(2 * 1_000 * states.length + 256 * 2 * 16_384);
+    },
+  );
 
   test('that got the entries of another answers as that one', () => {
     const one = new StateTable();

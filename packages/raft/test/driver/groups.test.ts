@@ -59,13 +59,17 @@ describe('replicate', () => {
     await replicate(world, 'b');
   });
 
-  test('is refused where the log has no room for another group, and disturbs nobody', async () => {
-    const world = await World.running('a', { storage: fileStorage({ dir: 'data', groupsMax: 3 }) });
-    await replicate(world, 'a');
-    const { raft } = world.node('a');
-    expect(await world.failure(raft.replicate('carts', new Chronicle()))).toBe('ACTOR_STORAGE_FULL none');
-    expect(await world.propose('a', 'one')).toBe('1');
-  });
+  test(
+    'is refused where the log has no room for another group, and disturbs nobody',
+    { tags: 'long' },
+    async () => {
+      const world = await World.running('a', { storage: fileStorage({ dir: 'data', groupsMax: 3 }) });
+      await replicate(world, 'a');
+      const { raft } = world.node('a');
+      expect(await world.failure(raft.replicate('carts', new Chronicle()))).toBe('ACTOR_STORAGE_FULL none');
+      expect(await world.propose('a', 'one')).toBe('1');
+    },
+  );
 
   test('finds what was there after a loss of power, also from snapshots', async () => {
     const world = await World.running('abc', { snapshotAfterBytes: 1_000, keepEntries: 0 });

@@ -123,6 +123,7 @@ test('a rolling restart of all voters changes no vote and loses nothing', async 
 
 test.for([1, 2, 3])(
   'the others go on whichever nodes leave and come, also several at once: seed %i',
+  { tags: 'long' },
   async (seed) => {
     const world = new World('abcdefg', { seed, bootstrapExpect: 3 });
     await world.start('abc');

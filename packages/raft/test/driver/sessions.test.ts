@@ -26,21 +26,25 @@ describe('R30: a command of a session', () => {
     }
   });
 
-  test('is applied, of however many at once, and however the leader is lost meanwhile', async () => {
-    for (const seed of [1, 2, 3, 4]) {
-      const world = await World.running('abc', { seed });
-      const { nodeId } = await world.leader();
-      const { raft } = world.follower();
-      const id = await world.settle(raft.openSession());
-      const propose = (serial: number) =>
-        raft.propose(bytes(`c${serial}`), { session: { id, serial }, timeoutMs: 20_000 });
-      const all = Promise.all(Array.from({ length: 300 }, (_, at) => propose(at + 1)));
-      await world.simulation.advance(0.3 * seed);
-      world.crash(nodeId);
-      await world.settle(all);
-      expect(text(await world.settle(raft.read())).split(' ')).toHaveLength(300);
-    }
-  });
+  test(
+    'is applied, of however many at once, and however the leader is lost meanwhile',
+    { tags: 'long' },
+    async () => {
+      for (const seed of [1, 2, 3, 4]) {
+        const world = await World.running('abc', { seed });
+        const { nodeId } = await world.leader();
+        const { raft } = world.follower();
+        const id = await world.settle(raft.openSession());
+        const propose = (serial: number) =>
+          raft.propose(bytes(`c${serial}`), { session: { id, serial }, timeoutMs: 20_000 });
+        const all = Promise.all(Array.from({ length: 300 }, (_, at) => propose(at + 1)));
+        await world.simulation.advance(0.3 * seed);
+        world.crash(nodeId);
+        await world.settle(all);
+        expect(text(await world.settle(raft.read())).split(' ')).toHaveLength(300);
+      }
+    },
+  );
 
   test('waits behind 64 that have no answer yet, and fails without an effect if that takes too long', async () => {
     const world = await World.running('abc');
