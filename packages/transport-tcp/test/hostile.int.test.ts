@@ -208,8 +208,9 @@ describe('after the hello', () => {
   });
 
   test('a peer that answers is kept', async () => {
+    // Both nodes share one event loop, so an answer takes two of its turns. On a busy machine each turn can be a whole interval.
     const [a, b] = [
-      await start({ keepAliveMs: 10, keepAliveMissesMax: 1 }, { nodeId: 'a' }),
+      await start({ keepAliveMs: 10, keepAliveMissesMax: 3 }, { nodeId: 'a' }),
       await start({}, { nodeId: 'b' }),
     ];
     say(a, b, 'hi');
