@@ -26,20 +26,24 @@ async function oneNode() {
   return { simulation, ...openHouse(cluster) };
 }
 
-test('an auction refuses bids that are too low or too late, and leaves the catalogue when it ends', async () => {
-  const { simulation, auctions, catalogue } = await oneNode();
-  const lot = reliable(auctions.get('lamp'));
-  const bid = (amount: number) => simulation.settle(lot.tell.bid({ bidder: 'ada', amount }));
-  await simulation.settle(lot.tell.open({ lowest: 10, forMs: minuteMs }));
-  await bid(10);
-  const tooLow = await bid(10).catch((error: unknown) => error);
-  expect(isRefusal(tooLow, Auction, 'tooLow') && tooLow.details.atLeast).toBe(11);
-  expect(await simulation.settle(catalogue.ask.open())).toMatchObject([{ id: 'lamp' }]);
+test(
+  'an auction refuses bids that are too low or too late, and leaves the catalogue when it ends',
+  { tags: 'long' },
+  async () => {
+    const { simulation, auctions, catalogue } = await oneNode();
+    const lot = reliable(auctions.get('lamp'));
+    const bid = (amount: number) => simulation.settle(lot.tell.bid({ bidder: 'ada', amount }));
+    await simulation.settle(lot.tell.open({ lowest: 10, forMs: minuteMs }));
+    await bid(10);
+    const tooLow = await bid(10).catch((error: unknown) => error);
+    expect(isRefusal(tooLow, Auction, 'tooLow') && tooLow.details.atLeast).toBe(11);
+    expect(await simulation.settle(catalogue.ask.open())).toMatchObject([{ id: 'lamp' }]);
 
-  await simulation.advance(minuteMs);
-  expect(isRefusal(await bid(12).catch((error: unknown) => error), Auction, 'closed')).toBe(true);
-  expect(await simulation.settle(catalogue.ask.open())).toEqual([]);
-});
+    await simulation.advance(minuteMs);
+    expect(isRefusal(await bid(12).catch((error: unknown) => error), Auction, 'closed')).toBe(true);
+    expect(await simulation.settle(catalogue.ask.open())).toEqual([]);
+  },
+);
 
 test('a watcher gets each bid, and the end', async () => {
   const { simulation, auctions } = await oneNode();

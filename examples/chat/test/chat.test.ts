@@ -46,17 +46,21 @@ test('a room keeps its last lines only, and can store them at their largest', { 
   expect((await history(23)).map(({ id }) => id)).toEqual([21, 22]);
 });
 
-test('the bot writes three answers at a time, and "stop" ends the call to the model', async () => {
-  const { simulation, lobby, post, history, calls } = await oneNode();
-  for (let times = 0; times < 3; times += 1) await post('@bot sing');
-  expect(isRefusal(await post('@bot sing').catch((error: unknown) => error), Room, 'botIsBusy')).toBe(true);
-  await simulation.settle(reliable(lobby).tell.stop({ id: 2 }));
-  const [, stopped] = await history();
-  await simulation.advance(1_000);
-  expect((await history())[1]).toEqual({ ...stopped, status: 'stopped' });
-  expect(calls.map(({ aborted }) => aborted)).toEqual([true, false, false]);
-  await post('@bot sing');
-});
+test(
+  'the bot writes three answers at a time, and "stop" ends the call to the model',
+  { tags: 'long' },
+  async () => {
+    const { simulation, lobby, post, history, calls } = await oneNode();
+    for (let times = 0; times < 3; times += 1) await post('@bot sing');
+    expect(isRefusal(await post('@bot sing').catch((error: unknown) => error), Room, 'botIsBusy')).toBe(true);
+    await simulation.settle(reliable(lobby).tell.stop({ id: 2 }));
+    const [, stopped] = await history();
+    await simulation.advance(1_000);
+    expect((await history())[1]).toEqual({ ...stopped, status: 'stopped' });
+    expect(calls.map(({ aborted }) => aborted)).toEqual([true, false, false]);
+    await post('@bot sing');
+  },
+);
 
 test('a model that fails ends its answer, and leaves the words before', async () => {
   const { simulation, post, history } = await oneNode();

@@ -1,4 +1,5 @@
 // Runs the demo as a user does and reads what it prints. The build comes first: `npm test` and turbo see to that.
+// @module-tag long
 
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';

@@ -53,16 +53,20 @@ test('clusters founded apart refuse each other, and count none of the other as a
   expect([world.view('a'), world.view('b')]).toEqual(['a', 'b']);
 });
 
-test('a node that is sent to two clusters founded apart joins one of them, and does not make them one', async () => {
-  for (const name of 'ab') {
-    const node = await world.start(name, { ...world.withRaft(name), ...alone });
-    await world.simulation.runUntil(() => node.leader() === name);
-  }
-  await world.start('c', world.withRaft('c'));
-  await world.simulation.advance(60_000);
-  const views = [...'abc'].map((name) => world.view(name));
-  expect([
-    ['ac', 'b', 'ac'],
-    ['a', 'bc', 'bc'],
-  ]).toContainEqual(views);
-});
+test(
+  'a node that is sent to two clusters founded apart joins one of them, and does not make them one',
+  { tags: 'long' },
+  async () => {
+    for (const name of 'ab') {
+      const node = await world.start(name, { ...world.withRaft(name), ...alone });
+      await world.simulation.runUntil(() => node.leader() === name);
+    }
+    await world.start('c', world.withRaft('c'));
+    await world.simulation.advance(60_000);
+    const views = [...'abc'].map((name) => world.view(name));
+    expect([
+      ['ac', 'b', 'ac'],
+      ['a', 'bc', 'bc'],
+    ]).toContainEqual(views);
+  },
+);

@@ -42,23 +42,27 @@ function strike(world: World, random: { next(): number }): () => void {
   }
 }
 
-test.each(seeds)('G7 heals: after a storm the cluster is whole and quiet, seed %i', async (seed) => {
-  const world = new World(seed);
-  const random = world.simulation.random('storm');
-  await world.of(names);
-  const mends: (() => void)[] = [];
-  for (let round = 0; round < 8; round += 1) {
-    mends.push(strike(world, random));
-    await world.simulation.advance(random.next() * 20_000);
-    // Some faults overlap.
-    if (random.next() < 0.5) for (const mend of mends.splice(0)) mend();
-  }
-  for (const mend of mends) mend();
-  // The longest pause ends by itself.
-  await world.simulation.advance(pauseMaxMs);
-  await world.agree(names, 120_000);
-  const stories = [...names].map((name) => world.story(name));
-  await world.simulation.advance(30_000);
-  expect([...names].map((name) => world.story(name))).toEqual(stories);
-  await world.stop();
-});
+test.each(seeds)(
+  'G7 heals: after a storm the cluster is whole and quiet, seed %i',
+  { tags: 'long' },
+  async (seed) => {
+    const world = new World(seed);
+    const random = world.simulation.random('storm');
+    await world.of(names);
+    const mends: (() => void)[] = [];
+    for (let round = 0; round < 8; round += 1) {
+      mends.push(strike(world, random));
+      await world.simulation.advance(random.next() * 20_000);
+      // Some faults overlap.
+      if (random.next() < 0.5) for (const mend of mends.splice(0)) mend();
+    }
+    for (const mend of mends) mend();
+    // The longest pause ends by itself.
+    await world.simulation.advance(pauseMaxMs);
+    await world.agree(names, 120_000);
+    const stories = [...names].map((name) => world.story(name));
+    await world.simulation.advance(30_000);
+    expect([...names].map((name) => world.story(name))).toEqual(stories);
+    await world.stop();
+  },
+);

@@ -196,7 +196,7 @@ describe.each(Object.entries(modes))('entities %s', (_, configOf) => {
     expect(new Set(totals)).toEqual(new Set([0, 1]));
   });
 
-  test('of a node that leaves go on elsewhere, and no ask is lost', async () => {
+  test('of a node that leaves go on elsewhere, and no ask is lost', { tags: 'long' }, async () => {
     const handles = await counters('abc', configOf);
     const asks: Promise<unknown>[] = [];
     const asking = (): void => {

@@ -101,14 +101,18 @@ describe('an entity that is deleted', () => {
     expect(await settle(Promise.all(answers))).toEqual([1, 2, undefined, 1]);
   });
 
-  test('may just have saved `undefined`: it begins anew, and what many left needs no room', async () => {
-    const emptied = Array.from({ length: 200 }, (_, number) => `${number}`);
-    for (const id of emptied) {
-      await add(id, 'x'.repeat(100));
-      await settle(orders.get(id).ask.empty());
-    }
-    expect(await add('7')).toBe(1);
-  });
+  test(
+    'may just have saved `undefined`: it begins anew, and what many left needs no room',
+    { tags: 'long' },
+    async () => {
+      const emptied = Array.from({ length: 200 }, (_, number) => `${number}`);
+      for (const id of emptied) {
+        await add(id, 'x'.repeat(100));
+        await settle(orders.get(id).ask.empty());
+      }
+      expect(await add('7')).toBe(1);
+    },
+  );
 
   test('need not have been there', async () => {
     await settle(orders.delete('7'));

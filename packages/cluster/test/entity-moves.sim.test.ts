@@ -81,7 +81,7 @@ const modes = {
 };
 
 describe.each(Object.entries(modes))('%s', (_, configOf) => {
-  test('asks between entities are answered while a node comes and goes', async () => {
+  test('asks between entities are answered while a node comes and goes', { tags: 'long' }, async () => {
     await shop('abc', configOf);
     const close = customers('c');
     await world.simulation.advance(200);

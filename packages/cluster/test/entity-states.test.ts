@@ -138,30 +138,34 @@ describe('the state of an entity', () => {
     for (const id of ids) expect((await settle(accounts.get(id).ask.read())).balance).toBe(0);
   });
 
-  test('that is remembered brings it back without a message when its node is lost', async () => {
-    const began: string[] = [];
-    const Watchman = protocol('watchman', { hello: ask<void, void>(), rest: tell<void>() });
-    const watchman = actor(Watchman, {
-      on: { hello() {}, rest: (ctx) => ctx.stop() },
-      onStart: (ctx) => void began.push(`${ctx.entityId}`),
-    });
-    const nodes = await world.of(
-      'abc',
-      {},
-      { a: world.withRaft('a'), b: world.withRaft('b'), c: world.withRaft('c') },
-    );
-    for (const node of nodes)
-      node.entities(watchman, { shards: 4, store: replicatedState(), remember: true });
-    await world.simulation.advance(3_000);
-    const [, b] = nodes as readonly [ClusterManager, ClusterManager];
-    for (const id of ids) await settle(b.entities(Watchman).get(id).ask.hello());
-    b.entities(Watchman).get('user-0').tell.rest();
-    await world.simulation.advance(1_000);
-    began.length = 0;
-    world.crash('a');
-    await world.simulation.advance(10_000);
-    expect(began.length).toBeGreaterThan(0);
-    expect(began).not.toContain('user-0');
-    expect(new Set(began).size).toBe(began.length);
-  });
+  test(
+    'that is remembered brings it back without a message when its node is lost',
+    { tags: 'long' },
+    async () => {
+      const began: string[] = [];
+      const Watchman = protocol('watchman', { hello: ask<void, void>(), rest: tell<void>() });
+      const watchman = actor(Watchman, {
+        on: { hello() {}, rest: (ctx) => ctx.stop() },
+        onStart: (ctx) => void began.push(`${ctx.entityId}`),
+      });
+      const nodes = await world.of(
+        'abc',
+        {},
+        { a: world.withRaft('a'), b: world.withRaft('b'), c: world.withRaft('c') },
+      );
+      for (const node of nodes)
+        node.entities(watchman, { shards: 4, store: replicatedState(), remember: true });
+      await world.simulation.advance(3_000);
+      const [, b] = nodes as readonly [ClusterManager, ClusterManager];
+      for (const id of ids) await settle(b.entities(Watchman).get(id).ask.hello());
+      b.entities(Watchman).get('user-0').tell.rest();
+      await world.simulation.advance(1_000);
+      began.length = 0;
+      world.crash('a');
+      await world.simulation.advance(10_000);
+      expect(began.length).toBeGreaterThan(0);
+      expect(began).not.toContain('user-0');
+      expect(new Set(began).size).toBe(began.length);
+    },
+  );
 });

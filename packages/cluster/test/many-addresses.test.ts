@@ -22,15 +22,19 @@ test('a node that looks for two dozen others that are not there leaves no listen
   await world.stop();
 });
 
-test('nor does one that looks for a dozen that it has lost, more often than an attempt takes', async () => {
-  const names = 'abcdefghijklm';
-  const world = new World();
-  await world.of(names, { discoveryIntervalMs: 100, maxRetries: 20, retryDelayMs: 500 });
-  const mend = world.network.isolate('a');
-  await world.sees('a', 'dead m');
-  await world.simulation.advance(3_000);
-  mend();
-  await world.agree(names);
-  expect(warnings).toEqual([]);
-  await world.stop();
-});
+test(
+  'nor does one that looks for a dozen that it has lost, more often than an attempt takes',
+  { tags: 'long' },
+  async () => {
+    const names = 'abcdefghijklm';
+    const world = new World();
+    await world.of(names, { discoveryIntervalMs: 100, maxRetries: 20, retryDelayMs: 500 });
+    const mend = world.network.isolate('a');
+    await world.sees('a', 'dead m');
+    await world.simulation.advance(3_000);
+    mend();
+    await world.agree(names);
+    expect(warnings).toEqual([]);
+    await world.stop();
+  },
+);

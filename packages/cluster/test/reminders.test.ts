@@ -91,7 +91,7 @@ describe.each(ways)('a reminder that is kept %s', (way) => {
     settle(bells.get('7').ask.set({ name, time, what }));
   const now = (): number => world.seat('a').runtime.wallMs();
 
-  test('wakes an entity that was unloaded, once, and not before its time', async () => {
+  test('wakes an entity that was unloaded, once, and not before its time', { tags: 'long' }, async () => {
     const dueMs = now() + 40 * day;
     await set('late', { at: new Date(dueMs) });
     await set('soon', { afterMs: minute });
@@ -194,23 +194,27 @@ describe.each(ways)('a reminder that is kept %s', (way) => {
     },
   );
 
-  test('that fails is tried again with growing pauses, ten times, and then shown as failed', async () => {
-    await set('fail', { afterMs: 0 });
-    await pass(3 * hour);
-    const pauses = rung
-      .slice(1)
-      .map(({ atMs }, index) => Math.round((atMs - (rung[index]?.atMs ?? 0)) / second));
-    expect(pauses).toEqual([5, 10, 20, 40, 80, 160, 320, 640, 1_280]);
-    expect(await settle(bells.reminders('7'))).toEqual([
-      expect.objectContaining({
-        ...{ name: 'fail', message: { name: 'ring', payload: 'fail' }, dueMs: undefined, failures: 10 },
-        failure: expect.stringContaining('out of paper'),
-      }),
-    ]);
-    expect(node.inspect().entities).toMatchObject([{ kind: 'bell', reminders: 1, failedReminders: 1 }]);
-    const told = log.at('warn').filter((line) => line.includes('reminder'));
-    expect(told).toEqual(['a reminder has failed, and is not tried again for its time']);
-  });
+  test(
+    'that fails is tried again with growing pauses, ten times, and then shown as failed',
+    { tags: 'long' },
+    async () => {
+      await set('fail', { afterMs: 0 });
+      await pass(3 * hour);
+      const pauses = rung
+        .slice(1)
+        .map(({ atMs }, index) => Math.round((atMs - (rung[index]?.atMs ?? 0)) / second));
+      expect(pauses).toEqual([5, 10, 20, 40, 80, 160, 320, 640, 1_280]);
+      expect(await settle(bells.reminders('7'))).toEqual([
+        expect.objectContaining({
+          ...{ name: 'fail', message: { name: 'ring', payload: 'fail' }, dueMs: undefined, failures: 10 },
+          failure: expect.stringContaining('out of paper'),
+        }),
+      ]);
+      expect(node.inspect().entities).toMatchObject([{ kind: 'bell', reminders: 1, failedReminders: 1 }]);
+      const told = log.at('warn').filter((line) => line.includes('reminder'));
+      expect(told).toEqual(['a reminder has failed, and is not tried again for its time']);
+    },
+  );
 
   test('leaves little in the state of its entity, however often it comes', { tags: 'long' }, async () => {
     let stateBytes = 0;

@@ -1,4 +1,5 @@
 // Secrets and certificates are exchanged in running clusters of three nodes, over real sockets, while each node sends to all others.
+// @module-tag long
 import { actor, ask, protocol, silentLogger, systemRuntime, tell } from '@actor/core';
 import { realTime } from '@actor/core/testkit';
 import { gossip } from '@actor/gossip';

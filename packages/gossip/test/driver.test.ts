@@ -238,7 +238,7 @@ test('before its start a node says nothing and waits for nothing, whatever is se
   expect([node.self().metadata, node.map('prices').get('pen')]).toEqual([{ zone: 'b' }, 3]);
 });
 
-test('a burst of events is refused before one of them is lost', async () => {
+test('a burst of events is refused before one of them is lost', { tags: 'long' }, async () => {
   const world = new World();
   const [a, b] = await world.cluster(['a', 'b']);
   assert(a !== undefined && b !== undefined);

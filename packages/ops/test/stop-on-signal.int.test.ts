@@ -1,4 +1,5 @@
 // Processes get signals, as Kubernetes, systemd and a terminal send them.
+// @module-tag long
 
 import { once } from 'node:events';
 import { Agent, get } from 'node:http';

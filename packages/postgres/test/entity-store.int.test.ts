@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { silentLogger, systemRuntime } from '@actor/core';
 import { realTime, stateStoreSuite } from '@actor/core/testkit';
 import { Client } from 'pg';

@@ -49,15 +49,19 @@ describe('the start of a node', () => {
     expect(raft.ready()).toBeUndefined();
   });
 
-  test('R32: nodes that start together have a leader within two election timeouts, nearly always', () => {
-    let late = 0;
-    for (let seed = 1; seed <= 200; seed++) {
-      let state = seed;
-      const random = (): number => (state = (state * 48271) % 2147483647) / 2147483647;
-      const cluster = new Cluster({ voters: [1, 2, 3, 4, 5] }, { random });
-      cluster.run(20);
-      if (cluster.leaders.length !== 1) late++;
-    }
-    expect(late).toBeLessThanOrEqual(2);
-  });
+  test(
+    'R32: nodes that start together have a leader within two election timeouts, nearly always',
+    { tags: 'long' },
+    () => {
+      let late = 0;
+      for (let seed = 1; seed <= 200; seed++) {
+        let state = seed;
+        const random = (): number => (state = (state * 48271) % 2147483647) / 2147483647;
+        const cluster = new Cluster({ voters: [1, 2, 3, 4, 5] }, { random });
+        cluster.run(20);
+        if (cluster.leaders.length !== 1) late++;
+      }
+      expect(late).toBeLessThanOrEqual(2);
+    },
+  );
 });

@@ -3,32 +3,36 @@ import { Simulation } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
 import { RefusalLog } from '../src/refusal-log.ts';
 
-test('a reason is logged at once, then less and less often with the number left out', async () => {
-  const simulation = new Simulation();
-  const warned: object[] = [];
-  const counted: unknown[] = [];
-  const log = new RefusalLog(
-    { ...silentLogger, warn: (fields: object | string) => void warned.push(fields as object) },
-    simulation.runtime('a'),
-    { add: (_, labels) => void counted.push(labels?.['reason']) },
-  );
-  for (let times = 0; times < 100; times += 1) log.add('malformed', { from: 'x' });
-  log.add('version', { from: 'x' });
-  // Two nodes that dial each other at once are no reason to worry.
-  log.add('duplicate', { from: 'x' });
-  await simulation.advance(10_001);
-  log.add('malformed', { from: 'y' });
-  expect(warned).toEqual([
-    { reason: 'malformed', suppressed: 0, from: 'x' },
-    { reason: 'version', suppressed: 0, from: 'x' },
-    { reason: 'malformed', suppressed: 99, from: 'y' },
-  ]);
-  expect(counted).toHaveLength(103);
-  warned.length = 0;
-  for (let second = 0; second < 86_400; second += 10) {
-    log.add('malformed', { from: 'z' });
-    await simulation.advance(10_000);
-  }
-  // Ten in the first two hours and a half, then one an hour.
-  expect(warned.length).toBeLessThan(35);
-});
+test(
+  'a reason is logged at once, then less and less often with the number left out',
+  { tags: 'long' },
+  async () => {
+    const simulation = new Simulation();
+    const warned: object[] = [];
+    const counted: unknown[] = [];
+    const log = new RefusalLog(
+      { ...silentLogger, warn: (fields: object | string) => void warned.push(fields as object) },
+      simulation.runtime('a'),
+      { add: (_, labels) => void counted.push(labels?.['reason']) },
+    );
+    for (let times = 0; times < 100; times += 1) log.add('malformed', { from: 'x' });
+    log.add('version', { from: 'x' });
+    // Two nodes that dial each other at once are no reason to worry.
+    log.add('duplicate', { from: 'x' });
+    await simulation.advance(10_001);
+    log.add('malformed', { from: 'y' });
+    expect(warned).toEqual([
+      { reason: 'malformed', suppressed: 0, from: 'x' },
+      { reason: 'version', suppressed: 0, from: 'x' },
+      { reason: 'malformed', suppressed: 99, from: 'y' },
+    ]);
+    expect(counted).toHaveLength(103);
+    warned.length = 0;
+    for (let second = 0; second < 86_400; second += 10) {
+      log.add('malformed', { from: 'z' });
+      await simulation.advance(10_000);
+    }
+    // Ten in the first two hours and a half, then one an hour.
+    expect(warned.length).toBeLessThan(35);
+  },
+);

@@ -161,7 +161,7 @@ describe('recovery', () => {
   );
 
   // Azure-Samples/Durable-Task-Scheduler#331
-  test('no step runs twice when nodes leave', async () => {
+  test('no step runs twice when nodes leave', { tags: 'long' }, async () => {
     const [world, ran] = [new World({ hasRaft: true }), [] as string[]];
     const code = workflow(Job, async (run, id) => {
       for (const step of ids(8)) await run.step(step, () => (ran.push(`${id} ${step}`), world.sleep(700)));

@@ -13,7 +13,7 @@ describe.each(Object.entries(targets))('damaged input of "%s"', (name, target) =
     for (const seed of target.seeds) await target.read(new Uint8Array(target.seal?.(seed) ?? seed));
   });
 
-  test('is refused with an ActorError, or read', async () => {
+  test('is refused with an ActorError, or read', { tags: 'long' }, async () => {
     const random = new RandomStream(name);
     for (let count = 0; count < inputs; count += 1) {
       const seed = target.seeds[count % target.seeds.length] ?? new Uint8Array(1);

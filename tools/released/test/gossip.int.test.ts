@@ -1,4 +1,5 @@
 // G10 for gossip by datagrams: nodes of each release that is promised, and nodes of today, in one cluster.
+// @module-tag long
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';

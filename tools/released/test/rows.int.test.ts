@@ -1,4 +1,5 @@
 // The rows and times of today's store in PostgreSQL, beside a node of a release that knows neither.
+// @module-tag long
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -26,27 +26,31 @@ describe('an entity', () => {
     },
   );
 
-  test('that hangs shows its message, those that wait, and what it has not saved', async () => {
-    const { world, orders, settle, ask } = await shop();
-    const ref = orders.get('7');
-    await settle(ref.ask.add('pen'));
-    ref.tell.note('unsaved');
-    ref.ask.hang('here').catch(() => {});
-    ref.ask.add('ink').catch(() => {});
-    for (let at = 0; at < 30; at += 1) ref.tell.note(`${at}`);
-    await world.simulation.advance(100);
-    const told = await ask('entity', { id: '7' });
-    expect(told).toMatchObject({
-      ...{ status: 'loaded', inHand: { name: 'hang', payload: 'here' }, waiting: 31 },
-      live: { state: { items: ['pen', 'unsaved'] } },
-      saved: { state: { items: ['pen'] } },
-    });
-    expect(told.next).toHaveLength(20);
-    expect(told.next.slice(0, 2)).toEqual([
-      { name: 'add', payload: 'ink' },
-      { name: 'note', payload: '0' },
-    ]);
-  });
+  test(
+    'that hangs shows its message, those that wait, and what it has not saved',
+    { tags: 'long' },
+    async () => {
+      const { world, orders, settle, ask } = await shop();
+      const ref = orders.get('7');
+      await settle(ref.ask.add('pen'));
+      ref.tell.note('unsaved');
+      ref.ask.hang('here').catch(() => {});
+      ref.ask.add('ink').catch(() => {});
+      for (let at = 0; at < 30; at += 1) ref.tell.note(`${at}`);
+      await world.simulation.advance(100);
+      const told = await ask('entity', { id: '7' });
+      expect(told).toMatchObject({
+        ...{ status: 'loaded', inHand: { name: 'hang', payload: 'here' }, waiting: 31 },
+        live: { state: { items: ['pen', 'unsaved'] } },
+        saved: { state: { items: ['pen'] } },
+      });
+      expect(told.next).toHaveLength(20);
+      expect(told.next.slice(0, 2)).toEqual([
+        { name: 'add', payload: 'ink' },
+        { name: 'note', payload: '0' },
+      ]);
+    },
+  );
 
   test('is read by another node while its owner stands still, which keeps it', { tags: 'long' }, async () => {
     const { world, orders, settle, idAt } = await shop();

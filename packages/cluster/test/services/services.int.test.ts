@@ -1,4 +1,5 @@
 // Services among processes of the operating system, over TCP.
+// @module-tag long
 
 import { ask, protocol, topic } from '@actor/core';
 import { afterEach, beforeEach, expect, test } from 'vitest';

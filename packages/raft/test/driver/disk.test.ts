@@ -23,20 +23,24 @@ test('R26: an acknowledgement waits for the disks of a majority, and for no more
   }
 });
 
-test('R23: a leader goes on while all disks are slow and finish what they are given', async () => {
-  const world = await World.running('abc');
-  const { nodeId } = await world.leader();
-  for (const name of 'abc') world.disk(name).faults.slow(600);
-  let isOver = false;
-  const propose = async (name: string): Promise<void> => {
-    while (!isOver) await world.node(name).raft.propose(bytes(name));
-  };
-  const proposing = Promise.all([...'aabbcc'].map(propose));
-  await world.simulation.advance(30_000);
-  isOver = true;
-  await world.settle(proposing);
-  expect((await world.leader()).nodeId).toBe(nodeId);
-});
+test(
+  'R23: a leader goes on while all disks are slow and finish what they are given',
+  { tags: 'long' },
+  async () => {
+    const world = await World.running('abc');
+    const { nodeId } = await world.leader();
+    for (const name of 'abc') world.disk(name).faults.slow(600);
+    let isOver = false;
+    const propose = async (name: string): Promise<void> => {
+      while (!isOver) await world.node(name).raft.propose(bytes(name));
+    };
+    const proposing = Promise.all([...'aabbcc'].map(propose));
+    await world.simulation.advance(30_000);
+    isOver = true;
+    await world.settle(proposing);
+    expect((await world.leader()).nodeId).toBe(nodeId);
+  },
+);
 
 describe('R24: a full disk', () => {
   test('refuses proposals before anything is written, and the log goes on when there is room', async () => {

@@ -72,7 +72,7 @@ describe('nodes that start together', () => {
 });
 
 describe('a node that comes late', () => {
-  test('joins as an observer, and votes when that makes the number odd', async () => {
+  test('joins as an observer, and votes when that makes the number odd', { tags: 'long' }, async () => {
     const world = new World('abc');
     await world.start('ab');
     await world.propose('a', 'one');

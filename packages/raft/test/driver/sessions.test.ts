@@ -62,7 +62,7 @@ describe('R30: a command of a session', () => {
     expect(await world.settle(later)).toMatchObject({ kind: 'committed' });
   });
 
-  test('is known after restarts and snapshots', async () => {
+  test('is known after restarts and snapshots', { tags: 'long' }, async () => {
     const world = await World.running('abc', { snapshotAfterBytes: 1_000, keepEntries: 0 });
     const id = await world.settle(world.node('a').raft.openSession());
     await world.propose('a', 'one', { session: { id, serial: 1 } });
@@ -110,22 +110,26 @@ describe('R30: what is forgotten of sessions follows from the log alone', () => 
     expect(log.machine.lines.length).toBe(65);
   });
 
-  test('a snapshot has them as they were at its call, and gives others their turn while it writes many', async () => {
-    const read = async (pieces: AsyncIterable<Uint8Array>): Promise<Uint8Array[]> => {
-      const all: Uint8Array[] = [];
-      for await (const piece of pieces) all.push(piece);
-      return all;
-    };
-    const log = new Log();
-    const ids = Array.from({ length: 1_000 }, () => log.open());
-    for (const id of ids) log.once(id, 1);
-    const before = await read(log.replica.snapshot());
-    const late = log.replica.snapshot();
-    for (const id of ids) for (let serial = 2; serial < 70; serial += 1) log.once(id, serial);
-    log.open();
-    expect(Buffer.concat(await read(late)).equals(Buffer.concat(before))).toBe(true);
-    expect(before.filter(({ length }) => length === 0)).toHaveLength(3);
-  });
+  test(
+    'a snapshot has them as they were at its call, and gives others their turn while it writes many',
+    { tags: 'long' },
+    async () => {
+      const read = async (pieces: AsyncIterable<Uint8Array>): Promise<Uint8Array[]> => {
+        const all: Uint8Array[] = [];
+        for await (const piece of pieces) all.push(piece);
+        return all;
+      };
+      const log = new Log();
+      const ids = Array.from({ length: 1_000 }, () => log.open());
+      for (const id of ids) log.once(id, 1);
+      const before = await read(log.replica.snapshot());
+      const late = log.replica.snapshot();
+      for (const id of ids) for (let serial = 2; serial < 70; serial += 1) log.once(id, serial);
+      log.open();
+      expect(Buffer.concat(await read(late)).equals(Buffer.concat(before))).toBe(true);
+      expect(before.filter(({ length }) => length === 0)).toHaveLength(3);
+    },
+  );
 
   test('the session that was not used for longest goes first, when there are more than 65,536', () => {
     const log = new Log();
