@@ -264,32 +264,28 @@ describe('with Raft', () => {
     expect(await total(ref)).toBe(0);
   });
 
-  test(
-    'thousands of entities of a lost node come back as they are asked for, and not before',
-    { tags: 'long' },
-    async () => {
-      let began = 0;
-      const Idle = protocol('idle', { hello: ask<void, void>() });
-      const idle = actor(Idle, { onStart: () => void (began += 1), on: { hello() {} } });
-      const nodes = await world.of('abc', {}, { a: agreed('a'), b: agreed('b'), c: agreed('c') });
-      const [a, b] = nodes as readonly [ClusterManager, ClusterManager];
-      a.entities(idle);
-      await world.simulation.advance(3_000);
-      const helloTo = async (count: number): Promise<void> => {
-        const refs = Array.from({ length: count }, (_, number) => b.entities(Idle).get(`${number}`));
-        await settle(Promise.all(refs.map((ref) => ref.ask.hello())));
-      };
-      await helloTo(5_000);
-      expect(began).toBe(5_000);
-      b.entities(idle);
-      world.crash('a');
-      await world.simulation.advance(10_000);
-      // Some have moved to the second host before the first one was lost.
-      expect(began).toBe(5_000);
-      await helloTo(10);
-      expect(began).toBe(5_010);
-    },
-  );
+  test('thousands of entities of a lost node come back as they are asked for, and not before', async () => {
+    let began = 0;
+    const Idle = protocol('idle', { hello: ask<void, void>() });
+    const idle = actor(Idle, { onStart: () => void (began += 1), on: { hello() {} } });
+    const nodes = await world.of('abc', {}, { a: agreed('a'), b: agreed('b'), c: agreed('c') });
+    const [a, b] = nodes as readonly [ClusterManager, ClusterManager];
+    a.entities(idle);
+    await world.simulation.advance(3_000);
+    const helloTo = async (count: number): Promise<void> => {
+      const refs = Array.from({ length: count }, (_, number) => b.entities(Idle).get(`${number}`));
+      await settle(Promise.all(refs.map((ref) => ref.ask.hello())));
+    };
+    await helloTo(5_000);
+    expect(began).toBe(5_000);
+    b.entities(idle);
+    world.crash('a');
+    await world.simulation.advance(10_000);
+    // Some have moved to the second host before the first one was lost.
+    expect(began).toBe(5_000);
+    await helloTo(10);
+    expect(began).toBe(5_010);
+  });
 
   test('a later owner has a higher epoch', async () => {
     const handles = await counters('abc', agreed);

@@ -179,42 +179,34 @@ describe.each(ways)('a reminder that is kept %s', (way) => {
     expect(whats()).toEqual(['a']);
   });
 
-  test(
-    'that recurs goes on at its times, though the clock was a year ahead for a while',
-    { tags: 'long' },
-    async () => {
-      const { runtime } = world.seat('a');
-      await set('hourly', { cron: '0 * * * *' });
-      runtime.jump(365 * day);
-      await pass(3 * hour);
-      rung = [];
-      runtime.jump(-365 * day);
-      await pass(3 * hour + minute);
-      expect(rung).toHaveLength(3);
-    },
-  );
+  test('that recurs goes on at its times, though the clock was a year ahead for a while', async () => {
+    const { runtime } = world.seat('a');
+    await set('hourly', { cron: '0 * * * *' });
+    runtime.jump(365 * day);
+    await pass(3 * hour);
+    rung = [];
+    runtime.jump(-365 * day);
+    await pass(3 * hour + minute);
+    expect(rung).toHaveLength(3);
+  });
 
-  test(
-    'that fails is tried again with growing pauses, ten times, and then shown as failed',
-    { tags: 'long' },
-    async () => {
-      await set('fail', { afterMs: 0 });
-      await pass(3 * hour);
-      const pauses = rung
-        .slice(1)
-        .map(({ atMs }, index) => Math.round((atMs - (rung[index]?.atMs ?? 0)) / second));
-      expect(pauses).toEqual([5, 10, 20, 40, 80, 160, 320, 640, 1_280]);
-      expect(await settle(bells.reminders('7'))).toEqual([
-        expect.objectContaining({
-          ...{ name: 'fail', message: { name: 'ring', payload: 'fail' }, dueMs: undefined, failures: 10 },
-          failure: expect.stringContaining('out of paper'),
-        }),
-      ]);
-      expect(node.inspect().entities).toMatchObject([{ kind: 'bell', reminders: 1, failedReminders: 1 }]);
-      const told = log.at('warn').filter((line) => line.includes('reminder'));
-      expect(told).toEqual(['a reminder has failed, and is not tried again for its time']);
-    },
-  );
+  test('that fails is tried again with growing pauses, ten times, and then shown as failed', async () => {
+    await set('fail', { afterMs: 0 });
+    await pass(3 * hour);
+    const pauses = rung
+      .slice(1)
+      .map(({ atMs }, index) => Math.round((atMs - (rung[index]?.atMs ?? 0)) / second));
+    expect(pauses).toEqual([5, 10, 20, 40, 80, 160, 320, 640, 1_280]);
+    expect(await settle(bells.reminders('7'))).toEqual([
+      expect.objectContaining({
+        ...{ name: 'fail', message: { name: 'ring', payload: 'fail' }, dueMs: undefined, failures: 10 },
+        failure: expect.stringContaining('out of paper'),
+      }),
+    ]);
+    expect(node.inspect().entities).toMatchObject([{ kind: 'bell', reminders: 1, failedReminders: 1 }]);
+    const told = log.at('warn').filter((line) => line.includes('reminder'));
+    expect(told).toEqual(['a reminder has failed, and is not tried again for its time']);
+  });
 
   test('leaves little in the state of its entity, however often it comes', { tags: 'long' }, async () => {
     let stateBytes = 0;

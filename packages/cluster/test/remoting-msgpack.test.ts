@@ -53,24 +53,20 @@ describe('an object with more than 65,535 keys', () => {
     deepStrictEqual(store.decode(store.encode([large])), [large]);
   });
 
-  test(
-    'is refused where a node of an earlier release would refuse it, and may be a Map there',
-    { tags: 'long' },
-    () => {
-      const encoder = new PayloadEncoder({ limits: roomy, sharesShapes: true });
-      for (const encode of [
-        (value: unknown) => encoder.encode(value),
-        (value: unknown) => msgpack().encode(value),
-      ]) {
-        const { code, message } = failure(() => encode(large));
-        expect([code, message]).toEqual([
-          'ACTOR_NOT_SERIALIZABLE',
-          expect.stringContaining('more than 65535 keys'),
-        ]);
-        encode(new Map(Object.entries(large)));
-      }
-    },
-  );
+  test('is refused where a node of an earlier release would refuse it, and may be a Map there', () => {
+    const encoder = new PayloadEncoder({ limits: roomy, sharesShapes: true });
+    for (const encode of [
+      (value: unknown) => encoder.encode(value),
+      (value: unknown) => msgpack().encode(value),
+    ]) {
+      const { code, message } = failure(() => encode(large));
+      expect([code, message]).toEqual([
+        'ACTOR_NOT_SERIALIZABLE',
+        expect.stringContaining('more than 65535 keys'),
+      ]);
+      encode(new Map(Object.entries(large)));
+    }
+  });
 });
 
 describe('payloads', () => {
@@ -151,30 +147,26 @@ describe('payloads', () => {
     }
   });
 
-  test(
-    'with too many values are refused before all are read, and no peer is blamed',
-    { tags: 'long' },
-    () => {
-      let read = 0;
-      const count = {
-        get: (target: object, key: string) => ((read += 1), Reflect.get(target, key) as unknown),
-      };
-      const refused = (value: unknown): ActorError => failure(() => pair().encoder.encode(value));
-      const list = Array<unknown>(300_000).fill(1);
-      expect(refused(new Proxy(list, count))).toMatchObject({ details: { path: 'payload' } });
-      expect(read).toBeLessThan(10);
-      const rows = { rows: new Proxy(list.fill({ id: 1 }), count) };
-      expect(refused(rows)).toMatchObject({ details: { path: 'payload.rows' } });
-      expect(read).toBeLessThan(100_100);
-      for (const value of [list, rows, [list.fill(1)]]) {
-        const { code, message, cause } = refused(value);
-        expect([code, `${message} ${String(cause)}`]).toEqual([
-          'ACTOR_NOT_SERIALIZABLE',
-          expect.not.stringContaining('peer'),
-        ]);
-      }
-    },
-  );
+  test('with too many values are refused before all are read, and no peer is blamed', () => {
+    let read = 0;
+    const count = {
+      get: (target: object, key: string) => ((read += 1), Reflect.get(target, key) as unknown),
+    };
+    const refused = (value: unknown): ActorError => failure(() => pair().encoder.encode(value));
+    const list = Array<unknown>(300_000).fill(1);
+    expect(refused(new Proxy(list, count))).toMatchObject({ details: { path: 'payload' } });
+    expect(read).toBeLessThan(10);
+    const rows = { rows: new Proxy(list.fill({ id: 1 }), count) };
+    expect(refused(rows)).toMatchObject({ details: { path: 'payload.rows' } });
+    expect(read).toBeLessThan(100_100);
+    for (const value of [list, rows, [list.fill(1)]]) {
+      const { code, message, cause } = refused(value);
+      expect([code, `${message} ${String(cause)}`]).toEqual([
+        'ACTOR_NOT_SERIALIZABLE',
+        expect.not.stringContaining('peer'),
+      ]);
+    }
+  });
 
   test('of bytes have memory of their own, that holds nothing else', () => {
     const { travel } = pair();

@@ -88,7 +88,6 @@ class Schedule {
 
 test(
   'at most one charter is chosen, and in the end all have it, for random schedules',
-  { tags: 'long' },
   () => {
     let founded = 0;
     for (let seed = firstSeed; seed < firstSeed + runs; seed++) {

@@ -10,13 +10,13 @@ import {
   RawSocket,
   rawHello,
   rawLink,
-  rawServer,
   say,
   secret,
   start,
   type Started,
   until,
 } from './nodes.ts';
+import { rawServer } from './raw-server.int.ts';
 
 const mebibyte = 1024 ** 2;
 

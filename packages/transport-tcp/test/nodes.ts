@@ -1,7 +1,5 @@
 // Started transports on loopback, with all that they have been told, and raw sockets to speak to them badly.
 
-import { once } from 'node:events';
-import { type AddressInfo, createServer, type Socket } from 'node:net';
 import {
   type ActorError,
   type Lane,
@@ -106,14 +104,6 @@ export async function dialFailure(node: Started): Promise<ActorError> {
   const [error] = node.failures;
   if (error === undefined) throw new Error('no dial failed');
   return error;
-}
-
-/** Starts a plain TCP server on loopback that lives until the end of the test. */
-export async function rawServer(onSocket: (socket: Socket) => void): Promise<NodeAddress> {
-  const server = createServer((socket) => onSocket(socket.on('error', () => {})));
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => void server.close());
-  return { host: '127.0.0.1', port: (server.address() as AddressInfo).port };
 }
 
 /** A socket without manners. */

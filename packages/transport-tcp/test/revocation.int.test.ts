@@ -4,7 +4,8 @@ import { defaultTiming } from '@actor/core/plugin';
 import { expect, onTestFinished, test } from 'vitest';
 import { encodeHello } from '../src/hello.ts';
 import { secretSecurity } from '../src/security.ts';
-import { rawHello, rawServer, secret, start, type Started, until } from './nodes.ts';
+import { rawHello, secret, start, type Started, until } from './nodes.ts';
+import { rawServer } from './raw-server.int.ts';
 
 const withOldSecret = secretSecurity({ secrets: [secret] }, 'conformance');
 

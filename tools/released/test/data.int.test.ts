@@ -1,5 +1,6 @@
 // Today's packages open the data that a release left behind in a crash: everything is there, and unfinished work continues.
 // `data/write.ts` shows what the data holds. The nodes' clocks count from the date in the data, whatever the real date is.
+// @module-tag long
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

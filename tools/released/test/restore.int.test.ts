@@ -1,4 +1,5 @@
 // A deploy can be rolled back after today's nodes have made the schema and the log: the release uses both, and honours `restored()`.
+// @module-tag long
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
