@@ -28,8 +28,9 @@ const told = ({ total, node, epoch }: Count): string => `total ${total}, by ${no
 
 async function startNode(name: string, port: number, seeds: readonly string[]): Promise<NodeProcess> {
   const node = new NodeProcess({ name, port, seeds, secret, dir: join(data, name) });
-  const { incarnation } = await node.running();
+  // Added first, so that the process is killed if the demo fails while it starts.
   nodes.add(node);
+  const { incarnation } = await node.running();
   say(`${name} runs at ${node.address}, incarnation ${incarnation}`);
   return node;
 }
