@@ -194,7 +194,8 @@ export class MemberChanges {
     const isStopping = nodeId !== undefined && this.#stopping.has(nodeId);
     if (id === core.id) return { isCaughtUp: true, isRemoved, isStopping };
     const progress = core.progress(id);
-    const isCaughtUp = progress?.state === 'replicate' && progress.match + behindMax >= core.commitIndex;
+    const hasLog = progress?.state === 'replicate' && progress.match + behindMax >= core.commitIndex;
+    const isCaughtUp = hasLog && (isVoter(core.configuration, id) || !this.#mayBeGone(id));
     const silentTicks = this.#silentTicks(id);
     if (silentTicks < electionTicks) return { isCaughtUp, isRemoved, isStopping };
     // A disk that was wiped comes back as another member.
@@ -202,6 +203,18 @@ export class MemberChanges {
     const isLost = hasSuccessor || (nodeId !== undefined && hasLeft(nodeId));
     const silentMs = isLost ? Infinity : (silentTicks * electionTimeoutMs) / electionTicks;
     return { isCaughtUp, isRemoved, isStopping, silentMs };
+  }
+
+  /**
+   * Returns whether an observer that answered a moment ago may have restarted under another name or with another disk. A vote for its
+   * old id would be lost for good.
+   */
+  #mayBeGone(id: PeerId): boolean {
+    const { group, calls, electionTicks } = this.#options;
+    const nodeId = this.#nodeOf(id);
+    const isTwin = (other: PeerId): boolean =>
+      other !== id && this.#nodeOf(other) === nodeId && this.#silentTicks(other) < electionTicks;
+    return !calls.isLinked(nodeId ?? '') || group.core.configuration.learners.some(isTwin);
   }
 
   /** Without the patience that a change needs: a voter counts only if it is certain to be there. */

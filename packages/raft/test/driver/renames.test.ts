@@ -107,3 +107,19 @@ test('a copy does not take the vote of an original that is linked but silent for
   await world.simulation.advance(4_000);
   expect(world.members(leader)).toBe('a b c (d)');
 });
+
+test.each(['d', 'a'])(
+  'a node of two that is replaced at once by %s leaves no vote to its old id',
+  async (name) => {
+    const world = await World.running('a');
+    await world.start('b', { bootstrapExpect: 9 });
+    await settled(world, 'b');
+    // It hands its vote to b, and becomes an observer.
+    await world.stop('a');
+    if (name === 'a') world.wipe('a');
+    else world.restore(name, world.disk('a'));
+    await world.start(name, { bootstrapExpect: 9, peers: ['b1:1'] });
+    await world.simulation.advance(5_000);
+    expect(world.node('b').raft.inspect()[0]?.voters).toEqual(['b']);
+  },
+);
