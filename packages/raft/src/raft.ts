@@ -60,7 +60,7 @@ interface CallTable<Options> {
   readonly read: (options: Options | undefined) => NoInfer<Options> & { readonly timeoutMs: number };
 }
 
-/** What the start prepares for joining the cluster. */
+/** The objects that `start()` creates before the groups are opened. */
 interface Startup {
   readonly disk: Disk;
   readonly owner: DiskOwner;
@@ -328,7 +328,7 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
       });
       this.#formation.start();
       if (charter === undefined) this.#leaders.start();
-      // A cluster runs its discovery only after the start, so a node that has to ask its peers can't wait for them here.
+      // ClusterManager queries its discovery only after this start() has resolved, so the peers are then asked in the background.
       else if (owner.claim !== 'running' && context.areCandidatesKnown?.() === false)
         enter(charter).catch(failed);
       else await enter(charter);
@@ -360,6 +360,7 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
     const host = new Host({
       ...{ context: this.#context, options: this.#options, pace: this.#pace, disk, clusterId, place },
       confirmed: (watermarks) => this.#formation?.remember(watermarks),
+      mayLead: (nodeId, group) => reports.mayLead(nodeId, group),
       failed: (error) => this.#failed(error),
     });
     this.#host = host;

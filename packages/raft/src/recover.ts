@@ -93,7 +93,7 @@ export async function recover(options: RecoverOptions): Promise<Recovery> {
     const found = readIdentity(log);
     if (found?.founding?.charter === undefined) throw noMember();
     // The old watermarks would make the new sole voter take itself for an outdated image.
-    const identity = { ...found, former: undefined, watermarks: undefined, soleSince: undefined };
+    const identity = { ...found, former: undefined, watermarks: undefined, sole: undefined };
     const { founding } = found;
     const { charter } = found.founding;
     const snapshots = snapshotsOf(log, { runtime, files, logger: silentLogger });

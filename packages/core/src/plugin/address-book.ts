@@ -1,6 +1,7 @@
 // Which address a node id has now, learnt from links and from whoever knows better, and the way to learn who is at an
 // address: ask there until somebody answers.
 
+import { onAbort } from '../abort.ts';
 import { ActorError, isActorError } from '../errors.ts';
 import type { Runtime, Timer } from '../runtime/runtime.ts';
 import type { Channels } from './channels.ts';
@@ -98,11 +99,11 @@ export class Addresses implements AddressBook {
         },
         done: () => {
           this.#attempts.delete(nonce);
-          signal?.removeEventListener('abort', aborted);
+          unlisten?.();
         },
       });
       this.#attempts.set(nonce, attempt);
-      signal?.addEventListener('abort', aborted, { once: true });
+      const unlisten = signal && onAbort(signal, aborted);
       attempt.try();
     });
   }

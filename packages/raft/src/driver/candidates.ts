@@ -33,6 +33,7 @@ export class Candidates {
     const dials = new Map<string, Dial>();
     for (const address of [...peers, ...(context.candidates?.() ?? [])]) {
       const key = formatAddress(address);
+      if (dials.has(key)) continue;
       const dial = this.#dials.get(key) ?? { address, hasAnswered: false, againMs: 0 };
       dials.set(key, dial);
       const isDue = context.runtime.monotonicMs() >= dial.againMs && (isAlone || !dial.hasAnswered);

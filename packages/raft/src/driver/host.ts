@@ -38,6 +38,8 @@ export interface HostOptions {
   readonly place: string;
   /** How far the disks of voters are, as they have confirmed to this node. */
   readonly confirmed: (watermarks: readonly Watermark[]) => void;
+  /** Returns whether a node may become this node's leader in that group. */
+  readonly mayLead: (nodeId: NodeId, group: number) => boolean;
   /** The node can't go on. */
   readonly failed: (error: unknown) => void;
 }
@@ -110,6 +112,7 @@ export class Host {
     this.#staleDisk = new StaleDisk({
       ...{ disk, runtime, logger: context.logger, nodeId: context.nodeId, confirmed: options.confirmed },
       ...{ mail: this.#mail, seats: this.#seats, wake: (group) => this.#wake(group) },
+      mayLead: options.mayLead,
       failed: options.failed,
     });
     this.#calls = new Calls(openChannel(context, 'raft-calls'), this.#expectations);

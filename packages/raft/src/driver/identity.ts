@@ -1,7 +1,7 @@
 // What a node keeps beside its groups: the id that names its disk, whose disk that is, how its cluster is founded, and how far the
 // disks of the voters were. It stands in a group of its own of the common log, as the mark of a snapshot, of which the last one counts.
 import { ActorError, type NodeId, type Runtime } from '@actor/core';
-import type { LogStorage, LogWrite, PluginContext } from '@actor/core/plugin';
+import type { LogPosition, LogStorage, LogWrite, PluginContext } from '@actor/core/plugin';
 import type { PeerId } from '../core/peer.ts';
 import type { FoundingState } from '../members/founding.ts';
 import type { OwnLog } from '../members/log-comparison.ts';
@@ -20,10 +20,16 @@ export interface IdentityRecord {
   readonly watermarks?: readonly Watermark[] | undefined;
   /** The starts of sole voters in the history of each group's log. */
   readonly runs?: readonly SoloRun[] | undefined;
-  /** For each group in which this member is the sole voter: an index from which on it has been. */
-  readonly soleSince?: Readonly<Record<number, number>> | undefined;
+  /** The groups in which this member is the sole voter. */
+  readonly sole?: Readonly<Record<number, SoleVoter>> | undefined;
   /** Counts how often it was written. */
   readonly version: number;
+}
+
+/** The member has been the sole voter from index `since` through that term, without interruption. */
+interface SoleVoter {
+  readonly since: number;
+  readonly term: number;
 }
 
 const group = 0;
@@ -63,6 +69,11 @@ export class Identity {
     this.#journal = journal;
     this.#runtime = runtime;
     this.#record = readIdentity(log) ?? { id: newId(runtime), nodeId, version: 0 };
+    // An earlier release leaves `sole` as it is, whatever happens to the voters. If one has run since, the log has a later term.
+    const sole = Object.entries(this.#record.sole ?? {}).filter(
+      ([number, { term }]) => log.state(Number(number)).hardState.term === term,
+    );
+    this.#record = { ...this.#record, sole: sole.length > 0 ? Object.fromEntries(sole) : undefined };
     this.#watermarks = new Watermarks(this.#record.watermarks);
   }
 
@@ -103,7 +114,12 @@ export class Identity {
   /** Returns what is compared with the logs of peers. */
   logOf(group: number, { lastIndex, configuration }: Pick<OwnLog, 'lastIndex' | 'configuration'>): OwnLog {
     const { id, runs } = this;
-    return { group, id, lastIndex, configuration, runs, soleSince: this.#record.soleSince?.[group] };
+    return { group, id, lastIndex, configuration, runs, soleSince: this.soleSince(group) };
+  }
+
+  /** If this member is the group's sole voter, returns an index from which on it has been. */
+  soleSince(group: number): number | undefined {
+    return this.#record.sole?.[group]?.since;
   }
 
   /** Records that this member, as the sole voter, is about to write the entries after `index`. */
@@ -118,11 +134,12 @@ export class Identity {
     if (runs !== known) void this.#write({ runs });
   }
 
-  /** Records that this member is the group's sole voter at `index`, or with undefined, that it is not. */
-  setSole(group: number, index: number | undefined): void {
-    const { [group]: since, ...others } = this.#record.soleSince ?? {};
-    if ((since === undefined) === (index === undefined)) return;
-    void this.#write({ soleSince: index === undefined ? others : { ...others, [group]: index } });
+  /** Records that this member is the group's sole voter at that index and term, or with undefined, that it is not. */
+  setSole(group: number, now: LogPosition | undefined): void {
+    if (this.#record.sole?.[group]?.term === now?.term) return;
+    const { [group]: before, ...others } = this.#record.sole ?? {};
+    const own = now && { [group]: { since: before?.since ?? now.index, term: now.term } };
+    void this.#write({ sole: { ...others, ...own } });
   }
 
   /** Gives the disk, with its id, to that node. */
@@ -133,7 +150,7 @@ export class Identity {
   /** Gives the disk to that node under a new id. @param owner - The node that had the disk before, if it is another one. */
   replace(nodeId: NodeId, owner: NodeId | undefined): void {
     const former = this.former ?? (owner === undefined ? undefined : { id: this.id, nodeId: owner });
-    void this.#write({ id: newId(this.#runtime), nodeId, former, soleSince: undefined });
+    void this.#write({ id: newId(this.#runtime), nodeId, former, sole: undefined });
   }
 
   /** Goes back to the former name and id. */
@@ -148,7 +165,7 @@ export class Identity {
 
   /** The disk is that of another member from now on. Resolves when that is durable. */
   async renew(): Promise<PeerId> {
-    await this.#write({ id: newId(this.#runtime), soleSince: undefined });
+    await this.#write({ id: newId(this.#runtime), sole: undefined });
     return this.id;
   }
 

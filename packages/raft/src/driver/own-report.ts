@@ -12,6 +12,8 @@ export function ownReport(
   const closed = groups
     .filter(({ number }) => !open.some(({ group }) => group === number))
     .map(({ number, commit, committed }) => ({ group: number, commit, voters: votersOf(committed) }));
-  const all = [...open, ...closed].sort((a, b) => a.group - b.group);
+  const all = [...open, ...closed]
+    .map((report) => ({ ...report, soleSince: identity.soleSince(report.group) }))
+    .sort((a, b) => a.group - b.group);
   return { id: identity.id, claim, groups: all.slice(0, reportedGroupsMax), runs: identity.runs };
 }

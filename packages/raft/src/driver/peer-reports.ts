@@ -2,7 +2,7 @@
 import { ActorError, type Logger, type NodeId, type Runtime } from '@actor/core';
 import type { PeerIdentity } from '@actor/core/plugin';
 import type { PeerId } from '../core/peer.ts';
-import type { PeerLogs } from '../members/log-comparison.ts';
+import { contradictsSoleVoter, type PeerLogs } from '../members/log-comparison.ts';
 import type { Claim, GroupReport, NodeReport } from '../members/node-report.ts';
 import type { Watermark } from '../members/watermarks.ts';
 
@@ -25,8 +25,10 @@ interface Peer {
   readonly incarnation: number;
   /** `foreign`: the peer belongs to a cluster that was founded separately. */
   report?: PeerReport | 'foreign';
-  /** The two nodes were in different terms, or named different leaders, when the report arrived. */
+  /** The report did not match this node's terms, leaders or voters when it arrived. */
   differed?: boolean;
+  /** The groups that the peer leads from an old disk image. */
+  forked?: readonly number[];
   conflict?: Conflict | undefined;
 }
 
@@ -79,6 +81,15 @@ export class PeerReports {
     return undefined;
   }
 
+  /**
+   * Returns whether this node may start to follow the peer. An old image of a sole voter sends valid-looking entries and terms, which
+   * must not reach the log. So a peer has to report first.
+   */
+  mayLead(nodeId: NodeId, group: number): boolean {
+    const peer = this.#peers.get(nodeId);
+    return peer === undefined || (peer.report !== undefined && peer.forked?.includes(group) !== true);
+  }
+
   link({ nodeId, incarnation }: PeerIdentity, isUp: boolean): void {
     if (isUp) this.#peers.set(nodeId, { incarnation });
     // The link of an earlier incarnation may go down after that of the next one is up.
@@ -105,17 +116,23 @@ export class PeerReports {
   receive(nodeId: NodeId, sent: NodeReport | undefined, watermarks: readonly Watermark[]): PeerReport {
     const own = this.own();
     const groups = sent?.groups ?? [];
-    // A sole voter that leads beside our leader confirms its own entries, which say nothing about the real member of that id.
-    const rivals = groups.filter(
+    // A sole voter that is not our leader may be a copy. Its watermarks then say nothing about the real member with that id.
+    const alone = groups.filter(
       ({ group, voters, leader }) =>
-        voters.length === 1 && leader !== undefined && leader !== reportOf(own, group)?.leader,
+        voters.length === 1 && (leader === undefined || leader !== reportOf(own, group)?.leader),
     );
-    const trusted = watermarks.filter((mark) => !rivals.some(({ group }) => group === mark.group));
+    const trusted = watermarks.filter((mark) => !alone.some(({ group }) => group === mark.group));
+    const forked = alone.flatMap(({ group, soleSince }) => {
+      const ours = reportOf(own, group);
+      const isKnown = ours !== undefined && sent !== undefined && soleSince !== undefined;
+      return isKnown && contradictsSoleVoter(ours, sent.id, soleSince) ? group : [];
+    });
     const report = { id: sent?.id, claim: sent?.claim, groups, runs: sent?.runs ?? [], watermarks: trusted };
     const peer = this.#peers.get(nodeId);
     if (peer !== undefined) {
       peer.report = report;
-      peer.differed = differ(own, report);
+      peer.forked = forked;
+      peer.differed = forked.length > 0 || differ(own, report);
       peer.conflict = this.#conflictWith(nodeId, conflictText(own, nodeId, report), peer.conflict);
     }
     return report;

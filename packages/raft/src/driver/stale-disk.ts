@@ -4,7 +4,7 @@
 // If the log is only behind, the node keeps it and continues as a new member, which then takes over the old member's vote. If the log
 // has diverged, because a sole voter has led from an image, the node stops.
 import type { Logger, NodeId, Runtime } from '@actor/core';
-import { type Configuration, isSoleVoter } from '../core/configuration.ts';
+import { isSoleVoter } from '../core/configuration.ts';
 import { isLeaders, type Message } from '../core/message.ts';
 import { nobody, type PeerId } from '../core/peer.ts';
 import { compareLogs, divergedError } from '../members/log-comparison.ts';
@@ -26,6 +26,8 @@ export interface StaleDiskOptions {
   readonly wake: (group: Group) => void;
   /** Passes on to all other nodes what the voters have confirmed to this leader. */
   readonly confirmed: (watermarks: readonly Watermark[]) => void;
+  /** See {@link PeerReports.mayLead}. */
+  readonly mayLead: (nodeId: NodeId, group: number) => boolean;
   /** Stops the node. */
   readonly failed: (error: unknown) => void;
 }
@@ -38,8 +40,6 @@ const unopenedGroupsMs = 60_000;
 export class StaleDisk {
   readonly #options: StaleDiskOptions;
   readonly #startedMs: number;
-  /** The configuration of each group when it was last looked at. */
-  readonly #configurations = new Map<number, Configuration>();
   #confirmedMs: number;
   #isRenewing = false;
 
@@ -68,10 +68,10 @@ export class StaleDisk {
 
   /** Called before each turn of a group. Records since when this node has been its sole voter. */
   look({ core, number }: Group): void {
-    const { configuration, id, lastIndex } = core;
-    if (this.#configurations.get(number) === configuration) return;
-    this.#configurations.set(number, configuration);
-    this.#options.disk.identity.setSole(number, isSoleVoter(configuration, id) ? lastIndex : undefined);
+    const now = isSoleVoter(core.configuration, core.id)
+      ? { index: core.lastIndex, term: core.term }
+      : undefined;
+    this.#options.disk.identity.setSole(number, now);
   }
 
   /** Tells the others what the voters have confirmed to this node, because the next leader won't know it. */
@@ -91,6 +91,8 @@ export class StaleDisk {
     if (!isLeaders(message) && message.kind !== 'request-vote') return true;
     // A sole voter's log can have no other leader. Following one would mix the logs of a disk and its image.
     if (isSoleVoter(core.configuration, core.id) && isSoleVoter(core.committedConfiguration, core.id))
+      return false;
+    if (isLeaders(message) && message.from !== core.leader && !this.#options.mayLead(from, group.number))
       return false;
     if (message.kind === 'append-entries' && message.term >= core.term) {
       const committed = message.prevIndex <= core.commitIndex ? core.entryAt(message.prevIndex) : undefined;

@@ -43,14 +43,23 @@ export function compareLogs(own: OwnLog, peer: PeerLogs): Mismatch | undefined {
   // A peer with a sole voter may be the image, and must not cost a group of two one of its votes.
   if (!isSoleVoter(configuration, id)) return isBehind && voters.length !== 1 ? 'behind' : undefined;
   if (isBehind) return hasSameHistory(own, peer) ? 'behind' : 'diverged';
-  return commit >= soleSince && voters.some((voter) => voter !== id) ? 'diverged' : undefined;
+  return contradictsSoleVoter({ commit, voters }, id, soleSince) ? 'diverged' : undefined;
+}
+
+/** Returns whether a log has committed other voters at an index at which that member claims to have been the only one. */
+export function contradictsSoleVoter(
+  { commit, voters }: Pick<GroupReport, 'commit' | 'voters'>,
+  id: PeerId,
+  soleSince: number,
+): boolean {
+  return commit >= soleSince && voters.some((voter) => voter !== id);
 }
 
 /** Returns whether the peer knows of a committed entry beyond the end of this log. */
-export function isAhead({ groups, watermarks }: PeerLogs, { group, lastIndex }: OwnLog): boolean {
+export function isAhead({ groups, watermarks }: PeerLogs, { group, id, lastIndex }: OwnLog): boolean {
   return (
     groups.some((report) => report.group === group && report.commit > lastIndex) ||
-    watermarks.some((mark) => mark.group === group && mark.index > lastIndex)
+    watermarks.some((mark) => mark.group === group && mark.id === id && mark.index > lastIndex)
   );
 }
 
@@ -66,9 +75,10 @@ function isInEveryQuorum({ voters, outgoing }: Configuration, id: PeerId): boole
 }
 
 export function divergedError(group: number, peer: NodeId | undefined): ActorError {
+  const other = peer === undefined ? 'the cluster' : `node "${peer}"`;
   const why =
-    `The log of Raft group ${group} on this node has diverged from ${peer === undefined ? 'the cluster' : `that of node "${peer}"`}: ` +
-    'an old disk image was started and has led the group on its own. Move the data directory of the outdated side away and start ' +
-    'it again, so that it joins as a new node. If this log is the right one, call recover() on it.';
+    `The log of Raft group ${group} on this node has diverged from that of ${other}, or is too old to be compared with it. ` +
+    'This happens when a disk image of a sole voter is started. If this node was started from an image or a copy, move its data ' +
+    'directory away, and it joins as a new node. Otherwise stop the node that was, and restart this one.';
   return new ActorError('ACTOR_STORAGE_FOREIGN', why, { details: { group, peer } });
 }

@@ -24,6 +24,8 @@ export interface GroupReport {
   readonly commit: number;
   /** The voters at that index, from both halves of a joint configuration. Empty if the node does not know them. */
   readonly voters: readonly PeerId[];
+  /** Present if the node is the sole voter: an index from which on it has been, without interruption. */
+  readonly soleSince?: number | undefined;
   /** Absent while the group is not open. */
   readonly term?: number | undefined;
   readonly leader?: NodeId | undefined;
@@ -43,9 +45,16 @@ export function isNodeReport(value: unknown): value is NodeReport {
 
 function isGroupReport(value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return false;
-  const { group, commit, voters, term = 0, leader = '' } = value as Readonly<Record<string, unknown>>;
+  const {
+    group,
+    commit,
+    voters,
+    soleSince = 0,
+    term = 0,
+    leader = '',
+  } = value as Readonly<Record<string, unknown>>;
   const areVoters = Array.isArray(voters) && voters.every(isWhole);
-  return [group, commit, term].every(isWhole) && areVoters && typeof leader === 'string';
+  return [group, commit, soleSince, term].every(isWhole) && areVoters && typeof leader === 'string';
 }
 
 const isWhole = (value: unknown): boolean => Number.isSafeInteger(value) && Number(value) >= 0;

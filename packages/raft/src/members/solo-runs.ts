@@ -11,7 +11,8 @@ export interface SoloRun {
 }
 
 /** The oldest runs are dropped first. An image whose last run was dropped is refused instead of joining. */
-const runsMax = 128;
+const runsPerGroupMax = 32;
+const runsMax = 512;
 
 /** Returns the id of the last run that started before the entry at `index` was written, if there is one. */
 export function runAt(runs: readonly SoloRun[], group: number, index: number): number | undefined {
@@ -20,8 +21,8 @@ export function runAt(runs: readonly SoloRun[], group: number, index: number): n
 
 /** Returns the list with a new run at its end. Runs of the same group that wrote nothing are dropped. */
 export function withRun(runs: readonly SoloRun[], next: SoloRun): readonly SoloRun[] {
-  const earlier = runs.filter((run) => run.group !== next.group || run.index < next.index);
-  return [...earlier, next].slice(-runsMax);
+  const earlier = runs.filter((run) => run.group === next.group && run.index < next.index);
+  return replaced(runs, next.group, [...earlier, next]);
 }
 
 /** Returns the list with the leader's runs for that group, or the same list if the leader has nothing new. */
@@ -32,7 +33,11 @@ export function withRunsOf(
 ): readonly SoloRun[] {
   const theirs = leaders.filter((run) => run.group === group);
   if (theirs.length === 0 || runAt(theirs, group, Infinity) === runAt(runs, group, Infinity)) return runs;
-  return [...runs.filter((run) => run.group !== group), ...theirs].slice(-runsMax);
+  return replaced(runs, group, theirs);
+}
+
+function replaced(runs: readonly SoloRun[], group: number, next: readonly SoloRun[]): readonly SoloRun[] {
+  return [...runs.filter((run) => run.group !== group), ...next.slice(-runsPerGroupMax)].slice(-runsMax);
 }
 
 /** Validates a list that came from another node. */

@@ -114,7 +114,7 @@ test('recover accepts a restored disk that has taken a new id, and the node then
   await world.simulation.advance(5_000);
   await world.start(restored.map(([name]) => name).join(''));
   await world.simulation.advance(5_000);
-  const [left = ''] = restored[0] ?? [];
+  const left = restored[0]?.[0] ?? '';
   expect(world.node(left).complaints.join()).toContain('The disk is older');
   for (const name of 'abc') world.crash(name);
   await world.settle(run(world, left, true));

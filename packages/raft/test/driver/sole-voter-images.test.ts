@@ -1,5 +1,8 @@
 // Disk images from the time when a node was the only voter. Such a disk can elect itself, so it must ask its peers first.
+import { silentLogger } from '@actor/core';
+import { Chronicle } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
+import { type IdentityRecord, readIdentity, writeIdentity } from '../../src/driver/identity.ts';
 import { fileStorage, recover } from '../../src/index.ts';
 import { bytes, failureOf, World } from './world.ts';
 
@@ -254,4 +257,106 @@ test('a renamed image of one of two voters takes a new id if the cluster has gon
   await world.start('e');
   expect(world.node('e').complaints.join()).toContain('The disk belonged to another node');
   await expectOneCluster(world, 'e');
+});
+
+test.each(['a', 'ab'])('a copy that has led on its own does not harm the voters %s', async (voters) => {
+  const world = await World.running('a');
+  world.restore('e', world.image('a'));
+  if (voters === 'ab') {
+    await world.start('bc', { bootstrapExpect: 9 });
+    await settled(world, 'abc');
+    await world.leave('c');
+  }
+  await world.propose('a', 'one');
+  const heal = world.network.isolate('e');
+  await world.start('e', { peers: [] });
+  for (let n = 0; n < 20; n += 1) await world.propose('e', 'fork');
+  // A graceful stop stores how far the copy has got, under the id of the original.
+  await world.stop('e');
+  heal();
+  const { host, raft } = world.make('e', { peers: peersOf(voters) });
+  await world.settle(host.start());
+  expect(await world.failure(raft.start())).toBe('ACTOR_STORAGE_FOREIGN none');
+  expect(await world.propose('a', 'two')).toBe('2');
+  expect(world.node('a').complaints).toEqual([]);
+});
+
+test('the entries and terms of an image that has led do not reach its former observer', async () => {
+  const world = await World.running('a');
+  await world.propose('a', 'one');
+  await world.start('b', { bootstrapExpect: 9 });
+  await settled(world, 'b');
+  const image = world.image('a');
+  await world.start('cd', { bootstrapExpect: 9 });
+  await settled(world, 'bcd');
+  await world.leave('a');
+  await world.propose('b', 'two');
+  world.restore('e', image);
+  const heal = world.network.isolate('e');
+  await world.start('e', { peers: [] });
+  // Each restart raises its term.
+  for (let n = 0; n < 2; n += 1) {
+    await world.stop('e');
+    await world.start('e', { peers: [] });
+    await world.propose('e', 'fork');
+  }
+  const terms = (): unknown[] => [...'bcd'].map((name) => world.node(name).raft.inspect()[0]?.term);
+  const before = terms();
+  heal();
+  await world.until(() => world.node('e').raft.status() === 'stopped', 'the image has stopped');
+  expect(terms()).toEqual(before);
+  world.crash('e');
+  await expectOneCluster(world, 'b');
+});
+
+test('a copy joins an original that has many groups and was restarted often', async () => {
+  const world = new World('a');
+  const names = Array.from({ length: 20 }, (_, n) => `group-${n}`);
+  for (let life = 0; life < 10; life += 1) {
+    await world.start('a');
+    await world.settle(
+      Promise.all(names.map((name) => world.node('a').raft.replicate(name, new Chronicle()))),
+    );
+    await world.simulation.advance(100);
+    await world.stop('a');
+    if (life === 1) world.restore('e', world.image('a'));
+  }
+  await world.start('a');
+  await world.start('e');
+  await world.until(() => world.members('a') === 'a (e)', 'the copy has joined');
+});
+
+test('a cluster that has grown and shrunk under an earlier release takes a former member back', async () => {
+  const world = await World.running('a');
+  const rewrite = (change: (record: IdentityRecord) => IdentityRecord): Promise<void> => {
+    const runtime = world.simulation.runtime(`tool ${world.simulation.nowMs}`);
+    const context = {
+      runtime,
+      files: world.disk('a').of(runtime),
+      logger: silentLogger,
+      clusterName: 'test',
+    };
+    const log = fileStorage({ dir: 'data', segmentBytes: 262_144 })(context);
+    const write = async (): Promise<void> => {
+      await log.start();
+      const record = readIdentity(log) as IdentityRecord;
+      await log.append([writeIdentity({ ...change(record), version: record.version + 1 })]);
+      await log.stop();
+    };
+    return world.settle(write());
+  };
+  await world.stop('a');
+  let sole: IdentityRecord['sole'];
+  await rewrite((record) => (({ sole } = record), record));
+  expect(sole).toBeDefined();
+  await world.start('a');
+  await world.start('bc', { bootstrapExpect: 9 });
+  await settled(world, 'abc');
+  for (const name of 'bc') await world.leave(name);
+  await world.stop('a');
+  // An earlier release leaves the fields that it doesn't know as they were.
+  await rewrite((record) => ({ ...record, sole }));
+  await world.start('b');
+  await world.start('a', { peers: peersOf('b') });
+  await world.until(() => world.members('a') === 'a (b)', 'b is back');
 });
