@@ -14,6 +14,8 @@ import { pause, type TransportFactory } from '@actor/core/plugin';
 import { memory } from '@actor/transport-memory';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { ClusterManager } from '../src/index.ts';
+import { msgpack } from '../src/remoting/msgpack.ts';
+import { storedBy } from '../src/remoting/payload-codec.ts';
 import { LogBook, World } from './world.ts';
 
 const Box = protocol('box', {
@@ -239,3 +241,114 @@ test.each([['10.0.0.1:1'], [{ host: '10.0.0.1', port: 1 }], [['10.0.0.9:1', 'tcp
     expect(b.members().map(({ nodeId }) => nodeId)).toEqual(['a', 'b']);
   },
 );
+
+describe('a name that changes its meaning', () => {
+  const address = 'tcp://b.example:1/box';
+  const itemsAt = async (node: ClusterManager): Promise<number[]> => {
+    await world.simulation.advance(100);
+    return settle(node.ref(Box, 'box').ask.list());
+  };
+  async function add(to: ClusterManager, name: string, host: string, port = 1): Promise<ClusterManager> {
+    const node = await start(name, host, port);
+    await settle(node.join(to.address));
+    await world.simulation.advance(100);
+    return node;
+  }
+
+  test.each([
+    ['the new IP address', ['10.0.0.3'], [1, 2, 3]],
+    ['no member while DNS is down', undefined, []],
+  ])('leads to %s after another member has taken the old one', async (_, ips, delivered) => {
+    const [a, old] = await pair();
+    const ref = a.ref(Box, address);
+    await settle(ref.ask.list());
+    await settle(old.stop());
+    dns = ips === undefined ? {} : { 'b.example': ips };
+    const [b, c] = [await add(a, 'b', '10.0.0.3'), await add(a, 'c', '10.0.0.2')];
+    ref.tell.put(1);
+    a.ref(Box, address).tell.put(2);
+    await world.simulation.advance(100);
+    ref.tell.put(3);
+    expect([await itemsAt(b), await itemsAt(c)]).toEqual([delivered, []]);
+  });
+
+  test.each([
+    ['another member', 'b.example'],
+    ['this node', 'a.example'],
+  ])('is followed by a kept ref that has led to %s, whose watch can still be ended', async (_, host) => {
+    const [a, b] = await pair();
+    const c = await add(a, 'c', '10.0.0.3');
+    const ref = a.ref(Box, `tcp://${host}:1/box`);
+    const ended: string[] = [];
+    const unwatchEarly = a.system.watch(ref, () => ended.push('watched during the lookup'));
+    await settle(ref.ask.list());
+    const unwatchLate = a.system.watch(ref, () => ended.push('watched after the lookup'));
+    dns[host] = ['10.0.0.3'];
+    await world.simulation.advance(10_000);
+    ref.tell.put(1);
+    expect(await itemsAt(c)).toEqual([1]);
+    unwatchEarly();
+    unwatchLate();
+    for (const node of [a, b]) node.ref(Box, 'box').tell.stop();
+    await world.simulation.advance(100);
+    expect(ended).toEqual([]);
+  });
+
+  test('is refreshed while it is in use, without holding up messages', async () => {
+    const [a] = await pair();
+    const ref = a.ref(Box, address);
+    await settle(ref.ask.list());
+    dns['b.example'] = 'hangs';
+    for (let round = 0; round < 2; round += 1) {
+      await world.simulation.advance(7_500);
+      expect(await settle(ref.ask.list(undefined, { timeoutMs: 500 }))).toEqual([]);
+    }
+    expect(lookups).toHaveLength(3);
+  });
+
+  test.each([
+    ['localhost', '127.0.0.1', 'c', 0],
+    ['b.example', '10.0.0.2', 'b', 0],
+    ['b.example', '10.0.0.2', 'c', 60_000],
+  ])('%s, once advertised by b, leads to %s of %s after %i ms', async (name, ip, next, ms) => {
+    const [a, old] = await pair(['10.0.0.1', name]);
+    // Two incarnations of a node can't start in the same millisecond.
+    await world.simulation.advance(100);
+    await settle(old.stop());
+    const node = await add(a, next, ip);
+    await world.simulation.advance(ms);
+    a.ref(Box, `tcp://${name}:1/box`).tell.put(1);
+    expect(await itemsAt(node)).toEqual([1]);
+  });
+});
+
+test('a stored ref keeps its DNS name', async () => {
+  const [a] = await pair();
+  const ref = a.ref(Box, 'tcp://b.example:1/box');
+  await settle(ref.ask.list());
+  const stored = storedBy(msgpack(), () => true).encode({ ref });
+  expect(new TextDecoder().decode(stored)).toContain('tcp://b.example:1/box');
+});
+
+test.each([
+  ['fails', undefined, 'ENOTFOUND x.example'],
+  ['hangs', 'hangs', 'no answer within 2000 ms'],
+] as const)('the dead letter of a tell names the DNS lookup that %s', async (_, answer, cause) => {
+  const [a] = await pair();
+  if (answer !== undefined) dns['x.example'] = answer;
+  const letters = deadLettersOf(a);
+  a.ref(Box, 'tcp://x.example:1/box').tell.put(1);
+  await world.simulation.advance(2_100);
+  expect(letters.map(({ detail }) => detail)).toEqual([
+    expect.stringContaining(`The DNS lookup of x.example failed (${cause}).`),
+  ]);
+});
+
+test('join without an address says what to pass', async () => {
+  const a = await start('a', '10.0.0.1', 1);
+  await expect(settle(a.join([]))).rejects.toThrow(
+    'the list of addresses is empty. Pass the address of a member',
+  );
+  await expect(a.join(undefined as never)).rejects.toThrow("must be an address such as 'localhost:8081'");
+  await expect(settle(a.join(a.address))).rejects.toThrow('the only address is that of this node');
+});

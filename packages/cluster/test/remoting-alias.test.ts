@@ -74,6 +74,20 @@ describe('an address under which a member was dialled', () => {
     expect(world.unaccounted()).toBe(0);
   });
 
+  test('follows a node that moves, until another member takes the address', async () => {
+    const world = new World();
+    const a = await world.start('a', 1, undefined, { aliases: { 'localhost:7': 'b' } });
+    const up = (nodeId: string, incarnation: number, port: number): void =>
+      a.remoting.peerUp({ nodeId, incarnation, address: { host: '127.0.0.1', port } });
+    up('b', 1, 7);
+    up('b', 2, 8);
+    const before = a.remoting.recipient('memory://localhost:7/box', undefined);
+    expect(before.locate?.()).toBe('b');
+    up('c', 1, 7);
+    expect(before.isStale).toBe(true);
+    expect(a.remoting.recipient('memory://localhost:7/box', undefined).locate?.()).toBe('c');
+  });
+
   test('is found also by a ref that was in vain before', async () => {
     const world = new World();
     const aliases: Record<string, string> = {};

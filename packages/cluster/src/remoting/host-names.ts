@@ -2,6 +2,7 @@
 
 import { isIP } from 'node:net';
 import type { Logger, Runtime } from '@actor/core';
+import { messageOf } from '@actor/core/plugin';
 import { within } from '../shutdown.ts';
 
 export interface HostNamesOptions {
@@ -11,71 +12,114 @@ export interface HostNamesOptions {
   readonly usesDns: boolean;
 }
 
-interface Entry {
-  /** Empty when no lookup has succeeded. */
+interface Answer {
   readonly ips: readonly string[];
-  expiresMs: number;
+  /** The generation in which the lookup started. */
+  readonly generation: number;
+}
+
+interface Entry {
+  /** The last successful lookup. It outlasts failures, so that an outage of DNS does not cut off a member. */
+  readonly answer: Answer | undefined;
+  /** Why the last lookup failed, if it did. */
+  readonly failure: string | undefined;
+  /** The generation in which the last lookup started. */
+  readonly generation: number;
+  readonly endedMs: number;
 }
 
 const ttlMs = 10_000;
+/** A name that is in use is looked up again before it expires, so that its messages don't wait. */
+const refreshAfterMs = ttlMs / 2;
 const lookupTimeoutMs = 2_000;
 const entriesMax = 1_024;
 const loopback = ['127.0.0.1', '::1'];
 
 export class HostNames {
   readonly #options: HostNamesOptions;
-  /** The oldest first. An expired entry is used until its replacement arrives. */
+  /** The oldest first. */
   readonly #entries = new Map<string, Entry>();
   readonly #lookups = new Map<string, Promise<void>>();
   readonly #stopped = new AbortController();
+  #generation = 0;
 
   constructor(options: HostNamesOptions) {
     this.#options = options;
   }
 
-  /** Whether the two hosts share an IP address, as far as that is known now. */
-  isSameHost(one: string, other: string): boolean {
-    const ips = this.#ipsOf(other);
-    return this.#ipsOf(one).some((ip) => ips.includes(ip));
+  /** Grows with each call of `expire`. */
+  get generation(): number {
+    return this.#generation;
   }
 
-  /** Whether none of the hosts needs a lookup. */
-  areFresh(hosts: readonly string[]): boolean {
-    return !hosts.some((host) => this.#needsLookup(host));
+  isDnsName(host: string): boolean {
+    const { runtime, usesDns } = this.#options;
+    if (!usesDns || runtime.lookupHost === undefined) return false;
+    return isIP(host) === 0 && host.toLowerCase() !== 'localhost';
   }
 
-  /** Looks up the hosts that are unknown or expired. Never rejects. */
+  /** Whether the two hosts share an IP address. Answers from before the generation `since` are ignored. */
+  isSameHost(one: string, other: string, since: number): boolean {
+    const ips = this.#ipsOf(other, since);
+    return this.#ipsOf(one, since).some((ip) => ips.includes(ip));
+  }
+
+  /** Returns why the last lookup of the host failed, or undefined if it did not. */
+  failureOf(host: string): string | undefined {
+    return this.#entries.get(host)?.failure;
+  }
+
+  /** Whether a message that depends on these hosts must wait for a lookup. */
+  isAnyExpired(hosts: readonly string[]): boolean {
+    return this.#oldestMs(hosts) + ttlMs <= this.#options.runtime.monotonicMs();
+  }
+
+  /** Returns a function that tells whether the present entries of the hosts have expired or are due for a refresh. */
+  staleCheck(hosts: readonly string[]): () => boolean {
+    const { runtime } = this.#options;
+    const generation = this.#generation;
+    const dueMs = this.#oldestMs(hosts) + refreshAfterMs;
+    return () => generation !== this.#generation || (dueMs !== Infinity && dueMs <= runtime.monotonicMs());
+  }
+
+  /** Looks up the hosts that are unknown, expired or due for a refresh. Never rejects. */
   async refresh(hosts: readonly string[]): Promise<void> {
-    const stale = hosts.filter((host) => this.#needsLookup(host));
-    await Promise.all(stale.map((host) => this.#lookups.get(host) ?? this.#start(host)));
+    const due = hosts.filter((host) => this.staleCheck([host])());
+    await Promise.all(due.map((host) => this.#lookups.get(host) ?? this.#start(host)));
   }
 
-  /** Expires all entries, because the name of a new member may have changed a moment ago. */
+  /** Expires all entries and running lookups, because a new member may have taken over a name or an IP address. */
   expire(): void {
-    for (const entry of this.#entries.values()) entry.expiresMs = -Infinity;
+    this.#generation += 1;
   }
 
   stop(): void {
     this.#stopped.abort();
   }
 
-  #ipsOf(host: string): readonly string[] {
+  #ipsOf(host: string, since: number): readonly string[] {
     const name = host.toLowerCase();
-    return name === 'localhost' ? loopback : (this.#entries.get(host)?.ips ?? [name]);
+    if (name === 'localhost') return loopback;
+    const answer = this.#entries.get(host)?.answer;
+    return answer !== undefined && answer.generation >= since ? answer.ips : [name];
   }
 
-  #needsLookup(host: string): boolean {
-    const { runtime, usesDns } = this.#options;
-    if (!usesDns || runtime.lookupHost === undefined) return false;
-    if (isIP(host) !== 0 || host.toLowerCase() === 'localhost') return false;
-    return (this.#entries.get(host)?.expiresMs ?? -Infinity) <= runtime.monotonicMs();
+  /** Returns when the oldest of the hosts' lookups ended: -Infinity if one is missing, and Infinity if none is needed. */
+  #oldestMs(hosts: readonly string[]): number {
+    const times = hosts
+      .filter((host) => this.isDnsName(host))
+      .map((host) => this.#entries.get(host))
+      .map((entry) => (entry?.generation === this.#generation ? entry.endedMs : -Infinity));
+    return Math.min(...times);
   }
 
   #start(host: string): Promise<void> {
-    const lookup = this.#lookUp(host).then((ips) => {
+    const generation = this.#generation;
+    const lookup = this.#lookUp(host).then(({ ips, failure }) => {
+      const answer = ips === undefined ? this.#entries.get(host)?.answer : { ips, generation };
       this.#lookups.delete(host);
       this.#entries.delete(host);
-      this.#entries.set(host, { ips, expiresMs: this.#options.runtime.monotonicMs() + ttlMs });
+      this.#entries.set(host, { answer, failure, generation, endedMs: this.#options.runtime.monotonicMs() });
       for (const oldest of this.#entries.keys())
         if (this.#entries.size > entriesMax) this.#entries.delete(oldest);
     });
@@ -83,17 +127,17 @@ export class HostNames {
     return lookup;
   }
 
-  /** When a lookup fails, the last result stays: an outage of DNS must not cut off a member. */
-  async #lookUp(host: string): Promise<readonly string[]> {
+  async #lookUp(host: string): Promise<{ readonly ips?: readonly string[]; readonly failure?: string }> {
     const { runtime, logger } = this.#options;
-    let ips = this.#entries.get(host)?.ips ?? [];
+    let ips: readonly string[] = [];
     const ask = async (): Promise<void> => void (ips = (await runtime.lookupHost?.(host)) ?? []);
     try {
-      if (!(await within(runtime, lookupTimeoutMs, ask, { signal: this.#stopped.signal })))
-        logger.warn({ host, timeoutMs: lookupTimeoutMs }, 'The DNS lookup of a host has timed out.');
+      if (await within(runtime, lookupTimeoutMs, ask, { signal: this.#stopped.signal })) return { ips };
+      logger.warn({ host, timeoutMs: lookupTimeoutMs }, 'The DNS lookup of a host has timed out.');
+      return { failure: `no answer within ${lookupTimeoutMs} ms` };
     } catch (error) {
       logger.debug({ host, err: error }, 'The DNS lookup of a host has failed.');
+      return { failure: messageOf(error) };
     }
-    return ips;
   }
 }

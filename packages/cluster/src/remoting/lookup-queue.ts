@@ -15,7 +15,11 @@ export interface LookupQueueOptions {
 }
 
 type Target = Pick<Recipient, 'address' | 'uid'>;
-type Item = Target & ({ readonly envelope: Envelope } | { readonly watcher: Watcher });
+type Item = Target &
+  (
+    | { readonly envelope: Envelope }
+    | { readonly watcher: Watcher; readonly onPassed: (to: Recipient) => void }
+  );
 
 interface Queue {
   readonly items: Set<Item>;
@@ -49,6 +53,8 @@ export class LookupQueue {
 
   /** The recipient is always stale, so a ref resolves its address again for each use. The first use starts the lookup. */
   recipient(address: string, uid: number | undefined): Recipient {
+    let watched: Recipient | undefined;
+    const onPassed = (to: Recipient): void => void (watched = to);
     const recipient: Recipient = {
       address,
       uid,
@@ -56,9 +62,10 @@ export class LookupQueue {
       send: (envelope) =>
         this.#add({ address, uid, envelope }) ? 'accepted' : this.#reject(address, envelope),
       watch: (watcher) => {
-        if (!this.#add({ address, uid, watcher })) watcher.terminated(recipient);
+        if (!this.#add({ address, uid, watcher, onPassed })) watcher.terminated(recipient);
       },
-      unwatch: (watcher) => this.#unwatch(recipient, watcher),
+      unwatch: (watcher) =>
+        watched === undefined ? this.#unwatch(recipient, watcher) : watched.unwatch(watcher),
       locate: () => undefined,
     };
     return recipient;
@@ -109,8 +116,11 @@ export class LookupQueue {
       items.delete(item);
       this.#size -= 1;
       const { address, uid } = item;
-      if ('watcher' in item) resolve(address, uid).watch(item.watcher);
-      else if (item.envelope.reply?.withdrawn === undefined) resolve(address, uid).send(item.envelope);
+      if ('watcher' in item) {
+        const recipient = resolve(address, uid);
+        item.onPassed(recipient);
+        recipient.watch(item.watcher);
+      } else if (item.envelope.reply?.withdrawn === undefined) resolve(address, uid).send(item.envelope);
       else discard(item.envelope, address, item.envelope.reply.withdrawn);
     }
     this.#queues.delete(origin);

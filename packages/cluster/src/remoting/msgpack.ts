@@ -47,7 +47,11 @@ addExtension(errorExtension);
 addExtension({
   Class: anyRef,
   type: refType,
-  write: (ref: ActorRef) => [canonicalAddressOf(ref), ref.uid ?? null, ref.protocolName ?? null],
+  // msgpackr calls this on the Packr that is encoding.
+  write(this: Pick<EncoderOptions, 'canonicalRefs'>, ref: ActorRef) {
+    const address = this.canonicalRefs === true ? canonicalAddressOf(ref) : ref.address;
+    return [address, ref.uid ?? null, ref.protocolName ?? null];
+  },
   read: (parts: unknown) => new ForeignRef(parts),
 });
 
@@ -80,6 +84,8 @@ export interface EncoderOptions {
   readonly sharesShapes: boolean;
   /** See {@link PayloadScan}. @defaultValue it is not */
   readonly isLargeRead?: (() => boolean) | undefined;
+  /** Writes refs with the address that their node advertises. Stored refs keep their name, which outlasts that address. @defaultValue false */
+  readonly canonicalRefs?: boolean | undefined;
 }
 
 /**
@@ -99,7 +105,7 @@ export class PayloadEncoder {
   readonly #limits: ScanLimits;
   #objectsLeft = 0;
 
-  constructor({ limits, sharesShapes, isLargeRead = () => false }: EncoderOptions) {
+  constructor({ limits, sharesShapes, isLargeRead = () => false, canonicalRefs = false }: EncoderOptions) {
     this.#limits = limits;
     this.#scan = new PayloadScan(limits, this.#structures, isLargeRead);
     this.#packr = new Packr({
@@ -120,6 +126,7 @@ export class PayloadEncoder {
         throw new TypeError('a function');
       },
     });
+    Object.assign(this.#packr, { canonicalRefs });
   }
 
   /** @throws {@link ActorError} ACTOR_NOT_SERIALIZABLE with `details.path` naming the value that can't be encoded. */

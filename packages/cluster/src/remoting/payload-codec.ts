@@ -37,7 +37,9 @@ export interface PayloadReader {
 }
 
 export function writerFor(serializer: Serializer, options: EncoderOptions): PayloadWriter {
-  return serializer instanceof Msgpack ? new PayloadEncoder(options) : new PluggedWriter(serializer);
+  return serializer instanceof Msgpack
+    ? new PayloadEncoder({ ...options, canonicalRefs: true })
+    : new PluggedWriter(serializer);
 }
 
 export function readerFor(serializer: Serializer, options: DecoderOptions): PayloadReader {

@@ -1,4 +1,4 @@
-// An actor on another node, reached by one session. It is stale when that session has ended.
+// An actor on another node, reached by one session. It is stale when that session has ended, or when the name that led to it has to be resolved again.
 
 import type { NodeId, SendResult } from '@actor/core';
 import type { Envelope, Exchange, Recipient, Watcher } from '@actor/core/plugin';
@@ -9,6 +9,13 @@ export interface RecipientSession {
   /** An ended one stays so. */
   readonly isOpen: boolean;
   readonly exchange: Exchange<RemoteRecipient>;
+}
+
+/** Describes an address that uses another name of a node than the advertised one. */
+export interface Alias {
+  /** The origin that the node advertises. */
+  readonly advertised: string;
+  readonly isStale: () => boolean;
 }
 
 const isUid = (uid: number): boolean => Number.isSafeInteger(uid) && uid > 0;
@@ -24,18 +31,19 @@ export class RemoteRecipient implements Recipient {
   pathIn: object | undefined = undefined;
   pathNumber = 0;
   readonly #session: RecipientSession;
+  readonly #alias: Alias | undefined;
 
-  /** @param advertised - the origin that the node advertises, where `address` uses another name of it */
-  constructor(session: RecipientSession, address: string, uid: number | undefined, advertised?: string) {
+  constructor(session: RecipientSession, address: string, uid: number | undefined, alias?: Alias) {
+    this.#alias = alias;
     this.#session = session;
     this.address = address;
     this.uid = uid === undefined || isUid(uid) ? uid : noUid;
     this.path = splitAddress(address).path;
-    this.canonicalAddress = advertised && `${advertised}/${this.path}`;
+    this.canonicalAddress = alias && `${alias.advertised}/${this.path}`;
   }
 
   get isStale(): boolean {
-    return !this.#session.isOpen;
+    return !this.#session.isOpen || this.#alias?.isStale() === true;
   }
 
   send(envelope: Envelope): SendResult {

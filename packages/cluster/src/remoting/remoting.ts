@@ -11,7 +11,7 @@
 // All calls are synchronous, may be repeated, and never throw for what a peer did.
 
 import type { Buffer } from 'node:buffer';
-import { ActorError, type Logger, type Metrics, type NodeId, type Runtime } from '@actor/core';
+import { ActorError, type Logger, type Metrics, type NodeId } from '@actor/core';
 import {
   aboutPeer,
   type Channel,
@@ -55,7 +55,6 @@ export interface RemotingOptions extends SessionTableOptions {
   /** The part of an `ActorSystem` that is needed here. */
   readonly system: { attach(bridge: Bridge): BridgePort };
   readonly channel: Channel;
-  readonly runtime: Runtime;
   readonly logger: Logger;
   readonly metrics: Metrics;
   readonly serializer: Serializer;
@@ -66,6 +65,8 @@ export interface RemotingOptions extends SessionTableOptions {
 
 /** At most this many addresses that lead to no member get a warning. */
 const warningsMax = 100;
+/** A lookup is repeated when a member has joined while it ran, up to this many lookups in all. */
+const lookupRoundsMax = 3;
 
 export class Remoting implements Bridge {
   readonly origin: string;
@@ -91,8 +92,8 @@ export class Remoting implements Bridge {
     this.#hosts = new HostNames({ ...options, usesDns: options.scheme === 'tcp' });
     this.#sessions = new SessionTable(options, this.#hosts);
     this.#lookups = new LookupQueue({
-      lookUp: (origin) => this.#hosts.refresh(this.#sessions.hostsBehind(origin)),
-      resolve: (address, uid) => this.#member(address, uid) ?? this.#nonMember(address, uid),
+      lookUp: (origin) => this.#lookUp(origin),
+      resolve: (address, uid) => this.#resolve(address, uid),
       discard: this.#discard,
       onDrained: () => this.#settleWaiters(),
     });
@@ -182,12 +183,10 @@ export class Remoting implements Bridge {
     if (this.#lookups.has(origin)) return this.#lookups.recipient(address, uid);
     const session = this.#sessions.atOrigin(origin);
     if (session !== undefined) return new RemoteRecipient(session, address, uid);
-    const member = this.#member(address, uid);
     const hosts = this.#sessions.hostsBehind(origin);
-    if (this.#hosts.areFresh(hosts)) return member ?? this.#nonMember(address, uid);
-    if (member === undefined) return this.#lookups.recipient(address, uid);
+    if (this.#hosts.isAnyExpired(hosts)) return this.#lookups.recipient(address, uid);
     void this.#hosts.refresh(hosts);
-    return member;
+    return this.#resolve(address, uid);
   }
 
   /** While messages to the address wait for a DNS lookup, returns a promise of whether it has led to a member. */
@@ -201,13 +200,44 @@ export class Remoting implements Bridge {
     return origin !== this.origin && this.#sessions.at(origin) !== undefined;
   }
 
+  async #lookUp(origin: string): Promise<void> {
+    for (let round = 0; round < lookupRoundsMax; round += 1) {
+      const hosts = this.#sessions.hostsBehind(origin);
+      if (this.#localSystem === undefined || !this.#hosts.isAnyExpired(hosts)) return;
+      await this.#hosts.refresh(hosts);
+    }
+  }
+
   /** Resolves an address under any name that is known for a member, this node included. */
-  #member(address: string, uid: number | undefined): Recipient | undefined {
+  #resolve(address: string, uid: number | undefined): Recipient {
     const { origin, path } = splitAddress(address);
     const nodeId = this.#sessions.nodeAt(origin);
-    if (nodeId === this.#options.self.nodeId) return this.#localSystem?.local(path, uid);
+    const hosts = this.#sessions.hostsBehind(origin);
+    if (nodeId === this.#options.self.nodeId && this.#localSystem !== undefined) {
+      const local = this.#localSystem.local(path, uid);
+      return hosts.some((host) => this.#hosts.isDnsName(host)) ? this.#forOneUse(local, address) : local;
+    }
     const session = nodeId === undefined ? undefined : this.#sessions.ofNode(nodeId);
-    return session && new RemoteRecipient(session, address, uid, this.#sessions.originOf(session.peer));
+    if (session === undefined) return this.#nonMember(address, uid);
+    const alias = {
+      advertised: this.#sessions.originOf(session.peer),
+      isStale: this.#hosts.staleCheck(hosts),
+    };
+    return new RemoteRecipient(session, address, uid, alias);
+  }
+
+  /** A ref keeps a local recipient permanently, but a DNS name of this node may pass to another member. */
+  #forOneUse(local: Recipient, address: string): Recipient {
+    return {
+      address,
+      canonicalAddress: local.address,
+      uid: local.uid,
+      isStale: true,
+      send: (envelope) => local.send(envelope),
+      watch: (watcher) => local.watch(watcher),
+      unwatch: (watcher) => local.unwatch(watcher),
+      locate: () => this.#options.self.nodeId,
+    };
   }
 
   #nonMember(address: string, uid: number | undefined): Recipient {

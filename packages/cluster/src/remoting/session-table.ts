@@ -7,6 +7,7 @@ import {
   type NodeAddress,
   type NodeId,
   parseAddress,
+  type Runtime,
 } from '@actor/core';
 import type { AddressBook, PeerIdentity } from '@actor/core/plugin';
 import type { HostNames } from './host-names.ts';
@@ -20,11 +21,21 @@ export interface SessionTableOptions {
   readonly self: Peer;
   /** The transport's kind, the scheme of addresses. */
   readonly scheme: string;
+  readonly runtime: Runtime;
 }
 
 /** So many members are named to whoever asks for one that is none. */
 const listedMax = 8;
 const formerMax = 1_024;
+/** DNS may still give the IP address of a member for this long after it has gone, when another node already has that address. */
+const formerNameMs = 60_000;
+
+interface Arrival {
+  /** The generation of the host names when the session began. */
+  readonly generation: number;
+  /** Whether the node has advertised another address before. */
+  readonly hasMoved: boolean;
+}
 
 export class SessionTable {
   /** Where this node is reached: `tcp://host:port`. */
@@ -33,7 +44,8 @@ export class SessionTable {
   readonly #byNode = new Map<NodeId, PeerSession>();
   readonly #byOrigin = new Map<string, PeerSession>();
   /** The origins of members that are gone, the oldest first. */
-  readonly #former = new Set<string>();
+  readonly #former = new Map<string, { readonly nodeId: NodeId; readonly goneMs: number }>();
+  readonly #arrivals = new Map<NodeId, Arrival>();
   readonly #hosts: HostNames;
 
   constructor(options: SessionTableOptions, hosts: HostNames) {
@@ -59,17 +71,24 @@ export class SessionTable {
     const origin = this.originOf(session.peer);
     this.#byOrigin.set(origin, session);
     this.#former.delete(origin);
+    const { nodeId } = session.peer;
+    const hasMoved = [...this.#former.values()].some((former) => former.nodeId === nodeId);
+    this.#arrivals.set(nodeId, { generation: this.#hosts.generation, hasMoved });
   }
 
   /** False when the node has another one already. */
   remove(session: PeerSession): boolean {
+    const { nodeId } = session.peer;
     const origin = this.originOf(session.peer);
     if (this.#byOrigin.get(origin) === session) {
       this.#byOrigin.delete(origin);
-      this.#former.add(origin);
-      for (const oldest of this.#former) if (this.#former.size > formerMax) this.#former.delete(oldest);
+      this.#former.set(origin, { nodeId, goneMs: this.#options.runtime.monotonicMs() });
+      for (const oldest of this.#former.keys())
+        if (this.#former.size > formerMax) this.#former.delete(oldest);
     }
-    return this.#byNode.get(session.peer.nodeId) === session && this.#byNode.delete(session.peer.nodeId);
+    if (this.#byNode.get(nodeId) !== session) return false;
+    this.#arrivals.delete(nodeId);
+    return this.#byNode.delete(nodeId);
   }
 
   /** With whatever incarnation of the node. */
@@ -98,24 +117,21 @@ export class SessionTable {
 
   /** Returns the node at an origin that may use other letters, a name that was dialled, or a name that resolves to the node's IP address. */
   nodeAt(origin: string): NodeId | undefined {
-    const { addresses, self } = this.#options;
     const address = this.#parse(origin);
     if (address === undefined) return undefined;
-    const plain = this.originOf({ address });
-    if (plain === this.origin) return self.nodeId;
-    const known = this.#byOrigin.get(plain)?.peer.nodeId ?? addresses.nodeAt(address);
-    if (known !== undefined && (known === self.nodeId || this.#byNode.has(known))) return known;
-    const [match, ...others] = this.#candidatesFor(address).filter((member) =>
-      this.#hosts.isSameHost(address.host, member.address.host),
+    const certain = this.#certainAt(address);
+    if (certain !== undefined) return certain;
+    const [match, ...others] = this.#candidatesFor(address).filter(({ nodeId, address: { host } }) =>
+      this.#hosts.isSameHost(address.host, host, this.#arrivals.get(nodeId)?.generation ?? 0),
     );
-    // A name with the IP addresses of several members identifies none of them.
-    return others.length === 0 ? match?.nodeId : undefined;
+    // A name with the IP addresses of several members identifies none of them. A proxy or a mapped port may follow a node that moves.
+    return match !== undefined && others.length === 0 ? match.nodeId : this.#dialledAt(address);
   }
 
-  /** Returns the hosts that decide whether an origin is another name of a member. It is empty when no lookup could make it one. */
+  /** Returns the hosts that decide which member is at an origin, its own first. It is empty when no lookup could change that. */
   hostsBehind(origin: string): readonly string[] {
     const address = this.#parse(origin);
-    if (address === undefined) return [];
+    if (address === undefined || this.#certainAt(address) !== undefined) return [];
     const hosts = this.#candidatesFor(address).map((member) => member.address.host);
     return hosts.length === 0 ? [] : [address.host, ...hosts];
   }
@@ -130,11 +146,7 @@ export class SessionTable {
     const members = this.#origins;
     const listed = members.slice(0, listedMax).join(', ');
     const more = members.length > listedMax ? ` and ${members.length - listedMax} more` : '';
-    const address = this.#parse(splitAddress(actor).origin);
-    const advice =
-      address === undefined
-        ? `Write the address as ${this.#options.scheme}://host:port/path.`
-        : `If that node is running, join it first: await cluster.join('${formatAddress(address)}').`;
+    const advice = this.#adviceFor(splitAddress(actor).origin);
     return `No member of the cluster is at ${actor}; members are at ${listed}${more}. ${advice}`;
   }
 
@@ -147,11 +159,43 @@ export class SessionTable {
     return [this.origin, ...this.#byOrigin.keys()];
   }
 
-  /** The address of a former member is never another name: its IP address may have passed to a different node. */
+  #adviceFor(origin: string): string {
+    const address = this.#parse(origin);
+    if (address === undefined) return `Write the address as ${this.#options.scheme}://host:port/path.`;
+    const [host] = this.hostsBehind(origin);
+    const failure = host === undefined ? undefined : this.#hosts.failureOf(host);
+    return failure === undefined
+      ? `If that node is running, join it first: await cluster.join('${formatAddress(address)}').`
+      : `The DNS lookup of ${host} failed (${failure}). Check the name, or use the address that the member advertises.`;
+  }
+
+  /** Returns the member that advertises the address, or that answered there and has not moved since. */
+  #certainAt(address: NodeAddress): NodeId | undefined {
+    const origin = this.originOf({ address });
+    if (origin === this.origin) return this.#options.self.nodeId;
+    const advertising = this.#byOrigin.get(origin);
+    if (advertising !== undefined) return advertising.peer.nodeId;
+    const dialled = this.#dialledAt(address);
+    return dialled === undefined || this.#arrivals.get(dialled)?.hasMoved === true ? undefined : dialled;
+  }
+
+  /** Returns the member that answered when the address was last dialled. */
+  #dialledAt(address: NodeAddress): NodeId | undefined {
+    const { addresses, self } = this.#options;
+    const nodeId = addresses.nodeAt(address);
+    return nodeId !== undefined && (nodeId === self.nodeId || this.#byNode.has(nodeId)) ? nodeId : undefined;
+  }
+
+  /** Returns the members that the address could be another name of. */
   #candidatesFor(address: NodeAddress): readonly Peer[] {
-    if (this.isFormer(this.originOf({ address }))) return [];
-    const members = [this.#options.self, ...this.all.map(({ peer }) => peer)];
-    return members.filter((member) => member.address.port === address.port);
+    const { self, runtime } = this.#options;
+    const members = [self, ...this.all.map(({ peer }) => peer)].filter(
+      (member) => member.address.port === address.port,
+    );
+    const former = this.#former.get(this.originOf({ address }));
+    if (former === undefined || !this.#hosts.isDnsName(address.host)) return members;
+    const isRecent = runtime.monotonicMs() < former.goneMs + formerNameMs;
+    return isRecent ? members.filter(({ nodeId }) => nodeId === former.nodeId) : members;
   }
 
   /** Returns undefined for an origin of another scheme, or one that is not an address. */

@@ -20,6 +20,8 @@ export class Foreign implements Recipient {
   #changes = 0;
   /** Stand-ins for the watchers that came while the address was not resolved yet. */
   #relays: Map<Watcher, Watcher> | undefined;
+  /** Where each watch was placed. The address may lead to another node by the time that the watch is ended. */
+  #watched: WeakMap<Watcher, Recipient> | undefined;
 
   constructor(addresses: Resolving, address: string, uid: number | undefined) {
     this.#addresses = addresses;
@@ -51,11 +53,16 @@ export class Foreign implements Recipient {
       };
       (this.#relays ??= new Map()).set(watcher, { terminated });
     }
+    (this.#watched ??= new WeakMap()).set(watcher, way);
     way.watch(this.#relays?.get(watcher) ?? watcher);
   }
 
   unwatch(watcher: Watcher): void {
-    this.#resolved().unwatch(this.#relays?.get(watcher) ?? watcher);
+    const placed = this.#relays?.get(watcher) ?? watcher;
+    const [watched, way] = [this.#watched?.get(watcher), this.#resolved()];
+    if (watched !== way) watched?.unwatch(placed);
+    way.unwatch(placed);
+    this.#watched?.delete(watcher);
     this.#relays?.delete(watcher);
   }
 
