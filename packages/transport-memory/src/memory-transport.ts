@@ -178,7 +178,8 @@ export class MemoryTransport implements Transport {
   }
 
   #explain(reason: string): string {
-    if (reason === 'foreign-cluster-id') return 'it is of a cluster that was founded apart';
+    if (reason === 'foreign-cluster-id')
+      return 'it is of a cluster that was founded apart. To form one cluster, start the nodes with joinAddresses or bootstrapExpect';
     if (reason !== 'other-parts') return reason;
     return `it runs with ${this.#context.cluster?.parts}, as all nodes of its cluster have to`;
   }

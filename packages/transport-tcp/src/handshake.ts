@@ -115,7 +115,7 @@ const explain: Readonly<Record<RefusalReason, string>> = {
   version: 'there is no protocol version that both sides speak',
   'foreign-cluster': 'the node is of a cluster of another name',
   'foreign-cluster-id':
-    'the node is of a cluster of the same name that was founded apart; wipe the data of one of the two, and it joins the other',
+    'the node is of a cluster of the same name that was founded apart; wipe the data of one of the two, and it joins the other. To form one cluster, start the nodes with joinAddresses or bootstrapExpect',
   self: 'the node has dialled itself',
   'node-id-taken': 'both nodes have the same id',
   'old-incarnation': 'a later life of the node is known',

@@ -209,7 +209,10 @@ export class Link {
   #checkCluster(): void {
     if (!this.#options.isForeign(this.#clusterId)) return;
     this.destroy(
-      new ActorError('ACTOR_PROTOCOL_MISMATCH', 'The node is of a cluster that was founded apart.'),
+      new ActorError(
+        'ACTOR_PROTOCOL_MISMATCH',
+        'The node is of a cluster that was founded apart. To form one cluster, start the nodes with joinAddresses or bootstrapExpect.',
+      ),
     );
   }
 }

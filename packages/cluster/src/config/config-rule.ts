@@ -45,8 +45,9 @@ export const address: OptionRule = (entry) => {
     const text = typeof entry === 'string' ? entry : formatAddress(entry as NodeAddress);
     return parseAddress(text).port === 0 ? 'has port 0, which nobody can dial' : undefined;
   } catch (error) {
-    const isText = isActorError(error, 'ACTOR_CONFIG_INVALID');
-    return `${isText ? shown(entry) : 'it'} is no address; write host:port or [ipv6]:port`;
+    return isActorError(error, 'ACTOR_CONFIG_INVALID')
+      ? `${shown(entry)} is no address; write host:port or [ipv6]:port`
+      : `must be an address such as 'localhost:8081' or { host, port }, but is ${shown(entry)}`;
   }
 };
 

@@ -55,6 +55,11 @@ export class Joining {
     // Seeds that answer later than the first are joined too: they might be another part of the cluster.
     await Promise.any(attempts).catch(() => {
       this.#check(signal);
+      if (seeds.length === 0) {
+        const why =
+          "There is no cluster to join: the list of addresses is empty. Pass the address of a member, such as 'localhost:8081'.";
+        throw new ActorError('ACTOR_NO_ROUTE', why, { details: { addresses: [] } });
+      }
       throw unreached(
         [...others.keys()].filter((other) => !this.#own.has(other)),
         failures,
