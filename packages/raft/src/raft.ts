@@ -360,7 +360,7 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
     const host = new Host({
       ...{ context: this.#context, options: this.#options, pace: this.#pace, disk, clusterId, place },
       confirmed: (watermarks) => this.#formation?.remember(watermarks),
-      mayLead: (nodeId, group) => reports.mayLead(nodeId, group),
+      reports,
       failed: (error) => this.#failed(error),
     });
     this.#host = host;

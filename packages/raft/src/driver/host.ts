@@ -1,8 +1,9 @@
 // All groups of one node: one log, one heart and one mailbag for them. Each event wakes its group, and the groups that are
 // awake have one turn together, so that what they write and send goes together.
 import { ActorError, type GroupInspection, type NodeId, type StateMachine } from '@actor/core';
-import type { ConsensusContext, PeerIdentity } from '@actor/core/plugin';
+import type { ConsensusContext } from '@actor/core/plugin';
 import { type Configuration, isVoter, membersOf, votersOf } from '../core/configuration.ts';
+import { isLeaders } from '../core/message.ts';
 import type { CompleteOptions, Pace } from '../options.ts';
 import type { GroupReport } from '../members/node-report.ts';
 import type { Watermark } from '../members/watermarks.ts';
@@ -13,6 +14,7 @@ import { Calls } from './calls.ts';
 import { openChannel } from './channels.ts';
 import { Client, type ClientOptions } from './client.ts';
 import type { Disk } from './disk.ts';
+import { EarlyMessages } from './early-messages.ts';
 import { Expectations } from './expectations.ts';
 import { decodeForwarded, encodeCommitted } from './forwarding.ts';
 import { Group, type GroupOptions } from './group.ts';
@@ -22,7 +24,7 @@ import { type Leaders, stopped } from './leaders.ts';
 import { Mail } from './mail.ts';
 import { Members, type MembersOptions } from './members.ts';
 import { openCore } from './opening.ts';
-import type { PeerReport } from './peer-reports.ts';
+import type { PeerReport, PeerReports } from './peer-reports.ts';
 import { controlGroup, Replica } from './replica.ts';
 import { StaleDisk } from './stale-disk.ts';
 import { type Tunables, Tuning } from './tuning.ts';
@@ -38,8 +40,7 @@ export interface HostOptions {
   readonly place: string;
   /** How far the disks of voters are, as they have confirmed to this node. */
   readonly confirmed: (watermarks: readonly Watermark[]) => void;
-  /** Returns whether a node may become this node's leader in that group. */
-  readonly mayLead: (nodeId: NodeId, group: number) => boolean;
+  readonly reports: Pick<PeerReports, 'isAwaited' | 'isImage'>;
   /** The node can't go on. */
   readonly failed: (error: unknown) => void;
 }
@@ -94,6 +95,7 @@ export class Host {
   readonly #seats = new Map<number, Seat>();
   readonly #awake = new Set<Group>();
   readonly #installs: Installs;
+  readonly #early = new EarlyMessages();
   #isOver = false;
   #turning: Group | undefined;
   #isTurnDue = false;
@@ -107,12 +109,11 @@ export class Host {
     this.#mail = new Mail({
       ...{ context, clusterId },
       isLinked: (nodeId) => this.#calls.isLinked(nodeId),
-      received: (from, messages) => this.#received(from, messages),
+      received: (from, messages) => this.#received(from.nodeId, messages),
     });
     this.#staleDisk = new StaleDisk({
       ...{ disk, runtime, logger: context.logger, nodeId: context.nodeId, confirmed: options.confirmed },
       ...{ mail: this.#mail, seats: this.#seats, wake: (group) => this.#wake(group) },
-      mayLead: options.mayLead,
       failed: options.failed,
     });
     this.#calls = new Calls(openChannel(context, 'raft-calls'), this.#expectations);
@@ -232,6 +233,7 @@ export class Host {
   /** Checks this node's logs against a peer's report. */
   review(peer: NodeId, report: PeerReport): void {
     this.#guard(() => this.#staleDisk.review(peer, report));
+    if (!this.#isOver) this.#received(peer, this.#early.take(peer));
   }
 
   /** Gives away the votes of this node. False when that could not be done in time for all groups. */
@@ -303,10 +305,18 @@ export class Host {
     throw new ActorError('ACTOR_NOT_LEADER', `This node does not take part in group ${number}.`);
   }
 
-  #received({ nodeId }: PeerIdentity, messages: readonly GroupMessage[]): void {
-    for (const { group: number, message } of messages) {
+  #received(nodeId: NodeId, messages: readonly GroupMessage[]): void {
+    const { reports } = this.#options;
+    for (const [at, { group: number, message }] of messages.entries()) {
       const group = this.#seats.get(number)?.group;
-      if (group === undefined || !this.#staleDisk.admits(group, message, nodeId)) continue;
+      // This node may have taken a new id while the message was held.
+      if (group?.core.id !== message.to) continue;
+      // An old image of a sole voter sends terms and entries that look valid, so a new leader has to report first.
+      if (isLeaders(message) && message.from !== group.core.leader) {
+        if (reports.isAwaited(nodeId)) return this.#early.hold(nodeId, messages.slice(at));
+        if (reports.isImage(nodeId, number)) continue;
+      }
+      if (!this.#staleDisk.admits(group, message, nodeId)) continue;
       const isNew = message.kind === 'install-snapshot' && message.snapshot.index > group.core.commitIndex;
       if (isNew) this.#installs.take(group, message, nodeId);
       else this.#guard(() => group.step(message));

@@ -63,7 +63,7 @@ export class PeerReports {
 
   /** The linked peers that have not answered yet. */
   get unanswered(): readonly NodeId[] {
-    return this.linked.filter((nodeId) => this.#peers.get(nodeId)?.report === undefined);
+    return this.linked.filter((nodeId) => this.isAwaited(nodeId));
   }
 
   /** The answers of the linked peers of this cluster. */
@@ -81,13 +81,15 @@ export class PeerReports {
     return undefined;
   }
 
-  /**
-   * Returns whether this node may start to follow the peer. An old image of a sole voter sends valid-looking entries and terms, which
-   * must not reach the log. So a peer has to report first.
-   */
-  mayLead(nodeId: NodeId, group: number): boolean {
+  /** Returns whether the peer is linked, and has not reported on this link yet. */
+  isAwaited(nodeId: NodeId): boolean {
     const peer = this.#peers.get(nodeId);
-    return peer === undefined || (peer.report !== undefined && peer.forked?.includes(group) !== true);
+    return peer !== undefined && peer.report === undefined;
+  }
+
+  /** Returns whether the peer's last report shows that it runs the group from an old disk image. */
+  isImage(nodeId: NodeId, group: number): boolean {
+    return this.#peers.get(nodeId)?.forked?.includes(group) === true;
   }
 
   link({ nodeId, incarnation }: PeerIdentity, isUp: boolean): void {

@@ -26,8 +26,6 @@ export interface StaleDiskOptions {
   readonly wake: (group: Group) => void;
   /** Passes on to all other nodes what the voters have confirmed to this leader. */
   readonly confirmed: (watermarks: readonly Watermark[]) => void;
-  /** See {@link PeerReports.mayLead}. */
-  readonly mayLead: (nodeId: NodeId, group: number) => boolean;
   /** Stops the node. */
   readonly failed: (error: unknown) => void;
 }
@@ -91,8 +89,6 @@ export class StaleDisk {
     if (!isLeaders(message) && message.kind !== 'request-vote') return true;
     // A sole voter's log can have no other leader. Following one would mix the logs of a disk and its image.
     if (isSoleVoter(core.configuration, core.id) && isSoleVoter(core.committedConfiguration, core.id))
-      return false;
-    if (isLeaders(message) && message.from !== core.leader && !this.#options.mayLead(from, group.number))
       return false;
     if (message.kind === 'append-entries' && message.term >= core.term) {
       const committed = message.prevIndex <= core.commitIndex ? core.entryAt(message.prevIndex) : undefined;
