@@ -17,6 +17,8 @@ const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(p
 const pause = (ms: number): Promise<void> =>
   new Promise((resolve) => void world.simulation.after(ms, resolve));
 const ids = Array.from({ length: 10 }, (_, number) => `${number}`);
+/** Enough ids that every node owns one, however the shards are assigned. */
+const manyIds = Array.from({ length: 30 }, (_, number) => `${number}`);
 
 /** Orders ask the stock, whose work takes a while. */
 function takeIn(node: ClusterManager, shards = 16): void {
@@ -115,7 +117,7 @@ describe.each(Object.entries(modes))('%s', (_, configOf) => {
     const ownerOf = async (id: string): Promise<string | undefined> =>
       (await settle(watcher.get(id).stream.count(1).next())).value?.by;
     let moving = '';
-    for (const id of ids) if ((await ownerOf(id)) === 'a') moving = id;
+    for (const id of manyIds) if ((await ownerOf(id)) === 'a') moving = id;
     const ref = watcher.get(moving);
     const plain = (async () => {
       for await (const _ of ref.stream.count(1));
@@ -141,7 +143,7 @@ describe.each(Object.entries(modes))('%s', (_, configOf) => {
     await shop('abc', configOf);
     const stock = world.node('c').entities(Stock);
     let hanging = '';
-    for (const id of ids) if ((await settle(stock.get(id).ask.take())) === 'a') hanging = id;
+    for (const id of manyIds) if ((await settle(stock.get(id).ask.take())) === 'a') hanging = id;
     const hung = stock.get(hanging).ask.hang(undefined, { timeoutMs: 30_000 });
     const behind = stock.get(hanging).ask.take(undefined, { timeoutMs: 30_000 });
     hung.catch(() => {});
