@@ -35,6 +35,8 @@ export class AlarmClock {
   readonly #searched = new Set<ShardReminders>();
   /** They go by a clock that was behind, so they would come early: until the store has their correction. */
   readonly #early = new WeakSet<Course>();
+  /** Alarms that were being delivered when their time had to be corrected. */
+  readonly #skipped = new WeakSet<Alarm>();
   /** How far the wall clock is ahead of the monotonic one. */
   #aheadMs: number;
   #isStopped = false;
@@ -163,6 +165,10 @@ export class AlarmClock {
     alarm.isRinging = true;
     await this.#options.dispatcher.dispatch(alarm);
     this.#alarms.delete(alarm.token);
+    // A delivery that ends without a result, as after a lapsed lease, leaves the stored time uncorrected.
+    const list =
+      this.#skipped.has(alarm) && !this.#isStopped ? this.#options.lists.of(alarm.shard) : undefined;
+    if (list !== undefined) await this.#correct(alarm.shard, list);
     this.#expect(alarm.shard, alarm.id, alarm.name);
   }
 
@@ -196,8 +202,12 @@ export class AlarmClock {
     for (const [id, name, { token, course, ...recurrence }] of entries) {
       const isAgain = this.#early.delete(course);
       const correction = corrected(course, recurrence, nowMs, calendar, isAgain ? undefined : jumpMs);
-      // What is under way is reckoned anew when it is noted.
-      if (correction === undefined || this.#alarms.get(token)?.isRinging === true) continue;
+      if (correction === undefined) continue;
+      const alarm = this.#alarms.get(token);
+      if (alarm?.isRinging === true) {
+        this.#skipped.add(alarm);
+        continue;
+      }
       if (correction === course.before) this.#early.add(course);
       const change = list.change({ id, name, token, course: correction }).catch((error: unknown) => {
         this.#uncorrected.add(shard);
