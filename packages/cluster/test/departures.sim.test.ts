@@ -1,4 +1,5 @@
 // What is kept and who decides when nodes leave for good, and when they stop for their next start.
+// @module-tag long
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { actor, ask, protocol } from '@actor/core';
 import { type ClusterManager, replicatedState } from '../src/index.ts';

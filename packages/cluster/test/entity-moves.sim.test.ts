@@ -1,4 +1,5 @@
 // What becomes of work that is under way when entities move: because their node leaves, or another one has come.
+// @module-tag long
 import { actor, ask, isActorError, protocol, stream } from '@actor/core';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { ClusterConfig, ClusterManager } from '../src/index.ts';

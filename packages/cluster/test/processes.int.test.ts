@@ -1,4 +1,5 @@
 // Nodes in operating-system processes over TCP: what kill -9, SIGSTOP and restarts look like from outside.
+// @module-tag long
 
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { actor, ask, protocol, tell, type ActorRef } from '@actor/core';

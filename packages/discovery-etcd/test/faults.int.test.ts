@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { HostEndpoint } from '../src/host-endpoint.ts';
 import { settingsOf } from '../src/options.ts';

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { describe, test } from 'vitest';
 import type { NodeAddress } from '@actor/core';
 import { membershipSuite, simulatedMembers } from '@actor/core/testkit';

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { ClusterManager } from '@actor/cluster';
 import { actor, ask, protocol, reliable, silentLogger, tell } from '@actor/core';
 import { memory, memoryFabric } from '@actor/transport-memory';

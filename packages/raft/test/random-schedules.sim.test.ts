@@ -1,6 +1,7 @@
 // Random schedules from a seed: messages lost, doubled and reordered, crashes that lose unwritten state, partitions,
 // changes of members, snapshots, transfers. The invariants are checked after every event; in the end all is healed, and
 // the group has to work again. `SEED=7 RUNS=1` replays one.
+// @module-tag long
 import { expect, test } from 'vitest';
 import { isVoter, type ConfigChange, type MembersProposal } from '../src/core/index.ts';
 import { Cluster } from './cluster.ts';

@@ -1,4 +1,5 @@
 // What a disk without space leaves behind: the file as it was, and a store that goes on once there is space.
+// @module-tag long
 import { spawnSync } from 'node:child_process';
 import { mkdtemp, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

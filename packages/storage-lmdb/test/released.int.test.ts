@@ -1,5 +1,6 @@
 // Logs and states as earlier releases left them on the disk. The files are added to with each release, and never renewed;
 // `tools/stored-data.mjs` makes them.
+// @module-tag long
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { faultNetwork, realTransports, type TransportFixture, transportSuite } from '@actor/core/testkit';
 import { describe, test } from 'vitest';
 import { tcp } from '../src/index.ts';

@@ -1,6 +1,7 @@
 // The examples of every page and of every `@example` comment, as a reader would try them: against the built packages.
 // A block ```ts is a whole program, which compiles, runs and ends; ```ts check only compiles. A first line `// cart.ts`
 // names the file, so that a later block of the same page can import it. The ports 8080 and 8081 stand for free ones.
+// @module-tag long
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,5 +1,6 @@
 // The membership suite is only as good as what it refuses. Each membership here breaks the contract in one way, and a
 // case that names the breach must fail.
+// @module-tag long
 import type { Feed, Membership, MembershipEvent, MembershipFactory } from '@actor/core';
 import { membershipSuite, simulatedMembers } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';

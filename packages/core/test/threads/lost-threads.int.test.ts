@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { actor, bounded } from '@actor/core';
 import { describe, expect, test } from 'vitest';
 import { failure, occupied, start, worker } from './world.ts';

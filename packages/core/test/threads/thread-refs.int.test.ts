@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { actor, type ActorRef, type Interceptor, type Recipient, stop } from '@actor/core';
 import { expect, test } from 'vitest';
 import { failure, Listener, newSystem, start, worker } from './world.ts';

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { Chronicle } from '@actor/core/testkit';
 import { describe, expect, test } from 'vitest';
 import { bytes, World } from './world.ts';
