@@ -47,7 +47,7 @@ export const address: OptionRule = (entry) => {
   } catch (error) {
     return isActorError(error, 'ACTOR_CONFIG_INVALID')
       ? `${shown(entry)} is no address; write host:port or [ipv6]:port`
-      : `must be an address such as 'localhost:8081' or { host, port }, but is ${shown(entry)}`;
+      : `must be an address such as 'localhost:8081' (host:port) or { host, port }, but is ${shown(entry)}`;
   }
 };
 
