@@ -55,7 +55,7 @@ export interface SimulateOptions {
   readonly renewals?: boolean | undefined;
   /**
    * For Raft with its log on disk: the cluster grows from one voter, and disk images are taken at random moments. With `renewals`, a
-   * node that has left comes back with one of these images, under the image's name or another one.
+   * node that has stopped or crashed comes back with one of these images, under the image's name or another one.
    * @defaultValue false
    */
   readonly images?: boolean | undefined;

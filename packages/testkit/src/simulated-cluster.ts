@@ -84,9 +84,9 @@ export class SimulatedCluster {
       },
     );
     this.#evictions = evictions;
-    // Only the first disk of the first node founds a growing cluster. All others wait to be taken in.
+    // The first process of the first node founds a growing cluster, without waiting for seeds. All others wait to be taken in.
     const joining = image && { bootstrapExpect: nodeIds.length + 1 };
-    const founding = image && { bootstrapExpect: 1 };
+    const founding = image === undefined ? {} : { bootstrapExpect: 1, joinAddresses: [] };
     this.nodes = new Map(
       nodeIds.map((nodeId) => {
         const options = { nodeId, nodeIds, workload, addressOf, guard, evictions };
@@ -95,14 +95,9 @@ export class SimulatedCluster {
           simulation: this.simulation,
           recorder: this.recorder,
           calm: this.#calm.signal,
-          config: {
-            ...shared,
-            ...(nodeId === nodeIds[0] ? founding : joining),
-            nodeName: nodeId,
-            host: nodeId,
-          },
-          renewedConfig: joining ?? {},
-          image: () => image?.(),
+          config: { ...shared, ...joining, nodeName: nodeId, host: nodeId },
+          firstConfig: nodeId === nodeIds[0] ? founding : {},
+          image: () => (renewals && image && this.#hasOtherLeader(nodeId) ? image() : undefined),
           mayRenew: () => renewals && this.#areOthersReady(nodeId),
           originals: () => (config.consensus === undefined ? [] : this.#othersOf(nodeId)),
           vanish: (address) => void fabric.crash(address),
@@ -144,6 +139,12 @@ export class SimulatedCluster {
   /** As whoever renews one node after the other waits for it. */
   #areOthersReady(nodeId: NodeId): boolean {
     return this.#othersOf(nodeId).every(({ process }) => process?.cluster.health().ready === true);
+  }
+
+  /** A restored disk has forgotten entries, so the others must not need it for an election. */
+  #hasOtherLeader(nodeId: NodeId): boolean {
+    const leads = ({ process }: SimulatedNode): boolean => process?.cluster.role() === 'leader';
+    return this.#areOthersReady(nodeId) && this.#othersOf(nodeId).some(leads);
   }
 
   #othersOf(nodeId: NodeId): readonly SimulatedNode[] {

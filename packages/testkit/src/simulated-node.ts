@@ -30,10 +30,10 @@ export interface SimulatedNodeOptions {
   readonly mayRenew: (nodeId: NodeId) => boolean;
   /** The nodes whose disk a renewed one may get a copy of. They run whenever `mayRenew` says yes. */
   readonly originals: () => readonly SimulatedNode[];
-  /** Returns an earlier disk image for a renewed node, if one may be restored now. */
+  /** Returns an earlier disk image if the node may be restored from one now. */
   readonly image: () => DiskImage | undefined;
-  /** Replaces options in `config` once the node has lost its first disk. */
-  readonly renewedConfig: Pick<ClusterConfig, 'bootstrapExpect'>;
+  /** Replaces options in `config` for the node's first process. */
+  readonly firstConfig: Pick<ClusterConfig, 'bootstrapExpect' | 'joinAddresses'>;
   readonly calm: AbortSignal;
   /** Everything but what belongs to a process. */
   readonly config: Omit<ClusterConfig, 'runtime' | 'files'>;
@@ -78,7 +78,6 @@ export class SimulatedNode {
   /** How many names the node has had. */
   #names = 1;
   #hasLeft = false;
-  #isRenewed = false;
   #processes = 0;
   #process: SimulatedProcess | undefined;
   #leaving: Promise<void> | undefined;
@@ -106,7 +105,8 @@ export class SimulatedNode {
     if (this.#process !== undefined) return;
     const { nodeId, simulation, recorder, config, workload, calm, nodeIds, addressOf, fail } = this.#options;
     const { evictions } = this.#options;
-    if (this.#hasLeft && this.#options.mayRenew(nodeId)) this.#renew();
+    const image = this.#processes > 0 ? this.#options.image() : undefined;
+    if (image !== undefined || (this.#hasLeft && this.#options.mayRenew(nodeId))) this.#renew(image);
     this.#hasLeft = false;
     this.#processes += 1;
     const id = `${nodeId}#${this.#processes}`;
@@ -116,7 +116,7 @@ export class SimulatedNode {
     const files = this.#disk.of(runtime);
     const cluster: ClusterManager = new ClusterManager({
       ...{ ...config, runtime, files },
-      ...(this.#isRenewed && this.#options.renewedConfig),
+      ...(this.#processes === 1 && this.#options.firstConfig),
       nodeName: this.#names === 1 ? nodeId : `${nodeId}${renamed}${this.#names}`,
       ...(consensus && { consensus }),
     });
@@ -229,14 +229,12 @@ export class SimulatedNode {
   }
 
   /** As in a rolling deploy: the disk is empty, an earlier image or the copy of a member's, and often the name is another one. */
-  #renew(): void {
+  #renew(image: DiskImage | undefined): void {
     const { simulation, nodeId } = this.#options;
     const originals = this.#options.originals();
     const isCopy = originals.length > 0 && this.#copying.chance(copiedShare);
-    const image = this.#options.image();
     const source = image?.disk ?? (isCopy ? this.#copying.pick(originals).#disk : undefined);
     this.#disk = source?.image(nodeId) ?? new SimulatedFiles({ simulation, node: nodeId });
-    this.#isRenewed = true;
     if (image?.nodeId === nodeId) this.#names = image.names;
     if (this.#renewal.chance(0.5)) this.#names = Math.min(this.#names + 1, namesMax);
   }
