@@ -371,8 +371,9 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
   async #stop(deadlineMs: number): Promise<void> {
     this.#ending.abort();
     await this.#starting?.catch(() => {});
-    this.#formation?.stop();
+    // Reports are still needed while this node hands over: it follows a new leader only after that node's report.
     await this.#host?.stop(deadlineMs);
+    this.#formation?.stop();
     this.#leaders.stop();
     await this.#entering?.catch(() => {});
     await this.#disk?.close();

@@ -136,7 +136,7 @@ export class Formation {
     this.#isBusy = false;
   }
 
-  #do({ messages, chosen, strangers }: FoundingBatch): void {
+  #do({ persist, messages, chosen, strangers }: FoundingBatch): void {
     const { watermarks } = this.#options.identity;
     for (const { to, message } of messages) {
       if (message.kind === 'chosen') this.#sendChosen(to, message.charter, watermarks);
@@ -145,6 +145,9 @@ export class Formation {
     for (const stranger of strangers) this.#warn(stranger);
     if (chosen === undefined || this.#isFounded) return;
     this.#isFounded = true;
+    // Peers that met this node before it had a cluster have no report of it yet. After a restart, `meet` has sent one.
+    if (persist !== undefined)
+      for (const nodeId of this.#options.reports.linked) this.#sendChosen(nodeId, chosen, []);
     this.#options.chosen(chosen);
   }
 
