@@ -210,6 +210,8 @@ const claims: readonly TransportClaim[] = [
       await bench.fixture.eventually(() => a.links().includes('-b#1'), 'link-down');
       const again = await bench.start('b', { incarnation: 2, listen: address });
       await sendUntilHeard(bench, a, again, 'to the new one');
+      // The receiver may have the frame before the sender's own listener hears of the link.
+      await bench.fixture.eventually(() => a.links().length >= 3, 'the new link');
       assert.deepEqual(a.links(), ['+b#1', '-b#1', '+b#2']);
       assert.deepEqual(again.links(), ['+a#1']);
     },
