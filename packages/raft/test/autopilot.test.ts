@@ -210,3 +210,24 @@ describe('on any sight', () => {
     );
   });
 });
+
+test.each([
+  [2, 3],
+  [3, 2],
+])(
+  'an observer replaces voter %i, whose disk is gone, before voter %i, which is stopping',
+  (lost, stopping) => {
+    const see = (id: number): MemberSight => ({
+      isCaughtUp: true,
+      isStopping: id === stopping,
+      silentMs: id === lost ? Infinity : undefined,
+    });
+    const members = configuration([1, 2, 3], [4]);
+    expect(nextChange({ configuration: members, self: 1, see, votersMax: 5, replaceAfterMs })).toMatchObject({
+      changes: [
+        { kind: 'add-voter', id: 4 },
+        { kind: 'add-learner', id: lost },
+      ],
+    });
+  },
+);

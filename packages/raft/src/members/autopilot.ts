@@ -58,7 +58,8 @@ function dueChanges({ configuration, self, see, votersMax, replaceAfterMs }: Sig
   /** Below 0 for who is well. */
   const silentMs = (id: PeerId): number => {
     const { isStopping, silentMs: ms = -1 } = see(id);
-    if (isStopping === true) return Infinity;
+    // A node that stops may come back with its disk, so a voter that is gone for good is replaced first.
+    if (isStopping === true) return Number.MAX_VALUE;
     return id === self ? -2 : ms;
   };
   const isThere = (id: PeerId): boolean => silentMs(id) < replaceAfterMs;
