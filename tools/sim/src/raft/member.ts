@@ -12,6 +12,7 @@ import type { LogWatcher } from './watched-log.ts';
 
 interface Identity {
   readonly id: number;
+  readonly nodeId: string;
   readonly founding?: { readonly charter?: { readonly configuration: Configuration } };
 }
 
@@ -82,8 +83,9 @@ export class Member implements LogWatcher {
 
   #identify({ snapshot }: { readonly snapshot?: LogWrite['snapshot'] | undefined }): void {
     if (snapshot === undefined) return;
-    const { id, founding } = decode<Identity>(snapshot.data);
-    if (id === this.#original) return;
+    const { id, nodeId, founding } = decode<Identity>(snapshot.data);
+    // A copy, or an image of one, carries the id of another node until its process has claimed the disk.
+    if (id === this.#original || !this.name.startsWith(`${nodeId}/`)) return;
     this.id = id;
     this.#invariants.joined(this);
     if (founding?.charter === undefined) return;
