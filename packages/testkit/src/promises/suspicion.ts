@@ -14,10 +14,16 @@ export function checkSuspicion(history: History, { faults }: FaultSchedule): rea
   const sleepers = new Set(
     faults.flatMap((fault) => (fault.kind === 'pause' && fault.forMs > pauseMaxMs ? [fault.node] : [])),
   );
+  const setBack = new Set(
+    faults.flatMap((fault) => (fault.kind === 'clock-jump' && fault.byMs < 0 ? fault.node : [])),
+  );
   return history.flatMap((seen) => {
     // One that left or was started anew has not been taken for dead.
     if (seen.kind !== 'node-lost' || seen.why === 'left' || seen.why === 'replaced') return [];
     if (sleepers.has(seen.nodeId)) return [];
+    // A process takes its incarnation from the clock. If that is lower than its predecessor's, the others make it take a higher one.
+    const isRestarted = seen.process.startsWith(`${seen.nodeId}#`) && seen.process !== `${seen.nodeId}#1`;
+    if (isRestarted && setBack.has(seen.nodeId)) return [];
     const text = `${seen.process} lost ${seen.nodeId} at ${seen.atMs} ms (${seen.why}), and nothing had cut it off.`;
     return [{ promise: 'busy' as const, text }];
   });
