@@ -30,7 +30,7 @@ export interface WorkflowsOptions extends Pick<EntityOptions<void>, 'stateLoss' 
    */
   readonly stepsMax?: number | undefined;
   /**
-   * How long the steps under way may still take when a run has to move, in milliseconds. One that takes longer runs again at the next node.
+   * How long running steps may still take when their node leaves or stops, in milliseconds. One that takes longer runs again at the next node.
    * @defaultValue 10_000
    */
   readonly stopTimeoutMs?: number | undefined;

@@ -48,7 +48,9 @@ export class Activation implements Tenure {
   readonly shard: number;
   readonly epoch: number | undefined;
   /** It has begun in a shard that leaves, as another one waited for it, and ends when it has nothing to do. */
-  readonly isGuest: boolean;
+  isGuest: boolean;
+  /** Its shard waits for running handlers to finish, in order to move. */
+  isDraining = false;
   keeper: StateKeeper | undefined = undefined;
   /** Called when it rests, or has ended by itself. */
   onRest: (() => void) | undefined = undefined;
@@ -117,6 +119,8 @@ export class Activation implements Tenure {
     if (this.#tenant === undefined || this.#ending !== undefined) this.inherit(envelope);
     else {
       this.#sent += 1;
+      // While its shard drains, the router lets through only messages that a running handler waits for.
+      if (this.isDraining) this.#tenant.setPaused?.(false);
       this.#tenant.send(envelope);
     }
   }
@@ -127,12 +131,31 @@ export class Activation implements Tenure {
     for (const envelope of this.abandon()) this.send(envelope);
   }
 
-  end(reason: StopReason): void {
+  /** Starts no further message until `resume`. */
+  pause(): void {
+    this.isDraining = true;
+    this.#tenant?.setPaused?.(true);
+  }
+
+  /** Its shard stays for now. */
+  resume(): void {
+    this.isGuest = false;
+    if (this.isDraining) this.#tenant?.setPaused?.(false);
+    this.isDraining = false;
+  }
+
+  /** A handler, a hook or background work is running, and a stop might cut it off. */
+  get isHandling(): boolean {
+    return this.#tenant?.isHandling === true;
+  }
+
+  /** @param hasDeadline - false lets a running handler and background work take as long as they need, until `hasten` */
+  end(reason: StopReason, hasDeadline = true): void {
     const isWorse = reason.kind === 'lease-lost' && this.#ending?.kind !== reason.kind;
     if (this.#ending !== undefined && !isWorse) return;
     this.#ending = reason;
     if (this.#tenant === undefined) this.#home.unneeded(this);
-    else this.#tenant.stop(reason);
+    else this.#tenant.stop(reason, hasDeadline);
   }
 
   /** It has to end now, whatever it does beside its messages. */

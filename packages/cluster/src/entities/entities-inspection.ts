@@ -25,6 +25,8 @@ export interface ShardsInspection {
   readonly owned: number;
   /** Those of the owned ones that are on their way to another node. */
   readonly leaving: number;
+  /** The owned shards whose move waits for running handlers; undefined if there are none. */
+  readonly postponed?: number | undefined;
   /** Of the whole cluster; undefined while the node has not learnt it. */
   readonly total: number | undefined;
   /** The part of the node's load that its shards of the kind have caused, in the last `rebalanceIntervalMs`; undefined when they had no work. */

@@ -163,14 +163,16 @@ export class Entities {
     return Array.from(this.#hosts.keys(), (kind) => {
       const ownership = this.#options.ownerships.of(kind);
       const total = ownership.shardsOf(kind);
-      let [owned, leaving] = [0, 0];
+      let [owned, leaving, postponed] = [0, 0, 0];
       for (let shard = 0; shard < (total ?? 0); shard += 1) {
         const owner = ownership.ownerOf(kind, shard);
         if (owner?.isHere !== true) continue;
         owned += 1;
         if (owner.isLeaving) leaving += 1;
+        else if (owner.isMoveVoluntary === true) postponed += 1;
       }
-      return { kind, owned, leaving, total, ...this.#options.load?.ofKind(kind) };
+      const load = this.#options.load?.ofKind(kind);
+      return { kind, owned, leaving, ...(postponed > 0 && { postponed }), total, ...load };
     });
   }
 
@@ -309,7 +311,8 @@ export class Entities {
   #isAwaited(cause: Cause | undefined): boolean {
     for (let link = cause; link !== undefined; link = link.parent) {
       const name = readEntityAddress(link.address);
-      if (name !== undefined && this.find(name.kind, name.id)?.isEnding === true) return true;
+      const entity = name && this.find(name.kind, name.id);
+      if (entity?.isEnding === true || entity?.isDraining === true) return true;
     }
     return false;
   }

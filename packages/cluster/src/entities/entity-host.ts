@@ -21,6 +21,7 @@ import type { Living } from './living.ts';
 import type { Owner, Ownership } from '../ownership/ownership.ts';
 import { Recall } from './recall.ts';
 import { noReminders, type Reminders } from '../reminders/reminders.ts';
+import { ShardDrains } from './shard-drains.ts';
 import { StateLoader } from './state-loader.ts';
 import type { Turns } from '../turns.ts';
 import { UnreadableStates } from './unreadable-states.ts';
@@ -85,6 +86,7 @@ export class EntityHost implements LocalEntities, Home {
   readonly #loader: StateLoader | undefined;
   /** Undefined when the kind keeps nothing. */
   readonly #unreadable: UnreadableStates | undefined;
+  readonly #drains: ShardDrains;
   #timer: Timer | undefined;
   #look: Timer | undefined;
   /** Nothing begins here by itself any more. */
@@ -93,6 +95,10 @@ export class EntityHost implements LocalEntities, Home {
   constructor(options: EntityHostOptions) {
     const { living: open, turns, runtime, logger } = options;
     this.#options = options;
+    this.#drains = new ShardDrains({
+      ...options,
+      entitiesOf: (shard) => this.#shards.get(shard)?.values() ?? [],
+    });
     this.#recall =
       open &&
       new Recall({
@@ -188,9 +194,10 @@ export class EntityHost implements LocalEntities, Home {
   /** Ends what this node may not have any more, and lets go what is asked for. */
   review(): void {
     const { ownership, kind } = this.#options;
+    if (!this.#isOver) this.#drains.review(this.#shards.keys());
     for (const shard of [...this.#shards.keys()]) {
       const owner = ownership.ownerOf(kind, shard);
-      const isStaying = owner?.isHere === true && !owner.isLeaving;
+      const isStaying = this.#drains.isDelayed(shard) || (owner?.isHere === true && !owner.isLeaving);
       // Most changes are about other shards, and this one may have very many entities.
       const seen = `${ownership.isHeld} ${owner?.epoch} ${isStaying}`;
       if (this.#reviewed.get(shard) === seen) continue;
@@ -202,7 +209,14 @@ export class EntityHost implements LocalEntities, Home {
         else if (!isStaying && activation.isGuest && activation.present?.isIdle !== true) {
           this.#reviewed.delete(shard);
           this.#lookAgain();
-        } else if (!isStaying) activation.end({ kind: 'moved' });
+        } else if (!isStaying) {
+          // Without a consensus the next owner has the shard already, so a running handler holds nothing up.
+          const mayFinish = owner?.isHere === false && owner.isMoveVoluntary === true;
+          activation.end({ kind: 'moved' }, !mayFinish);
+        } else if (activation.epoch === undefined && !activation.isOver) {
+          // The shard has come back, and its messages do wait.
+          activation.hasten();
+        }
       }
     }
     const shards = ownership.shardsOf(kind) ?? 0;
@@ -249,7 +263,7 @@ export class EntityHost implements LocalEntities, Home {
 
   #stopLists(): void {
     const { deletions, reminders } = this.#options;
-    for (const one of [this.#recall, deletions, reminders]) one?.stop();
+    for (const one of [this.#recall, this.#drains, deletions, reminders]) one?.stop();
     this.#timer?.cancel();
   }
 

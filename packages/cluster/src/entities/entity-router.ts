@@ -185,7 +185,7 @@ export class EntityRouter {
       known?.changes === this.#changes && known.recipient?.isStale !== true ? known : this.#find(name);
     if (place === undefined) return false;
     const { owner, ownership, shard, recipient } = place;
-    if ((owner.epoch ?? epoch) < epoch) return false;
+    if ((owner.announcedEpoch ?? owner.epoch ?? epoch) < epoch) return false;
     if (recipient !== undefined) {
       if (reply instanceof Delivery) return false;
       if (this.#relayed !== undefined && reply !== undefined) this.#relayed.add(reply);

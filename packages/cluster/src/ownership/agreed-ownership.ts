@@ -21,6 +21,7 @@ import type { LoadRules } from '../load/load-rules.ts';
 import type { NodeLoad } from '../load/node-load.ts';
 import { Balancer } from './balancer.ts';
 import { Coordinator } from './coordinator.ts';
+import { DelayedMoves } from './delayed-moves.ts';
 import { decodeLease, type LeaseMessage } from './lease-message.ts';
 import { LoadReporter, loadReports } from './load-reporter.ts';
 import type { Holder } from './lock-queues.ts';
@@ -86,6 +87,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   readonly #listeners = new Set<(kinds: ChangedKinds) => void>();
   readonly #outgrown: OutgrownShards;
   readonly #epochs: StaleEpochs;
+  readonly #delayed = new DelayedMoves();
   /** Shards that are let go with the next word to the others. */
   #released: Released[] = [];
   readonly #features: PluginContext['features'];
@@ -321,17 +323,42 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     if (shard === undefined || host === undefined) return undefined;
     const { nodeId, origin } = host;
     // What an earlier life of this node has owned waits here too, until the leader gives it away.
-    const isHere = nodeId === this.#nodeId;
-    const isLeaving = isHere
-      ? this.#mustMove(kind, number, shard) || this.#epochs.isStale(kind, number, shard.epoch)
-      : shard.next !== undefined;
-    return { nodeId, origin, epoch: shard.epoch, isHere, isLeaving };
+    if (nodeId !== this.#nodeId)
+      return { nodeId, origin, epoch: shard.epoch, isHere: false, isLeaving: shard.next !== undefined };
+    const { epoch = shard.epoch, isPostponed = false } = this.#delayed.get(kind, number, host.id) ?? {};
+    const isToMove =
+      epoch !== shard.epoch ||
+      this.#mustMove(kind, number, shard) ||
+      this.#epochs.isStale(kind, number, epoch);
+    const isMoveVoluntary = isToMove && this.#isStaying(shard);
+    const isLeaving = isToMove && !(isMoveVoluntary && isPostponed);
+    return { nodeId, origin, epoch, announcedEpoch: shard.epoch, isHere: true, isLeaving, isMoveVoluntary };
   }
 
   /** Returns whether a shard that the table gives to this node has to go to another host. */
-  #mustMove(kind: string, number: number, { owner, next, epoch }: Shard): boolean {
-    const isStaying = owner === this.#tenancy?.id && this.#tenancy?.isLeaving === false;
-    return next !== undefined || !isStaying || this.#outgrown.isDue(kind, number, epoch);
+  #mustMove(kind: string, number: number, shard: Shard): boolean {
+    return (
+      shard.next !== undefined || !this.#isStaying(shard) || this.#outgrown.isDue(kind, number, shard.epoch)
+    );
+  }
+
+  /** Returns whether this incarnation owns the shard, and is not leaving the cluster. */
+  #isStaying({ owner }: Shard): boolean {
+    return owner === this.#tenancy?.id && this.#tenancy?.isLeaving === false;
+  }
+
+  delayMove(kind: string, number: number): void {
+    const [host, shard] = [this.entry, this.#table.shards(kind)[number]];
+    if (host === undefined || shard?.owner !== host) return;
+    const epoch = this.#delayed.get(kind, number, host)?.epoch ?? shard.epoch;
+    this.#delayed.set(kind, number, { host, epoch, isPostponed: false });
+  }
+
+  postponeMove(kind: string, number: number, isPostponed: boolean): void {
+    const move = this.entry === undefined ? undefined : this.#delayed.get(kind, number, this.entry);
+    if (move === undefined) return;
+    this.#delayed.set(kind, number, { ...move, isPostponed });
+    this.#changed(new Set([kind]));
   }
 
   get outage(): ActorError | undefined {
@@ -351,7 +378,14 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     const host = this.#tenancy?.id;
     const shard = this.#table.shards(kind)[number];
     // What an earlier life has owned is not this one's to give.
-    if (host === undefined || shard?.owner !== host || shard.epoch !== epoch) return false;
+    if (host === undefined || shard?.owner !== host) return false;
+    const wasDelayed = this.#delayed.get(kind, number, host)?.epoch === epoch;
+    if (wasDelayed) this.#delayed.delete(kind, number);
+    if (shard.epoch !== epoch) {
+      // The shard goes on in the table's epoch. The caller is in the middle of a review, which a change would start again.
+      if (wasDelayed) this.#runtime.microtask(() => this.#changed(new Set([kind])));
+      return false;
+    }
     if (this.#epochs.isStale(kind, number, epoch) && !this.#mustMove(kind, number, shard)) {
       const isOwned = (): boolean => this.entry === host && this.#table.shards(kind)[number]?.epoch === epoch;
       this.#epochs.raise(kind, number, epoch, isOwned);
@@ -367,7 +401,8 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   outgrown(kind: string, number: number, epoch: number | undefined, stateVersion: number): boolean {
     if (!this.#outgrown.add({ kind, number, epoch: epoch ?? 0, stateVersion })) return false;
     this.#changed(new Set([kind]));
-    return true;
+    // While the move is postponed, a message that is sent again would come back to the same entity.
+    return this.ownerOf(kind, number)?.isLeaving !== false;
   }
 
   surpass(kind: string, shard: number, epoch: number, seen: number): Promise<void> {

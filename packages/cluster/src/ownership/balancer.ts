@@ -9,6 +9,7 @@ import { evidenceCount, lightLoad, type LoadRules } from '../load/load-rules.ts'
 import type { Host } from './host.ts';
 import { HostLoads, shardKey } from './host-loads.ts';
 import { type MoveReason, type Scales, takersOf } from './placement.ts';
+import { PendingMoves } from './pending-moves.ts';
 import { type Carried, type Carrier, type Relief, relieve, tolerance } from './relief.ts';
 import type { ShardTable } from './shard-table.ts';
 import type { Move } from './table-command.ts';
@@ -29,6 +30,7 @@ export class Balancer implements Scales {
   readonly counts: Record<MoveReason, number> = { load: 0, count: 0, forced: 0 };
   readonly #options: BalancerOptions;
   readonly #loads = new HostLoads();
+  readonly #pending: PendingMoves;
   #plan = new Map<string, Move>();
   readonly #rests = new Map<string, { readonly untilMs: number; readonly forMs: number }>();
   /** Kinds with a move by number that was held back. */
@@ -39,6 +41,7 @@ export class Balancer implements Scales {
 
   constructor(options: BalancerOptions) {
     this.#options = options;
+    this.#pending = new PendingMoves(options.table);
   }
 
   /** @returns the kinds that placement should look at again */
@@ -80,11 +83,19 @@ export class Balancer implements Scales {
       ]),
     );
     this.#log(reliefs);
-    return new Set([...this.#takeHeld(), ...reliefs.map(({ shard }) => shard.kind)]);
+    return new Set([
+      ...this.#takeHeld(),
+      ...this.#pending.review(),
+      ...reliefs.map(({ shard }) => shard.kind),
+    ]);
   }
 
   wished(kind: string): readonly Move[] {
     return this.#isOn ? [...this.#plan.values()].filter(([name]) => name === kind) : [];
+  }
+
+  postponed(kind: string): number {
+    return this.#pending.postponed(kind);
   }
 
   admits(kind: string, number: number, from: number, to: number): boolean {

@@ -145,7 +145,8 @@ export class ObservedOwnership implements Ownership {
     const { nodeId, address } = owner;
     const isHere = nodeId === this.#options.nodeId;
     const origin = `${this.#options.scheme}://${formatAddress(address)}`;
-    return { nodeId, origin, epoch: undefined, isHere, isLeaving: false };
+    const isMoveVoluntary = !isHere && this.#kinds.has(kind);
+    return { nodeId, origin, epoch: undefined, isHere, isLeaving: false, isMoveVoluntary };
   }
 
   get isHeld(): boolean {

@@ -14,6 +14,10 @@ export interface Owner {
   readonly isHere: boolean;
   /** It lets the shard go: to another node that is ready, or to itself in a higher epoch. */
   readonly isLeaving: boolean;
+  /** True if this node is not leaving the cluster, and yet has to give the shard up or raise its epoch. Such a move has no deadline. */
+  readonly isMoveVoluntary?: boolean;
+  /** The epoch that other nodes know. It is higher than `epoch` if it was raised during a delayed move. */
+  readonly announcedEpoch?: number;
 }
 
 export interface Ownership {
@@ -36,6 +40,16 @@ export interface Ownership {
   readonly isHeld: boolean;
   /** Why nobody can become the owner of anything now; undefined as long as somebody can. */
   readonly outage: ActorError | undefined;
+  /**
+   * Delays the voluntary move of a shard in which entities are running. The shard keeps its present epoch until it is released.
+   * @defaultValue moves can't be delayed
+   */
+  delayMove?(kind: string, shard: number): void;
+  /**
+   * Sets whether a shard with a delayed move handles messages as if it stayed. Listeners are called before this returns. It has no effect once
+   * the shard is released.
+   */
+  postponeMove?(kind: string, shard: number, isPostponed: boolean): void;
   /** Everything of the shard has ended here, which is to leave. False when this life of the node can't let it go, or only raises its epoch. */
   release(kind: string, shard: number, epoch: number | undefined): boolean;
   /**

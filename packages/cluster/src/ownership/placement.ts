@@ -22,6 +22,8 @@ export interface Scales {
   admits(kind: string, shard: number, from: number, to: number): boolean;
   /** Which of the hosts may get a shard that has to go somewhere: at least one, in their order. */
   withRoom(kind: string, shard: number, hosts: readonly Host[]): readonly Host[];
+  /** Returns how many moves of the kind have been waiting for their owners for a long time. They don't hold up other moves. */
+  postponed?(kind: string): number;
   /** Called for each move, before the next question. */
   note(move: Move, from: number | undefined, reason: MoveReason): void;
 }
@@ -65,7 +67,8 @@ export function place({ kind, shards, hosts, scales }: Layout): readonly Move[] 
   const force = (number: number, shard: Shard): void =>
     move(number, shard, fewest(scales?.withRoom(kind.name, number, inTurn) ?? inTurn), 'forced');
   for (const [number, shard] of shards.entries()) if (shard.owner === undefined) force(number, shard);
-  const most = moves.size + movesMax - shards.filter(({ next }) => next !== undefined).length;
+  const moving = shards.filter(({ next }) => next !== undefined).length;
+  const most = moves.size + movesMax - Math.max(0, moving - (scales?.postponed?.(kind.name) ?? 0));
   for (const [, number, epoch, to] of scales?.wished(kind.name) ?? []) {
     const shard = shards[number];
     const isAsPlanned = shard?.epoch === epoch && shard.next === undefined && !moves.has(number);

@@ -56,6 +56,12 @@ export abstract class Activity<C extends Child<C>> implements Speaker {
     return this.extras?.works?.areLast === true;
   }
 
+  /** False while it finishes its work or is paused. */
+  protected get takesMail(): boolean {
+    const works = this.extras?.works;
+    return works === undefined || !(works.areLast || works.isPaused);
+  }
+
   /** Of the message under way; undefined for what is none. */
   abstract readonly messageName: string | undefined;
 

@@ -86,8 +86,18 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
     return { state: context?.state, inHand, waiting, next: mail?.peek(max) ?? [] };
   }
 
-  stop(reason: StopReason): void {
-    this.order({ kind: 'stop', reason });
+  get isHandling(): boolean {
+    return !this.isStopped && (this.busy || this.extras?.works?.isUnderWay === true);
+  }
+
+  stop(reason: StopReason, hasDeadline = true): void {
+    this.order({ kind: 'stop', reason, hasDeadline });
+  }
+
+  setPaused(isPaused: boolean): void {
+    const { works } = this;
+    if (works !== undefined) works.isPaused = isPaused;
+    this.rouse();
   }
 
   // Handling.

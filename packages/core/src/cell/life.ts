@@ -87,7 +87,7 @@ export abstract class Life extends RunLoop {
   protected override obey(order: Order): void {
     switch (order.kind) {
       case 'stop':
-        if (isCalm(order) && !this.isFinishing && this.isWorking) this.finish(order.reason);
+        if (isCalm(order) && !this.isFinishing && this.isWorking) this.finish(order);
         else this.beginStop(order.reason);
         break;
       case 'verdict':
@@ -240,13 +240,13 @@ export abstract class Life extends RunLoop {
   }
 
   /** Ends it once nothing is under way beside its handlers, or when it is told again. */
-  private finish(reason: StopReason): void {
+  private finish({ reason, hasDeadline }: Order & { readonly kind: 'stop' }): void {
     if (this.works !== undefined) this.works.areLast = true;
-    this.afterWorks('isUnderWay', () => this.order({ kind: 'stop', reason }));
+    this.afterWorks('isUnderWay', () => this.order({ kind: 'stop', reason }), hasDeadline);
   }
 
   /** What is not done within `stopTimeoutMs` is not waited for. */
-  private afterWorks(kind: 'isUnderWay' | 'isWriting', body: () => void): void {
+  private afterWorks(kind: 'isUnderWay' | 'isWriting', body: () => void, hasDeadline = true): void {
     const { works, kernel } = this;
     if (works === undefined || !works[kind]) {
       body();
@@ -254,7 +254,7 @@ export abstract class Life extends RunLoop {
     }
     const { stopTimeoutMs } = this.blueprint;
     const isDone = (): boolean => !works[kind];
-    works.whenDone(isDone, stopTimeoutMs, (isLate) => {
+    works.whenDone(isDone, hasDeadline ? stopTimeoutMs : undefined, (isLate) => {
       if (isLate) kernel.log('warn', { actor: this.path, stopTimeoutMs }, 'ends in the middle of its work');
       if (!this.isStopped) body();
     });

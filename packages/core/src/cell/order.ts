@@ -4,7 +4,7 @@ import type { StopReason } from '../contract/event.ts';
 import type { Decision } from '../contract/supervision.ts';
 
 export type Order =
-  | { readonly kind: 'stop'; readonly reason: StopReason }
+  | { readonly kind: 'stop'; readonly reason: StopReason; readonly hasDeadline?: boolean }
   | { readonly kind: 'verdict'; readonly decision: Decision; readonly error: unknown }
   | { readonly kind: 'child-gone' };
 

@@ -100,7 +100,7 @@ export abstract class RunLoop extends Place implements Runnable {
         if (this.phase !== 'new') break;
         this.beginStart();
       } else if (extras?.timers === undefined || !this.takeTimer(extras.timers)) {
-        if (this.isFinishing || !this.handleNext()) break;
+        if (!this.takesMail || !this.handleNext()) break;
       }
       count += 1;
     }
@@ -116,7 +116,7 @@ export abstract class RunLoop extends Place implements Runnable {
     (this.extra().orders ??= new Ring()).push(order);
     if (!this.scheduled && !this.busy) this.schedule();
     if (order.kind === 'stop') this.announceEnd();
-    const hastens = order.kind === 'stop' || order.kind === 'verdict';
+    const hastens = order.kind === 'stop' ? order.hasDeadline !== false : order.kind === 'verdict';
     if (hastens && this.runId !== 0 && !this.isTearingDown()) {
       if (!isCalm(order)) this.abort();
       this.limitRun();
@@ -130,7 +130,7 @@ export abstract class RunLoop extends Place implements Runnable {
 
   protected override rouse(): void {
     if (this.scheduled || this.busy || this.phase === 'stopped') return;
-    const mail = this.phase === 'running' && !this.isFinishing && this.hasMail();
+    const mail = this.phase === 'running' && this.takesMail && this.hasMail();
     const isDue = this.extras?.timers?.isDue === true && this.phase === 'running';
     if (mail || this.extras?.orders !== undefined || this.phase === 'new' || isDue) this.schedule();
   }
@@ -144,7 +144,7 @@ export abstract class RunLoop extends Place implements Runnable {
   /** Gives a timer its turn; false when none is due, or a message goes first. */
   private takeTimer(timers: Timers): boolean {
     if (!timers.isDue) return false;
-    const alarm = timers.next(!this.isFinishing && this.hasMail());
+    const alarm = timers.next(this.takesMail && this.hasMail());
     if (alarm === undefined) return false;
     if (this.ownership?.isHeld !== false) this.handleTimer(alarm);
     return true;

@@ -65,9 +65,8 @@ interface CommonContext<M extends Messages, A> {
    */
   readonly signal: AbortSignal;
   /**
-   * Tells of something that this actor does beside its handlers. An entity neither rests nor moves before that has settled, or
-   * has had `stopTimeoutMs` once it has to move. What `save`, `record` and an ask give counts by itself. When the promise
-   * rejects, the log has the reason.
+   * Registers background work. The entity is not passivated, or moved for balance, until the promise settles. When its node leaves or stops,
+   * the work has `stopTimeoutMs` to finish. Saves, records and asks are registered automatically. A rejection is logged.
    */
   work?(promise: PromiseLike<unknown>): void;
   /**
@@ -155,7 +154,7 @@ export interface HandlerContext<M extends Messages, S, A> extends Context<M, S, 
   work(promise: PromiseLike<unknown>, onStopping?: () => void): void;
   /**
    * Aborts as soon as this state is to end: the entity will move or rest, or the actor stops or restarts. Begin nothing new then.
-   * Before a move, what is under way may still finish and save, within `stopTimeoutMs`.
+   * When the node leaves, running work may still finish and save, within `stopTimeoutMs`.
    */
   readonly stopping: AbortSignal;
   /**

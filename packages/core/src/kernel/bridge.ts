@@ -77,13 +77,18 @@ export interface Tenant extends Pick<Recipient, 'send' | 'watch' | 'unwatch'> {
   readonly isIdle: boolean;
   /** Something that it does beside its messages is under way. */
   readonly isWorking: boolean;
+  /** A handler, a hook or background work is running. Streams and waiting messages don't count. */
+  readonly isHandling?: boolean;
   /** One of its timers needs it to be there: it doesn't rest before, but it may move. */
   readonly isKeptAlive?: boolean;
   /**
    * After the message that it handles now; the others go to its tenure. One that rests or moves first ends what it does beside
    * its messages, unless it is told again.
+   * @param hasDeadline - false lets that take longer than `stopTimeoutMs`; true by default
    */
-  stop(reason: StopReason): void;
+  stop(reason: StopReason, hasDeadline?: boolean): void;
+  /** A paused entity starts no message. Its timers, streams and background work go on, and it can be stopped. */
+  setPaused?(isPaused: boolean): void;
   /** At once, whatever it does: that message is a dead letter, and its outcome unknown. */
   kill(reason: StopReason): void;
   /** Changes nothing. @param max - of the messages that wait */

@@ -9,13 +9,15 @@ export type WorkKind = 'write' | 'other';
 interface Waiter {
   readonly isDone: () => boolean;
   readonly done: (isLate: boolean) => void;
-  readonly limit: Timer;
+  readonly limit: Timer | undefined;
 }
 
 export class Works {
   readonly #runtime: Runtime;
   /** The actor begins with no message any more, and ends once all is done. */
   areLast = false;
+  /** The actor starts no message for now. */
+  isPaused = false;
   #writes = 0;
   #others = 0;
   #waiters: Set<Waiter> | undefined;
@@ -45,12 +47,13 @@ export class Works {
   }
 
   /** Calls back when it is done, or has taken `ms`. */
-  whenDone(isDone: () => boolean, ms: number, done: (isLate: boolean) => void): void {
+  whenDone(isDone: () => boolean, ms: number | undefined, done: (isLate: boolean) => void): void {
     const waiters = (this.#waiters ??= new Set());
-    const limit = this.#runtime.after(ms, () => {
+    const late = (): void => {
       waiters.delete(waiter);
       done(true);
-    });
+    };
+    const limit = ms === undefined ? undefined : this.#runtime.after(ms, late);
     const waiter = { isDone, done, limit };
     waiters.add(waiter);
   }
@@ -59,7 +62,7 @@ export class Works {
     for (const waiter of this.#waiters ?? []) {
       if (!waiter.isDone()) continue;
       this.#waiters?.delete(waiter);
-      waiter.limit.cancel();
+      waiter.limit?.cancel();
       waiter.done(false);
     }
   }

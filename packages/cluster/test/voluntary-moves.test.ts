@@ -1,0 +1,189 @@
+// A shard that moves while its node stays never cuts off a handler.
+import { actor, ask, protocol, stream } from '@actor/core';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { type ClusterManager, replicatedState } from '../src/index.ts';
+import { World } from './world.ts';
+
+const Job = protocol('job', {
+  run: ask<number, string>(),
+  background: ask<number, void>(),
+  call: ask<string, string>(),
+  ticks: stream<void, number>(),
+});
+
+let world: World;
+let stops: string[];
+beforeEach(() => {
+  world = new World();
+  stops = [];
+});
+afterEach(() => world.stop());
+
+const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const advance = (ms: number) => world.simulation.advance(ms);
+const pause = (ms: number) => new Promise<void>((resolve) => void world.simulation.after(ms, resolve));
+/** With 4 shards, these ids cover all of them. */
+const ids = Array.from({ length: 16 }, (_, number) => `${number}`);
+const jobs = (name = 'a') => world.node(name).entities(Job);
+const shardsOf = (name: string) => world.node(name).inspect().shards?.[0];
+const long = { timeoutMs: 120_000 };
+
+function host(node: ClusterManager, nodeId: string, shards: number, hasStore: boolean): void {
+  const job = actor(Job, {
+    state: () => ({ runs: 0 }),
+    stopTimeoutMs: 1_500,
+    onStop: (ctx, { kind }) => void stops.push(`${ctx.entityId} ${kind}`),
+    on: {
+      async run(ctx, ms) {
+        await pause(ms);
+        ctx.state.runs += 1;
+        if (hasStore) await ctx.save();
+        return nodeId;
+      },
+      background: (ctx, ms) => ctx.work(pause(ms)),
+      async call(_, id) {
+        await pause(10);
+        return node.entities(Job).get(id).ask.run(0);
+      },
+      async *ticks(ctx) {
+        for await (const tick of ctx.every(100)) yield tick;
+      },
+    },
+  });
+  node.entities(job, { shards, ...(hasStore && { store: replicatedState() }) });
+}
+
+async function start(name: string, shards = 4, hasConsensus = true): Promise<void> {
+  const config = { joinAddresses: ['a.test:1'], ...(hasConsensus && world.withRaft(name)) };
+  const node = world.make(name, config);
+  host(node, name, shards, hasConsensus);
+  await settle(node.start());
+  if (name === 'a') await world.simulation.runUntil(() => shardsOf('a')?.owned === shards);
+}
+
+const runAll = (ms: number) => Promise.all(ids.map((id) => jobs().get(id).ask.run(ms, long)));
+
+describe('when a node joins', () => {
+  test('long handlers finish and save, and their shards move afterwards', async () => {
+    await start('a');
+    const running = runAll(7_000);
+    await advance(500);
+    await start('b');
+    await advance(3_000);
+    expect(shardsOf('a')).toMatchObject({ owned: 4, postponed: 2 });
+    expect(new Set(await settle(running))).toEqual(new Set(['a']));
+    await advance(500);
+    expect(shardsOf('a')).toMatchObject({ owned: 2, leaving: 0 });
+  });
+
+  test('other entities of a shard with a long handler answer within about a second', async () => {
+    await start('a');
+    const running = runAll(7_000);
+    await advance(500);
+    await start('b');
+    const others = ids.map((id) => jobs('b').get(`other-${id}`));
+    for (let round = 0; round < 8; round += 1) {
+      await settle(Promise.all(others.map((other) => other.ask.run(0, { timeoutMs: 1_300 }))));
+      await advance(400);
+    }
+    expect(stops).toEqual([]);
+    await settle(running);
+  });
+
+  test('background work delays the move', async () => {
+    await start('a');
+    await settle(Promise.all(ids.map((id) => jobs().get(id).ask.background(5_000))));
+    await start('b');
+    await advance(3_000);
+    expect(stops).toEqual([]);
+    await advance(2_500);
+    expect(shardsOf('b')?.owned).toBe(2);
+  });
+
+  test('streams don’t delay the move', async () => {
+    await start('a');
+    const read = async (id: string) => {
+      for await (const _ of jobs().get(id).stream.ticks());
+    };
+    for (const id of ids) read(id).catch(() => {});
+    await advance(500);
+    await start('b');
+    await advance(500);
+    expect(shardsOf('b')?.owned).toBe(2);
+  });
+
+  test('a shard whose entities always have a backlog of short handlers moves at once', async () => {
+    await start('a');
+    const backlog = Promise.all(Array.from({ length: 20 }, () => runAll(200)));
+    await advance(100);
+    await start('b');
+    await advance(700);
+    expect(shardsOf('b')?.owned).toBe(2);
+    expect(new Set((await settle(backlog)).flat())).toEqual(new Set(['a', 'b']));
+  });
+
+  test('handlers that call entities of their own shard don’t postpone the move', async () => {
+    await start('a');
+    const call = (id: string) => jobs().get(id).ask.call(`callee-${id}`, long);
+    const backlog = Promise.all(Array.from({ length: 40 }, () => ids.map(call)).flat());
+    await advance(20);
+    await start('b');
+    await advance(700);
+    expect(shardsOf('b')?.owned).toBe(2);
+    await settle(backlog);
+  });
+
+  test('postponed moves don’t keep other shards from moving', async () => {
+    await start('a', 64);
+    const busy = Array.from({ length: 24 }, (_, id) => jobs().get(`${id}`).ask.run(13_000, long));
+    await advance(500);
+    await start('b', 64);
+    await advance(12_000);
+    const { owned = 0, postponed = 0 } = shardsOf('a') ?? {};
+    expect(postponed).toBeGreaterThan(8);
+    expect(owned - postponed).toBe(32);
+    await settle(Promise.all(busy));
+  });
+
+  test('handlers survive when the target of the move leaves again', async () => {
+    await start('a');
+    const running = runAll(7_000);
+    await advance(500);
+    await start('b');
+    await start('c');
+    await advance(3_000);
+    await settle(world.node('b').leave());
+    // The shards have a higher epoch, which c puts on its messages.
+    await settle(Promise.all(ids.map((id) => jobs('c').get(`other-${id}`).ask.run(0))));
+    expect(new Set(await settle(running))).toEqual(new Set(['a']));
+    await advance(6_000);
+    expect([shardsOf('a'), shardsOf('c')]).toMatchObject([{ owned: 2 }, { owned: 2 }]);
+    await settle(runAll(0));
+  });
+
+  test('an owner that leaves meanwhile still keeps its deadline', async () => {
+    await start('a');
+    const running = Promise.allSettled(ids.map((id) => jobs().get(id).ask.run(100_000, long)));
+    await advance(500);
+    await start('b');
+    await advance(3_000);
+    const sinceMs = world.simulation.nowMs;
+    await settle(world.node('a').leave({ deadlineMs: 5_000 }));
+    expect(world.simulation.nowMs - sinceMs).toBeLessThan(5_000);
+    expect((await running).filter(({ status }) => status === 'fulfilled')).toEqual([]);
+    await advance(3_000);
+    expect(shardsOf('b')?.owned).toBe(4);
+  });
+
+  test('without a consensus, long handlers finish beside the next owner', async () => {
+    await start('a', 4, false);
+    const running = runAll(7_000);
+    await advance(500);
+    await start('b', 4, false);
+    await advance(1_000);
+    expect(shardsOf('b')?.owned).toBeGreaterThan(0);
+    expect(new Set(await settle(running))).toEqual(new Set(['a']));
+    await advance(10);
+    expect(stops.length).toBeGreaterThan(0);
+  });
+});

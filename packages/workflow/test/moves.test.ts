@@ -1,0 +1,26 @@
+import { expect, test } from 'vitest';
+import { workflow } from '../src/index.ts';
+import { ids, Job, World } from './world.ts';
+
+test('a step that takes longer than stopTimeoutMs runs once, although a node joins meanwhile', async () => {
+  const [world, started] = [new World({ hasRaft: true }), [] as string[]];
+  const code = workflow(Job, (run, id) =>
+    run.step('charge', async () => {
+      started.push(id);
+      await world.sleep(8_000);
+    }),
+  );
+  const options = { stopTimeoutMs: 500 };
+  const runs = await world.node('a', code, options);
+  await world.settle(Promise.all(ids(12).map((id) => runs.get(id).start(id))));
+  await world.node('b', code, options);
+  await world.pass(7_000);
+  expect(started.toSorted()).toEqual(ids(12).toSorted());
+  expect(await world.settle(runs.count({ where: { state: 'done' } }))).toBe(12);
+  expect(
+    world
+      .cluster('b')
+      .inspect()
+      .shards?.find(({ kind }) => kind === 'job')?.owned,
+  ).toBe(3);
+});
