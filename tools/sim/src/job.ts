@@ -29,6 +29,8 @@ export interface Size {
   readonly reconfigure?: boolean;
   /** The only entities are those that are found by their states, and woken. */
   readonly tickets?: boolean;
+  /** The only entities are those that expire, with long handlers and a `migrate` step. It needs a consensus. */
+  readonly subscriptions?: boolean;
   /** The program is workflows with a limit, children and cancellation. It needs a consensus. */
   readonly workflows?: boolean;
   /** How long faults come, in virtual milliseconds. */
@@ -58,6 +60,7 @@ export function replayCommand({ simulation, seed, size }: Job): string {
   const renewals = size?.renewals === true ? ' --renewals' : '';
   const images = size?.images === true ? ' --images' : '';
   const tickets = size?.tickets === true ? ' --tickets' : '';
+  const subscriptions = size?.subscriptions === true ? ' --subscriptions' : '';
   const workflows = size?.workflows === true ? ' --workflows' : '';
-  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${renewals}${images}${tickets}${workflows}`;
+  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${renewals}${images}${tickets}${subscriptions}${workflows}`;
 }

@@ -18,6 +18,7 @@ const usage = `Usage:
   pnpm sim cluster [--renewals]          whoever leaves comes back with an empty or a copied disk; else in half of the runs
   pnpm sim cluster | raft --images       the cluster grows from one voter, and old disk images are restored; else in some of the runs
   pnpm sim cluster | postgres --tickets  only entities that are found by their states and woken; else in some of the runs
+  pnpm sim cluster | postgres --subscriptions   only entities that expire, under load balancing, rollbacks and a wrong clock; else in some of the runs
   pnpm sim cluster --workflows           only workflows with a limit, children and cancellation; else in some of the runs
   pnpm sim postgres [--seeds N] [--first-seed S | --fresh] [--nodes n] [--minutes m]   processes on a real PostgreSQL, in real time
   pnpm sim replay FILE                   what --json or --shrink has printed
@@ -41,6 +42,7 @@ const options = {
   images: { type: 'boolean' },
   workflows: { type: 'boolean' },
   tickets: { type: 'boolean' },
+  subscriptions: { type: 'boolean' },
   grid: { type: 'boolean' },
   mutations: { type: 'boolean' },
   shrink: { type: 'boolean' },
@@ -108,14 +110,16 @@ const sizeOf = (
     renewals,
     images,
     tickets,
+    subscriptions,
     workflows,
-  }: Pick<Size, 'mode' | 'renewals' | 'images' | 'tickets' | 'workflows'>,
+  }: Pick<Size, 'mode' | 'renewals' | 'images' | 'tickets' | 'subscriptions' | 'workflows'>,
 ): Size => ({
   ...(nodes === undefined ? {} : { nodes }),
   ...(mode === undefined ? {} : { mode }),
   ...(renewals === undefined ? {} : { renewals }),
   ...(images === undefined ? {} : { images }),
   ...(tickets === undefined ? {} : { tickets }),
+  ...(subscriptions === undefined ? {} : { subscriptions }),
   ...(workflows === undefined ? {} : { workflows }),
 });
 

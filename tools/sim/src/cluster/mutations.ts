@@ -46,6 +46,8 @@ const underReplacement = {
 
 const withTickets = { size: { mode: 'raft', nodes: 3, tickets: true } };
 
+const withSubscriptions = { size: { mode: 'raft', nodes: 3, subscriptions: true } };
+
 const inWorkflows = {
   built: fileURLToPath(new URL('.', import.meta.resolve('@actor/workflow'))),
   size: { mode: 'raft', nodes: 3, workflows: true },
@@ -281,6 +283,14 @@ const mutations: readonly Mutation[] = [
     text: 'of hits)',
     replacement: 'of [])',
     ...withTickets,
+  },
+  {
+    row: 'C37',
+    bug: 'a shard moves for its load while a handler runs',
+    file: 'entities/shard-drains.js',
+    text: 'if (mayWait && !this.#drains.has(shard))',
+    replacement: 'if (false)',
+    ...withSubscriptions,
   },
   {
     row: 'W1',

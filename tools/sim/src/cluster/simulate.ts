@@ -1,10 +1,12 @@
 // A run of a whole cluster, coordinated in one of the four ways that there are.
-import { type Fault, type FaultSchedule, planFaults } from '@actor/core/testkit';
+import { type Fault, type FaultSchedule, planFaults, RandomStream } from '@actor/core/testkit';
 import { gossip } from '@actor/gossip';
 import { fileStorage, raft } from '@actor/raft';
 import type { SimulatedConfig } from '@actor/testkit';
 import { type Job, type Outcome, replayCommand } from '../job.ts';
+import { eagerBalancing } from '../subscriptions/subscription.ts';
 import { load } from './subject.ts';
+import { subscriptionRun, withOneWrongClock } from './subscription-run.ts';
 import { ticketRun } from './ticket-run.ts';
 import { withValues } from './value-run.ts';
 import { workflowRun } from './workflow-run.ts';
@@ -41,7 +43,7 @@ const turnMs = 3_000;
  * or a copied disk: all others have to be ready for that.
  */
 function deploy(seed: number, count: number, faultsMs: number): FaultSchedule {
-  const nodes = Array.from({ length: count }, (_, index) => `node-${index + 1}`);
+  const nodes = namesOf(count);
   const leaves = Array.from({ length: Math.floor(faultsMs / turnMs) }, (_, turn): Fault => ({
     ...{ kind: 'leave', atMs: formMs + (turn + 0.5) * turnMs, forMs: 1_000 },
     node: `node-${1 + (turn % count)}`,
@@ -51,6 +53,17 @@ function deploy(seed: number, count: number, faultsMs: number): FaultSchedule {
   return { faults: [...leaves, ...faults].sort((a, b) => a.atMs - b.atMs) };
 }
 
+const namesOf = (count: number): readonly string[] =>
+  Array.from({ length: count }, (_, index) => `node-${index + 1}`);
+
+/** The model of expiry has to know the clock faults before the run. Half of the runs are deploys in which no node fails. */
+function subscriptionFaults(seed: number, count: number, faultsMs: number): FaultSchedule {
+  const { faults } = new RandomStream(seed).fork('deploy').chance(0.5)
+    ? { faults: deploy(seed, count, faultsMs).faults.filter(({ kind }) => kind !== 'resets') }
+    : planFaults({ seed, nodes: namesOf(count), fromMs: formMs, untilMs: formMs + faultsMs });
+  return withOneWrongClock({ faults }, seed, count);
+}
+
 let testkit: ReturnType<typeof load> | undefined;
 
 export async function simulateCluster(job: Job): Promise<Outcome> {
@@ -58,11 +71,13 @@ export async function simulateCluster(job: Job): Promise<Outcome> {
   // The bug of a run with workflows is in their package.
   testkit ??= load(size.workflows === true ? undefined : job.mutant);
   const { describeFailure, simulate } = await testkit;
-  const mode = size.mode ?? modeOf(seed, size.workflows === true || size.images === true);
+  const mode = size.mode ?? modeOf(seed, [size.workflows, size.subscriptions, size.images].includes(true));
   const config = modes[mode];
   if (config === undefined) throw new TypeError(`There is no mode "${mode}", only ${names.join(', ')}.`);
   // As often as not, whoever leaves comes back as in a rolling deploy.
   const quarter = Math.floor(Math.abs(seed) / (2 * drawn.length)) % 4;
+  const isDrawn =
+    job.mutant === undefined && ![size.tickets, size.subscriptions, size.workflows].includes(true);
   const {
     nodes = 5,
     faultsMs = 11_500,
@@ -71,20 +86,24 @@ export async function simulateCluster(job: Job): Promise<Outcome> {
     images = job.mutant === undefined && renewals && config.consensus !== undefined && quarter > 0,
     // A known bug is looked for in the runs that were chosen for it.
     reconfigure = job.mutant === undefined && seed % 3 !== 0,
-    tickets = job.mutant === undefined && seed % 5 === 0,
-    workflows = job.mutant === undefined && !tickets && config.consensus !== undefined && seed % 7 === 6,
+    tickets = isDrawn && seed % 5 === 0,
+    subscriptions = isDrawn && config.consensus !== undefined && seed % 5 === 1,
+    workflows = isDrawn && !tickets && !subscriptions && config.consensus !== undefined && seed % 7 === 6,
   } = size;
   // Random faults seldom leave a moment in which an image may be restored.
   const isDeploy = renewals && (quarter === 3 || (images && quarter !== 1));
   // A schedule comes from a file, and `simulate` checks it.
   const faults =
-    (schedule as FaultSchedule | undefined) ?? (isDeploy ? deploy(seed, nodes, faultsMs) : undefined);
+    (schedule as FaultSchedule | undefined) ??
+    (subscriptions ? subscriptionFaults : isDeploy ? deploy : undefined)?.(seed, nodes, faultsMs);
   const durationMs = faultsMs + (config.gossip === undefined ? peaceMs : gossipPeaceMs);
   const program = workflows
     ? await workflowRun(job.mutant)
     : tickets
       ? await ticketRun(config.consensus !== undefined, job.mutant === undefined)
-      : undefined;
+      : subscriptions && faults !== undefined
+        ? await subscriptionRun(faults, nodes)
+        : undefined;
   const hasValues = program !== undefined && config.consensus !== undefined && job.mutant === undefined;
   const { workload, check, judged } = hasValues ? withValues(program) : (program ?? {});
   const ran = await simulate({
@@ -92,7 +111,8 @@ export async function simulateCluster(job: Job): Promise<Outcome> {
       seed,
       nodes,
       durationMs,
-      config,
+      config: subscriptions ? { ...config, ...eagerBalancing } : config,
+      outside: program?.outside,
       renewals,
       images,
       reconfigure,

@@ -6,7 +6,7 @@ import { lookAtTicket } from '../tickets/operator.ts';
 import { TicketClients, type TicketNode } from '../tickets/ticket-clients.ts';
 import { hostTickets } from '../tickets/ticket.ts';
 
-export interface Program extends Pick<SimulateOptions, 'workload' | 'check'> {
+export interface Program extends Pick<SimulateOptions, 'workload' | 'check' | 'outside'> {
   /** The result, with what the program has found wrong. */
   readonly judged: (result: SimulationResult) => SimulationResult;
 }

@@ -2,6 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { isActorError } from '@actor/core';
 import type { RandomStream } from '@actor/core/testkit';
+import type { SubscriptionClients } from '../subscriptions/subscription-clients.ts';
 import type { TicketClients } from '../tickets/ticket-clients.ts';
 import type { Seen, Task } from './messages.ts';
 import type { NodeProcess } from './node-process.ts';
@@ -15,6 +16,7 @@ export interface ClientsOptions {
   readonly largeShare: number;
   readonly promises: Promises;
   readonly tickets: TicketClients;
+  readonly subscriptions: SubscriptionClients;
   /** Those that run. */
   readonly nodes: () => readonly NodeProcess[];
 }
@@ -116,6 +118,9 @@ export class Clients {
         case 'change':
         case 'query':
           await this.#options.tickets[kind](node, random);
+          return true;
+        case 'subscription':
+          await this.#options.subscriptions.step(node, random);
           return true;
         case 'lock':
           await node.ask({ what: 'lock', key, forMs: random.below(200) });

@@ -3,12 +3,12 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { RandomStream } from '@actor/core/testkit';
 import { DatabaseServer } from './database-server.ts';
 import type { DatabaseFault } from './faults.ts';
-import type { Report } from './messages.ts';
+import type { NodeOptions, Report } from './messages.ts';
 import { NodeProcess } from './node-process.ts';
 import type { Promises } from './promises.ts';
 import { Way } from './way.ts';
 
-export interface GroupOptions {
+export interface GroupOptions extends Pick<NodeOptions, 'subscriptions'> {
   readonly names: readonly string[];
   readonly random: RandomStream;
   readonly promises: Promises;
@@ -54,11 +54,6 @@ export class Group {
     return this.nodes.length === this.#members.size;
   }
 
-  /** By the clock of the node that is furthest behind. */
-  get wallMs(): number {
-    return Date.now() + Math.min(...[...this.#members.values()].map(({ aheadMs }) => aheadMs));
-  }
-
   async start(): Promise<void> {
     await this.server.start();
     await this.server.furnish();
@@ -95,8 +90,7 @@ export class Group {
         break;
       }
       case 'node-clock':
-        if (member !== undefined) member.aheadMs += fault.byMs;
-        member?.process?.ask({ what: 'clock', byMs: fault.byMs }).catch(() => {});
+        if (member !== undefined) this.#moveClock(member, fault.byMs);
         break;
       case 'database-clock':
         await this.#serve(() => this.server.setClock(fault.byMs).catch(() => {}));
@@ -125,6 +119,11 @@ export class Group {
     tell(`is over: ${fault.kind}`);
   }
 
+  /** Puts the clock of each node right. */
+  resetClocks(): void {
+    for (const member of this.#members.values()) this.#moveClock(member, -member.aheadMs);
+  }
+
   async end(): Promise<void> {
     for (const { process, way } of this.#members.values()) {
       await process?.kill();
@@ -134,6 +133,11 @@ export class Group {
     await this.server.remove();
   }
 
+  #moveClock(member: Member, byMs: number): void {
+    member.aheadMs += byMs;
+    if (byMs !== 0) member.process?.ask({ what: 'clock', byMs }).catch(() => {});
+  }
+
   #serve(body: () => Promise<void>): Promise<void> {
     const served = this.#serving.then(body);
     this.#serving = served.catch(() => {});
@@ -141,14 +145,22 @@ export class Group {
   }
 
   #begin(member: Member): NodeProcess {
-    const { promises, mutant, random } = this.#options;
+    const { promises, subscriptions, mutant, random } = this.#options;
     const { name, way, aheadMs } = member;
     const told = (report: Report): void => this.#hear(name, report);
     const after = promises.lastPosition(name);
     // A node that comes back may be deployed, or rolled back.
     const program = random.pick([1, 2] as const);
     member.process = new NodeProcess(
-      { nodeName: name, connectionString: way.connectionString, aheadMs, after, program, mutant },
+      {
+        nodeName: name,
+        connectionString: way.connectionString,
+        aheadMs,
+        after,
+        program,
+        subscriptions,
+        mutant,
+      },
       told,
     );
     return member.process;

@@ -1,4 +1,5 @@
 // What the simulation and its nodes, which are processes, tell each other.
+import type { SubscriptionCall } from '../subscriptions/subscription.ts';
 import type { Program, TicketCall } from '../tickets/ticket.ts';
 
 /** What a node does for a client. */
@@ -14,7 +15,8 @@ export type Task =
   /** Holds a lock for a moment. */
   | { readonly what: 'lock'; readonly key: string; readonly forMs: number }
   /** Changes a ticket, or asks about tickets. */
-  | { readonly what: 'change' | 'query'; readonly call: TicketCall };
+  | { readonly what: 'change' | 'query'; readonly call: TicketCall }
+  | { readonly what: 'subscription'; readonly call: SubscriptionCall };
 
 export type Order = Task | { readonly what: 'clock'; readonly byMs: number } | { readonly what: 'stop' };
 
@@ -66,5 +68,7 @@ export interface NodeOptions {
   /** The last event that its reader has had. */
   readonly after: number;
   readonly program: Program;
+  /** Set in a run with subscriptions, whose shards move for the least load. */
+  readonly subscriptions: { readonly earlyMaxMs: number } | undefined;
   readonly mutant: string | undefined;
 }

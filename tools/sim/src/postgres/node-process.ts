@@ -3,6 +3,7 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { ActorError, type ActorErrorCode } from '@actor/core';
+import type { SubscriptionCall } from '../subscriptions/subscription.ts';
 import type { Program, TicketCall } from '../tickets/ticket.ts';
 import type { Failure, NodeOptions, Order, Report, Request } from './messages.ts';
 
@@ -61,6 +62,10 @@ export class NodeProcess {
 
   call(call: TicketCall): Promise<unknown> {
     return this.ask({ what: call.f === 'change' ? 'change' : 'query', call });
+  }
+
+  callSubscription(call: SubscriptionCall): Promise<unknown> {
+    return this.ask({ what: 'subscription', call });
   }
 
   pause(): void {

@@ -12,11 +12,12 @@ import {
 } from '@actor/core';
 import { tcp } from '@actor/transport-tcp';
 import { type Command, decode, encode, Registers, type Seen as Held } from '../raft/registers.ts';
+import { eagerBalancing, hostSubscriptions } from '../subscriptions/subscription.ts';
 import { hostTickets } from '../tickets/ticket.ts';
 import type { Failure, NodeOptions, Report, Request, Seen, Task } from './messages.ts';
 import { load } from './subject.ts';
 
-const { nodeName, connectionString, after, program, mutant, ...given } = JSON.parse(
+const { nodeName, connectionString, after, program, subscriptions, mutant, ...given } = JSON.parse(
   process.argv[2] ?? '',
 ) as NodeOptions;
 const timeoutMs = 5_000;
@@ -83,6 +84,7 @@ const cluster = new ClusterManager({
     runtime,
     logger,
   },
+  ...(subscriptions && eagerBalancing),
   ...{ discovery: careless.discovery, consensus: careless.consensus, transport: tcp({ insecure: true }) },
 });
 const registers = cluster.entities(register, { shards: 8, store: db.state });
@@ -93,6 +95,15 @@ const callTickets = hostTickets(cluster, {
   broken: (why) => report({ kind: 'broken', why }),
   early: (why) => void (isClockSet || report({ kind: 'broken', why })),
 });
+const callSubscriptions =
+  subscriptions &&
+  hostSubscriptions(cluster, {
+    ...{ ...subscriptions, program, store: db.state, runtime, areMovesGraceful: false },
+    compute(ms) {
+      for (const untilMs = machineMs() + ms; machineMs() < untilMs;);
+    },
+    broken: (why) => report({ kind: 'broken', why }),
+  });
 
 /** A command that is applied at two places was applied twice. */
 const places = new Map<number, number>();
@@ -130,6 +141,7 @@ async function watch(lock: Lock, forMs: number): Promise<void> {
 }
 
 async function run(task: Task): Promise<unknown> {
+  if (task.what === 'subscription') return callSubscriptions?.(task.call);
   if ('call' in task) return callTickets(task.call);
   const { key } = task;
   switch (task.what) {

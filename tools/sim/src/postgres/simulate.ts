@@ -3,11 +3,13 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { drawFaults, type FaultSchedule, RandomStream } from '@actor/core/testkit';
 import { type Job, type Outcome, replayCommand } from '../job.ts';
+import { SubscriptionClients } from '../subscriptions/subscription-clients.ts';
 import { TicketClients } from '../tickets/ticket-clients.ts';
 import { agreedKinds, allKinds, Clients, ticketKinds } from './clients.ts';
 import { type DatabaseFault, habits } from './faults.ts';
 import { Group } from './group.ts';
 import { Promises } from './promises.ts';
+import { clockErrorsOf, withOneWrongClock } from './wrong-clock.ts';
 
 const shownMax = 5;
 const startMaxMs = 60_000;
@@ -18,27 +20,42 @@ export async function simulatePostgres(job: Job): Promise<Outcome> {
   const { seed, size = {}, isTold, mutant } = job;
   const { nodes = 3, clients: count = 6, faultsMs = 12_000 } = size;
   const names = Array.from({ length: nodes }, (_, at) => `node-${at + 1}`);
+  const {
+    subscriptions: hasSubscriptions = mutant === undefined && size.tickets !== true && seed % 3 === 1,
+  } = size;
+  const drawn = drawFaults(habits, { seed, nodes: names, fromMs: 500, untilMs: faultsMs });
   const schedule =
     (job.schedule as FaultSchedule<DatabaseFault> | undefined) ??
-    drawFaults(habits, { seed, nodes: names, fromMs: 500, untilMs: faultsMs });
+    (hasSubscriptions ? withOneWrongClock(drawn, seed, names) : drawn);
+  const errors = clockErrorsOf(schedule, names);
   const story: string[] = [];
   const startedMs = performance.now();
   const tell = (line: string): void =>
     void (isTold === true && story.push(`${Math.round(performance.now() - startedMs)} ${line}`));
   const random = new RandomStream(seed);
   const promises = new Promises();
-  const group = new Group({ names, random, promises, mutant, tell });
+  const group = new Group({
+    names,
+    random,
+    promises,
+    mutant,
+    tell,
+    subscriptions: hasSubscriptions ? errors : undefined,
+  });
   let calls = 0;
   try {
     await group.start();
     // A busy machine tells so here.
     const withinMs = Math.max(recoveryMaxMs, performance.now() - startedMs);
     tell('all nodes have started');
-    const tickets = new TicketClients({ areKept: true, broken: (why) => promises.broken(why) });
+    const broken = (why: string): void => promises.broken(why);
+    const tickets = new TicketClients({ areKept: true, broken });
+    const subscriptions = new SubscriptionClients({ ...errors, nowMs: Date.now, broken });
+    // A save also writes down what others have not asked for, and hides that it would be forgotten in a crash.
+    const kinds = size.tickets === true ? ticketKinds : random.chance(0.5) ? agreedKinds : allKinds;
     const clients = new Clients({
-      ...{ count, random, promises, tickets },
-      // A save also writes down what others have not asked for, and hides that it would be forgotten in a crash.
-      kinds: size.tickets === true ? ticketKinds : random.chance(0.5) ? agreedKinds : allKinds,
+      ...{ count, random, promises, tickets, subscriptions },
+      kinds: hasSubscriptions ? ['subscription'] : kinds,
       largeShare: random.chance(0.2) ? 0.2 : 0,
       nodes: () => group.nodes,
     });
@@ -57,7 +74,10 @@ export async function simulatePostgres(job: Job): Promise<Outcome> {
     tell('the clients have stopped');
     ({ calls } = clients);
     await until(() => promises.areAllRead, withinMs, 'not all that was recorded is read');
-    await tickets.finish({ nodes: group.nodes, wallMs: () => group.wallMs, pause }, random.fork('tickets'));
+    // A node with a wrong clock deletes nothing.
+    group.resetClocks();
+    await tickets.finish({ nodes: group.nodes, wallMs: Date.now, pause }, random.fork('tickets'));
+    if (hasSubscriptions) await subscriptions.finish(group.nodes, pause);
     const written = await group.server.query('select value from sim.written');
     promises.check(written.map(({ value }) => Number(value)));
   } catch (error) {

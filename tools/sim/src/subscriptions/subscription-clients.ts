@@ -1,0 +1,150 @@
+// The model of expiry, and the clients that check each answer against it. A renewal only ever extends a subscription, so the model is two dates
+// for each: until when it has to exist, and from when on it must not answer.
+import { isActorError } from '@actor/core';
+import type { RandomStream } from '@actor/core/testkit';
+import type { Program } from '../tickets/ticket.ts';
+import type { ClockErrors } from './clock-errors.ts';
+import { centsPerEuro, type Item, type SubscriptionCall } from './subscription.ts';
+
+export interface SubscriptionNode {
+  readonly program: Program;
+  readonly callSubscription: (call: SubscriptionCall) => Promise<unknown>;
+}
+
+export interface SubscriptionClientsOptions extends ClockErrors {
+  /** Returns the true date, in milliseconds. */
+  readonly nowMs: () => number;
+  readonly broken: (why: string) => void;
+}
+
+interface Known {
+  readonly id: string;
+  readonly euros: number;
+  readonly renewUntil: number;
+  /** The latest `deleteAt` that was acknowledged, or that an acknowledged reminder is going to set. */
+  keptUntil: number;
+  /** The latest `deleteAt` that anything has tried to set. */
+  goneAfter: number;
+  isOpen: boolean;
+}
+
+/** A renewal outlasts every run, but not the error of a wrong clock. */
+const renewalMs = 3_600_000;
+const trialMaxMs = 3_000;
+const exportMaxMs = 2_500;
+/** Most calls go to this many of the newest subscriptions, whose deadlines are near. */
+const recentCount = 12;
+/** One query has to return all of them. */
+const subscriptionsMax = 900;
+const lateDeletionMaxMs = 45_000;
+
+export class SubscriptionClients {
+  readonly #options: SubscriptionClientsOptions;
+  readonly #all: Known[] = [];
+
+  constructor(options: SubscriptionClientsOptions) {
+    this.#options = options;
+  }
+
+  /** Makes one random call. @throws ActorError as the node does */
+  async step(node: SubscriptionNode, random: RandomStream): Promise<void> {
+    const f = random.pick([
+      'open',
+      'open',
+      'renew',
+      'look',
+      'look',
+      'look',
+      'exists',
+      'export',
+      'list',
+    ] as const);
+    if (f === 'list') return this.#list(node, random.chance(0.7));
+    const open = this.#all.filter(({ isOpen }) => isOpen);
+    if (open.length === 0 || (f === 'open' && this.#all.length < subscriptionsMax))
+      return this.#open(node, random);
+    const known = random.pick(random.chance(0.8) ? open.slice(-recentCount) : open);
+    const { id } = known;
+    if (f !== 'export') return void (await this.#ask(node, known, { f: f === 'open' ? 'look' : f, id }));
+    await this.#ask(node, known, { f, id, forMs: random.below(exportMaxMs), renews: random.chance(0.5) });
+  }
+
+  /** Call it when faults and clients have ended, and the clocks are right. It loads no subscription, so each has to expire by itself. */
+  async finish(nodes: readonly SubscriptionNode[], pause: (ms: number) => Promise<void>): Promise<void> {
+    const { nowMs, broken } = this.#options;
+    const untilMs = nowMs() + trialMaxMs + lateDeletionMaxMs;
+    // After a complete rollback, no node can read what the second version has stored, and so none can tell whether it has expired.
+    const reader = nodes.find(({ program }) => program === 2);
+    const node = reader ?? nodes[0];
+    let left = this.#all.filter(({ isOpen }) => isOpen);
+    let problem = 'no node runs';
+    while (node !== undefined && nowMs() < untilMs) {
+      const isSettled = async (known: Known): Promise<boolean> => {
+        const exists = await this.#ask(node, known, { f: 'exists', id: known.id });
+        return !exists || known.goneAfter === known.renewUntil || reader === undefined;
+      };
+      try {
+        const settled = await Promise.all(left.map(isSettled));
+        left = left.filter((_, at) => settled[at] !== true);
+        problem = `subscription ${left[0]?.id} has not expired`;
+        if (left.length === 0) return reader && (await this.#list(reader, true));
+      } catch (error) {
+        if (!isActorError(error)) throw error;
+        problem = String(error);
+      }
+      await pause(1_000);
+    }
+    broken(`long after the last fault, ${problem}`);
+  }
+
+  async #open(node: SubscriptionNode, random: RandomStream): Promise<void> {
+    const nowMs = Math.floor(this.#options.nowMs());
+    const [id, euros, renewUntil] = [`s${this.#all.length}`, 1 + random.below(50), nowMs + renewalMs];
+    const plan = random.pick(['trial', 'trial', 'automatic', 'paid'] as const);
+    const deleteAt = plan === 'paid' ? renewUntil : nowMs + 2 + random.below(trialMaxMs);
+    const remindAt = plan === 'automatic' ? deleteAt - 1 - random.below(random.pick([1, 500])) : undefined;
+    const goneAfter = plan === 'trial' ? deleteAt : renewUntil;
+    const known: Known = { id, euros, renewUntil, keptUntil: 0, goneAfter, isOpen: false };
+    this.#all.push(known);
+    await node.callSubscription({ f: 'open', id, opening: { euros, deleteAt, remindAt, renewUntil } });
+    known.keptUntil = goneAfter;
+    known.isOpen = true;
+  }
+
+  async #ask(node: SubscriptionNode, known: Known, call: SubscriptionCall): Promise<boolean> {
+    const { nowMs, lateMaxMs, broken } = this.#options;
+    const [beganMs, keptUntil] = [nowMs(), known.keptUntil];
+    if (call.f === 'renew' || (call.f === 'export' && call.renews)) known.goneAfter = known.renewUntil;
+    const exists = (await node.callSubscription(call)) === true;
+    const lateMs = beganMs - known.goneAfter;
+    if (!exists) this.#checkGone(known.id, keptUntil, call.f);
+    else if (call.f === 'renew') known.keptUntil = known.renewUntil;
+    else if (call.f !== 'exists' && lateMs > lateMaxMs)
+      broken(`subscription ${known.id} answers ${call.f} ${Math.round(lateMs)} ms after it has expired`);
+    return exists;
+  }
+
+  async #list(node: SubscriptionNode, byPrice: boolean): Promise<void> {
+    const before = this.#all.map((known) => ({ ...known }));
+    const items = (await node.callSubscription({ f: 'list', byPrice })) as readonly Item[];
+    const prices = new Map(items.map(({ id, price }) => [id, price]));
+    for (const { id, euros, keptUntil } of before) {
+      const price = prices.get(id);
+      // The first version can't convert what the second one has stored.
+      const isRight = price === euros * centsPerEuro || (price === euros && node.program === 1);
+      if (price === undefined) this.#checkGone(id, keptUntil, `a query of version ${node.program}`);
+      else if (!isRight)
+        this.#options.broken(
+          `version ${node.program} finds ${id} with the price ${price}, for ${euros} euros`,
+        );
+    }
+  }
+
+  /** @param keptUntil - as it was when the call began */
+  #checkGone(id: string, keptUntil: number, witness: string): void {
+    const { nowMs, earlyMaxMs, broken } = this.#options;
+    const earlyMs = Math.round(keptUntil - nowMs());
+    if (earlyMs > earlyMaxMs)
+      broken(`subscription ${id} is gone for ${witness}, ${earlyMs} ms before its acknowledged deleteAt`);
+  }
+}

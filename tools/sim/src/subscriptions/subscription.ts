@@ -1,0 +1,157 @@
+// An entity that expires unless it is renewed, and has long handlers. The application has two versions: the second one migrates the price from
+// euros to cents, and has another index.
+import type { ClusterManager } from '@actor/cluster';
+import { actor, ask, message, protocol, type Runtime, type StateStoreFactory, tell } from '@actor/core';
+import type { Program } from '../tickets/ticket.ts';
+
+/** All times are dates by the true clock, so they mean the same on a node whose clock is wrong. */
+export interface Opening {
+  readonly euros: number;
+  readonly deleteAt: number;
+  /** A reminder renews the subscription at this time. */
+  readonly remindAt?: number | undefined;
+  readonly renewUntil: number;
+}
+
+export interface Item {
+  readonly id: string;
+  readonly price: number;
+}
+
+/** Each message except `open` answers whether the subscription had a state. */
+export type SubscriptionCall =
+  | { readonly f: 'open'; readonly id: string; readonly opening: Opening }
+  | { readonly f: 'renew' | 'look' | 'exists'; readonly id: string }
+  /** Runs a handler for that long. With `renews`, a renewal waits in the mailbox meanwhile. */
+  | { readonly f: 'export'; readonly id: string; readonly forMs: number; readonly renews: boolean }
+  | { readonly f: 'list'; readonly byPrice: boolean };
+
+export interface SubscriptionsOptions {
+  readonly program: Program;
+  readonly store: StateStoreFactory;
+  readonly runtime: Runtime;
+  /** Keeps the event loop busy for that long, so that shards move for their load. */
+  readonly compute: (ms: number) => void;
+  /** False if a node may fail, or be taken for failed. Its successor can't know what waited in its mailboxes. */
+  readonly areMovesGraceful: boolean;
+  /** How much earlier than its `deleteAt` a subscription may be deleted, because clocks differ. */
+  readonly earlyMaxMs: number;
+  readonly broken: (why: string) => void;
+}
+
+/** `price` is 0 without a stored state. */
+interface State {
+  price: number;
+  deleteAt: number;
+  renewUntil: number;
+}
+
+export const centsPerEuro = 100;
+/** With these options, the little work of a run is enough to move shards. */
+export const eagerBalancing = { rebalanceMinLoad: 0.005, rebalanceIntervalMs: 300 } as const;
+const timeoutMs = 3_000;
+
+const Subscription = protocol('subscription', {
+  open: ask<Opening, void>(),
+  renew: ask<void, boolean>(),
+  look: ask<void, boolean>(),
+  export: ask<{ forMs: number; renews: boolean }, boolean>(),
+  /** The payload says whether it was sent in time, by a reminder or by the entity itself. */
+  autoRenew: tell<boolean>(),
+});
+
+interface Renewable {
+  readonly state: State;
+  save(options: { deleteAt: number }): Promise<void>;
+}
+
+async function renew(ctx: Renewable): Promise<boolean> {
+  if (ctx.state.price === 0) return false;
+  ctx.state.deleteAt = ctx.state.renewUntil;
+  await ctx.save({ deleteAt: ctx.state.deleteAt });
+  return true;
+}
+
+function subscriptionOf(cluster: ClusterManager, options: SubscriptionsOptions) {
+  const { program, runtime, compute, areMovesGraceful, earlyMaxMs, broken } = options;
+  const toCents = (old: State): State => ({ ...old, price: old.price * centsPerEuro });
+  /** The incarnation in which each running export began, by the state of its entity. */
+  const exports = new WeakMap<State, number>();
+  return actor(Subscription, {
+    state: (): State => ({ price: 0, deleteAt: 0, renewUntil: 0 }),
+    ...(program === 2 && { migrate: { 1: { state: toCents } } }),
+    stopTimeoutMs: 200,
+    onStop(ctx, { kind }) {
+      const isHealthy = cluster.status() === 'running' && cluster.health().ready;
+      if (kind === 'moved' && isHealthy && exports.get(ctx.state) === cluster.self().incarnation)
+        broken(`a move has cut off the handler of subscription ${ctx.entityId}, though its node stays`);
+    },
+    on: {
+      async open(ctx, { euros, deleteAt, remindAt, renewUntil }) {
+        const state = { price: euros, deleteAt, renewUntil };
+        Object.assign(ctx.state, program === 2 ? toCents(state) : state);
+        const remind =
+          remindAt === undefined
+            ? undefined
+            : { name: 'renew', time: { at: remindAt }, message: message('autoRenew', true) };
+        await ctx.save({ deleteAt, remind }).catch((error: unknown) => {
+          ctx.state.price = 0;
+          throw error;
+        });
+      },
+      renew,
+      look(ctx) {
+        compute(2);
+        return ctx.state.price > 0;
+      },
+      async export(ctx, { forMs, renews }) {
+        const { state } = ctx;
+        if (state.price === 0) return false;
+        // The clock of this node may be behind by as much as another one's is ahead.
+        if (renews) ctx.self.tell.autoRenew(areMovesGraceful && ctx.now() + 2 * earlyMaxMs < state.deleteAt);
+        exports.set(state, cluster.self().incarnation);
+        await new Promise<void>((resolve) => runtime.after(forMs, resolve));
+        exports.delete(state);
+        return true;
+      },
+      async autoRenew(ctx, wasInTime) {
+        if (!(await renew(ctx)) && wasInTime)
+          broken(`subscription ${ctx.entityId} was deleted before a renewal that had arrived in time`);
+      },
+    },
+  });
+}
+
+/** Call it before the node starts. */
+export function hostSubscriptions(
+  cluster: ClusterManager,
+  options: SubscriptionsOptions,
+): (call: SubscriptionCall) => Promise<unknown> {
+  const { program, store } = options;
+  const subscriptions = cluster.entities(subscriptionOf(cluster, options), {
+    ...{ store, stateLoss: 'accepted', shards: 12, passivateAfterMs: 400 },
+    index: {
+      fields: ({ price, renewUntil }) => ({ price, ...(program === 2 && { renewUntil }) }),
+      lists: program === 2 ? [['price'], ['renewUntil']] : [['price']],
+    },
+  });
+  return async (call) => {
+    switch (call.f) {
+      case 'open':
+        return subscriptions.get(call.id).ask.open(call.opening, { timeoutMs });
+      case 'renew':
+      case 'look':
+        return subscriptions.get(call.id).ask[call.f](undefined, { timeoutMs });
+      case 'export': {
+        const { id, forMs, renews } = call;
+        return subscriptions.get(id).ask.export({ forMs, renews }, { timeoutMs: timeoutMs + forMs });
+      }
+      case 'exists':
+        return subscriptions.exists(call.id, { timeoutMs });
+      case 'list': {
+        const order = call.byPrice ? ({ orderBy: 'price' } as const) : {};
+        return (await subscriptions.find({ ...order, limit: 1_000 }, { timeoutMs })).items;
+      }
+    }
+  };
+}
