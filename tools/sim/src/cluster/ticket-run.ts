@@ -40,6 +40,9 @@ export async function ticketRun(hasConsensus: boolean, hasOperator: boolean): Pr
     async check({ processes }) {
       const running = [...processes.values()];
       const [{ runtime, random }] = running as [SimulatedProcess];
+      // A node with a wrong clock deletes nothing. No clock is set back, so that whatever is due stays due.
+      const latestMs = Math.max(...running.map((process) => process.runtime.wallMs()));
+      for (const process of running) process.runtime.jump(latestMs - process.runtime.wallMs());
       const rest = {
         nodes: running.flatMap((process) => nodes.get(process) ?? []),
         wallMs: () => Math.min(...running.map((process) => process.runtime.wallMs())),
