@@ -28,17 +28,28 @@ const bench = (...args: readonly string[]): string => {
 };
 const timeoutMs = 240_000;
 
-test.each([
+/** By default each section runs a few of its workloads. `BENCH=all` adds the others, and the peers that take long to start. */
+const isAll = process.env['BENCH'] === 'all';
+
+type Run = readonly [section: string, workloads: string, figures: number, columns: readonly string[]];
+
+const runs: readonly Run[] = [
+  ['remote', 'askHundred', 2, ['ours', 'floor']],
+  // Each of its workloads starts three nodes, so not all of them.
+  ['raft', 'writeHundred', 3, ['ours']],
+  ['cluster', 'leave', 2, ['ours']],
+];
+const moreRuns: readonly Run[] = [
   ['local', '', 11, ['ours', 'floor']],
   ['remote', '', 8, ['ours', 'floor']],
   ['storage', '', 7, ['ours', 'floor']],
   ['threads', '', 4, ['ours', 'floor']],
-  // Each of its workloads starts three nodes, so not all of them.
   ['raft', 'One', 6, ['ours']],
   ['raft', 'failover', 2, ['ours']],
   ['cluster', 'failoverFast', 3, ['ours']],
-  ['cluster', 'leave', 2, ['ours']],
-])(
+];
+
+test.each(isAll ? [...runs, ...moreRuns] : runs)(
   'the %s section, workloads "%s", has %i figures of %j',
   (section, workloads, figures, columns) => {
     const chosen = columns.flatMap((name) => ['--column', name]);
@@ -53,21 +64,18 @@ const hasEtcd = !run(process.execPath, '../etcd.mjs').includes('"why"');
 
 const hasPostgres = !run(process.execPath, '../postgres.mjs').includes('"why"');
 
-/** With `PEERS=all`, also those that take long to start. */
-const allPeers = process.env['PEERS'] === 'all';
-
 const comparisons: readonly (readonly [string, string, readonly string[]])[] = [
   ['local', 'pingPong', ['nact', 'comedy']],
   ['storage', 'dozens', ['lmdb', 'classic-level']],
   ['threads', 'askThousand', ['piscina']],
   ['web', 'broadcast', ['floor', 'socket.io']],
-  ...(allPeers
+  ...(isAll
     ? ([
         ['remote', 'askHundred', ['comedy', 'moleculer']],
         ['web', 'idle', ['floor', 'socket.io']],
       ] as const)
     : []),
-  ...(allPeers && hasEtcd ? ([['raft', 'writeHundred', ['etcd']]] as const) : []),
+  ...(isAll && hasEtcd ? ([['raft', 'writeHundred', ['etcd']]] as const) : []),
 ];
 
 test.each(comparisons)(
@@ -106,7 +114,7 @@ test(
 
 test
   .skipIf(!hasPostgres)
-  .each([['stepsOne', 'DBOS'], ...(allPeers ? [['jobsInBulk', 'pg-boss'] as const] : [])] as const)(
+  .each([['stepsOne', 'DBOS'], ...(isAll ? [['jobsInBulk', 'pg-boss'] as const] : [])] as const)(
   'the workload %s of workflows is compared with %s',
   (workload, peer) => {
     const [row = {}] = rowsOf(bench('workflow', '--only', workload));
@@ -129,9 +137,10 @@ test(
 test(
   'what grows is measured at three sizes, a row for each thing',
   () => {
-    const printed = run(process.execPath, 'dist/growth/main.js', 'watches', 'router', 'keys', '--quick');
+    const things = isAll ? ['watches', 'router', 'keys'] : ['router'];
+    const printed = run(process.execPath, 'dist/growth/main.js', ...things, '--quick');
     const rows = printed.split('\n').filter((line) => line.includes(' / '));
-    expect(rows).toHaveLength(3);
+    expect(rows).toHaveLength(things.length);
     for (const row of rows) expect(row).toMatch(/\| +\d+ \/ \d+ \/ [\d,]+( \| +[\d.,]+){4} \|/);
   },
   timeoutMs,
