@@ -20,13 +20,7 @@ export async function simulatePostgres(job: Job): Promise<Outcome> {
   const { seed, size = {}, isTold, mutant } = job;
   const { nodes = 3, clients: count = 6, faultsMs = 12_000 } = size;
   const names = Array.from({ length: nodes }, (_, at) => `node-${at + 1}`);
-  const {
-    subscriptions: hasSubscriptions = mutant === undefined && size.tickets !== true && seed % 3 === 1,
-  } = size;
-  const drawn = drawFaults(habits, { seed, nodes: names, fromMs: 500, untilMs: faultsMs });
-  const schedule =
-    (job.schedule as FaultSchedule<DatabaseFault> | undefined) ??
-    (hasSubscriptions ? withOneWrongClock(drawn, seed, names) : drawn);
+  const { hasSubscriptions, schedule } = planOf(job, names, faultsMs);
   const errors = clockErrorsOf(schedule, names);
   const story: string[] = [];
   const startedMs = performance.now();
@@ -34,14 +28,8 @@ export async function simulatePostgres(job: Job): Promise<Outcome> {
     void (isTold === true && story.push(`${Math.round(performance.now() - startedMs)} ${line}`));
   const random = new RandomStream(seed);
   const promises = new Promises();
-  const group = new Group({
-    names,
-    random,
-    promises,
-    mutant,
-    tell,
-    subscriptions: hasSubscriptions ? errors : undefined,
-  });
+  const expiry = hasSubscriptions ? errors : undefined;
+  const group = new Group({ names, random, promises, mutant, tell, subscriptions: expiry });
   let calls = 0;
   try {
     await group.start();
@@ -99,6 +87,15 @@ export async function simulatePostgres(job: Job): Promise<Outcome> {
     failure: violations.length === 0 ? undefined : describe(job, violations, faults),
     ...(isTold === true ? { story } : {}),
   };
+}
+
+/** Returns the program and the faults of a run. The seed decides whatever the job leaves open. */
+function planOf({ seed, size, mutant, schedule }: Job, nodes: readonly string[], faultsMs: number) {
+  const isDrawn = mutant === undefined && size?.tickets !== true;
+  const hasSubscriptions = size?.subscriptions ?? (isDrawn && seed % 3 === 1);
+  const drawn = drawFaults(habits, { seed, nodes, fromMs: 500, untilMs: faultsMs });
+  const own = hasSubscriptions ? withOneWrongClock(drawn, seed, nodes) : drawn;
+  return { hasSubscriptions, schedule: (schedule as FaultSchedule<DatabaseFault> | undefined) ?? own };
 }
 
 /** Every kind of call succeeds that begins from then on. */
