@@ -139,7 +139,7 @@ describe('when a node joins', () => {
     await advance(500);
     await start('b', 64);
     await advance(12_000);
-    const { owned, postponed = 0 } = shardsOf('a')!;
+    const { owned, postponed = 0 } = shardsOf('a');
     expect(postponed).toBeGreaterThan(8);
     expect(owned - postponed).toBe(32);
     await settle(Promise.all(busy));
