@@ -19,6 +19,7 @@ export const isAsync = (body: unknown): boolean =>
 /** A definition without its types, which were checked where it was written. */
 export interface Definition {
   readonly state?: (args: unknown) => unknown;
+  readonly local?: () => unknown;
   readonly apply?: (state: unknown, event: unknown) => unknown;
   readonly receiptsMax?: number;
   readonly onStart?: (ctx: object) => unknown;

@@ -47,6 +47,7 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
   /** Whom it belongs to; undefined when it is for all. */
   #subject: Subject | Sent | undefined;
   #state: unknown;
+  #local: unknown;
   /** Of what was sent reliably; undefined until the first of that. */
   #receipts: Receipts | undefined;
 
@@ -108,6 +109,15 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
 
   set state(state: unknown) {
     this.home.#state = state;
+  }
+
+  get local(): unknown {
+    return this.home.#local;
+  }
+
+  /** Runs the definition's `local`. The cell calls this once, on the context that a state begins with. */
+  createLocal(): void {
+    this.#local = this.#cell.definition.local?.();
   }
 
   restore({ state, receipts }: KeptState): void {

@@ -143,11 +143,13 @@ export abstract class Life extends RunLoop {
   private makeState(context: CellContext): boolean {
     const { definition } = this.blueprint;
     const keeper = this.ownership?.keeper;
-    if (definition.state !== undefined || keeper !== undefined) {
+    if (definition.state !== undefined || definition.local !== undefined || keeper !== undefined) {
       this.begin();
       try {
         if (keeper === undefined) context.state = this.initialState();
         else context.restore(keeper.restore(this.initialState.bind(this)));
+        // Last, because `onStop` does not run when `state` throws, and so could not release it.
+        context.createLocal();
       } catch (error) {
         this.end();
         this.context = undefined;

@@ -148,7 +148,10 @@ export interface Context<M extends Messages, S, A> extends CommonContext<M, A> {
 }
 
 /** What handlers and hooks get. Programs may make a {@link Context} for their tests, so what has come later is here. */
-export interface HandlerContext<M extends Messages, S, A> extends Context<M, S, A> {
+export interface HandlerContext<M extends Messages, S, A, L = unknown> extends Context<M, S, A> {
+  /** The value that the definition's `local` returned. It is never saved, and a restart replaces it. */
+  readonly local: L;
+  become(handlers?: Partial<Handlers<M, S, A, L>>): void;
   now(): number;
   /** @param onStopping - called when `stopping` aborts, or has aborted, while the work is under way. It costs less than that signal */
   work(promise: PromiseLike<unknown>, onStopping?: () => void): void;
@@ -178,24 +181,30 @@ export interface HandlerContext<M extends Messages, S, A> extends Context<M, S, 
 
 /**
  * For `stream` handlers: it interleaves with other messages at each `await` and `yield`. To send what changes later, wait for it: by a
- * `FeedSource` in the state, to which the other handlers publish, or look again with `for await (const _ of ctx.every(100))`.
+ * `FeedSource` in `local`, to which the other handlers publish, or look again with `for await (const _ of ctx.every(100))`.
  */
 export interface StreamContext<M extends Messages, S, A> extends CommonContext<M, A> {
   readonly state: ReadonlyState<S>;
 }
 
-type HandlerOf<Spec extends MessageSpec, M extends Messages, S, A> =
+/** The context that `stream` handlers receive. It adds to {@link StreamContext}, which applications may implement in their tests. */
+export interface StreamHandlerContext<M extends Messages, S, A, L = unknown> extends StreamContext<M, S, A> {
+  /** The same value as {@link HandlerContext.local}. */
+  readonly local: L;
+}
+
+type HandlerOf<Spec extends MessageSpec, M extends Messages, S, A, L> =
   Spec extends TellSpec<infer P>
-    ? (ctx: HandlerContext<M, S, A>, payload: P) => void | Promise<void>
+    ? (ctx: HandlerContext<M, S, A, L>, payload: P) => void | Promise<void>
     : Spec extends AskSpec<infer P, infer R>
-      ? (ctx: HandlerContext<M, S, A>, payload: P) => R | Promise<R>
+      ? (ctx: HandlerContext<M, S, A, L>, payload: P) => R | Promise<R>
       : Spec extends StreamSpec<infer P, infer T>
-        ? (ctx: StreamContext<M, S, A>, payload: P) => AsyncIterable<T>
+        ? (ctx: StreamHandlerContext<M, S, A, L>, payload: P) => AsyncIterable<T>
         : never;
 
 /** One handler per message of the contract. */
-export type Handlers<M extends Messages, S, A> = {
-  readonly [K in keyof M]: HandlerOf<M[K], M, S, A>;
+export type Handlers<M extends Messages, S, A, L = unknown> = {
+  readonly [K in keyof M]: HandlerOf<M[K], M, S, A, L>;
 };
 
 /** A state as it is written to a store, and back. */
@@ -206,7 +215,7 @@ export interface StateCodec<S> {
   readonly decode: (data: never) => S;
 }
 
-export interface ActorDefinition<M extends Messages, S, A> {
+export interface ActorDefinition<M extends Messages, S, A, L = unknown> {
   /**
    * The module that exports this actor, always `import.meta.url`. A {@link pool} needs it to run the actor in threads: each of them imports
    * the module.
@@ -214,6 +223,13 @@ export interface ActorDefinition<M extends Messages, S, A> {
   readonly module?: string | undefined;
   /** Makes the state, at the start and at each restart, from what the actor was spawned with. */
   readonly state?: ((args: A) => S) | undefined;
+  /**
+   * Creates `ctx.local`, for values that are never saved: feeds, sockets and caches. It runs after `state` and before `onStart`, at
+   * each start and restart and whenever an entity is loaded. Release what it holds in `onStop`, which also runs before a restart.
+   * @example
+   * local: () => ({ changes: new FeedSource<void>(), prices: new Map<string, number>() })
+   */
+  readonly local?: (() => L) | undefined;
   /**
    * What an event of `ctx.record` does to the state: changes it, or returns another one. It must not depend on anything else,
    * or change it: each event is tried on a copy of the state first, and the same events make the state again when the entity comes back.
@@ -234,7 +250,7 @@ export interface ActorDefinition<M extends Messages, S, A> {
   /**
    * Run one at a time, an asynchronous one to its end before the next message. Stream handlers run beside them.
    */
-  readonly on: Handlers<M, NoInfer<S>, NoInfer<A>>;
+  readonly on: Handlers<M, NoInfer<S>, NoInfer<A>, NoInfer<L>>;
   /**
    * What happens when this actor fails: in a handler, a hook or a timer's body. An asker gets ACTOR_REMOTE in any case. To
    * {@link refuse} is no failure.
@@ -273,11 +289,17 @@ export interface ActorDefinition<M extends Messages, S, A> {
   /** Wrap its handlers, inside those of the system. Only `handle` of them is used. */
   readonly interceptors?: readonly Pick<Interceptor, 'handle'>[] | undefined;
   /** Runs before the first message, and again after each restart. */
-  onStart?(ctx: HandlerContext<M, NoInfer<S>, NoInfer<A>>): void | Promise<void>;
+  onStart?(ctx: HandlerContext<M, NoInfer<S>, NoInfer<A>, NoInfer<L>>): void | Promise<void>;
   /** Runs when the state ends, after the last message and after the children have stopped. */
-  onStop?(ctx: HandlerContext<M, NoInfer<S>, NoInfer<A>>, reason: StopReason): void | Promise<void>;
+  onStop?(
+    ctx: HandlerContext<M, NoInfer<S>, NoInfer<A>, NoInfer<L>>,
+    reason: StopReason,
+  ): void | Promise<void>;
   /** Runs once for each watched actor that is gone. */
-  onTerminated?(ctx: HandlerContext<M, NoInfer<S>, NoInfer<A>>, ref: ActorRef): void | Promise<void>;
+  onTerminated?(
+    ctx: HandlerContext<M, NoInfer<S>, NoInfer<A>, NoInfer<L>>,
+    ref: ActorRef,
+  ): void | Promise<void>;
 }
 
 /** An actor that can be spawned any number of times. Made by {@link actor} or {@link pool}. */
@@ -304,12 +326,13 @@ export type SpawnArguments<A> = [A] extends [void]
     : [options: SpawnOptions & { readonly args: A }];
 
 type Hook = 'onStart' | 'onStop' | 'onTerminated';
-type Unset = 'module' | 'state' | 'apply' | 'stored' | 'migrate' | Hook;
+type Unset = 'module' | 'state' | 'local' | 'apply' | 'stored' | 'migrate' | Hook;
 
 /** @internal */
 export const actorOptions: OptionTable<ActorDefinition<Messages, unknown, unknown>, Unset> = new OptionTable({
   module: { rule: rules.text(4_096) },
   state: { rule: rules.callable },
+  local: { rule: rules.callable },
   apply: { rule: rules.callable },
   stored: { rule: rules.has('encode', 'decode') },
   migrate: { rule: migrationSteps },
@@ -362,9 +385,10 @@ export function actor<
   A = void,
   const G extends Migrations = Migrations,
   D = S,
+  L = unknown,
 >(
   protocol: Protocol<M>,
-  definition: ActorDefinition<M, S, A> & {
+  definition: ActorDefinition<M, S, A, L> & {
     /** The steps lead to what `stored` reads, where the state is not plain data. */
     readonly migrate?: (G & MigrationsTo<G, NoInfer<D>>) | undefined;
     readonly stored?: { readonly decode: (data: D) => NoInfer<S> } | undefined;
@@ -372,7 +396,8 @@ export function actor<
 ): Actor<M, S, A> {
   actorOptions.check(definition);
   requireHandlers(protocol, definition.on);
-  return { protocol, definition };
+  // Only the actor's own handlers see `local`, so its type is not part of the actor's type.
+  return { protocol, definition: definition as ActorDefinition<M, S, A> };
 }
 
 // Types are gone at run time, and a handler that is missing would show only when its message comes.
