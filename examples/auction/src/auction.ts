@@ -36,7 +36,10 @@ interface State {
   readonly terms?: Terms;
   readonly bids: readonly Bid[];
   readonly isOver: boolean;
-  /** Wakes the watchers. It is made anew each time that the auction is loaded. */
+}
+
+interface Local {
+  /** Wakes the watchers. */
   readonly changes: FeedSource<void>;
 }
 
@@ -45,13 +48,9 @@ interface Options {
 }
 
 export const auction = actor(Auction, {
-  state: (_: Options): State => ({ bids: [], isOver: false, changes: new FeedSource() }),
-  stored: {
-    encode: ({ changes: _, ...data }) => data,
-    decode: (data: Omit<State, 'changes'>): State => ({ ...data, changes: new FeedSource() }),
-  },
+  state: (_: Options): State => ({ bids: [], isOver: false }),
+  local: (): Local => ({ changes: new FeedSource() }),
   apply(state, event: Terms | Bid) {
-    state.changes.publish();
     return 'bidder' in event ? { ...state, bids: [...state.bids, event] } : { ...state, terms: event };
   },
   onStart(ctx) {
@@ -72,9 +71,10 @@ export const auction = actor(Auction, {
       const atLeast = best === undefined ? terms.lowest : best.amount + 1;
       if (amount < atLeast) throw refuse(Auction, 'tooLow', { atLeast });
       await ctx.record({ number: bids.length, bidder, amount });
+      ctx.local.changes.publish();
     },
     async *watch(ctx, { from }) {
-      const changes = ctx.state.changes.open({ signal: ctx.signal });
+      const changes = ctx.local.changes.open({ signal: ctx.signal });
       let next = from;
       do {
         const { bids, isOver } = ctx.state;
@@ -86,13 +86,13 @@ export const auction = actor(Auction, {
   },
 });
 
-type Context = HandlerContext<(typeof Auction)['messages'], State, Options>;
+type Context = HandlerContext<(typeof Auction)['messages'], State, Options, Local>;
 
 /** Ends the auction in time, and puts it on the list of open ones. */
 async function run(ctx: Context, { endsAtMs }: Terms): Promise<void> {
   ctx.after(Math.max(0, endsAtMs - ctx.now()), () => {
     ctx.state = { ...ctx.state, isOver: true };
-    ctx.state.changes.publish();
+    ctx.local.changes.publish();
   });
   await reliable(ctx.args.catalogue).tell.add({ id: ctx.entityId ?? '', endsAtMs });
 }

@@ -48,22 +48,22 @@ class Visitors {
 }
 
 export const presence = actor(Presence, {
-  state: () => new Visitors(),
+  local: () => new Visitors(),
   streamsMax: 500,
   onStart(ctx) {
-    ctx.state.sinceMs = ctx.now();
-    ctx.every(sweepMs, () => ctx.state.sweep(ctx.now()));
+    ctx.local.sinceMs = ctx.now();
+    ctx.every(sweepMs, () => ctx.local.sweep(ctx.now()));
     ctx.after(gatherMs, () => {
-      ctx.state.isComplete = true;
-      ctx.state.changes.publish();
+      ctx.local.isComplete = true;
+      ctx.local.changes.publish();
     });
   },
   on: {
     async *join(ctx) {
-      const visit = ctx.state.come(ctx.headers?.['subject'] ?? '');
+      const visit = ctx.local.come(ctx.headers?.['subject'] ?? '');
       try {
-        for await (const _ of nowAndOnChange(ctx.state.changes, ctx.signal)) {
-          const { here, typing, sinceMs, isComplete } = ctx.state;
+        for await (const _ of nowAndOnChange(ctx.local.changes, ctx.signal)) {
+          const { here, typing, sinceMs, isComplete } = ctx.local;
           yield { here: [...here], typing: [...typing], sinceMs, isComplete };
         }
       } finally {
@@ -71,8 +71,8 @@ export const presence = actor(Presence, {
       }
     },
     typing(ctx, isTyping) {
-      ctx.state.type(ctx.headers?.['subject'] ?? '', isTyping ? ctx.now() + typingMs : 0);
-      ctx.state.sweep(ctx.now());
+      ctx.local.type(ctx.headers?.['subject'] ?? '', isTyping ? ctx.now() + typingMs : 0);
+      ctx.local.sweep(ctx.now());
     },
   },
 });

@@ -5,23 +5,21 @@ import { type Marks, Reader } from '../contract.ts';
 import { nowAndOnChange } from './changes.ts';
 import { passMs } from './guests.ts';
 
-const loaded = (marks: Marks) => ({ marks, changes: new FeedSource<void>() });
-
 export const reader = actor(Reader, {
-  state: () => loaded({}),
-  stored: { encode: ({ marks }) => marks, decode: loaded },
+  state: (): Marks => ({}),
+  local: () => ({ changes: new FeedSource<void>() }),
   on: {
     async read(ctx, { room, id }) {
-      const { marks } = ctx.state;
+      const marks = ctx.state;
       if (id <= (marks[room] ?? 0)) return;
       // A guest doesn't come back once the pass has expired.
       if (Object.keys(marks).length === 0) await ctx.remind('forget', { afterMs: passMs }, message('forget'));
-      ctx.state.marks = { ...marks, [room]: id };
+      ctx.state = { ...marks, [room]: id };
       await ctx.save();
-      ctx.state.changes.publish();
+      ctx.local.changes.publish();
     },
     async *marks(ctx) {
-      for await (const _ of nowAndOnChange(ctx.state.changes, ctx.signal)) yield ctx.state.marks;
+      for await (const _ of nowAndOnChange(ctx.local.changes, ctx.signal)) yield ctx.state;
     },
     forget: (ctx) => ctx.delete(),
   },

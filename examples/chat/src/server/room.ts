@@ -18,57 +18,50 @@ interface Options {
   readonly announce: (id: number) => void;
 }
 
-interface State {
-  lines: readonly Line[];
+interface Local {
   readonly changes: FeedSource<void>;
   /** The calls to the model that are under way, by the id of their line. */
   readonly calls: Map<number, AbortController>;
 }
 
-type Context = HandlerContext<(typeof Room)['messages'], State, Options>;
-
-const loaded = (lines: readonly Line[]): State => ({ lines, changes: new FeedSource(), calls: new Map() });
+type Context = HandlerContext<(typeof Room)['messages'], readonly Line[], Options, Local>;
 
 export const room = actor(Room, {
-  state: (_: Options) => loaded([]),
-  stored: { encode: ({ lines }) => lines, decode: loaded },
-  apply(state, event: RoomEvent) {
-    state.lines = applied(state.lines, event);
-    state.changes.publish();
-  },
+  state: (_: Options): readonly Line[] => [],
+  local: (): Local => ({ changes: new FeedSource(), calls: new Map() }),
+  apply: applied,
   streamsMax: 5_000,
   onStart(ctx) {
     // The last node of this room was killed or replaced in the middle of these answers.
-    for (const line of ctx.state.lines) if (line.status === 'writing') write(ctx, line);
+    for (const line of ctx.state) if (line.status === 'writing') write(ctx, line);
   },
   onStop(ctx) {
-    for (const call of ctx.state.calls.values()) call.abort();
+    for (const call of ctx.local.calls.values()) call.abort();
   },
   on: {
     async post(ctx, { key, text }) {
-      const id = (ctx.state.lines.at(-1)?.id ?? 0) + 1;
+      const id = (ctx.state.at(-1)?.id ?? 0) + 1;
       const atMs = ctx.now();
       const line: Line = { id, key, by: ctx.headers?.['subject'] ?? '', atMs, text, status: 'done' };
       const answer: Line = { id: id + 1, by: bot, atMs, text: '', status: 'writing' };
       const isQuestion = asksBot(text);
-      if (isQuestion && ctx.state.calls.size >= answersMax) throw refuse(Room, 'botIsBusy');
+      if (isQuestion && ctx.local.calls.size >= answersMax) throw refuse(Room, 'botIsBusy');
       // One write for both, so that no kill leaves a question without its answer.
-      await ctx.record({ kind: 'posted', lines: isQuestion ? [line, answer] : [line] } satisfies RoomEvent);
+      await record(ctx, { kind: 'posted', lines: isQuestion ? [line, answer] : [line] });
       ctx.args.announce(isQuestion ? answer.id : id);
       if (isQuestion) write(ctx, answer);
     },
-    async *lines(ctx, { after = (ctx.state.lines.at(-1)?.id ?? 0) - pageLines }) {
-      for await (const _ of nowAndOnChange(ctx.state.changes, ctx.signal)) {
-        const fresh = ctx.state.lines.filter(({ id }) => id > after);
+    async *lines(ctx, { after = (ctx.state.at(-1)?.id ?? 0) - pageLines }) {
+      for await (const _ of nowAndOnChange(ctx.local.changes, ctx.signal)) {
+        const fresh = ctx.state.filter(({ id }) => id > after);
         after = fresh.at(-1)?.id ?? after;
         yield* fresh;
       }
     },
-    history: (ctx, { before = Infinity }) =>
-      ctx.state.lines.filter(({ id }) => id < before).slice(-pageLines),
+    history: (ctx, { before = Infinity }) => ctx.state.filter(({ id }) => id < before).slice(-pageLines),
     async *answer(ctx, { id, from }) {
-      for await (const _ of nowAndOnChange(ctx.state.changes, ctx.signal)) {
-        const { text, status } = lineOf(ctx.state.lines, id) ?? { text: '', status: 'stopped' };
+      for await (const _ of nowAndOnChange(ctx.local.changes, ctx.signal)) {
+        const { text, status } = lineOf(ctx.state, id) ?? { text: '', status: 'stopped' };
         if (text.length > from || status !== 'writing') yield { text: text.slice(from), status };
         if (status !== 'writing') return;
         from = Math.max(from, text.length);
@@ -82,11 +75,17 @@ export const room = actor(Room, {
   },
 });
 
+/** Records the event, and then wakes the streams. */
+async function record(ctx: Context, event: RoomEvent): Promise<void> {
+  await ctx.record(event);
+  ctx.local.changes.publish();
+}
+
 /** Lets the model go on with a line. The room waits for the model beside its mailbox, so it takes posts and "stop" meanwhile. */
 function write(ctx: Context, { id, text: written }: Line): void {
   const call = new AbortController();
-  ctx.state.calls.set(id, call);
-  const question = lineOf(ctx.state.lines, id - 1)?.text ?? '';
+  ctx.local.calls.set(id, call);
+  const question = lineOf(ctx.state, id - 1)?.text ?? '';
   const words = ctx.args.model({ question, written, signal: call.signal })[Symbol.asyncIterator]();
 
   // A timer runs in turn with the handlers, and never after the room has left this node.
@@ -98,10 +97,10 @@ function write(ctx: Context, { id, text: written }: Line): void {
     await end(ctx, id, 'failed');
   };
   const take = (word: IteratorResult<string>) => async (): Promise<void> => {
-    const line = lineOf(ctx.state.lines, id);
+    const line = lineOf(ctx.state, id);
     if (word.done || line?.status !== 'writing') return end(ctx, id, 'done');
     if (line.text.length + word.value.length > answerMaxLength) return end(ctx, id, 'stopped');
-    await ctx.record({ kind: 'wrote', id, text: word.value } satisfies RoomEvent);
+    await record(ctx, { kind: 'wrote', id, text: word.value });
     next();
   };
   const next = (): void => void words.next().then(take, fail).then(inTurn);
@@ -109,8 +108,7 @@ function write(ctx: Context, { id, text: written }: Line): void {
 }
 
 async function end(ctx: Context, id: number, status: Line['status']): Promise<void> {
-  ctx.state.calls.get(id)?.abort();
-  ctx.state.calls.delete(id);
-  if (lineOf(ctx.state.lines, id)?.status === 'writing')
-    await ctx.record({ kind: 'ended', id, status } satisfies RoomEvent);
+  ctx.local.calls.get(id)?.abort();
+  ctx.local.calls.delete(id);
+  if (lineOf(ctx.state, id)?.status === 'writing') await record(ctx, { kind: 'ended', id, status });
 }

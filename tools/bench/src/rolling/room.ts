@@ -20,26 +20,27 @@ export const Room = protocol('room', {
   lines: stream(any<number>(), any<Line & { readonly number: number }>()),
 });
 
-const roomWith = (lines: Line[]) => ({ lines, changes: new FeedSource<void>() });
-
 export const roomOf = (streamsMax: number | undefined) =>
   actor(Room, {
     streamsMax,
-    state: () => roomWith([]),
-    stored: { encode: ({ lines }) => lines, decode: roomWith },
+    state: () => ({ lines: [] as Line[] }),
+    local: () => ({ changes: new FeedSource<void>() }),
     apply(state, line: Line) {
       state.lines.push(line);
-      state.changes.publish();
     },
     on: {
       async say(ctx, line) {
         await ctx.record(line);
+        ctx.local.changes.publish();
         return ctx.state.lines.length;
       },
-      post: (ctx, line) => ctx.record(line),
+      async post(ctx, line) {
+        await ctx.record(line);
+        ctx.local.changes.publish();
+      },
       history: (ctx) => ctx.state.lines,
-      async *lines({ state, signal }, after) {
-        const changes = state.changes.open({ signal, bufferMax: 1 });
+      async *lines({ state, local, signal }, after) {
+        const changes = local.changes.open({ signal, bufferMax: 1 });
         for (let number = after; !signal.aborted;) {
           const line = state.lines[number];
           if (line === undefined) await changes.next();
