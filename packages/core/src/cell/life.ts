@@ -14,6 +14,7 @@ import { isActorError } from '../errors.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { Tenure } from '../kernel/ownership.ts';
 import { Handle } from '../ref/handle.ts';
+import { fromOutside } from '../runtime/system-outside.ts';
 import type { Place } from './place.ts';
 import { isCalm, type Order } from './order.ts';
 import { RunLoop } from './run-loop.ts';
@@ -146,10 +147,7 @@ export abstract class Life extends RunLoop {
     if (definition.state !== undefined || definition.local !== undefined || keeper !== undefined) {
       this.begin();
       try {
-        if (keeper === undefined) context.state = this.initialState();
-        else context.restore(keeper.restore(this.initialState.bind(this)));
-        // Last, because `onStop` does not run when `state` throws, and so could not release it.
-        context.createLocal();
+        fromOutside(Life.fill, this, context);
       } catch (error) {
         this.end();
         this.context = undefined;
@@ -159,6 +157,14 @@ export abstract class Life extends RunLoop {
       this.end();
     }
     return true;
+  }
+
+  private static fill(this: void, life: Life, context: CellContext): void {
+    const keeper = life.ownership?.keeper;
+    if (keeper === undefined) context.state = life.initialState();
+    else context.restore(keeper.restore(life.initialState.bind(life)));
+    // Last, because `onStop` does not run when `state` throws, and so could not release it.
+    context.createLocal();
   }
 
   private initialState(): unknown {

@@ -11,6 +11,7 @@ import type { ActorRef } from '../contract/ref.ts';
 import type { StreamSink } from '../contract/reply.ts';
 import { Run, type Speaker } from '../kernel/run.ts';
 import type { Tenure } from '../kernel/ownership.ts';
+import { fromOutside } from '../runtime/system-outside.ts';
 
 export class StreamRun implements Runnable, Speaker {
   readonly self: ActorRef;
@@ -135,7 +136,7 @@ export class StreamRun implements Runnable, Speaker {
     const before = kernel.current;
     kernel.current = this;
     try {
-      this.#controller.abort(reason);
+      fromOutside(() => this.#controller.abort(reason));
       // A generator that waits finishes its wait first; its `finally` runs then. What it throws after the end is of no use.
       const returned: unknown = kernel.runAs(this, () => this.#iterator?.return?.());
       Promise.resolve(returned).catch(() => {});

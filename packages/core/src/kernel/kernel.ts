@@ -20,6 +20,7 @@ import type { SendResult } from '../contract/ref.ts';
 import type { Speaker } from './run.ts';
 import type { AsyncContext, Runtime } from '../runtime/runtime.ts';
 import { Runs } from './runs.ts';
+import { fromOutside } from '../runtime/system-outside.ts';
 import type { Tenure } from './ownership.ts';
 
 /** What a dead letter is made of: an envelope, or as much of it as there is. */
@@ -122,10 +123,10 @@ export class Kernel {
     return this.current ?? this.#speakers?.get();
   }
 
-  /** Runs asynchronous code so that what it sends after an `await` still has its sender. */
+  /** Runs asynchronous code in an async context of its own, in which what it sends after an `await` still has its sender. */
   runAs<R>(speaker: Speaker, body: () => R): R {
-    this.#speakers ??= this.runtime.asyncContext<Speaker | undefined>();
-    return this.#speakers.run(speaker, body);
+    const speakers = (this.#speakers ??= this.runtime.asyncContext<Speaker | undefined>());
+    return fromOutside(() => speakers.run(speaker, body));
   }
 
   /** A turn of the actors may be called for by code of one of them, which does not speak for the others. */

@@ -1,7 +1,7 @@
-// Outside of every AsyncLocalStorage context: there runs what the runtime calls, whoever has asked for that. A request of a web
-// server would else lend its user to every actor that it wakes, and stay in memory for as long as a timer that it has set.
+// Runs code outside of every AsyncLocalStorage context. Otherwise a web request would pass its user on to every actor that it wakes, and
+// stay in memory as long as any timer that it has set; and a handler that calls `enterWith` would pass its context on to the next handler.
 
-import { AsyncResource } from 'node:async_hooks';
+import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks';
 
 const outside = new AsyncResource('ACTOR');
 // A program may load this file inside a request, whose contexts Node then keeps with the resource, under these symbols.
@@ -11,9 +11,23 @@ for (const key of Object.getOwnPropertySymbols(outside)) {
 }
 
 /**
- * Calls `schedule` outside. What it schedules runs outside too, and in a resource of its own: so a context that a handler enters
- * there for good (`enterWith`) does not stay for others.
+ * Before Node 24, `enterWith` writes its value to the current resource, so each call needs a resource of its own. An object that inherits
+ * from `outside` is one, and is several times cheaper than a new `AsyncResource`. Later versions never change the resource.
  */
-export function fromOutside<A, R>(schedule: (argument: A) => R, argument: A): R {
-  return outside.runInAsyncScope(schedule, undefined, argument);
+const storesInResource = 'kResourceStore' in new AsyncLocalStorage();
+
+/**
+ * Calls `body` in a new, empty async context. A context that `body` enters with `enterWith` stays with the work that `body` starts: neither
+ * the caller nor a later call sees it.
+ */
+export function fromOutside<R>(body: () => R): R;
+export function fromOutside<A, R>(body: (first: A) => R, first: A): R;
+export function fromOutside<A, B, R>(body: (first: A, second: B) => R, first: A, second: B): R;
+export function fromOutside<R>(
+  body: (first?: unknown, second?: unknown) => R,
+  first?: unknown,
+  second?: unknown,
+): R {
+  const scope = storesInResource ? (Object.create(outside) as AsyncResource) : outside;
+  return scope.runInAsyncScope(body, undefined, first, second);
 }
