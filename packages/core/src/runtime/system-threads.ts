@@ -81,6 +81,16 @@ function keepMemory(): void {
   if (process.platform === 'linux') void new ArrayBuffer(2 ** 25 - 2 ** 16);
 }
 
+/**
+ * A thread inherits the options of its process, and with `--input-type` Node refuses to start from a file. Passing a filtered `execArgv`
+ * is no way out, because a thread rejects options such as `--max-old-space-size`. A module that imports the file starts with any options.
+ */
+function importing(file: URL): URL {
+  const options = [...process.execArgv, process.env['NODE_OPTIONS'] ?? ''];
+  if (!options.some((option) => /--input[-_]type/.test(option))) return file;
+  return new URL(`data:text/javascript,${encodeURIComponent(`import ${JSON.stringify(file.href)};`)}`);
+}
+
 class SystemThread implements Thread {
   readonly #worker: Worker;
   #hasEnded = false;
@@ -88,7 +98,7 @@ class SystemThread implements Thread {
   constructor({ data, heapMaxMb, onMessage, onLost }: ThreadOptions) {
     keepMemory();
     const limits = heapMaxMb === undefined ? {} : { resourceLimits: { maxOldGenerationSizeMb: heapMaxMb } };
-    this.#worker = new Worker(entry as URL, { workerData: { [dataKey]: data }, ...limits });
+    this.#worker = new Worker(importing(entry as URL), { workerData: { [dataKey]: data }, ...limits });
     const lose = (reason: Error): void => {
       if (this.#hasEnded) return;
       this.#hasEnded = true;
