@@ -96,3 +96,6 @@ export * from '../runtime/system-files.ts';
 export * from '../runtime/threads.ts';
 export { keepShape } from '../shapes.ts';
 export * from '../thrown.ts';
+export { lineEndVariants } from './line-ends.ts';
+export { ByteArena, ownedBytes } from './owned-bytes.ts';
+export { firstRequestId } from './request-ids.ts';

@@ -1,13 +1,10 @@
 // Memory that many small states share. V8 tracks each ArrayBuffer by itself. While it marks the heap because there is much of such
 // memory, it marks a part of the heap for each new ArrayBuffer: one for each state would stop the process for long.
 
-const blockBytes = 16_384;
-/** A larger part has a buffer of its own, so that no block ends with much that is empty. */
-const sharedMaxBytes = blockBytes / 4;
+import { blockBytes, ByteArena, sharedMaxBytes } from './owned-bytes.ts';
 
 export class StateMemory {
-  #block = new ArrayBuffer(0);
-  #end = 0;
+  readonly #arena = new ByteArena();
   #usedBytes = 0;
   #freedBytes = 0;
 
@@ -20,16 +17,8 @@ export class StateMemory {
   }
 
   copy(part: Uint8Array): Uint8Array {
-    if (part.length > sharedMaxBytes) return new Uint8Array(part);
-    if (this.#end + part.length > this.#block.byteLength) {
-      this.#block = new ArrayBuffer(blockBytes);
-      this.#end = 0;
-    }
-    const copy = new Uint8Array(this.#block, this.#end, part.length);
-    copy.set(part);
-    this.#end += part.length;
-    this.#usedBytes += part.length;
-    return copy;
+    if (part.length <= sharedMaxBytes) this.#usedBytes += part.length;
+    return this.#arena.copy(part);
   }
 
   /** Takes over a part of another memory. */

@@ -1,0 +1,44 @@
+// A view keeps its whole ArrayBuffer alive: a block of Node's buffer pool, or everything that one read of a socket returned. Code that
+// holds bytes beyond the current turn passes them through here, so that their length is what they really cost.
+
+export const blockBytes = 16_384;
+/** Longer parts get a buffer of their own, so that little is unused at the end of a block. */
+export const sharedMaxBytes: number = blockBytes / 4;
+
+/** A few bytes of headers around a long part are not worth a copy. */
+const fillsItsBuffer = ({ length, buffer }: Uint8Array): boolean => buffer.byteLength - length <= length / 8;
+
+/**
+ * Returns the bytes if they keep hardly any other memory alive, and otherwise a copy.
+ * @experimental
+ */
+export function ownedBytes(bytes: Uint8Array): Uint8Array {
+  return fillsItsBuffer(bytes) ? bytes : new Uint8Array(bytes);
+}
+
+/**
+ * Packs small parts into shared blocks, which costs less time and memory than an ArrayBuffer for each. A block is freed with its last
+ * part, so use one arena only for parts that are released together or in order, as in a log or a queue.
+ * @experimental
+ */
+export class ByteArena {
+  #block = new ArrayBuffer(0);
+  #end = 0;
+
+  copy(part: Uint8Array): Uint8Array {
+    if (part.length > sharedMaxBytes) return new Uint8Array(part);
+    if (this.#end + part.length > this.#block.byteLength) {
+      this.#block = new ArrayBuffer(blockBytes);
+      this.#end = 0;
+    }
+    const copy = new Uint8Array(this.#block, this.#end, part.length);
+    copy.set(part);
+    this.#end += part.length;
+    return copy;
+  }
+
+  /** Like {@link ownedBytes}, but small parts always go into a block. */
+  own(part: Uint8Array): Uint8Array {
+    return part.length > sharedMaxBytes ? ownedBytes(part) : this.copy(part);
+  }
+}

@@ -1,0 +1,13 @@
+// Replies are addressed to a node, not to one of its incarnations. If each incarnation counted its requests from 1, a late reply to the
+// previous one would be taken for the reply to a new request.
+
+import type { Runtime } from '../runtime/runtime.ts';
+
+/**
+ * Returns the 32-bit number from which to count request ids. Counters that start at different times start far apart.
+ * @experimental
+ */
+export function firstRequestId(runtime: Pick<Runtime, 'wallMs'>): number {
+  // Fibonacci hashing: 2^32 divided by the golden ratio spreads neighbouring values evenly.
+  return Math.imul(runtime.wallMs(), 0x9e3779b9) >>> 0;
+}
