@@ -9,7 +9,7 @@ import {
   type Runtime,
   type Unsubscribe,
 } from '@actor/core';
-import { type Channel, messageOf, type PeerFeatures } from '@actor/core/plugin';
+import { type Channel, firstRequestId, messageOf, type PeerFeatures } from '@actor/core/plugin';
 import { stopped } from '../failure.ts';
 import { isPlain } from './shown.ts';
 
@@ -29,10 +29,11 @@ export class ConsoleChannel {
   readonly #options: ConsoleChannelOptions;
   readonly #unsubscribe: Unsubscribe;
   readonly #open = new Map<unknown, { readonly nodeId: NodeId; readonly end: (answer: unknown) => void }>();
-  #number = 0;
+  #number: number;
 
   constructor(options: ConsoleChannelOptions) {
     this.#options = options;
+    this.#number = firstRequestId(options.runtime);
     options.features.offer(feature);
     this.#unsubscribe = options.channel.receive(({ nodeId }, bytes) => this.#receive(nodeId, bytes));
   }

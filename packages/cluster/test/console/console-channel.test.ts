@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { ConsoleChannel } from '../../src/console/console-channel.ts';
 
 /** A node that knows `new` and `old`, and answers each question with so many bytes as it names. */
-function node() {
+function node(simulation = new Simulation({ seed: 1 }), name = 'a') {
   const sent: unknown[] = [];
   let listener: Parameters<Channel['receive']>[0] = () => {};
   const channel = {
@@ -15,13 +15,26 @@ function node() {
   const features = new PeerFeatures();
   features.introduced('new', ['console']);
   features.introduced('old', []);
-  const simulation = new Simulation({ seed: 1 });
   const answer = async (name: string) => 'x'.repeat(Number(name));
-  const own = new ConsoleChannel({ channel, features, runtime: simulation.runtime('a'), answer });
+  const own = new ConsoleChannel({ channel, features, runtime: simulation.runtime(name), answer });
   const hear = (nodeId: string, text: string) =>
     listener({ nodeId, incarnation: 1, address: { host: nodeId, port: 1 } }, Buffer.from(text));
   return { own, sent, hear, simulation };
 }
+
+const firstIdIn = (sent: readonly unknown[]): number => (sent[0] as [string, { ask: number }])[1].ask;
+
+test('a restarted node ignores the answer to a question of its previous incarnation', async () => {
+  const before = node();
+  before.own.ask('new', 'kind', {}, 1_000).catch(() => {});
+  before.own.stop();
+  await before.simulation.advance(1);
+  const { own, hear, sent } = node(before.simulation, 'a again');
+  const asked = own.ask('new', 'kind', {}, 1_000);
+  hear('new', `{"answers":${firstIdIn(before.sent)},"answer":"late"}`);
+  hear('new', `{"answers":${firstIdIn(sent)},"answer":"right"}`);
+  expect(await asked).toBe('right');
+});
 
 test('a node of an earlier release is sent nothing', async () => {
   const { own, sent } = node();
@@ -35,9 +48,11 @@ test('a node of an earlier release is sent nothing', async () => {
 test('only the node that was asked answers, and what makes no sense is passed over', async () => {
   const { own, hear, sent } = node();
   const asked = own.ask('new', 'kind', {}, 1_000);
-  for (const text of ['', '[', 'null', '{"ask":1}', '{"answers":2,"answer":"other"}']) hear('new', text);
-  hear('old', '{"answers":1,"answer":"stranger"}');
-  hear('new', '{"answers":1,"answer":"right"}');
+  const id = firstIdIn(sent);
+  for (const text of ['', '[', 'null', `{"ask":${id}}`, `{"answers":${id + 1},"answer":"other"}`])
+    hear('new', text);
+  hear('old', `{"answers":${id},"answer":"stranger"}`);
+  hear('new', `{"answers":${id},"answer":"right"}`);
   expect(await asked).toBe('right');
   expect(sent).toHaveLength(1);
 });

@@ -28,6 +28,11 @@ class Entry<To extends Recipient> implements OpenRequest<To> {
 keepShape(Entry);
 
 const slotsMax = 65_536;
+/** As many as fit into a safe integer beside the slot. At 100,000 requests a second on one slot, an id returns after 15 days. */
+const generationsMax = 2 ** 37;
+
+/** The mask is exact for every safe integer, and `%` is slow for those above 2^31. */
+const slotOf = (id: number): number => id & (slotsMax - 1);
 
 export class OpenRequests<To extends Recipient> {
   readonly #max: number;
@@ -46,7 +51,8 @@ export class OpenRequests<To extends Recipient> {
 
   add(to: To, envelope: Envelope, sink: ReplySink | StreamSink): OpenRequest<To> {
     const slot = this.#free.pop() ?? this.#slots.length;
-    const generation = ((this.#generations[slot] ?? -1) + 1) % slotsMax;
+    const next = (this.#generations[slot] ?? -1) + 1;
+    const generation = next < generationsMax ? next : 0;
     const request = new Entry(generation * slotsMax + slot, to, envelope, sink);
     this.#generations[slot] = generation;
     this.#slots[slot] = request;
@@ -55,13 +61,13 @@ export class OpenRequests<To extends Recipient> {
   }
 
   get(id: number): OpenRequest<To> | undefined {
-    const request = this.#slots[id % slotsMax];
+    const request = this.#slots[slotOf(id)];
     return request?.id === id ? request : undefined;
   }
 
   /** False when it was not open any more. */
   remove(request: OpenRequest<To>): boolean {
-    const slot = request.id % slotsMax;
+    const slot = slotOf(request.id);
     if (this.#slots[slot] !== request) return false;
     this.#slots[slot] = undefined;
     this.#free.push(slot);

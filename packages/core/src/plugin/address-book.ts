@@ -1,6 +1,7 @@
 // Which address a node id has now, learnt from links and from whoever knows better, and the way to learn who is at an
 // address: ask there until somebody answers.
 
+import { firstRequestId } from './request-ids.ts';
 import { onAbort } from '../abort.ts';
 import { ActorError, isActorError } from '../errors.ts';
 import type { Runtime, Timer } from '../runtime/runtime.ts';
@@ -37,11 +38,12 @@ export class Addresses implements AddressBook {
   /** By the address that was dialled. */
   readonly #answered = new Map<string, NodeId>();
   readonly #attempts = new Map<number, Attempt>();
-  #nonce = 0;
+  #nonce: number;
   #isClosed = false;
 
   constructor(options: AddressesOptions) {
     this.#options = options;
+    this.#nonce = firstRequestId(options.runtime);
     options.channels.onLink((peer, up) => {
       if (up) this.#meet(peer);
     });

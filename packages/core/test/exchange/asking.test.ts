@@ -1,6 +1,7 @@
 import { ActorError, ask, protocol, silentLogger, stream, tell } from '@actor/core';
 import { Asking, type AskingLine, type OpenRequest, type Recipient } from '@actor/core/plugin';
 import { expect, test } from 'vitest';
+import { OpenRequests } from '../../src/exchange/open-requests.ts';
 import { failure, World } from '../world.ts';
 
 const Box = protocol('box', { put: tell(), get: ask<void, string>(), list: stream<void, string>() });
@@ -39,6 +40,16 @@ test('a late answer does not reach the request that has its place by then', asyn
   asking.answer(request(0).id, true, () => 'late');
   asking.answer(request(1).id, true, () => 'mine');
   expect(await world.value(next)).toBe('mine');
+});
+
+test('an id is not used again after 65,536 more requests on its slot', () => {
+  const requests = new OpenRequests();
+  const ids = new Set<number>();
+  for (let count = 0; count <= 70_000; count += 1) {
+    const request = requests.add(undefined as never, undefined as never, undefined as never);
+    if (requests.get(request.id) === request && requests.remove(request)) ids.add(request.id);
+  }
+  expect(ids.size).toBe(70_001);
 });
 
 test('a request that is withdrawn is a dead letter while it is here, and cancelled once it has left', async () => {

@@ -1,7 +1,7 @@
 // Questions between the drivers of two nodes, each with one answer or error. A frame is [what 1][number 4][method 1] and then
 // the question, the answer, or an error as JSON.
-import { ActorError, actorErrorCodes, isActorError, type NodeId } from '@actor/core';
-import { type Channel, messageOf, type PeerIdentity } from '@actor/core/plugin';
+import { ActorError, actorErrorCodes, isActorError, type NodeId, type Runtime } from '@actor/core';
+import { type Channel, firstRequestId, messageOf, ownedBytes, type PeerIdentity } from '@actor/core/plugin';
 import type { Expectation, Expectations, Patience } from './expectations.ts';
 import { stopped } from './leaders.ts';
 
@@ -28,10 +28,11 @@ export class Calls {
   readonly #ends: readonly (() => void)[];
   /** The life of each node that is linked now. */
   readonly #links = new Map<NodeId, number>();
-  #lastNumber = 0;
+  #lastNumber: number;
   #serving = 0;
 
-  constructor(channel: Channel, expectations: Expectations) {
+  constructor(channel: Channel, expectations: Expectations, runtime: Runtime) {
+    this.#lastNumber = firstRequestId(runtime);
     this.#channel = channel;
     this.#expectations = expectations;
     this.#ends = [
@@ -94,8 +95,9 @@ export class Calls {
     const method = methods[bytes[5] ?? -1];
     if (bytes.length < headBytes || method === undefined) return;
     const number = new DataView(bytes.buffer, bytes.byteOffset).getUint32(1);
-    // Whoever gets it may keep it.
-    const body = this.#channel.ownFrames ? bytes.subarray(headBytes) : bytes.slice(headBytes);
+    const view = bytes.subarray(headBytes);
+    // The receiver may keep the body.
+    const body = this.#channel.ownFrames ? ownedBytes(view) : new Uint8Array(view);
     if (bytes[0] === question) {
       void this.#serve(from, number, method, body);
       return;

@@ -116,8 +116,8 @@ export class Host {
       ...{ mail: this.#mail, seats: this.#seats, wake: (group) => this.#wake(group) },
       failed: options.failed,
     });
-    this.#calls = new Calls(openChannel(context, 'raft-calls'), this.#expectations);
-    this.#bulk = new Calls(openChannel(context, 'raft-snapshots'), this.#expectations);
+    this.#calls = new Calls(openChannel(context, 'raft-calls'), this.#expectations, runtime);
+    this.#bulk = new Calls(openChannel(context, 'raft-snapshots'), this.#expectations, runtime);
     this.#transfer = new SnapshotTransfer(runtime, disk.snapshots);
     this.#installs = new Installs({
       ...{ disk, runtime, logger: context.logger, calls: this.#bulk, transfer: this.#transfer },

@@ -1,4 +1,5 @@
 import { ActorError, isActorError, pluginHost, type PluginHost } from '@actor/core';
+import type { Channel } from '@actor/core/plugin';
 import { Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { expect, test } from 'vitest';
@@ -21,7 +22,10 @@ async function pair(handler: Handler, frameMaxBytes = 1_048_576): Promise<[Simul
       clusterName: 'test',
       listen: { host: nodeId, port: 1 },
     });
-    return { host, calls: new Calls(host.context.channel('calls', 'user'), new Expectations(runtime)) };
+    return {
+      host,
+      calls: new Calls(host.context.channel('calls', 'user'), new Expectations(runtime), runtime),
+    };
   }) as [{ host: PluginHost; calls: Calls }, { host: PluginHost; calls: Calls }];
   b.calls.serve('propose', handler);
   await simulation.settle(Promise.all([a.host.start(), b.host.start()]));
@@ -71,4 +75,31 @@ test('a question ends with its link, and no later than its time', async () => {
   await simulation.settle(b.stop({ deadlineMs: 10 }));
   expect(await simulation.settle(lost)).toMatchObject({ code: 'ACTOR_LINK_LOST', outcome: 'unknown' });
   expect(calls.linked).toEqual([]);
+});
+
+test('a restarted node ignores the answer to a call of its previous incarnation', async () => {
+  const simulation = new Simulation();
+  const runtime = simulation.runtime('a');
+  const sent: Uint8Array[] = [];
+  let receive: Parameters<Channel['receive']>[0] = () => {};
+  const channel = {
+    headBytes: 0,
+    sendInPlace: (_: string, head: Uint8Array) => sent.push(head) > 0,
+    receive: (listener: typeof receive) => ((receive = listener), () => {}),
+    onLink: () => () => {},
+  } as unknown as Channel;
+  const start = (): Calls => new Calls(channel, new Expectations(runtime), runtime);
+  const before = start();
+  before.call('b', 'propose', bytes('old'), patience).catch(() => {});
+  before.close();
+  await simulation.advance(1);
+  const answer = start().call('b', 'propose', bytes('new'), patience);
+  const b = { nodeId: 'b', incarnation: 1, address: { host: 'b', port: 1 } };
+  for (const [at, head] of sent.entries()) {
+    const frame = Buffer.concat([Uint8Array.of(1), head.subarray(1), bytes(at === 0 ? 'late' : 'right')]);
+    receive(b, frame);
+    // Without `ownFrames`, a transport may use its buffer again.
+    frame.fill(0);
+  }
+  expect(text(await simulation.settle(answer))).toBe('right');
 });
