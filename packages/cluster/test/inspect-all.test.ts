@@ -134,7 +134,8 @@ describe('an inspector', () => {
       const { inspector, features, sent, simulation, hear } = alone();
       features.introduced('b', [inspections]);
       const looking = inspector.look();
-      hear(text);
+      const { ask } = JSON.parse(sent[0] ?? '') as { readonly ask: number };
+      hear(text.replace('1', `${ask}`));
       expect(await simulation.settle(looking)).toMatchObject({ nodes: [], missing: [{ nodeId: 'b' }] });
       expect(sent).toHaveLength(1);
     },

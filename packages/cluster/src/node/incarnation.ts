@@ -154,7 +154,14 @@ export class Incarnation {
     });
     const channel = context.channel('upgrades', 'bulk');
     const nameLiving = (kind: string): Promise<void> | undefined => this.#entities?.nameLiving(kind);
-    this.upgrades = new StoreUpgrades({ nodeId, channel, features, kinds: options.kinds, nameLiving });
+    this.upgrades = new StoreUpgrades({
+      nodeId,
+      channel,
+      runtime,
+      features,
+      kinds: options.kinds,
+      nameLiving,
+    });
     this.console = new ConsoleChannel({
       channel: context.channel('console', 'bulk'),
       features,

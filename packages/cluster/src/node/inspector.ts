@@ -2,7 +2,7 @@
 // cluster. It belongs to one life of the node.
 
 import type { Member, NodeId, Runtime, Timer, Unsubscribe } from '@actor/core';
-import type { Channel, PeerFeatures, PeerIdentity } from '@actor/core/plugin';
+import { type Channel, firstRequestId, type PeerFeatures, type PeerIdentity } from '@actor/core/plugin';
 import type { Inspection, MissingNode } from '../inspection.ts';
 import {
   type Answer,
@@ -94,13 +94,14 @@ class OpenLook {
 export class Inspector {
   readonly #options: InspectorOptions;
   readonly #unsubscribe: Unsubscribe;
-  #number = 0;
+  #number: number;
   #open: OpenLook | undefined;
   #own: { readonly atMs: number; readonly inspection: Inspection } | undefined;
   #isOver = false;
 
   constructor(options: InspectorOptions) {
     this.#options = options;
+    this.#number = firstRequestId(options.runtime);
     options.features.offer(inspections);
     this.#unsubscribe = options.channel.receive((from, bytes) => this.#receive(from, bytes));
   }

@@ -1,8 +1,8 @@
 // Upgrades the stores of this node, and asks other members to upgrade theirs. It belongs to one life of the node. A question and its
 // answer are JSON, and have the same number.
 
-import type { NodeId } from '@actor/core';
-import { type Channel, messageOf, type PeerFeatures } from '@actor/core/plugin';
+import { type NodeId, type Runtime } from '@actor/core';
+import { type Channel, firstRequestId, messageOf, type PeerFeatures } from '@actor/core/plugin';
 import type { BoundedStore } from '../entities/bounded-store.ts';
 import type { EntityKind } from '../entities/entities.ts';
 import { decode, encode, isListOf, isRecord, isText, isWhole } from '../ownership/table-command.ts';
@@ -27,6 +27,7 @@ export type NodeUpgrade = { readonly stores: readonly UpgradedStore[] } | { read
 export interface StoreUpgradesOptions {
   readonly nodeId: NodeId;
   readonly channel: Channel;
+  readonly runtime: Runtime;
   readonly features: PeerFeatures;
   readonly kinds: () => Iterable<EntityKind>;
   /** See {@link Entities.nameLiving}. */
@@ -39,10 +40,11 @@ export class StoreUpgrades {
   readonly #answers = new Map<NodeId, NodeUpgrade & { readonly answers: number }>();
   /** The last question of each node that waits for the upgrade that is under way. */
   readonly #askers = new Map<NodeId, number>();
-  #round = 0;
+  #round: number;
 
   constructor(options: StoreUpgradesOptions) {
     this.#options = options;
+    this.#round = firstRequestId(options.runtime);
     options.features.offer(stateRows);
     options.channel.receive(({ nodeId }, bytes) => this.#receive(nodeId, bytes));
   }
