@@ -77,7 +77,8 @@ export interface RaftOptions {
    */
   readonly pendingMaxBytes?: number | undefined;
   /**
-   * A snapshot is taken whenever so much of the log was applied since the last one, in bytes.
+   * A snapshot is taken whenever the entries applied since the last one take this much memory, in bytes. An entry counts its
+   * length plus 160.
    * @defaultValue 67_108_864
    */
   readonly snapshotAfterBytes?: number | undefined;

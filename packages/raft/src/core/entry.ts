@@ -38,6 +38,12 @@ export const entryOverheadBytes = 32;
 export const sizeOf = (entry: Entry): number =>
   entryOverheadBytes + (entry.kind === 'command' ? entry.data.byteLength : 0);
 
+/** The objects of an entry in V8's heap: the entry, the view of its data, and its slot in the log. */
+const entryHeapBytes = 160;
+
+/** Returns how much memory the entry takes while it is in the log. */
+export const heldBytesOf = (entry: Entry): number => sizeOf(entry) - entryOverheadBytes + entryHeapBytes;
+
 /** What must be durable before a message that relies on it leaves. */
 export interface HardState {
   readonly term: number;

@@ -1,6 +1,6 @@
 // The log of one node, in memory from where it was compacted. It keeps `base ≤ durable ≤ last` and `commit ≤ last`, and
 // knows the configuration that is in force: the last one in it, or the snapshot's.
-import { assert } from '@actor/core/plugin';
+import { assert, ByteArena } from '@actor/core/plugin';
 import type { Configuration } from './configuration.ts';
 import { sizeOf, type Entry, type SnapshotMark } from './entry.ts';
 import { TermRuns } from './term-runs.ts';
@@ -15,6 +15,8 @@ export class Log {
   /** The index before the first entry. It is the snapshot's, or less when entries before that are kept for followers. */
   #base: number;
   #entries: Entry[] = [];
+  /** Commands arrive as views of Node's buffer pool or of a socket read, which the log must not keep alive. */
+  readonly #memory = new ByteArena();
   #terms: TermRuns;
   #commit: number;
   /** The configurations of the log, and first the one that held at its base or at the snapshot. */
@@ -97,7 +99,7 @@ export class Log {
     for (const entry of entries) {
       assert(entry.index === this.last + 1, `entry ${entry.index} follows ${this.last}`);
       assert(entry.term >= this.lastTerm, `terms grow along the log, at ${entry.index}`);
-      this.#entries.push(entry);
+      this.#entries.push(entry.kind === 'command' ? { ...entry, data: this.#memory.own(entry.data) } : entry);
       this.#terms.append(entry.index, entry.term);
       if (entry.kind === 'config') this.#configs.push(entry);
     }

@@ -1,7 +1,7 @@
 // Keeps the log of a group short: takes a snapshot when enough was applied since the last one, and then forgets the entries
 // that it stands for. Old entries may keep the files that other groups have filled since, so the others count, too.
 import type { Logger } from '@actor/core';
-import { sizeOf, type Entry, type SnapshotMark } from '../core/entry.ts';
+import { heldBytesOf, type Entry, type SnapshotMark } from '../core/entry.ts';
 import type { Raft } from '../core/raft.ts';
 import type { SnapshotStore } from '../snapshot/store.ts';
 import type { Journal } from './journal.ts';
@@ -46,7 +46,7 @@ export class Compactor {
 
   /** The replica and the core have just come to the same index by these entries. */
   applied(entries: readonly Entry[]): void {
-    for (const entry of entries) this.#bytes += sizeOf(entry);
+    for (const entry of entries) this.#bytes += heldBytesOf(entry);
     this.check();
   }
 
@@ -125,7 +125,7 @@ export class Compactor {
     let bytes = 0;
     for (let count = 0; count < keepEntries; count += 1) {
       const entry = core.entryAt(index - count);
-      bytes += entry === undefined ? Infinity : sizeOf(entry);
+      bytes += entry === undefined ? Infinity : heldBytesOf(entry);
       if (bytes > snapshotAfterBytes) return count;
     }
     return keepEntries;

@@ -46,7 +46,9 @@ export class Mail {
     this.#entries = openChannel(context, 'raft-entries');
     this.#frameMaxBytes = this.#entries.frameMaxBytes;
     this.#ends = [this.#control, this.#entries].map((channel) =>
-      channel.receive((from, bytes) => this.#receive(from, channel.ownFrames ? bytes : bytes.slice())),
+      channel.receive((from, bytes) =>
+        this.#receive(from, channel.ownFrames ? bytes : new Uint8Array(bytes)),
+      ),
     );
   }
 

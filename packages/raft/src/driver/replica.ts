@@ -1,6 +1,7 @@
 // The whole replicated state of a group: the user's state machine, and beside it what the driver replicates for itself,
 // the sessions of clients, the names of other groups and of nodes that were taken out.
 import { ActorError, type LogPlace, type NodeId, type StateMachine } from '@actor/core';
+import { ownedBytes } from '@actor/core/plugin';
 import { decodeCommand } from './command.ts';
 import { isSessionRecord, Sessions, type SessionRecord } from './sessions.ts';
 
@@ -64,8 +65,7 @@ export class Replica {
         return { result: nothing };
       case 'make-group': {
         const { name, configuration } = command;
-        if (!this.#groups.has(name))
-          this.#groups.set(name, { number: firstGroup + this.#groups.size, configuration });
+        if (!this.#groups.has(name)) this.#addGroup(name, configuration);
         return { result: nothing };
       }
       case 'bar':
@@ -117,11 +117,15 @@ export class Replica {
     this.#barred.clear();
     for (const nodeId of own.barred) this.#barred.add(nodeId);
     this.#groups.clear();
-    for (const [name, text] of own.groups) {
-      const configuration = Buffer.from(text, 'base64');
-      this.#groups.set(name, { number: firstGroup + this.#groups.size, configuration });
-    }
+    for (const [name, text] of own.groups) this.#addGroup(name, Buffer.from(text, 'base64'));
     await this.#machine.restore(reader.rest());
+  }
+
+  #addGroup(name: string, configuration: Uint8Array): void {
+    this.#groups.set(name, {
+      number: firstGroup + this.#groups.size,
+      configuration: ownedBytes(configuration),
+    });
   }
 }
 

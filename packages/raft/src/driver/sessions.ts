@@ -1,6 +1,8 @@
 // Which commands of which clients have been applied, and what was answered, so that a command that is sent again is applied
 // once (thesis §6.3). It is part of the replicated state: what is forgotten follows from the log alone, and from no clock.
 
+import { ownedBytes } from '@actor/core/plugin';
+
 interface Session {
   /** How many copies of the state there were when it was made: an earlier one may still be read, and must not see what follows. */
   readonly copies: number;
@@ -90,7 +92,7 @@ export class Sessions {
   }
 
   #keep({ answers }: Session, serial: number, answer: Uint8Array): void {
-    answers.set(serial, answer);
+    answers.set(serial, ownedBytes(answer));
     this.#bytes += answerBytes + answer.length;
   }
 

@@ -1,0 +1,31 @@
+import { expect, test } from 'vitest';
+import type { Command, SnapshotMark } from '../src/core/entry.ts';
+import { Log } from '../src/core/log.ts';
+import { Sessions } from '../src/driver/sessions.ts';
+
+/** Returns bytes as they come from Node's buffer pool or a socket read. */
+const viewOf = (length: number, fill: number): Uint8Array =>
+  Buffer.alloc(65_536, fill).subarray(100, 100 + length);
+
+test.each([1, 130, 4_096, 4_097, 20_000])(
+  'log entries of %i bytes hold little more than their length',
+  (length) => {
+    const log = new Log({ index: 0, term: 0 } as SnapshotMark, [], 0);
+    for (let index = 1; index <= 50; index += 1)
+      log.append([{ kind: 'command', index, term: 1, data: viewOf(length, index) }]);
+    const parts = log.slice(1, 50, Infinity).map((entry) => (entry as Command).data);
+    const buffers = [...new Set(parts.map(({ buffer }) => buffer))];
+    expect(buffers.reduce((sum, { byteLength }) => sum + byteLength, 0)).toBeLessThan(
+      50 * length * 1.25 + 16_385,
+    );
+    expect(parts.every((data, at) => Buffer.compare(data, viewOf(length, at + 1)) === 0)).toBe(true);
+  },
+);
+
+test('a session holds only the bytes of a result', () => {
+  const sessions = new Sessions();
+  sessions.open(1);
+  sessions.once(1, 1, () => viewOf(8, 7));
+  const repeated = sessions.once(1, 1, () => expect.unreachable());
+  expect([repeated?.[0], repeated?.buffer.byteLength]).toEqual([7, 8]);
+});
