@@ -136,6 +136,7 @@ export class Connection {
   }
 
   #schedule(): void {
+    if (this.#isBlocked) this.#queue.own();
     if (this.#isScheduled || this.#isBlocked) return;
     this.#isScheduled = true;
     this.#options.runtime.microtask(this.#pump);
@@ -154,6 +155,7 @@ export class Connection {
     if (this.#fitsOneWrite()) this.#writeSmall(batchBytes);
     else this.#writeBatch();
     this.#isBlocked = socket.writableNeedDrain;
+    if (this.#isBlocked) this.#queue.own();
     const isEmpty = this.#queue.isEmpty && this.#control.length === 0;
     if (isEmpty && this.#isEnding) socket.end();
     // The socket took a whole batch without a pause: the rest goes when others had their turn.

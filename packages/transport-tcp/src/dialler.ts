@@ -73,7 +73,9 @@ export class Dialler {
       const started = route;
       this.#options.runtime.microtask(() => this.#dial(started));
     }
-    return route.waiting[lane].push(frame);
+    const isTaken = route.waiting[lane].push(frame);
+    route.waiting[lane].own();
+    return isTaken;
   }
 
   /** A link was lost: what was not written yet waits for the next one. */

@@ -2,7 +2,7 @@
 // left and perhaps a second part that is never put together with the first.
 
 import { frameKind, headerBytes, writeHeader } from './framing.ts';
-import { keepShape } from '@actor/core/plugin';
+import { type ByteArena, keepShape } from '@actor/core/plugin';
 
 export type Frame = Uint8Array | ReadyFrame;
 
@@ -23,6 +23,16 @@ export class ReadyFrame {
 }
 
 keepShape(ReadyFrame, new Uint8Array(headerBytes));
+
+/** From this length on, a part is neither in Node's buffer pool nor worth a copy: its neighbours in its buffer wait in the same queue. */
+const ownedMinBytes = 32 * 1024;
+
+/** Returns an equal frame that keeps no unrelated memory alive. */
+export function ownedFrame(frame: Frame, arena: ByteArena): Frame {
+  const own = (bytes: Uint8Array): Uint8Array => (bytes.length < ownedMinBytes ? arena.own(bytes) : bytes);
+  if (frame instanceof Uint8Array) return own(frame);
+  return new ReadyFrame(own(frame.bytes), frame.tail && own(frame.tail));
+}
 
 /** What comes next of the frame as it travels, when `sent` bytes of that are gone: as it lies, `maxBytes` at most. */
 export function pieceOf(frame: Frame, sent: number, maxBytes: number): Uint8Array {

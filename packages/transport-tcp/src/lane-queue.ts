@@ -1,10 +1,11 @@
 // The frames that wait on one lane, in order and bounded in bytes. An empty queue takes one frame of any legal size, so
 // that a bound below the largest frame delays big frames instead of refusing them for ever.
 
-import type { Frame } from './frame.ts';
+import { ByteArena } from '@actor/core/plugin';
+import { type Frame, ownedFrame } from './frame.ts';
 
 /** What a frame in a queue costs beside its bytes, about. Without it a queue of empty frames would have no bound. */
-export const overheadBytes = 64;
+export const overheadBytes = 160;
 
 export class LaneQueue {
   /** What waits already stays when it is lowered. */
@@ -12,6 +13,9 @@ export class LaneQueue {
   #frames: Frame[] = [];
   #head = 0;
   #bytes = 0;
+  /** How many of the newest frames have arrived since the last `own`. */
+  #borrowed = 0;
+  #arena: ByteArena | undefined;
 
   constructor(maxBytes: number) {
     this.maxBytes = maxBytes;
@@ -35,7 +39,16 @@ export class LaneQueue {
   /** Without a look at the bound: for frames that were taken in before, elsewhere. */
   append(frame: Frame): void {
     this.#frames.push(frame);
+    this.#borrowed += 1;
     this.#bytes += overheadBytes + frame.byteLength;
+  }
+
+  /** Call this when the frames have to wait: a small frame may be a view of a large buffer, which the bound does not count. */
+  own(): void {
+    const frames = this.#frames;
+    for (let at = Math.max(this.#head, frames.length - this.#borrowed); at < frames.length; at += 1)
+      frames[at] = ownedFrame(frames[at] as Frame, (this.#arena ??= new ByteArena()));
+    this.#borrowed = 0;
   }
 
   /** Takes back frames that are older than all that wait, as many as the bound allows. */
@@ -43,6 +56,7 @@ export class LaneQueue {
     const younger = this.drain();
     for (const frame of frames) if (!this.push(frame)) break;
     for (const frame of younger) this.append(frame);
+    this.own();
   }
 
   /** The oldest frame, which stays. */
@@ -56,8 +70,7 @@ export class LaneQueue {
     this.#bytes -= overheadBytes + frame.byteLength;
     this.#head += 1;
     if (this.#head === this.#frames.length) {
-      this.#frames = [];
-      this.#head = 0;
+      this.#clear();
     } else if (this.#head >= 1024 && this.#head * 2 >= this.#frames.length) {
       // Shifting an array by one is linear in its length, so the consumed front is cut off in larger pieces.
       this.#frames = this.#frames.slice(this.#head);
@@ -69,9 +82,13 @@ export class LaneQueue {
   /** All frames, which leave the queue. */
   drain(): Frame[] {
     const frames = this.#frames.slice(this.#head);
-    this.#frames = [];
-    this.#head = 0;
-    this.#bytes = 0;
+    this.#clear();
     return frames;
+  }
+
+  #clear(): void {
+    this.#frames = [];
+    this.#head = this.#bytes = this.#borrowed = 0;
+    this.#arena = undefined;
   }
 }

@@ -117,3 +117,19 @@ test('questions for a sign of life that come at once have one answer, and one th
   }
   expect(pipe.bytes + pipe.writableLength).toBeLessThan(200);
 });
+
+test('frames that wait for a blocked socket do not keep the buffers that they came from', async () => {
+  const { simulation, connection } = open();
+  const viewOf = (fill: number): Buffer => Buffer.alloc(65_536, fill).subarray(0, 10);
+  connection.send(Buffer.alloc(mebibyte));
+  connection.send(viewOf(1));
+  await simulation.advance(1);
+  connection.send(new ReadyFrame(viewOf(2), viewOf(3)));
+  const pieces = connection
+    .takeUnsent()
+    .flatMap((frame) => (frame instanceof ReadyFrame ? [frame.bytes, frame.tail] : [frame]));
+  expect(pieces.map((piece) => piece?.at(-1))).toEqual([1, 2, 3]);
+  expect([...new Set(pieces.map((piece) => piece?.buffer))].map((buffer) => buffer?.byteLength)).toEqual([
+    16_384,
+  ]);
+});
