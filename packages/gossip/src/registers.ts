@@ -15,7 +15,7 @@ export function writeRegister(state: SharedState, value: Uint8Array, { key }: Pr
   }
   const time = state.now(state.entries.find(map, key, ''));
   const name = { kind: 'entry', map, key, by: '', type: 'register' } as const;
-  state.write({ ...name, time, writer: state.replica, value: value.slice() });
+  state.write({ ...name, time, writer: state.replica, value: new Uint8Array(value) });
   return { kind: 'accepted', version: `${time}@${state.replica}`, seenBy: 1 };
 }
 

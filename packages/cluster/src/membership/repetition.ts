@@ -32,7 +32,7 @@ export class Repetition {
     const message = decodeMessage(bytes, this.#limits);
     // Tables are large, and come once.
     const isRepeated = message.type === 'heartbeat' && message.members.length === 0;
-    if (isRepeated) this.#received.set(from, { message, bytes: bytes.slice() });
+    if (isRepeated) this.#received.set(from, { message, bytes: new Uint8Array(bytes) });
     const [oldest] = this.#received.keys();
     if (this.#received.size > this.#limits.membersMax && oldest !== undefined) this.forget(oldest);
     return message;

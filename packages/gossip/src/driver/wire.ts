@@ -218,13 +218,13 @@ function readEntry(input: ByteReader, kind: number, { valueMaxBytes }: WireLimit
     return { ...name, by, type: 'addition', time: readCount(input), removed: readCount(input) };
   }
   const stamp = { time: readCount(input), writer: readNodeId(input) };
-  const value = input.byte() === 0 ? undefined : input.bytes(valueMaxBytes).slice();
+  const value = input.byte() === 0 ? undefined : new Uint8Array(input.bytes(valueMaxBytes));
   return { ...name, by: '', type: 'register', ...stamp, value };
 }
 
 function readEvent(input: ByteReader, { valueMaxBytes }: WireLimits): UserEvent {
   const moment = readMoment(input);
-  const what = { name: input.text(nameMaxBytes), payload: input.bytes(valueMaxBytes).slice() };
+  const what = { name: input.text(nameMaxBytes), payload: new Uint8Array(input.bytes(valueMaxBytes)) };
   const previous = readCount(input);
   return {
     kind: 'event',
