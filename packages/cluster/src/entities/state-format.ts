@@ -237,7 +237,7 @@ export class StateFormat {
       const encoded = serializer.encode([...stored, ...marks]);
       // Its bytes are those of nobody else already.
       const bytes =
-        serializer instanceof Msgpack || serializer instanceof TaggedJson ? encoded : encoded.slice();
+        serializer instanceof Msgpack || serializer instanceof TaggedJson ? encoded : new Uint8Array(encoded);
       return withVersion({ version: this.#upgrade.version, bytes });
     } catch (error) {
       if (!isActorError(error, 'ACTOR_NOT_SERIALIZABLE')) throw error;

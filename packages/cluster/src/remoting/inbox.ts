@@ -5,9 +5,10 @@ import { Buffer } from 'node:buffer';
 import { ActorError, type MessageKind } from '@actor/core';
 import {
   type BridgePort,
-  type Inbound,
-  type Serializer,
   type Exchange,
+  type Inbound,
+  ownedBytes,
+  type Serializer,
   ServedAsk,
   ServedStream,
 } from '@actor/core/plugin';
@@ -235,7 +236,7 @@ export class Inbox {
   /** A part of the batch that may be kept. */
   #kept(start: number, end: number): Buffer {
     const bytes = this.#bytes.subarray(start, end);
-    return this.#options.ownsBytes ? bytes : Buffer.from(bytes);
+    return asBuffer(this.#options.ownsBytes ? ownedBytes(bytes) : new Uint8Array(bytes));
   }
 
   #inOrder(order: string, body: () => void): void {
