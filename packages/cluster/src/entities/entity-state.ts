@@ -8,6 +8,7 @@ import {
   type KeepOptions,
   type KeptEvent,
   type KeptState,
+  ownedBytes,
   type SaveWriteOptions,
   type StateKeeper,
   type StateTimes,
@@ -104,8 +105,9 @@ export class EntityState implements StateKeeper {
         replay: (...parts) => format.replay(...parts, this.#initial).state,
       });
     this.#writer = new FencedWriter(options, fence, (why) => this.onLost(why));
-    this.#value = value;
-    this.#events = [...events];
+    // A store may return views of its driver's buffers, and these stay as long as the entity is loaded.
+    this.#value = value && ownedBytes(value);
+    this.#events = events.map(ownedBytes);
     for (const event of events) this.#eventsBytes += sizeOf(event);
   }
 
