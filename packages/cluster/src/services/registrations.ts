@@ -48,13 +48,8 @@ export class Registrations {
     const name = nameOf(key, ref);
     if (this.#registered.has(name)) return;
     if (this.#registered.size >= max) throw invalid('ref', `this node has ${max} actors registered already`);
-    let isGone = false;
-    const unwatch = system.watch(ref, () => {
-      isGone = true;
-      this.#remove(name);
-    });
-    // It has ended before.
-    if (isGone) return;
+    if (!this.#isAlive(ref)) return;
+    const unwatch = system.watch(ref, () => this.#remove(name));
     this.#last += 1;
     const offer = { key, nodeId, path, uid, address: path };
     this.#registered.set(name, { number: this.#last, offer, unwatch });
@@ -63,7 +58,9 @@ export class Registrations {
   }
 
   remove(service: string, ref: ActorRef): void {
-    this.#remove(nameOf(keyOf(service, ref.protocolName ?? ''), ref));
+    // The path alone could also be that of an actor on another node, or of one that has stopped and been replaced.
+    if (this.#isLocal(ref) && this.#isAlive(ref))
+      this.#remove(nameOf(keyOf(service, ref.protocolName ?? ''), ref));
   }
 
   onChange(listener: Listener): Unsubscribe {
@@ -80,13 +77,24 @@ export class Registrations {
     this.#tell(registration.number, undefined);
   }
 
+  #isLocal({ address }: ActorRef): boolean {
+    return address.startsWith(`${this.#options.system.origin}/`);
+  }
+
+  #isAlive(ref: ActorRef): boolean {
+    let isAlive = true;
+    this.#options.system.watch(ref, () => (isAlive = false))();
+    return isAlive;
+  }
+
   #tell(number: number, offer: Offer | undefined): void {
     for (const listener of [...this.#listeners]) listener(number, offer);
   }
 
   /** @throws {@link ActorError} ACTOR_CONFIG_INVALID for what others could not find by it. */
-  #keyOf(service: string, { address, path, protocolName }: ActorRef): string {
-    if (!address.startsWith(`${this.#options.system.origin}/`))
+  #keyOf(service: string, ref: ActorRef): string {
+    const { address, path, protocolName } = ref;
+    if (!this.#isLocal(ref))
       throw invalid('ref', `${address} is not an actor of this node, and each node registers its own`);
     if (protocolName === undefined)
       throw invalid('ref', `nobody knows what ${address} speaks; write ref.as(TheProtocol)`);
@@ -97,8 +105,9 @@ export class Registrations {
   }
 }
 
-function nameOf(key: string, { path, uid }: ActorRef): string {
-  return `${uid ?? ''}@${path}:${key}`;
+/** Has no uid, which a ref made from an address lacks. Only one actor at a time has a path, and its registrations end with it. */
+function nameOf(key: string, { path }: ActorRef): string {
+  return JSON.stringify([path, key]);
 }
 
 function invalid(path: string, why: string): ActorError {
