@@ -62,7 +62,7 @@ export class Access {
     // Browsers name no origin when a page only looks at its own server.
     const withCookies = site === 'own' || (site === 'untold' && right === 'see');
     const credentials = credentialsOf(headers, { withCookies });
-    if (isSame(this.#proofs.token?.trimStart(), credentials.token)) return this.#checkUser(tokenUser, right);
+    if (isSame(this.#proofs.token?.trim(), credentials.token)) return this.#checkUser(tokenUser, right);
     if (authenticate === undefined)
       return refuse(401, 'Send the header "Authorization: Bearer <token>", with the token of this node.');
     // Cookies are not all: a proxy may have turned them into headers. Only a token is never added by the browser.
@@ -113,8 +113,10 @@ function checkLocal(headers: IncomingHttpHeaders, right: AdminRight, key: string
 
 function isSame(secret: string | undefined, given: string | undefined): boolean {
   if (secret === undefined || given === undefined) return false;
-  const [ours, theirs] = [Buffer.from(secret), Buffer.from(given)];
-  return ours.length === theirs.length && timingSafeEqual(ours, theirs);
+  // Node reads a header as Latin-1. That is how `fetch` writes "é", while curl writes UTF-8.
+  const ours = Buffer.from(secret);
+  const spellings = [Buffer.from(given), Buffer.from(given, 'latin1')];
+  return spellings.some((theirs) => ours.length === theirs.length && timingSafeEqual(ours, theirs));
 }
 
 /** Whose page has sent a request. The browser's own word comes first, because it also holds behind a proxy that rewrites `Host`. */

@@ -6,7 +6,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo } from 'node:net';
 import type { ClusterInspection, Health, NodePart, PartContext } from '@actor/cluster';
 import { ActorError, type Authenticate, type Logger, silentLogger, systemRuntime } from '@actor/core';
-import { messageOf, optionRules as rules, OptionTable } from '@actor/core/plugin';
+import { messageOf, type OptionRule, optionRules as rules, OptionTable } from '@actor/core/plugin';
 import { Access, type AdminUser } from './access.ts';
 import { type Answer, json, text } from './answer.ts';
 import type { ChangingNode } from './change-on-request.ts';
@@ -20,6 +20,7 @@ import type { PrometheusMetrics } from './prometheus.ts';
 import { notFound, routes } from './routes.ts';
 import type { UpgradingNode } from './upgrade-on-request.ts';
 import { WorkflowCounts } from './workflow-counts.ts';
+import { unsendableToken } from './token.ts';
 
 export interface AdminOptions {
   /**
@@ -36,7 +37,7 @@ export interface AdminOptions {
   readonly metrics?: PrometheusMetrics | undefined;
   /**
    * Whoever sends `Authorization: Bearer <token>` may see the cluster and change it. This or `authenticate` is needed where `host` isn't
-   * this machine alone, and to change anything through this endpoint.
+   * this machine alone, and to change anything through this endpoint. Whitespace around it is ignored.
    */
   readonly token?: string | undefined;
   /**
@@ -69,18 +70,19 @@ const tokenMinBytes = 16;
 const connectionsMax = 100;
 const localHosts = /^(localhost|127(\.\d{1,3}){3}|::1)$/i;
 
+const longEnough = rules.that(
+  (value) => typeof value === 'string' && Buffer.byteLength(value.trim()) >= tokenMinBytes,
+  `at least ${tokenMinBytes} bytes of text`,
+);
+const tokenRule: OptionRule = (value, show) =>
+  longEnough(value, show) ?? unsendableToken(String(value).trim());
+
 export const adminOptions: OptionTable<AdminOptions, 'metrics' | 'token' | 'authenticate'> = new OptionTable(
   {
     host: { rule: rules.string, default: '127.0.0.1' },
     port: { rule: rules.whole(0, 65_535), default: 9_464 },
     metrics: { rule: rules.object },
-    token: {
-      rule: rules.that(
-        (value) => typeof value === 'string' && Buffer.byteLength(value) >= tokenMinBytes,
-        `at least ${tokenMinBytes} bytes of text`,
-      ),
-      secret: true,
-    },
+    token: { rule: tokenRule, secret: true },
     authenticate: { rule: rules.callable },
   },
   {

@@ -3,6 +3,7 @@
 import { messageOf } from '@actor/core/plugin';
 import { parseArgs } from 'node:util';
 import { readChanges } from './changes.ts';
+import { unsendableToken } from '../token.ts';
 import { mistake, type Shell } from './shell.ts';
 
 const names = [
@@ -73,7 +74,7 @@ export function readArguments(args: readonly string[], env: Shell['env']): Comma
   return {
     ...{ name: known, ...operandsOf(known, rest), isJson: values.json === true },
     url: readUrl(values.url ?? (env['ACTOR_OPS_URL'] || 'http://127.0.0.1:9464')),
-    token: values.token ?? (env['ACTOR_OPS_TOKEN'] || undefined),
+    token: readToken(values.token ?? (env['ACTOR_OPS_TOKEN'] || undefined)),
     intervalMs: ms('interval-ms', 2_000, intervalMinMs),
     drainMs: ms('drain-ms', 5_000),
     deadlineMs: ms('deadline-ms', 20_000),
@@ -111,6 +112,13 @@ function parse(args: readonly string[]) {
 }
 
 /** `node-1:9464` will do, too. */
+function readToken(given: string | undefined): string | undefined {
+  const token = given?.trim();
+  const why = unsendableToken(token ?? '');
+  if (why !== undefined) throw mistake(`The token ${why}.`);
+  return token;
+}
+
 function readUrl(written: string): URL {
   const full = /^\w+:\/\//.test(written) ? written : `http://${written}`;
   if (!URL.canParse(full) || !/^https?:/.test(full))

@@ -164,7 +164,7 @@ class Client {
 
 /** A header has no room for all characters. */
 function isSendable(token: string): boolean {
-  return /^[\x21-\x7e](.*[\x21-\x7e])?$/.test(token);
+  return /^[\t\x20-\x7e\xa0-\xff]+$/.test(token);
 }
 
 function part(id: string): HTMLElement {

@@ -1,0 +1,40 @@
+import { silentLogger, systemRuntime } from '@actor/core';
+import { expect, test } from 'vitest';
+import { Access } from '../src/access.ts';
+import { readArguments } from '../src/cli/arguments.ts';
+import { admin } from '../src/index.ts';
+
+const token = 'a-token-of-sixteen-bytes';
+const accented = `é-${token}`;
+
+test.each([
+  ['a final line break', `${token}\r\n`, token],
+  ['spaces around it', ` ${token} `, token],
+  ['an accent, sent as Latin-1', accented, accented],
+  ['an accent, sent as UTF-8', accented, Buffer.from(accented).toString('latin1')],
+])('a token with %s works', async (_, configured, sent) => {
+  expect(() => admin({ token: configured })).not.toThrow();
+  const access = new Access({ token: configured }, { logger: silentLogger, runtime: systemRuntime() });
+  expect(await access.check({ authorization: `Bearer ${sent}` }, 'change')).toMatchObject({
+    subject: 'token',
+  });
+  expect(await access.check({ authorization: `Bearer ${sent}x` }, 'change')).toHaveProperty('refusal');
+});
+
+test.each([
+  ['a character beyond Latin-1', `${token}ő`, /HTTP header cannot carry/],
+  ['two lines', `${token}\n${token}`, /line break/],
+  ['more characters than a request may have', token.repeat(1_000), /too long/],
+])('a token with %s is rejected without being quoted', (_, given, why) => {
+  for (const use of [
+    () => admin({ token: given }),
+    () => readArguments(['status'], { ACTOR_OPS_TOKEN: given }),
+  ]) {
+    expect(use).toThrow(why);
+    expect(use).not.toThrow(token);
+  }
+});
+
+test('whitespace does not count towards the length of a token', () => {
+  expect(() => admin({ token: `short${' '.repeat(20)}` })).toThrow(/at least 16 bytes/);
+});
