@@ -25,6 +25,8 @@ const once = {
     body({ signal: new AbortController().signal }),
 } as unknown as Policy;
 
+const withoutLineEnd = (text: string): string => text.replace(/\r?\n$/, '');
+
 const refusals = [
   EtcdAuthenticationFailedError,
   EtcdPermissionDeniedError,
@@ -162,7 +164,13 @@ export class EtcdClient {
   async #signIn(): Promise<string> {
     const { username: name = '', password = '' } = this.#settings.auth ?? {};
     const { auth } = this.#connect().etcd;
-    const { token } = await auth.authenticate({ name, password }, this.#deadline());
-    return token;
+    const bare = { name: withoutLineEnd(name), password: withoutLineEnd(password) };
+    try {
+      return (await auth.authenticate(bare, this.#deadline())).token;
+    } catch (error) {
+      if (!isRefusal(error) || (bare.name === name && bare.password === password)) throw error;
+      // The user may have been created from the same file, with its line end.
+      return (await auth.authenticate({ name, password }, this.#deadline())).token;
+    }
   }
 }

@@ -15,7 +15,7 @@ export interface EtcdCredentials {
   readonly certChain?: string | Uint8Array | undefined;
 }
 
-/** A user of etcd. The password crosses the network as it is, so use `https://` hosts with it. */
+/** A user of etcd. The password crosses the network as it is, so use `https://` hosts with it. A final line break is ignored. */
 export interface EtcdAuth {
   readonly username: string;
   readonly password: string;

@@ -38,6 +38,14 @@ describe.skipIf(!hasEtcd)('an etcd with authentication on', () => {
     await watcher.sees('');
   });
 
+  test('takes a password with the line end of its file', async () => {
+    const a = await nodes.registered('a', {
+      hosts: server.url,
+      auth: { ...auth, password: `${auth.password}\n` },
+    });
+    await new Watcher(a).sees('a');
+  });
+
   test('is asked directly, and for a token too, whatever proxy the environment names', async () => {
     const proxy = await OutageProxy.open(server.url);
     for (const name of ['http_proxy', 'https_proxy', 'grpc_proxy']) vi.stubEnv(name, proxy.url);

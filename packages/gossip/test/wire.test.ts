@@ -1,3 +1,4 @@
+import { inspect } from 'node:util';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { isActorError } from '@actor/core';
@@ -213,4 +214,24 @@ test.each([
   const made = keys.of(Buffer.from('ABCDEFGHIJKLMNOPQRSTUVWX'));
   expect(made.key.toString('hex')).toBe(key);
   expect(Buffer.from(made.nonce).toString()).toBe('MNOPQRSTUVWX');
+});
+
+test('a secret is accepted with or without the line end of its file', () => {
+  const nodes = ['', '\n', '\r\n'].map(
+    (end) => new Envelopes(new Keyring(`the secret of all nodes${end}`), 'shop', random),
+  );
+  for (const one of nodes)
+    for (const other of nodes) expect([...other.open(one.seal(sealed, 2)).message]).toEqual([1, 2, 3]);
+});
+
+test('a decoded message keeps nothing of the buffer that it came from', () => {
+  fc.assert(
+    fc.property(message, (sent) => {
+      const received = Buffer.from(encodeMessage(sent));
+      const decoded = decodeMessage(received, limits);
+      const before = inspect(decoded, { depth: null });
+      received.fill(0xaa);
+      expect(inspect(decoded, { depth: null })).toBe(before);
+    }),
+  );
 });

@@ -3,7 +3,7 @@
 /* oxlint-disable no-restricted-globals -- dates are values here, and no clock is read */
 
 import { X509Certificate } from 'node:crypto';
-import type { TransportContext } from '@actor/core/plugin';
+import { lineEndVariants, type TransportContext } from '@actor/core/plugin';
 import { invalid, type TcpSettings } from './options.ts';
 import {
   certificateSecurity,
@@ -20,7 +20,8 @@ export function makeSecurity(
   { secrets, tls }: TcpSettings,
   { clusterName, nodeId }: TransportContext,
 ): Security {
-  if (secrets.length > 0) return secretSecurity({ secrets }, clusterName);
+  if (secrets.length > 0)
+    return secretSecurity({ secrets: [...secrets, ...secrets.flatMap(spellingsOf)] }, clusterName);
   if (tls === undefined) return plainSecurity();
   let security: Security;
   let names: readonly string[];
@@ -58,7 +59,7 @@ export function demandUsable(tls: TlsIdentity, before: TlsIdentity | undefined, 
 }
 
 /**
- * One program reads the file of a secret with its line end, and another without. The node would lose all its peers.
+ * One program reads the file of a secret with its line end, and another without. Peers of earlier releases accept only their own spelling.
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID
  */
 export function refuseLookalike(before: TcpSettings, after: TcpSettings): void {
@@ -103,5 +104,8 @@ const authoritiesOf = ({ ca }: TlsIdentity): readonly string[] =>
 /** One text may hold several. */
 const blocksOf = (texts: TlsIdentity['ca']): readonly string[] =>
   [texts].flat().flatMap((one) => textOf(one).match(/-----BEGIN[^]*?-----END[^-]*-----/g) ?? []);
+
+const spellingsOf = (secret: string | Uint8Array): readonly Uint8Array[] =>
+  lineEndVariants(textOf(secret)).map((text) => Buffer.from(text, 'latin1'));
 
 const textOf = (one: string | Uint8Array): string => Buffer.from(one).toString('latin1');

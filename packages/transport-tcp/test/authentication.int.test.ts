@@ -36,6 +36,19 @@ describe('a secret', () => {
     expect(b.warnings).toEqual([]);
   });
 
+  test.each([
+    [`${secret}\n`, secret],
+    [secret, Buffer.from(`${secret}\r\n`)],
+  ])('is accepted with or without the line end of its file: %#', async (ofA, ofB) => {
+    const [a, b] = [
+      await start({ secret: ofA }, { nodeId: 'a' }),
+      await start({ secret: ofB }, { nodeId: 'b' }),
+    ];
+    say(a, b, 'hello');
+    await until(() => heard(b).length === 1, 'the frame');
+    expect(heard(b)).toHaveLength(1);
+  });
+
   test('makes TLS 1.3 with an ephemeral key, derived by HKDF from secret and cluster name', async () => {
     const a = await start({ secret }, { nodeId: 'a' });
     const socket = await handshake(a.address, {

@@ -4,7 +4,7 @@
 // Version 1 has a nonce of 12 bytes and one key for all: the first release opens no other. Version 2 has a nonce of 24 bytes, and by
 // it a key of its own.
 import { createCipheriv, createDecipheriv } from 'node:crypto';
-import type { PeerIdentity } from '@actor/core/plugin';
+import { lineEndVariants, type PeerIdentity } from '@actor/core/plugin';
 import { bad, ByteReader, ByteWriter, readAddress, readCount, readNodeId } from '@actor/core/membership';
 import { keyOf, type Secrets } from './keyring.ts';
 import { type MessageKey, MessageKeys } from './xaes.ts';
@@ -83,7 +83,7 @@ export class Envelopes {
     const drawn = datagram.subarray(1, sealedAt);
     const sealed = datagram.subarray(sealedAt, -tagBytes);
     const tag = datagram.subarray(-tagBytes);
-    for (const secret of this.#keyring.secrets) {
+    for (const secret of this.#accepted()) {
       const { key, nonce } = this.#key(secret, version)(drawn);
       const decipher = createDecipheriv(cipherName, key, nonce, { authTagLength: tagBytes });
       decipher.setAAD(this.#label(version)).setAuthTag(tag);
@@ -98,6 +98,13 @@ export class Envelopes {
     throw bad('it is sealed with another secret, or for another cluster');
   }
 
+  /** The secrets as they were given come first: they open nearly every datagram. */
+  *#accepted(): Iterable<string> {
+    const { secrets } = this.#keyring;
+    yield* secrets;
+    yield* secrets.flatMap(lineEndVariants).filter((variant) => !secrets.includes(variant));
+  }
+
   #label(version: number): Buffer {
     return Buffer.from(`${version}/${this.#clusterName}`);
   }
@@ -108,7 +115,8 @@ export class Envelopes {
     const known = this.#keys.get(id);
     if (known !== undefined) return known;
     // Those of secrets that were given up are forgotten.
-    if (this.#keys.size >= latestVersion * this.#keyring.secrets.length) this.#keys.clear();
+    if (this.#keys.size >= latestVersion * lineEndVariants(secret).length * this.#keyring.secrets.length)
+      this.#keys.clear();
     const key = keyOf(secret, this.#clusterName, version);
     const keys = new MessageKeys(key);
     const made = version === 1 ? (nonce: Uint8Array) => ({ key, nonce }) : keys.of.bind(keys);
