@@ -1,6 +1,6 @@
 // The options of postgres(), their defaults and their checks.
 
-import { optionRules as rules, OptionTable } from '@actor/core/plugin';
+import { type OptionRule, optionRules as rules, OptionTable } from '@actor/core/plugin';
 
 import type { Pool } from './pool.ts';
 
@@ -34,6 +34,21 @@ export interface PostgresOptions {
   readonly keepEvents?: boolean | undefined;
 }
 
+/** PostgreSQL truncates longer identifiers, so two such names could be the same schema. */
+const identifierMaxBytes = 63;
+
+const schemaName: OptionRule = (value, show) => {
+  const fault = rules.text()(value, show);
+  if (fault !== undefined) return fault;
+  const name = String(value);
+  if (name.includes('\0')) return 'must not contain the character U+0000';
+  if (name.startsWith('pg_')) return 'must not start with "pg_", which PostgreSQL reserves';
+  const { read } = new TextEncoder().encodeInto(name, new Uint8Array(identifierMaxBytes));
+  if (read === name.length) return undefined;
+  const truncated = JSON.stringify(name.slice(0, read));
+  return `must have at most ${identifierMaxBytes} bytes in UTF-8, but has ${Buffer.byteLength(name)}. If you have used this name before, your data is in the schema ${truncated}`;
+};
+
 export const postgresOptions: OptionTable<PostgresOptions, 'connectionString' | 'pool'> = new OptionTable(
   {
     connectionString: {
@@ -47,7 +62,7 @@ export const postgresOptions: OptionTable<PostgresOptions, 'connectionString' | 
     pool: { rule: rules.has('connect'), secret: true, change: { restart: 'it belongs to the program' } },
     connectionsMax: { rule: rules.whole(1), default: 5, change: { restart: 'the pool is made with it' } },
     schema: {
-      rule: rules.text(63),
+      rule: schemaName,
       default: 'actor',
       change: { never: 'the cluster is in the tables of that schema' },
     },

@@ -160,7 +160,7 @@ export interface ClusterConfig {
    */
   readonly askTimeoutMs?: number | undefined;
   /**
-   * Small facts about this node that the others see: zone, rack, version. At most 4 KiB.
+   * Small facts about this node that the others see: zone, rack, version. At most 4 KiB. The key `entities` is reserved.
    * @defaultValue {}
    */
   readonly metadata?: Metadata | undefined;

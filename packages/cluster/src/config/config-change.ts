@@ -2,6 +2,7 @@
 // their changes too.
 
 import type { AgreedSettings, OptionIssue } from '@actor/core';
+import { withoutReserved } from './config-rule.ts';
 import { withoutGaps } from '@actor/core/plugin';
 import type { ClusterConfig, Reconfiguration } from './cluster-config.ts';
 import { configOptions, limitOptions } from './config-check.ts';
@@ -55,7 +56,7 @@ export function rewritten(written: ClusterConfig, changes: Reconfiguration): Clu
   return {
     ...written,
     ...withoutGaps(changes),
-    metadata: Object.freeze({ ...(changes.metadata ?? written.metadata) }),
+    metadata: withoutReserved({ ...(changes.metadata ?? written.metadata) }),
     remoting: { ...written.remoting, ...withoutGaps(changes.remoting ?? {}) },
   };
 }
