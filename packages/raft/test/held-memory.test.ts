@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Command, SnapshotMark } from '../src/core/entry.ts';
 import { Log } from '../src/core/log.ts';
+import { encodeCommand } from '../src/driver/command.ts';
 import { Sessions } from '../src/driver/sessions.ts';
 
 /** Returns bytes as they come from Node's buffer pool or a socket read. */
@@ -28,4 +29,12 @@ test('a session holds only the bytes of a result', () => {
   sessions.once(1, 1, () => viewOf(8, 7));
   const repeated = sessions.once(1, 1, () => expect.unreachable());
   expect([repeated?.[0], repeated?.buffer.byteLength]).toEqual([7, 8]);
+});
+
+test('commands that wait share their memory, whatever else the application allocates', () => {
+  const commands = Array.from({ length: 50 }, () => {
+    for (let count = 0; count < 25; count += 1) Buffer.allocUnsafe(3_000);
+    return encodeCommand({ kind: 'value', value: new Uint8Array(100) });
+  });
+  expect(new Set(commands.map(({ buffer }) => buffer)).size).toBeLessThanOrEqual(2);
 });

@@ -27,18 +27,31 @@ export class ByteArena {
 
   copy(part: Uint8Array): Uint8Array {
     if (part.length > sharedMaxBytes) return new Uint8Array(part);
-    if (this.#end + part.length > this.#block.byteLength) {
-      this.#block = new ArrayBuffer(blockBytes);
-      this.#end = 0;
-    }
-    const copy = new Uint8Array(this.#block, this.#end, part.length);
+    const start = this.#reserve(part.length);
+    const copy = new Uint8Array(this.#block, start, part.length);
     copy.set(part);
-    this.#end += part.length;
     return copy;
+  }
+
+  /** Replaces `Buffer.allocUnsafe`. The caller has to write every byte. */
+  allocate(length: number): Buffer {
+    if (length > sharedMaxBytes) return Buffer.allocUnsafeSlow(length);
+    const start = this.#reserve(length);
+    return Buffer.from(this.#block, start, length);
   }
 
   /** Like {@link ownedBytes}, but small parts always go into a block. */
   own(part: Uint8Array): Uint8Array {
     return part.length > sharedMaxBytes ? ownedBytes(part) : this.copy(part);
+  }
+
+  /** Returns the offset of the new part in the current block, which this call may replace. */
+  #reserve(length: number): number {
+    if (this.#end + length > this.#block.byteLength) {
+      this.#block = new ArrayBuffer(blockBytes);
+      this.#end = 0;
+    }
+    this.#end += length;
+    return this.#end - length;
   }
 }

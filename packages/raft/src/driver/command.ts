@@ -1,5 +1,6 @@
 // What a command in the log says besides the value that the user proposed: the first byte tells which of these it is.
 import { ActorError, type NodeId, type SessionCommand } from '@actor/core';
+import { ByteArena } from '@actor/core/plugin';
 
 export type Command =
   | { readonly kind: 'value'; readonly value: Uint8Array }
@@ -75,10 +76,12 @@ export function decodeCommand(bytes: Uint8Array): Command {
 const after = (bytes: Uint8Array, from: number): Uint8Array =>
   new Uint8Array(bytes.buffer, bytes.byteOffset + from, bytes.length - from);
 
+/** A command may wait seconds for a leader. In Node's buffer pool, each one could keep a whole block alive. */
+const commands = new ByteArena();
+
 function pack(kind: Command['kind'], numbers: readonly number[], ...rest: readonly Uint8Array[]): Uint8Array {
   let at = 1 + 8 * numbers.length;
-  // From Node's pool: memory of its own would cost more than everything else that is done with a small command.
-  const bytes = Buffer.allocUnsafe(rest.reduce((sum, piece) => sum + piece.length, at));
+  const bytes = commands.allocate(rest.reduce((sum, piece) => sum + piece.length, at));
   bytes[0] = kinds.indexOf(kind);
   for (const [index, number] of numbers.entries()) bytes.writeDoubleBE(number, 1 + index * 8);
   for (const piece of rest) {
