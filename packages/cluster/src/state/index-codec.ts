@@ -8,6 +8,7 @@
 import { deserialize, serialize } from 'node:v8';
 
 import type { CatalogQuestion, ListingChange } from '@actor/core/plugin';
+import { commandMemory } from './state-codec.ts';
 
 export type IndexCommand =
   | { readonly kind: 'upgrade'; readonly ifAllNamed: boolean }
@@ -31,7 +32,7 @@ export function encodeListed({ name, row, times }: ListingChange, command: Uint8
   const rowBytes = typeof row === 'object' ? row : undefined;
   const nameBytes = name === undefined ? undefined : Buffer.from(name, 'utf16le');
   const length = partBytes(nameBytes) + partBytes(rowBytes) + partBytes(times);
-  const bytes = Buffer.allocUnsafe(2 + length + command.length);
+  const bytes = commandMemory.allocate(2 + length + command.length);
   let [flags, at] = [typeof row === 'string' ? has[row] : 0, 2];
   const add = (flag: number, part: Uint8Array): void => {
     flags |= flag;

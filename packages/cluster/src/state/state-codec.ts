@@ -12,6 +12,7 @@
 import { hash } from 'node:crypto';
 
 import {
+  ByteArena,
   type Fence,
   type Listing,
   type OwnedState,
@@ -210,8 +211,11 @@ function stateIn(bytes: Buffer, start: number, end: number): OwnedState {
   return { owner: bytes.readDoubleBE(start), fence, value, events, listing };
 }
 
+/** A command may wait seconds for a leader. In Node's buffer pool, each one could keep a whole block alive. */
+export const commandMemory: ByteArena = new ByteArena();
+
 function headOf(length: number, kind: number, key: string): Buffer {
-  const bytes = Buffer.allocUnsafe(length);
+  const bytes = commandMemory.allocate(length);
   bytes[0] = kind;
   bytes.write(key, 1, 'latin1');
   return bytes;
