@@ -1,0 +1,22 @@
+// How a component reports how close it is to its limits. The node turns each report into gauges and health warnings.
+
+/** How much of one limit is in use. */
+export interface CapacityUsage {
+  /** Names the component and its limit, such as `store.totalMaxBytes`. It becomes a metric label, so it must come from a small fixed set. */
+  readonly limit: string;
+  /** Tells instances of a limit apart, such as a directory or an entity type. It must not contain the id of a user or an entity. */
+  readonly scope?: string | undefined;
+  readonly used: number;
+  /** In the same unit as `used`. */
+  readonly max: number;
+}
+
+/** A component with limits that can fill up. */
+export interface CapacitySource {
+  /**
+   * Returns the current usage of each limit. The node calls it for every health check, also before the component has started and after it
+   * has stopped, so it must be fast and must not wait for I/O. Of several entries with the same `limit` and `scope`, the fullest one counts.
+   * @defaultValue the component reports no limits
+   */
+  capacity?(): readonly CapacityUsage[];
+}
