@@ -1,6 +1,7 @@
 // The messages of an actor until their turn comes: taken into the mailbox, refused, or put aside. What its handlers make of
 // them is in cell.ts.
 
+import type { MailboxOptions } from '../contract/mailbox.ts';
 import { Envelope } from '../contract/envelope.ts';
 import { callCycle, mailboxFull, ended, notBack, payloadInvalid, stashFull } from '../contract/failure.ts';
 import type { Method } from '../contract/method.ts';
@@ -37,6 +38,10 @@ export abstract class Receiver extends Life implements Recipient {
   /** Messages in the mailbox. */
   get waiting(): number {
     return this.mail?.length ?? 0;
+  }
+
+  get mailboxOptions(): MailboxOptions {
+    return this.blueprint.mailbox;
   }
 
   /** For how long at least the oldest of them has been waiting, by looks from time to time; undefined at the first. */

@@ -42,6 +42,11 @@ export class Asking<To extends Recipient> {
     this.#requests = new OpenRequests(options.requestsMax);
   }
 
+  /** The number of open asks and streams. */
+  get size(): number {
+    return this.#requests.size;
+  }
+
   /** As {@link Recipient.send}. */
   send(to: To, envelope: Envelope): SendResult {
     const line = this.#line;

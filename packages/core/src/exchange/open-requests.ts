@@ -45,6 +45,10 @@ export class OpenRequests<To extends Recipient> {
     this.#max = Math.min(max, slotsMax);
   }
 
+  get size(): number {
+    return this.#open;
+  }
+
   get isFull(): boolean {
     return this.#open >= this.#max;
   }

@@ -95,6 +95,11 @@ export class Watched {
     this.#max = max;
   }
 
+  /** The number of watches that the other side has open. */
+  get size(): number {
+    return this.#watches.size;
+  }
+
   /** The other side does not use a number twice; the second would be without effect. */
   watch(id: number, target: Target): void {
     if (this.#watches.has(id)) return;

@@ -47,4 +47,9 @@ export interface FileSystem {
    * somebody has it, in another container too. Of two that ask at the same time both may be refused, and never both served.
    */
   lock(path: string): Promise<DirectoryLock>;
+  /**
+   * Measures the disk that holds the path. `freeBytes` leaves out what is reserved for the superuser.
+   * @defaultValue the usage of disks is not reported
+   */
+  space?(path: string): Promise<{ readonly usedBytes: number; readonly freeBytes: number }>;
 }

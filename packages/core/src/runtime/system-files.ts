@@ -27,6 +27,10 @@ export function systemFiles(): FileSystem {
     list: async (path) => (await fs.readdir(path)).toSorted(),
     syncDirectory,
     lock: (path) => lockDirectory(path),
+    space: async (path) => {
+      const { blocks, bfree, bavail, bsize } = await fs.statfs(path);
+      return { usedBytes: (blocks - bfree) * bsize, freeBytes: bavail * bsize };
+    },
   };
 }
 
