@@ -3,6 +3,7 @@
 
 import type { ConsensusGroup, StateMachine } from './consensus.ts';
 import type { PluginContext } from './context.ts';
+import type { CapacitySource } from '../runtime/capacity.ts';
 import type { Startable } from '../runtime/startable.ts';
 import type { Fence } from './state-fence.ts';
 import type { IndexRow, RowOptions, StateIndex, StateTimes } from './state-index.ts';
@@ -43,7 +44,7 @@ export interface StoredState {
  * loads it again. It rejects with ACTOR_STORAGE_FULL, `details.limitBytes` telling the bound, when it is too large or the
  * store is full, and leaves everything as it was. An error with `outcome: 'unknown'` leaves open whether it was written.
  */
-export interface StateStore extends Startable {
+export interface StateStore extends Startable, CapacitySource {
   /** Who finds what was written: only this node, or each node of the cluster, also once this one is lost. */
   readonly scope: 'node' | 'cluster';
   /**
@@ -164,6 +165,11 @@ export interface StateStoreContext extends Pick<
    * @defaultValue nothing is known of the other nodes
    */
   readonly excludeEarlier?: ((when: 'now' | 'if-new') => Promise<boolean>) | undefined;
+  /**
+   * A store factory calls this with the store that it has created. If the application wraps that store, the node can then still report its
+   * capacity, and can detect that reminders and index rows bypass the wrapper.
+   */
+  readonly onCreated?: ((store: StateStore) => void) | undefined;
 }
 
 export type StateStoreFactory = (context: StateStoreContext) => StateStore;
