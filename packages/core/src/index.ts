@@ -12,6 +12,7 @@ export {
   type Outcome,
   type RefusalName,
 } from './errors.ts';
+export { type StoreFailure, storeFailureOf } from './store-failure.ts';
 export type { Overrides } from './options/gaps.ts';
 export type { OptionIssue } from './options/issue.ts';
 export * from './contract/event.ts';
@@ -39,6 +40,7 @@ export type {
   StateMachine,
 } from './plugin/consensus.ts';
 export type { Authenticate, Credentials, User } from './plugin/authentication.ts';
+export type { CapacitySource, CapacityUsage } from './runtime/capacity.ts';
 export { type Logger, type LogMethod, silentLogger } from './runtime/logger.ts';
 export type { AgreedSettings } from './plugin/change.ts';
 export type { Member, MembershipEvent, MemberStatus } from './plugin/membership.ts';

@@ -6,6 +6,7 @@ import type { StopReason } from './event.ts';
 import type { Method } from './method.ts';
 import { refusedBy } from './refusal.ts';
 import type { Stage } from './reply.ts';
+import { storeDetails } from '../store-failure.ts';
 
 /**
  * What whoever sent the message is told of what its handler threw: a refusal as it is, and of anything else that the actor failed.
@@ -16,7 +17,7 @@ export function toldOf(actor: string, method: string, error: unknown): ActorErro
   const remote = errorHead(error);
   if (remote.code === 'ACTOR_CALL_CYCLE') return passedOn(error as ActorError);
   return new ActorError('ACTOR_REMOTE', `${actor} failed in "${method}": ${remote.message}`, {
-    details: { actor, method, remote },
+    details: { actor, method, remote, ...storeDetails(error) },
     cause: error,
   });
 }
@@ -36,7 +37,7 @@ export function ended(actor: string, reason: StopReason | undefined): ActorError
   if (reason?.kind !== 'failed') return terminated(actor);
   const { message } = errorHead(reason.error);
   return new ActorError('ACTOR_TERMINATED', `${actor} has stopped, as it failed: ${message}`, {
-    details: { actor },
+    details: { actor, ...storeDetails(reason.error) },
     cause: reason.error,
   });
 }
@@ -62,7 +63,7 @@ export function notBack(actor: string, error: unknown): ActorError {
     'ACTOR_REMOTE',
     `${actor} has failed, and did not restart in time: ${remote.message}`,
     {
-      ...{ details: { actor, remote }, cause: error, outcome: 'none' },
+      ...{ details: { actor, remote, ...storeDetails(error) }, cause: error, outcome: 'none' },
     },
   );
 }

@@ -1,4 +1,5 @@
 // A member in bytes. A later version appends fields to a record; an older reader passes over them.
+import type { CapacityUsage } from '../runtime/capacity.ts';
 import { ActorError } from '../errors.ts';
 import type { Member, MemberStatus } from '../plugin/membership.ts';
 import type { Metadata, NodeAddress, NodeId } from '../runtime/node.ts';
@@ -50,6 +51,18 @@ export function readCount(input: ByteReader): number {
   const value = input.whole();
   if (value === Number.MAX_SAFE_INTEGER) throw bad('a number is too large');
   return value;
+}
+
+/** Returns the usage of the limits that every membership has. */
+export function membershipCapacity(
+  { metadata }: Member,
+  members: number,
+  { membersMax, metadataMaxBytes }: { readonly membersMax: number; readonly metadataMaxBytes: number },
+): readonly CapacityUsage[] {
+  return [
+    { limit: 'membership.membersMax', used: members, max: membersMax },
+    { limit: 'membership.metadataMaxBytes', used: encodeMetadata(metadata).length, max: metadataMaxBytes },
+  ];
 }
 
 /** @throws {@link ActorError} ACTOR_CONFIG_INVALID when the metadata takes more than so many bytes. */

@@ -6,6 +6,7 @@ import type { Feed, FeedOptions } from '../feed.ts';
 import type { Reconfigurable } from './change.ts';
 import type { PluginContext } from './context.ts';
 import type { NodeAddress, NodeId } from '../runtime/node.ts';
+import type { CapacitySource } from '../runtime/capacity.ts';
 import type { Startable, StopOptions } from '../runtime/startable.ts';
 
 /**
@@ -141,7 +142,7 @@ export interface ConsensusGroup {
 }
 
 export interface Consensus<G extends Guarantees = Guarantees>
-  extends ConsensusGroup, Startable, Reconfigurable {
+  extends ConsensusGroup, Startable, Reconfigurable, CapacitySource {
   readonly guarantees: G;
   /** Which founding of the cluster this node belongs to, as soon as it is known; nobody of another one may be a member. */
   readonly clusterId?: string | undefined;
@@ -206,6 +207,11 @@ export interface ConsensusContext extends PluginContext {
   readonly bootstrapExpect?: number | undefined;
   /** For how long nodes may act by what was agreed, without a word of the leader, in milliseconds. */
   readonly leaseMs?: number | undefined;
+  /**
+   * Returns the longest lease that any node may count at present, in milliseconds. It exceeds `leaseMs` while the configs of the nodes differ.
+   * @defaultValue all nodes have `leaseMs`
+   */
+  readonly longestLeaseMs?: (() => number) | undefined;
 }
 export type ConsensusFactory<G extends Guarantees = Guarantees> = ((
   context: ConsensusContext,

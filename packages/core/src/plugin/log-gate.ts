@@ -2,6 +2,7 @@
 // taken as a whole or not at all, and appends that do not wait for each other build on each other.
 
 import { ActorError } from '../errors.ts';
+import type { CapacityUsage } from '../runtime/capacity.ts';
 import type { LogEntry, LogPosition, LogWrite } from './log-storage.ts';
 import { storageFull } from './storage-error.ts';
 
@@ -58,6 +59,15 @@ export class LogGate {
       next.set(write.group, advance(next.get(write.group) ?? this.#expected(write.group) ?? empty, write));
     this.#demandGroups([...next.keys()]);
     for (const [group, bounds] of next) this.#ahead.set(group, bounds);
+  }
+
+  /** Returns the usage of the limits. @param pendingBytes - of the appends that are not durable yet */
+  capacity(pendingBytes: number): readonly CapacityUsage[] {
+    const { groups, groupsMax = Infinity, pendingMaxBytes = Infinity } = this.#options;
+    return [
+      { limit: 'log.groupsMax', used: groups().length, max: groupsMax },
+      { limit: 'log.pendingMaxBytes', used: pendingBytes, max: pendingMaxBytes },
+    ];
   }
 
   /** Nothing waits any more: what was admitted is durable, or was refused. */

@@ -1,6 +1,7 @@
 // Where a consensus plugin keeps what it must not forget: entries, hard state and snapshot marks of many groups in one
 // store. `logStorageSuite` of `@actor/core/testkit` checks an implementation.
 
+import type { CapacitySource } from '../runtime/capacity.ts';
 import type { Startable } from '../runtime/startable.ts';
 
 /** A place in a log. Before the first entry it is `{ index: 0, term: 0 }`. */
@@ -90,7 +91,7 @@ export interface LogDamage {
  * with ACTOR_STORAGE_FOREIGN when it belongs to something else, with ACTOR_STORAGE_IO when it can't be read or written.
  * A start that failed may be tried again. `stop` waits for appends that are under way; a store that was stopped is not started again.
  */
-export interface LogStorage extends Startable {
+export interface LogStorage extends Startable, CapacitySource {
   /** False when a new life of the process finds nothing: then the member must never use its identity again. */
   readonly durable: boolean;
   /**

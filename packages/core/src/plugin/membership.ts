@@ -4,6 +4,7 @@ import type { Feed, FeedOptions } from '../feed.ts';
 import type { Reconfigurable } from './change.ts';
 import type { PluginContext } from './context.ts';
 import type { Metadata, NodeAddress, NodeId } from '../runtime/node.ts';
+import type { CapacitySource } from '../runtime/capacity.ts';
 import type { Startable } from '../runtime/startable.ts';
 
 /** `suspect` is a question, not a verdict: the member is still a member and may yet refute. */
@@ -42,7 +43,7 @@ export type MembershipEvent =
       readonly successor?: NodeAddress | 'somewhere';
     };
 
-export interface Membership extends Startable, Reconfigurable {
+export interface Membership extends Startable, Reconfigurable, CapacitySource {
   self(): Member;
   /** Alive and suspect members, self included, sorted by `nodeId`. The same array until something changes. */
   members(): readonly Member[];

@@ -1,12 +1,13 @@
 // A state store that forgets with its process: for tests, and for entities that may lose their state with their node.
 
+import type { CapacityUsage } from '../runtime/capacity.ts';
 import type { StartOptions } from '../runtime/startable.ts';
 import { catalogReads } from './state-catalog.ts';
 import type { RowOptions, StateIndex } from './state-index.ts';
 import { listingChangeOf, rowAndTimesOf } from './state-listing.ts';
 import { encodeRow } from './state-row.ts';
 import { encodeTimes } from './state-times.ts';
-import type { Fence, LoadOptions, StateStore, StoredState } from './state-store.ts';
+import type { Fence, LoadOptions, StateStore, StateStoreContext, StoredState } from './state-store.ts';
 import { type StateLimits, type StateStoreOptions, stateStoreOptions } from './state-limits.ts';
 import { StateTable } from './state-table.ts';
 import { demandEpoch, type StateRefusal, stateRefused, stateTaken, type StateWrite } from './state-write.ts';
@@ -19,9 +20,15 @@ import { StorageLife } from './storage-life.ts';
  * const store = memoryStateStore({ totalMaxBytes: 10_000_000 })();
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID naming the option that is wrong.
  */
-export function memoryStateStore(options: StateStoreOptions = {}): () => MemoryStateStore {
+export function memoryStateStore(
+  options: StateStoreOptions = {},
+): (context?: Pick<StateStoreContext, 'onCreated'>) => MemoryStateStore {
   const limits = stateStoreOptions.read(options);
-  return () => new MemoryStateStore(limits);
+  return (context) => {
+    const store = new MemoryStateStore(limits);
+    context?.onCreated?.(store);
+    return store;
+  };
 }
 
 export class MemoryStateStore implements StateStore {
@@ -60,6 +67,11 @@ export class MemoryStateStore implements StateStore {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.stop();
+  }
+
+  capacity(): readonly CapacityUsage[] {
+    const used = this.#life.running?.heldBytes ?? 0;
+    return [{ limit: 'store.totalMaxBytes', scope: 'memory', used, max: this.#limits.totalMaxBytes }];
   }
 
   // Async, so that what is wrong with a call is a rejection, as with every other store.

@@ -69,6 +69,11 @@ export class StateTable {
   /** Finds the keys whose names the table knows. */
   readonly catalog: StateCatalog = new StateCatalog();
 
+  /** The bytes that count towards `totalMaxBytes`. */
+  get heldBytes(): number {
+    return this.#heldBytes;
+  }
+
   /** How many keys with content have no name. */
   get unnamed(): number {
     return this.#unnamed;

@@ -31,6 +31,11 @@ export class StorageLife<Store> {
     throw new ActorError('ACTOR_NODE_NOT_STARTED', 'The storage is not started.');
   }
 
+  /** Undefined before the start and after the stop. */
+  get running(): Store | undefined {
+    return this.#stopping === undefined ? this.#store : undefined;
+  }
+
   start({ signal }: StartOptions = {}): Promise<void> {
     if (this.#stopping !== undefined) return Promise.reject(stopped());
     if (this.#starting !== undefined) return this.#starting;

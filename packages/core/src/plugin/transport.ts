@@ -5,6 +5,7 @@ import type { Reconfigurable } from './change.ts';
 import type { PluginContext } from './context.ts';
 import type { Lane } from './lane.ts';
 import type { NodeAddress, PeerIdentity } from '../runtime/node.ts';
+import type { CapacitySource } from '../runtime/capacity.ts';
 import type { Startable, Unsubscribe } from '../runtime/startable.ts';
 
 /** What a transport can do beyond the least. A new capability is a new flag here and an optional method. */
@@ -36,7 +37,7 @@ export interface TransportFeatures {
  * - **Bounds.** Every queue is bounded in bytes.
  * - **Loopback.** Sending to the own address is refused with false.
  */
-export interface Transport extends Startable, Reconfigurable {
+export interface Transport extends Startable, Reconfigurable, CapacitySource {
   /** The scheme of addresses: `tcp`, `memory`. */
   readonly kind: string;
   readonly supports: TransportFeatures;

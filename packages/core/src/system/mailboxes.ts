@@ -3,6 +3,7 @@
 
 import { Cell } from '../cell/cell.ts';
 import type { Kernel } from '../kernel/kernel.ts';
+import type { CapacityUsage } from '../runtime/capacity.ts';
 
 export interface MailboxInspection {
   /** The address. */
@@ -54,6 +55,25 @@ export class MailboxSurvey {
     }
     this.#looks += 1;
     return tally;
+  }
+
+  /** Returns the fullest mailbox of each protocol that has messages waiting. */
+  capacity(): readonly CapacityUsage[] {
+    const { dispatcher, runs, resting } = this.#kernel;
+    const fullest = new Map<string, CapacityUsage>();
+    for (const list of [dispatcher.ready, runs, resting]) {
+      const step = Math.max(1, Math.ceil(list.length / lookedAtMax));
+      for (let index = this.#looks % step; index < list.length; index += step) {
+        const cell: unknown = list.at(index);
+        if (!(cell instanceof Cell) || cell.waiting === 0) continue;
+        const { capacity: max, overflow } = cell.mailboxOptions;
+        const [scope, used] = [cell.protocol.name, cell.waiting];
+        // A mailbox that drops messages on purpose is meant to be full.
+        if (overflow === 'reject' && used > (fullest.get(scope)?.used ?? 0))
+          fullest.set(scope, { limit: 'mailbox.capacity', scope, used, max });
+      }
+    }
+    return [...fullest.values()];
   }
 }
 

@@ -22,6 +22,7 @@ import type { Interceptor } from '../contract/interceptor.ts';
 import type { Failure } from '../kernel/failures.ts';
 import { Kernel } from '../kernel/kernel.ts';
 import type { Running } from '../kernel/runs.ts';
+import type { CapacityUsage } from '../runtime/capacity.ts';
 import { silentLogger, steadyLogger, type Logger } from '../runtime/logger.ts';
 import { MailboxSurvey } from './mailboxes.ts';
 import { type Metrics, noMetrics } from '../runtime/metrics.ts';
@@ -269,6 +270,11 @@ export class ActorSystem implements AsyncDisposable {
    */
   inspect(): SystemInspection {
     return inspect(this.#kernel, this.#mailboxes);
+  }
+
+  /** Returns the usage of the fullest mailbox of each protocol that has messages waiting. A cluster node reports it in its health and metrics. */
+  capacity(): readonly CapacityUsage[] {
+    return this.#mailboxes.capacity();
   }
 
   /**

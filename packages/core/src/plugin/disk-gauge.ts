@@ -1,0 +1,41 @@
+// The usage of the disk that holds a directory. Measuring is asynchronous, so each report returns the last measurement and starts the next one.
+
+import type { CapacityUsage } from '../runtime/capacity.ts';
+import type { PluginContext } from './context.ts';
+
+const measureEveryMs = 1_000;
+
+/** For authors of a storage: reports the limit `disk.bytes`. It reports nothing if the file system has no `space`. */
+export class DiskGauge {
+  readonly #context: Pick<PluginContext, 'runtime' | 'files'>;
+  readonly #dir: string;
+  #usage: readonly CapacityUsage[] = [];
+  #nextMs = -Infinity;
+
+  /** @param dir - an existing directory */
+  constructor(context: Pick<PluginContext, 'runtime' | 'files'>, dir: string) {
+    this.#context = context;
+    this.#dir = dir;
+    void this.#measure();
+  }
+
+  capacity(): readonly CapacityUsage[] {
+    if (this.#context.runtime.monotonicMs() >= this.#nextMs) void this.#measure();
+    return this.#usage;
+  }
+
+  async #measure(): Promise<void> {
+    const { files, runtime } = this.#context;
+    // A disk that hangs must not collect one pending call for each health check.
+    this.#nextMs = Infinity;
+    if (files.space === undefined) return;
+    try {
+      const { usedBytes, freeBytes } = await files.space(this.#dir);
+      this.#usage = [{ limit: 'disk.bytes', scope: this.#dir, used: usedBytes, max: usedBytes + freeBytes }];
+    } catch {
+      // The storage reports a broken disk itself, with its next write.
+      this.#usage = [];
+    }
+    this.#nextMs = runtime.monotonicMs() + measureEveryMs;
+  }
+}

@@ -1,0 +1,53 @@
+// Tells whether a call failed because of a state store. The store's error may be several causes deep, may have any code or none, and may have
+// been thrown on another node, so each error that wraps it repeats the answer in `details.store`.
+
+import { isActorError } from './errors.ts';
+
+/** `full`: the store has no room for the write. `unavailable`: the store failed or did not answer. */
+export type StoreFailure = 'full' | 'unavailable';
+
+const causesMax = 8;
+/** Marked here and not on the error, because a handler must get the store's error unchanged. */
+const outages = new WeakSet<object>();
+
+/**
+ * Returns `'full'` or `'unavailable'` if a store caused the error, on this node or on another one, and otherwise undefined.
+ *
+ * @example
+ * const error = await cart.ask.add('book').catch((thrown: unknown) => thrown);
+ * if (storeFailureOf(error) === 'full') console.log('Try again later.');
+ */
+export function storeFailureOf(error: unknown): StoreFailure | undefined {
+  let current = error;
+  try {
+    for (let depth = 0; depth < causesMax && typeof current === 'object' && current !== null; depth += 1) {
+      const failure = ownFailureOf(current);
+      if (failure !== undefined) return failure;
+      current = (current as Error).cause;
+    }
+  } catch {
+    // User code can throw an object whose getters throw.
+  }
+  return undefined;
+}
+
+/** Records that a store threw the error because it is unavailable, for errors whose code does not say so. */
+export function markStoreOutage(error: unknown): void {
+  if (typeof error === 'object' && error !== null) outages.add(error);
+}
+
+/** Returns the fields to add to the `details` of an error that wraps `cause`. */
+export function storeDetails(cause: unknown): { readonly store?: StoreFailure } {
+  const store = storeFailureOf(cause);
+  return store === undefined ? {} : { store };
+}
+
+function ownFailureOf(error: object): StoreFailure | undefined {
+  if (outages.has(error)) return 'unavailable';
+  // The details of a refusal belong to the application.
+  if (!isActorError(error) || error.code === 'ACTOR_REFUSED') return undefined;
+  if (error.code === 'ACTOR_STORAGE_FULL') return 'full';
+  if (error.code === 'ACTOR_STORAGE_UNAVAILABLE' || error.code === 'ACTOR_STORAGE_IO') return 'unavailable';
+  const { store } = error.details;
+  return store === 'full' || store === 'unavailable' ? store : undefined;
+}
