@@ -1,6 +1,7 @@
 // Raft as a plugin: one replicated state machine on all nodes of a cluster, and as many more as a program wants.
 import {
   ActorError,
+  type CapacityUsage,
   type Consensus,
   type ConsensusEvent,
   type ConsensusGroup,
@@ -236,6 +237,10 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
   /** Empty before the cluster begins, and once this node takes no part any more. */
   inspect(): readonly GroupInspection[] {
     return this.#leaders.status === 'stopped' ? [] : (this.#host?.inspect() ?? []);
+  }
+
+  capacity(): readonly CapacityUsage[] {
+    return [...(this.#disk?.capacity() ?? []), ...(this.#host?.capacity() ?? [])];
   }
 
   /** In each of its groups, also those that it is about to join; see {@link Consensus}. */

@@ -3,6 +3,7 @@
 
 import {
   ActorError,
+  type CapacityUsage,
   formatAddress,
   type Gauge,
   type Logger,
@@ -213,6 +214,10 @@ export class TcpTransport implements Transport {
       this.#running?.dialler.change(this.#dialTerms());
       if (revokes) this.#disconnect();
     };
+  }
+
+  capacity(): readonly CapacityUsage[] {
+    return [{ limit: 'transport.linksMax', used: this.#links.size, max: this.#settings.linksMax }];
   }
 
   /** What was not written yet goes over the next links. */

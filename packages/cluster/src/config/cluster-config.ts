@@ -92,7 +92,8 @@ export interface ClusterConfig {
   readonly bootstrapExpect?: number | undefined;
   /**
    * How long a node may act as the owner of something after the leader has last heard of it, in milliseconds. A lost owner
-   * is replaced a little later than that. All nodes need the same: `reconfigureCluster()` changes it.
+   * is replaced a little later than that. If the nodes differ, the leader waits for the longest lease.
+   * `reconfigureCluster()` changes it for all of them.
    * @defaultValue 2000, or what the consensus suggests: 10,000 with PostgreSQL, so that a restart of it takes nothing away; 800 with the
    * preset `fast`
    */

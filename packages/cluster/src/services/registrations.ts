@@ -1,6 +1,13 @@
 // What is registered at this node. It outlives the node's lives as the actors do, and each of these ends with its actor.
 
-import { ActorError, type ActorRef, type ActorSystem, type NodeId, type Unsubscribe } from '@actor/core';
+import {
+  ActorError,
+  type ActorRef,
+  type ActorSystem,
+  type CapacityUsage,
+  type NodeId,
+  type Unsubscribe,
+} from '@actor/core';
 import { textMaxBytes } from '../remoting/wire.ts';
 import type { Directory } from './directory.ts';
 import { keyOf, type Offer } from './offer.ts';
@@ -38,6 +45,11 @@ export class Registrations {
 
   [Symbol.iterator](): Iterator<Registration> {
     return this.#registered.values();
+  }
+
+  capacity(): readonly CapacityUsage[] {
+    const { max = registrationsMax } = this.#options;
+    return [{ limit: 'services.registrations', used: this.#registered.size, max }];
   }
 
   /** Doing it again changes nothing. @throws {@link ActorError} ACTOR_CONFIG_INVALID */

@@ -1,6 +1,6 @@
 // What actors of a cluster find each other by, together. It outlives the lives of the node, as the actors do.
 
-import type { ActorRef, ActorSystem, NodeId, Protocol, Runtime } from '@actor/core';
+import type { ActorRef, ActorSystem, CapacityUsage, NodeId, Protocol, Runtime } from '@actor/core';
 import type { PeerLoads } from '../load/peer-loads.ts';
 import { Directory } from './directory.ts';
 import { DirectorySync, type DirectorySyncOptions } from './directory-sync.ts';
@@ -47,6 +47,10 @@ export class Services {
   sync(options: Omit<DirectorySyncOptions, 'nodeId' | 'directory' | 'registrations'>): DirectorySync {
     const [nodeId, directory, registrations] = [this.#nodeId, this.#directory, this.#registrations];
     return new DirectorySync({ ...options, nodeId, directory, registrations });
+  }
+
+  capacity(): readonly CapacityUsage[] {
+    return this.#registrations.capacity();
   }
 
   /** The node has stopped. */

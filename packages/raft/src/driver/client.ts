@@ -71,6 +71,11 @@ export class Client implements ConsensusGroup {
     this.#turns = new SessionTurns(options.expectations);
   }
 
+  /** The bytes of this node's proposals that have no result yet. */
+  get pendingBytes(): number {
+    return this.#pendingBytes;
+  }
+
   async propose(value: Uint8Array, given?: ProposeOptions): Promise<Committed> {
     const options = checkedProposeOptions(given);
     const { session } = options;

@@ -1,6 +1,12 @@
 // What a node has on its disk: the log of all groups, their snapshots, and who it is. Without a directory it is in memory.
-import { ActorError, isActorError, type Runtime } from '@actor/core';
-import { checkPlugin, type ConsensusContext, type LogStorage, type PluginContext } from '@actor/core/plugin';
+import { ActorError, type CapacityUsage, isActorError, type Runtime } from '@actor/core';
+import {
+  checkPlugin,
+  type ConsensusContext,
+  DiskGauge,
+  type LogStorage,
+  type PluginContext,
+} from '@actor/core/plugin';
 import { memoryFiles } from '../snapshot/memory-files.ts';
 import { SnapshotStore } from '../snapshot/store.ts';
 import { openChannel } from './channels.ts';
@@ -30,6 +36,7 @@ export class Disk {
   /** The groups as they were at startup. Empty if the disk did not belong to a cluster then. */
   readonly groups: readonly StoredGroup[];
   readonly #runtime: Runtime;
+  readonly #gauge: DiskGauge | undefined;
   #snapshotRefusal: { readonly error: ActorError; readonly untilMs: number } | undefined;
 
   private constructor(
@@ -38,6 +45,7 @@ export class Disk {
   ) {
     this.groups = groups;
     this.#runtime = context.runtime;
+    this.#gauge = log.directory === undefined ? undefined : new DiskGauge(context, log.directory);
     this.log = log;
     this.snapshots = snapshots;
     this.journal = new Journal({ log, context, failed });
@@ -62,6 +70,10 @@ export class Disk {
       await log.stop();
       throw error;
     }
+  }
+
+  capacity(): readonly CapacityUsage[] {
+    return [...(this.#gauge?.capacity() ?? []), ...(this.log.capacity?.() ?? [])];
   }
 
   /** Why nothing can be kept here just now that other nodes have. */

@@ -1,6 +1,12 @@
 // All groups of one node: one log, one heart and one mailbag for them. Each event wakes its group, and the groups that are
 // awake have one turn together, so that what they write and send goes together.
-import { ActorError, type GroupInspection, type NodeId, type StateMachine } from '@actor/core';
+import {
+  ActorError,
+  type CapacityUsage,
+  type GroupInspection,
+  type NodeId,
+  type StateMachine,
+} from '@actor/core';
 import type { ConsensusContext } from '@actor/core/plugin';
 import { type Configuration, isVoter, membersOf, votersOf } from '../core/configuration.ts';
 import { isLeaders } from '../core/message.ts';
@@ -210,6 +216,11 @@ export class Host {
     const isFounder = ({ group: { number, core }, leaders }: Seat): boolean =>
       number !== controlGroup && leaders.isQuorumLost && isVoter(core.committedConfiguration, core.id);
     return [...this.#seats.values()].filter((seat) => seat.members.isSettled || isFounder(seat)).length;
+  }
+
+  capacity(): readonly CapacityUsage[] {
+    const [limit, max] = ['consensus.pendingMaxBytes', this.#options.options.pendingMaxBytes];
+    return Array.from(this.#seats.values(), ({ client }) => ({ limit, used: client.pendingBytes, max }));
   }
 
   /** Each group at this node, the cluster's own first. */

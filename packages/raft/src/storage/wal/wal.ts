@@ -1,6 +1,6 @@
 // The write-ahead log as a LogStorage: one stream of checksummed batches in a directory of its own, for all groups.
 
-import { ActorError, type StartOptions } from '@actor/core';
+import { ActorError, type CapacityUsage, type StartOptions } from '@actor/core';
 import {
   type Complete,
   demandLock,
@@ -115,6 +115,10 @@ export class WriteAheadLog implements LogStorage {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.stop();
+  }
+
+  capacity(): readonly CapacityUsage[] {
+    return this.#gate.capacity(this.#life.running?.committer?.queuedBytes ?? 0);
   }
 
   damage(): readonly LogDamage[] {
