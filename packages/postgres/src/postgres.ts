@@ -64,12 +64,15 @@ export class Postgres {
     const max = Math.max(1, connectionsMax - 1);
     this.#connections = new Connections({ ...one, max, answerMaxMs, isHeld: false });
     const forLog = new Connections({ ...one, max: 1, answerMaxMs: logAnswerMaxMs, isHeld: true });
-    this.state = ({ clusterName, runtime, logger }) =>
-      new EntityStore({
+    this.state = ({ clusterName, runtime, logger, onCreated }) => {
+      const store = new EntityStore({
         ...{ home: this, clusterName, runtime, logger, schema, valueMaxBytes, keepsEvents: keepEvents },
         open: () => this.#connections.open(runtime, logger),
         close: () => this.#connections.close(),
       });
+      onCreated?.(store);
+      return store;
+    };
     this.discovery = ({ clusterName, nodeId, runtime, logger, timing }) =>
       new NodeDiscovery({
         ...{ schema, clusterName, nodeId, runtime, logger },

@@ -1,10 +1,11 @@
 // A StateStore in a file of lmdb: for entities that live on one node, or whose state may be lost with it.
 
-import { ActorError, type StartOptions, type StateStore } from '@actor/core';
+import { ActorError, type CapacityUsage, type StartOptions, type StateStore } from '@actor/core';
 import {
   type Complete,
   demandEpoch,
   demandLock,
+  DiskGauge,
   encodeRow,
   encodeTimes,
   type Fence,
@@ -18,6 +19,7 @@ import {
   type StateIndex,
   type StateRefusal,
   stateRefused,
+  type StateStoreContext,
   stateTaken,
   type StateWrite,
   storageError,
@@ -67,6 +69,7 @@ interface Request {
 
 interface Running extends OpenHome<StateRecords> {
   readonly committer: Committer<Request | 'upgrade'>;
+  readonly disk: DiskGauge;
 }
 
 /** What a change writes besides its content. */
@@ -94,9 +97,13 @@ export const lmdbStateOptions: OptionTable<LmdbStateStoreOptions> = new OptionTa
  */
 export function lmdbStateStore(
   options: LmdbStateStoreOptions,
-): (context: LmdbStorageContext) => LmdbStateStore {
+): (context: LmdbStorageContext & Pick<StateStoreContext, 'onCreated'>) => LmdbStateStore {
   const { dir, ...limits } = lmdbStateOptions.read(options);
-  return (context) => new LmdbStateStore(context, { dir: plainDirectory(dir), ...limits });
+  return (context) => {
+    const store = new LmdbStateStore(context, { dir: plainDirectory(dir), ...limits });
+    context.onCreated?.(store);
+    return store;
+  };
 }
 
 export class LmdbStateStore implements StateStore {
@@ -146,6 +153,14 @@ export class LmdbStateStore implements StateStore {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.stop();
+  }
+
+  /** The memory map grows with the file, so only the disk limits the size of the store. */
+  capacity(): readonly CapacityUsage[] {
+    const { dir: scope, pendingMaxBytes: max } = this.#options;
+    const { committer, disk } = this.#life.running ?? {};
+    const pending = { limit: 'store.pendingMaxBytes', scope, used: committer?.pendingBytes ?? 0, max };
+    return [pending, ...(disk?.capacity() ?? [])];
   }
 
   async load(key: string, epoch: number, { signal }: LoadOptions = {}): Promise<StoredState> {
@@ -258,7 +273,7 @@ export class LmdbStateStore implements StateStore {
       },
       makesShorter: (request) => request !== 'upgrade' && makesShorter(request.change),
     });
-    return { ...opened, committer };
+    return { ...opened, committer, disk: new DiskGauge(this.#context, dir) };
   }
 }
 

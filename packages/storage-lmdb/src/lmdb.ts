@@ -1,6 +1,6 @@
 // A LogStorage in a file of lmdb: a record for each entry, and one for each group.
 
-import { ActorError, type StartOptions } from '@actor/core';
+import { ActorError, type CapacityUsage, type StartOptions } from '@actor/core';
 import {
   type Complete,
   demandLock,
@@ -106,6 +106,10 @@ export class LmdbStorage implements LogStorage {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.stop();
+  }
+
+  capacity(): readonly CapacityUsage[] {
+    return this.#gate.capacity(this.#life.running?.committer.pendingBytes ?? 0);
   }
 
   damage(): readonly LogDamage[] {
