@@ -11,7 +11,7 @@
 // All calls are synchronous, may be repeated, and never throw for what a peer did.
 
 import type { Buffer } from 'node:buffer';
-import { ActorError, type Logger, type Metrics, type NodeId } from '@actor/core';
+import { ActorError, type CapacityUsage, type Logger, type Metrics, type NodeId } from '@actor/core';
 import {
   aboutPeer,
   type Channel,
@@ -175,6 +175,16 @@ export class Remoting implements Bridge {
   /** Messages for the node that it has not acknowledged, in bytes. */
   queuedBytes(nodeId: NodeId): number {
     return this.#sessions.ofNode(nodeId)?.queuedBytes ?? 0;
+  }
+
+  /** Returns the usage of the limits for each peer. */
+  capacity(): readonly CapacityUsage[] {
+    const { windowMaxBytes, requestsMax, watchesMax } = this.#limits;
+    return this.#sessions.all.flatMap(({ queuedBytes, exchange: { asking, watched } }) => [
+      { limit: 'remoting.windowMaxBytes', used: queuedBytes, max: windowMaxBytes },
+      { limit: 'remoting.requestsMax', used: asking.size, max: requestsMax },
+      { limit: 'remoting.watchesMax', used: watched.size, max: watchesMax },
+    ]);
   }
 
   recipient(address: string, uid: number | undefined): Recipient {
