@@ -38,6 +38,7 @@ export class ReminderList implements ShardReminders {
   readonly #kept: ListKeeper;
   readonly #table: Table;
   readonly #maxBytes: number;
+  readonly #onResized: (bytes: number) => void;
   #bytes = 0;
   #count = 0;
   #failed = 0;
@@ -50,7 +51,9 @@ export class ReminderList implements ShardReminders {
   onGone: (token: string) => void = () => {};
   onSet: (id: string, name: string) => void = () => {};
 
-  constructor(kept: ListKeeper) {
+  /** @param onResized - called with the bytes of all reminders after each change */
+  constructor(kept: ListKeeper, onResized: (bytes: number) => void = () => {}) {
+    this.#onResized = onResized;
     this.#kept = kept;
     this.#table = kept.restore(() => new Map()).state as Table;
     this.#maxBytes = kept.valueMaxBytes * allShare;
@@ -202,6 +205,7 @@ export class ReminderList implements ShardReminders {
       this.#count += sign;
       if (course.end !== undefined) this.#failed += sign;
     }
+    this.#onResized(this.#bytes);
   }
 
   #meant({ id, name }: Change): readonly KeptReminder[] {
