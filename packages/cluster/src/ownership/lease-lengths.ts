@@ -1,0 +1,89 @@
+// The lease lengths of a cluster whose configs differ, as they do while a rolling deploy changes `leaseMs`. Ownership is safe as long as no
+// host counts a longer lease than the leader waits for.
+//
+// Each host writes its configured length into the shard table before it gets a lease, and the leader waits for the longest one. Nodes of
+// earlier releases do neither. So a leader also waits for what such a node reports, and a host counts no more than such a node would wait.
+
+import type { NodeId } from '@actor/core';
+import { longestLeaseMs } from './agreement.ts';
+import type { Host } from './host.ts';
+import type { ShardTable } from './shard-table.ts';
+
+/** The feature of nodes that write their lease length into the table, and wait for the lengths of others. */
+export const hostLeases = 'host-leases';
+const legacyNodesMax = 1_024;
+
+export interface LeaseLengthsOptions {
+  readonly table: Pick<ShardTable, 'hosts' | 'agreement'>;
+  /** The `leaseMs` of this node's config. */
+  readonly configuredMs: number;
+  /** Whether the node takes part in the consensus, and so may become the leader. */
+  readonly mayLead: (nodeId: NodeId) => boolean;
+  /** Called when `ownMs` has become shorter. The node should replace its lease at once. */
+  readonly shortened: () => void;
+}
+
+export class LeaseLengths {
+  readonly #options: LeaseLengthsOptions;
+  /** What nodes of earlier releases have reported. An upgraded node's old entry may stay in the table until its lease has expired. */
+  readonly #legacy = new Map<NodeId, { readonly leaseMs: number; isUpgraded: boolean }>();
+
+  constructor(options: LeaseLengthsOptions) {
+    this.#options = options;
+  }
+
+  /** The longest lease that this node may count. */
+  get ownMs(): number {
+    const { table, configuredMs } = this.#options;
+    return table.agreement.settings.leaseMs ?? Math.min(configuredMs, ...this.#legacyLeaders().values());
+  }
+
+  /** The longest lease that any host may count. */
+  get longestMs(): number {
+    const { table, configuredMs } = this.#options;
+    const { settings, behind } = table.agreement;
+    let longestMs = longestLeaseMs(table.agreement, configuredMs);
+    for (const host of table.hosts.values())
+      if (settings.leaseMs === undefined || behind.includes(host.id))
+        longestMs = Math.max(longestMs, this.#lengthOf(host) ?? 0);
+    return longestMs;
+  }
+
+  get warnings(): readonly string[] {
+    const { table, configuredMs } = this.#options;
+    if (table.agreement.settings.leaseMs !== undefined) return [];
+    const others = this.#legacyLeaders();
+    for (const host of table.hosts.values()) others.set(host.nodeId, this.#lengthOf(host) ?? configuredMs);
+    const other = [...others].find(([, leaseMs]) => leaseMs !== configuredMs);
+    if (other === undefined) return [];
+    return [
+      `leaseMs is ${configuredMs} on this node and ${other[1]} on "${other[0]}", so a failover takes as long as the longest lease. Give all nodes the same leaseMs.`,
+    ];
+  }
+
+  /** Records the lease length of a node of an earlier release. */
+  reported(nodeId: NodeId, leaseMs: number): void {
+    this.#legacy.delete(nodeId);
+    this.#legacy.set(nodeId, { leaseMs, isUpgraded: false });
+    for (const oldest of this.#legacy.keys())
+      if (this.#legacy.size > legacyNodesMax) this.#legacy.delete(oldest);
+    if (leaseMs < this.#options.configuredMs) this.#options.shortened();
+  }
+
+  /** Records that the node runs a release with {@link hostLeases}. */
+  upgraded(nodeId: NodeId): void {
+    const known = this.#legacy.get(nodeId);
+    if (known !== undefined) known.isUpgraded = true;
+  }
+
+  #lengthOf({ leaseMs, nodeId }: Host): number | undefined {
+    return typeof leaseMs === 'number' ? leaseMs : this.#legacy.get(nodeId)?.leaseMs;
+  }
+
+  #legacyLeaders(): Map<NodeId, number> {
+    const lengths = new Map<NodeId, number>();
+    for (const [nodeId, { leaseMs, isUpgraded }] of this.#legacy)
+      if (!isUpgraded && this.#options.mayLead(nodeId)) lengths.set(nodeId, leaseMs);
+    return lengths;
+  }
+}
