@@ -4,6 +4,7 @@
 import {
   type ActorError,
   type AgreedSettings,
+  type CapacityUsage,
   type Consensus,
   isActorError,
   type Logger,
@@ -14,7 +15,7 @@ import {
   type Unsubscribe,
 } from '@actor/core';
 import { assert, type Channel, type PeerIdentity, type PluginContext } from '@actor/core/plugin';
-import { type Agreement, longestLeaseMs } from './agreement.ts';
+import type { Agreement } from './agreement.ts';
 import { valueFeature } from './application-value.ts';
 import { decodeReport, type LoadReport } from '../load/load-report.ts';
 import type { LoadRules } from '../load/load-rules.ts';
@@ -22,9 +23,10 @@ import type { NodeLoad } from '../load/node-load.ts';
 import { Balancer } from './balancer.ts';
 import { Coordinator } from './coordinator.ts';
 import { DelayedMoves } from './delayed-moves.ts';
+import { hostLeases, LeaseLengths } from './lease-lengths.ts';
 import { decodeLease, type LeaseMessage } from './lease-message.ts';
 import { LoadReporter, loadReports } from './load-reporter.ts';
-import type { Holder } from './lock-queues.ts';
+import { claimsMax, type Holder } from './lock-queues.ts';
 import { type LockOwnership, Locks } from './locks.ts';
 import { OutgrownShards } from './outgrown-shards.ts';
 import type { Owner, Ownership } from './ownership.ts';
@@ -69,6 +71,7 @@ type Released = readonly [kind: string, shard: number, epoch: number];
 
 export class AgreedOwnership implements Ownership, LockOwnership {
   readonly locks: Locks;
+  readonly leaseLengths: LeaseLengths;
   readonly #runtime: Runtime;
   readonly #logger: Logger;
   readonly #channel: Channel;
@@ -116,6 +119,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     this.#features?.offer(surpassFeature);
     this.#features?.offer(loadReports);
     this.#features?.offer(valueFeature);
+    this.#features?.offer(hostLeases);
     this.#reports = context.channel('load-reports', 'control');
     this.#balancer = new Balancer({
       ...{ table: this.#table, rules, runtime: context.runtime, logger: context.logger },
@@ -125,6 +129,12 @@ export class AgreedOwnership implements Ownership, LockOwnership {
       ),
     });
     this.#ownLeaseMs = leaseMs();
+    this.leaseLengths = new LeaseLengths({
+      table: this.#table,
+      configuredMs: this.#ownLeaseMs,
+      mayLead: (nodeId) => this.#consensus?.nodes().some((node) => node.nodeId === nodeId) === true,
+      shortened: () => this.#tenancy?.renew(),
+    });
     this.locks = new Locks(this, context.runtime);
     this.#epochs = new StaleEpochs({
       ...{ table: this.#table, peers: options.peers, runtime: context.runtime, logger: context.logger },
@@ -144,7 +154,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
 
   /** A node that could not take a longer lease stays with its shorter one, which is always safe. */
   get #leaseMs(): number {
-    return Math.min(this.#options.leaseMs(), this.#table.agreement.settings.leaseMs ?? this.#ownLeaseMs);
+    return Math.min(this.#options.leaseMs(), this.leaseLengths.ownMs);
   }
 
   /** The nodes that may still count a lease of earlier settings. */
@@ -192,11 +202,15 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     };
   }
 
+  capacity(): readonly CapacityUsage[] {
+    return [{ limit: 'locks.claims', used: this.#table.locks.size, max: claimsMax }];
+  }
+
   /** Called once, before the first `begin`. */
   start(consensus: Consensus, nodeId: NodeId): void {
     this.#consensus = consensus;
     this.#nodeId = nodeId;
-    const longestMs = (): number => longestLeaseMs(this.#table.agreement, this.#ownLeaseMs);
+    const longestMs = (): number => this.leaseLengths.longestMs;
     const coordinator = new Coordinator({
       ...{ consensus, nodeId, table: this.#table, channel: this.#channel, runtime: this.#runtime },
       logger: this.#logger,
@@ -229,7 +243,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
    * @param place - where its process listens, as far as the next one can look there
    */
   begin(
-    told: Omit<Host, 'id' | 'kinds' | 'knows' | 'seat' | 'tellsLoad'>,
+    told: Omit<Host, 'id' | 'kinds' | 'knows' | 'seat' | 'tellsLoad' | 'leaseMs'>,
     place: Omit<Seat, 'process'> | undefined,
     {
       load,
@@ -259,7 +273,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     const leaseMs = (): number => this.#leaseMs;
     this.#tenancy = new Tenancy({
       ...{ consensus, channel: this.#channel, runtime: this.#runtime },
-      host: { ...host, knows: tableVersion },
+      host: { ...host, knows: tableVersion, leaseMs: this.#ownLeaseMs },
       ...{ logger: this.#logger, replaces: this.#ended, told: this.#told },
       get leaseMs() {
         return leaseMs();

@@ -33,6 +33,8 @@ export interface Host {
   readonly seat?: Seat | undefined;
   /** It reports its load to the leader. Earlier releases leave it out, and keep it. */
   readonly tellsLoad?: boolean | undefined;
+  /** The `leaseMs` of its config. Earlier releases leave it out, and keep it. */
+  readonly leaseMs?: number | undefined;
 }
 
 export function stateVersionOf({ stateVersions }: Pick<Host, 'stateVersions'>, kind: string): number {
