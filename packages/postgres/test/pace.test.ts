@@ -20,3 +20,9 @@ test('a node that becomes quicker leaves a leader the time that it may have aske
 test('a lease that would outlast the pause after a failover is refused', () => {
   expect(() => paceOf(new Simulation()).prepare({ leaseMs: 10_001 })).toThrow('raise it in all configs');
 });
+
+test('a node with a short lease allows for the slower beats and the longer lease of another node', () => {
+  const runtime = new Simulation().runtime('a');
+  const pace = new Pace({ runtime, timing: defaultTiming, leaseMs: 2_000, longestLeaseMs: () => 20_000 });
+  expect(pace).toMatchObject({ everyMs: 400, leadsForMs: 3_000, patienceMs: 3_000, pauseMs: 24_000 });
+});

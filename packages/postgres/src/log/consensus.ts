@@ -5,6 +5,7 @@ import { Buffer } from 'node:buffer';
 
 import {
   ActorError,
+  type CapacityUsage,
   type Consensus,
   type ConsensusEvent,
   type ConsensusGroup,
@@ -195,6 +196,10 @@ export class PostgresConsensus implements Consensus<PostgresGuarantees> {
     return [this.#control, ...this.#groups.values()].map((group) => group.inspect(voters));
   }
 
+  capacity(): readonly CapacityUsage[] {
+    return [this.#control, ...this.#groups.values()].flatMap((group) => group.capacity());
+  }
+
   /** This node is a member. The others need no majority, so no vote is missing. */
   get isSettled(): boolean {
     return this.#members.has(this.#context.nodeId);
@@ -251,7 +256,7 @@ export class PostgresConsensus implements Consensus<PostgresGuarantees> {
     return new Group({
       ...{ log, machine, seen, tables: this.#store.logs, leadership: this.#leadership },
       ...{ runtime: context.runtime, logger: context.logger, newId: () => this.#newId() },
-      pauseMs: this.#pace.pauseMs,
+      pauseMs: () => this.#pace.pauseMs,
       grown: (grown, lastIndex) => this.#news.tell('grown', grown, lastIndex),
       failed: (error) => this.#failed(error),
       isOut: () => this.#members.isBarred,

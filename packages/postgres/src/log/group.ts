@@ -2,6 +2,7 @@
 
 import {
   ActorError,
+  type CapacityUsage,
   type ConsensusEvent,
   type ConsensusGroup,
   type ConsensusStatus,
@@ -35,7 +36,7 @@ export interface GroupOptions {
   readonly leadership: Leadership;
   readonly runtime: Runtime;
   readonly logger: Logger;
-  readonly pauseMs: number;
+  readonly pauseMs: () => number;
   readonly newId: () => string;
   readonly seen: (head: Head) => void;
   /** For the other nodes. */
@@ -82,6 +83,10 @@ export class Group implements ConsensusGroup {
       });
     this.#demandLife();
     return this.#proposals.add(value, options);
+  }
+
+  capacity(): readonly CapacityUsage[] {
+    return this.#proposals.capacity();
   }
 
   async read(given?: ReadOptions): Promise<Uint8Array> {

@@ -14,7 +14,9 @@ export class Pace {
   readonly #runtime: Runtime;
   /** By the config of this node. */
   readonly #own: { readonly leaseMs: number; readonly electionTimeoutMs: number };
+  readonly #longestLeaseMs: () => number;
   #everyMs: number;
+  #agreed: AgreedSettings = {};
   /** Until all nodes have seen a quicker pace, some beat as before. */
   #former = { everyMs: 0, untilMs: 0 };
 
@@ -22,7 +24,9 @@ export class Pace {
     runtime,
     timing,
     leaseMs = defaultLeaseMs,
-  }: Pick<ConsensusContext, 'runtime' | 'timing' | 'leaseMs'>) {
+    longestLeaseMs = () => 0,
+  }: Pick<ConsensusContext, 'runtime' | 'timing' | 'leaseMs' | 'longestLeaseMs'>) {
+    this.#longestLeaseMs = longestLeaseMs;
     this.#runtime = runtime;
     this.#own = { leaseMs, electionTimeoutMs: timing.electionTimeoutMs };
     this.#everyMs = this.#everyMsWith({});
@@ -33,9 +37,9 @@ export class Pace {
     return this.#everyMs;
   }
 
-  /** For how long this node asks to lead. */
+  /** For how long this node asks to lead. Each new term waits for the longest lease again, so a term lasts as long as on the node with that lease. */
   get leadsForMs(): number {
-    return beatsPerLeadership * this.#everyMs;
+    return beatsPerLeadership * Math.max(this.#everyMs, this.#longestEveryMs);
   }
 
   /** For how long another node may lead without a word. */
@@ -48,9 +52,9 @@ export class Pace {
     return beatsOfSilence * this.#slowestMs;
   }
 
-  /** Until no node acts by entries any more that the database has lost. It is by the config, as an agreed lease may be among those. */
+  /** Until no node acts by entries any more that the database has lost. It is by the longest lease of any config, as an agreed lease may be among those. */
   get pauseMs(): number {
-    return this.#own.leaseMs * (1 + clockDriftMax);
+    return Math.max(this.#own.leaseMs, this.#longestLeaseMs()) * (1 + clockDriftMax);
   }
 
   /**
@@ -66,6 +70,7 @@ export class Pace {
     }
     return () => {
       const everyMs = this.#everyMsWith(agreed);
+      this.#agreed = agreed;
       if (everyMs === this.#everyMs) return false;
       // One beat until a leader sees the change, and then what is left of its time.
       const untilMs = this.#runtime.monotonicMs() + this.#slowestMs + this.patienceMs;
@@ -75,9 +80,14 @@ export class Pace {
     };
   }
 
+  /** From one beat to the next, on the node with the longest lease. */
+  get #longestEveryMs(): number {
+    return this.#everyMsWith({ ...this.#agreed, leaseMs: this.#longestLeaseMs() });
+  }
+
   get #slowestMs(): number {
     const { everyMs, untilMs } = this.#former;
-    return Math.max(this.#everyMs, this.#runtime.monotonicMs() < untilMs ? everyMs : 0);
+    return Math.max(this.#everyMs, this.#longestEveryMs, this.#runtime.monotonicMs() < untilMs ? everyMs : 0);
   }
 
   /** A leader that is cut off has to notice before it takes the others for lost. */

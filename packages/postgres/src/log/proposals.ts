@@ -1,7 +1,7 @@
 // What was proposed at this node and has no answer yet. Everything that waits goes into the log as one batch; a batch whose outcome
 // nobody knows is sent again under its id, and the database takes it once.
 
-import { ActorError, isActorError, type Runtime } from '@actor/core';
+import { ActorError, type CapacityUsage, isActorError, type Runtime } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 
 import { encodeEntries, entryHeadBytes } from './entries.ts';
@@ -65,6 +65,13 @@ export class Proposals {
 
   constructor(options: ProposalsOptions) {
     this.#options = options;
+  }
+
+  capacity(): readonly CapacityUsage[] {
+    return [
+      { limit: 'consensus.pendingMax', used: this.#count, max: pendingMax },
+      { limit: 'consensus.pendingMaxBytes', used: this.#bytes, max: pendingMaxBytes },
+    ];
   }
 
   /** @throws {@link ActorError} as `ConsensusGroup.propose`. */

@@ -17,7 +17,7 @@ export interface ReplicaOptions {
   readonly logger: Logger;
   readonly newId: () => string;
   /** For so long nobody may write after entries were lost: until no node acts by them any more. */
-  readonly pauseMs: number;
+  readonly pauseMs: () => number;
   /** Called with each head, before anybody relies on it. */
   readonly seen: (head: Head) => void;
   readonly applied: (batch: Batch, results: readonly Uint8Array[]) => void;
@@ -254,7 +254,7 @@ export class Replica {
    */
   async #sitOut({ floor }: Head): Promise<void> {
     const { tables, pauseMs } = this.#options;
-    if (this.#watch.unchangedMs('pause', String(floor)) > pauseMs) return tables.resume(floor);
+    if (this.#watch.unchangedMs('pause', String(floor)) > pauseMs()) return tables.resume(floor);
     this.#isPaused = true;
     const why =
       'PostgreSQL was restored or replaced and may lack its last writes, so nobody owns anything until all leases have ended';
@@ -262,7 +262,8 @@ export class Replica {
   }
 
   async #leap({ floor, lastIndex }: Head): Promise<void> {
-    const { log, tables, pauseMs, logger } = this.#options;
+    const { log, tables, logger } = this.#options;
+    const pauseMs = this.#options.pauseMs();
     const knownIndex = this.#knownIndex;
     if (!(await tables.leap(floor, knownIndex, pauseMs))) return;
     const what =
