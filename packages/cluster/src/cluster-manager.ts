@@ -27,6 +27,7 @@ import {
   type Unsubscribe,
 } from '@actor/core';
 import { messageOf, pause, startOptions } from '@actor/core/plugin';
+import { CapacityMonitor, capacityWarnings } from './capacity.ts';
 import {
   changeCluster,
   type ChangingNode,
@@ -104,6 +105,7 @@ export class ClusterManager<
   readonly #stores: StateStores;
   readonly #parts: Parts<this>;
   readonly #longRuns: LongRuns;
+  readonly #capacity: CapacityMonitor;
   readonly #console: NodeConsole;
   readonly #open: StateStores['open'] = (factory, mayLose) => this.#stores.open(factory, mayLose);
   readonly #events = new FeedSource<ClusterEvent>();
@@ -152,6 +154,20 @@ export class ClusterManager<
     );
     this.#parts = new Parts(this.#config);
     this.#longRuns = new LongRuns({ system: this.system, runtime, logger });
+    this.#capacity = new CapacityMonitor({
+      ...{ runtime, logger },
+      sources: () => {
+        const { capacitySources = [] } = this.#incarnations.current ?? {};
+        const sources = [
+          this.system,
+          this.#services,
+          this.#stores,
+          ...capacitySources,
+          ...this.#parts.running,
+        ];
+        return this.#isLiving() ? sources : [];
+      },
+    });
     this.#console = new NodeConsole({
       ...{ nodeId: this.#config.nodeId, runtime, system: this.system, kinds: this.#kinds },
       entitiesOf: ({ actor, name }) => this.#entitiesOf(actor.protocol, name),
@@ -163,6 +179,8 @@ export class ClusterManager<
       entities: () => this.#incarnations.current?.entities ?? [],
       shards: () => this.#incarnations.current?.shards ?? [],
       load: () => this.#incarnations.current?.load,
+      capacity: () => this.#capacity.read(),
+      warnings: () => this.#warnings,
       leader: () => (this.#config.consensus === undefined ? null : this.leader()),
     });
   }
@@ -460,8 +478,9 @@ export class ClusterManager<
   }
 
   health(): Health {
-    const { troubles = [], warnings } = this.#incarnations.current ?? {};
+    const { troubles = [] } = this.#incarnations.current ?? {};
     const all = this.#draining ? [draining, ...troubles] : troubles;
+    const warnings = [...this.#warnings, ...capacityWarnings(this.#capacity.read())];
     return healthOf(this.#status, this.#failure, all, warnings);
   }
 
@@ -488,6 +507,7 @@ export class ClusterManager<
       settings: coordination && this.#settings.inspect(),
       groups: coordination?.consensus.inspect?.() ?? [],
       parts: this.#parts.inspect(),
+      capacity: this.#capacity.read(),
     };
   }
 
@@ -558,6 +578,7 @@ export class ClusterManager<
     // It measures from its first use on.
     runtime.loopDelay();
     this.#longRuns.start();
+    this.#capacity.start();
     // For tools that the program does not name, such as `actor-ops dev`.
     channel('actor:node:start').publish({ node: this });
     try {
@@ -599,6 +620,7 @@ export class ClusterManager<
       leave || this.#leaving ? (ms: number): Promise<void> => this.leave({ deadlineMs: ms }) : undefined;
     await this.#end(deadlineMs, (node) => [parts, ...stepsToStop(node, leaving)]);
     this.#longRuns.stop();
+    this.#capacity.stop();
     this.#endReport?.();
     this.#turn('stopped');
     this.#events.close();
@@ -620,6 +642,7 @@ export class ClusterManager<
     this.#config.logger.error({ err: error }, 'the node has failed');
     this.#turn('failed');
     this.#longRuns.stop();
+    this.#capacity.stop();
     void this.#end(defaultDeadlineMs, stepsOfFailure);
   }
 
@@ -635,6 +658,13 @@ export class ClusterManager<
     );
     const error = status === 'failed' && this.#failure !== undefined ? { error: this.#failure } : {};
     this.#events.publish({ kind: 'status-changed', status, previous, ...error });
+  }
+
+  /** The health warnings that are not about a capacity limit. */
+  get #warnings(): readonly string[] {
+    const { current, coordination } = this.#incarnations;
+    const own = [...this.#stores.warnings, ...(coordination?.ownership.leaseLengths.warnings ?? [])];
+    return [...(current?.warnings ?? []), ...(this.#isLiving() ? own : [])];
   }
 
   get #config(): CompleteConfig {

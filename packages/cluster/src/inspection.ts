@@ -1,6 +1,13 @@
 // A node at a glance, as plain data. Parts are added to it, and none is taken away.
 
-import type { GroupInspection, Member, NodeId, SystemInspection, SystemStats } from '@actor/core';
+import type {
+  CapacityUsage,
+  GroupInspection,
+  Member,
+  NodeId,
+  SystemInspection,
+  SystemStats,
+} from '@actor/core';
 import type { EntitiesInspection, ShardsInspection } from './entities/entities-inspection.ts';
 import type { Health } from './health.ts';
 import type { ClusterStatus, NodeRole } from './node/cluster-event.ts';
@@ -43,6 +50,8 @@ export interface Inspection extends SystemInspection {
   readonly groups: readonly GroupInspection[];
   /** What `cluster.open` has opened and is not closed, 20 at most. Nodes of older releases don't tell. */
   readonly parts?: readonly PartInspection[] | undefined;
+  /** How much of each capacity limit is used, the fullest first. Nodes of earlier releases leave it out. */
+  readonly capacity?: readonly CapacityUsage[] | undefined;
   /** Another node told it, and had to leave out the ends of long lists. */
   readonly isShortened?: boolean | undefined;
 }

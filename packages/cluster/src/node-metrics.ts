@@ -1,6 +1,6 @@
 // What a node tells of its cluster in its metrics, brought up to date when somebody reads them.
 
-import type { Gauge, Member, MemberStatus, Metrics, Unsubscribe } from '@actor/core';
+import type { CapacityUsage, Gauge, Labels, Member, MemberStatus, Metrics, Unsubscribe } from '@actor/core';
 import type { EntitiesInspection, ShardsInspection } from './entities/entities-inspection.ts';
 import type { LinkInspection } from './inspection.ts';
 
@@ -10,6 +10,9 @@ export interface ReportingNode {
   entities(): readonly EntitiesInspection[];
   shards(): readonly ShardsInspection[];
   load(): number | undefined;
+  capacity(): readonly CapacityUsage[];
+  /** The health warnings that are not about a capacity limit. */
+  warnings(): readonly string[];
   /** The leader that the consensus knows; null without a consensus. */
   leader(): string | undefined | null;
 }
@@ -37,7 +40,11 @@ export function reportNode(metrics: Metrics, node: ReportingNode): Unsubscribe |
   );
   const owned = metrics.gauge('actor_shards_owned', 'Shards that this node owns.');
   const leaderKnown = metrics.gauge('actor_raft_leader_known', '1 while this node knows a leader, else 0.');
+  const capacity = new CapacityGauges(metrics);
+  const warnings = metrics.gauge('actor_health_warnings', 'Health warnings, without those about capacity.');
   return metrics.beforeRead?.(() => {
+    capacity.set(node.capacity());
+    warnings.set(node.warnings().length);
     const seen = node.members();
     for (const status of statuses)
       members.set(seen.filter((member) => member.status === status).length, { status });
@@ -54,6 +61,31 @@ export function reportNode(metrics: Metrics, node: ReportingNode): Unsubscribe |
     const leader = node.leader();
     if (leader !== null) leaderKnown.set(leader === undefined ? 0 : 1);
   });
+}
+
+/** A limit that is not reported any more has the usage 0, because a series can't be removed. */
+class CapacityGauges {
+  readonly #used: Gauge;
+  readonly #max: Gauge;
+  #reported: readonly Labels[] = [];
+
+  constructor(metrics: Metrics) {
+    this.#used = metrics.gauge('actor_capacity_used', 'How much of a capacity limit is in use.');
+    this.#max = metrics.gauge(
+      'actor_capacity_max',
+      'The capacity limit, in the unit of actor_capacity_used.',
+    );
+  }
+
+  set(usages: readonly CapacityUsage[]): void {
+    for (const labels of this.#reported) this.#used.set(0, labels);
+    this.#reported = usages.map(({ limit, scope = '', used, max }) => {
+      const labels = { limit, scope };
+      this.#used.set(used, labels);
+      this.#max.set(max, labels);
+      return labels;
+    });
+  }
 }
 
 /** One value for each other node; 0 for those that have gone. */

@@ -1,7 +1,7 @@
 // What belongs to a node and serves others than its cluster: an admin endpoint, a gateway for web clients. It opens when the program says
 // so, whatever the node does, and closes before anything else of the node ends. A part that throws or hangs harms no other part.
 
-import { ActorError, type Logger, type Metrics, type Runtime } from '@actor/core';
+import { ActorError, type CapacitySource, type Logger, type Metrics, type Runtime } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
 import type { PartInspection } from './inspection.ts';
 import { within } from './shutdown.ts';
@@ -19,7 +19,7 @@ export interface PartContext {
  * optional here for programs that call a part themselves.
  * @typeParam N - the node that it belongs to
  */
-export interface NodePart<N> {
+export interface NodePart<N> extends CapacitySource {
   /** What it is, for the log and for `inspect()` of the node. */
   readonly name: string;
   /** Resolves when it serves. */
@@ -113,6 +113,10 @@ export class Parts<N> {
       opened.logger.warn({ deadlineMs }, `the ${opened.part.name} did not stop in time; going on`);
     });
     await Promise.all(stops);
+  }
+
+  get running(): readonly CapacitySource[] {
+    return this.#opened.flatMap(({ part, status }) => (status === 'running' ? part : []));
   }
 
   inspect(): readonly PartInspection[] {

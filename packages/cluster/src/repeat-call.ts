@@ -1,7 +1,7 @@
 // Makes a call to a store again while that is away for a moment, or until the outcome is known. The same write has no second effect.
 
 import { ActorError, isActorError, type Runtime } from '@actor/core';
-import { pause } from '@actor/core/plugin';
+import { pause, storeDetails } from '@actor/core/plugin';
 
 export type MayRepeat = (error: unknown, tries: number) => boolean;
 
@@ -39,5 +39,5 @@ export async function repeatCall<T>(
 /** The same failure, of a write that may have been taken before. */
 const inDoubt = (error: ActorError): ActorError =>
   new ActorError(error.code, error.message, {
-    ...{ cause: error.cause, details: error.details, outcome: 'unknown' },
+    ...{ cause: error.cause, details: { ...error.details, ...storeDetails(error) }, outcome: 'unknown' },
   });

@@ -19,6 +19,11 @@ export class Turns {
     this.#options = options;
   }
 
+  /** The number of callers that wait for their turn. */
+  get waiting(): number {
+    return this.#waiting.length - this.#next;
+  }
+
   /**
    * Resolves when it is the caller's turn, with what ends it.
    * @throws {@link ActorError} ACTOR_STORAGE_FULL when too many wait.
@@ -27,8 +32,7 @@ export class Turns {
     const { atOnceMax, waitingMax } = this.#options;
     if (this.#underWay < atOnceMax) this.#underWay += 1;
     else {
-      if (this.#waiting.length - this.#next >= waitingMax)
-        throw storageFull(`${waitingMax} calls wait for it already`);
+      if (this.waiting >= waitingMax) throw storageFull(`${waitingMax} calls wait for it already`);
       // Whoever is done passes his turn on.
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
     }

@@ -3,6 +3,8 @@
 
 import {
   ActorError,
+  type CapacityUsage,
+  isActorError,
   type Logger,
   type Outcome,
   type Runtime,
@@ -10,23 +12,28 @@ import {
   type StateStore,
   type StopOptions,
 } from '@actor/core';
-import type {
-  Fence,
-  LoadOptions,
-  RowOptions,
-  SaveWriteOptions,
-  StateIndex,
-  StoredState,
+import {
+  type Fence,
+  type LoadOptions,
+  markStoreOutage,
+  type RowOptions,
+  type SaveWriteOptions,
+  type StateIndex,
+  type StoredState,
 } from '@actor/core/plugin';
+import { capacityOf } from '../capacity.ts';
 import { ReplicatedState } from '../state/replicated-state.ts';
 import { Turns } from '../turns.ts';
+import { StoreMonitor } from './store-monitor.ts';
 import { TimesCheck, type WriteCall } from './times-check.ts';
+import { WrapperCheck } from './wrapper-check.ts';
 
 /** A store that does not answer for so long is given up. */
 const answerMaxMs = 10_000;
 /** A node that takes over thousands of entities reads them in turns. */
 const readsMax = 100;
 const waitingMax = 100_000;
+const noBytes = new Uint8Array();
 
 export interface BoundedLoadOptions extends LoadOptions {
   /** Asked when its turn has come. */
@@ -42,23 +49,49 @@ export class BoundedStore implements StateStore {
   readonly index: StateIndex | undefined;
   /** What the index has said last. */
   needsUpgrade = false;
+  readonly monitor: StoreMonitor;
   readonly #store: StateStore;
+  readonly #inner: readonly StateStore[];
+  readonly #wrapper: WrapperCheck;
   readonly #runtime: Runtime;
   readonly #check: TimesCheck;
   readonly #reads = new Turns({ atOnceMax: readsMax, waitingMax });
   #starting: Promise<void> | undefined;
   #isStarted = false;
 
-  constructor(store: StateStore, runtime: Runtime, logger: Logger = silentLogger) {
+  /** @param inner - the stores that reported themselves by `onCreated`; `store` may be a wrapper around them */
+  constructor(
+    store: StateStore,
+    runtime: Runtime,
+    logger: Logger = silentLogger,
+    inner: readonly StateStore[] = [],
+  ) {
     this.scope = store.scope;
     this.valueMaxBytes = store.valueMaxBytes;
     this.format = store.format;
     this.group = store instanceof ReplicatedState ? store.group : undefined;
+    this.monitor = new StoreMonitor(runtime, store.valueMaxBytes);
     this.#store = store;
+    this.#inner = inner;
+    this.#wrapper = new WrapperCheck(store, inner, logger);
     this.#runtime = runtime;
     this.#check = new TimesCheck(this, logger);
     // A store that is older than the interface may call something else so.
     this.index = typeof store.index?.due === 'function' ? this.#bounded(store.index) : undefined;
+  }
+
+  /** The stores that hold the data. A wrapper around them is left out, because it may count or delay each call. */
+  get backends(): readonly StateStore[] {
+    return this.#inner.length > 0 ? this.#inner : [this.#store];
+  }
+
+  capacity(): readonly CapacityUsage[] {
+    const loads = { limit: 'store.waitingLoads', used: this.#reads.waiting, max: waitingMax };
+    return [loads, ...this.monitor.capacity(), ...this.backends.flatMap(capacityOf)];
+  }
+
+  get warnings(): readonly string[] {
+    return [...this.monitor.warnings, ...this.#wrapper.warnings, ...this.#check.warnings];
   }
 
   /** A store is started once; one that could not start is tried again with the next call. */
@@ -88,8 +121,11 @@ export class BoundedStore implements StateStore {
     if (!this.#isStarted) await this.#answer('start', 'none', () => this.start());
     const done = await this.#reads.take();
     try {
-      if (isNeeded())
-        return await this.#answer('load', 'none', () => this.#store.load(key, epoch, { signal }));
+      if (isNeeded()) {
+        const stored = await this.#answer('load', 'none', () => this.#store.load(key, epoch, { signal }));
+        this.monitor.loaded(key, stored);
+        return stored;
+      }
     } finally {
       done();
     }
@@ -97,7 +133,9 @@ export class BoundedStore implements StateStore {
   }
 
   save(key: string, value: Uint8Array, fence: Fence, options?: SaveWriteOptions): Promise<void> {
-    return this.#write('save', key, fence, options, () => this.#store.save(key, value, fence, options));
+    return this.#write('save', key, value, fence, options, () =>
+      this.#store.save(key, value, fence, options),
+    );
   }
 
   get saveWithin(): StateStore['saveWithin'] {
@@ -127,22 +165,35 @@ export class BoundedStore implements StateStore {
   }
 
   append(key: string, event: Uint8Array, fence: Fence, options?: RowOptions): Promise<void> {
-    return this.#write('append', key, fence, options, () => this.#store.append(key, event, fence, options));
+    return this.#write('append', key, event, fence, options, () =>
+      this.#store.append(key, event, fence, options),
+    );
   }
 
   delete(key: string, fence: Fence, options?: RowOptions): Promise<void> {
-    return this.#write('delete', key, fence, options, () => this.#store.delete(key, fence, options));
+    this.#wrapper.deleting(key);
+    return this.#write('delete', key, noBytes, fence, options, () => this.#store.delete(key, fence, options));
   }
 
   #write(
     call: WriteCall,
     key: string,
+    bytes: Uint8Array,
     fence: Fence,
     options: RowOptions | undefined,
     body: () => Promise<void>,
   ): Promise<void> {
-    const written = this.#answer(call, 'unknown', body);
     const times = options?.times;
+    const written = this.#answer(call, 'unknown', body, {
+      succeeded: () => {
+        this.monitor.writeSucceeded();
+        this.monitor.timesWritten(key, times);
+        if (call === 'append') this.monitor.appended(key, bytes.length);
+        else this.monitor.saved(key, bytes.length);
+        if (call !== 'delete') this.#wrapper.written(call, key, bytes, fence);
+      },
+      failed: (error) => this.monitor.writeFailed(key, error),
+    });
     if (times === undefined || this.#check.isCarried(call)) return written;
     return written.then(() => this.#check.after(call, key, fence, times));
   }
@@ -154,7 +205,11 @@ export class BoundedStore implements StateStore {
       count: (range) => this.#started('count', 'none', () => index.count(range)),
       countKeys: (kind) => this.#started('countKeys', 'none', () => index.countKeys(kind)),
       putRow: (...all) => this.#started('putRow', 'unknown', () => index.putRow(...all)),
-      putTimes: (...all) => this.#started('putTimes', 'unknown', () => index.putTimes(...all)),
+      putTimes: (key, times, epoch) =>
+        this.#started('putTimes', 'unknown', () => index.putTimes(key, times, epoch), {
+          succeeded: () => this.monitor.timesWritten(key, times),
+          failed: (error) => this.monitor.writeFailed(key, error),
+        }),
       due: (query) => this.#started('due', 'none', () => index.due(query)),
       tally: (...all) => this.#started('tally', 'none', () => index.tally(...all)),
       isUpgraded: async () => {
@@ -170,23 +225,26 @@ export class BoundedStore implements StateStore {
   }
 
   /** For a call that may be the first one. */
-  async #started<T>(call: string, outcome: Outcome, body: () => Promise<T>): Promise<T> {
+  async #started<T>(call: string, outcome: Outcome, body: () => Promise<T>, observer?: Observer): Promise<T> {
     if (!this.#isStarted) await this.#answer('start', 'none', () => this.start());
-    return this.#answer(call, outcome, body);
+    return this.#answer(call, outcome, body, observer);
   }
 
   /** What the store gives or throws, unless it says nothing. */
-  #answer<T>(call: string, outcome: Outcome, body: () => Promise<T>): Promise<T> {
+  #answer<T>(call: string, outcome: Outcome, body: () => Promise<T>, observer?: Observer): Promise<T> {
     return new Promise((resolve, reject) => {
-      const timer = this.#runtime.after(answerMaxMs, () => reject(unanswered(call, outcome)));
+      const timer = this.#runtime.after(answerMaxMs, () => fail(unanswered(call, outcome)));
       const fail = (error: unknown): void => {
         timer.cancel();
+        if (isOutage(error)) markStoreOutage(error);
+        observer?.failed(error);
         reject(error);
       };
       try {
         Promise.resolve(body()).then((answer) => {
           timer.cancel();
           resolve(answer);
+          observer?.succeeded();
         }, fail);
       } catch (error) {
         fail(error);
@@ -194,6 +252,17 @@ export class BoundedStore implements StateStore {
     });
   }
 }
+
+/** Learns the result of a call without the cost of another promise. */
+interface Observer {
+  succeeded(): void;
+  failed(error: unknown): void;
+}
+
+/** A store passes on the errors of its database driver or of its consensus, whose codes don't mention a store. */
+const isOutage = (error: unknown): boolean =>
+  !isActorError(error) ||
+  (error.retryable && error.code !== 'ACTOR_STORAGE_FULL' && error.code !== 'ACTOR_LEASE_LOST');
 
 function unanswered(call: string, outcome: Outcome): ActorError {
   const why = `The store has not answered "${call}" for ${answerMaxMs} ms.`;

@@ -1,6 +1,6 @@
 // Entities of one life of the node: what they need to find each other, and the kinds that live here.
 
-import type { Actor, ActorError, ActorRef, Logger, Runtime, StopReason } from '@actor/core';
+import type { Actor, ActorError, ActorRef, CapacityUsage, Logger, Runtime, StopReason } from '@actor/core';
 import {
   type Cause,
   type Envelope,
@@ -147,6 +147,10 @@ export class Entities {
   /** Why entities that may live here do not at present. */
   get outages(): readonly ActorError[] {
     return [...[...this.#ownerships].flatMap(({ outage }) => outage ?? []), ...this.#starts.outages];
+  }
+
+  capacity(): readonly CapacityUsage[] {
+    return this.#router.capacity();
   }
 
   /** How many of each kind live here. */

@@ -4,6 +4,7 @@
 import {
   ActorError,
   type ActorErrorCode,
+  type CapacityUsage,
   type NodeId,
   type Protocol,
   type DeadLetterReason,
@@ -22,6 +23,7 @@ import {
   type Recipient,
   type ReplySink,
   shardOf,
+  storeDetails,
   type StreamSink,
 } from '@actor/core/plugin';
 import type { ChangedKinds } from '../ownership/kind.ts';
@@ -260,6 +262,10 @@ export class EntityRouter {
     this.#deadlines.remove(one);
   }
 
+  capacity(): readonly CapacityUsage[] {
+    return [{ limit: 'entities.waitingForOwner', used: this.#waiting.size, max: waitingMax }];
+  }
+
   /** The entity can't be begun where it should live. */
   refuse({ kind, id }: EntityName, envelope: Envelope, cause: unknown): void {
     const address = entityAddress({ kind, id });
@@ -270,7 +276,12 @@ export class EntityRouter {
     const code = isPassing ? cause.code : isInStart === true ? 'ACTOR_TERMINATED' : 'ACTOR_REMOTE';
     const why = new ActorError(code, `${address} can't begin: ${text}`, {
       ...{ cause, outcome: 'none' },
-      details: { isInStart, actor: address, remote: { name: 'Error', message: text } },
+      details: {
+        isInStart,
+        actor: address,
+        remote: { name: 'Error', message: text },
+        ...storeDetails(cause),
+      },
     });
     this.#refuse({ kind, id }, envelope, 'terminated', why);
   }

@@ -109,7 +109,9 @@ export class KindStore {
   }
 
   async reminders(shard: number, epoch: number | undefined): Promise<ReminderList> {
-    return new ReminderList(await this.#list(this.#reminders, shard, epoch, ':reminders'));
+    const list = await this.#list(this.#reminders, shard, epoch, ':reminders');
+    const key = `${this.#options.kind}:${shard}`;
+    return new ReminderList(list, (bytes) => this.store.monitor.remindersChanged(key, bytes));
   }
 
   /** Undefined where the store has no index. */

@@ -2,13 +2,16 @@
 
 import {
   ActorError,
+  type CapacityUsage,
   type ConsensusGroup,
   type StateMachine,
+  type StateStore,
   type StateStoreFactory,
   type StopOptions,
 } from '@actor/core';
 import { checkPlugin, type StateStoreContext } from '@actor/core/plugin';
 
+import { ReplicatedState } from '../state/replicated-state.ts';
 import { EntityStateMachine } from '../state/state-machine.ts';
 import { BoundedStore } from './bounded-store.ts';
 
@@ -26,6 +29,8 @@ export class StateStores {
   readonly #stores = new Map<StateStoreFactory, BoundedStore>();
   #isStopped = false;
   readonly #groups = new Map<string, Promise<ConsensusGroup>>();
+  /** The machine that each group runs here. Stores of one group share it, and it may be older than all of them. */
+  readonly #machines = new Map<string, StateMachine>();
 
   constructor(options: StateStoresOptions) {
     this.#options = options;
@@ -57,22 +62,41 @@ export class StateStores {
     });
   }
 
+  capacity(): readonly CapacityUsage[] {
+    return [...this.#stores.values()].flatMap((store) => [
+      ...store.capacity(),
+      ...store.backends.flatMap((one) => (one instanceof ReplicatedState ? this.#usageOf(one) : [])),
+    ]);
+  }
+
+  get warnings(): readonly string[] {
+    return [...new Set([...this.#stores.values()].flatMap(({ warnings }) => warnings))];
+  }
+
   async stop(options: StopOptions): Promise<void> {
     this.#isStopped = true;
     const stops = await Promise.allSettled([...this.#stores.values()].map((store) => store.stop(options)));
     for (const stop of stops) if (stop.status === 'rejected') throw stop.reason;
   }
 
+  #usageOf({ group, totalMaxBytes }: ReplicatedState): CapacityUsage {
+    const machine = this.#machines.get(group);
+    const used = machine instanceof EntityStateMachine ? machine.heldBytes : 0;
+    return { limit: 'store.totalMaxBytes', scope: group, used, max: totalMaxBytes };
+  }
+
   #create(factory: StateStoreFactory): BoundedStore {
     const { context, replicate } = this.#options;
     const join = replicate && ((name: string, machine: StateMachine) => this.#join(name, machine));
-    const store = factory({ ...context, replicate: join });
+    const inner: StateStore[] = [];
+    const store = factory({ ...context, replicate: join, onCreated: (created) => void inner.push(created) });
     checkPlugin('store', store, context.logger);
-    return new BoundedStore(store, context.runtime, context.logger);
+    return new BoundedStore(store, context.runtime, context.logger, inner);
   }
 
   /** Stores of one name are one store. */
   #join(name: string, machine: StateMachine): Promise<ConsensusGroup> {
+    if (!this.#groups.has(name)) this.#machines.set(name, machine);
     const known = this.#groups.get(name) ?? this.#options.replicate?.(name, machine);
     if (known === undefined) throw new ActorError('ACTOR_ASSERTION', 'There is nothing to replicate with.');
     this.#groups.set(name, known);

@@ -17,6 +17,14 @@ export class TimesCheck {
     this.#logger = logger;
   }
 
+  get warnings(): readonly string[] {
+    return [...this.#carries].flatMap(([call, carries]) =>
+      carries
+        ? []
+        : `A store wrapper drops the last argument of ${call}(), so reminders bypass that method and need a second write. Pass on all arguments.`,
+    );
+  }
+
   /** The call is known to pass its times on. */
   isCarried(call: WriteCall): boolean {
     return this.#carries.get(call) === true;

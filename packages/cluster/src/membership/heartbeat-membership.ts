@@ -3,6 +3,7 @@
 
 import {
   ActorError,
+  type CapacityUsage,
   FeedSource,
   type Feed,
   type FeedOptions,
@@ -14,8 +15,14 @@ import {
   type Timer,
   type Unsubscribe,
 } from '@actor/core';
-import type { Channel, Membership, MembershipContext, PeerIdentity, PluginChange } from '@actor/core/plugin';
-import { checkMetadata, Joining, LostMembers } from '@actor/core/membership';
+import {
+  type Channel,
+  type Membership,
+  type MembershipContext,
+  type PeerIdentity,
+  type PluginChange,
+} from '@actor/core/plugin';
+import { checkMetadata, Joining, LostMembers, membershipCapacity } from '@actor/core/membership';
 import { Heartbeat, type HeartbeatEffect } from './heartbeat.ts';
 import {
   checkHeartbeatOptions,
@@ -130,6 +137,10 @@ export class HeartbeatMembership implements Membership {
 
   members(): readonly Member[] {
     return this.#protocol.members.live();
+  }
+
+  capacity(): readonly CapacityUsage[] {
+    return membershipCapacity(this.self(), this.members().length, this.#timing);
   }
 
   watch(options: FeedOptions = {}): Feed<MembershipEvent> {

@@ -72,6 +72,7 @@ export class Coordination {
     this.consensus = factory({
       ...{ ...context, machine, bootstrapExpect, leaseMs },
       ...{ candidates, areCandidatesKnown, isComplete, hasLeft },
+      longestLeaseMs: () => this.ownership.leaseLengths.longestMs,
     });
     if (this.consensus.guarantees.order !== 'total')
       throw new ActorError(

@@ -3,6 +3,7 @@
 
 import {
   ActorError,
+  type CapacitySource,
   formatAddress,
   isActorError,
   type ActorSystem,
@@ -30,6 +31,7 @@ import type { Inspection } from '../inspection.ts';
 import { Inspector, type Look } from './inspector.ts';
 import { SettingsVersions } from './settings-versions.ts';
 import { StoreUpgrades } from './store-upgrades.ts';
+import { LegacyLeases } from './legacy-leases.ts';
 import { Links } from './links.ts';
 import { loadRulesOf } from '../load/load-rules.ts';
 import { NodeLoad } from '../load/node-load.ts';
@@ -107,6 +109,7 @@ export class Incarnation {
   #directorySync: DirectorySync | undefined;
   readonly #links = new Links();
   #inspector: Inspector | undefined;
+  #legacyLeases: LegacyLeases | undefined;
   #load: NodeLoad | undefined;
   #peerLoads: PeerLoads | undefined;
   #metadata: Metadata;
@@ -346,6 +349,13 @@ export class Incarnation {
     );
   }
 
+  /** The components of this incarnation that have capacity limits. */
+  get capacitySources(): readonly (CapacitySource | undefined)[] {
+    const { consensus, ownership } = this.#coordination ?? {};
+    const parts = [this.#host.transport, this.#membership, this.#remoting, this.#entities];
+    return this.#isOver ? [] : [...parts, consensus, ownership];
+  }
+
   /** Why this node is not ready though it runs, for people. */
   get troubles(): readonly string[] {
     const coordination = this.#coordination;
@@ -404,6 +414,7 @@ export class Incarnation {
       },
       { name: 'services', share: 1, run: async () => this.#directorySync?.stop() },
       { name: 'inspector', share: 1, run: async () => this.#inspector?.stop() },
+      { name: 'leases', share: 1, run: async () => this.#legacyLeases?.stop() },
       { name: 'console', share: 1, run: async () => this.console.stop() },
       { name: 'load', share: 1, run: async () => this.#stopLoads() },
       // Now, and not when the last entity has ended: by then the node may own something in its next life.
@@ -451,11 +462,7 @@ export class Incarnation {
       limits: limitsWithin(transport.supports.frameMaxBytes, config.remoting),
     });
     this.#remoting = remoting;
-    this.#inspector = new Inspector({
-      ...{ nodeId: config.nodeId, features, runtime, inspect: this.#options.inspect },
-      channel: context.channel('inspections', 'bulk'),
-      members: () => membership.members(),
-    });
+    this.#startInspector(membership);
     this.#startLoads(membership);
     this.#localSystem = remoting.start();
     this.#entities = new Entities({
@@ -484,6 +491,24 @@ export class Incarnation {
     if (latest !== this.#metadata) this.setMetadata(latest);
     this.#beginOwnership();
     for (const kind of this.#options.kinds()) this.host(kind);
+  }
+
+  #startInspector(membership: Membership): void {
+    const { nodeId: self, runtime } = this.#options.config;
+    const { context, features } = this.#host;
+    const coordination = this.#coordination;
+    this.#inspector = new Inspector({
+      ...{ nodeId: self, features, runtime, inspect: this.#options.inspect },
+      channel: context.channel('inspections', 'bulk'),
+      members: () => membership.members(),
+      received: (node) => this.#legacyLeases?.received(node),
+    });
+    this.#legacyLeases =
+      coordination &&
+      new LegacyLeases({
+        ...{ features, runtime, lengths: coordination.ownership.leaseLengths },
+        request: (nodeId) => this.#inspector?.request(nodeId) === true,
+      });
   }
 
   #startLoads(membership: Membership): void {

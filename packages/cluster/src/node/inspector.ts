@@ -19,6 +19,8 @@ export interface InspectorOptions {
   readonly runtime: Runtime;
   readonly members: () => readonly Member[];
   readonly inspect: () => Inspection;
+  /** Called with each inspection that another node sends. */
+  readonly received?: ((node: Inspection) => void) | undefined;
 }
 
 /** What the other members have told. */
@@ -134,6 +136,15 @@ export class Inspector {
     return { nodes: look.nodes, missing: look.missing.filter(({ nodeId }) => present.has(nodeId)) };
   }
 
+  /** Requests the inspection of one node, for `received`. It may get lost. Returns false if the node can't answer. */
+  request(nodeId: NodeId): boolean {
+    const { features, channel } = this.#options;
+    if (this.#isOver || !features.isKnownBy(nodeId, inspections)) return false;
+    // No look has the number 0.
+    channel.send(nodeId, encodeQuestion({ ask: 0, maxBytes: partMaxBytes }));
+    return true;
+  }
+
   /** Ends the look that is open with what is known by then. */
   stop(): void {
     this.#isOver = true;
@@ -168,6 +179,8 @@ export class Inspector {
   }
 
   #hear({ nodeId }: PeerIdentity, { answers, node }: Answer): void {
-    if (this.#open?.number === answers && node.nodeId === nodeId) this.#open.add(node);
+    if (node.nodeId !== nodeId) return;
+    this.#options.received?.(node);
+    if (this.#open?.number === answers) this.#open.add(node);
   }
 }

@@ -62,7 +62,7 @@ export interface ReplicatedStateOptions extends StateStoreOptions {
 
 export type ReplicatedStateContext = Pick<
   StateStoreContext,
-  'runtime' | 'timing' | 'replicate' | 'excludeEarlier'
+  'runtime' | 'timing' | 'replicate' | 'excludeEarlier' | 'onCreated'
 >;
 
 export const replicatedStateOptions: OptionTable<ReplicatedStateOptions> = new OptionTable({
@@ -82,7 +82,11 @@ export function replicatedState(
   options: ReplicatedStateOptions = {},
 ): (context: ReplicatedStateContext) => ReplicatedState {
   const { group, ...limits } = replicatedStateOptions.read(options);
-  return (context) => new ReplicatedState(context, group, limits);
+  return (context) => {
+    const store = new ReplicatedState(context, group, limits);
+    context.onCreated?.(store);
+    return store;
+  };
 }
 
 export class ReplicatedState implements StateStore {
@@ -90,6 +94,8 @@ export class ReplicatedState implements StateStore {
   /** The consensus group that keeps the states. */
   readonly group: string;
   readonly valueMaxBytes: number;
+  /** The limit for all states of the group together. */
+  readonly totalMaxBytes: number;
   readonly #context: ReplicatedStateContext;
   readonly #limits: StateLimits;
   readonly #replicate: () => Promise<ConsensusGroup>;
@@ -119,6 +125,7 @@ export class ReplicatedState implements StateStore {
     }
     this.group = name;
     this.valueMaxBytes = limits.valueMaxBytes;
+    this.totalMaxBytes = limits.totalMaxBytes;
     this.#context = context;
     this.#limits = limits;
     this.#gate = new UpgradeGate(context, () => this.#life.store);

@@ -27,6 +27,11 @@ export class EntityStateMachine implements StateMachine {
   #table = new StateTable();
   #isUpgraded = false;
 
+  /** The bytes that count towards `totalMaxBytes`. */
+  get heldBytes(): number {
+    return this.#table.heldBytes;
+  }
+
   apply(entry: Uint8Array): Uint8Array {
     return encodeAnswer(this.#answer(entry));
   }

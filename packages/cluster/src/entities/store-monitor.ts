@@ -1,0 +1,128 @@
+// Watches the calls to one state store for what the store can't report itself: values that approach their size limit, and writes that fail.
+
+import { type CapacityUsage, isActorError, type Runtime, storeFailureOf } from '@actor/core';
+import { eventHeadBytes, kindOfKey, type StateTimes, type StoredState } from '@actor/core/plugin';
+import { allShare } from '../reminders/reminder.ts';
+
+/** Smaller values are not tracked, so that an ordinary save costs only a comparison. */
+const trackedShare = 0.25;
+const trackedMax = 100;
+/** An entity may move to another node and shrink there, which this node never learns. */
+const sizeKeptMs = 3_600_000;
+const failureKeptMs = 60_000;
+
+export class StoreMonitor {
+  readonly #runtime: Runtime;
+  readonly #values: LargestSizes;
+  readonly #reminders: LargestSizes;
+  #full: Failure | undefined;
+  #outage: Failure | undefined;
+
+  constructor(runtime: Runtime, valueMaxBytes: number) {
+    this.#runtime = runtime;
+    this.#values = new LargestSizes(runtime, 'store.valueMaxBytes', valueMaxBytes);
+    this.#reminders = new LargestSizes(runtime, 'reminders.bytes', valueMaxBytes * allShare);
+  }
+
+  capacity(): readonly CapacityUsage[] {
+    return [...this.#values.capacity(), ...this.#reminders.capacity()];
+  }
+
+  get warnings(): readonly string[] {
+    const nowMs = this.#runtime.monotonicMs();
+    return [this.#full, this.#outage].flatMap((failure) =>
+      failure !== undefined && nowMs < failure.untilMs ? failure.warning : [],
+    );
+  }
+
+  loaded(key: string, { value, events, times }: StoredState): void {
+    this.saved(key, value?.length ?? 0);
+    for (const event of events) this.appended(key, event.length);
+    this.timesWritten(key, times);
+  }
+
+  saved(key: string, bytes: number): void {
+    // A shard's list of reminders has a lower limit of its own.
+    if (bytes >= this.#values.trackedMinBytes && isShardList(key) && key.endsWith(':reminders')) return;
+    this.#values.set(key, bytes);
+  }
+
+  /** A shard's list is saved whole only each time it has doubled, so its events count. An entity is saved whole often enough. */
+  appended(key: string, bytes: number): void {
+    const before = this.#values.get(key);
+    if (before !== undefined && isShardList(key)) this.#values.set(key, before + bytes + eventHeadBytes);
+  }
+
+  timesWritten(key: string, times: StateTimes | undefined): void {
+    if (times !== undefined) this.remindersChanged(key, times.wake?.notes.length ?? 0);
+  }
+
+  remindersChanged(key: string, bytes: number): void {
+    this.#reminders.set(key, bytes);
+  }
+
+  writeSucceeded(): void {
+    // A full store still takes the writes that don't grow it, so those prove nothing about `#full`.
+    this.#outage = undefined;
+  }
+
+  writeFailed(key: string, error: unknown): void {
+    const failure = storeFailureOf(error);
+    if (failure === undefined) return;
+    // One value that is too large does not mean that the store is full.
+    if (isActorError(error) && error.details['limitBytes'] === this.#values.maxBytes) return;
+    const untilMs = this.#runtime.monotonicMs() + failureKeptMs;
+    const warning = `The store of "${typeOf(key)}" is ${failure}: a write failed within the last minute.`;
+    if (failure === 'full') this.#full = { warning, untilMs };
+    else this.#outage = { warning, untilMs };
+  }
+}
+
+interface Failure {
+  readonly warning: string;
+  readonly untilMs: number;
+}
+
+/** The largest recent sizes under one per-key limit. */
+class LargestSizes {
+  readonly maxBytes: number;
+  readonly trackedMinBytes: number;
+  readonly #runtime: Runtime;
+  readonly #limit: string;
+  readonly #sizes = new Map<string, { readonly bytes: number; readonly untilMs: number }>();
+
+  constructor(runtime: Runtime, limit: string, maxBytes: number) {
+    this.maxBytes = maxBytes;
+    this.trackedMinBytes = maxBytes * trackedShare;
+    this.#runtime = runtime;
+    this.#limit = limit;
+  }
+
+  get(key: string): number | undefined {
+    return this.#sizes.size === 0 ? undefined : this.#sizes.get(key)?.bytes;
+  }
+
+  set(key: string, bytes: number): void {
+    const sizes = this.#sizes;
+    if (bytes < this.trackedMinBytes) {
+      if (sizes.size > 0) sizes.delete(key);
+      return;
+    }
+    sizes.set(key, { bytes, untilMs: this.#runtime.monotonicMs() + sizeKeptMs });
+    if (sizes.size <= trackedMax) return;
+    const [smallest] = [...sizes].reduce((a, b) => (b[1].bytes < a[1].bytes ? b : a));
+    sizes.delete(smallest);
+  }
+
+  capacity(): readonly CapacityUsage[] {
+    const nowMs = this.#runtime.monotonicMs();
+    for (const [key, { untilMs }] of this.#sizes) if (untilMs <= nowMs) this.#sizes.delete(key);
+    const [limit, max] = [this.#limit, this.maxBytes];
+    return Array.from(this.#sizes, ([key, { bytes }]) => ({ limit, scope: typeOf(key), used: bytes, max }));
+  }
+}
+
+/** The key of an entity is `type/id`, and that of a shard's list is `type:shard`, with an optional `:name`. */
+const isShardList = (key: string): boolean => kindOfKey(key) === undefined;
+
+const typeOf = (key: string): string => kindOfKey(key) ?? key.replace(/:(\d+(:\w+)?|shards)$/, '');

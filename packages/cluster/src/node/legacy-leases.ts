@@ -1,0 +1,57 @@
+// Finds out the `leaseMs` of nodes of earlier releases. They don't write it into the shard table, but their inspection has it.
+
+import type { NodeId, Runtime, Timer } from '@actor/core';
+import type { PeerFeatures } from '@actor/core/plugin';
+import type { Inspection } from '../inspection.ts';
+import { hostLeases, type LeaseLengths } from '../ownership/lease-lengths.ts';
+
+export interface LegacyLeasesOptions {
+  readonly features: PeerFeatures;
+  readonly lengths: Pick<LeaseLengths, 'reported' | 'upgraded'>;
+  readonly runtime: Runtime;
+  /** Requests the inspection of a node. Returns false if the node can't answer: it is gone, or its release has no inspections. */
+  readonly request: (nodeId: NodeId) => boolean;
+}
+
+const retryMs = 500;
+
+export class LegacyLeases {
+  readonly #options: LegacyLeasesOptions;
+  readonly #retries = new Map<NodeId, Timer>();
+  #isStopped = false;
+
+  constructor(options: LegacyLeasesOptions) {
+    this.#options = options;
+    options.features.onIntroduced((nodeId, names) => {
+      this.#cancel(nodeId);
+      if (names.includes(hostLeases)) options.lengths.upgraded(nodeId);
+      else this.#request(nodeId);
+    });
+  }
+
+  /** Takes the inspection of any other node. */
+  received({ nodeId, settings }: Inspection): void {
+    if (!this.#retries.has(nodeId)) return;
+    this.#cancel(nodeId);
+    const leaseMs = settings?.leaseMs;
+    if (typeof leaseMs === 'number' && leaseMs > 0) this.#options.lengths.reported(nodeId, leaseMs);
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    for (const nodeId of this.#retries.keys()) this.#cancel(nodeId);
+  }
+
+  #request(nodeId: NodeId): void {
+    const { request, runtime } = this.#options;
+    this.#retries.delete(nodeId);
+    if (this.#isStopped || !request(nodeId)) return;
+    const retry = runtime.after(retryMs, () => this.#request(nodeId));
+    this.#retries.set(nodeId, retry);
+  }
+
+  #cancel(nodeId: NodeId): void {
+    this.#retries.get(nodeId)?.cancel();
+    this.#retries.delete(nodeId);
+  }
+}
