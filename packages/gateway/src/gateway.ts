@@ -3,7 +3,7 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { NodePart, PartContext } from '@actor/cluster';
-import { ActorError, type Protocol, type Topic, type User } from '@actor/core';
+import { ActorError, type CapacityUsage, type Protocol, type Topic, type User } from '@actor/core';
 import { requireText } from '@actor/core/plugin';
 import { type ActorExposure, Exposures, type TopicExposure } from './access/exposures.ts';
 import { failureOf, unavailable } from './access/failures.ts';
@@ -116,6 +116,10 @@ export class Gateway<U extends User = User> implements NodePart<GatewayNode> {
     await this.#running?.service.stop(deadlineMs);
     this.#running?.sockets.stop();
     this.#running = undefined;
+  }
+
+  capacity(): readonly CapacityUsage[] {
+    return this.#running?.service.capacity() ?? [];
   }
 
   inspect(): Readonly<Record<string, string | number>> {

@@ -1,6 +1,6 @@
 // A gateway while it runs: sessions, the relay to other gateways, and HTTP requests. It knows no socket, so a simulation can run it.
 
-import type { ActorError, Unsubscribe } from '@actor/core';
+import type { ActorError, CapacityUsage, Unsubscribe } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import type { AccessContext } from './access/access.ts';
 import type { Exposures } from './access/exposures.ts';
@@ -92,6 +92,16 @@ export class Service {
     this.requests.stop();
     this.#endReport?.();
     await this.#relay.stop();
+  }
+
+  capacity(): readonly CapacityUsage[] {
+    const { sessions, handshakes, settings } = this.#context;
+    const { path: scope, sessionsMax, nodeTopicsMax, handshakesMax } = settings;
+    return [
+      { limit: 'gateway.sessionsMax', scope, used: sessions.size, max: sessionsMax },
+      { limit: 'gateway.nodeTopicsMax', scope, used: sessions.topics, max: nodeTopicsMax },
+      { limit: 'gateway.handshakesMax', scope, used: handshakes.size, max: handshakesMax },
+    ];
   }
 
   inspect(): Readonly<Record<string, number>> {

@@ -2,6 +2,7 @@
 // gossip-driver.ts runs it.
 import {
   ActorError,
+  type CapacityUsage,
   type Consensus,
   type ConsensusEvent,
   type ConsensusNode,
@@ -32,7 +33,7 @@ import {
   readOptions,
   startOptions,
 } from '@actor/core/plugin';
-import { checkMetadata, Joining, LostMembers } from '@actor/core/membership';
+import { checkMetadata, Joining, LostMembers, membershipCapacity } from '@actor/core/membership';
 import type { ORSet } from './crdt/or-set.ts';
 import type { PNCounter } from './crdt/pn-counter.ts';
 import type { SharedMap } from './crdt/shared-map.ts';
@@ -139,6 +140,15 @@ export class GossipConsensus implements Membership, Consensus<GossipGuarantees> 
     if (!isFirst || this.#ended !== undefined) return;
     this.#context.metrics.gauge('actor_members_count').set(this.#driver.protocol.members.liveCount);
     this.#lost.begin();
+  }
+
+  capacity(): readonly CapacityUsage[] {
+    const { entriesMax, metadataMaxBytes, settings } = this.#options;
+    const { self, members } = this.#driver.protocol;
+    return [
+      ...membershipCapacity(self, members.liveCount, { membersMax: settings.membersMax, metadataMaxBytes }),
+      { limit: 'gossip.entriesMax', used: this.#shared.entries.count, max: entriesMax },
+    ];
   }
 
   async stop(options?: StopOptions): Promise<void> {

@@ -8,6 +8,7 @@ import {
   type ActorErrorOptions,
   isActorError,
   type SendResult,
+  storeFailureOf,
 } from '@actor/core';
 import { mayFareBetter } from '@actor/core/plugin';
 
@@ -48,6 +49,7 @@ export const notTaken = (message: string, result: SendResult): ActorError =>
 
 /** A node that serves nothing is no reason for a client to give up. */
 const ofThisNode: readonly string[] = ['ACTOR_NODE_NOT_STARTED', 'ACTOR_NODE_STOPPED'];
+const storeCodes = { full: 'ACTOR_STORAGE_FULL', unavailable: 'ACTOR_STORAGE_UNAVAILABLE' } as const;
 const unexplained: Failure = { code: 'ACTOR_REMOTE', outcome: 'unknown', retryable: false };
 
 /** @param contract - the name of the exposed protocol: a refusal of another one, which a handler has let pass, stays inside */
@@ -57,7 +59,9 @@ export function failureOf(error: unknown, contract?: string, tag?: Tag): Failure
   if (error instanceof PublicError) return { code, outcome, retryable: error.retryable, message };
   if (code !== 'ACTOR_REFUSED') {
     const retryable = mayFareBetter(error, { uid: undefined }) || ofThisNode.includes(code);
-    return { code, outcome, retryable };
+    // A client gets no cause, so the code has to name the store.
+    const store = code === 'ACTOR_REMOTE' ? storeFailureOf(error) : undefined;
+    return { code: store === undefined ? code : storeCodes[store], outcome, retryable };
   }
   if (refusal === undefined || refusal.protocol !== contract) return unexplained;
   const told = { code, outcome, retryable: false, refusal: refusal.name };

@@ -40,6 +40,15 @@ export class Sessions {
     this.home = randomText(context.runtime, 9);
   }
 
+  get size(): number {
+    return this.#byId.size;
+  }
+
+  /** The number of topics that the sessions follow. */
+  get topics(): number {
+    return this.#context.broadcasts.size;
+  }
+
   has(id: string): boolean {
     return this.#byId.get(id)?.isOpen === true;
   }
