@@ -81,6 +81,11 @@ export class Execution {
     this.#ticket = limit && owner.host.site.places.ticket(limit, priority, turn);
   }
 
+  /** Whether the body of the step has been called. */
+  get hasStarted(): boolean {
+    return this.#try !== undefined;
+  }
+
   /** Rejects when a write has failed. */
   async run(): Promise<void> {
     try {

@@ -7,6 +7,7 @@ import {
   message,
   type Messages,
   type SavedReminder,
+  storeFailureOf,
   type WakeOptions,
 } from '@actor/core';
 import { pause } from '@actor/core/plugin';
@@ -17,8 +18,10 @@ export type RunContext = HandlerContext<Messages, History, unknown>;
 
 /** A history of up to so many bytes is written whole: that costs a store less than an event beside it. */
 const wholeMaxBytes = 2_000;
-/** While the store refuses it, the outcome of a step is offered so often, a second apart. After that the step runs again. */
-const writesMax = 60;
+const retryMs = 1_000;
+/** After so many attempts the store is not just restarting: the run logs a warning, and tries less often. */
+const quickAttemptsMax = 60;
+const slowRetryMs = 10_000;
 const finalStates = ['done', 'cancelled', 'stuck', 'scheduled'];
 
 export class Journal {
@@ -65,8 +68,11 @@ export class Journal {
     this.change({ is: 'times', deleteMs: this.history.deleteMs });
   }
 
-  /** One at a time. When it rejects, the journal is of no more use. */
-  async write(): Promise<void> {
+  /**
+   * Writes the pending changes; calls must not overlap. If it rejects, the journal is unusable, and each step whose outcome is not stored runs
+   * again. To avoid that, it retries a refused write while there is such a step, until the store takes it or the entity stops.
+   */
+  async write(isStepRunning: () => boolean): Promise<void> {
     const ctx = this.#ctx;
     const { history } = this;
     const changes = this.#changes;
@@ -82,9 +88,13 @@ export class Journal {
         this.kept = kept;
         return;
       } catch (error) {
-        if (!changes.some(isCostly) || writes === writesMax || ctx.stopping.aborted) throw error;
+        const wouldRepeatStep = changes.some(isCostly) || this.#changes.some(isCostly) || isStepRunning();
+        if (!wouldRepeatStep || ctx.stopping.aborted) throw error;
         if (!isActorError(error) || !error.retryable || error.outcome !== 'none') throw error;
-        await pause(this.#host.site.runtime, 1_000, ctx.stopping);
+        if (writes >= quickAttemptsMax && storeFailureOf(error) === undefined) throw error;
+        if (writes === quickAttemptsMax)
+          ctx.log.warn({ err: error }, 'a run waits until its store takes the outcome of a step');
+        await pause(this.#host.site.runtime, writes < quickAttemptsMax ? retryMs : slowRetryMs, ctx.stopping);
       }
     }
   }

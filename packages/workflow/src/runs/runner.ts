@@ -179,7 +179,7 @@ export class Runner implements Owner {
     const { hasAnswers } = journal;
     this.#isWriting = true;
     try {
-      await journal.write();
+      await journal.write(() => [...this.#executions].some(({ hasStarted }) => hasStarted));
     } catch (error) {
       this.#waiters.push(...waiters);
       this.#fail(error);

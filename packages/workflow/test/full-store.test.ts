@@ -1,0 +1,43 @@
+// A step does not run again just because the store has no room for its outcome.
+
+import { expect, test } from 'vitest';
+import { workflow } from '../src/index.ts';
+import { Job, World } from './world.ts';
+
+test('a finished step waits for room in the store, and the run then goes on', async () => {
+  const world = new World();
+  let mails = 0;
+  const code = workflow(Job, (run) =>
+    run.step('mail', () => {
+      world.isFull = true;
+      return (mails += 1);
+    }),
+  );
+  const one = (await world.node('a', code)).get('1');
+  await world.settle(one.start(''));
+  await world.pass(300_000);
+  world.isFull = false;
+  expect(await world.settle(one.result())).toBe(1);
+  expect(mails).toBe(1);
+});
+
+test('a running step is not given up when the store has no room for a message to its run', async () => {
+  const world = new World();
+  let mails = 0;
+  const code = workflow(Job, (run) =>
+    run.step('mail', () => {
+      mails += 1;
+      return world.sleep(5_000);
+    }),
+  );
+  const one = (await world.node('a', code)).get('1');
+  await world.settle(one.start(''));
+  await world.pass(1_000);
+  world.isFull = true;
+  const sent = one.tell.note('hello');
+  sent.catch(() => {});
+  await world.pass(10_000);
+  world.isFull = false;
+  await world.settle(one.result(), 120_000);
+  expect(mails).toBe(1);
+});
