@@ -53,6 +53,18 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'The program can not read the stored state of {{ $value }} {{ $labels.entities }}. Has a deploy been rolled back?'
+      - alert: ActorCapacityHigh
+        expr: actor_capacity_used / actor_capacity_max >= 0.8
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.limit }}{{ with $labels.scope }} of {{ . }}{{ end }} is {{ $value | humanizePercentage }} used on {{ $labels.instance }}.'
+      - alert: ActorNodeDegraded
+        expr: actor_health_warnings > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} has health warnings. Run "actor-ops status" to see them.'
       - alert: ActorDeadLetters
         expr: sum by (reason) (rate(actor_dead_letters_total[5m])) > 1
         for: 5m

@@ -114,3 +114,30 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, instance: a }
             exp_annotations: { summary: The disk of a takes 495ms for a write. }
+
+  - interval: 15s
+    input_series:
+      - {
+          series: 'actor_capacity_used{instance="a", limit="store.totalMaxBytes", scope="memory"}',
+          values: '80+0x60',
+        }
+      - {
+          series: 'actor_capacity_max{instance="a", limit="store.totalMaxBytes", scope="memory"}',
+          values: '100+0x60',
+        }
+      - { series: 'actor_capacity_used{instance="a", limit="locks.claims"}', values: '79+0x60' }
+      - { series: 'actor_capacity_max{instance="a", limit="locks.claims"}', values: '100+0x60' }
+      - { series: 'actor_health_warnings{instance="a"}', values: '0+0x60' }
+      - { series: 'actor_health_warnings{instance="b"}', values: '2+0x60' }
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: ActorCapacityHigh
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: a, limit: store.totalMaxBytes, scope: memory }
+            exp_annotations: { summary: store.totalMaxBytes of memory is 80% used on a. }
+      - { eval_time: 5m, alertname: ActorNodeDegraded, exp_alerts: [] }
+      - eval_time: 11m
+        alertname: ActorNodeDegraded
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: b }
+            exp_annotations: { summary: 'b has health warnings. Run "actor-ops status" to see them.' }

@@ -266,3 +266,10 @@ test('messages that fail are named with the last entity, message and error of al
     },
   ]);
 });
+
+test('a health warning is named with its node', () => {
+  const health = { live: true, ready: true, reasons: [], warnings: ['locks.claims is 80 % used.'] };
+  expect(findings(withSecond({ health }))).toMatchObject([
+    { level: 'warning', text: 'node-2 has a health warning', advice: 'locks.claims is 80 % used.' },
+  ]);
+});

@@ -20,6 +20,7 @@ export function clusterFindings(now: Snapshot, before?: Snapshot): readonly Find
     ...few(brokenLinks(nodes), (rest) => `${counted(rest, 'more link')} are down`),
     // Without a leader none is ready, and that is no second fault.
     ...readiness(nodes).filter(({ level }) => level !== 'warning' || !isLeaderless),
+    ...few(healthWarnings(nodes), (rest) => `${counted(rest, 'more health warning')} not shown`),
     ...few(nodes.flatMap(blocking), (rest) => `${counted(rest, 'more node')} were blocked`),
     ...few(nodes.flatMap(queues), (rest) => `${counted(rest, 'more node')} can't send fast enough`),
     ...few(groups.flatMap(lag), (rest) => `${counted(rest, 'more copy')} are behind`),
@@ -147,6 +148,23 @@ function brokenLinks(nodes: readonly NodeSnapshot[]): readonly Finding[] {
     ...{ key: `link:${pair}`, level: 'broken', panel: 'links' },
     text: `${pair} can't reach each other`,
     advice: 'Both answer here, so look at the network between them.',
+  }));
+}
+
+/** Returns one finding for each warning. Warnings that differ only in their numbers count as one, so that a finding outlasts a change of usage. */
+function healthWarnings(nodes: readonly NodeSnapshot[]): readonly Finding[] {
+  const byKey = new Map<string, { warning: string; nodeIds: string[] }>();
+  for (const { nodeId, health } of nodes)
+    for (const warning of health?.warnings ?? []) {
+      const key = `health:${warning.replaceAll(/\b\d+\b/g, '')}`;
+      const same = byKey.get(key) ?? { warning, nodeIds: [] };
+      same.nodeIds.push(nodeId);
+      byKey.set(key, same);
+    }
+  return Array.from(byKey, ([key, { warning, nodeIds }]) => ({
+    ...{ key, level: 'warning', panel: 'members' },
+    text: `${list(nodeIds)} ${nodeIds.length === 1 ? 'has' : 'have'} a health warning`,
+    advice: warning,
   }));
 }
 

@@ -75,6 +75,7 @@ interface HealthSnapshot {
   readonly live: boolean;
   readonly ready: boolean;
   readonly reasons: readonly string[];
+  readonly warnings?: readonly string[] | undefined;
 }
 
 interface SystemSnapshot {
