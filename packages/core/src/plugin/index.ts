@@ -65,6 +65,7 @@ export {
   eventHeadBytes,
   type Fence,
   type LoadOptions,
+  type AppendOptions,
   type SaveWriteOptions,
   type StateStoreContext,
   type StoredState,

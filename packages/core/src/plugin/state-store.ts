@@ -91,7 +91,7 @@ export interface StateStore extends Startable, CapacitySource {
       ) => Promise<void>)
     | undefined;
   /** Adds an event to what is there. The bytes may be used again once this returns. */
-  append(key: string, event: Uint8Array, fence: Fence, options?: RowOptions): Promise<void>;
+  append(key: string, event: Uint8Array, fence: Fence, options?: AppendOptions): Promise<void>;
   /** Drops value and events. */
   delete(key: string, fence: Fence, options?: RowOptions): Promise<void>;
   /**
@@ -100,8 +100,9 @@ export interface StateStore extends Startable, CapacitySource {
    */
   readonly index?: StateIndex | undefined;
   /**
-   * For a store that keeps events also after the value that holds them was saved, until the key is deleted: those that come after a
-   * position, in one order for all keys. Whoever reads on from the position that it returns misses none.
+   * For a store that keeps events also after the value that holds them was saved: returns those that come after a position, in one
+   * order for all keys. A reader that continues from the returned position misses none. The events of a deleted key should stay for a
+   * stated time, so that readers get them too.
    * @defaultValue the store keeps none
    */
   readonly eventsAfter?: ((position: number, options: PastOptions) => Promise<PastEvents>) | undefined;
@@ -124,9 +125,19 @@ export interface SaveWriteOptions extends RowOptions {
   readonly withdraws?: boolean | undefined;
 }
 
+export interface AppendOptions extends RowOptions {
+  /**
+   * The state that results from this event fits into `valueMaxBytes`, although the stored value and events may not. A store with
+   * `eventsAfter` should accept the event up to twice that size. Other stores never get this option: they get the resulting state.
+   */
+  readonly mayOverflow?: boolean | undefined;
+}
+
 export interface PastOptions {
   /** Only those of keys that begin so. */
   readonly prefix: string;
+  /** Asks for {@link PastEvents.deletions}. */
+  readonly deletions?: boolean | undefined;
 }
 
 export interface PastEvents {
@@ -134,6 +145,10 @@ export interface PastEvents {
   readonly events: readonly PastEvent[];
   /** Up to there everything has been looked at. */
   readonly position: number;
+  /** The keys that were deleted in the same range of positions. Undefined unless they were asked for and the store records them. */
+  readonly deletions?: readonly Omit<PastEvent, 'event'>[] | undefined;
+  /** The highest position of a matching entry that the store has removed because its key was deleted too long ago. */
+  readonly prunedThrough?: number | undefined;
 }
 
 export interface PastEvent {
@@ -146,6 +161,11 @@ export interface PastEvent {
 
 export interface LoadOptions {
   readonly signal?: AbortSignal | undefined;
+  /**
+   * The caller is about to delete the key. Where the store would reject with ACTOR_STORAGE_CORRUPT, it deletes the value, events, row and
+   * times instead, and resolves with the empty state. An intact state is loaded as usual.
+   */
+  readonly discardsDamaged?: boolean | undefined;
 }
 
 /** What an event counts besides its own bytes. */

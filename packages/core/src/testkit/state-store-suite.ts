@@ -123,6 +123,15 @@ const contentClaims: readonly Claim<Bench, keyof StateStoreFeatures>[] = [
     },
   },
   {
+    name: 'a load that may discard a damaged state leaves an intact one as it is',
+    run: async (bench) => {
+      const store = await bench.start();
+      await bench.load(store, 'k', 1);
+      await bench.save(store, 'k', 'a', 1, 1);
+      assert.equal(summary(await bench.settle(store.load('k', 2, { discardsDamaged: true }))), '1/1 a');
+    },
+  },
+  {
     name: 'a value and an event may have any bytes, and none',
     run: async (bench) => {
       const store = await bench.start();
