@@ -1,6 +1,6 @@
 // A StateStore in a file of lmdb: for entities that live on one node, or whose state may be lost with it.
 
-import { ActorError, type CapacityUsage, type StartOptions, type StateStore } from '@actor/core';
+import { ActorError, type CapacityUsage, isActorError, type StartOptions, type StateStore } from '@actor/core';
 import {
   type Complete,
   demandEpoch,
@@ -163,11 +163,25 @@ export class LmdbStateStore implements StateStore {
     return [pending, ...(disk?.capacity() ?? [])];
   }
 
-  async load(key: string, epoch: number, { signal }: LoadOptions = {}): Promise<StoredState> {
+  async load(
+    key: string,
+    epoch: number,
+    { signal, discardsDamaged = false }: LoadOptions = {},
+  ): Promise<StoredState> {
     const { content } = this.#life.store;
     signal?.throwIfAborted();
     demandEpoch(epoch);
     const subject = subjectOf(key);
+    try {
+      return await this.#load(content, subject, epoch);
+    } catch (error) {
+      if (!discardsDamaged || !isActorError(error, 'ACTOR_STORAGE_CORRUPT')) throw error;
+      await this.#submit(subject, { kind: 'discard', epoch });
+      return this.#load(content, subject, epoch);
+    }
+  }
+
+  async #load(content: StateRecords, subject: Subject, epoch: number): Promise<StoredState> {
     // One that was faster may be on its way to the disk, and is refused there.
     if (content.needsClaim(subject.digest, epoch)) await this.#submit(subject, { kind: 'claim', epoch });
     const { owner, ...state } = content.read(subject.digest);
@@ -201,7 +215,7 @@ export class LmdbStateStore implements StateStore {
   async #submit(subject: Subject, change: StateChange): Promise<void> {
     const committer = this.#committer();
     const { write, row, times }: Partial<Omit<StateChange & { kind: 'write' }, 'kind'>> =
-      change.kind === 'claim' ? {} : change;
+      change.kind === 'claim' || change.kind === 'discard' ? {} : change;
     if (times !== undefined) this.#demandUpgraded('keep reminders with the states');
     const contentBytes = write === undefined || write.kind === 'delete' ? 0 : write.bytes.length;
     if (contentBytes > this.valueMaxBytes) throw this.#refused('too-large');
@@ -282,7 +296,7 @@ const subjectOf = (key: string): Subject => ({ key, digest: digestOf(key) });
 const makesShorter = (change: StateChange): boolean =>
   change.kind === 'times'
     ? !hasWake(change.times)
-    : change.kind === 'write' && change.write.kind === 'delete';
+    : change.kind === 'discard' || (change.kind === 'write' && change.write.kind === 'delete');
 
 /** One state that is damaged costs the others nothing. */
 function attempt(

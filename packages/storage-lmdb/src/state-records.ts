@@ -25,6 +25,7 @@ import {
 import { Draft } from './draft.ts';
 import type { LmdbFile } from './lmdb-file.ts';
 import { demandBytes, hasCounts, readData, readHead, writeBytes, writeRecord } from './record.ts';
+import { removeRecords, unlist, unwake } from './state-damage.ts';
 import { keyAfter, parts, startingWith, stateKey, tables } from './state-keys.ts';
 import { type EntityKey, type Listed, relist } from './state-lists.ts';
 import { rewake } from './state-wakes.ts';
@@ -37,6 +38,8 @@ export interface Subject {
 
 export type StateChange =
   | { readonly kind: 'claim'; readonly epoch: number }
+  /** Claims a damaged key, and deletes all of it. */
+  | { readonly kind: 'discard'; readonly epoch: number }
   | ({ readonly kind: 'write'; readonly write: StateWrite; readonly fence: Fence } & ListingChange)
   | { readonly kind: 'row'; readonly row: Uint8Array; readonly fence: Fence }
   | { readonly kind: 'times'; readonly times: Uint8Array; readonly epoch: number };
@@ -89,20 +92,17 @@ export class StateRecords {
   }
 
   /** @throws {@link ActorError} ACTOR_STORAGE_CORRUPT */
-  read(digest: Buffer): OwnedState {
-    const mark = markIn(this.#stored, digest);
+  read(digest: Buffer, from: Draft = this.#stored): OwnedState {
+    const mark = markIn(from, digest);
     const { owner, fence, first } = mark;
     const events: Uint8Array[] = [];
     let value: Uint8Array | undefined;
     for (let version = first; version <= fence.version; version += 1) {
-      const { kind, data } = contentIn(this.#stored, digest, version);
+      const { kind, data } = contentIn(from, digest, version);
       if (kind === valueKind) value = data;
       else events.push(data);
     }
-    const [row, times] = [
-      partIn(this.#stored, digest, mark, 'row'),
-      partIn(this.#stored, digest, mark, 'times'),
-    ];
+    const [row, times] = [partIn(from, digest, mark, 'row'), partIn(from, digest, mark, 'times')];
     return {
       ...{ owner, fence, value, events },
       ...(row && { row: decodeRow(row) }),
@@ -127,6 +127,7 @@ export class StateRecords {
 
   /** For the next commit. Undefined when the change is taken. */
   change(draft: Draft, subject: Subject, change: StateChange): StateRefusal | undefined {
+    if (change.kind === 'discard') return this.#discard(draft, subject, change.epoch);
     const mark = markIn(draft, subject.digest);
     switch (change.kind) {
       case 'claim':
@@ -184,6 +185,26 @@ export class StateRecords {
       { ...mark, fence, bytes: bytesAfter(mark, write), first, unlisted },
       change,
     );
+    return undefined;
+  }
+
+  /** The fence moves on as with a deletion, so that no write that was on its way is taken. */
+  #discard(draft: Draft, subject: Subject, epoch: number): StateRefusal | undefined {
+    const { file } = this.#options;
+    const { digest } = subject;
+    const { owner, fence } = unlessDamaged(() => markIn(draft, digest)) ?? noMark;
+    if (epoch < owner) return 'outdated';
+    // An earlier discard has come first, and the key may have a new state since.
+    if (unlessDamaged(() => this.read(digest, draft)) !== undefined)
+      return this.change(draft, subject, { kind: 'claim', epoch });
+    const entity = entityOf(subject.key);
+    if (entity !== undefined) {
+      unlist(file, draft, entity);
+      unwake(file, draft, entity, digest);
+    }
+    const version = Math.max(fence.version, removeRecords(file, draft, digest)) + 1;
+    const empty = { owner: epoch, fence: { epoch, version }, bytes: 0, first: version + 1 };
+    this.#put(draft, subject, noMark, empty, {});
     return undefined;
   }
 
@@ -274,13 +295,18 @@ function putTimes(draft: Draft, subject: Subject, before: Mark, times: Uint8Arra
 
 /** A mark that is damaged stays, and is reported to those who ask for its own key. */
 function forget(draft: Draft, digest: Buffer, slot: number): void {
+  const mark = unlessDamaged(() => markIn(draft, digest));
+  if (mark?.slot !== slot) return;
+  draft.remove(stateKey(digest, parts.mark));
+  if (has(mark, 'times')) draft.remove(stateKey(digest, parts.times));
+}
+
+function unlessDamaged<T>(read: () => T): T | undefined {
   try {
-    const mark = markIn(draft, digest);
-    if (mark.slot !== slot) return;
-    draft.remove(stateKey(digest, parts.mark));
-    if (has(mark, 'times')) draft.remove(stateKey(digest, parts.times));
+    return read();
   } catch (error) {
     if (!isActorError(error, 'ACTOR_STORAGE_CORRUPT')) throw error;
+    return undefined;
   }
 }
 
