@@ -13,6 +13,8 @@ const codes: Readonly<Record<string, ActorErrorCode>> = {
   '3D000': 'ACTOR_CONFIG_INVALID',
   '3F000': 'ACTOR_CONFIG_INVALID',
   '42P01': 'ACTOR_CONFIG_INVALID',
+  // data_corrupted
+  XX001: 'ACTOR_STORAGE_CORRUPT',
   // disk_full, out_of_memory
   '53100': 'ACTOR_STORAGE_FULL',
   '53200': 'ACTOR_STORAGE_FULL',
@@ -34,9 +36,10 @@ interface ServerError {
   readonly severity?: unknown;
 }
 
+/** Returns the SQLSTATE, or ''. None begins with E, unlike the five-letter codes of the operating system, such as EPIPE. */
 const stateOf = (error: unknown): string => {
   const code = systemCode(error);
-  return typeof code === 'string' && /^[0-9A-Z]{5}$/.test(code) ? code : '';
+  return typeof code === 'string' && /^(?!E)[0-9A-Z]{5}$/.test(code) ? code : '';
 };
 
 /** The server ends the session with it, or all sessions. Then nobody knows what became of a COMMIT. */
@@ -89,8 +92,8 @@ export function databaseError(error: unknown, doing: string, ifLost: Outcome): A
   const state = stateOf(error);
   const isDown = state === '' || ending.test(state) || (grave.test(state) && isFatal(error));
   const mayPass = isDown || refusing.test(state);
-  const code =
-    loginFault(error) ?? codes[state] ?? (mayPass ? 'ACTOR_STORAGE_UNAVAILABLE' : 'ACTOR_STORAGE_IO');
+  const known = isDown ? undefined : codes[state];
+  const code = loginFault(error) ?? known ?? (mayPass ? 'ACTOR_STORAGE_UNAVAILABLE' : 'ACTOR_STORAGE_IO');
   return new ActorError(code, `PostgreSQL failed while ${doing}: ${wordsOf(error)}`, {
     cause: error,
     outcome: isAnswer(error) ? 'none' : ifLost,

@@ -51,3 +51,16 @@ test('a login that the driver ends itself is tried no more', () => {
   expect(seen(plain)).toMatchObject({ code: 'ACTOR_CONFIG_INVALID', retryable: false });
   expect(seen(said('ECONNREFUSED'))).toMatchObject({ code: 'ACTOR_STORAGE_UNAVAILABLE', retryable: true });
 });
+
+test('EPIPE is a lost connection, although it has five characters like a SQLSTATE', () => {
+  expect(seen(said('EPIPE'))).toEqual({
+    code: 'ACTOR_STORAGE_UNAVAILABLE',
+    outcome: 'unknown',
+    retryable: true,
+  });
+  expect(isAnswer(said('EPIPE'))).toBe(false);
+});
+
+test('corrupted data is reported as such', () => {
+  expect(seen(said('XX001', 'ERROR'))).toMatchObject({ code: 'ACTOR_STORAGE_CORRUPT', outcome: 'none' });
+});
