@@ -28,10 +28,16 @@ export interface PostgresOptions {
    */
   readonly valueMaxBytes?: number | undefined;
   /**
-   * Events that entities record stay until the entity is deleted, so that others can read them: `entities.events()`.
+   * Events that entities record are kept, so that others can read them: `entities.events()`.
    * @defaultValue false: they go when the state that holds them was saved
    */
   readonly keepEvents?: boolean | undefined;
+  /**
+   * With `keepEvents`: how long the events and the id of a deleted entity are retained for followers, in milliseconds. With 0 they are
+   * removed with the entity, and followers may miss them.
+   * @defaultValue 604_800_000, seven days
+   */
+  readonly keepDeletedEventsMs?: number | undefined;
 }
 
 /** PostgreSQL truncates longer identifiers, so two such names could be the same schema. */
@@ -72,6 +78,11 @@ export const postgresOptions: OptionTable<PostgresOptions, 'connectionString' | 
       change: { restart: 'the stores are made with it' },
     },
     keepEvents: { rule: rules.flag, default: false, change: { restart: 'the stores are made with it' } },
+    keepDeletedEventsMs: {
+      rule: rules.whole(0, 3_155_760_000_000),
+      default: 604_800_000,
+      change: { restart: 'the stores are made with it' },
+    },
   },
   {
     together: ({ pool, connectionString }) => ({
