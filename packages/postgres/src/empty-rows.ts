@@ -1,5 +1,6 @@
 // Entities that were deleted, or never saved anything, leave a row that refuses the writes of earlier owners. After thirty days nobody is
 // left who could write, and the row goes. A page of the table after the other is looked at: an index would slow each save.
+// The same loop removes the retained events of deleted entities.
 
 import { Buffer } from 'node:buffer';
 
@@ -7,6 +8,7 @@ import type { Logger, Runtime } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 
 import type { Database } from './database.ts';
+import { pruneRetained } from './retained-events.ts';
 import { quoted } from './schema.ts';
 
 export interface EmptyRowsOptions {
@@ -14,10 +16,14 @@ export interface EmptyRowsOptions {
   readonly schema: string;
   readonly runtime: Runtime;
   readonly logger: Logger;
+  /** Whether the tables can have retained events. @defaultValue they can't */
+  readonly hasDeletions?: () => Promise<boolean>;
 }
 
 const pageMs = 60_000;
 const pageRows = 10_000;
+/** Batches of retained events that one round removes at most. */
+const prunesMax = 100;
 
 export class EmptyRows {
   readonly #options: EmptyRowsOptions;
@@ -66,6 +72,19 @@ export class EmptyRows {
       } catch (error) {
         logger.debug({ err: error }, 'empty rows stay for now');
       }
+      await this.#prune();
+    }
+  }
+
+  async #prune(): Promise<void> {
+    const { database, schema, logger, hasDeletions } = this.#options;
+    try {
+      if ((await hasDeletions?.()) !== true) return;
+      for (let count = 0; count < prunesMax && !this.#over.signal.aborted; count += 1)
+        if (!(await pruneRetained(database, schema))) return;
+    } catch (error) {
+      if (!this.#over.signal.aborted)
+        logger.warn({ err: error }, 'could not remove the retained events of deleted entities');
     }
   }
 }

@@ -33,7 +33,7 @@ export interface Write {
   readonly program: number;
   readonly json: string | null;
   readonly content: Buffer | null;
-  /** Of an event: it stays. Of a state: the event before it did not happen. */
+  /** Of an event: it stays. Of a state: the event before it did not happen. Of a deletion: the key is that of an entity. */
   readonly isMarked: boolean;
   /** There may be some that the state replaces. */
   readonly hasEvents: boolean;
@@ -68,7 +68,10 @@ export class EntityStatements {
     this.#hasRows = rows !== 'none';
   }
 
-  /** A row for each that was taken over. */
+  /**
+   * A row for each that was taken over. The row of an entity has its key only while it has content, so that a read of a deleted entity
+   * doesn't store its id again. The first write brings the key.
+   */
   claim(clusterName: string, claims: readonly Claim[]): Statement {
     const isExact = this.#hasRows && claims.some(({ exactKey }) => exactKey !== null);
     const exact = (text: string): string => (isExact ? text : '');
@@ -79,14 +82,26 @@ export class EntityStatements {
       );
     const lists = [list('bytea', 'id'), list('text', 'key'), list('bigint', 'epoch')];
     if (isExact) lists.push(list('bytea', 'exactKey'));
+    const given = (items: string): string => `(${items})[array_position($2::bytea[], entity.id)]`;
+    const key = isExact ? given('$3::text[]') : `coalesce(entity.key, ${given('$3::text[]')})`;
     return {
       text: `
-        insert into ${this.#entity} as entity (cluster, id, key, owner${exact(', exact_key')})
-        select $1, * from unnest($2::bytea[], $3::text[], $4::bigint[]${exact(', $5::bytea[]')}) as given (id) order by id
-        on conflict (id) do update set owner = excluded.owner, key = excluded.key${exact(', exact_key = excluded.exact_key')}, changed_at = now()
+        insert into ${this.#entity} as entity (cluster, id, key, owner)
+        select $1, id, ${this.#hasRows ? "case when strpos(key, '/') = 0 then key end" : 'key'}, owner
+        from unnest($2::bytea[], $3::text[], $4::bigint[]) as given (id, key, owner) order by id
+        on conflict (id) do update set owner = excluded.owner, key = case when ${hasContent} then ${this.#hasRows ? key : 'excluded.key'} else excluded.key end
+          ${exact(`, exact_key = case when ${hasContent} then ${given('$5::bytea[]')} end`)}, changed_at = now()
         where entity.owner <= excluded.owner
         returning id, owner, epoch, version, bytes as size, events, program, state::text as json, content as bytes${this.#beside('load')}`,
       values: [clusterName, ...lists],
+    };
+  }
+
+  /** Takes an entity over without reading its content. No row where a later epoch owns it. */
+  claimUnread(id: Buffer, epoch: number): Statement {
+    return {
+      text: `update ${this.#entity} set owner = $2 where id = $1 and owner <= $2 returning version${this.#ifRows(', revision')}`,
+      values: [id, epoch],
     };
   }
 
@@ -99,7 +114,7 @@ export class EntityStatements {
         union all
         select null, null, event.version, null, null, event.program, event.event::text, event.content, event.version${this.#ifRows(', null, null')}
         from ${this.#event} as event join ${this.#entity} as entity using (id)
-        where id = $1 and event.version > entity.version - entity.events
+        where id = $1 and event.version > entity.version - entity.events and event.version <= entity.version
         order by place`,
       values: [id],
     };
@@ -113,8 +128,11 @@ export class EntityStatements {
     };
   }
 
-  /** A row with its `place`, from 1, for each that was taken. All are of one kind. */
-  write(writes: readonly Write[], valueMaxBytes: number): Statement {
+  /**
+   * A row with its `place`, from 1, for each that was taken. All are of one kind.
+   * @param retentionMs - how long deletions leave the kept events in place; needs schema step 12 unless it is 0
+   */
+  write(writes: readonly Write[], valueMaxBytes: number, retentionMs = 0): Statement {
     const [first] = writes;
     const kind = first?.kind ?? 'save';
     const hasEvents = writes.some((write) => write.hasEvents);
@@ -127,11 +145,23 @@ export class EntityStatements {
     const given = givenOf(writes, hasExtras ? allColumns : usualColumns, parameter);
     const { set, where } = this.#change(form, kind === 'append' ? parameter(valueMaxBytes) : '');
     const calls = hasExtras ? rowCalls(writes, { schema: this.#schema, rows: this.#rows, parameter }) : [];
+    const events =
+      kind === 'delete' && retentionMs > 0 ? this.#retaining(parameter(retentionMs)) : this.#events(form);
+    // A subquery sees the row as it was before the statement.
+    const before = (column: string): string => `(select ${column} from ${this.#entity} where id = given.id)`;
+    const oldest = `, given.version - ${before('events')} as oldest`;
+    const more = {
+      save: hasEvents ? oldest : '',
+      delete: `${oldest}, entity.cluster, ${before('key')} as key`,
+      append: '',
+      row: '',
+      times: '',
+    };
     return {
       text: `with given as materialized (${given}), written as (
         update ${this.#entity} as entity set ${set.join(', ')} from given where entity.id = given.id and ${where.join(' and ')}
-        returning given.id, given.version, given.is_marked, given.place
-      )${this.#events(form)} select place from ${['written', ...calls].join()}`,
+        returning given.id, given.version, given.is_marked, given.place${more[kind]}
+      )${events} select place from ${['written', ...calls].join()}`,
       values,
     };
   }
@@ -176,16 +206,29 @@ export class EntityStatements {
   }
 
   #events({ kind, hasEvents }: Form): string {
-    const dropping = `delete from ${this.#event} as event using written where event.id = written.id`;
-    if (kind === 'delete') return `, dropped as (${dropping})`;
+    if (kind === 'delete') return `, dropped as (${this.#dropping})`;
     if (kind === 'append')
       return `, kept as (
         insert into ${this.#event} (id, version, program, event, content, position)
         select id, version, program, json::json, content, case when is_marked then -nextval(${this.#recorded}) end
         from given where place in (select place from written)
       )`;
-    if (!hasEvents) return '';
-    return `, dropped as (${dropping} and (event.position is null or (written.is_marked and event.version = written.version - 1)))`;
+    if (kind !== 'save' || !hasEvents) return '';
+    return `, dropped as (${this.#dropping} and ${isSinceSnapshot}
+      and (event.position is null or (written.is_marked and event.version = written.version - 1)))`;
+  }
+
+  /** For deletions that leave the kept events in place. An entity without a key had no content, so followers are not told of it. */
+  #retaining(retentionMs: string): string {
+    return `, dropped as (${this.#dropping} and ${isSinceSnapshot} and event.position is null), noted as (
+      insert into ${this.#schema}.entity_deletion (id, version, cluster, key, position, kept_until)
+      select id, version, cluster, key, -nextval(${this.#recorded}), now() + ${retentionMs}::float8 * interval '1 millisecond'
+      from written where is_marked and key is not null
+    )`;
+  }
+
+  get #dropping(): string {
+    return `delete from ${this.#event} as event using written where event.id = written.id`;
   }
 
   /** The columns for row and times. */
@@ -206,9 +249,14 @@ const contents = {
   delete: 'bytes = 0, events = 0, program = 1, state = null, content = null, key = null',
 };
 
+/** Both bounds let the planner read only these events from the index, however long the entity's history is. */
+const isSinceSnapshot = 'event.version >= written.oldest and event.version < written.version';
+
+const hasContent = '(entity.state is not null or entity.content is not null or entity.events > 0)';
+
 /** The last write is that of the fence, and has left content that is not `unlisted`. */
 const isListedAtFence = `entity.epoch = given.epoch and entity.version = given.version and entity.mark <> 4 * entity.version
-  and (entity.state is not null or entity.content is not null or entity.events > 0)`;
+  and ${hasContent}`;
 
 type Column = readonly [name: string, type: ListType, of: (write: Write) => Item];
 

@@ -1,8 +1,16 @@
 // The states of entities in tables: each write names the ownership that it belongs to, and the database takes those of the last
 // owner alone.
 
-import { ActorError, type Logger, type Runtime, type StartOptions, type StateStore } from '@actor/core';
 import {
+  ActorError,
+  isActorError,
+  type Logger,
+  type Runtime,
+  type StartOptions,
+  type StateStore,
+} from '@actor/core';
+import {
+  type AppendOptions,
   demandEpoch,
   type Fence,
   type IndexRow,
@@ -16,6 +24,7 @@ import {
   stateTaken,
   type StateTimes,
   type StateWrite,
+  storageCorrupt,
   StorageLife,
   type StoredState,
 } from '@actor/core/plugin';
@@ -29,7 +38,7 @@ import { type Claim, EntityStatements, type Write } from './entity-statements.ts
 import { EntityWrites, named } from './entity-writes.ts';
 import { rowIn, type StoredRow, type StoredWake, wakeIn } from './index-content.ts';
 import { IndexNames, keyColumns } from './index-names.ts';
-import { readOwn, readPast } from './past-events.ts';
+import { type History, readOwn, readPast } from './past-events.ts';
 import type { Row } from './pool.ts';
 import { Readiness } from './readiness.ts';
 import type { RowWrites } from './schema.ts';
@@ -60,6 +69,8 @@ export interface EntityStoreOptions {
   readonly valueMaxBytes: number;
   /** Events stay when the state that holds them was saved. */
   readonly keepsEvents: boolean;
+  /** How long kept events stay after their entity was deleted. */
+  readonly retentionMs: number;
 }
 
 /** How often is looked again at a state that changes meanwhile. */
@@ -91,10 +102,10 @@ export class EntityStore implements StateStore {
     const statements = (rows: RowWrites): EntityStatements => new EntityStatements(schema, rows);
     this.#statementsBy = { none: statements('none'), each: statements('each'), all: statements('all') };
     if (options.keepsEvents)
-      this.eventsAfter = (position, { prefix }) =>
-        readPast(this.#life.store.database, options, { position, prefix });
+      this.eventsAfter = async (position, { prefix, deletions = false }) =>
+        readPast(await this.#history(), { position, prefix, deletions });
     if (options.keepsEvents)
-      this.eventsOf = (key, after) => readOwn(this.#life.store.database, schema, this.#names.id(key), after);
+      this.eventsOf = async (key, after) => readOwn(await this.#history(), this.#names.id(key), after);
     this.#life = new StorageLife({
       open: () => this.#open(),
       close: ({ readiness }) => {
@@ -125,13 +136,38 @@ export class EntityStore implements StateStore {
     return this.stop();
   }
 
-  async load(key: string, epoch: number, { signal }: LoadOptions = {}): Promise<StoredState> {
+  async load(
+    key: string,
+    epoch: number,
+    { signal, discardsDamaged = false }: LoadOptions = {},
+  ): Promise<StoredState> {
     const { database } = this.#life.store;
     signal?.throwIfAborted();
     demandEpoch(epoch);
+    try {
+      return await this.#load(database, key, epoch);
+    } catch (error) {
+      if (!discardsDamaged || !isActorError(error, 'ACTOR_STORAGE_CORRUPT')) throw error;
+      await this.#discard(database, key, epoch);
+      return this.#load(database, key, epoch);
+    }
+  }
+
+  /** Does nothing where a later epoch owns the key, which the next load reports. */
+  async #discard(database: Database, key: string, epoch: number): Promise<void> {
+    const claim = this.#statements.claimUnread(this.#names.id(key), epoch);
+    const [row] = (await database.query('taking over a damaged entity', claim)).rows;
+    if (row === undefined) return;
+    const revision = Number(row['revision'] ?? 0);
+    const times = revision > 0 ? { revision: revision + 1 } : undefined;
+    await this.delete(key, { epoch, version: Number(row['version']) + 1 }, { times });
+  }
+
+  async #load(database: Database, key: string, epoch: number): Promise<StoredState> {
     const id = this.#names.id(key);
     const row = await this.#claims.add({ id, ...keyColumns(key), epoch });
     if (row === undefined) throw stateTaken(Number((await this.#look(database, id))[0]?.['owner']));
+    if (Number(row['size']) === 0 && Number(row['version']) > 0) this.#writing.noteDeleted(key);
     // What comes after it is read by itself: nobody else writes any more, but the next owner may come in between.
     if (Number(row['events']) === 0) return stateOf([row]);
     const found = await this.#look(database, id);
@@ -153,7 +189,7 @@ export class EntityStore implements StateStore {
     return this.#write(key, { kind: 'save', bytes: value }, fence, options);
   }
 
-  append(key: string, event: Uint8Array, fence: Fence, options?: RowOptions): Promise<void> {
+  append(key: string, event: Uint8Array, fence: Fence, options?: AppendOptions): Promise<void> {
     return this.#write(key, { kind: 'append', bytes: event }, fence, options);
   }
 
@@ -196,19 +232,50 @@ export class EntityStore implements StateStore {
       await close();
       throw error;
     }
-    this.#emptyRows = new EmptyRows({ database, runtime, logger, schema });
+    this.#emptyRows = new EmptyRows({
+      database,
+      runtime,
+      logger,
+      schema,
+      hasDeletions: () => readiness.hasDeletions(),
+    });
     this.#emptyRows.start();
     return { database, readiness };
   }
 
-  async #write(key: string, change: StateWrite, fence: Fence, options?: SaveWriteOptions): Promise<void> {
+  async #history(): Promise<History> {
+    const { database, readiness } = this.#life.store;
+    const { schema, clusterName, retentionMs } = this.#options;
+    return {
+      database,
+      schema,
+      clusterName,
+      hasDeletions: await readiness.hasDeletions(),
+      isRetaining: retentionMs > 0,
+    };
+  }
+
+  async #write(
+    key: string,
+    change: StateWrite,
+    fence: Fence,
+    options?: SaveWriteOptions & AppendOptions,
+  ): Promise<void> {
     const { database, readiness } = this.#life.store;
     let write = this.#writing.state(key, change, fence, options);
     if (options?.times !== undefined && !readiness.isKnownUpgraded) await this.#demandUpgraded();
+    const overflows = options?.mayOverflow === true;
+    const maxBytes = (overflows ? 2 : 1) * this.valueMaxBytes;
     for (let looks = 1; ; looks += 1) {
-      if (await this.#writes[write.kind].add(write)) return;
+      // A batch has one limit for all of its writes.
+      if (
+        overflows
+          ? (await this.#put([write], maxBytes))[0] === true
+          : await this.#writes[write.kind].add(write)
+      )
+        return;
       const found = await this.#look(database, write.id);
-      const verdict = judgeWrite(markOf(found[0]), change, fence, this.valueMaxBytes);
+      const verdict = judgeWrite(markOf(found[0]), change, fence, maxBytes);
       if (verdict === 'repeated' && isLast(found, write) && this.#hasHadTimes(key, found, write)) return;
       if (verdict !== 'taken' || looks === looksMax || !isNextRevision(found[0], write))
         throw this.#writing.refused(verdict === 'too-large' ? verdict : 'outdated');
@@ -251,8 +318,11 @@ export class EntityStore implements StateStore {
   }
 
   /** Whether each was taken. */
-  async #put(writes: readonly Write[]): Promise<readonly boolean[]> {
-    const statement = this.#statements.write(writes, this.valueMaxBytes);
+  async #put(writes: readonly Write[], maxBytes = this.valueMaxBytes): Promise<readonly boolean[]> {
+    const { retentionMs } = this.#options;
+    const retains =
+      writes[0]?.kind === 'delete' && retentionMs > 0 && (await this.#life.store.readiness.hasDeletions());
+    const statement = this.#statements.write(writes, maxBytes, retains ? retentionMs : 0);
     const { rows } = await this.#life.store.database.query('writing the states of entities', statement);
     const taken = new Set(rows.map(({ place }) => Number(place)));
     return writes.map((_, at) => taken.has(at + 1));
@@ -282,9 +352,18 @@ function stateOf([row, ...events]: readonly Row[]): StoredState {
     fence: markOf(row).fence,
     value: row && storedIn(row),
     events: events.flatMap((event) => storedIn(event) ?? []),
-    ...(indexRow !== null && { row: rowIn(indexRow) }),
+    ...(indexRow !== null && { row: checkedRow(indexRow) }),
     ...(revision > 0 && { times: { revision, ...(wake !== null && { wake: wakeIn(wake) }) } }),
   };
+}
+
+/** @throws {@link ActorError} ACTOR_STORAGE_CORRUPT */
+function checkedRow(stored: StoredRow): IndexRow {
+  try {
+    return rowIn(stored);
+  } catch {
+    throw storageCorrupt('the row of an entity in entity_key is not what was written');
+  }
 }
 
 /** Whether the last write that was taken is this one. */

@@ -32,7 +32,7 @@ const noChange = { bytes: 0, ...nothing, isMarked: false, hasEvents: false };
 export class EntityWrites {
   readonly #names: IndexNames;
   readonly #options: EntityWritesOptions;
-  /** A state that is as it began is deleted, and may soon be saved again. That write has to bring the key, or it takes a second try. */
+  /** Entities whose rows have lost their keys by a deletion. The next write has to bring the key, or it takes a second try. */
   readonly #deleted = new Set<string>();
 
   constructor(names: IndexNames, options: EntityWritesOptions) {
@@ -49,7 +49,7 @@ export class EntityWrites {
       throw this.refused('too-large');
     const bytes = bytesAfter(noState, change);
     const { program, json, content } = kind === 'delete' ? nothing : contentOf(change.bytes);
-    const isMarked = kind === 'append' ? this.#options.keepsEvents && key.includes('/') : withdraws;
+    const isMarked = kind === 'save' ? withdraws : this.#options.keepsEvents && key.includes('/');
     const hasEvents = withdraws || events !== 0;
     const listing = kind === 'delete' ? listings.nothing : listingOf(key, row, version);
     const extras = this.#extras(
@@ -73,8 +73,10 @@ export class EntityWrites {
       extras,
       sentBytes,
     };
-    if (kind === 'delete') this.#noteDeleted(key);
-    return listing !== listings.nothing && this.#deleted.delete(key) ? named(write, key) : write;
+    if (kind === 'delete') this.noteDeleted(key);
+    return listing !== listings.nothing && (this.#deleted.delete(key) || version === 1)
+      ? named(write, key)
+      : write;
   }
 
   /** Undefined where there is nothing to write. */
@@ -116,7 +118,8 @@ export class EntityWrites {
     return stateRefused(refusal, { valueMaxBytes: this.#options.valueMaxBytes, totalMaxBytes: Infinity });
   }
 
-  #noteDeleted(key: string): void {
+  /** Makes the next write of the entity bring its key. */
+  noteDeleted(key: string): void {
     if (this.#deleted.size === deletedMax) this.#deleted.clear();
     if (kindOf(key) !== undefined) this.#deleted.add(key);
   }

@@ -1,61 +1,89 @@
 // The events that stay, in the order in which all of them can be read without missing one: that in which they got their positions, which
 // is when they are first asked for. The order in which they are recorded is none: a later one may be committed first.
 
-import type { KeyEvent, PastEvents } from '@actor/core';
+import type { KeyEvent, PastEvent, PastEvents } from '@actor/core';
 
 import { storedIn } from './content.ts';
 import type { Database } from './database.ts';
 import { quoted } from './schema.ts';
 
+export interface History {
+  readonly database: Database;
+  readonly schema: string;
+  readonly clusterName: string;
+  /** Whether the tables have `entity_deletion`. */
+  readonly hasDeletions: boolean;
+  /** Whether deletions are recorded there. */
+  readonly isRetaining: boolean;
+}
+
 export interface PastQuery {
   readonly position: number;
   readonly prefix: string;
+  readonly deletions: boolean;
 }
 
 /** How many are looked at in one statement. */
 const countMax = 1_000;
 
-export async function readPast(
-  database: Database,
-  { schema, clusterName }: { readonly schema: string; readonly clusterName: string },
-  { position, prefix }: PastQuery,
-): Promise<PastEvents> {
+export async function readPast(history: History, query: PastQuery): Promise<PastEvents> {
+  const { database, schema, clusterName, hasDeletions, isRetaining } = history;
+  const { position, prefix } = query;
   const doing = 'reading past events';
   const name = quoted(schema);
+  const ifDeletions = (text: string): string => (hasDeletions ? text : '');
   await database.query(doing, { text: `select ${name}.number_events()` });
+  const page = (table: string): string =>
+    `(select * from ${name}.${table} where position > $1 order by position limit ${countMax})`;
+  // The row of a deleted entity has no key. One more row, without a position, tells what was pruned as of the same snapshot.
   const { rows } = await database.query(doing, {
     text: `
-      select event.position, entity.key, event.program, event.event::text as json, event.content as bytes,
-        extract(epoch from event.recorded_at) * 1000 as recorded,
-        entity.cluster = $2 and starts_with(entity.key, $3) as is_asked_for
-      from (select * from ${name}.entity_event where position > $1 order by position limit ${countMax}) as event
-      join ${name}.entity as entity using (id) order by event.position`,
+      select *, cluster = $2 and starts_with(key, $3) as is_asked_for from (
+        (select event.position, entity.cluster, event.program, event.event::text as json, event.content as bytes,
+          coalesce(entity.key${ifDeletions(`, (select key from ${name}.entity_deletion where id = event.id limit 1)`)}) as key,
+          extract(epoch from event.recorded_at) * 1000 as recorded, null::bigint as pruned
+        from ${page('entity_event')} as event join ${name}.entity as entity using (id)
+        ${ifDeletions(`union all
+        select position, cluster, null, null, null, key, extract(epoch from deleted_at) * 1000, null from ${page('entity_deletion')} as deletion`)}
+        order by position limit ${countMax})
+        ${ifDeletions(`union all
+        select null, null, null, null, null, null, null, max(position) from ${name}.event_pruned
+        where cluster = $2 and starts_with(kind || '/', $3) and (${query.deletions} or not is_deletion)`)}
+      ) as found order by position nulls first`,
     values: [position, clusterName, prefix],
   });
-  const events = rows.flatMap((row) => {
-    const event = row['is_asked_for'] === true ? storedIn(row) : undefined;
-    if (event === undefined) return [];
-    return {
+  const [events, deletions] = [[] as PastEvent[], [] as Omit<PastEvent, 'event'>[]];
+  for (const row of rows) {
+    if (row['is_asked_for'] !== true) continue;
+    const entry = {
       key: String(row['key']),
       position: Number(row['position']),
-      event,
       recordedMs: Number(row['recorded']),
     };
-  });
-  return { events, position: Number(rows.at(-1)?.['position'] ?? position) };
+    const event = storedIn(row);
+    if (event === undefined) deletions.push(entry);
+    else events.push({ ...entry, event });
+  }
+  const pruned = rows[0]?.['pruned'] ?? undefined;
+  return {
+    events,
+    position: Number(rows.at(-1)?.['position'] ?? position),
+    ...(query.deletions && hasDeletions && isRetaining && { deletions }),
+    ...(pruned !== undefined && { prunedThrough: Number(pruned) }),
+  };
 }
 
-/** Those of one entity need no position: its writes follow one after the other. */
+/** Those of one entity need no position: its writes follow one after the other. Events from before a deletion are left out. */
 export async function readOwn(
-  database: Database,
-  schema: string,
+  { database, schema, hasDeletions }: History,
   id: Buffer,
   after: number,
 ): Promise<readonly KeyEvent[]> {
+  const deleted = `, (select max(version) from ${quoted(schema)}.entity_deletion where id = $1)`;
   const { rows } = await database.query('reading the past events of an entity', {
     text: `
       select version, program, event::text as json, content as bytes, extract(epoch from recorded_at) * 1000 as recorded
-      from ${quoted(schema)}.entity_event where id = $1 and version > $2 order by version limit ${countMax}`,
+      from ${quoted(schema)}.entity_event where id = $1 and version > greatest($2::bigint${hasDeletions ? deleted : ''}) order by version limit ${countMax}`,
     values: [id, after],
   });
   return rows.flatMap((row) => {

@@ -54,7 +54,7 @@ export class Postgres {
 
   /** See {@link postgres}. */
   constructor(options: PostgresOptions) {
-    const { pool, connectionString, schema, connectionsMax, valueMaxBytes, keepEvents } =
+    const { pool, connectionString, schema, connectionsMax, valueMaxBytes, keepEvents, keepDeletedEventsMs } =
       postgresOptions.read(options);
     if (pool !== undefined) guardPool(pool);
     demandConnectionString(connectionString);
@@ -67,6 +67,7 @@ export class Postgres {
     this.state = ({ clusterName, runtime, logger, onCreated }) => {
       const store = new EntityStore({
         ...{ home: this, clusterName, runtime, logger, schema, valueMaxBytes, keepsEvents: keepEvents },
+        retentionMs: keepEvents ? keepDeletedEventsMs : 0,
         open: () => this.#connections.open(runtime, logger),
         close: () => this.#connections.close(),
       });

@@ -5,7 +5,7 @@ import { ActorError, type Logger, type Runtime } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 
 import type { Database, Run } from './database.ts';
-import { quoted, type RowWrites, rowWrites } from './schema.ts';
+import { hasDeletionsStep, quoted, type RowWrites, rowWrites } from './schema.ts';
 
 export interface ReadinessOptions {
   readonly database: Pick<Database, 'query'>;
@@ -29,6 +29,7 @@ export class Readiness {
   #rowWrites: RowWrites = 'none';
   #isListed = false;
   #isUpgraded = false;
+  #hasDeletions = false;
 
   constructor(options: ReadinessOptions) {
     this.#options = options;
@@ -81,6 +82,13 @@ export class Readiness {
     });
     if (rows.length > 0) this.#isUpgraded = true;
     return this.#isUpgraded;
+  }
+
+  /** Whether the tables can retain the events of deleted entities. */
+  async hasDeletions(): Promise<boolean> {
+    if (!this.#hasDeletions && (await hasDeletionsStep(this.#run, this.#options.schema)))
+      this.#hasDeletions = true;
+    return this.#hasDeletions;
   }
 
   async upgrade(): Promise<void> {

@@ -5,6 +5,7 @@ import { ActorError, type Logger } from '@actor/core';
 
 import type { Database, Run } from './database.ts';
 import { batchesStep } from './schema-batches.ts';
+import { deletionsStep } from './schema-deletions.ts';
 import { onceStep } from './schema-once.ts';
 import { restoreStep } from './schema-restore.ts';
 import { rowsStep } from './schema-rows.ts';
@@ -251,6 +252,7 @@ const steps: readonly Step[] = [
   { since: 1, text: onceStep },
   { since: 1, text: batchesStep },
   { since: 1, text: restoreStep(`coalesce(server_history(), ${placeInServer})`) },
+  { since: 1, text: deletionsStep(`coalesce(server_history(), ${placeInServer})`) },
 ];
 
 /** Two programs that start at once make the tables one after the other. Any number serves, as long as it is always the same. */
@@ -309,6 +311,10 @@ export async function rowWrites(run: Run, schema: string): Promise<RowWrites> {
   if (made.includes(batchesStep)) return 'all';
   return made.includes(rowsStep) ? 'each' : 'none';
 }
+
+/** Whether the tables have step 12, which retains the events of deleted entities. */
+export const hasDeletionsStep = async (run: Run, schema: string): Promise<boolean> =>
+  (await readSteps(run, schema)).length >= 12;
 
 /** @returns as `readSteps` */
 async function makeTables(run: Run, schema: string): Promise<readonly number[]> {

@@ -158,8 +158,11 @@ describe.skipIf(!hasPostgres)('entities with their state in PostgreSQL', () => {
       [5, 'ada', 'a4'],
     ]);
     await carts.delete('ada');
-    await read(1);
-    expect(told()).toEqual([[4, 'bob/1', 'b1']]);
+    await read(2, 3);
+    expect(told()).toEqual([
+      [4, 'bob/1', 'b1'],
+      [5, 'ada', 'a4'],
+    ]);
     const others = await start('two');
     await expect(others.events().next()).rejects.toMatchObject({ code: 'ACTOR_CONFIG_INVALID' });
   });

@@ -1,0 +1,41 @@
+// Removes the events and markers of deleted entities once their retention time has passed. Each statement removes a bounded number of
+// rows, and records the highest removed position in `event_pruned`, from which a late follower learns that it has missed something.
+
+import type { Database } from './database.ts';
+import { quoted } from './schema.ts';
+
+const deletionsMax = 1_000;
+const eventsMax = 10_000;
+
+/** Removes one batch. Resolves with true if it has removed anything, so that there may be more. */
+export async function pruneRetained(database: Pick<Database, 'query'>, schema: string): Promise<boolean> {
+  const name = quoted(schema);
+  const due = `select id, version, cluster, key from ${name}.entity_deletion where kept_until <= now()
+    order by kept_until limit ${deletionsMax} for update skip locked`;
+  const eventsOfDue = `select id, version from ${name}.entity_event where id = due.id and version < due.version order by version`;
+  // What has no position yet would have got one above all that followers have seen.
+  const noted = (isDeletion: boolean): string => `noted as (
+    insert into ${name}.event_pruned as pruned
+    select cluster, split_part(key, '/', 1), ${isDeletion},
+      max(case when position > 0 then position else (select last + 1 from ${name}.event_head) end)
+    from removed group by 1, 2 order by 1, 2
+    on conflict (cluster, kind, is_deletion) do update set position = greatest(pruned.position, excluded.position)
+  ) select from removed limit 1`;
+  const doing = 'removing the events of deleted entities';
+  const events = await database.query(doing, {
+    text: `with due as materialized (${due}), batch as materialized (
+      select event.*, due.cluster, due.key from due, lateral (${eventsOfDue} limit ${eventsMax}) as event limit ${eventsMax}
+    ), removed as (
+      delete from ${name}.entity_event as event using batch where event.id = batch.id and event.version = batch.version
+      returning batch.cluster, batch.key, event.position
+    ), ${noted(false)}`,
+  });
+  const deletions = await database.query(doing, {
+    text: `with due as materialized (${due}), removed as (
+      delete from ${name}.entity_deletion as deletion using due
+      where deletion.id = due.id and deletion.version = due.version and not exists (${eventsOfDue})
+      returning due.cluster, due.key, deletion.position
+    ), ${noted(true)}`,
+  });
+  return events.rows.length + deletions.rows.length > 0;
+}
