@@ -13,6 +13,7 @@ import {
   type StopOptions,
 } from '@actor/core';
 import {
+  type AppendOptions,
   type Fence,
   type LoadOptions,
   markStoreOutage,
@@ -117,12 +118,12 @@ export class BoundedStore implements StateStore {
 
   /** @throws {@link ActorError} ACTOR_SHARD_MOVING when it is not needed any more as its turn comes; what the store throws. */
   async load(key: string, epoch: number, options: BoundedLoadOptions = {}): Promise<StoredState> {
-    const { isNeeded = () => true, signal } = options;
+    const { isNeeded = () => true, ...rest } = options;
     if (!this.#isStarted) await this.#answer('start', 'none', () => this.start());
     const done = await this.#reads.take();
     try {
       if (isNeeded()) {
-        const stored = await this.#answer('load', 'none', () => this.#store.load(key, epoch, { signal }));
+        const stored = await this.#answer('load', 'none', () => this.#store.load(key, epoch, rest));
         this.monitor.loaded(key, stored);
         return stored;
       }
@@ -164,7 +165,7 @@ export class BoundedStore implements StateStore {
     return read && ((key) => this.#started('read', 'none', () => read.call(this.#store, key)));
   }
 
-  append(key: string, event: Uint8Array, fence: Fence, options?: RowOptions): Promise<void> {
+  append(key: string, event: Uint8Array, fence: Fence, options?: AppendOptions): Promise<void> {
     return this.#write('append', key, event, fence, options, () =>
       this.#store.append(key, event, fence, options),
     );

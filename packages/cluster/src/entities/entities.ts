@@ -225,8 +225,8 @@ export class Entities {
 
   /** What entities of the kind have recorded, where their store keeps that. */
   events(kind: string, options?: EntityEventsOptions): AsyncGenerator<EntityEvent, never> {
-    const { runtime } = this.#options;
-    return entityEvents({ kind, runtime, kept: this.#kept.get(kind) }, options);
+    const { runtime, logger } = this.#options;
+    return entityEvents({ kind, runtime, logger, kept: this.#kept.get(kind) }, options);
   }
 
   /** A store that has just been upgraded learns a key with its next load or write, and an entity that lives here may never come to either. */

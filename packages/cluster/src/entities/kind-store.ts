@@ -80,9 +80,14 @@ export class KindStore {
   }
 
   /** See {@link EntityStates.load}. */
-  state(id: string, epoch: number | undefined, isNeeded?: () => boolean): Promise<EntityState> {
+  state(
+    id: string,
+    epoch: number | undefined,
+    isNeeded?: () => boolean,
+    isDoomed?: () => boolean,
+  ): Promise<EntityState> {
     const { kind, shards } = this.#options;
-    const load = (): Promise<EntityState> => this.#states.load(`${kind}/${id}`, epoch, isNeeded);
+    const load = (): Promise<EntityState> => this.#states.load(`${kind}/${id}`, epoch, isNeeded, isDoomed);
     return this.#load(shardOf(id, shards()), epoch, load);
   }
 
