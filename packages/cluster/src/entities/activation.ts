@@ -223,6 +223,11 @@ export class Activation implements Tenure {
     this.onEnd?.();
   }
 
+  /** The message that has waited longest. */
+  get next(): Envelope | undefined {
+    return this.#waiting?.keys().next().value;
+  }
+
   /** The message that has waited longest, if it is such a one. */
   takeFirst(isSuch: (envelope: Envelope) => boolean): Envelope | undefined {
     const [first, timer] = this.#waiting?.entries().next().value ?? [];

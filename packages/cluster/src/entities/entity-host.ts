@@ -223,6 +223,7 @@ export class EntityHost implements LocalEntities, Home {
     for (let shard = 0; shard < shards; shard += 1) {
       this.#letGo(shard);
       this.#recall?.review(shard);
+      this.#options.deletions?.review(shard, ownership.ownerOf(kind, shard)?.isHere === true);
       this.#options.reminders?.review(shard);
     }
     this.#raise();
@@ -271,17 +272,26 @@ export class EntityHost implements LocalEntities, Home {
     const { shard, entityId } = activation;
     const fault =
       activation.fault ?? (activation.hasOnlyStopped(left) ? { error: stoppedInStart() } : undefined);
-    const { resend, refuse } = this.#options;
+    const { resend } = this.#options;
     this.#remove(activation);
-    if (activation.isOver) {
-      this.#recall?.ended(entityId, shard);
-      activation.onRest?.();
-    } else this.#recall?.missed(shard);
+    if (activation.isOver) activation.onRest?.();
+    else this.#recall?.missed(shard);
     if (activation.leavesRest) this.#loadForRest(activation);
     this.#letGo(shard);
+    const refuse = fault && this.#refuser(entityId, fault.error);
     for (const envelope of left)
-      if (fault === undefined) resend(entityId, envelope);
-      else refuse(entityId, envelope, fault.error);
+      if (refuse === undefined) resend(entityId, envelope);
+      else refuse(envelope);
+  }
+
+  /** Refuses the messages of an entity that can't start, up to a deletion. That needs no start, and is resent with those behind it. */
+  #refuser(id: string, why: unknown): (envelope: Envelope) => void {
+    let isDeleting = false;
+    return (envelope) => {
+      isDeleting ||= this.#options.deletions?.retries(envelope) === true;
+      if (isDeleting) this.#options.resend(id, envelope);
+      else this.refuse(id, envelope, why);
+    };
   }
 
   refuse(id: string, envelope: Envelope, why: unknown): void {
@@ -334,7 +344,7 @@ export class EntityHost implements LocalEntities, Home {
     if (!isNeeded()) return;
     if (outcome === 'begins') this.#settle(activation);
     else if (outcome === 'unneeded') this.unneeded(activation);
-    else this.#drop(activation, (envelope) => this.refuse(entityId, envelope, outcome.fault));
+    else this.#drop(activation, this.#refuser(entityId, outcome.fault));
   }
 
   /** Under which ownership something may begin here by itself; undefined when nothing may. */
@@ -376,7 +386,7 @@ export class EntityHost implements LocalEntities, Home {
     try {
       tenant = settle(actor, args(activation.entityId), activation);
     } catch (error) {
-      this.#drop(activation, (envelope) => this.#options.refuse(activation.entityId, envelope, error));
+      this.#drop(activation, this.#refuser(activation.entityId, error));
       return;
     }
     activation.begin(tenant);

@@ -23,6 +23,7 @@ export interface Writing {
 export class FencedWriter {
   readonly #target: WriteTarget;
   readonly #onLost: (why: unknown) => void;
+  readonly #reclaim: () => Promise<boolean>;
   #version: number;
   #isLost = false;
   #isClosed = false;
@@ -30,8 +31,17 @@ export class FencedWriter {
   #calls = 0;
   #turn: Promise<void> | undefined;
 
-  /** @param fence - of the last write that the load has found */
-  constructor(target: WriteTarget, fence: Fence, onLost: (why: unknown) => void) {
+  /**
+   * @param fence - of the last write that the load has found
+   * @param reclaim - called after a refused write; resolves with true if the store had only forgotten the key, and has it again
+   */
+  constructor(
+    target: WriteTarget,
+    fence: Fence,
+    onLost: (why: unknown) => void,
+    reclaim: () => Promise<boolean>,
+  ) {
+    this.#reclaim = reclaim;
     this.#target = target;
     this.#version = fence.version;
     this.#onLost = onLost;
@@ -74,6 +84,7 @@ export class FencedWriter {
   async write(
     body: (target: WriteTarget, fence: Fence, times: StateTimes | undefined) => Promise<void>,
     { carrier, mayRepeat }: Writing = {},
+    isRetry = false,
   ): Promise<Carrier | undefined> {
     if (this.#isLost) throw unknownState();
     const { epoch, runtime } = this.#target;
@@ -85,6 +96,10 @@ export class FencedWriter {
       if (carrier === undefined) await write();
       else takeBack = await carrier(write);
     } catch (error) {
+      if (!isRetry && isActorError(error, 'ACTOR_LEASE_LOST') && (await this.#reclaim())) {
+        this.#version = 0;
+        return this.write(body, { carrier, mayRepeat }, true);
+      }
       throw isOpen(error) || isActorError(error, 'ACTOR_LEASE_LOST') ? this.lose(error) : error;
     }
     this.#version = fence.version;

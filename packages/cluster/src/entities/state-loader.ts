@@ -4,7 +4,7 @@ import { isActorError, type Logger, type Runtime } from '@actor/core';
 import { isDeletion, isError, isOfReminder, pause } from '@actor/core/plugin';
 import type { Ownership } from '../ownership/ownership.ts';
 import { type Activation, notLoaded } from './activation.ts';
-import type { Deletions } from './deletions.ts';
+import { type Deletions, isDeleteCall } from './deletions.ts';
 import type { Deletion, EntityState } from './entity-state.ts';
 import type { Recall } from './recall.ts';
 import type { Reminders } from '../reminders/reminders.ts';
@@ -19,7 +19,12 @@ export interface StateLoaderOptions {
   readonly runtime: Runtime;
   readonly logger: Logger;
   /** What was kept of the entity. */
-  readonly keeper: (id: string, epoch: number | undefined, isNeeded: () => boolean) => Promise<EntityState>;
+  readonly keeper: (
+    id: string,
+    epoch: number | undefined,
+    isNeeded: () => boolean,
+    isDoomed: () => boolean,
+  ) => Promise<EntityState>;
   readonly deletions: Deletions | undefined;
   readonly reminders: Reminders | undefined;
   /** Undefined when only messages bring entities back. */
@@ -52,7 +57,8 @@ export class StateLoader {
     for (let loads = 1; ; loads += 1) {
       try {
         if (this.#leaving.has(entityId)) await this.#leaving.get(entityId);
-        const load = (): Promise<EntityState> => keeper(entityId, epoch, isNeeded);
+        const load = (): Promise<EntityState> =>
+          keeper(entityId, epoch, isNeeded, () => isDeleteCall(activation.next));
         const loaded = await (activation.reminders?.load(load) ?? load());
         loaded.reminders = activation.reminders;
         loaded.onDelete = (receipts, deletion) => this.#delete(activation, receipts, deletion);
@@ -74,8 +80,12 @@ export class StateLoader {
         if (!isNeeded()) return 'unneeded';
         loaded.onLost = (error) => activation.lost(error);
         loaded.isNeeded = isNeeded;
+        loaded.isOwned = () => isNeeded() && activation.isHeld;
         activation.keeper = loaded;
-        activation.onRest = () => this.#leave(entityId, loaded);
+        activation.onRest = () => {
+          recall?.ended(entityId, shard, loaded.isEmpty);
+          this.#leave(entityId, loaded);
+        };
         return 'begins';
       } catch (error) {
         if (!isNeeded()) return 'unneeded';
