@@ -2,6 +2,7 @@
 // them is in cell.ts.
 
 import type { MailboxOptions } from '../contract/mailbox.ts';
+import { isDeletion } from '../contract/entity-protocol.ts';
 import { Envelope } from '../contract/envelope.ts';
 import { callCycle, mailboxFull, ended, notBack, payloadInvalid, stashFull } from '../contract/failure.ts';
 import type { Method } from '../contract/method.ts';
@@ -132,6 +133,13 @@ export abstract class Receiver extends Life implements Recipient {
     const { absence } = this;
     if (reply === undefined || absence === undefined || reply.deadlineMs > absence.untilMs) return false;
     if (reply.closed) return false;
+    const isDeleteCall = isDeletion(envelope.method) && reply.kind === 'ask' && reply.key === undefined;
+    if (isDeleteCall && this.ownership !== undefined) {
+      // `delete(id)` needs no actor. The entity stops trying to restart, and its host carries the deletion out.
+      this.ownership.failed(absence.error);
+      this.order({ kind: 'stop', reason: { kind: 'failed', error: absence.error } });
+      return false;
+    }
     this.kernel.discard(envelope, this.address, 'expired');
     reply.reject(notBack(this.address, absence.error));
     return true;
