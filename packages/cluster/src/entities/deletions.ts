@@ -1,7 +1,8 @@
 // Deletes what is kept of the entities of one kind, and answers messages that have led to it when they come again.
 
 import { ActorError, isActorError, type Logger, type Runtime, type Timer } from '@actor/core';
-import { type Envelope, messageOf, receiptOf, storageError } from '@actor/core/plugin';
+import { type Envelope, isDeletion, messageOf, receiptOf, storageError } from '@actor/core/plugin';
+import { Delivery } from '../reminders/delivery.ts';
 import { type DeletedKeys, keptMs } from './deleted-keys.ts';
 import type { EntityState } from './entity-state.ts';
 
@@ -27,6 +28,8 @@ interface List {
   readonly epoch: number | undefined;
   readonly opening: Promise<DeletedKeys>;
   keys: DeletedKeys | undefined;
+  /** Another node has owned the shard since the list was read. Without a consensus, no epoch shows that. */
+  isStale: boolean;
 }
 
 /** Reliable messages have no order, so that some may wait while others pass. */
@@ -35,6 +38,9 @@ const heldMax = 10_000;
 export class Deletions {
   readonly #options: DeletionsOptions;
   readonly #lists = new Map<number, List>();
+  /** The shards that other nodes own. */
+  readonly #away = new Set<number>();
+  readonly #retried = new WeakSet<Envelope>();
   #sweep: Timer | undefined;
   /** Messages of which it is not known yet whether they have run. */
   #held = 0;
@@ -107,6 +113,22 @@ export class Deletions {
     await drop();
   }
 
+  /** Returns true once for each `delete(id)` call, which may have waited behind a message for which the entity failed to start. */
+  retries(envelope: Envelope): boolean {
+    if (!isDeleteCall(envelope) || this.#retried.has(envelope)) return false;
+    this.#retried.add(envelope);
+    return true;
+  }
+
+  /** Called for each shard when owners change. The list of a shard that comes back is read again. */
+  review(shard: number, isHere: boolean): void {
+    if (!isHere) this.#away.add(shard);
+    else if (this.#away.delete(shard)) {
+      const list = this.#lists.get(shard);
+      if (list !== undefined) list.isStale = true;
+    }
+  }
+
   stop(): void {
     this.#isStopped = true;
     this.#sweep?.cancel();
@@ -132,8 +154,8 @@ export class Deletions {
 
   #list(shard: number, epoch: number | undefined): List {
     const known = this.#lists.get(shard);
-    if (known !== undefined && known.epoch === epoch) return known;
-    const list: List = { epoch, opening: this.#options.open(shard, epoch), keys: undefined };
+    if (known !== undefined && known.epoch === epoch && !known.isStale) return known;
+    const list: List = { epoch, opening: this.#options.open(shard, epoch), keys: undefined, isStale: false };
     this.#lists.set(shard, list);
     list.opening.then(
       (keys) => {
@@ -169,6 +191,13 @@ export class Deletions {
       this.#options.logger.debug({ err: error, shard }, 'keys of deleted entities stay in the store');
     }
   }
+}
+
+/** Whether the message is a `delete(id)` whose caller still waits. An expiry is not: it has conditions to check first. */
+export function isDeleteCall(envelope: Envelope | undefined): boolean {
+  if (envelope === undefined || !isDeletion(envelope.method)) return false;
+  const { reply } = envelope;
+  return reply?.kind === 'ask' && !reply.closed && !(reply instanceof Delivery);
 }
 
 /** Whoever sends reliably tries again. */

@@ -1,6 +1,6 @@
 // What entities of one contract have recorded, for those who make something else of it: reports, searches, another team's tables.
 
-import { ActorError, type Runtime } from '@actor/core';
+import { ActorError, type Logger, type PastEvent, type Runtime } from '@actor/core';
 import { optionRules as rules, OptionTable, pause } from '@actor/core/plugin';
 
 import type { KindStore } from './kind-store.ts';
@@ -8,7 +8,10 @@ import type { KindStore } from './kind-store.ts';
 /** Something that an entity has recorded. */
 export interface EntityEvent {
   readonly id: string;
+  /** Undefined in a deletion marker. */
   readonly event: unknown;
+  /** Set in the marker that follows the last event of a deleted entity. Only `events({ deletions: true })` yields markers. */
+  readonly deleted?: true;
   /** Where it stands among all events of the store. Keep it beside what you make of the event, to go on from there. */
   readonly position: number;
   /** In milliseconds since 1970. */
@@ -21,6 +24,11 @@ export interface EntityEventsOptions {
    * @defaultValue 0: from the first event that was kept
    */
   readonly after?: number | undefined;
+  /**
+   * Also yields a marker, with `deleted: true`, for each entity that is deleted.
+   * @defaultValue false
+   */
+  readonly deletions?: boolean | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -29,10 +37,15 @@ export interface EntityEventsSource {
   /** Undefined where the program has given none. */
   readonly kept: KindStore | undefined;
   readonly runtime: Runtime;
+  readonly logger: Logger;
 }
 
 const eventsOptions = new OptionTable<EntityEventsOptions, 'signal'>(
-  { after: { rule: rules.finite, default: 0 }, signal: { rule: rules.signal } },
+  {
+    after: { rule: rules.finite, default: 0 },
+    deletions: { rule: rules.flag, default: false },
+    signal: { rule: rules.signal },
+  },
   { others: 'any' },
 );
 
@@ -41,24 +54,43 @@ const lookMs = 500;
 
 /** @throws {@link ActorError} ACTOR_CONFIG_INVALID where no events are kept; the signal's reason; what the store throws. */
 export async function* entityEvents(
-  { kind, kept, runtime }: EntityEventsSource,
+  { kind, kept, runtime, logger }: EntityEventsSource,
   options?: EntityEventsOptions,
 ): AsyncGenerator<EntityEvent, never> {
-  const { after, signal } = eventsOptions.read(options);
+  const { after, deletions, signal } = eventsOptions.read(options);
   const read = kept?.store.eventsAfter;
   if (read === undefined) {
     const why = `store: nobody keeps the events of "${kind}" here. Give the actor and a store that does, as postgres({ keepEvents: true }).state.`;
     throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'store' } });
   }
   const prefix = `${kind}/`;
+  // A follower that starts from the beginning has not missed what was pruned before that.
+  let knownPruned = after > 0 ? 0 : undefined;
   for (let from = after; ;) {
     signal?.throwIfAborted();
-    const { events, position } = await read(from, { prefix });
-    for (const { key, event, ...rest } of events) {
-      yield { id: key.slice(prefix.length), event: kept?.events.event(event), ...rest };
+    const page = await read(from, { prefix, deletions });
+    const { position, prunedThrough = 0 } = page;
+    if (deletions && page.deletions === undefined) throw noDeletions(kind);
+    if (prunedThrough > Math.max(from, knownPruned ?? Infinity))
+      logger.warn(
+        { kind, after: from, prunedThrough },
+        'a follower of events() has missed events of deleted entities: their retention time has passed',
+      );
+    knownPruned = prunedThrough;
+    const entries = [...page.events, ...(page.deletions ?? [])].toSorted((a, b) => a.position - b.position);
+    for (const entry of entries as readonly (Omit<PastEvent, 'event'> & Partial<PastEvent>)[]) {
+      const { key, event, ...rest } = entry;
+      const content =
+        event === undefined ? { event, deleted: true as const } : { event: kept?.events.event(event) };
+      yield { id: key.slice(prefix.length), ...content, ...rest };
       signal?.throwIfAborted();
     }
     if (position === from) await pause(runtime, lookMs, signal);
     from = position;
   }
+}
+
+function noDeletions(kind: string): ActorError {
+  const why = `deletions: the store of "${kind}" does not record deletions. With PostgreSQL, keepDeletedEventsMs must be above 0, and the tables must be up to date.`;
+  return new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'deletions' } });
 }

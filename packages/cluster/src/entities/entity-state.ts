@@ -3,6 +3,7 @@
 
 import { ActorError, isActorError, type Runtime, type SaveOptions, type StateStore } from '@actor/core';
 import {
+  type AppendOptions,
   eventHeadBytes,
   type Fence,
   type KeepOptions,
@@ -48,8 +49,12 @@ export interface Deletion {
   readonly drop: (carrier?: Carrier) => Promise<void>;
 }
 
-/** After so many events the whole state is written, so that it takes no longer to come back. */
-const eventsMax = 100;
+/**
+ * A snapshot replaces the events once there are this many, and they have this share of the last snapshot's size. The share keeps the
+ * cost of snapshots per event constant as the state grows.
+ */
+const snapshotMinEvents = 100;
+const snapshotMinShare = 0.25;
 /** How much of what the store takes for an entity may be events. */
 const eventsShare = 0.25;
 /** A list is written whole when its events have grown as long as it is, and longer than this: so a change costs the same in each list. */
@@ -61,6 +66,8 @@ export class EntityState implements StateKeeper {
   onLost: (why: unknown) => void = () => {};
   /** Whether the entity still lives here. */
   isNeeded: () => boolean = () => true;
+  /** Whether this node is known to own the entity at this moment. */
+  isOwned: () => boolean = () => false;
   /** Deletes the entity, with what is kept beside its state. */
   onDelete: (receipts: readonly string[], deletion: Deletion) => Promise<void> = (_, { drop }) => drop();
   /** Undefined for a list. */
@@ -79,7 +86,7 @@ export class EntityState implements StateKeeper {
   };
   readonly #writer: FencedWriter;
   #value: Uint8Array | undefined;
-  readonly #events: Uint8Array[];
+  #events: Uint8Array[];
   #eventsBytes = 0;
   /** The next event can't follow what the store has: that is an event which did not happen, or nothing. */
   #isAhead = false;
@@ -104,7 +111,12 @@ export class EntityState implements StateKeeper {
         applied: (state, event) => format.applied(state, event),
         replay: (...parts) => format.replay(...parts, this.#initial).state,
       });
-    this.#writer = new FencedWriter(options, fence, (why) => this.onLost(why));
+    this.#writer = new FencedWriter(
+      options,
+      fence,
+      (why) => this.onLost(why),
+      () => this.#reclaim(),
+    );
     // A store may return views of its driver's buffers, and these stay as long as the entity is loaded.
     this.#value = value && ownedBytes(value);
     this.#events = events.map(ownedBytes);
@@ -168,10 +180,16 @@ export class EntityState implements StateKeeper {
     this.#recordings.add(recording);
     try {
       await this.#writer.inTurn(async () => {
-        if (this.#isLong(recording.bytes)) await this.#shorten(state);
-        if (this.#trial?.refuses(recording.bytes, state.state) === true)
-          await this.#applyFirst(recording.bytes, apply, carrier);
-        else await this.#writeFirst(recording.bytes, state, apply, carrier);
+        const { bytes } = recording;
+        try {
+          if (this.#isLong(bytes)) await this.#shorten(state);
+          if (this.#trial?.refuses(bytes, state.state) === true)
+            await this.#applyFirst(bytes, apply, carrier);
+          else await this.#writeFirst(() => this.#append(bytes, carrier), apply);
+        } catch (error) {
+          if (!isActorError(error, 'ACTOR_STORAGE_FULL') || this.#writer.isLost) throw error;
+          await this.#writeFirst(() => this.#writeResult(bytes, state, error, carrier), apply);
+        }
       });
     } finally {
       this.#recordings.delete(recording);
@@ -215,6 +233,21 @@ export class EntityState implements StateKeeper {
     return this.#options.store.valueMaxBytes;
   }
 
+  /** Whether the store has neither a value nor events. */
+  get isEmpty(): boolean {
+    return this.#value === undefined && this.#events.length === 0;
+  }
+
+  /** The number of events since the last snapshot. */
+  get eventCount(): number {
+    return this.#events.length;
+  }
+
+  /** Decodes the events that were recorded since the last snapshot. */
+  recorded(): readonly unknown[] {
+    return this.#events.map((event) => this.#options.format.event(event));
+  }
+
   /** Those that are kept, also where nothing else of it can be read. */
   get receipts(): readonly string[] {
     return this.#options.format.receiptsIn(this.#parts);
@@ -225,15 +258,11 @@ export class EntityState implements StateKeeper {
   }
 
   /** The usual order: the state of the actor changes when the event is kept. */
-  async #writeFirst(
-    event: Uint8Array,
-    state: KeptState,
-    apply: () => void,
-    carrier?: Carrier,
-  ): Promise<void> {
+  async #writeFirst(write: () => Promise<Carrier | undefined>, apply: () => void): Promise<void> {
+    const [before, events, count] = [this.#value, this.#events, this.#events.length];
     let takeBack: Carrier | undefined;
     try {
-      takeBack = await this.#appendOrShrink(event, state, carrier);
+      takeBack = await write();
     } catch (error) {
       this.#trial?.forget();
       throw error;
@@ -243,8 +272,7 @@ export class EntityState implements StateKeeper {
     } catch (error) {
       // The trial has not seen it coming. Nobody can load the entity before the event is taken back.
       this.#isAhead = true;
-      this.#events.pop();
-      this.#eventsBytes -= sizeOf(event);
+      [this.#value, this.#events] = [before, events.slice(0, count)];
       const value = this.#whole(this.#value, this.#events);
       await this.#put(
         value,
@@ -293,7 +321,9 @@ export class EntityState implements StateKeeper {
     const valueBytes = this.#value?.length ?? 0;
     const shareBytes = isList ? Math.max(valueBytes, listEventsMinBytes) : valueMaxBytes * eventsShare;
     const isFull = this.#eventsBytes + sizeOf(event) > Math.min(shareBytes, valueMaxBytes - valueBytes);
-    return isFull || (!isList && this.#events.length >= eventsMax);
+    const isDue =
+      this.#events.length >= snapshotMinEvents && this.#eventsBytes >= valueBytes * snapshotMinShare;
+    return isFull || (!isList && isDue);
   }
 
   /** The entity goes on, and needs no room. */
@@ -306,19 +336,29 @@ export class EntityState implements StateKeeper {
   }
 
   async #put(value: Uint8Array, options: SaveWriteOptions, writing?: Writing): Promise<void> {
+    await this.#replace(value, options, writing);
+  }
+
+  /** Resolves with what takes the carried times back. */
+  async #replace(
+    value: Uint8Array,
+    options: SaveWriteOptions,
+    writing?: Writing,
+  ): Promise<Carrier | undefined> {
     const events = this.#events.length;
-    await this.#writer.write(
+    const takeBack = await this.#writer.write(
       ({ store, key }, fence, times) => store.save(key, value, fence, { events, times, ...options }),
       writing,
     );
     this.#hold(value, options.row);
+    return takeBack;
   }
 
   /** That is what the store has, without events. */
   #hold(value: Uint8Array | undefined, row: Row): void {
     this.#row?.written(row);
     this.#value = value;
-    this.#events.length = 0;
+    this.#events = [];
     this.#eventsBytes = 0;
     this.#isAhead = false;
     this.#trial?.forget();
@@ -354,33 +394,43 @@ export class EntityState implements StateKeeper {
     this.#hold(value, row);
   }
 
-  async #appendOrShrink(
+  /** Writes an event that the store had no room for, if the state that results from it fits. Otherwise throws `full`. */
+  async #writeResult(
     event: Uint8Array,
     state: KeptState,
+    full: unknown,
     carrier?: Carrier,
   ): Promise<Carrier | undefined> {
-    try {
-      return await this.#append(event, carrier);
-    } catch (error) {
-      const mayShrink = isActorError(error, 'ACTOR_STORAGE_FULL') && !this.#writer.isLost;
-      if (!mayShrink || this.#events.length === 0) throw error;
-      // The state may need less room than the events that have led to it.
-      const value = this.#options.format.encode(state);
-      await this.#put(value, { row: this.#row?.forValue(value) });
-      return this.#append(event, carrier);
-    }
+    const { format, store } = this.#options;
+    if (sizeOf(event) > store.valueMaxBytes) throw full;
+    const value = this.#whole(format.encode(state), [event]);
+    if (value.length > store.valueMaxBytes) throw full;
+    // Followers need the event itself. The next write replaces it by a snapshot.
+    if (store.eventsAfter !== undefined) return this.#append(event, carrier, { mayOverflow: true });
+    return this.#replace(value, { row: this.#row?.forValue(value) }, { carrier });
   }
 
-  async #append(event: Uint8Array, carrier?: Carrier): Promise<Carrier | undefined> {
+  async #append(event: Uint8Array, carrier?: Carrier, options?: AppendOptions): Promise<Carrier | undefined> {
     const row = this.#row?.forEvent(this.#value, this.#events, event);
     const takeBack = await this.#writer.write(
-      ({ store, key }, fence, times) => store.append(key, event, fence, { row, times }),
+      ({ store, key }, fence, times) => store.append(key, event, fence, { row, times, ...options }),
       { carrier },
     );
     this.#row?.written(row);
     this.#events.push(event);
     this.#eventsBytes += sizeOf(event);
     return takeBack;
+  }
+
+  /**
+   * Stores forget the fences of empty keys, also while their entities run. Loads such a key again, and resolves with true if it is still
+   * unwritten. Ownership is checked after the load too: any later owner then loads after this one, and so fences it.
+   */
+  async #reclaim(): Promise<boolean> {
+    const { store, key, epoch } = this.#options;
+    if (!this.isEmpty || !this.isOwned()) return false;
+    const found = await store.load(key, epoch).catch(() => undefined);
+    return found?.fence.version === 0 && this.isOwned();
   }
 
   readonly #untilWritten: MayRepeat = (error) =>

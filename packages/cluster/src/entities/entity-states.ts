@@ -24,14 +24,23 @@ export class EntityStates {
 
   /**
    * Takes a state over from whoever had it. Where nothing is agreed on, whoever comes later has it.
+   * @param isDoomed - asked when the stored state is damaged: true if it is about to be deleted, so that the store may discard it
    * @throws what the store throws.
    */
-  load(key: string, epoch: number | undefined, isNeeded?: () => boolean): Promise<EntityState> {
+  load(
+    key: string,
+    epoch: number | undefined,
+    isNeeded?: () => boolean,
+    isDoomed?: () => boolean,
+  ): Promise<EntityState> {
     const { store, format, runtime, isList, index } = this.#options;
     const load = async (since: number): Promise<EntityState> =>
       new EntityState(
         { store, format, runtime, isList, index, key, epoch: since },
-        await store.load(key, since, isNeeded && { isNeeded }),
+        await store.load(key, since, isNeeded && { isNeeded }).catch((error: unknown) => {
+          if (!isActorError(error, 'ACTOR_STORAGE_CORRUPT') || isDoomed?.() !== true) throw error;
+          return store.load(key, since, { discardsDamaged: true });
+        }),
       );
     if (epoch !== undefined) return load(epoch);
     return load(Math.floor(runtime.wallMs())).catch((error: unknown) => {

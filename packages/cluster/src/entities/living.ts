@@ -2,17 +2,24 @@
 
 import type { EntityState } from './entity-state.ts';
 
-type Change = { readonly began: string } | { readonly ended: string };
+type Change = { readonly began: string } | { readonly ended: string; readonly isErased?: true };
+
+/** A list with up to this many ids is rewritten for each erased id. A longer one is compacted later, once for many ids. */
+const rewrittenMax = 256;
 
 export class Living {
   readonly #kept: EntityState;
   readonly #ids: Set<string>;
+  /** Ids that have ended, and that the stored snapshot or events still contain. */
+  readonly #ended = new Set<string>();
+  #needsCompaction = false;
   /** What a change depends on is what the one before it has left. */
   #noting: Promise<void> = Promise.resolve();
 
   constructor(kept: EntityState) {
     this.#kept = kept;
     this.#ids = kept.restore(() => new Set<string>()).state as Set<string>;
+    for (const change of kept.recorded()) this.#track(change as Change);
   }
 
   /** See {@link EntityState.onLost}. */
@@ -20,8 +27,14 @@ export class Living {
     this.#kept.onLost = listener;
   }
 
-  has(id: string): boolean {
-    return this.#ids.has(id);
+  /** Whether the stored list contains the id anywhere, also as that of an entity that has ended. */
+  mentions(id: string): boolean {
+    return this.#ids.has(id) || this.#ended.has(id);
+  }
+
+  /** Whether an erased id stays in the store until {@link Living.compact} is called. */
+  get needsCompaction(): boolean {
+    return this.#needsCompaction;
   }
 
   get ids(): readonly string[] {
@@ -30,20 +43,62 @@ export class Living {
 
   /** Resolves when it will be remembered. */
   begin(id: string): Promise<void> {
-    return this.#note({ began: id }, () => !this.#ids.has(id));
+    return this.#inTurn(async () => {
+      if (!this.#ids.has(id)) await this.#record({ began: id });
+    });
   }
 
   /** It rests or has stopped by itself: nobody brings it back but a message. */
   end(id: string): Promise<void> {
-    return this.#note({ ended: id }, () => this.#ids.has(id));
+    return this.#inTurn(async () => {
+      if (this.#ids.has(id)) await this.#record({ ended: id });
+    });
   }
 
-  #note(event: Change, isNews: () => boolean): Promise<void> {
-    const noted = this.#noting.then(async () => {
-      if (!isNews()) return;
-      const state = { state: this.#ids, receipts: [] };
-      await this.#kept.record({ event }, state, () => applyChange(this.#ids, event));
+  /** Ends the entity, and removes its id from the store: at once, or with the next compaction. */
+  erase(id: string): Promise<void> {
+    return this.#inTurn(async () => {
+      if (!this.mentions(id)) return;
+      if (this.#ids.size > rewrittenMax) return this.#record({ ended: id, isErased: true });
+      await this.#snapshot(new Set(this.ids.filter((other) => other !== id)));
+      this.#ids.delete(id);
     });
+  }
+
+  /** Rewrites the list if it still contains erased ids. */
+  compact(): Promise<void> {
+    return this.#inTurn(async () => {
+      if (this.#needsCompaction) await this.#snapshot(this.#ids);
+    });
+  }
+
+  async #snapshot(ids: ReadonlySet<string>): Promise<void> {
+    await this.#kept.save({ state: ids, receipts: [] });
+    this.#compacted();
+  }
+
+  async #record(event: Change): Promise<void> {
+    await this.#kept.record({ event }, { state: this.#ids, receipts: [] }, () =>
+      applyChange(this.#ids, event),
+    );
+    // Recording writes a snapshot from time to time, which drops the earlier events.
+    if (this.#kept.eventCount <= 1) this.#compacted();
+    if (this.#kept.eventCount > 0) this.#track(event);
+  }
+
+  #track(change: Change): void {
+    if (!('ended' in change)) return;
+    this.#ended.add(change.ended);
+    this.#needsCompaction ||= change.isErased === true;
+  }
+
+  #compacted(): void {
+    this.#ended.clear();
+    this.#needsCompaction = false;
+  }
+
+  #inTurn(body: () => Promise<void>): Promise<void> {
+    const noted = this.#noting.then(body);
     this.#noting = noted.catch(() => {});
     return noted;
   }

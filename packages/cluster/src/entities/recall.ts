@@ -45,19 +45,25 @@ export class Recall {
     await living?.begin(id);
   }
 
-  /** Whether the entity is remembered. */
+  /** Whether the stored list of the shard contains the id, so that a deletion has to call `forget`. */
   async has(id: string, shard: number): Promise<boolean> {
-    return (await this.#living(shard)).has(id);
+    return (await this.#living(shard)).mentions(id);
   }
 
-  /** Resolves when the entity will not be remembered. */
+  /** Resolves when the entity will not be remembered. Its id leaves the store at once, or within seconds if the list is long. */
   async forget(id: string, shard: number): Promise<void> {
-    await (await this.#living(shard)).end(id);
+    const living = await this.#living(shard);
+    await living.erase(id);
+    if (living.needsCompaction) this.#lists.later(shard);
   }
 
-  /** It rests or has stopped by itself. */
-  ended(id: string, shard: number): void {
-    this.forget(id, shard).catch((error: unknown) => {
+  /**
+   * It rests or has stopped by itself.
+   * @param isEmpty - it has no stored state, as after a read of a deleted entity, so its id must not stay in the list either
+   */
+  ended(id: string, shard: number, isEmpty: boolean): void {
+    const ending = isEmpty ? this.forget(id, shard) : this.#living(shard).then((living) => living.end(id));
+    ending.catch((error: unknown) => {
       this.#options.logger.debug({ err: error, entity: id }, 'an entity that has ended will come back');
     });
   }
@@ -79,7 +85,14 @@ export class Recall {
   }
 
   async #callBack(shard: number, living: Living): Promise<void> {
-    const { runtime, begin } = this.#options;
+    const { runtime, logger, begin } = this.#options;
+    living.compact().catch((error: unknown) => {
+      logger.debug(
+        { err: error, shard },
+        'could not remove deleted ids from the list of remembered entities',
+      );
+      this.#lists.later(shard);
+    });
     const epoch = this.#lists.entry(shard)?.epoch;
     for (const id of living.ids) {
       const done = await this.#turns.take();
