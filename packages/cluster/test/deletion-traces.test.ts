@@ -50,7 +50,7 @@ describe('delete(id) of a damaged entity', () => {
     return start(store);
   }
 
-  test('works behind a message for which the entity fails to start', async () => {
+  test('succeeds behind a message for which the entity fails to start', async () => {
     const orders = await undecodable();
     const { ask: call } = orders.get('7');
     const results = await settle(Promise.allSettled([call.count(), orders.delete('7')]));
@@ -58,7 +58,7 @@ describe('delete(id) of a damaged entity', () => {
     expect(await settle(call.add())).toBe(1);
   });
 
-  test('works while the entity waits for its next restart', async () => {
+  test('succeeds while the entity waits for its next restart', async () => {
     const orders = await undecodable();
     await expect(settle(orders.get('7').ask.count())).rejects.toThrow('did not restart');
     await settle(orders.delete('7'));

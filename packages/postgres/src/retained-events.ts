@@ -13,7 +13,7 @@ export async function pruneRetained(database: Pick<Database, 'query'>, schema: s
   const due = `select id, version, cluster, key from ${name}.entity_deletion where kept_until <= now()
     order by kept_until limit ${deletionsMax} for update skip locked`;
   const eventsOfDue = `select id, version from ${name}.entity_event where id = due.id and version < due.version order by version`;
-  // What has no position yet would have got one above all that followers have seen.
+  // A row without a position yet would have got one above all that followers have seen.
   const noted = (isDeletion: boolean): string => `noted as (
     insert into ${name}.event_pruned as pruned
     select cluster, split_part(key, '/', 1), ${isDeletion},

@@ -65,8 +65,11 @@ describe.skipIf(!hasPostgres)('entities in PostgreSQL', () => {
     for (const key of ['a', 'b', 'c']) await store.forget?.(`cart/${key}`, 1);
     const client = new Client({ connectionString: server.connectionString });
     await client.connect();
-    const { rows } = await client.query('select key from forgotten.entity order by key');
-    expect(rows).toEqual([{ key: 'cart/b' }, { key: 'cart/c' }]);
+    const { rows } = await client.query('select key, owner::int from forgotten.entity order by key');
+    expect(rows).toEqual([
+      { key: 'cart/b', owner: 1 },
+      { key: null, owner: 2 },
+    ]);
     await client.end();
     await store.stop();
   });

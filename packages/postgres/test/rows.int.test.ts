@@ -233,7 +233,7 @@ describe.skipIf(!hasPostgres)('rows and times in PostgreSQL', () => {
     await new EmptyRows({ database: { query }, schema: 'swept', runtime, logger: silentLogger }).dropAfter(
       Buffer.alloc(0),
     );
-    expect(await sql('select key from swept.entity')).toEqual([{ key: 'k/waits' }]);
+    expect(await sql('select revision::int from swept.entity')).toEqual([{ revision: 1 }]);
     expect((await store.load('k/waits', 2)).times).toEqual(timesAt(5));
   });
 

@@ -58,7 +58,7 @@ export class Recall {
   }
 
   /**
-   * It rests or has stopped by itself.
+   * Records that the entity was passivated or has stopped by itself.
    * @param isEmpty - it has no stored state, as after a read of a deleted entity, so its id must not stay in the list either
    */
   ended(id: string, shard: number, isEmpty: boolean): void {
