@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { ClusterManager, type EntityEvent, type EntityEventsOptions } from '@actor/cluster';
 import { actor, ask, type Logger, protocol, silentLogger, systemRuntime } from '@actor/core';
 import { memory, memoryFabric } from '@actor/transport-memory';
-import { Pool } from 'pg';
+import { Client } from 'pg';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 
 import type { Statement } from '../src/database.ts';
@@ -32,18 +32,21 @@ const summary = ({ id, event, deleted }: EntityEvent): string =>
 
 describe.skipIf(!hasPostgres)('deletion in PostgreSQL', () => {
   let server: PostgresServer;
-  let pool: Pool;
+  let client: Client;
   let schemas = 0;
   beforeAll(async () => {
     server = new PostgresServer();
     await server.start();
-    pool = new Pool({ connectionString: server.connectionString });
+    client = new Client({ connectionString: server.connectionString });
+    await client.connect();
   });
   afterAll(async () => {
-    await pool.end();
+    await client.end();
     await server.remove();
   });
-  const database = { query: (_: string, { text, values = [] }: Statement) => pool.query(text, [...values]) };
+  const database = {
+    query: (_: string, { text, values = [] }: Statement) => client.query(text, [...values]),
+  };
 
   async function start(options: PostgresOptions = {}) {
     const { schema = `test_${(schemas += 1)}` } = options;
@@ -83,15 +86,15 @@ describe.skipIf(!hasPostgres)('deletion in PostgreSQL', () => {
       return seen;
     };
     const tablesWith = async (id: string): Promise<string[]> => {
-      const tables = await pool.query('select tablename from pg_tables where schemaname = $1', [schema]);
+      const tables = await client.query('select tablename from pg_tables where schemaname = $1', [schema]);
       const queries = tables.rows.map(
         ({ tablename }) =>
           `select '${tablename}' as name from ${schema}.${tablename} as one where strpos(one::text, $1) > 0`,
       );
-      return (await pool.query(queries.join(' union '), [id])).rows.map(({ name }) => name);
+      return (await client.query(queries.join(' union '), [id])).rows.map(({ name }) => name);
     };
     const dropEmptyRows = async (): Promise<void> => {
-      await pool.query(`update ${schema}.entity set changed_at = now() - interval '31 days'`);
+      await client.query(`update ${schema}.entity set changed_at = now() - interval '31 days'`);
       await new EmptyRows({ database, schema, runtime: systemRuntime(), logger }).dropAfter(Buffer.of());
     };
     return { node, orders, schema, warnings, follow, tablesWith, dropEmptyRows };
@@ -124,7 +127,7 @@ describe.skipIf(!hasPostgres)('deletion in PostgreSQL', () => {
     await orders.delete('ann@');
     const [first, paid] = await follow();
     expect(await pruneRetained(database, schema)).toBe(false);
-    await pool.query(`update ${schema}.entity_deletion set kept_until = kept_until - interval '7 days'`);
+    await client.query(`update ${schema}.entity_deletion set kept_until = kept_until - interval '7 days'`);
     expect(await pruneRetained(database, schema)).toBe(true);
     expect(await tablesWith('ann@')).toEqual([]);
     const missed = () => warnings.filter((text) => text.includes('has missed events'));
@@ -155,7 +158,7 @@ describe.skipIf(!hasPostgres)('deletion in PostgreSQL', () => {
     const { orders, schema, dropEmptyRows } = await start();
     await orders.get('7').ask.lines();
     await dropEmptyRows();
-    expect((await pool.query(`select from ${schema}.entity where version = 0`)).rowCount).toBe(0);
+    expect((await client.query(`select from ${schema}.entity where version = 0`)).rowCount).toBe(0);
     await orders.get('7').ask.add('first');
     expect(await orders.count({ where: { count: 1 } })).toBe(1);
   });
@@ -164,7 +167,7 @@ describe.skipIf(!hasPostgres)('deletion in PostgreSQL', () => {
     const { node, orders, schema } = await start();
     await orders.get('7').ask.add('paid');
     await node.stop();
-    await pool.query(`update ${schema}.entity_key set entry = '{'`);
+    await client.query(`update ${schema}.entity_key set entry = '{'`);
     const next = await start({ schema });
     await expect(next.orders.get('7').ask.lines()).rejects.toThrow('damaged');
     await next.orders.delete('7');
@@ -187,12 +190,12 @@ describe.skipIf(!hasPostgres)('deletion in PostgreSQL', () => {
     await node.stop();
     const id = new IndexNames('shop').id('order/7');
     const history = `insert into ${schema}.entity_event (id, version, event, position) select $1, n, '[1]', n from generate_series(2, 5000) as n`;
-    await pool.query(history, [id]);
-    const { rows } = await pool.query(
+    await client.query(history, [id]);
+    const { rows } = await client.query(
       `update ${schema}.entity set version = 5000 where id = $1 returning owner`,
       [id],
     );
-    await pool.query(`analyze ${schema}.entity_event`);
+    await client.query(`analyze ${schema}.entity_event`);
     const fence = { id, epoch: Number(rows[0].owner), version: 5001 };
     const content = { bytes: 3, sentBytes: 3, program: 1, json: '[1]', content: null, extras: undefined };
     const { text, values = [] } = new EntityStatements(schema, 'all').write(
@@ -200,7 +203,7 @@ describe.skipIf(!hasPostgres)('deletion in PostgreSQL', () => {
       100,
     );
     const plan = JSON.stringify(
-      (await pool.query(`explain (analyze, format json) ${text}`, [...values])).rows,
+      (await client.query(`explain (analyze, format json) ${text}`, [...values])).rows,
     );
     const counts = Array.from(plan.matchAll(/"(?:Actual Rows|Rows Removed by [\w ]+)":(\d+)/g), ([, count]) =>
       Number(count),
@@ -212,11 +215,11 @@ describe.skipIf(!hasPostgres)('deletion in PostgreSQL', () => {
   test('the grants of the README are enough where new functions are not public', async () => {
     const readme = readFileSync(new URL('../README.md', import.meta.url), 'utf8');
     const [grants = ''] = readme.slice(readme.indexOf('-- 3.')).split('```');
-    await pool.query(
+    await client.query(
       'create role clerk login; alter default privileges revoke execute on functions from public',
     );
     await (await start({ schema: 'actor' })).orders.get('7').ask.add('paid');
-    await pool.query(grants.replaceAll('to shop', 'to clerk'));
+    await client.query(grants.replaceAll('to shop', 'to clerk'));
     const { orders, follow } = await start({
       schema: 'actor',
       connectionString: server.connectionString.replace('user=shop', 'user=clerk'),
