@@ -31,7 +31,7 @@ export function contentOf(stored: Uint8Array): Content {
 export function storedIn({ program, json, bytes }: Row): Uint8Array | undefined {
   if (typeof json === 'string')
     return withVersion({ version: Number(program), bytes: new TextEncoder().encode(json) });
-  return bytes instanceof Uint8Array ? new Uint8Array(bytes) : undefined;
+  return ArrayBuffer.isView(bytes) ? new Uint8Array(bytes as Uint8Array) : undefined;
 }
 
 /** U+0000 and halves of a pair, as JSON writes them. PostgreSQL keeps them, but then can't read a field of that value. */

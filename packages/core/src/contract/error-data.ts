@@ -23,6 +23,10 @@ export interface ErrorData extends ErrorHead {
   /** What else it has, where that is plain data. */
   readonly fields?: Readonly<Record<string, unknown>>;
   readonly cause?: ErrorData;
+  /** A cause that is not an error. Only an error inside a value has it. */
+  readonly causeValue?: unknown;
+  /** The members of an AggregateError. Only an error inside a value has them. */
+  readonly errors?: readonly (ErrorData | { readonly value: unknown })[];
 }
 
 /** For the fields of an error and its causes together. */
@@ -35,6 +39,27 @@ const notFields = new Set(['name', 'message', 'code', 'stack', 'cause']);
 /** @experimental */
 export function errorData(error: unknown): ErrorData {
   return dataOf(error, new PlainCopies(fieldsMaxBytes), causesMax);
+}
+
+/** Like {@link errorData}, for an error inside a value. It also has a plain cause that is not an error, and the members of an AggregateError. */
+export function errorValueData(error: unknown, causesLeft: number = causesMax): ErrorData {
+  const data = dataOf(error, new PlainCopies(fieldsMaxBytes), 0);
+  const part = (value: unknown): ErrorData | { readonly value: unknown } =>
+    isError(value)
+      ? errorValueData(value, causesLeft - 1)
+      : { value: new PlainCopies(fieldsMaxBytes).fieldsOf({ value }, notFields)?.['value'] };
+  try {
+    if (!isError(error) || causesLeft === 0) return data;
+    const cause = part(error.cause);
+    const errors: unknown = data.name === 'AggregateError' && (error as AggregateError).errors;
+    return {
+      ...data,
+      ...('name' in cause ? { cause } : cause.value !== undefined && { causeValue: cause.value }),
+      ...(Array.isArray(errors) && { errors: errors.map(part) }),
+    };
+  } catch {
+    return data;
+  }
 }
 
 function dataOf(error: unknown, copies: PlainCopies, causesLeft: number): ErrorData {
@@ -83,13 +108,17 @@ export function errorFrom(data: unknown, causesLeft: number = causesMax): Error 
   const { name, message, code } = data;
   if (typeof name !== 'string' || typeof message !== 'string') return undefined;
   const fields = isRecord(data['fields']) ? data['fields'] : {};
-  const cause = causesLeft > 0 ? errorFrom(data['cause'], causesLeft - 1) : undefined;
+  const part = (one: unknown): Error | undefined =>
+    causesLeft > 0 ? errorFrom(one, causesLeft - 1) : undefined;
+  const cause = part(data['cause']) ?? data['causeValue'];
+  const members: readonly unknown[] = Array.isArray(data['errors']) ? data['errors'] : [];
+  const errors = members.map((one) => part(one) ?? (isRecord(one) ? one['value'] : undefined));
   const options = cause === undefined ? {} : { cause };
   if (name === 'ActorError' && isActorErrorCode(code))
     return new ActorError(code, message, { ...actorFields(fields), ...options });
   const error =
     name === 'AggregateError'
-      ? new AggregateError([], message, options)
+      ? new AggregateError(errors, message, options)
       : new (natives.get(name) ?? Error)(message, options);
   // The place where it was made here says nothing.
   hide(error, 'stack', `${name}: ${message}`);

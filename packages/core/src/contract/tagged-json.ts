@@ -4,9 +4,10 @@
 /* oxlint-disable no-restricted-globals -- dates are values here, and no clock is read */
 
 import { fromBase64, toBase64 } from './base64.ts';
-import { errorData, errorFrom } from './error-data.ts';
+import { errorFrom, errorValueData } from './error-data.ts';
 import { hidesContent } from './hidden-content.ts';
-import { type ActorRef, isActorRef } from './ref.ts';
+import { hasToJson, objectKind, typeTag } from './object-kind.ts';
+import type { ActorRef } from './ref.ts';
 
 type Tagged = Readonly<Record<`$${string}`, unknown>>;
 
@@ -16,6 +17,14 @@ const arrays = [
   ...[Int8Array, Uint8ClampedArray, Int16Array, Uint16Array, Int32Array, Uint32Array],
   ...[Float32Array, Float64Array, BigInt64Array, BigUint64Array],
 ];
+/**
+ * These types share the tag `$bytes` with `Uint8Array`, and differ in the spaces after the base64 text. Base64 decoders skip spaces, so
+ * PostgreSQL and a release that knows only `Uint8Array` still read the bytes.
+ */
+const byteSuffixes = { Buffer: ' ', ArrayBuffer: '  ', DataView: '   ' } as const;
+/** `JSON.stringify` writes -0 as 0, so it is tagged first and replaced afterwards. Behind `$object`, the same text may be user data. */
+const negativeZero = '{"$number":"-0"}';
+const negativeZeros = /("\$object":)?\{"\$number":"-0"\}/g;
 
 /**
  * Makes a ref of what has travelled of it.
@@ -43,7 +52,9 @@ export class TaggedJson {
 
   /** @throws for what can't be written, as a function. */
   encode(value: unknown): Uint8Array {
-    return this.#encoder.encode(JSON.stringify(written(value, 0)));
+    const text = JSON.stringify(written(value, 0));
+    if (!text.includes(negativeZero)) return this.#encoder.encode(text);
+    return this.#encoder.encode(text.replace(negativeZeros, (all, wrapper) => (wrapper ? all : '-0')));
   }
 
   /** @throws for what is no such text. */
@@ -75,7 +86,7 @@ export class TaggedJson {
       case '$date':
         return new Date(content === null ? Number.NaN : textOf(content));
       case '$bytes':
-        return fromBase64(textOf(content));
+        return bytesFrom(textOf(content));
       case '$map':
         return new Map(list() as [unknown, unknown][]);
       case '$set':
@@ -118,9 +129,20 @@ function textOf(content: unknown): string {
   throw new TypeError('a tag without its text');
 }
 
+/** Undefined in a browser. */
+const nodeBuffer = (): typeof Buffer | undefined => (globalThis as Partial<typeof globalThis>).Buffer;
+
+function bytesFrom(text: string): ArrayBuffer | ArrayBufferView {
+  const bytes = fromBase64(text);
+  if (text.endsWith(byteSuffixes.DataView)) return new DataView(bytes.buffer);
+  if (text.endsWith(byteSuffixes.ArrayBuffer)) return bytes.buffer;
+  return text.endsWith(byteSuffixes.Buffer) ? (nodeBuffer()?.from(bytes.buffer) ?? bytes) : bytes;
+}
+
 /** What `JSON.stringify` writes for the value: the value itself where it is plain. */
 function written(value: unknown, depth: number): unknown {
   if (typeof value === 'object') return value === null ? null : writtenObject(value, depth);
+  if (Object.is(value, -0)) return { $number: '-0' };
   if (typeof value === 'number') return Number.isFinite(value) ? value : { $number: String(value) };
   if (typeof value === 'bigint') return { $bigint: String(value) };
   if (value === undefined) return { $undefined: true };
@@ -130,38 +152,58 @@ function written(value: unknown, depth: number): unknown {
 
 function writtenObject(value: object, depth: number): unknown {
   if (depth >= depthMax) throw new TypeError(`it nests deeper than ${depthMax}`);
-  if (Array.isArray(value)) return writtenList(value, depth);
-  const prototype: unknown = Object.getPrototypeOf(value);
-  if (prototype === Object.prototype || prototype === null) return writtenFields(value, depth);
-  return tagged(value, depth) ?? writtenInstance(value, depth);
+  switch (objectKind(value)) {
+    case 'plain':
+      return writtenFields(value, depth);
+    case 'array':
+      return writtenList(value as unknown[], depth);
+    case 'view':
+      return writtenView(value as ArrayBufferView);
+    case 'array-buffer':
+      return { $bytes: toBase64(new Uint8Array(value as ArrayBuffer)) + byteSuffixes.ArrayBuffer };
+    case 'date': {
+      const time = (value as Date).getTime();
+      return { $date: Number.isNaN(time) ? null : new Date(time).toISOString() };
+    }
+    case 'map':
+      return { $map: writtenList([...(value as Map<unknown, unknown>)], depth) };
+    case 'set':
+      return { $set: writtenList([...(value as Set<unknown>)], depth) };
+    case 'regexp':
+      return { $regexp: [(value as RegExp).source, (value as RegExp).flags] };
+    case 'error':
+      return hasToJson(value)
+        ? writtenInstance(value, depth)
+        : { $error: written(errorValueData(value), depth) };
+    case 'ref': {
+      const { address, uid, protocolName } = value as ActorRef;
+      return { $ref: [address, uid ?? null, protocolName ?? null] };
+    }
+    case 'other':
+      return writtenInstance(value, depth);
+  }
 }
 
-/** Undefined for an instance of a class. */
-function tagged(value: object, depth: number): Tagged | undefined {
-  const list = (items: Iterable<unknown>): unknown => writtenList([...items], depth);
-  if (value instanceof Date) return { $date: Number.isNaN(value.getTime()) ? null : value.toISOString() };
-  if (value instanceof Map) return { $map: list(value) };
-  if (value instanceof Set) return { $set: list(value) };
-  if (value instanceof RegExp) return { $regexp: [value.source, value.flags] };
-  if (value instanceof Error && !('toJSON' in value)) return { $error: written(errorData(value), depth) };
-  if (isActorRef(value)) return { $ref: [value.address, value.uid ?? null, value.protocolName ?? null] };
-  if (!ArrayBuffer.isView(value)) return undefined;
-  const base64 = toBase64(value);
-  return value instanceof Uint8Array ? { $bytes: base64 } : { [`$${value.constructor.name}`]: base64 };
+function writtenView(view: ArrayBufferView): Tagged {
+  const type = typeTag(view);
+  const base64 = toBase64(view);
+  if (nodeBuffer()?.isBuffer(view) === true) return { $bytes: base64 + byteSuffixes.Buffer };
+  if (type === 'DataView') return { $bytes: base64 + byteSuffixes.DataView };
+  if (type === 'Uint8Array') return { $bytes: base64 };
+  if (arrays.some(({ name }) => name === type)) return { [`$${type}`]: base64 };
+  throw new TypeError(`a ${type} is not supported`);
 }
-
-const saysItself = (value: object): value is { toJSON(key: string): unknown } =>
-  'toJSON' in value && typeof value.toJSON === 'function';
 
 /** As in a message: a plain object of its public fields, or what its `toJSON` says. */
 function writtenInstance(value: object, depth: number): unknown {
-  if (saysItself(value)) return written(value.toJSON(''), depth + 1);
+  if (hasToJson(value)) return written(value.toJSON(''), depth + 1);
   if (hidesContent(value)) throw new TypeError('nothing can be read out of it');
   return writtenFields({ ...value }, depth);
 }
 
 function writtenList(values: readonly unknown[], depth: number): readonly unknown[] {
-  let copy: unknown[] | undefined;
+  // `JSON.stringify` would call the `toJSON` of a subclass.
+  let copy = hasToJson(values) ? [...values] : undefined;
   for (let at = 0; at < values.length; at += 1) {
     const part = written(values[at], depth + 1);
     if (part !== values[at] || !(at in values)) (copy ??= [...values])[at] = part;
@@ -172,16 +214,20 @@ function writtenList(values: readonly unknown[], depth: number): readonly unknow
 function writtenFields(value: object, depth: number): object {
   const keys = Object.keys(value);
   let copy: object | undefined;
+  let count = 0;
+  let lastKey = '';
   for (const key of keys) {
     const before: unknown = Reflect.get(value, key);
     // A field without a value is left out.
     if (before === undefined) continue;
+    count += 1;
+    lastKey = key;
     const part = written(before, depth + 1);
     if (part !== before) Object.defineProperty((copy ??= { ...value }), key, { value: part });
   }
   const plain = copy ?? value;
-  const isLikeTag = keys.length === 1 && keys[0]?.startsWith('$') === true;
+  const isLikeTag = count === 1 && lastKey.startsWith('$');
   // `JSON.stringify` would ask it.
-  if (saysItself(plain)) throw new TypeError('a function');
+  if (hasToJson(plain)) throw new TypeError('a function');
   return isLikeTag ? { $object: plain } : plain;
 }

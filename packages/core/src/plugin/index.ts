@@ -8,8 +8,17 @@ export type { Discard } from '../contract/dead-letter.ts';
 export { fromBase64, toBase64 } from '../contract/base64.ts';
 export * from '../contract/entity-protocol.ts';
 export { Envelope, isOfReminder, receiptOf, reminderKey } from '../contract/envelope.ts';
-export * from '../contract/error-data.ts';
-export { hidesContent } from '../contract/hidden-content.ts';
+export {
+  type ErrorData,
+  errorData,
+  errorFrom,
+  type ErrorHead,
+  errorHead,
+  isRefusalName,
+} from '../contract/error-data.ts';
+export { hasPrivateData, hidesContent } from '../contract/hidden-content.ts';
+export * from '../contract/object-kind.ts';
+export * from '../contract/surrogates.ts';
 export { intercepted } from '../contract/interceptor.ts';
 export { Method } from '../contract/method.ts';
 export { readableSince, versionAfter } from '../contract/migrations.ts';
@@ -97,6 +106,7 @@ export type { Startable } from '../runtime/startable.ts';
 export * from '../runtime/system-datagrams.ts';
 export * from '../runtime/system-files.ts';
 export * from '../runtime/threads.ts';
+export { withSnapshot } from '../threads/snapshot.ts';
 export { keepShape } from '../shapes.ts';
 export * from '../thrown.ts';
 export { lineEndVariants } from './line-ends.ts';

@@ -20,3 +20,6 @@ export function move<T extends ArrayBuffer | ArrayBufferView>(bytes: T): T {
 
 /** @internal Whether the memory of the bytes goes along; once. */
 export const isMoved = (bytes: object): boolean => marked.delete(bytes);
+
+/** @internal Like {@link isMoved}, but leaves the mark in place. */
+export const isMarkedToMove = (bytes: object): boolean => marked.has(bytes);

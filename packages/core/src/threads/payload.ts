@@ -2,8 +2,10 @@
 // they are, a part of a large memory takes only itself along, and memory that was marked by `move` is handed over.
 
 import type { Headers } from '../contract/envelope.ts';
-import { errorData, errorFrom, type ErrorData } from '../contract/error-data.ts';
-import { type ActorRef, isActorRef } from '../contract/ref.ts';
+import { type ErrorData, errorFrom, errorValueData } from '../contract/error-data.ts';
+import { hidesContent } from '../contract/hidden-content.ts';
+import { hasToJson, objectKind, typeTag } from '../contract/object-kind.ts';
+import type { ActorRef } from '../contract/ref.ts';
 import { isMoved } from './move.ts';
 import { isError } from '../thrown.ts';
 
@@ -54,6 +56,7 @@ export class Packer {
   mustLeave = false;
   /** A ref as the other thread knows it. */
   readonly refData: (ref: ActorRef) => RefData;
+  #isLenient = false;
   // Of the payload that is being packed.
   #moved: ArrayBuffer[] | undefined;
   #bytes = 0;
@@ -71,6 +74,15 @@ export class Packer {
     this.mustLeave = typeof value === 'function' || typeof value === 'symbol';
     this.bytes = bytesOf(value);
     return { value, changes: undefined };
+  }
+
+  /** Like `pack`, but an object with only private content becomes an empty one, so that the log line keeps its other fields. */
+  packForLog(fields: object): Packed {
+    const wasLenient = this.#isLenient;
+    this.#isLenient = true;
+    const packed = this.#pack(fields);
+    this.#isLenient = wasLenient;
+    return packed;
   }
 
   /** A copy that can wait in a batch. A program without types can put anything there: then it can't. Call it after `pack`. */
@@ -117,15 +129,25 @@ export class Packer {
   }
 
   #object(value: object): unknown {
-    if (ArrayBuffer.isView(value)) return this.#view(value);
-    if (value instanceof ArrayBuffer) return this.#memory(value);
-    if (value instanceof SharedArrayBuffer) return value;
-    if (isActorRef(value)) return this.#changed({}, 'ref', this.refData(value));
-    if (value instanceof Error) return this.#changed({}, 'error', packError(value));
+    const kind = objectKind(value);
+    if (kind === 'view') return this.#view(value as ArrayBufferView);
+    if (kind === 'array-buffer') return this.#memory(value as ArrayBuffer);
+    if (kind === 'ref') return this.#changed({}, 'ref', this.refData(value as ActorRef));
+    if (kind === 'error') return this.#changed({}, 'error', packError(value));
     if (this.#seen?.has(value) === true) return this.#seen.get(value);
-    if (Array.isArray(value)) return this.#list(value);
-    if (value instanceof Map || value instanceof Set) return this.#collection(value);
-    return this.#record(value);
+    if (kind === 'array') return this.#list(value as unknown[]);
+    if (kind === 'map' || kind === 'set') return this.#collection(value as Set<unknown>);
+    return kind === 'other' && hidesContent(value) ? this.#opaque(value) : this.#record(value);
+  }
+
+  /** Node clones some objects without public fields, such as a Blob. The others would arrive empty, so they are treated as between nodes. */
+  #opaque(value: object): unknown {
+    if (isClonedWhole(value)) return value;
+    if (hasToJson(value)) return this.#part(value.toJSON());
+    if (this.#isLenient) return {};
+    throw new TypeError(
+      `a ${value.constructor.name} keeps its content private; send plain data instead, or give the class a toJSON()`,
+    );
   }
 
   #changed(place: object, kind: Change[1], data?: unknown): object {
@@ -178,9 +200,10 @@ export class Packer {
 
   #collection(all: ReadonlyMap<unknown, unknown> | ReadonlySet<unknown>): object {
     this.#enter(all);
-    if (all instanceof Map) {
-      const entries = [...all].map(([key, value]) => [this.#part(key), this.#part(value)] as const);
-      const isSame = entries.every(([key, value]) => all.has(key) && all.get(key) === value);
+    if (objectKind(all) === 'map') {
+      const map = all as ReadonlyMap<unknown, unknown>;
+      const entries = [...map].map(([key, value]) => [this.#part(key), this.#part(value)] as const);
+      const isSame = entries.every(([key, value]) => map.has(key) && map.get(key) === value);
       return this.#left(all, isSame ? undefined : new Map(entries));
     }
     const values = [...all.keys()].map((value) => this.#part(value));
@@ -203,9 +226,9 @@ export class Packer {
     this.#bytes += byteLength;
     const isMost = 2 * byteLength >= buffer.byteLength;
     const hands = isMoved(view) && isMost && buffer.byteLength > copiedMaxBytes;
-    if (hands && buffer instanceof ArrayBuffer) this.#hand(buffer);
+    if (hands && !isShared(buffer)) this.#hand(buffer as ArrayBuffer);
     // To copy a view is to copy all of its memory.
-    const isWhole = isMost || buffer instanceof SharedArrayBuffer;
+    const isWhole = isMost || isShared(buffer);
     if (Buffer.isBuffer(view)) {
       const bytes = isWhole ? new Uint8Array(buffer, view.byteOffset, byteLength) : new Uint8Array(view);
       return this.#changed(bytes, 'buffer') as Uint8Array;
@@ -214,9 +237,20 @@ export class Packer {
   }
 }
 
+export const isShared = (memory: object): boolean => typeTag(memory) === 'SharedArrayBuffer';
+
+function isClonedWhole(value: object): boolean {
+  try {
+    const prototype = Object.getPrototypeOf(structuredClone(value)) as object;
+    return Object.getPrototypeOf(prototype) !== null;
+  } catch {
+    return false;
+  }
+}
+
 /** The same bytes in memory of their own. */
-function partOf(view: ArrayBufferView): ArrayBufferView {
-  if (view instanceof DataView) {
+export function partOf(view: ArrayBufferView): ArrayBufferView {
+  if (typeTag(view) === 'DataView') {
     return new DataView(view.buffer.slice(view.byteOffset, view.byteOffset + view.byteLength));
   }
   return (view as Uint8Array).slice();
@@ -281,7 +315,7 @@ export function packError(error: unknown): TravellingError {
   } catch {
     // An error may throw when somebody looks at it. It travels without this stack.
   }
-  return { data: errorData(error), stacks };
+  return { data: errorValueData(error), stacks };
 }
 
 export function unpackError({ data, stacks }: TravellingError): Error {

@@ -19,6 +19,7 @@ import { Handle } from '../ref/handle.ts';
 import type { Threads } from '../runtime/threads.ts';
 import { sendThrough } from './around.ts';
 import { Packer, type RefData, refData } from './payload.ts';
+import { withSnapshot } from './snapshot.ts';
 import { isHopeless, type Owner, ThreadLink } from './thread-link.ts';
 
 /** How many messages may follow the one that a thread handles: as many small ones as it handles before it can be sent more. */
@@ -91,7 +92,13 @@ export class ThreadCell extends Cell implements Owner {
     return super.isIdle && (this.#link?.mail.flight.size ?? 0) === 0;
   }
 
-  override send(envelope: Envelope): SendResult {
+  override tell(method: Method, payload: unknown, sender: ActorRef | undefined): SendResult {
+    return this.send(new Envelope(method, payload, sender));
+  }
+
+  override send(given: Envelope): SendResult {
+    // The message may wait in the mailbox, and is posted again if the thread is lost before its handler starts.
+    const envelope = withSnapshot(given, 'flatten');
     const cause = envelope.reply?.cause;
     const asking = this.#link?.asking;
     const path = cause === undefined || asking === undefined ? undefined : cycle(cause, ...asking);

@@ -12,7 +12,7 @@ export function threadLogger(frames: Frames, written: () => void, bindings: obje
     (first: object | string, given?: string) => {
       const [fields, text] =
         typeof first === 'string' ? [bindings, first] : [{ ...bindings, ...first }, given];
-      const { value, changes } = frames.packer.pack(fields);
+      const { value, changes } = frames.packer.packForLog(fields);
       try {
         frames.add(['log', level, value, changes, text]);
       } catch (error) {

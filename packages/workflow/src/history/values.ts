@@ -49,7 +49,7 @@ export class Values {
 
   /** The order of fields doesn't count. */
   areSame(one: Kept, other: Kept): boolean {
-    return one === other || isDeepStrictEqual(this.read(one), this.read(other));
+    return one === other || isDeepStrictEqual(this.read(comparable(one)), this.read(comparable(other)));
   }
 
   /** Whatever was thrown. */
@@ -64,6 +64,13 @@ export class Values {
   readError(kept: Kept): Error {
     return errorFrom(this.read(kept)) ?? new Error('The step has failed.');
   }
+}
+
+/** An earlier release stored a Buffer as a Uint8Array and -0 as 0. A repeated start must still match the input that it stored. */
+function comparable(kept: Kept): Kept {
+  const plainBytes = (key: string, value: unknown): unknown =>
+    key === '$bytes' && typeof value === 'string' ? value.trimEnd() : value;
+  return kept === undefined ? undefined : JSON.stringify(JSON.parse(kept, plainBytes));
 }
 
 const shortened = ({ cause, ...data }: ErrorData): ErrorData => ({

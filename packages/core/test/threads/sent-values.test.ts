@@ -1,0 +1,36 @@
+import { type Actor, actor, ask, pool, protocol } from '@actor/core';
+import { expect, test } from 'vitest';
+import { World } from '../world.ts';
+import { SimulatedThreads } from './simulated-threads.ts';
+
+const Echo = protocol('echo', { echo: ask<unknown, unknown>() });
+const echo = actor(Echo, { module: 'file:///echo.js', on: { echo: (_ctx, value) => value } });
+
+function start() {
+  const world = new World();
+  const threads = new SimulatedThreads(world.simulation.runtime('thread'), echo as unknown as Actor);
+  Object.assign(world.runtime, { threads });
+  return { world, threads, ref: world.system.spawn(pool(echo, { threads: 1, policy: 'random' })) };
+}
+
+test('a message that is posted again after its thread was lost has its original content', async () => {
+  const { world, threads, ref } = start();
+  await world.value(ref.ask.echo(0));
+  await world.pass(10);
+  const payload = { bytes: Buffer.of(1), list: [1] };
+  const answer = ref.ask.echo(payload);
+  payload.bytes[0] = 2;
+  payload.list.push(2);
+  threads.lose('out of memory');
+  expect(await world.value(answer)).toEqual({ bytes: Buffer.of(1), list: [1] });
+});
+
+test('an object without public fields is cloned, converted by its toJSON or rejected, and never arrives empty', async () => {
+  const { world, ref } = start();
+  expect(await world.value(ref.ask.echo(new Blob(['abc'])))).toHaveProperty('size', 3);
+  expect(await world.value(ref.ask.echo([new URL('http://127.0.0.1/a')]))).toEqual(['http://127.0.0.1/a']);
+  expect(await world.error(ref.ask.echo({ headers: new Headers({ a: 'b' }) }))).toMatchObject({
+    code: 'ACTOR_NOT_SERIALIZABLE',
+    message: expect.stringContaining('keeps its content private') as string,
+  });
+});
