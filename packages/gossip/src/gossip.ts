@@ -23,6 +23,7 @@ import {
   type StopOptions,
 } from '@actor/core';
 import {
+  escapeSurrogates,
   type Membership,
   type MembershipContext,
   type PeerIdentity,
@@ -292,7 +293,8 @@ export class GossipConsensus implements Membership, Consensus<GossipGuarantees> 
   emit(name: string, payload: JsonValue): void {
     if (this.#ended !== undefined) throw this.#ended;
     const bytes = encodeValue(payload);
-    const nameBytes = new TextEncoder().encode(name).length;
+    const wireName = escapeSurrogates(name);
+    const nameBytes = new TextEncoder().encode(wireName).length;
     const eventMaxBytes = this.#options.settings.packetMaxBytes / 2;
     if (nameBytes > nameMaxBytes) {
       const why = `The name of an event has at most ${nameMaxBytes} bytes, not ${nameBytes}.`;
@@ -303,7 +305,7 @@ export class GossipConsensus implements Membership, Consensus<GossipGuarantees> 
       throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'payload', name } });
     }
     this.#driver.turn((gossip, nowMs) => {
-      if (gossip.emit(nowMs, name, bytes)) return;
+      if (gossip.emit(nowMs, wireName, bytes)) return;
       const why = 'Too many events of this node are still on their way; emit more slowly, or share a value.';
       throw new ActorError('ACTOR_SEND_QUEUE_FULL', why, { details: { name } });
     });

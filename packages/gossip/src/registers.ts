@@ -13,8 +13,9 @@ export function writeRegister(state: SharedState, value: Uint8Array, { key }: Pr
     const why = 'Gossip orders nothing: a value needs a key, of which the last writer wins.';
     throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'key' }, outcome: 'none' });
   }
-  const time = state.now(state.entries.find(map, key, ''));
-  const name = { kind: 'entry', map, key, by: '', type: 'register' } as const;
+  // A read names its key in UTF-8, which has no lone surrogates.
+  const name = { kind: 'entry', map, key: key.toWellFormed(), by: '', type: 'register' } as const;
+  const time = state.now(state.entries.find(map, name.key, ''));
   state.write({ ...name, time, writer: state.replica, value: new Uint8Array(value) });
   return { kind: 'accepted', version: `${time}@${state.replica}`, seenBy: 1 };
 }

@@ -1,5 +1,6 @@
 // A set in which concurrent additions win over removals.
 import { ActorError, FeedSource, type Feed, type FeedOptions } from '@actor/core';
+import { escapeSurrogates } from '@actor/core/plugin';
 import type { Addition, Entry } from '../core/index.ts';
 import { parseValue, type Shared, type SharedState } from './shared-state.ts';
 
@@ -14,12 +15,15 @@ export interface ORSetChange<T> {
  */
 export class ORSet<T extends string | number | boolean> implements Shared {
   readonly name: string;
+  /** The name as entries have it. */
+  readonly #map: string;
   readonly #state: SharedState;
   readonly #changes = new FeedSource<ORSetChange<T>>();
 
   /** @internal */
   constructor(name: string, state: SharedState) {
     this.name = name;
+    this.#map = escapeSurrogates(name);
     this.#state = state;
   }
 
@@ -38,8 +42,8 @@ export class ORSet<T extends string | number | boolean> implements Shared {
     }
     const key = JSON.stringify(value);
     const { replica, entries } = this.#state;
-    const time = this.#state.now(entries.find(this.name, key, replica));
-    const name = { kind: 'entry', map: this.name, key, by: replica } as const;
+    const time = this.#state.now(entries.find(this.#map, key, replica));
+    const name = { kind: 'entry', map: this.#map, key, by: replica } as const;
     this.#state.write({ ...name, type: 'addition', time, removed: 0 });
   }
 
@@ -51,7 +55,7 @@ export class ORSet<T extends string | number | boolean> implements Shared {
 
   *values(): Iterable<T> {
     const keys = new Set<string>();
-    for (const entry of this.#state.entries.of(this.name)) if (isPresent(entry)) keys.add(entry.key);
+    for (const entry of this.#state.entries.of(this.#map)) if (isPresent(entry)) keys.add(entry.key);
     for (const key of keys) {
       const value = valueIn<T>(key);
       if (value !== undefined) yield value;
@@ -75,7 +79,7 @@ export class ORSet<T extends string | number | boolean> implements Shared {
   }
 
   #additionsOf(key: string): readonly Addition[] {
-    return this.#state.entries.additions(this.name, key);
+    return this.#state.entries.additions(this.#map, key);
   }
 }
 

@@ -1,5 +1,6 @@
 // A map of registers, of which the last writer wins.
 import { FeedSource, type Feed, type FeedOptions } from '@actor/core';
+import { escapeSurrogates, unescapeSurrogates } from '@actor/core/plugin';
 import type { Entry, Register } from '../core/index.ts';
 import { decodeValue, encodeValue, type JsonValue, type Shared, type SharedState } from './shared-state.ts';
 
@@ -15,17 +16,20 @@ export interface SharedMapChange<V> {
  */
 export class SharedMap<V extends JsonValue> implements Shared {
   readonly name: string;
+  /** The name as entries have it. */
+  readonly #map: string;
   readonly #state: SharedState;
   readonly #changes = new FeedSource<SharedMapChange<V>>();
 
   /** @internal */
   constructor(name: string, state: SharedState) {
     this.name = name;
+    this.#map = escapeSurrogates(name);
     this.#state = state;
   }
 
   get(key: string): V | undefined {
-    const entry = this.#state.entries.find(this.name, key, '');
+    const entry = this.#state.entries.find(this.#map, escapeSurrogates(key), '');
     return entry === undefined ? undefined : this.#valueOf(entry);
   }
 
@@ -35,17 +39,17 @@ export class SharedMap<V extends JsonValue> implements Shared {
 
   /** @throws {@link ActorError} ACTOR_CONFIG_INVALID when key or value are too large, or there are too many. */
   set(key: string, value: V): void {
-    this.#write(key, encodeValue(value));
+    this.#write(escapeSurrogates(key), encodeValue(value));
   }
 
   delete(key: string): void {
-    if (this.has(key)) this.#write(key, undefined);
+    if (this.has(key)) this.#write(escapeSurrogates(key), undefined);
   }
 
   *entries(): Iterable<[key: string, value: V]> {
-    for (const entry of this.#state.entries.of(this.name)) {
+    for (const entry of this.#state.entries.of(this.#map)) {
       const value = this.#valueOf(entry);
-      if (value !== undefined) yield [entry.key, value];
+      if (value !== undefined) yield [unescapeSurrogates(entry.key), value];
     }
   }
 
@@ -56,7 +60,7 @@ export class SharedMap<V extends JsonValue> implements Shared {
 
   changed(entry: Entry): void {
     if (entry.type !== 'register' || this.#changes.readers === 0) return;
-    this.#changes.publish({ key: entry.key, value: this.#valueOf(entry) });
+    this.#changes.publish({ key: unescapeSurrogates(entry.key), value: this.#valueOf(entry) });
   }
 
   close(): void {
@@ -65,8 +69,8 @@ export class SharedMap<V extends JsonValue> implements Shared {
 
   #write(key: string, value: Register['value']): void {
     const { replica, entries } = this.#state;
-    const name = { kind: 'entry', map: this.name, key, by: '' } as const;
-    const time = this.#state.now(entries.find(this.name, key, ''));
+    const name = { kind: 'entry', map: this.#map, key, by: '' } as const;
+    const time = this.#state.now(entries.find(this.#map, key, ''));
     this.#state.write({ ...name, type: 'register', time, writer: replica, value });
   }
 

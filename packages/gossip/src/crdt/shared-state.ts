@@ -52,9 +52,10 @@ function onlyJson(_key: string, value: unknown): unknown {
   throw new TypeError(`not ${typeof value === 'object' ? (value?.constructor.name ?? '') : String(value)}`);
 }
 
+/** True for an object literal of any realm. */
 function isRecord(value: object): boolean {
   const prototype: unknown = Object.getPrototypeOf(value);
-  return prototype === Object.prototype || prototype === null;
+  return prototype === null || Object.getPrototypeOf(prototype) === null;
 }
 
 function unshareable(why: string, cause?: unknown): ActorError {

@@ -1,6 +1,7 @@
 // All that a node shares by name: maps, counters, sets and events. It outlives the lives of the node: one that was cut off
 // comes back with what it wrote meanwhile, and its program goes on with what it holds.
 import { ActorError, FeedSource, type Feed, type FeedOptions, type NodeId, type Runtime } from '@actor/core';
+import { escapeSurrogates, unescapeSurrogates } from '@actor/core/plugin';
 import { Entries, HybridClock, type Entry, type UserEvent } from '../core/index.ts';
 import { ORSet } from './or-set.ts';
 import { PNCounter } from './pn-counter.ts';
@@ -110,7 +111,7 @@ export class SharedStates implements SharedState {
 
   /** These entries are others now, by a write here or elsewhere. */
   changed(entries: readonly Entry[]): void {
-    for (const entry of entries) this.#views.get(entry.map)?.changed(entry);
+    for (const entry of entries) this.#views.get(unescapeSurrogates(entry.map))?.changed(entry);
   }
 
   listen(name: string, options: FeedOptions): Feed<GossipEvent> {
@@ -121,7 +122,7 @@ export class SharedStates implements SharedState {
 
   heard(events: readonly UserEvent[]): void {
     for (const { name, payload, by } of events) {
-      const source = this.#listeners.get(name);
+      const source = this.#listeners.get(unescapeSurrogates(name));
       if (source === undefined || source.readers === 0) continue;
       const value = decodeValue(payload);
       if (value !== undefined) source.publish({ payload: value, by });
@@ -141,7 +142,7 @@ export class SharedStates implements SharedState {
   }
 
   #view<T extends Shared>(name: string, isOne: (view: Shared) => boolean, make: () => T): T {
-    const nameBytes = encoder.encode(name).length;
+    const nameBytes = encoder.encode(escapeSurrogates(name)).length;
     const { nameMaxBytes } = this.#options;
     if (nameBytes === 0 || nameBytes > nameMaxBytes) {
       const why = `A shared name has 1 to ${nameMaxBytes} bytes, not ${nameBytes}.`;
