@@ -100,10 +100,9 @@ const within = {
   },
   cluster: {
     paths: synchronous,
-    names: ['@actor/core', '@actor/core/membership', '@actor/core/plugin', 'croner', 'msgpackr', 'pino'],
+    names: ['@actor/core', '@actor/core/membership', '@actor/core/plugin', 'croner', 'pino'],
     folders: [],
-    message:
-      'The cluster imports @actor/core, croner, msgpackr and pino; plugins are handed to it by the config.',
+    message: 'The cluster imports @actor/core, croner and pino; plugins are handed to it by the config.',
   },
 };
 

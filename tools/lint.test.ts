@@ -315,7 +315,7 @@ const allowed: readonly (readonly [file: string, code: string])[] = [
   ],
   [
     `${cluster}/msgpack.ts`,
-    "import { pack } from 'msgpackr';\nimport { pino } from 'pino';\nimport { a } from '@actor/core';\nimport { b } from './b.ts';\nimport { c } from '../c.ts';\nexport const x = [pack, pino, a, b, c];",
+    "import { Cron } from 'croner';\nimport { pino } from 'pino';\nimport { a } from '@actor/core';\nimport { b } from './b.ts';\nimport { c } from '../c.ts';\nexport const x = [Cron, pino, a, b, c];",
   ],
   [
     `${plugin}/socket.ts`,

@@ -14,7 +14,7 @@ const doors: Readonly<Record<string, readonly string[]>> = {
 };
 /** Third-party dependencies, all of them. A line here is a decision. */
 const thirdParty: Readonly<Record<string, readonly string[]>> = {
-  '@actor/cluster': ['croner', 'msgpackr', 'pino'],
+  '@actor/cluster': ['croner', 'pino'],
   '@actor/discovery-etcd': ['@grpc/grpc-js', 'etcd3'],
   '@actor/gateway': ['ws'],
   '@actor/postgres': ['pg'],

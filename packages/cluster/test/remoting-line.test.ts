@@ -107,8 +107,7 @@ const text = fc.oneof(
 );
 const plain: fc.Arbitrary<unknown> = fc.oneof(
   text,
-  // MessagePack has whole numbers without a sign for nothing.
-  fc.double().map((value) => value + 0),
+  fc.double(),
   fc.integer(),
   fc.constantFrom<unknown>(
     ...[0, 63, 64, 255, 65_536, 2 ** 31, 2 ** 32, -33, -(2 ** 31) - 1, 2 ** 53, Number.MAX_VALUE, NaN],
@@ -137,7 +136,7 @@ const odd: fc.Arbitrary<Odd> = fc.oneof(
     weight: 1,
     arbitrary: fc.constant<Odd>({
       make: () => ['a\ud800', { a: '\udc00' }],
-      arrives: ['a\ufffd', { a: '\ufffd' }],
+      arrives: ['a\ud800', { a: '\udc00' }],
     }),
   },
   {

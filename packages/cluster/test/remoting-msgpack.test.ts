@@ -125,7 +125,7 @@ describe('payloads', () => {
         }),
         (values) => {
           const { travel } = pair();
-          for (const value of values) expect(travel({ value })).toEqual(renamed({ value }));
+          for (const value of values) expect(travel({ value })).toEqual({ value });
         },
       ),
       { numRuns: 300 },
@@ -416,15 +416,3 @@ describe('bytes of a peer', () => {
     }
   });
 });
-
-/** What becomes of the keys that would pollute, and of the zero that MessagePack does not know. */
-function renamed(value: unknown): unknown {
-  if (Object.is(value, -0)) return 0;
-  if (typeof value !== 'object' || value === null || value instanceof Date) return value;
-  if (Array.isArray(value)) return Array.from(value, renamed);
-  if (value instanceof Map) return new Map([...value].map(([key, part]) => [renamed(key), renamed(part)]));
-  if (value instanceof Set) return new Set([...value].map(renamed));
-  return Object.fromEntries(
-    Object.entries(value).map(([key, part]) => [key === '__proto__' ? '__proto_' : key, renamed(part)]),
-  );
-}

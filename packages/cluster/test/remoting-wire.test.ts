@@ -210,7 +210,7 @@ describe('a batch', () => {
     },
   );
 
-  test('does not copy many bytes, and nothing follows them in their batch', () => {
+  test('sends a copy of many bytes behind their batch, and nothing follows them in it', () => {
     const { outbox, delivered, travel } = post();
     const bytes = new Uint8Array(20_000).fill(7);
     outbox.message(cart, note('before'), undefined, 0);
@@ -221,7 +221,8 @@ describe('a batch', () => {
     travel();
     expect(outbox.bytes).toBe(0);
     outbox.message(cart, note(bytes.subarray(1)), undefined, 0);
-    expect(outbox.take()?.tail?.buffer).toBe(bytes.buffer);
+    const tail = outbox.take()?.tail ?? expect.unreachable();
+    expect([tail.buffer === bytes.buffer, Buffer.compare(tail, bytes.subarray(1))]).toEqual([false, 0]);
     outbox.message(cart, note('after'), undefined, 0);
     expect(outbox.take()?.tail).toBe(undefined);
     expect(delivered.map(({ payload }) => payload)).toEqual(['before', bytes]);

@@ -60,10 +60,16 @@ test('a state with a codec comes back as what it was, and so does one that was s
 test('a part that comes back without its methods is kept, and named in the log once', () => {
   const warnings: unknown[] = [];
   const format = formatOf({}, { ...silentLogger, warn: (loss: unknown) => void warnings.push(loss) });
-  const state = { lines: [{ basket: new Basket() }] };
+  class OpenBasket {
+    items: string[] = [];
+    add(item: string): number {
+      return this.items.push(item);
+    }
+  }
+  const state = { lines: [{ basket: new OpenBasket() }] };
   for (let times = 0; times < 2; times += 1)
     expect(back(format, state)).toEqual({ lines: [{ basket: { items: [] } }] });
-  expect(warnings).toEqual([{ path: 'state.lines[0].basket', className: 'Basket', methods: ['add'] }]);
+  expect(warnings).toEqual([{ path: 'state.lines[0].basket', className: 'OpenBasket', methods: ['add'] }]);
 });
 
 test('an event happens as it will when the entity comes back', () => {

@@ -1,6 +1,8 @@
 // Finds what a value loses on its way through a store. A serializer reads the fields of an object and not its class, so that an
 // instance comes back as a plain object, which has none of its methods.
 
+import { objectKind } from '@actor/core/plugin';
+
 export interface Loss {
   /** `state`, or `state.lines[0]`. */
   readonly path: string;
@@ -24,7 +26,7 @@ export function lostMethods(value: unknown, copy: unknown, path: string): Loss |
   return undefined;
 }
 
-function methodsOf(value: object): readonly string[] {
+export function methodsOf(value: object): readonly string[] {
   const names: string[] = [];
   for (let from = protoOf(value); from !== null && from !== Object.prototype; from = protoOf(from))
     names.push(...Object.getOwnPropertyNames(from).filter((name) => !common.has(name)));
@@ -38,9 +40,10 @@ const hasMember = (value: unknown, name: string): boolean =>
 
 function* partsOf(value: unknown): Iterable<readonly [string, unknown]> {
   if (typeof value !== 'object' || value === null) return;
-  if (value instanceof Map || value instanceof Set) {
+  const kind = objectKind(value);
+  if (kind === 'map' || kind === 'set') {
     let at = 0;
-    for (const part of value.values()) yield [`.values()[${at++}]`, part];
+    for (const part of (value as Set<unknown>).values()) yield [`.values()[${at++}]`, part];
   } else
     for (const [key, part] of Object.entries(value))
       yield [Array.isArray(value) ? `[${key}]` : `.${key}`, part];

@@ -6,6 +6,7 @@ import {
   type BridgePort,
   type KeptEvent,
   type KeptState,
+  objectKind,
   readVersion,
   type Serializer,
   storageCorrupt,
@@ -14,10 +15,16 @@ import {
 } from '@actor/core/plugin';
 import { defaultRemotingLimits } from '../remoting/limits.ts';
 import { Msgpack } from '../remoting/msgpack.ts';
-import { notSerializable } from '../remoting/not-serializable.ts';
+import {
+  errorFor,
+  findProblem,
+  notSerializable,
+  type Problem,
+  type Purpose,
+} from '../remoting/not-serializable.ts';
 import { type PayloadReader, readerFor } from '../remoting/payload-codec.ts';
 import { asBuffer } from '../remoting/wire.ts';
-import { type Loss, lostMethods } from './lost-methods.ts';
+import { type Loss, lostMethods, methodsOf } from './lost-methods.ts';
 import { StateUpgrade } from './state-upgrade.ts';
 
 /** What the definition of an actor says about its state. */
@@ -70,6 +77,9 @@ const withoutMarks = ([content, ...texts]: Stored): Stored => [
 const isStored = (value: unknown): value is Stored =>
   Array.isArray(value) && value.slice(1).every((receipt) => typeof receipt === 'string');
 
+/** The stored array adds one level. The size of a state is for each store to limit. */
+const storedLimits = { depthMax: defaultRemotingLimits.depthMax - 1, elementsMax: Infinity };
+
 export class StateFormat {
   readonly #options: StateFormatOptions;
   readonly #upgrade: StateUpgrade;
@@ -118,7 +128,7 @@ export class StateFormat {
     });
   }
 
-  /** @throws {@link ActorError} ACTOR_NOT_SERIALIZABLE for a state that would come back without its methods. */
+  /** @throws {@link ActorError} ACTOR_NOT_SERIALIZABLE for a state that would lose data, or that is itself an instance with methods. */
   encode({ state, receipts }: KeptState): Uint8Array {
     const { stored } = this.#options;
     if (stored !== undefined) return this.#encode('state', [stored.encode(state), ...receipts]);
@@ -229,21 +239,37 @@ export class StateFormat {
     return undefined;
   }
 
-  #encode(root: 'state' | 'event' | 'payload', stored: Stored): Uint8Array {
+  /** Every write goes through here, so all stores reject the same values with the same error. */
+  #encode(root: Purpose['root'], stored: Stored): Uint8Array {
     const { serializer } = this.#options;
     const { since, version } = this.#upgrade;
+    const purpose = { root, verb: 'stored' } as const;
+    const isBuiltIn = serializer instanceof Msgpack || serializer instanceof TaggedJson;
+    const problem = findProblem(stored[0], storedLimits, purpose);
+    if (problem !== undefined && (isBuiltIn || !this.#restores(stored[0], problem.path, purpose)))
+      throw unstorable(stored[0], problem, purpose);
     try {
       const marks = since < version ? [`${sinceMark} ${since} ${version}`] : [];
       const encoded = serializer.encode([...stored, ...marks]);
-      // Its bytes are those of nobody else already.
-      const bytes =
-        serializer instanceof Msgpack || serializer instanceof TaggedJson ? encoded : new Uint8Array(encoded);
-      return withVersion({ version: this.#upgrade.version, bytes });
+      // A custom serializer may reuse its buffer.
+      return withVersion({ version, bytes: isBuiltIn ? encoded : new Uint8Array(encoded) });
     } catch (error) {
-      if (!isActorError(error, 'ACTOR_NOT_SERIALIZABLE')) throw error;
+      const isRejected = isActorError(error, 'ACTOR_NOT_SERIALIZABLE');
+      if (isActorError(error) && !isRejected) throw error;
       // The serializer was given a list: its path would begin there, and not at what the program keeps.
-      const limits = { ...defaultRemotingLimits, depthMax: defaultRemotingLimits.depthMax - 1 };
-      throw notSerializable(stored[0], error.cause ?? error, limits, { root, verb: 'stored' });
+      const limits = { ...storedLimits, elementsMax: defaultRemotingLimits.elementsMax };
+      throw notSerializable(stored[0], isRejected ? (error.cause ?? error) : error, limits, purpose);
+    }
+  }
+
+  /** Returns true if a custom serializer brings back the part at `path`, which the built-in ones can't store. */
+  #restores(content: unknown, path: string, purpose: Purpose): boolean {
+    const { serializer } = this.#options;
+    try {
+      const [copy] = serializer.decode(serializer.encode([content])) as Stored;
+      return findProblem(copy, storedLimits, purpose)?.path === path;
+    } catch {
+      return false;
     }
   }
 
@@ -276,7 +302,17 @@ export class StateFormat {
   }
 }
 
+/** A state that is itself an instance needs `stored`, whatever else is wrong with it. */
+function unstorable(content: unknown, problem: Problem, purpose: Purpose): ActorError {
+  const isState = purpose.root === 'state' && problem.path === '';
+  if (!isState || typeof content !== 'object' || content === null || objectKind(content) !== 'other')
+    return errorFor(problem, purpose);
+  const methods = methodsOf(content);
+  if (methods.length === 0) return errorFor(problem, purpose);
+  return withoutMethods({ path: 'state', className: content.constructor.name, methods });
+}
+
 function withoutMethods({ path, className, methods }: Loss): ActorError {
-  const why = `The state is a ${className}, which would come back as a plain object, without ${methods.slice(0, 3).join(', ')}. Say how it is kept with "stored" beside "state", or keep plain data.`;
+  const why = `The state is a ${className}, which would come back as a plain object, without ${methods.slice(0, 3).join(', ')}. Say how it is kept with "stored" beside "state", or keep plain data. Put what should not be saved into "local".`;
   return new ActorError('ACTOR_NOT_SERIALIZABLE', why, { details: { path, className, methods } });
 }

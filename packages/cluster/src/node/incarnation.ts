@@ -42,7 +42,7 @@ import { ObservedOwnership } from '../ownership/observed-ownership.ts';
 import { Ownerships } from '../ownership/ownerships.ts';
 import { limitsWithin } from '../remoting/limits.ts';
 import { storedBy } from '../remoting/payload-codec.ts';
-import { largeObjects } from '../remoting/payload-scan.ts';
+import { largeObjects } from '../remoting/msgpack-format.ts';
 import { Remoting } from '../remoting/remoting.ts';
 import type { DirectorySync } from '../services/directory-sync.ts';
 import type { Services } from '../services/services.ts';

@@ -1,36 +1,29 @@
-// Errors in payloads. msgpackr writes the name, the message and the cause of an error, and the errors of an AggregateError. Its code and
-// its plain fields go behind these, where the first release passes over them.
+// Errors in payloads, as an array: the name, the message, the cause, and the errors of an AggregateError. The code and the plain fields
+// come last, where the first release ignores them.
 
 import { errorData, errorFrom } from '@actor/core/plugin';
-import type { addExtension } from 'msgpackr';
-import { errorType } from './payload-scan.ts';
 
-type Extension = Parameters<typeof addExtension>[0];
+export function errorParts(error: Error): readonly unknown[] {
+  const { name, message, code, fields } = errorData(error);
+  const errors = aggregatedErrors(error);
+  if (code !== undefined || fields !== undefined)
+    return [name, message, error.cause, errors, { code, fields }];
+  return errors === undefined ? [name, message, error.cause] : [name, message, error.cause, errors];
+}
 
-/** An error that says itself what is written of it is none. */
-const anyError = Object.defineProperty(class {}, Symbol.hasInstance, {
-  value: (value: unknown) => value instanceof Error && !('toJSON' in value),
-});
+/** Returns the errors of an AggregateError from any realm. */
+export function aggregatedErrors(error: Error): unknown {
+  const isAggregate = error instanceof AggregateError || error.name === 'AggregateError';
+  return isAggregate ? (error as AggregateError).errors : undefined;
+}
 
-export const errorExtension: Extension = {
-  Class: anyError,
-  type: errorType,
-  write(error: Error): readonly unknown[] {
-    const { name, message, code, fields } = errorData(error);
-    const errors = error instanceof AggregateError ? [error.errors] : [];
-    const head = [name, message, error.cause, ...errors];
-    if (code === undefined && fields === undefined) return head;
-    return [name, message, error.cause, errors[0], { code, fields }];
-  },
-  read(parts: unknown): Error {
-    const [name, message, cause, errors, more] = Array.isArray(parts) ? (parts as unknown[]) : [];
-    const text = typeof message === 'string' ? message : '';
-    const error = errorFrom({ ...(more as object | undefined), name, message: text }) ?? new Error(text);
-    if (cause !== undefined) hide(error, 'cause', cause);
-    if (error instanceof AggregateError && Array.isArray(errors)) hide(error, 'errors', errors);
-    return error;
-  },
-};
+export function errorFromParts([name, message, cause, errors, more]: readonly unknown[]): Error {
+  const text = typeof message === 'string' ? message : '';
+  const error = errorFrom({ ...(more as object | undefined), name, message: text }) ?? new Error(text);
+  if (cause !== undefined) hide(error, 'cause', cause);
+  if (error instanceof AggregateError && Array.isArray(errors)) hide(error, 'errors', errors);
+  return error;
+}
 
 /** As the constructor sets it. */
 function hide(error: Error, key: string, value: unknown): void {

@@ -2,7 +2,7 @@
 // go on in their order, to the member or to the dead letters.
 
 import { ActorError, type SendResult } from '@actor/core';
-import type { Discard, Envelope, Recipient, Watcher } from '@actor/core/plugin';
+import { type Discard, type Envelope, type Recipient, type Watcher, withSnapshot } from '@actor/core/plugin';
 import { splitAddress } from './remote-recipient.ts';
 
 export interface LookupQueueOptions {
@@ -60,7 +60,9 @@ export class LookupQueue {
       uid,
       isStale: true,
       send: (envelope) =>
-        this.#add({ address, uid, envelope }) ? 'accepted' : this.#reject(address, envelope),
+        this.#add({ address, uid, envelope: withSnapshot(envelope, 'keep') })
+          ? 'accepted'
+          : this.#reject(address, envelope),
       watch: (watcher) => {
         if (!this.#add({ address, uid, watcher, onPassed })) watcher.terminated(recipient);
       },

@@ -1,170 +1,196 @@
-// Finds which part of a payload could not be encoded. It runs only after the encoder has failed, so it may be slow.
+// Finds the part of a value that can't be sent or stored, and builds the error that names its path. The search runs before every write
+// to a store, so it builds a path only once it has found a problem.
 
-import { ActorError, isActorError, isActorRef } from '@actor/core';
-import { errorHead, hidesContent } from '@actor/core/plugin';
-import type { ScanLimits } from './payload-scan.ts';
+import { ActorError } from '@actor/core';
+import {
+  hasPrivateData,
+  hasToJson,
+  hidesContent,
+  messageOf,
+  type ObjectKind,
+  objectKind,
+  typeTag,
+} from '@actor/core/plugin';
+import { aggregatedErrors } from './error-payload.ts';
+import type { PayloadLimits } from './msgpack-format.ts';
 
 /** What was to be done with a value. */
 export interface Purpose {
-  /** How the path to the fault begins. */
+  /** The first segment of the path. */
   readonly root: 'payload' | 'state' | 'event';
   readonly verb: 'sent to another node' | 'stored';
 }
 
-const toBeSent: Purpose = { root: 'payload', verb: 'sent to another node' };
-
-const noLimits: ScanLimits = { depthMax: 1_000, elementsMax: Infinity };
-
-/** @param cause What the encoder threw. @param limits Of whoever reads the payload. */
-export function notSerializable(
-  value: unknown,
-  cause: unknown,
-  limits: ScanLimits = noLimits,
-  { root, verb }: Purpose = toBeSent,
-): ActorError {
-  const long = longListIn(value, root, limits);
-  const { path, why } = long ??
-    culprit(value, root, [], limits.depthMax) ?? { path: root, why: describe(cause) };
-  return new ActorError('ACTOR_NOT_SERIALIZABLE', `${path} can't be ${verb}: ${why}.`, {
-    details: { path },
-    // The encoded payload was looked at as its receiver would, whose error blames a peer.
-    cause: isActorError(cause, 'ACTOR_BAD_FRAME') ? new RangeError(describe(cause)) : cause,
-  });
-}
-
-/** Where a list has more values than its receiver takes: the payload, or a field of it. */
-function longListIn(value: unknown, root: string, { elementsMax }: ScanLimits): Culprit | undefined {
-  try {
-    if (isLong(value, elementsMax)) return longList(root, elementsMax);
-    if (typeof value !== 'object' || value === null || value.constructor !== Object) return undefined;
-    for (const key in value) {
-      if (isLong((value as Fields)[key], elementsMax)) return longList(`${root}.${key}`, elementsMax);
-    }
-  } catch {
-    // It can't be read, which the encoder finds too.
-  }
-  return undefined;
-}
-
-type Fields = Readonly<Record<string, unknown>>;
-
-/** It has more values than its receiver takes, itself being one. */
-export const isLong = (value: unknown, elementsMax: number): boolean =>
-  Array.isArray(value) && value.length >= elementsMax;
-
-const longList = (path: string, elementsMax: number): Culprit => ({
-  path,
-  why: `a payload can have ${elementsMax} values, and this list has more`,
-});
-
-interface Culprit {
+export interface Problem {
+  /** Relative to the value, such as `.lines[0]`. */
   readonly path: string;
   readonly why: string;
 }
 
-/** What could not even be read. */
-class Unreadable {
-  readonly error: unknown;
+const toBeSent: Purpose = { root: 'payload', verb: 'sent to another node' };
+const noLimits: PayloadLimits = { depthMax: 1_000, elementsMax: Infinity };
 
-  constructor(error: unknown) {
-    this.error = error;
-  }
-}
-
-/** A proxy, say, may throw whatever it is asked. */
-function culprit(
+/** Returns the error for a value that an encoder has rejected with `cause`. */
+export function notSerializable(
   value: unknown,
-  path: string,
-  above: readonly object[],
-  depthMax: number,
-): Culprit | undefined {
-  try {
-    return culpritIn(value, path, above, depthMax);
-  } catch (error) {
-    return { path, why: `to read it throws: ${describe(error)}` };
+  cause: unknown,
+  limits: PayloadLimits = noLimits,
+  purpose: Purpose = toBeSent,
+): ActorError {
+  return errorFor(findProblem(value, limits, purpose) ?? { path: '', why: messageOf(cause) }, purpose, cause);
+}
+
+export function errorFor({ path, why }: Problem, { root, verb }: Purpose, cause?: unknown): ActorError {
+  return new ActorError('ACTOR_NOT_SERIALIZABLE', `${root}${path} can't be ${verb}: ${why}.`, {
+    details: { path: root + path },
+    ...(cause !== undefined && { cause }),
+  });
+}
+
+/** Returns the first part that can't be encoded. For a store, that includes class instances that would lose data. */
+export function findProblem(value: unknown, limits: PayloadLimits, purpose: Purpose): Problem | undefined {
+  return new ProblemSearch(limits, purpose).value(value);
+}
+
+/** Returns true if the result of the object's `toJSON` is encoded in its place. */
+export function usesToJson(value: object, kind: ObjectKind): value is { toJSON(): unknown } {
+  if (kind === 'plain' || kind === 'array' || kind === 'view' || kind === 'ref') return false;
+  if (!hasToJson(value)) return false;
+  // A built-in type has an encoding of its own, unless a subclass overrides `toJSON`.
+  return kind === 'other' || value.toJSON !== (builtInPrototype(value) as Partial<typeof value>).toJSON;
+}
+
+/** Returns true if encoding the object would drop its content. */
+export function isOpaque(value: object, kind: ObjectKind): boolean {
+  if (kind === 'map') return isSubclass(value) && Object.keys(value).length > 0;
+  return kind === 'other' && hidesContent(value);
+}
+
+const prototypeOf = (value: object): object | null => Object.getPrototypeOf(value) as object | null;
+
+/** Returns the last prototype before `Object.prototype`, such as `Date.prototype` of the object's own realm. */
+function builtInPrototype(value: object): object {
+  const prototype = prototypeOf(value);
+  return prototype === null || prototypeOf(prototype) === null ? value : builtInPrototype(prototype);
+}
+
+const isSubclass = (value: object): boolean => builtInPrototype(value) !== prototypeOf(value);
+
+const within = (step: string, { path, why }: Problem): Problem => ({ path: step + path, why });
+const problem = (why: string): Problem => ({ path: '', why });
+const unreadable = (error: unknown): Problem => problem(`to read it throws: ${messageOf(error)}`);
+
+class ProblemSearch {
+  readonly #limits: PayloadLimits;
+  readonly #purpose: Purpose;
+  readonly #ancestors: object[] = [];
+
+  constructor(limits: PayloadLimits, purpose: Purpose) {
+    this.#limits = limits;
+    this.#purpose = purpose;
   }
-}
 
-function culpritIn(
-  value: unknown,
-  path: string,
-  above: readonly object[],
-  depthMax: number,
-): Culprit | undefined {
-  if (value instanceof Unreadable) return { path, why: `to read it throws: ${describe(value.error)}` };
-  if (typeof value === 'function') return { path, why: 'it is a function' };
-  if (typeof value === 'symbol') return { path, why: 'it is a symbol' };
-  if (typeof value !== 'object' || value === null || isActorRef(value) || ArrayBuffer.isView(value))
-    return undefined;
-  if (above.includes(value)) return { path, why: 'it contains itself' };
-  if (above.length >= depthMax) return { path, why: `it nests deeper than ${depthMax}` };
-  const within = [...above, value];
-  const written = writtenFor(value);
-  if (written !== value) return culprit(written, path, within, depthMax);
-  if (isThenable(value)) return { path, why: 'it is a promise; await it first' };
-  if (!isBuiltIn(value) && hidesContent(value)) return { path, why: whyHidden(value) };
-  for (const [step, part] of parts(value)) {
-    const found = culprit(part, path + step, within, depthMax);
-    if (found !== undefined) return found;
-  }
-  return undefined;
-}
-
-function writtenFor(value: object): unknown {
-  if (isBuiltIn(value) || !('toJSON' in value) || typeof value.toJSON !== 'function') return value;
-  try {
-    return (value as { toJSON(): unknown }).toJSON();
-  } catch (error) {
-    return new Unreadable(error);
-  }
-}
-
-/** What the encoder has a form of its own for. */
-function isBuiltIn(value: object): boolean {
-  return (
-    Array.isArray(value) ||
-    value.constructor === Map ||
-    [Set, Error, RegExp, ArrayBuffer].some((one) => value instanceof one)
-  );
-}
-
-function whyHidden(value: object): string {
-  const { constructor } = value;
-  const isNamed = typeof constructor === 'function' && constructor !== Object;
-  const name = isNamed ? constructor.name : Object.prototype.toString.call(value).slice(8, -1);
-  const instead = Symbol.iterator in value ? 'an array of its entries' : 'plain data';
-  return `a ${name} keeps its content private; send ${instead} instead, or give the class a toJSON()`;
-}
-
-function* parts(value: object): Iterable<readonly [string, unknown]> {
-  if (Array.isArray(value)) for (const [index, part] of value.entries()) yield [`[${index}]`, part];
-  else if (value instanceof Set) for (const part of value) yield ['.values()', part];
-  else if (value instanceof Map) {
-    for (const [key, part] of value) {
-      yield ['.keys()', key];
-      yield [`.get(${typeof key === 'string' ? JSON.stringify(key) : typeof key})`, part];
+  value(value: unknown): Problem | undefined {
+    if (typeof value === 'symbol') return problem('it is a symbol');
+    if (typeof value === 'function') return problem(`it is a function${this.#localHint()}`);
+    if (typeof value !== 'object' || value === null) return undefined;
+    const ancestors = this.#ancestors;
+    if (ancestors.includes(value)) return problem('it contains itself');
+    ancestors.push(value);
+    try {
+      return this.#object(value);
+    } catch (error) {
+      return unreadable(error);
+    } finally {
+      ancestors.pop();
     }
-  } else if (value instanceof Error) {
-    yield ['.cause', value.cause];
-    if (value instanceof AggregateError) yield ['.errors', value.errors];
-  } else for (const key of Object.keys(value)) yield [`.${key}`, read(value, key)];
-}
-
-/** A getter may be what threw. */
-function read(value: object, key: string): unknown {
-  try {
-    return (value as Readonly<Record<string, unknown>>)[key];
-  } catch (error) {
-    return new Unreadable(error);
   }
-}
 
-function isThenable(value: object): boolean {
-  return 'then' in value && typeof value.then === 'function';
-}
+  #object(value: object): Problem | undefined {
+    const kind = objectKind(value);
+    if (kind === 'view' || kind === 'ref') return undefined;
+    const { depthMax } = this.#limits;
+    if (this.#ancestors.length > depthMax) return problem(`it nests deeper than ${depthMax}`);
+    if (kind === 'plain') return this.#fields(value);
+    if (kind === 'array') return this.#items(value as unknown[]);
+    if (usesToJson(value, kind)) {
+      const json = value.toJSON();
+      if (json !== value) return this.value(json);
+    }
+    if (kind === 'error')
+      return this.#fields({ cause: (value as Error).cause, errors: aggregatedErrors(value as Error) });
+    if ('then' in value && typeof value.then === 'function')
+      return problem('it is a promise; await it first');
+    if (isOpaque(value, kind) || this.#losesData(value, kind)) return problem(this.#whyPrivate(value));
+    if (kind === 'map') return this.#entries(value as Map<unknown, unknown>);
+    if (kind === 'set') return this.#members(value as Set<unknown>);
+    return kind === 'other' ? this.#fields(value) : undefined;
+  }
 
-function describe(cause: unknown): string {
-  // The encoded payload was looked at as its receiver would.
-  if (isActorError(cause) && typeof cause.details['why'] === 'string') return cause.details['why'];
-  return errorHead(cause).message;
+  #losesData(value: object, kind: ObjectKind): boolean {
+    const { root, verb } = this.#purpose;
+    // An event or a reminder that is itself an instance reaches the actor as a plain object from the start, as a message does.
+    if (verb !== 'stored' || (root !== 'state' && this.#ancestors.length === 1)) return false;
+    if (kind === 'other') return hasPrivateData(value);
+    return isSubclass(value) && (Object.keys(value).length > 0 || hasPrivateData(value));
+  }
+
+  #fields(record: object): Problem | undefined {
+    for (const key of Object.keys(record)) {
+      let found: Problem | undefined;
+      try {
+        found = this.value((record as Readonly<Record<string, unknown>>)[key]);
+      } catch (error) {
+        found = unreadable(error);
+      }
+      if (found !== undefined) return within(`.${key}`, found);
+    }
+    return undefined;
+  }
+
+  #items(items: readonly unknown[]): Problem | undefined {
+    const { length } = items;
+    const { elementsMax } = this.#limits;
+    if (length >= elementsMax)
+      return problem(`a payload can have ${elementsMax} values, and this list has more`);
+    for (let at = 0; at < length; at += 1) {
+      const found = this.value(items[at]);
+      if (found !== undefined) return within(`[${at}]`, found);
+    }
+    return undefined;
+  }
+
+  #entries(map: ReadonlyMap<unknown, unknown>): Problem | undefined {
+    for (const [key, part] of map) {
+      const inKey = this.value(key);
+      if (inKey !== undefined) return within('.keys()', inKey);
+      const found = this.value(part);
+      if (found !== undefined)
+        return within(`.get(${typeof key === 'string' ? JSON.stringify(key) : typeof key})`, found);
+    }
+    return undefined;
+  }
+
+  #members(set: ReadonlySet<unknown>): Problem | undefined {
+    for (const part of set) {
+      const found = this.value(part);
+      if (found !== undefined) return within('.values()', found);
+    }
+    return undefined;
+  }
+
+  #whyPrivate(value: object): string {
+    const { constructor } = value;
+    const name =
+      typeof constructor === 'function' && constructor !== Object ? constructor.name : typeTag(value);
+    const instead = Symbol.iterator in value ? 'an array of its entries' : 'plain data';
+    const conversion =
+      this.#purpose.root === 'state' ? 'convert it with `stored`' : 'give the class a toJSON()';
+    return `a ${name} keeps its content private; use ${instead} instead, or ${conversion}${this.#localHint()}`;
+  }
+
+  #localHint(): string {
+    if (this.#purpose.root !== 'state') return '';
+    return '. Put what should not be saved, such as a feed, a socket or a cache, into `local`';
+  }
 }

@@ -4,15 +4,15 @@
 import { ActorError, isActorError } from '@actor/core';
 import type { Method, Serializer } from '@actor/core/plugin';
 import type { RemotingLimits } from './limits.ts';
-import { shapesMaxBytes } from './msgpack.ts';
 import { notSerializable } from './not-serializable.ts';
 import { largeMinBytes } from './parts.ts';
 import { type PayloadWriter, writerFor } from './payload-codec.ts';
 import { Habits } from './plain-payload.ts';
+import { shapesMaxBytes } from './shared-shapes.ts';
 import { detailsMaxBytes } from './told-error.ts';
 import { type BatchWriter, kind } from './wire.ts';
 
-/** Bytes from this length on are not copied: they close the batch and travel behind it. */
+/** Bytes from this length on are not written into the batch: they close it, and their copy travels behind it. */
 const tailMinBytes = 8_192;
 /** In smaller frames there is no room to spare for shapes. */
 const shapedFrameMinBytes = 1024 * 1024;
@@ -32,7 +32,7 @@ export class OutboundPayloads {
   /** What has been sent as each message, and as the answer to those of each name. */
   readonly messages: Habits<Method>;
   readonly answers: Habits<string>;
-  /** The payload that was written last, when it was not copied. */
+  /** The payload that was written last, when it is not in the batch. */
   tail: Uint8Array | undefined;
   readonly #writer: BatchWriter;
   readonly #encoder: PayloadWriter;
@@ -103,8 +103,10 @@ export class OutboundPayloads {
     const { lead, bytes, start, end } = this.#encoder;
     writer.integer(lead.length + end - start);
     writer.raw(lead, 0, lead.length);
-    if (lead.length > 0 && end - start >= tailMinBytes) this.tail = bytes;
+    // The sender may reuse its buffer long before the peer has acknowledged it.
+    if (lead.length > 0 && end - start >= tailMinBytes) this.tail = new Uint8Array(bytes);
     else writer.raw(bytes, start, end);
+    this.#encoder.release();
   }
 
   /** Of what was encoded last. */
@@ -116,11 +118,12 @@ export class OutboundPayloads {
     return !this.#isPlain && this.#encoder.length >= largeMinBytes;
   }
 
-  /** What was encoded last, to be kept. Bytes that are a whole payload are not copied. */
+  /** Returns a copy of what was encoded last. */
   pieces(): readonly Uint8Array[] {
     const { lead, bytes, start, end } = this.#encoder;
-    const body = bytes.subarray(start, end);
-    return lead.length > 0 ? [new Uint8Array(lead), body] : [new Uint8Array(body)];
+    const body = new Uint8Array(bytes.subarray(start, end));
+    this.#encoder.release();
+    return lead.length > 0 ? [new Uint8Array(lead), body] : [body];
   }
 
   /** @throws {@link ActorError} ACTOR_FRAME_TOO_LARGE */

@@ -1,8 +1,15 @@
 // What one session has to say: envelopes are written as they come into one buffer, and leave as one batch. Paths, names
 // and addresses travel in full once and as numbers afterwards; the other side counts along, in the order of the session.
 
+import { Buffer } from 'node:buffer';
 import { ActorError } from '@actor/core';
-import type { Envelope, Serializer, AnsweredRequest, OpenRequest } from '@actor/core/plugin';
+import {
+  type AnsweredRequest,
+  type Envelope,
+  escapeSurrogates,
+  type OpenRequest,
+  type Serializer,
+} from '@actor/core/plugin';
 import { Batch, newList } from './batch.ts';
 import type { RemotingLimits } from './limits.ts';
 import { HeadWriter } from './message-head.ts';
@@ -200,8 +207,11 @@ export class Outbox {
     }
     const rest = fault === undefined ? details : briefly(details);
     const sent = fault === undefined || this.#payloads.faultOf(rest) === undefined ? rest : undefined;
-    // A character takes three bytes at most.
-    const shown = message.slice(0, Math.floor(Math.min(textMaxBytes, this.#payloads.maxBytes / 4) / 3));
+    // A character takes three bytes at most, except for a lone surrogate, whose escape takes seven.
+    const maxBytes = Math.min(textMaxBytes, this.#payloads.maxBytes / 4);
+    const start = message.slice(0, Math.floor(maxBytes / 3));
+    const isWhole = start.length === message.length && Buffer.byteLength(escapeSurrogates(start)) <= maxBytes;
+    const shown = isWhole ? start : start.toWellFormed();
     const writer = this.#writer;
     writer.open(kind.reject);
     writer.integer(id);

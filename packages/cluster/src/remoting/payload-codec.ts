@@ -3,14 +3,9 @@
 
 import type { Buffer } from 'node:buffer';
 import { ActorError, isActorError } from '@actor/core';
-import { messageOf, type Serializer } from '@actor/core/plugin';
-import {
-  type DecoderOptions,
-  type EncoderOptions,
-  Msgpack,
-  PayloadDecoder,
-  PayloadEncoder,
-} from './msgpack.ts';
+import { messageOf, type Serializer, typeTag } from '@actor/core/plugin';
+import type { DecoderOptions } from './msgpack-reader.ts';
+import { type EncoderOptions, Msgpack, PayloadDecoder, PayloadEncoder } from './msgpack.ts';
 import { notSerializable } from './not-serializable.ts';
 import { badFrame } from './wire.ts';
 
@@ -23,6 +18,8 @@ export interface PayloadWriter {
   readonly length: number;
   /** @throws {@link ActorError} ACTOR_NOT_SERIALIZABLE with `details.path` naming the value that can't be encoded. */
   encode(value: unknown): void;
+  /** Drops `bytes`, once the caller has copied them. */
+  release(): void;
   /** What the other side knows of them, in order; undefined for a serializer that has none. */
   readonly shapes: readonly (readonly string[])[] | undefined;
   /** The keys that the other side has to know before the payload just encoded, one object's after the other's. */
@@ -50,6 +47,9 @@ export function readerFor(serializer: Serializer, options: DecoderOptions): Payl
 export function storedBy(serializer: Serializer, isLargeRead: () => boolean): Serializer {
   return serializer instanceof Msgpack ? new Msgpack(isLargeRead) : serializer;
 }
+
+const isUint8Array = (value: unknown): value is Uint8Array =>
+  ArrayBuffer.isView(value) && typeTag(value) === 'Uint8Array';
 
 const nothing = new Uint8Array(0);
 
@@ -80,8 +80,12 @@ class PluggedWriter implements PayloadWriter {
       throw isActorError(error) ? error : notSerializable(value, error);
     }
     // No bytes at all are the payload that is undefined.
-    if (bytes instanceof Uint8Array && bytes.length > 0) this.bytes = bytes;
+    if (isUint8Array(bytes) && bytes.length > 0) this.bytes = bytes;
     else throw this.#refused();
+  }
+
+  release(): void {
+    this.bytes = nothing;
   }
 
   nextShape(): undefined {

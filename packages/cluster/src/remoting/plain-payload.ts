@@ -3,8 +3,7 @@
 // is nothing in it that the other side could refuse.
 
 import type { Buffer } from 'node:buffer';
-import { uint8Kind } from './byte-payload.ts';
-import { type ScanLimits, typedArrayType } from './payload-scan.ts';
+import { extension, type PayloadLimits, uint8ArrayCode } from './msgpack-format.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -38,7 +37,7 @@ export class Habits<Kind> {
   readonly #isAllowed: boolean;
 
   /** The limits are those of whoever reads. */
-  constructor({ depthMax, elementsMax }: ScanLimits) {
+  constructor({ depthMax, elementsMax }: PayloadLimits) {
     this.#isAllowed = depthMax > 2 * levelsMax && elementsMax >= plainMaxBytes;
   }
 
@@ -231,7 +230,7 @@ function writeText(target: Buffer, at: number, value: string): number {
 }
 
 function writeLong(target: Buffer, at: number, value: string): number {
-  // Half a character is written by the other encoder, as it always was.
+  // The general encoder handles lone surrogates.
   if (value.length > textMax || at + 3 + 3 * value.length > target.length || !value.isWellFormed()) return 0;
   const bytes = target.write(value, at + 3);
   target[at] = 0xda;
@@ -240,20 +239,21 @@ function writeLong(target: Buffer, at: number, value: string): number {
   return at + 3 + bytes;
 }
 
-/** As the typed array of msgpackr that they are. */
 function writeBytes(target: Buffer, at: number, value: Uint8Array): number {
   const { length } = value;
   if (at + 5 + length > target.length) return 0;
   target[at] = 0xc8;
   target[at + 1] = (length + 1) >>> 8;
   target[at + 2] = (length + 1) & 0xff;
-  target[at + 3] = typedArrayType;
-  target[at + 4] = uint8Kind;
+  target[at + 3] = extension.view;
+  target[at + 4] = uint8ArrayCode;
   target.set(value, at + 5);
   return at + 5 + length;
 }
 
 function writeNumber(target: Buffer, at: number, value: number): number {
+  // The integer formats have no negative zero.
+  if (Object.is(value, -0)) return writeFloat(target, at, value);
   // From 0x40 on, a byte alone is the token of a shape.
   if (value >= 0 && value < 0x40 && (value | 0) === value) {
     target[at] = value;
@@ -274,6 +274,10 @@ function writeNumber(target: Buffer, at: number, value: number): number {
     target[at + 4] = value & 0xff;
     return at + 5;
   }
+  return writeFloat(target, at, value);
+}
+
+function writeFloat(target: Buffer, at: number, value: number): number {
   target[at] = 0xcb;
   return target.writeDoubleBE(value, at + 1);
 }

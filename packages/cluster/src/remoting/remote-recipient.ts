@@ -1,13 +1,14 @@
 // An actor on another node, reached by one session. It is stale when that session has ended, or when the name that led to it has to be resolved again.
 
 import type { NodeId, SendResult } from '@actor/core';
-import type { Envelope, Exchange, Recipient, Watcher } from '@actor/core/plugin';
+import { type Envelope, type Exchange, type Recipient, type Watcher, withSnapshot } from '@actor/core/plugin';
 
 /** A session with another node, as far as its recipients need it. */
 export interface RecipientSession {
   readonly peer: { readonly nodeId: NodeId };
   /** An ended one stays so. */
   readonly isOpen: boolean;
+  readonly isEstablished: boolean;
   readonly exchange: Exchange<RemoteRecipient>;
 }
 
@@ -47,7 +48,12 @@ export class RemoteRecipient implements Recipient {
   }
 
   send(envelope: Envelope): SendResult {
-    return this.#session.exchange.asking.send(this, envelope);
+    const session = this.#session;
+    // The handshake may move the message to another session, which encodes it again.
+    return session.exchange.asking.send(
+      this,
+      session.isEstablished ? envelope : withSnapshot(envelope, 'keep'),
+    );
   }
 
   watch(watcher: Watcher): void {

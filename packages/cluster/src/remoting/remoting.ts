@@ -39,7 +39,7 @@ import {
 import { partsFeature } from './parts.ts';
 import { PeerSession, type PeerSessionOptions } from './peer-session.ts';
 import type { Peer, PeerEnd, SessionEnd } from './peer.ts';
-import { largeObjects } from './payload-scan.ts';
+import { largeObjects } from './msgpack-format.ts';
 import { RefusedFrames } from './refused-frames.ts';
 import { RemoteRecipient, splitAddress } from './remote-recipient.ts';
 import {

@@ -3,6 +3,7 @@
 
 import { Buffer } from 'node:buffer';
 import { ActorError } from '@actor/core';
+import { escapeSurrogates } from '@actor/core/plugin';
 import { addressMaxBytes, badFrame, type BatchReader, type BatchWriter, textsMax } from './wire.ts';
 
 export class OutboundTexts {
@@ -39,7 +40,7 @@ export class OutboundTexts {
 
   /** @throws {@link ActorError} ACTOR_NOT_SERIALIZABLE */
   requireShort(text: string, maxBytes: number = Infinity): void {
-    const bytes = Buffer.byteLength(text);
+    const bytes = Buffer.byteLength(escapeSurrogates(text));
     const limitBytes = Math.min(maxBytes, this.#maxBytes);
     if (bytes <= limitBytes) return;
     throw new ActorError(

@@ -5,6 +5,7 @@
 
 import { Buffer } from 'node:buffer';
 import { ActorError } from '@actor/core';
+import { escapeSurrogates, unescapeSurrogates } from '@actor/core/plugin';
 
 /** Raised when the layout changes; a frame of another version is refused. */
 const wireVersion = 1;
@@ -200,7 +201,7 @@ export class BatchWriter {
   }
 
   text(value: string): void {
-    const bytes = toUtf8.encode(value);
+    const bytes = toUtf8.encode(escapeSurrogates(value));
     this.integer(bytes.length);
     this.raw(bytes, 0, bytes.length);
   }
@@ -348,7 +349,7 @@ export class BatchReader {
     if (length > maxBytes) throw badFrame(`a text of it is longer than ${maxBytes} bytes`);
     const start = this.skip(length);
     try {
-      return utf8.decode(this.bytes.subarray(start, start + length));
+      return unescapeSurrogates(utf8.decode(this.bytes.subarray(start, start + length)));
     } catch {
       throw badFrame('a text of it is not UTF-8');
     }

@@ -1,0 +1,46 @@
+// The dialect of MessagePack that payloads and stored states use. It is the format of the msgpackr library with its record extension,
+// which earlier releases read and write, so nothing here may change. The library itself is not used: its extensions are global to the
+// process, and would be shared with the application.
+//
+// An object is a record: one byte for its shape (its list of keys), then its values. A MessagePack map is a `Map`.
+
+export interface PayloadLimits {
+  readonly depthMax: number;
+  readonly elementsMax: number;
+}
+
+export type Keys = readonly string[];
+
+/** The byte of the first shape. Smaller bytes are integers. */
+export const firstShapeToken = 0x40;
+/** The number of shapes that a session shares. As many again follow them, and are defined inside the payload that uses them. */
+export const sharedShapesMax = 32;
+
+/** Extension types. `ref`, `error`, `set` and `regexp` have one byte of padding and are followed by a value. */
+export const extension = {
+  undefined: 0x00,
+  ref: 0x41,
+  bigint: 0x42,
+  error: 0x65,
+  shape: 0x72,
+  set: 0x73,
+  view: 0x74,
+  regexp: 0x78,
+  timestamp: 0xff,
+} as const;
+
+/** The first byte of a `view` extension is an index into this list, or one of the two codes below. */
+export const typedArrays: readonly { readonly name: string; new (memory: ArrayBuffer): ArrayBufferView }[] = [
+  ...[Int8Array, Uint8Array, Uint8ClampedArray, Int16Array, Uint16Array, Int32Array, Uint32Array],
+  ...[Float32Array, Float64Array, BigInt64Array, BigUint64Array],
+];
+export const uint8ArrayCode = 1;
+export const arrayBufferCode = 16;
+export const dataViewCode = 17;
+
+/** Converting bytes to a bigint takes more than linear time. */
+export const bigintMaxBytes = 8_192;
+
+/** The feature of nodes that read objects with more than `smallObjectMaxKeys` keys. */
+export const largeObjects = 'large-objects';
+export const smallObjectMaxKeys = 65_535;

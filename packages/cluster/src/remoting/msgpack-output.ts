@@ -1,0 +1,166 @@
+// A growing buffer with methods that write the scalar values and the headers of MessagePack.
+
+import { Buffer } from 'node:buffer';
+import { bigintMaxBytes, extension, firstShapeToken } from './msgpack-format.ts';
+import { writeString } from './msgpack-strings.ts';
+
+/** Up to this length, JavaScript writes ASCII faster than a call into Node does. */
+const shortMaxCharacters = 64;
+
+export class MsgpackOutput {
+  bytes: Buffer;
+  length = 0;
+
+  constructor(bytes: Buffer) {
+    this.bytes = bytes;
+  }
+
+  byte(value: number): void {
+    this.#reserve(1);
+    this.bytes[this.length++] = value;
+  }
+
+  /** Writes an extension that has one byte of data. */
+  tag(type: number, data = 0): void {
+    this.#token(0xd4, 2, (type << 8) | data);
+  }
+
+  arrayHeader(count: number): void {
+    if (count < 0x10) this.byte(0x90 | count);
+    else if (count < 0x10000) this.#token(0xdc, 2, count);
+    else this.#token(0xdd, 4, count);
+  }
+
+  mapHeader(count: number): void {
+    if (count < 0x10) this.byte(0x80 | count);
+    else if (count < 0x10000) this.#token(0xde, 2, count);
+    else this.#token(0xdf, 4, count);
+  }
+
+  number(value: number): void {
+    if (value >>> 0 === value && !Object.is(value, -0)) {
+      if (value < firstShapeToken) this.byte(value);
+      else this.#sized(0xcc, value);
+    } else if (value < 0 && (value | 0) === value) {
+      if (value >= -0x20) this.byte(value & 0xff);
+      else if (value >= -0x80) this.#token(0xd0, 1, value);
+      else if (value >= -0x8000) this.#token(0xd1, 2, value);
+      else this.#token(0xd2, 4, value);
+    } else {
+      this.#reserve(9);
+      this.bytes[this.length] = 0xcb;
+      this.length = this.bytes.writeDoubleBE(value, this.length + 1);
+    }
+  }
+
+  bigint(value: bigint): void {
+    const isSigned = BigInt.asIntN(64, value) === value;
+    if (isSigned || BigInt.asUintN(64, value) === value) {
+      this.#reserve(9);
+      this.bytes[this.length] = isSigned ? 0xd3 : 0xcf;
+      this.length = this.bytes.writeBigUInt64BE(BigInt.asUintN(64, value), this.length + 1);
+      return;
+    }
+    // Two's complement, with room for the sign bit.
+    const length = ((value < 0n ? ~value : value).toString(2).length >> 3) + 1;
+    if (length > bigintMaxBytes) throw new RangeError(`a bigint has more than ${bigintMaxBytes} bytes`);
+    const hex = BigInt.asUintN(8 * length, value).toString(16);
+    this.#extensionHeader(extension.bigint, length);
+    this.#raw(Buffer.from(hex.padStart(2 * length, '0'), 'hex'));
+  }
+
+  string(value: string): void {
+    this.#reserve(5 + 3 * value.length);
+    const { bytes } = this;
+    // The header is sized for ASCII, and the content moves if it turns out longer.
+    const start = this.length + stringHeaderBytes(value.length);
+    const end = writeAscii(bytes, start, value) || writeString(bytes, start, value);
+    const length = end - start;
+    const finalStart = this.length + stringHeaderBytes(length);
+    if (finalStart !== start) bytes.copyWithin(finalStart, start, end);
+    if (length < 0x20) bytes[this.length] = 0xa0 | length;
+    else this.#sized(0xd9, length);
+    this.length = finalStart + length;
+  }
+
+  binary(value: Uint8Array): void {
+    this.#sized(0xc4, value.length);
+    this.#raw(value);
+  }
+
+  view(code: number, content: Uint8Array): void {
+    this.#extensionHeader(extension.view, content.length + 1);
+    this.byte(code);
+    this.#raw(content);
+  }
+
+  /** Writes the shortest of the three timestamp formats. An invalid date is an extension of one byte. */
+  timestamp(timeMs: number): void {
+    if (Number.isNaN(timeMs)) return this.tag(extension.timestamp, 0xff);
+    const seconds = Math.floor(timeMs / 1_000);
+    const nanoseconds = (timeMs - seconds * 1_000) * 1_000_000;
+    const high = Math.floor(seconds / 2 ** 32);
+    if (high === 0 && nanoseconds === 0) this.#token(0xd6, 1, extension.timestamp);
+    else if (high >= 0 && high < 4) {
+      this.#token(0xd7, 1, extension.timestamp);
+      this.#integer(4, nanoseconds * 4 + high);
+    } else {
+      this.#extensionHeader(extension.timestamp, 12);
+      this.#integer(4, nanoseconds);
+      this.#integer(4, high);
+    }
+    this.#integer(4, seconds);
+  }
+
+  #extensionHeader(type: number, length: number): void {
+    this.#sized(0xc7, length);
+    this.byte(type);
+  }
+
+  /** Writes one of three consecutive tokens, for a value of one, two or four bytes. */
+  #sized(firstToken: number, value: number): void {
+    if (value < 0x100) this.#token(firstToken, 1, value);
+    else if (value < 0x10000) this.#token(firstToken + 1, 2, value);
+    else this.#token(firstToken + 2, 4, value);
+  }
+
+  #token(token: number, size: 1 | 2 | 4, value: number): void {
+    this.byte(token);
+    this.#integer(size, value);
+  }
+
+  #integer(size: 1 | 2 | 4, value: number): void {
+    this.#reserve(size);
+    for (let shift = 8 * size - 8; shift >= 0; shift -= 8) this.bytes[this.length++] = value >>> shift;
+  }
+
+  #raw(content: Uint8Array): void {
+    this.#reserve(content.length);
+    this.bytes.set(content, this.length);
+    this.length += content.length;
+  }
+
+  #reserve(more: number): void {
+    if (this.length + more > this.bytes.length) this.#grow(more);
+  }
+
+  #grow(more: number): void {
+    const grown = Buffer.allocUnsafeSlow(Math.max(2 * this.bytes.length, this.length + more + 1_024));
+    this.bytes.copy(grown, 0, 0, this.length);
+    this.bytes = grown;
+  }
+}
+
+const stringHeaderBytes = (length: number): number =>
+  length < 0x20 ? 1 : length < 0x100 ? 2 : length < 0x10000 ? 3 : 5;
+
+/** Returns where the string ends, or 0 if it is long or not ASCII. */
+function writeAscii(target: Buffer, start: number, value: string): number {
+  if (value.length > shortMaxCharacters) return 0;
+  for (let i = 0; i < value.length; i += 1) {
+    const code = value.charCodeAt(i);
+    if (code >= 0x80) return 0;
+    target[start + i] = code;
+  }
+  return start + value.length;
+}

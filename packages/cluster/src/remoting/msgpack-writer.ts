@@ -1,0 +1,170 @@
+// Writes one value as MessagePack. It counts depth and values exactly as the reader does, so a payload that the receiver would reject
+// fails at its sender.
+
+import { Buffer } from 'node:buffer';
+import type { ActorRef } from '@actor/core';
+import { canonicalAddressOf, objectKind, typeTag } from '@actor/core/plugin';
+import { errorParts } from './error-payload.ts';
+import {
+  arrayBufferCode,
+  dataViewCode,
+  extension,
+  firstShapeToken,
+  type PayloadLimits,
+  sharedShapesMax,
+  smallObjectMaxKeys,
+  typedArrays,
+} from './msgpack-format.ts';
+import type { MsgpackOutput } from './msgpack-output.ts';
+import { isOpaque, usesToJson } from './not-serializable.ts';
+import { indexOfShape, type SharedShapes } from './shared-shapes.ts';
+
+export interface WriterOptions {
+  readonly limits: PayloadLimits;
+  /** Undefined if every payload has to define its own shapes. */
+  readonly shapes: SharedShapes | undefined;
+  /** Tells whether every reader of the payload accepts objects with more than 65,535 keys. */
+  readonly isLargeRead: () => boolean;
+  readonly canonicalRefs: boolean;
+}
+
+/** Each payload gets its own writer, because a getter or a `toJSON` may send another message while it is read. */
+export class MsgpackWriter {
+  readonly #out: MsgpackOutput;
+  readonly #options: WriterOptions;
+  /** The shapes that this payload has defined. When all ids are taken, the oldest is redefined. */
+  readonly #ownShapes: (readonly string[])[] = [];
+  #definitions = 0;
+  #valuesLeft: number;
+
+  constructor(out: MsgpackOutput, options: WriterOptions) {
+    this.#out = out;
+    this.#options = options;
+    this.#valuesLeft = options.limits.elementsMax - 1;
+  }
+
+  /** @throws TypeError or RangeError for a value that can't be encoded, and whatever reading the value throws. */
+  value(value: unknown, depth: number): void {
+    const out = this.#out;
+    if (typeof value === 'string') out.string(value);
+    else if (typeof value === 'number') out.number(value);
+    else if (value === null) out.byte(0xc0);
+    else if (typeof value === 'object') this.#object(value, depth);
+    else if (typeof value === 'boolean') out.byte(value ? 0xc3 : 0xc2);
+    else if (value === undefined) out.tag(extension.undefined);
+    else if (typeof value === 'bigint') out.bigint(value);
+    else if (typeof value === 'function' && usesToJson(value, 'other')) this.value(value.toJSON(), depth);
+    else throw new TypeError(`it is a ${typeof value}`);
+  }
+
+  #object(value: object, depth: number): void {
+    const kind = objectKind(value);
+    if (kind === 'plain') return this.#record(value, depth);
+    if (usesToJson(value, kind)) {
+      const json = value.toJSON();
+      if (json !== value) return this.value(json, depth);
+    }
+    if (isOpaque(value, kind)) throw new TypeError('it keeps its content private');
+    switch (kind) {
+      case 'array':
+        return this.#array(value as unknown[], depth);
+      case 'view':
+        return this.#view(value as ArrayBufferView);
+      case 'array-buffer':
+        return this.#out.view(arrayBufferCode, new Uint8Array(value as ArrayBuffer));
+      case 'date':
+        return this.#out.timestamp((value as Date).getTime());
+      case 'map':
+        return this.#map(value as Map<unknown, unknown>, depth);
+      case 'set':
+        return this.#tagged(extension.set, [...(value as Set<unknown>)], depth);
+      case 'regexp':
+        return this.#tagged(extension.regexp, [(value as RegExp).source, (value as RegExp).flags], depth);
+      case 'error':
+        return this.#tagged(extension.error, errorParts(value as Error), depth);
+      case 'ref':
+        return this.#ref(value as ActorRef, depth);
+      case 'other':
+        return this.#record(value, depth);
+    }
+  }
+
+  #record(record: object, depth: number): void {
+    const keys = Object.keys(record);
+    this.#enter(keys.length, depth);
+    this.#shape(keys);
+    for (const key of keys) this.value((record as Readonly<Record<string, unknown>>)[key], depth + 1);
+  }
+
+  #shape(keys: readonly string[]): void {
+    const out = this.#out;
+    const { shapes, isLargeRead } = this.#options;
+    const firstOwnToken = firstShapeToken + sharedShapesMax;
+    const own = indexOfShape(this.#ownShapes, keys);
+    if (own !== -1) return out.byte(firstOwnToken + own);
+    const shared = shapes?.idOf(keys) ?? -1;
+    if (shared !== -1) return out.byte(firstShapeToken + shared);
+    if (keys.length > smallObjectMaxKeys && !isLargeRead()) {
+      throw new RangeError(
+        `an object has more than ${smallObjectMaxKeys} keys, which not every node can read; use a Map`,
+      );
+    }
+    const id = this.#definitions++ % sharedShapesMax;
+    this.#ownShapes[id] = keys;
+    this.#enter(keys.length, 0);
+    out.tag(extension.shape, firstOwnToken + id);
+    out.arrayHeader(keys.length);
+    for (const key of keys) out.string(key);
+  }
+
+  #array(items: readonly unknown[], depth: number): void {
+    const { length } = items;
+    this.#enter(length, depth);
+    this.#out.arrayHeader(length);
+    for (let at = 0; at < length; at += 1) this.value(items[at], depth + 1);
+  }
+
+  #map(map: ReadonlyMap<unknown, unknown>, depth: number): void {
+    const { size } = map;
+    this.#enter(2 * size, depth);
+    this.#out.mapHeader(size);
+    let count = 0;
+    for (const [key, part] of map) {
+      if (++count > size) break;
+      this.value(key, depth + 1);
+      this.value(part, depth + 1);
+    }
+    if (count !== size) throw new RangeError('a Map changed while it was read');
+  }
+
+  #view(view: ArrayBufferView): void {
+    if (Buffer.isBuffer(view)) return this.#out.binary(view);
+    const type = typeTag(view);
+    const code = type === 'DataView' ? dataViewCode : typedArrays.findIndex(({ name }) => name === type);
+    if (code === -1) throw new TypeError(`a ${type} is not supported`);
+    const isBytes = type === 'Uint8Array';
+    this.#out.view(
+      code,
+      isBytes ? (view as Uint8Array) : new Uint8Array(view.buffer, view.byteOffset, view.byteLength),
+    );
+  }
+
+  #ref(ref: ActorRef, depth: number): void {
+    const address = this.#options.canonicalRefs ? canonicalAddressOf(ref) : ref.address;
+    this.#tagged(extension.ref, [address, ref.uid ?? null, ref.protocolName ?? null], depth);
+  }
+
+  #tagged(type: number, parts: readonly unknown[], depth: number): void {
+    this.#enter(1, depth);
+    this.#out.tag(type);
+    this.#array(parts, depth + 1);
+  }
+
+  /** Accounts for the `count` values inside a container at `depth`. */
+  #enter(count: number, depth: number): void {
+    const { depthMax, elementsMax } = this.#options.limits;
+    if (count > 0 && depth >= depthMax) throw new RangeError(`it nests deeper than ${depthMax}`);
+    this.#valuesLeft -= count;
+    if (this.#valuesLeft < 0) throw new RangeError(`it has more than ${elementsMax} values`);
+  }
+}
