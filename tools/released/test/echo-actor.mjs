@@ -1,0 +1,5 @@
+// The actor of values-in-transit.int.test.ts. It is JavaScript because a worker thread imports it.
+import { actor, ask, protocol } from '@actor/core';
+
+export const Echo = protocol('echo', { echo: ask() });
+export const echo = actor(Echo, { module: import.meta.url, on: { echo: (_ctx, value) => value } });

@@ -1,0 +1,153 @@
+// Values on every path that carries them: one node, two nodes, a thread, and each store.
+
+import { deepStrictEqual } from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { ClusterManager, replicatedState } from '@actor/cluster';
+import { actor, ask, FeedSource, memoryStateStore, pool, protocol, silentLogger } from '@actor/core';
+import { postgres } from '@actor/postgres';
+import { memoryStorage, raft } from '@actor/raft';
+import { lmdbStateStore } from '@actor/storage-lmdb';
+import { fakePostgres } from '@actor/testkit';
+import { memory, memoryFabric } from '@actor/transport-memory';
+import fc from 'fast-check';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { hasPostgres, PostgresServer } from '../../../packages/postgres/test/server.int.ts';
+import { described, inOtherRealm, inThisRealm, overwriteBytes, valueSource } from './values.ts';
+
+const Echo = protocol('echo', { echo: ask<unknown, unknown>() });
+const echoUrl = new URL('echo-actor.mjs', import.meta.url).href;
+const echo = actor(Echo, { module: echoUrl, on: { echo: (_ctx, value) => value } });
+
+/** Sends the value, calls `onSent` as soon as the sender may change it, and returns what arrives. */
+type Carry = (value: unknown, onSent: () => void) => Promise<unknown>;
+
+const stores = ['memory', 'Raft', 'LMDB', 'fake PostgreSQL', 'PostgreSQL'] as const;
+const paths = ['one node', 'another node', 'a thread', ...stores] as const;
+const carriers = new Map<(typeof paths)[number], Carry>();
+const folder = mkdtempSync(join(tmpdir(), 'values-'));
+const nodes: ClusterManager[] = [];
+let server: PostgresServer | undefined;
+
+type StoreOptions = Parameters<ClusterManager['entities']>[1];
+
+/** The entity stops after its save, so the value that it returns next has been loaded from the store. */
+function throughStore(node: ClusterManager, kind: string, options: StoreOptions): Carry {
+  const Box = protocol(kind, {
+    put: ask<{ value: unknown; onSent: () => void }>(),
+    get: ask<void, unknown>(),
+  });
+  let starts = 0;
+  const box = actor(Box, {
+    state: (): { value?: unknown } => ({}),
+    onStart: () => void (starts += 1),
+    on: {
+      async put(ctx, { value, onSent }) {
+        ctx.state = { value };
+        const saved = ctx.save();
+        onSent();
+        await saved.finally(() => ctx.stop());
+      },
+      get: (ctx) => ctx.state.value,
+    },
+  });
+  const one = node.entities(box, { ...options, shards: 1 }).get('one');
+  return async (value, onSent) => {
+    await one.ask.put({ value, onSent });
+    const before = starts;
+    const loaded = await one.ask.get();
+    expect(starts).toBe(before + 1);
+    return loaded;
+  };
+}
+
+beforeAll(async () => {
+  const transport = memory({ fabric: memoryFabric() });
+  const start = async (clusterName: string, nodeName: string, more = {}): Promise<ClusterManager> => {
+    const common = { transport, logger: silentLogger, askTimeoutMs: 30_000 };
+    const node = new ClusterManager({ clusterName, nodeName, ...common, ...more });
+    nodes.push(node);
+    await node.start();
+    return node;
+  };
+  const one = await start('messages', 'one');
+  const two = await start('messages', 'two', { joinAddresses: [one.address] });
+  const near = one.system.spawn(echo, { name: 'echo' });
+  // Within a node the receiver gets the sender's own object, so the sender must not change it.
+  carriers.set('one node', (value) => near.ask.echo(value));
+  const far = two.ref(Echo, `${one.address}/echo`);
+  const thread = one.system.spawn(pool(echo, { threads: 1, policy: 'round-robin' }));
+  for (const [path, ref] of [
+    ['another node', far],
+    ['a thread', thread],
+  ] as const) {
+    carriers.set(path, async (value, onSent) => {
+      // The value has to wait behind another message.
+      const answers = Promise.all([ref.ask.echo(0), ref.ask.echo(value)]);
+      onSent();
+      return (await answers)[1];
+    });
+  }
+  const alone = await start('stores', 'one', { consensus: raft({ storage: memoryStorage() }) });
+  const local = { stateLoss: 'accepted' } as const;
+  carriers.set('memory', throughStore(alone, 'memory', { store: memoryStateStore(), ...local }));
+  carriers.set('Raft', throughStore(alone, 'raft', { store: replicatedState() }));
+  carriers.set('LMDB', throughStore(alone, 'lmdb', { store: lmdbStateStore({ dir: folder }), ...local }));
+  carriers.set('fake PostgreSQL', throughStore(alone, 'fake', { store: fakePostgres().state }));
+  if (!hasPostgres) return;
+  server = new PostgresServer();
+  await server.start();
+  const { state } = postgres({ connectionString: server.connectionString });
+  carriers.set('PostgreSQL', throughStore(alone, 'postgres', { store: state }));
+}, 60_000);
+
+afterAll(async () => {
+  await Promise.all(nodes.map((node) => node.stop()));
+  await server?.remove();
+  rmSync(folder, { recursive: true });
+});
+
+const carrier = (path: (typeof paths)[number]): Carry => carriers.get(path) ?? expect.unreachable();
+const isMissing = (path: string): boolean => path === 'PostgreSQL' && !hasPostgres;
+
+describe.for(paths)('through %s', (path) => {
+  test.skipIf(isMissing(path))('any value of any realm arrives as it was sent', async () => {
+    const property = fc.asyncProperty(valueSource, fc.boolean(), async (source, isForeign) => {
+      const value = isForeign ? inOtherRealm(source) : inThisRealm(source);
+      const arrived = await carrier(path)(value, () => overwriteBytes(value));
+      deepStrictEqual(described(arrived), described(inThisRealm(source)));
+    });
+    await fc.assert(property, { numRuns: 60 });
+  });
+});
+
+describe.for(stores)('%s', (store) => {
+  class Money {
+    readonly currency = 'EUR';
+    readonly #cents = 1_200;
+    get cents(): number {
+      return this.#cents;
+    }
+  }
+
+  test.skipIf(isMissing(store))('rejects what it would lose, with a code and the path', async () => {
+    const loop: unknown[] = [];
+    loop.push(loop);
+    const cases: readonly (readonly [value: unknown, path: string, why: RegExp])[] = [
+      [{ lines: [new Money()] }, 'state.value.lines[0]', /a Money keeps its content private.*`local`/],
+      [{ changes: new FeedSource() }, 'state.value.changes', /a FeedSource .*`local`/],
+      [new Map([['done', () => {}]]), 'state.value.get("done")', /it is a function.*`local`/],
+      [loop, 'state.value[0]', /it contains itself/],
+    ];
+    for (const [value, path, why] of cases) {
+      await expect(carrier(store)(value, () => {})).rejects.toMatchObject({
+        cause: {
+          code: 'ACTOR_NOT_SERIALIZABLE',
+          details: { path },
+          message: expect.stringMatching(why) as string,
+        },
+      });
+    }
+  });
+});
