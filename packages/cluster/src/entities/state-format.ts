@@ -302,7 +302,7 @@ export class StateFormat {
   }
 }
 
-/** A state that is itself an instance needs `stored`, whatever else is wrong with it. */
+/** Returns the error for a problem. If the state is itself an instance with methods, the error names those. */
 function unstorable(content: unknown, problem: Problem, purpose: Purpose): ActorError {
   const isState = purpose.root === 'state' && problem.path === '';
   if (!isState || typeof content !== 'object' || content === null || objectKind(content) !== 'other')
