@@ -63,7 +63,7 @@ export function kindOfKey(key: string): string | undefined {
 }
 
 function storedOf(value: IndexValue): StoredValue {
-  if (value instanceof Date) return [value.getTime()];
+  if (typeof value === 'object' && value !== null) return [value.getTime()];
   return Object.is(value, -0) ? [] : value;
 }
 
