@@ -139,9 +139,9 @@ describe('when a node joins', () => {
     await advance(500);
     await start('b', 64);
     await advance(12_000);
-    const { owned, postponed = 0 } = shardsOf('a');
+    const postponed = shardsOf('a')?.postponed ?? 0;
     expect(postponed).toBeGreaterThan(8);
-    expect(owned - postponed).toBe(32);
+    expect(shardsOf('a')?.owned).toBe(32 + postponed);
     await settle(Promise.all(busy));
   });
 

@@ -1,6 +1,12 @@
 // A StateStore in a file of lmdb: for entities that live on one node, or whose state may be lost with it.
 
-import { ActorError, type CapacityUsage, isActorError, type StartOptions, type StateStore } from '@actor/core';
+import {
+  ActorError,
+  type CapacityUsage,
+  isActorError,
+  type StartOptions,
+  type StateStore,
+} from '@actor/core';
 import {
   type Complete,
   demandEpoch,

@@ -5,7 +5,7 @@ import { actor, ask, message, protocol, type Runtime, type StateStoreFactory, te
 import type { Program } from '../tickets/ticket.ts';
 
 /** All times are dates by the true clock, so they mean the same on a node whose clock is wrong. */
-export interface Opening {
+interface Opening {
   readonly euros: number;
   readonly deleteAt: number;
   /** A reminder renews the subscription at this time. */
