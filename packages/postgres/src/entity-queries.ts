@@ -108,11 +108,15 @@ export class EntityQueries implements StateIndex {
   }
 
   async upgrade(): ReturnType<StateIndex['upgrade']> {
-    const counting = `(select count(*) from ${this.#schema}.entity_key where shape = $1)`;
-    const unnamed = Number(await this.#listed(counting, [this.#names.scope('/')]));
+    const unnamed = await this.countUnnamed();
     await this.#tables().readiness.upgrade();
     return { unnamed };
   }
+
+  readonly countUnnamed = async (): Promise<number> => {
+    const counting = `(select count(*) from ${this.#schema}.entity_key where shape = $1)`;
+    return Number(await this.#listed(counting, [this.#names.scope('/')]));
+  };
 
   /** Without a page, the rows are counted. */
   async #rows(

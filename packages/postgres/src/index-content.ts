@@ -57,7 +57,9 @@ export function rowColumns(names: IndexNames, key: string, row: IndexRow): RowCo
   );
   const values = Object.values(row.fields);
   const exact = labels.map(([label], at) => `${label}:${exactJson(values[at] ?? null)}`);
-  const plain = labels.map(([, label], at) => `${label}:${plainJson(values[at] ?? null)}`);
+  const plain = labels.flatMap(([, label], at) =>
+    label === undefined ? [] : `${label}:${plainJson(values[at] ?? null)}`,
+  );
   return {
     cluster: readable(names.clusterName),
     key: readable(key),

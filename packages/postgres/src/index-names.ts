@@ -4,6 +4,8 @@
 import { Buffer } from 'node:buffer';
 import { hash } from 'node:crypto';
 
+import { isRowStamp } from '@actor/core/plugin';
+
 import { textsOf } from './lists.ts';
 
 /** Of each hash. */
@@ -23,8 +25,8 @@ export interface Shape {
   readonly parts: string;
   /** What the place in each list begins with, in hex. */
   readonly prefixes: readonly string[];
-  /** The name of each field as JSON: as it is, and as `readable` makes it. */
-  readonly labels: readonly (readonly [exact: string, plain: string])[];
+  /** The name of each field as JSON: as it is, and as `readable` makes it for reports, which don't show stamps. */
+  readonly labels: readonly (readonly [exact: string, plain: string | undefined])[];
 }
 
 export class IndexNames {
@@ -63,7 +65,10 @@ export class IndexNames {
         shape: Buffer.concat([this.scope(kind), Buffer.of(1), ofParts]),
         parts: textsOf(parts),
         prefixes: lists.map((list) => Buffer.concat([this.list(kind, list), ofParts]).toString('hex')),
-        labels: fields.map((name) => [JSON.stringify(name), JSON.stringify(readable(name))]),
+        labels: fields.map((name) => [
+          JSON.stringify(name),
+          isRowStamp(name) ? undefined : JSON.stringify(readable(name)),
+        ]),
       };
     });
   }

@@ -45,10 +45,11 @@ import {
   type OpenHome,
   plainDirectory,
 } from './home.ts';
-import { digestOf } from './state-keys.ts';
+import { digestOf, keyIn, tables } from './state-keys.ts';
 import { KindLists } from './state-lists.ts';
 import { type StateChange, StateRecords, type Subject } from './state-records.ts';
 import { dueIn, tallyIn } from './state-wakes.ts';
+import { UnnamedCount } from './unnamed-count.ts';
 
 export interface LmdbStateStoreOptions {
   /** A directory for these states alone, on a local disk. It is made when it is not there. */
@@ -74,7 +75,8 @@ interface Request {
 }
 
 interface Running extends OpenHome<StateRecords> {
-  readonly committer: Committer<Request | 'upgrade'>;
+  readonly committer: Committer<Request | 'upgrade' | 'all-named'>;
+  readonly unnamed: UnnamedCount;
   readonly disk: DiskGauge;
 }
 
@@ -84,7 +86,7 @@ const changeBytes = 512;
 const slots = 100_000;
 /** With rows and times. Earlier releases refuse it. */
 const format = 2;
-const statesPerTurn = 500;
+const allNamedKey = keyIn(tables.allNamed);
 
 /** @internal */
 export const lmdbStateOptions: OptionTable<LmdbStateStoreOptions> = new OptionTable({
@@ -140,6 +142,10 @@ export class LmdbStateStore implements StateStore {
     tally: async (kind, shards) => tallyIn(this.#life.store.file, kind, shards),
     isUpgraded: async () => this.#life.store.content.isUpgraded,
     upgrade: () => this.#upgrade(),
+    countUnnamed: async () => {
+      this.#demandUpgraded('find entities');
+      return this.#life.store.unnamed.estimate();
+    },
   };
 
   /** @internal */
@@ -232,7 +238,10 @@ export class LmdbStateStore implements StateStore {
     if (pendingBytes > 0 && pendingBytes + bytes > this.#options.pendingMaxBytes)
       throw storageFull(`${pendingBytes} bytes wait to be written already`);
     const request: Request = { subject, change };
+    const { unnamed } = this.#life.store;
+    const wasUnnamed = unnamed.includes(subject.digest);
     await committer.submit(request, bytes);
+    if (wasUnnamed) unnamed.named();
     const { refusal } = request;
     if (refusal !== undefined) throw typeof refusal === 'string' ? this.#refused(refusal) : refusal;
   }
@@ -255,14 +264,7 @@ export class LmdbStateStore implements StateStore {
 
   async #upgrade(): Promise<{ readonly unnamed: number }> {
     if (!this.#life.store.content.isUpgraded) await this.#committer().submit('upgrade', changeBytes);
-    let unnamed = 0;
-    for (let start: Buffer | undefined; ;) {
-      const { count, next } = this.#life.store.content.countUnnamed(statesPerTurn, start);
-      unnamed += count;
-      if (next === undefined) return { unnamed };
-      start = next;
-      await new Promise<void>((resolve) => this.#context.runtime.macrotask(resolve));
-    }
+    return { unnamed: await this.#life.store.unnamed.scan() };
   }
 
   #refused(refusal: StateRefusal): ActorError {
@@ -277,12 +279,13 @@ export class LmdbStateStore implements StateStore {
       return new StateRecords({ file, valueMaxBytes, slots, isUpgraded: found === format });
     });
     const { file, content } = opened;
-    const committer = new Committer<Request | 'upgrade'>({
+    const committer = new Committer<Request | 'upgrade' | 'all-named'>({
       ...{ file, runtime: this.#context.runtime },
       prepare: (requests) => {
         const draft = new Draft(file);
         for (const request of requests) {
           if (request === 'upgrade') draft.put(...identityOf(home));
+          else if (request === 'all-named') draft.putText(allNamedKey, {});
           else request.refusal = attempt(draft, () => content.change(draft, request.subject, request.change));
         }
         const store = (): (() => void) => {
@@ -291,9 +294,15 @@ export class LmdbStateStore implements StateStore {
         };
         return { scattered: draft.size, store };
       },
-      makesShorter: (request) => request !== 'upgrade' && makesShorter(request.change),
+      makesShorter: (request) => typeof request === 'object' && makesShorter(request.change),
     });
-    return { ...opened, committer, disk: new DiskGauge(this.#context, dir) };
+    const unnamed = new UnnamedCount({
+      records: () => this.#life.store.content,
+      isAllNamed: file.get(allNamedKey) !== undefined,
+      markAllNamed: async () => this.#committer().submit('all-named', changeBytes),
+      runtime: this.#context.runtime,
+    });
+    return { ...opened, committer, unnamed, disk: new DiskGauge(this.#context, dir) };
   }
 }
 

@@ -11,12 +11,22 @@
 //   5 | group 12 | list 12 | place              the key that has this place
 //   6 | kind 12 | shard 2                       the tally of a shard
 //   7 | kind 12 | shard 2 | dueMs 8 | digest 32 the key that is due then
+//   8                                           present once every key is known; a file without it is scanned
 
 import { hash } from 'node:crypto';
 
 import type { KeyRange } from './lmdb-file.ts';
 
-export const tables = { slots: 1, states: 2, groups: 3, ids: 4, places: 5, tallies: 6, wakes: 7 } as const;
+export const tables = {
+  slots: 1,
+  states: 2,
+  groups: 3,
+  ids: 4,
+  places: 5,
+  tallies: 6,
+  wakes: 7,
+  allNamed: 8,
+} as const;
 
 /** In the place of a version. */
 export const parts = { mark: 0, row: -1, times: -2 } as const;

@@ -110,6 +110,17 @@ export class StateRecords {
     };
   }
 
+  /** Whether the state is not listed because its key is not known. A damaged mark doesn't count, as no load could name it. */
+  isUnnamed(digest: Buffer): boolean {
+    try {
+      const mark = markIn(this.#stored, digest);
+      return isListable(mark) && !has(mark, 'name');
+    } catch (error) {
+      if (isActorError(error, 'ACTOR_STORAGE_CORRUPT')) return false;
+      throw error;
+    }
+  }
+
   /** Looks at so many states from a key of the file on, and counts those that are not listed because their keys are not known. */
   countUnnamed(limit: number, start?: Buffer): { readonly count: number; readonly next: Buffer | undefined } {
     const all = startingWith(Buffer.of(tables.states));
@@ -118,8 +129,7 @@ export class StateRecords {
       const key = this.#options.file.keyFrom(from);
       if (key === undefined || key.compare(all.before) >= 0) return { count, next: undefined };
       const digest = key.subarray(1, 33);
-      const mark = markIn(this.#stored, digest);
-      if (isListable(mark) && !has(mark, 'name')) count += 1;
+      if (this.isUnnamed(digest)) count += 1;
       from = keyAfter(stateKey(digest, parts.times));
     }
     return { count, next: from };

@@ -79,10 +79,15 @@ describe.each(['e5a0424', '7e99e9b5'])('states in lmdb, of release %s, which kno
       message: expect.stringContaining('it was written by a newer version'),
     });
     await withStore(today(dir), async (store) => {
+      expect(await store.index.countUnnamed?.()).toBe(many.length + 2);
       for (const key of ['k/1', 'k/deleted', 'k/made again', 'k/only loaded']) await store.load(key, 1);
+      expect(await store.index.countUnnamed?.()).toBe(many.length);
       expect(await store.index.keys('k', { limit: 9 })).toEqual(['k/1', 'k/made again']);
       expect(await store.index.upgrade()).toEqual({ unnamed: many.length });
+      await Promise.all(many.map((key) => store.load(key, 1)));
+      expect(await store.index.countUnnamed?.()).toBe(0);
     });
+    await withStore(today(dir), async ({ index }) => expect(await index.countUnnamed?.()).toBe(0));
   });
 
   test('a file that today’s store has made is refused by the release, and left as it is', async () => {
@@ -101,9 +106,11 @@ test('release 7561df54 reads the states and rows that today’s store adds to it
   const earlier: typeof today = await releasedLmdbStore('7561df54', root);
   const dir = join(root, 'states');
   await withStore(earlier(dir), (store) => save(store, 'k/1', Buffer.of(1), { row }));
-  await withStore(today(dir), (store) =>
-    save(store, 'k/2', Buffer.of(2), { row: { ...row, places: { by: Buffer.of(2) } } }),
-  );
+  await withStore(today(dir), async (store) => {
+    await save(store, 'k/2', Buffer.of(2), { row: { ...row, places: { by: Buffer.of(2) } } });
+    // This adds the record that all keys are known.
+    expect(await store.index.countUnnamed?.()).toBe(0);
+  });
   await withStore(earlier(dir), async (store) => {
     expect([...((await store.load('k/2', 1)).value ?? [])]).toEqual([2]);
     const range = {

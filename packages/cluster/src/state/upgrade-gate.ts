@@ -2,7 +2,7 @@
 // once their nodes are kept out: by itself in a new cluster, before the first key is loaded, and else by `upgrade`. It never closes.
 
 import type { ConsensusGroup, ReadLevel } from '@actor/core';
-import type { StateStoreContext } from '@actor/core/plugin';
+import { notUpgraded, type StateStoreContext } from '@actor/core/plugin';
 import { decodeIndexAnswer, encodeIndexQuestion, encodeUpgrade, type IndexStatus } from './index-codec.ts';
 import { propose } from './state-proposal.ts';
 
@@ -55,6 +55,12 @@ export class UpgradeGate {
     }
     const { unnamed } = await this.look('linearizable');
     return { unnamed };
+  }
+
+  async countUnnamed(): Promise<number> {
+    const { isUpgraded, unnamed } = await this.look('linearizable');
+    if (!isUpgraded) throw notUpgraded('find entities');
+    return unnamed;
   }
 
   async look(level: ReadLevel): Promise<IndexStatus> {

@@ -150,6 +150,13 @@ export interface StateIndex {
   isUpgraded(): Promise<boolean>;
   /** Resolves with the number of states whose keys the store does not know: they are found after their next `load`. */
   upgrade(): Promise<{ readonly unnamed: number }>;
+  /**
+   * Resolves with the number of states that the answers of this index leave out because their keys are not known. It upgrades nothing. The
+   * number may be too low, but is 0 only if no answer leaves out a state. It is called before each query until an upgraded store answers 0.
+   * It rejects whenever `keys` would.
+   * @defaultValue `upgrade()` is called for the number, once the store is upgraded
+   */
+  readonly countUnnamed?: (() => Promise<number>) | undefined;
 }
 
 /** The error of a store that an earlier release may still need. @param what - as "find entities" */

@@ -56,6 +56,14 @@ export const shapeOfRow = (row: IndexRow | undefined): RowShape => ({
 export const isShapeBehind = ({ fields, lists }: RowShape, range: IndexRange): boolean =>
   !lists.includes(range.list) || !range.fields.every((field) => fields.includes(field));
 
+const stampPattern = /^#[\da-f]{10}$/;
+
+/**
+ * Whether a field of a row is a stamp, which the cluster adds to record the index definition that computed the row. A store keeps it like
+ * any other field, and should leave it out of what it shows to people.
+ */
+export const isRowStamp = (name: string): boolean => name.startsWith('#') && stampPattern.test(name);
+
 /** Undefined for a key that belongs to no kind. */
 export function kindOfKey(key: string): string | undefined {
   const end = key.indexOf('/');

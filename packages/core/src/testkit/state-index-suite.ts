@@ -183,10 +183,12 @@ const lifeClaims: readonly IndexClaim[] = [
       const { unnamed } = await index.upgrade();
       assert.equal(await index.isUpgraded(), true);
       assert.equal((await before.keys()).length + unnamed, 2);
+      assert.equal((await index.countUnnamed?.()) ?? unnamed, unnamed);
       // The same epoch loads the one, and a later epoch the other.
       await before.load('k/new');
       const after = new Owner(before.store, 3);
       const old = await after.load('k/old');
+      assert.equal((await index.countUnnamed?.()) ?? 0, 0);
       assert.deepEqual([await after.keys(), await index.upgrade()], [['k/new', 'k/old'], { unnamed: 0 }]);
       assert.match(await after.found(), /^(k\/new@a \||\| k\/new) k\/old$/);
       await index.putRow('k/old', rowAt('b'), old.fence);
