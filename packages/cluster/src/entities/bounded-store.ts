@@ -200,7 +200,9 @@ export class BoundedStore implements StateStore {
   }
 
   #bounded(index: StateIndex): StateIndex {
+    const countUnnamed = index.countUnnamed?.bind(index);
     return {
+      countUnnamed: countUnnamed && (() => this.#started('countUnnamed', 'none', countUnnamed)),
       keys: (...all) => this.#started('keys', 'none', () => index.keys(...all)),
       find: (...all) => this.#started('find', 'none', () => index.find(...all)),
       count: (range) => this.#started('count', 'none', () => index.count(range)),

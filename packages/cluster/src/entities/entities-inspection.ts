@@ -15,6 +15,10 @@ export interface EntitiesInspection {
    * Undefined for entities without a store.
    */
   readonly unreadable?: number | undefined;
+  /** How many entities this node has failed to index, up to 10,000. Undefined if there are none. */
+  readonly unindexed?: number | undefined;
+  /** How many states of any kind their store can't list, because an earlier release stored them without ids. Undefined if there are none. */
+  readonly unnamed?: number | undefined;
   /** True while their store waits for `cluster.upgrade()`; else undefined. */
   readonly needsUpgrade?: boolean | undefined;
 }

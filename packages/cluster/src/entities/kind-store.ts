@@ -91,6 +91,14 @@ export class KindStore {
     return this.#load(shardOf(id, shards()), epoch, load);
   }
 
+  /** The keys of everything that the store may have for the kind besides the states of its entities. */
+  get internalKeys(): readonly string[] {
+    const { kind, shards } = this.#options;
+    const ofShard = (shard: number): string[] =>
+      ['', ':deleted', ':reminders'].map((name) => `${kind}:${shard}${name}`);
+    return [`${kind}:shards`, ...Array.from({ length: shards() }, (_, shard) => ofShard(shard)).flat()];
+  }
+
   /** Whether an entity has kept that, and has not been deleted since. */
   holdsState({ value, events }: StoredState): boolean {
     return events.length > 0 || (value !== undefined && this.#format.remainsIn(value) === undefined);

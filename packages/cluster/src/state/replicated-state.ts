@@ -113,6 +113,7 @@ export class ReplicatedState implements StateStore {
       this.#put('times', key, { epoch, version: 0 }, { times: encodeTimes(times) }),
     isUpgraded: () => this.#gate.isUpgraded(),
     upgrade: () => this.#gate.upgrade(),
+    countUnnamed: () => this.#gate.countUnnamed(),
   };
 
   /** @internal */
