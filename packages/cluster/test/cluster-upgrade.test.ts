@@ -79,7 +79,7 @@ test('is refused while a member runs an earlier release, and then tells how many
   await world.simulation.advance(15_000);
   await settle(a.entities(Note).get('0').ask.read());
   expect(await settle(a.upgrade())).toMatchObject({ unnamed: 2 });
-  expect((await settle(a.entities(Note).find())).items).toEqual([{ id: '0' }]);
+  expect((await settle(a.entities(Note).find({ allowIncomplete: true }))).items).toEqual([{ id: '0' }]);
   expect(waiting()).toEqual([]);
   await settle(a.entities(Note).get('1').ask.read());
   expect(await settle(world.node('b').upgrade())).toMatchObject({ unnamed: 1 });

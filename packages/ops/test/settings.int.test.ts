@@ -90,7 +90,7 @@ test('upgrade says what is not found yet, and why it is refused', async () => {
   using upgrade = vi.spyOn(cluster, 'upgrade');
   upgrade.mockResolvedValueOnce({ stores: [{ kinds: ['cart'], nodeId: 'a', unnamed: 7 }], unnamed: 7 });
   expect((await ops(['upgrade'])).text).toBe(
-    `${done}The store of cart at a has states that are found only after their next load: 7.\n`,
+    `${done}The store of cart at a has states that are found only after their next load: 7. Until then, it rejects queries without allowIncomplete.\n`,
   );
   upgrade.mockRejectedValueOnce(new ActorError('ACTOR_PROTOCOL_MISMATCH', 'An earlier release runs at b.'));
   expect(await ops(['upgrade'])).toEqual({

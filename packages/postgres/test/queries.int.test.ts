@@ -3,6 +3,7 @@
 import { ClusterManager } from '@actor/cluster';
 import { actor, ask, protocol, silentLogger } from '@actor/core';
 import { memory, memoryFabric } from '@actor/transport-memory';
+import pg from 'pg';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 
 import { postgres } from '../src/index.ts';
@@ -65,6 +66,26 @@ describe.skipIf(!hasPostgres)('queries about entities in PostgreSQL', () => {
     expect((await cells.find()).items).toEqual([{ id: '7', value: 1 }]);
     await cells.delete('7');
     expect([await cells.count(), await cells.exists('7')]).toEqual([0, false]);
+  });
+
+  test('after a migrate step, queries and the view have the migrated values and no stamp', async () => {
+    const earlier = await start('migrated');
+    await earlier.node
+      .entities(earlier.cell, { ...earlier.options, index })
+      .get('7')
+      .ask.save(25);
+    await earlier.node.stop();
+    const { node, cell, options } = await start('migrated');
+    const migrate = { 1: { state: ({ value }: { value: number }) => ({ value: value * 100 }) } };
+    const inCents: typeof cell = actor(Cell, { ...cell.definition, migrate } as never);
+    const { items } = await node.entities(inCents, { ...options, index }).find({ where: { value: 2_500 } });
+    expect(items).toEqual([{ id: '7', value: 2_500 }]);
+    const sql = new pg.Client(server.connectionString);
+    onTestFinished(() => sql.end());
+    await sql.connect();
+    const view = async (): Promise<unknown> =>
+      (await sql.query(`select fields from actor.entity_index where cluster = 'migrated'`)).rows;
+    await expect.poll(view, { timeout: 30_000 }).toEqual([{ fields: { value: 2_500 } }]);
   });
 
   test('an index that comes later is built, and no answer is a part', async () => {

@@ -18,7 +18,10 @@ export async function find(
 ): Promise<Answer<'find'>> {
   const { orderBy, descending, after } = question;
   const { showsAll } = filter;
-  const [lists, sample] = await Promise.all([entities.lists(), entities.find({ limit: pageItems })]);
+  const [lists, sample] = await Promise.all([
+    entities.lists(),
+    entities.find({ limit: pageItems, allowIncomplete: true }),
+  ]);
   const form = { lists, types: typesIn(sample.items) };
   try {
     const where = fromJson(question.where) as never;

@@ -8,6 +8,7 @@ import type { KindIndex } from '../queries/kind-index.ts';
 import { KindQueries } from '../queries/kind-queries.ts';
 import { Owners } from '../queries/owners.ts';
 import { entityQueries, fromText, type Request, toText } from '../queries/request.ts';
+import type { EntitiesInspection } from './entities-inspection.ts';
 import { entityAddress } from './entity-address.ts';
 import { EntityState } from './entity-state.ts';
 import type { KindStore } from './kind-store.ts';
@@ -46,6 +47,7 @@ export class EntityQueries {
     const queries = new KindQueries({
       ...{ kind, index, store: kept?.store, owners: this.#ownersOf(kind), shards, runtime },
       logger: logger.child({ entities: kind }),
+      internalKeys: () => kept?.internalKeys ?? [],
       isKept: (stored) => kept?.holdsState(stored) === true,
       stateOf: (id, stored) => kept?.stateIn(stored, () => initial(id)),
       ownedHere: (shard) => {
@@ -64,6 +66,17 @@ export class EntityQueries {
   /** The store of the kind has started. */
   start(kind: string): void {
     this.#kinds.get(kind)?.start();
+  }
+
+  /** See {@link KindQueries.upgraded}. */
+  async upgraded(kind: string): Promise<void> {
+    await this.#kinds.get(kind)?.upgraded();
+  }
+
+  /** Returns the numbers of {@link KindQueries.gaps} that are above zero. */
+  gapsOf(kind: string): Pick<EntitiesInspection, 'unindexed' | 'unnamed'> {
+    const { unindexed = 0, unnamed = 0 } = this.#kinds.get(kind)?.gaps ?? {};
+    return { ...(unindexed > 0 && { unindexed }), ...(unnamed > 0 && { unnamed }) };
   }
 
   stop(): void {

@@ -6,6 +6,7 @@ import { ActorError } from '@actor/core';
 import {
   type IndexRow,
   type IndexValue,
+  isRowStamp,
   messageOf,
   optionRules as rules,
   OptionTable,
@@ -14,13 +15,14 @@ import {
 } from '@actor/core/plugin';
 import { placeOf } from './places.ts';
 import type { AnyFields, IndexOptions } from './query.ts';
+import { checksumOf, stampName } from './row-stamp.ts';
 
 export type List = readonly string[];
 
 const listsMax = 8;
 export const listFieldsMax = 4;
 /** A program may make up names of fields. */
-const judgedMax = 1_000;
+const seenMax = 1_000;
 const fieldName = rules.matching(/^(?!id$)[\p{L}\p{N}_$.-]{1,64}$/u, 'the name of a field other than "id"');
 
 export const indexOptions: OptionTable<IndexOptions<unknown, AnyFields>> = new OptionTable(
@@ -43,8 +45,12 @@ function faultOf(list: List, earlier: readonly List[]): string | false {
   return earlier.some((other) => nameOf(other) === nameOf(list)) && 'is there twice';
 }
 
-/** What stores call the list. */
-export const nameOf = (list: List): string => (list.length === 0 ? 'id' : list.join());
+/**
+ * Returns the name under which stores keep the list. A `migrate` step may change any value, so each state version has lists of its own.
+ * No field of a list has an "@".
+ */
+export const nameOf = (list: List, stateVersion = 1): string =>
+  `${list.length === 0 ? 'id' : list.join()}${stateVersion === 1 ? '' : `@${stateVersion}`}`;
 
 /** No kind has a "/". */
 export const idOf = (key: string): string => key.slice(key.indexOf('/') + 1);
@@ -53,19 +59,25 @@ export class KindIndex {
   readonly lists: readonly List[];
   /** With the list by id, the shortest first. */
   readonly allLists: readonly List[];
+  /** The version of the states that `fields` is called with. */
+  readonly stateVersion: number;
+  /** The name of the field that marks the rows of this index definition. */
+  readonly stamp: string;
   readonly #fields: (state: unknown) => unknown;
   readonly #named: readonly (readonly [name: string, list: List])[];
   readonly #listed: readonly string[];
   #names: readonly string[] | undefined;
-  /** Of other fields that stored rows have: whether this program makes them, for some states. */
-  readonly #isOwn = new Map<string, boolean>();
+  /** The fields that any row of this process has had. */
+  readonly #seen = new Set<string>();
 
-  constructor(options: IndexOptions<unknown, AnyFields>) {
+  constructor(options: IndexOptions<unknown, AnyFields>, stateVersion = 1) {
     const { fields, lists } = indexOptions.read(options);
     this.#fields = fields;
     this.lists = Object.freeze(lists.map((list) => Object.freeze([...list])));
     this.allLists = [[], ...this.lists.toSorted((one, other) => one.length - other.length)];
-    this.#named = this.allLists.map((list) => [nameOf(list), list]);
+    this.#named = this.allLists.map((list) => [nameOf(list, stateVersion), list]);
+    this.stateVersion = stateVersion;
+    this.stamp = stampName([String(fields), ...this.#named.map(([name]) => name).toSorted()]);
     this.#listed = [...new Set(lists.flat())];
   }
 
@@ -78,38 +90,41 @@ export class KindIndex {
   fieldsOf(state: unknown): AnyFields {
     const given = this.#call(state);
     const fields: Record<string, IndexValue> = {};
+    if (this.#seen.size > seenMax) this.#seen.clear();
     for (const name of Object.keys(given)) {
       const value = indexValue(given[name]);
-      if (name === 'id' || name === '__proto__') throw refused(`.${name}`, 'needs another name');
+      if (name === 'id' || name === '__proto__' || isRowStamp(name))
+        throw refused(`.${name}`, 'needs another name');
       if (value === undefined) throw refused(`.${name}`, notAValue(given[name]));
       fields[name] = value;
+      this.#seen.add(name);
     }
     const lacks = (name: string): boolean => !Object.hasOwn(fields, name);
     const missing = this.#listed.find(lacks);
     if (missing !== undefined) throw refused('', `returns no "${missing}", which index.lists names`);
     this.#names ??= Object.keys(fields);
     if (this.#names.some(lacks)) this.#names = this.#names.filter((name) => !lacks(name));
-    if (this.#isOwn.size > 0)
-      for (const name of Object.keys(fields)) if (this.#isOwn.has(name)) this.#isOwn.set(name, true);
     return fields;
   }
 
-  /** Learns which fields are of other programs, from the stored fields and its own of the same state. */
-  judge(stored: AnyFields, own: AnyFields): void {
-    if (this.#isOwn.size > judgedMax) this.#isOwn.clear();
-    for (const name of Object.keys(stored))
-      if (this.#names?.includes(name) !== true && !this.#isOwn.has(name))
-        this.#isOwn.set(name, Object.hasOwn(own, name));
+  /** Whether the rows of this index definition have a place in the list. */
+  hasList(name: string): boolean {
+    return this.#named.some(([own]) => own === name);
   }
 
-  /** Without the fields of other programs. Undefined while one is not judged, or one of `names` is missing. */
+  /** Returns the stored fields that this index definition computed, or undefined if they have to be computed from the state. */
   ownOf(stored: AnyFields): AnyFields | undefined {
-    const names = this.#names;
-    if (names?.every((name) => Object.hasOwn(stored, name)) !== true) return undefined;
-    if (Object.keys(stored).length === names.length) return stored;
-    const all = Object.entries(stored);
-    if (!all.every(([name]) => names.includes(name) || this.#isOwn.has(name))) return undefined;
-    return Object.fromEntries(all.filter(([name]) => this.#isOwn.get(name) !== false));
+    if (this.#names?.every((name) => Object.hasOwn(stored, name)) !== true) return undefined;
+    const own = this.knownOf(stored);
+    return stored[this.stamp] === checksumOf(own) ? own : undefined;
+  }
+
+  /** Returns the stored fields without stamps, and without those that only other application versions are known to have. */
+  knownOf(stored: AnyFields): AnyFields {
+    const known: Record<string, IndexValue> = {};
+    for (const [name, value] of Object.entries(stored))
+      if (this.#names === undefined ? !isRowStamp(name) : this.#seen.has(name)) known[name] = value;
+    return known;
   }
 
   /** @throws {@link ActorError} ACTOR_NOT_SERIALIZABLE when the fields are too long. */
@@ -122,7 +137,9 @@ export class KindIndex {
         list.map((field) => fields[field] ?? null),
         byId,
       );
-    return { fields, places };
+    const stamped = { ...fields, [this.stamp]: checksumOf(fields) };
+    // A row at the size limit goes without a stamp, and its item is computed from the state.
+    return { fields: fitsRow(stamped) ? stamped : fields, places };
   }
 
   #call(state: unknown): Readonly<Record<string, unknown>> {
@@ -165,13 +182,15 @@ export const isDate = (value: unknown): value is Date =>
 export const notAValue = (value: unknown): string =>
   `must be null, a boolean, a finite number, a date or a text, not ${isDate(value) ? 'an invalid date' : shown(value)}`;
 
+export const isSameValue = (one: IndexValue | undefined, other: IndexValue | undefined): boolean =>
+  one === other || (isDate(one) && isDate(other) && one.getTime() === other.getTime());
+
 export function areSame(ours: AnyFields, theirs: AnyFields): boolean {
   const names = Object.keys(ours);
-  const isSame = (name: string): boolean => {
-    const [one, other] = [ours[name], theirs[name]];
-    return one === other || (isDate(one) && isDate(other) && one.getTime() === other.getTime());
-  };
-  return names.length === Object.keys(theirs).length && names.every(isSame);
+  return (
+    names.length === Object.keys(theirs).length &&
+    names.every((name) => isSameValue(ours[name], theirs[name]))
+  );
 }
 
 function refused(field: string, why: string, cause?: unknown): ActorError {

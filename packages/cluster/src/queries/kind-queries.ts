@@ -10,14 +10,16 @@ import {
   type StateStore,
 } from '@actor/core';
 import { type IndexHit, pause, shardOf, storageError, type StoredState } from '@actor/core/plugin';
-import { idOf, type KindIndex, nameOf } from './kind-index.ts';
+import { idOf, type KindIndex } from './kind-index.ts';
 import { ListBuilder } from './list-builder.ts';
 import { type Owners, shardsMove } from './owners.ts';
-import { type Plan, Planner, type Query } from './plan.ts';
-import type { AnyFields, FoundEntity, FoundPage } from './query.ts';
+import { itemOf, pageItems } from './page-items.ts';
+import { placeIn, type Plan, planAfter, Planner, planUpTo, type Query } from './plan.ts';
+import type { AnyFields, FoundPage } from './query.ts';
 import type { Part, Request } from './request.ts';
 import { merged, StoreReader, type StoreReaderOptions } from './store-reader.ts';
-import { StoredRows, type StoredRowsOptions } from './stored-rows.ts';
+import { isUnindexable, StoredRows, type StoredRowsOptions } from './stored-rows.ts';
+import { UnnamedStates, type UnnamedStatesOptions } from './unnamed-states.ts';
 
 export interface KindQueriesOptions {
   readonly kind: string;
@@ -26,6 +28,7 @@ export interface KindQueriesOptions {
   readonly stateOf: StoredRowsOptions['stateOf'];
   /** Whether a state is kept, and is not the mark of a deletion. */
   readonly isKept: (stored: Parameters<StoredRowsOptions['stateOf']>[1]) => boolean;
+  readonly internalKeys: UnnamedStatesOptions['internalKeys'];
   readonly owners: Owners;
   readonly shards: () => number;
   /** Undefined unless this node owns the shard, and keeps it. */
@@ -46,19 +49,27 @@ export class KindQueries {
   readonly #indexed: StoreReaderOptions['indexed'];
   /** Undefined where the store finds nothing. */
   readonly #reader: StoreReader | undefined;
+  readonly #unnamed: UnnamedStates | undefined;
 
   constructor(options: KindQueriesOptions) {
-    const { kind, index, stateOf, owners, runtime, logger } = options;
+    const { kind, index, stateOf, internalKeys, owners, runtime, logger } = options;
     const { index: store, read } = options.store ?? {};
     this.#options = options;
-    this.#planner = new Planner(kind, index?.allLists);
+    this.#planner = new Planner(kind, index?.allLists, index?.stateVersion);
     if (store === undefined || read === undefined) return;
     const rows = index && new StoredRows({ kind, index, store, read, stateOf });
     // An earlier release drops the row with each write.
     const announce = async (id: string): Promise<boolean> =>
       owners.isEarlier(id) || (await owners.ask(id, { kind: 'announce', id })) === true;
-    this.#indexed = rows && { rows, builder: new ListBuilder({ rows, store, announce, runtime, logger }) };
+    this.#indexed = index &&
+      rows && { rows, builder: new ListBuilder({ index, rows, store, announce, runtime, logger }) };
     this.#reader = new StoreReader({ kind, store, indexed: this.#indexed });
+    this.#unnamed = new UnnamedStates({ kind, store, read, internalKeys, runtime, logger });
+  }
+
+  /** How many entities can't be indexed, and how many states the store can't list, as far as this node knows. */
+  get gaps(): { readonly unindexed: number; readonly unnamed: number } {
+    return { unindexed: this.#indexed?.rows.unindexed.size ?? 0, unnamed: this.#unnamed?.count ?? 0 };
   }
 
   /** Whether only the owner of an entity has its state. */
@@ -68,11 +79,19 @@ export class KindQueries {
 
   /** The store has started: a deploy may have brought new lists. */
   start(): void {
-    for (const list of this.#options.index?.allLists ?? []) this.#indexed?.builder.build(nameOf(list));
+    this.#indexed?.builder.build();
+    this.#unnamed?.start();
+  }
+
+  /** Call it after the store has been upgraded. It names the cluster's own records, and updates `gaps`. */
+  async upgraded(): Promise<void> {
+    this.#indexed?.builder.build();
+    await this.#unnamed?.check();
   }
 
   stop(): void {
     this.#indexed?.builder.stop();
+    this.#unnamed?.stop();
   }
 
   /** @param options - for what other nodes are asked */
@@ -116,55 +135,55 @@ export class KindQueries {
   }
 
   async #find(query: Query, options: AskOptions | undefined): Promise<FoundPage<AnyFields>> {
-    const reader = this.#requireReader();
-    const whole = this.#planner.whole(query);
-    const plan = this.#planner.rest(whole, query.after);
+    this.#requireReader();
+    const plans = this.#planner.forFind(query);
+    if (!this.#isSpread) await this.#requireAllNamed(query);
+    return firstUsable(plans, (plan) => this.#page(plan, query, options));
+  }
+
+  async #page(whole: Plan, query: Query, options: AskOptions | undefined): Promise<FoundPage<AnyFields>> {
+    const { index, owners } = this.#options;
+    const { after, allowIncomplete } = query;
+    const plan = after === undefined ? whole : planAfter(whole, placeIn(after));
+    const isRedefined = (): boolean =>
+      plan.list !== undefined && this.#indexed?.rows.isRedefined(plan.list) === true;
+    const wasRedefined = isRedefined();
     // One more tells whether there is another page.
     const limit = query.limit + 1;
     const hits = this.#isSpread
-      ? merged(await this.#parts<readonly IndexHit[]>(plan, limit, options), plan.descending, limit)
-      : await reader.find(plan, limit, undefined);
+      ? merged(
+          await this.#parts<readonly IndexHit[]>({ plan, limit, allowIncomplete }, options),
+          plan.descending,
+          limit,
+        )
+      : await this.#requireReader().find(plan, limit, undefined);
     const page = hits.slice(0, query.limit);
-    const { index } = this.#options;
-    const items: FoundEntity<AnyFields>[] = [];
-    for (const hit of page) {
-      const fields = index && (index.ownOf(hit.fields) ?? (await this.#fieldsOf(hit, options)));
-      items.push({ id: idOf(hit.key), ...fields });
-    }
     const last = hits.length > page.length ? page.at(-1) : undefined;
-    return { items, next: last && this.#planner.cursor(whole, last.place) };
-  }
-
-  /**
-   * The fields of a hit as this program has them. A row may have those of other programs, and an owner answers with its own. A process knows its
-   * fields only from the rows that it has made, so it makes this one.
-   */
-  async #fieldsOf({ key, fields }: IndexHit, options: AskOptions | undefined): Promise<AnyFields> {
-    const { kind, index, owners } = this.#options;
-    const lacks = (name: string): boolean => !Object.hasOwn(fields, name);
-    const isWhole = index?.names?.some(lacks) === false;
-    const fromOwner = async (): Promise<StoredState> =>
+    const next = last && this.#planner.cursor(whole, last.place);
+    if (index === undefined || this.#indexed === undefined)
+      return { items: page.map((hit) => itemOf({ ...hit, fields: {} })), next };
+    const fromOwner = async (key: string): Promise<StoredState> =>
       (await owners.ask(idOf(key), { kind: 'state', id: idOf(key) }, options)) as StoredState;
-    const made = await this.#indexed?.rows
-      .make(key, this.#isSpread ? fromOwner : undefined)
-      .catch((error: unknown) => {
-        // After a rollback, the row may be all that this program can read.
-        if (!isWhole || !isActorError(error) || error.details['id'] === undefined) throw error;
-      });
-    if (made === undefined && isWhole) return fields;
-    const names = Object.keys(made?.row.fields ?? {});
-    const field = names.find(lacks);
-    if (made !== undefined && field === undefined)
-      return Object.fromEntries(Object.entries(fields).filter(([name]) => names.includes(name)));
-    const why = `${key} ${made === undefined ? 'was deleted during the query' : `was indexed by a program without the field "${field}"`}: try again.`;
-    throw new ActorError('ACTOR_SHARD_MOVING', why, { details: { kind, field }, outcome: 'none' });
+    const source = { index, ...this.#indexed, readRemote: this.#isSpread ? fromOwner : undefined };
+    const items = await pageItems(page, last === undefined ? plan : planUpTo(plan, last.place), source);
+    // A state that was read for this page may have shown that the list can't be trusted.
+    return isRedefined() === wasRedefined ? { ...items, next } : this.#page(whole, query, options);
   }
 
   async #count(query: Query, options: AskOptions | undefined): Promise<number> {
     const reader = this.#requireReader();
-    const plan = this.#planner.forCount(query);
-    if (!this.#isSpread) return reader.count(plan, undefined);
-    return (await this.#parts<number>(plan, undefined, options)).reduce((sum, count) => sum + count, 0);
+    const plans = this.#planner.forCount(query);
+    const { allowIncomplete } = query;
+    if (!this.#isSpread) await this.#requireAllNamed(query);
+    return firstUsable(plans, async (plan) => {
+      if (!this.#isSpread) return reader.count(plan, undefined);
+      const counts = await this.#parts<number>({ plan, limit: undefined, allowIncomplete }, options);
+      return counts.reduce((sum, count) => sum + count, 0);
+    });
+  }
+
+  async #requireAllNamed({ allowIncomplete }: Pick<Query, 'allowIncomplete'>): Promise<void> {
+    if (allowIncomplete !== true) await this.#unnamed?.requireNone();
   }
 
   async #isStored(id: string): Promise<boolean> {
@@ -177,11 +196,11 @@ export class KindQueries {
     return store.read(`${kind}/${id}`);
   }
 
-  async #parts<T>(plan: Plan, limit: number | undefined, options: AskOptions | undefined): Promise<T[]> {
+  async #parts<T>(part: Omit<Part, 'kind' | 'shards'>, options: AskOptions | undefined): Promise<T[]> {
     const { owners, runtime } = this.#options;
     const endMs = runtime.monotonicMs() + Math.min(movesMaxMs, (options?.timeoutMs ?? Infinity) / 2);
     const ask = (shards: readonly number[]): Promise<unknown> =>
-      owners.ask(owners.idIn(shards), { kind: 'part', plan, shards, limit }, options);
+      owners.ask(owners.idIn(shards), { kind: 'part', ...part, shards }, options);
     for (;;) {
       try {
         return (await Promise.all(owners.all().map(ask))) as T[];
@@ -194,13 +213,14 @@ export class KindQueries {
     }
   }
 
-  async #part({ plan, shards, limit }: Part): Promise<unknown> {
+  async #part({ plan, shards, limit, allowIncomplete }: Part): Promise<unknown> {
     const { kind, index, ownedHere } = this.#options;
     const reader = this.#requireReader();
-    if (plan.list !== undefined && index?.allLists.some((list) => nameOf(list) === plan.list) !== true) {
-      const why = `Entities of "${kind}" live at a node whose program lacks the list "${plan.list}": try again when that is renewed.`;
+    if (plan.list !== undefined && index?.hasList(plan.list) !== true) {
+      const why = `Entities of "${kind}" live at a node whose program lacks the list "${plan.list}" or has other migrate steps: try again after the deploy.`;
       throw new ActorError('ACTOR_SHARD_MOVING', why, { details: { kind, list: plan.list } });
     }
+    await this.#requireAllNamed({ allowIncomplete });
     const epochs = (): string => {
       const owned = shards.map(ownedHere);
       if (owned.includes(undefined)) throw shardsMove(kind);
@@ -226,4 +246,19 @@ export class KindQueries {
     const why = `store: entities of "${kind}" can't be found, as ${what}. Take replicatedState(), postgres().state or another built-in store.`;
     return new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'store' } });
   }
+}
+
+/** Resolves with the answer of the first plan whose list is complete. If none is, it rejects with the error of the first plan. */
+async function firstUsable<T>(plans: readonly Plan[], answer: (plan: Plan) => Promise<T>): Promise<T> {
+  const errors: unknown[] = [];
+  for (const plan of plans) {
+    try {
+      return await answer(plan);
+    } catch (error) {
+      const isOfList = isActorError(error) && error.details['list'] !== undefined;
+      if (!isOfList && !isUnindexable(error)) throw error;
+      errors.push(error);
+    }
+  }
+  throw errors[0];
 }

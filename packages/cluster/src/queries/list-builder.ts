@@ -1,13 +1,14 @@
-// Writes the rows of keys that are behind, while the node serves: one batch at a time, with a rest as long as the batch took. It ends when
-// nothing is left that it can write, and the next query that meets such a key starts it again.
+// Rewrites stale rows in the background: one batch at a time, with a pause as long as the batch took. It stops when no row is left that it
+// can write, and the next query that meets a stale row starts it again. Entities that can't be indexed are skipped and retried on a timer.
 
 import { isActorError, type Logger, type Runtime } from '@actor/core';
-import { type IndexRow, pause, type StateIndex } from '@actor/core/plugin';
+import { type IndexRow, isRowStamp, pause, type StateIndex } from '@actor/core/plugin';
 import { apart } from '../apart.ts';
-import { fitsRow, idOf } from './kind-index.ts';
-import { behindMax, type StoredRows } from './stored-rows.ts';
+import { fitsRow, idOf, isSameValue, type KindIndex } from './kind-index.ts';
+import { behindMax, isUnindexable, type StoredRows, unindexedMax } from './stored-rows.ts';
 
 export interface ListBuilderOptions {
+  readonly index: KindIndex;
   readonly rows: StoredRows;
   readonly store: StateIndex;
   /** Tells the entity, if it lives, that its row is about to be written. False when that must not be done now. */
@@ -16,19 +17,28 @@ export interface ListBuilderOptions {
   readonly logger: Logger;
 }
 
+const batchKeys = behindMax + 1;
 const writesMax = 16;
 const restMinMs = 20;
-/** After a failure that may pass, a list is tried again so often, and so long after. */
+/** After a transient failure, the build is tried so often, and so long after. */
 const triesMax = 5;
 const againMs = 1_000;
-/** Of all programs together: what a row has of programs that are gone must not pile up. */
+/** An entity that can't be indexed may be repaired or deleted on any node, so it is read again at this interval. */
+const recheckMs = 30_000;
+/** Of all application versions together: what a row has of versions that are gone must not pile up. */
 const placesMax = 18;
+const otherStampsMax = 2;
 
 export class ListBuilder {
   readonly #options: ListBuilderOptions;
-  readonly #wanted = new Set<string>();
+  /** Keys to rewrite even if the store doesn't report them as stale. */
+  readonly #requested = new Set<string>();
   readonly #stopping = new AbortController();
+  #isWanted = false;
   #isRunning = false;
+  #isRecheckDue = false;
+  #isRecheckScheduled = false;
+  #loggedUnindexed = 0;
   /** Why a row of the last batch could not be made or written. */
   fault: unknown = undefined;
 
@@ -36,11 +46,31 @@ export class ListBuilder {
     this.#options = options;
   }
 
-  build(list: string): void {
-    this.#wanted.add(list);
+  /** Starts a build. During a build, it schedules one more. */
+  build(): void {
+    this.#isWanted = true;
     if (this.#isRunning) return;
     this.#isRunning = true;
     void apart(this.#options.runtime, () => this.#run());
+  }
+
+  /** Starts a build that includes this key. If a batch of keys is waiting already, a later query asks for the key again. */
+  rebuild(key: string): void {
+    if (this.#requested.size < batchKeys) this.#requested.add(key);
+    this.build();
+  }
+
+  /** Schedules a retry of the entities that can't be indexed, if there are any. */
+  watchUnindexed(): void {
+    const { rows, runtime } = this.#options;
+    if (this.#isRecheckScheduled || rows.unindexed.size === 0) return;
+    this.#isRecheckScheduled = true;
+    void apart(runtime, async () => {
+      await pause(runtime, recheckMs, this.#stopping.signal);
+      this.#isRecheckScheduled = false;
+      this.#isRecheckDue = true;
+      if (!this.#stopping.signal.aborted) this.build();
+    });
   }
 
   stop(): void {
@@ -50,53 +80,74 @@ export class ListBuilder {
   async #run(): Promise<void> {
     const { runtime, logger } = this.#options;
     const { signal } = this.#stopping;
-    let tries = 0;
-    // It also meets the lists that are added meanwhile.
-    for (const list of this.#wanted) {
-      if (signal.aborted) break;
-      this.#wanted.delete(list);
+    for (let tries = 0; this.#isWanted && !signal.aborted;) {
+      this.#isWanted = false;
       try {
-        await this.#complete(list);
+        await this.#complete();
       } catch (error) {
-        // Nobody but an operator makes room.
+        // A full store needs an operator.
         const level = tries === 0 && isActorError(error, 'ACTOR_STORAGE_FULL') ? 'warn' : 'debug';
-        logger[level]({ err: error, list }, 'a list can’t be built now');
+        logger[level]({ err: error }, 'the index can’t be built now');
         tries += 1;
-        if (tries < triesMax && (!isActorError(error) || error.retryable)) this.#wanted.add(list);
+        if (tries < triesMax && (!isActorError(error) || error.retryable)) this.#isWanted = true;
         await pause(runtime, againMs, signal);
       }
     }
     this.#isRunning = false;
+    this.watchUnindexed();
   }
 
-  async #complete(list: string): Promise<void> {
-    const { rows, runtime, logger } = this.#options;
-    const { signal } = this.#stopping;
-    let before = new Set<string>();
-    while (!signal.aborted) {
-      const beganMs = runtime.monotonicMs();
-      const keys = await rows.behind(list);
-      if (keys.every((key) => before.has(key))) break;
-      if (before.size === 0 && keys.length > behindMax) logger.info({ list }, 'a list is being built');
-      await this.#writeAll(keys);
-      await pause(runtime, Math.max(restMinMs, runtime.monotonicMs() - beganMs), signal);
-      if (keys.length <= behindMax) break;
-      before = new Set(keys);
+  async #complete(): Promise<void> {
+    const { rows, logger } = this.#options;
+    const first = [...new Set([...this.#requested, ...(this.#isRecheckDue ? rows.unindexed : [])])];
+    this.#requested.clear();
+    this.#isRecheckDue = false;
+    for (let at = 0; at < first.length; at += batchKeys) await this.#batch(first.slice(at, at + batchKeys));
+    await this.#writeStale();
+    const unindexed = rows.unindexed.size;
+    if (unindexed > this.#loggedUnindexed)
+      logger.warn({ err: rows.lastFailure, unindexed }, 'entities can’t be indexed');
+    this.#loggedUnindexed = unindexed;
+  }
+
+  async #writeStale(): Promise<void> {
+    const { rows, logger } = this.#options;
+    // A store reports stale keys without a cursor, so each request also covers the keys that stay stale.
+    const skipped = new Set(rows.unindexed);
+    let tried: readonly string[] = [];
+    while (!this.#stopping.signal.aborted && skipped.size <= unindexedMax) {
+      const limit = skipped.size + batchKeys;
+      const stale = new Set(await rows.stale(limit));
+      const isLast = stale.size < limit;
+      if (tried.length === 0 && !isLast) logger.info({}, 'the index is being built');
+      for (const key of tried) if (stale.has(key)) skipped.add(key);
+      tried = [...stale].filter((key) => !skipped.has(key));
+      await this.#batch(tried);
+      if (isLast) return;
     }
-    if (before.size > 0 && this.fault !== undefined)
-      logger.warn({ err: this.fault, list }, 'a list lacks entities that can’t be indexed');
+  }
+
+  async #batch(keys: readonly string[]): Promise<void> {
+    const { runtime } = this.#options;
+    const beganMs = runtime.monotonicMs();
+    if (keys.length > 0) await this.#writeAll(keys);
+    await pause(runtime, Math.max(restMinMs, runtime.monotonicMs() - beganMs), this.#stopping.signal);
   }
 
   async #writeAll(keys: readonly string[]): Promise<void> {
-    const { rows, store, announce } = this.#options;
+    const { index, rows, store, announce } = this.#options;
     const left = keys.values();
     const faults: unknown[] = [];
+    const skip = (error: unknown): undefined => {
+      if (!isUnindexable(error)) throw error;
+      faults.push(error);
+    };
     const writeNext = async (): Promise<void> => {
       for (const key of left) {
         if (this.#stopping.signal.aborted) return;
-        const made = await rows.make(key).catch((error: unknown) => void faults.push(error));
+        const made = await rows.make(key).catch(skip);
         if (made === undefined || !(await announce(idOf(key)))) continue;
-        await store.putRow(key, together(made.stored.row, made.row), made.stored.fence);
+        await store.putRow(key, together(made.stored.row, made.row, index), made.stored.fence);
       }
     };
     const ends = await Promise.allSettled(Array.from({ length: writesMax }, writeNext));
@@ -106,11 +157,20 @@ export class ListBuilder {
   }
 }
 
-/** Our row, with what other programs have made of the same state: two programs must not undo each other. */
-function together(theirs: IndexRow | undefined, ours: IndexRow): IndexRow {
+/** Adds what other application versions have computed from the same state, so that two versions don't remove each other's lists. */
+function together(theirs: IndexRow | undefined, ours: IndexRow, index: KindIndex): IndexRow {
+  if (theirs === undefined) return ours;
+  const entries = Object.entries(theirs.fields);
+  const stamps = entries.filter(([name]) => isRowStamp(name) && name !== index.stamp);
+  const isConflict = Object.entries(index.knownOf(theirs.fields)).some(
+    ([name, value]) => !isSameValue(value, ours.fields[name]),
+  );
+  // A release that writes no stamps would return our values for the hits in its own lists.
+  if (isConflict && stamps.length === 0) return ours;
+  const kept = [...entries.filter(([name]) => !isRowStamp(name)), ...stamps.slice(-otherStampsMax)];
   const both = {
-    fields: { ...theirs?.fields, ...ours.fields },
-    places: { ...theirs?.places, ...ours.places },
+    fields: isConflict ? ours.fields : { ...Object.fromEntries(kept), ...ours.fields },
+    places: { ...theirs.places, ...ours.places },
   };
   return fitsRow(both.fields) && Object.keys(both.places).length <= placesMax ? both : ours;
 }

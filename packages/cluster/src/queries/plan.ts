@@ -1,4 +1,4 @@
-// Makes one range of one list of a query, and refuses a query that no list serves. A cursor is the last place of a page, with a checksum that
+// Turns a query into a range of each list that serves it, and refuses a query that no list serves. A cursor is the last place of a page, with a checksum that
 // also covers the query.
 
 import { hash } from 'node:crypto';
@@ -31,6 +31,8 @@ export interface Query {
   readonly descending: boolean;
   readonly limit: number;
   readonly after: string | undefined;
+  /** Earlier releases don't send it. */
+  readonly allowIncomplete?: boolean | undefined;
 }
 
 const limitMax = 1_000;
@@ -81,13 +83,14 @@ export const findOptions: OptionTable<FindQuery<AnyFields>, 'orderBy' | 'after'>
     descending: { rule: rules.flag, default: false },
     limit: { rule: rules.whole(1, limitMax), default: 100 },
     after: { rule: rules.string },
+    allowIncomplete: { rule: rules.flag, default: false },
   },
   { called: 'query' },
 );
 
 // One object may serve `find` and `count`.
 const countOptions = new OptionTable<CountQuery<AnyFields>>(
-  { where: findOptions.rows.where },
+  { where: findOptions.rows.where, allowIncomplete: findOptions.rows.allowIncomplete },
   { called: 'query', others: Object.keys(findOptions.rows) },
 );
 
@@ -109,48 +112,60 @@ export function readFind(given: FindQuery<AnyFields> | undefined): Query {
 }
 
 /** @throws as {@link readFind} */
-export const readCount = (given: CountQuery<AnyFields> | undefined): Query =>
-  readFind({ where: countOptions.read(given).where });
+export function readCount(given: CountQuery<AnyFields> | undefined): Query {
+  const { where: wanted, allowIncomplete } = countOptions.read(given);
+  return readFind({ where: wanted, allowIncomplete });
+}
 
 export class Planner {
   readonly #kind: string;
   /** The shortest first; undefined without an index. */
   readonly #lists: readonly List[] | undefined;
+  readonly #stateVersion: number;
 
-  constructor(kind: string, lists: readonly List[] | undefined) {
+  constructor(kind: string, lists: readonly List[] | undefined, stateVersion = 1) {
     this.#kind = kind;
     this.#lists = lists;
+    this.#stateVersion = stateVersion;
   }
 
   /** To count all entities takes no list. */
-  forCount(query: Query): Plan {
-    return isOfAll(query) ? allKeys(false) : this.whole(query);
+  forCount(query: Query): readonly Plan[] {
+    return isOfAll(query) ? [allKeys(false)] : this.#serving(query);
   }
 
-  /** From the first page on. @throws {@link ActorError} ACTOR_CONFIG_INVALID naming the list that is missing. */
-  whole(query: Query): Plan {
+  /**
+   * Returns the plans that can answer the query from its first page on, the best one first. A cursor belongs to one of them.
+   * @throws {@link ActorError} ACTOR_CONFIG_INVALID naming the list that is missing, or for a cursor of another query.
+   */
+  forFind(query: Query): readonly Plan[] {
+    const { after } = query;
+    const plans = this.#serving(query);
+    if (after === undefined) return plans;
+    const continued = plans.find((plan) => this.cursor(plan, placeIn(after)) === after);
+    if (continued !== undefined) return [continued];
+    const hint = 'give `next` of the page before, with the same where, orderBy and descending';
+    throw wrong('after', 'belongs to another query, or is damaged', hint);
+  }
+
+  #serving(query: Query): readonly Plan[] {
     const { fixed, range, orderBy, descending } = query;
     if (Object.hasOwn(fixed, 'id') || range?.field === 'id')
       throw wrong('where.id', 'is no field', 'take get(id) or exists(id)');
-    if (this.#lists === undefined && isOfAll(query)) return allKeys(descending);
     const names = Object.keys(fixed);
-    const list = this.#lists?.find(
+    const lists = (this.#lists ?? []).filter(
       (one) =>
         names.every((name) => one.slice(0, names.length).includes(name)) &&
         (orderBy === undefined || orderBy === (one[names.length] ?? 'id')),
     );
-    if (list === undefined) throw this.#unserved([...names, ...(isById(query) ? [] : [orderBy ?? ''])]);
-    const values = list.slice(0, names.length).map((name) => fixed[name] ?? null);
-    return { list: nameOf(list), ...rangeOf(values, range), descending };
-  }
-
-  /** What is left after a cursor. @throws {@link ActorError} ACTOR_CONFIG_INVALID for a cursor of another query. */
-  rest(whole: Plan, cursor: string | undefined): Plan {
-    if (cursor === undefined) return whole;
-    const place = new Uint8Array(Buffer.from(cursor, 'base64url').subarray(checksumBytes));
-    if (this.cursor(whole, place) === cursor) return planAfter(whole, place);
-    const hint = 'give `next` of the page before, with the same where, orderBy and descending';
-    throw wrong('after', 'belongs to another query, or is damaged', hint);
+    const plans = lists.map((list): Plan => {
+      const values = list.slice(0, names.length).map((name) => fixed[name] ?? null);
+      return { list: nameOf(list, this.#stateVersion), ...rangeOf(values, range), descending };
+    });
+    // The keys are always complete, and in the order of the list by id.
+    if (isOfAll(query)) return [...plans.slice(0, 1), allKeys(descending)];
+    if (plans.length === 0) throw this.#unserved([...names, ...(isById(query) ? [] : [orderBy ?? ''])]);
+    return plans;
   }
 
   cursor({ list, from, before, descending }: Plan, place: Uint8Array): string {
@@ -181,6 +196,14 @@ export function planAfter(plan: Plan, place: Uint8Array): Plan {
   if (plan.descending) return { ...plan, before: place };
   return { ...plan, from: plan.list === undefined ? place : placeAfter(place) };
 }
+
+/** Returns what comes up to and including the place, in the order of the plan. */
+export const planUpTo = (plan: Plan, place: Uint8Array): Plan =>
+  plan.descending ? { ...plan, from: place } : { ...plan, before: placeAfter(place) };
+
+/** Returns the place that a cursor continues after. */
+export const placeIn = (cursor: string): Uint8Array =>
+  new Uint8Array(Buffer.from(cursor, 'base64url').subarray(checksumBytes));
 
 const allKeys = (descending: boolean): Plan => ({
   list: undefined,

@@ -51,11 +51,16 @@ export type Where<F> = [keyof F] extends [never]
 export interface CountQuery<F> {
   /** @defaultValue {}: all that have a stored state */
   readonly where?: Where<F> | undefined;
+  /**
+   * Answers even if the store has states from an earlier release whose ids it doesn't know yet. The answer leaves those entities out.
+   * @defaultValue false: the query is rejected
+   */
+  readonly allowIncomplete?: boolean | undefined;
 }
 
 /** Which entities to find, and in which order. */
 export interface FindQuery<F> extends CountQuery<F> {
-  /** @defaultValue the field with the range; else the order of the shortest list that serves the query */
+  /** @defaultValue the field with the range; else the order of the shortest complete list that serves the query */
   readonly orderBy?: (keyof F & string) | 'id' | undefined;
   /** @defaultValue false */
   readonly descending?: boolean | undefined;
@@ -76,12 +81,17 @@ export interface FoundPage<F> {
   readonly items: readonly FoundEntity<F>[];
   /** Give it as `after`, with the same query, for the next page. Undefined after the last one. */
   readonly next: string | undefined;
+  /**
+   * The ids of the items that may lack fields, because `fields` throws for their state or the state can't be read. They match the query,
+   * and have the fields that were indexed earlier. Absent if there are none.
+   */
+  readonly incomplete?: readonly string[] | undefined;
 }
 
 /**
  * Finds entities by what they have stored, and begins none. Each answer holds every save and event that was acknowledged before the call.
  *
- * Each call rejects with ACTOR_CONFIG_INVALID when the query is wrong or has no list, or the store can't find; with
+ * Each call rejects with ACTOR_CONFIG_INVALID when the query is wrong or has no list, or the store can't find all entities; with
  * ACTOR_STORAGE_UNAVAILABLE while a list is being built and ACTOR_SHARD_MOVING while shards move, which pass; and as an ask would.
  */
 export interface EntityFinder<F = NoFields> {

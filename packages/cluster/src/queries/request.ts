@@ -19,6 +19,8 @@ export interface Part {
   readonly plan: Plan;
   readonly shards: readonly number[];
   readonly limit: number | undefined;
+  /** Earlier releases don't send it. */
+  readonly allowIncomplete?: boolean | undefined;
 }
 
 /** `stored`: whether the owner's own store has the entity, and `state`: what it has. `announce`: its row is about to be written from outside. */

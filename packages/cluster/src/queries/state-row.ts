@@ -1,5 +1,6 @@
 // The row that goes with each write of one entity. It is `fields()` of the state that a load would give, which need not be the actor's: that
-// may hold changes that were not saved. So events are applied to a copy of what is stored.
+// may hold changes that were not saved, and parts that are never stored. So a saved value is decoded again, and events are applied to a copy
+// of what is stored.
 
 import type { IndexRow, RowOptions } from '@actor/core/plugin';
 import { areSame, type KindIndex } from './kind-index.ts';
@@ -21,6 +22,8 @@ export class StateRow {
   readonly #options: StateRowOptions;
   /** Of the row that was written last. The loaded row doesn't count: another program may add to that until the first write. */
   #fields: AnyFields | undefined;
+  /** Of the row that is being written. */
+  #nextFields: AnyFields | undefined;
   #copy: Copy | undefined;
   /** The copy once the write that is under way is taken. */
   #next: Copy | undefined;
@@ -29,15 +32,10 @@ export class StateRow {
     this.#options = options;
   }
 
-  /** Of a state that is saved; undefined for none, which comes back as a new one. @throws as {@link KindIndex.fieldsOf} */
-  fieldsOf(state: unknown): AnyFields | undefined {
-    return state === undefined ? undefined : this.#options.index.fieldsOf(state);
-  }
-
-  /** @param fields - of the value, where they are known */
-  forValue(value: Uint8Array, fields?: AnyFields): IndexRow | 'same' {
+  /** @throws as {@link KindIndex.fieldsOf}, and what decoding the value throws. */
+  forValue(value: Uint8Array): IndexRow | 'same' {
     this.#next = undefined;
-    return fields === undefined ? this.#forCopy(this.#options.replay(value, [])) : this.#forFields(fields);
+    return this.#forState(this.#options.replay(value, []));
   }
 
   /** For a write that has to be made: where there can be no row, the next query says why. */
@@ -58,12 +56,13 @@ export class StateRow {
     const { replay, applied } = this.#options;
     const { state } = this.#copy ?? { state: replay(value, events) };
     this.#copy = undefined;
-    return this.#forCopy(applied(state, event));
+    this.#next = { state: applied(state, event) };
+    return this.#forState(this.#next.state);
   }
 
   /** The store has taken the write. */
   written(row: RowOptions['row']): void {
-    if (row !== 'same') this.#fields = typeof row === 'object' ? row.fields : undefined;
+    if (row !== 'same') this.#fields = typeof row === 'object' ? this.#nextFields : undefined;
     this.#copy = row === undefined || row === 'unlisted' ? undefined : this.#next;
   }
 
@@ -72,13 +71,10 @@ export class StateRow {
     this.#fields = undefined;
   }
 
-  #forCopy(state: unknown): IndexRow | 'same' {
-    this.#next = { state };
-    return this.#forFields(this.#options.index.fieldsOf(state));
-  }
-
-  #forFields(fields: AnyFields): IndexRow | 'same' {
+  #forState(state: unknown): IndexRow | 'same' {
     const { index, id } = this.#options;
+    const fields = index.fieldsOf(state);
+    this.#nextFields = fields;
     return this.#fields !== undefined && areSame(fields, this.#fields) ? 'same' : index.rowOf(id, fields);
   }
 }

@@ -83,8 +83,11 @@ export class StoreReader {
   /** What the store has left out. */
   async #hitsAmong(behind: readonly string[], range: IndexRange, isWanted: Wanted): Promise<IndexHit[]> {
     const { rows, builder } = this.#indexed;
-    if (behind.length > 0) builder.build(range.list);
-    if (behind.length > behindMax) throw beingBuilt(range, builder.fault);
+    if (behind.some((key) => !rows.unindexed.has(key))) builder.build();
+    if (behind.length > behindMax) {
+      const isBlocked = behind.some((key) => rows.unindexed.has(key));
+      throw beingBuilt(range, isBlocked ? rows.lastFailure : builder.fault);
+    }
     const keys = behind.filter((key) => isWanted?.(idOf(key)) !== false);
     return (await Promise.all(keys.map((key) => rows.make(key)))).flatMap((made) => {
       const place = made?.row.places[range.list];

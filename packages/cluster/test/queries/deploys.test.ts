@@ -70,10 +70,11 @@ test(
 
 test('a node builds its lists after its start, and reads one state where they are whole', async () => {
   await fill(await deploy(), 300);
-  await deploy(byTotal);
+  const fields = vi.fn<Index['fields']>(byTotal.fields);
+  await deploy({ ...byTotal, fields });
   await pass(1_000);
   expect(await behind('total')).toEqual([]);
-  const fields = vi.fn<Index['fields']>(byTotal.fields);
+  fields.mockClear();
   await deploy({ ...byTotal, fields });
   await pass(1_000);
   expect(fields).toHaveBeenCalledTimes(1);
@@ -116,7 +117,7 @@ test('a state that can’t be indexed is named, until it is deleted', async () =
   await settle(earlier.get('odd').ask.save({ total: Number.NaN }));
   const orders = await deploy(byTotal);
   await pass(1_000);
-  await expect(settle(orders.find())).rejects.toMatchObject({
+  await expect(settle(orders.find({ orderBy: 'total' }))).rejects.toMatchObject({
     ...{ retryable: false, details: { id: 'odd' } },
     message: expect.stringMatching(/order\/odd can't be indexed: index.fields.total must be/),
   });
@@ -134,7 +135,9 @@ test('a build that gets nowhere ends, and queries say why', { tags: 'long' }, as
   const calls = fields.mock.calls.length;
   await pass(5_000);
   expect(fields).toHaveBeenCalledTimes(calls);
-  await expect(settle(orders.find())).rejects.toThrow(/being built.*index.fields has thrown/);
+  await expect(settle(orders.find({ orderBy: 'total' }))).rejects.toThrow(
+    /being built.*index.fields has thrown/,
+  );
 });
 
 test('a build for which the store has no room is named as the cause', async () => {
@@ -142,7 +145,7 @@ test('a build for which the store has no room is named as the cause', async () =
   vi.spyOn(store.index as StateIndex, 'putRow').mockRejectedValue(storageFull('no room for a row'));
   const orders = await deploy(byTotal);
   await pass(1_000);
-  await expect(settle(orders.find())).rejects.toThrow(/being built.*no room for a row/);
+  await expect(settle(orders.find({ orderBy: 'total' }))).rejects.toThrow(/being built.*no room for a row/);
 });
 
 test('a node of an earlier release is asked nothing, and its entities are found', async () => {
@@ -178,9 +181,8 @@ test('where each node has its own store, no item lacks a field that the program 
   await fill(earlier, 3);
   const later = own('b', withStatus);
   await pass(2_000);
-  await expect(settle(later.find({ where: { total: 1 } }))).rejects.toMatchObject({
-    ...{ retryable: true, details: { field: 'status' } },
-  });
+  const { items } = await settle(later.find({ where: { total: 1 } }));
+  expect(items).toEqual([{ id: '1', total: 1, status: 'open' }]);
   expect(await settle(later.count({ where: { total: 1 } }))).toBe(1);
   expect((await settle(earlier.find({ where: { total: 1 } }))).items).toEqual([{ id: '1', total: 1 }]);
 });
@@ -191,10 +193,7 @@ test('no item lacks a field when another program saves the first entity during t
   await fill(earlier, 2);
   const later = host('b', withStatus);
   // As when the store was empty a moment ago.
-  const keys = vi.spyOn(store.index as StateIndex, 'keys').mockResolvedValue([]);
-  const first = await settle(later.find({ where: { total: 1 } }).catch((error: ActorError) => error));
-  keys.mockRestore();
-  expect(first).toMatchObject({ retryable: true });
+  vi.spyOn(store.index as StateIndex, 'keys').mockResolvedValue([]);
   const { items } = await settle(later.find({ where: { total: 1 } }));
   expect(items).toEqual([{ id: '1', total: 1, status: 'open' }]);
 });

@@ -9,7 +9,9 @@ export async function upgrade(command: Command, endpoint: Endpoint, shell: Shell
   const result = await endpoint.upgrade(command);
   const lines = result.stores.flatMap(({ kinds, nodeId, unnamed }) => {
     const store = `The store of ${kinds.join(', ')}${nodeId === undefined ? '' : ` at ${nodeId}`}`;
-    return unnamed === 0 ? [] : `${store} has states that are found only after their next load: ${unnamed}.`;
+    return unnamed === 0
+      ? []
+      : `${store} has states that are found only after their next load: ${unnamed}. Until then, it rejects queries without allowIncomplete.`;
   });
   const words = ['The cluster is upgraded. It can’t be rolled back to an earlier release.', ...lines];
   shell.print(`${command.isJson ? JSON.stringify(result) : words.map(plain).join('\n')}\n`);

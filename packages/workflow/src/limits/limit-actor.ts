@@ -169,7 +169,9 @@ class LimitDriver {
     let page: readonly Queued[] = [];
     try {
       const runs = Directory.of(this.#cluster).runs(workflow);
-      const { items } = await runs.find({ where: { limit: this.#name, turn: { from } }, limit: pageRows });
+      const where = { limit: this.#name, turn: { from } };
+      // Unnamed states in the store, which may be of any kind, must not stop the runs that can be found.
+      const { items } = await runs.find({ where, limit: pageRows, allowIncomplete: true });
       page = items.map(({ id, turn }) => ({ workflow, id, turn: turn ?? '' }));
     } catch (error) {
       this.#readMs.delete(workflow);

@@ -151,6 +151,7 @@ export class Places {
     for (let pages = 0; pages < pagesMax; pages += 1) {
       const { items, next } = await runs.find({
         where: { limit: { from: this.#searches.get(workflow) ?? '' } },
+        allowIncomplete: true,
       });
       const names = [...new Set(items.flatMap(({ limit }) => limit ?? []))];
       for (const name of names) this.#tell(name)?.queued({ workflow });

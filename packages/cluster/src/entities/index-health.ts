@@ -1,0 +1,43 @@
+// What a node reports in `health()` and in its metrics when queries can't cover all entities.
+
+import type { Metrics } from '@actor/core';
+
+/** The numbers of one entity type. A missing number counts as zero. */
+export interface IndexHealth {
+  readonly kind: string;
+  readonly unindexed?: number | undefined;
+  readonly unnamed?: number | undefined;
+  readonly needsUpgrade?: boolean | undefined;
+}
+
+export function indexWarnings({ kind, unindexed = 0, unnamed = 0, needsUpgrade }: IndexHealth): string[] {
+  return [
+    unindexed > 0 &&
+      `${unindexed} entities of "${kind}" can't be indexed. The log has the cause: fix index.fields, or delete them.`,
+    needsUpgrade === true &&
+      `The store of "${kind}" is not upgraded. When all nodes run this release and you won't roll back, run "actor-ops upgrade".`,
+    unnamed > 0 &&
+      `The store of "${kind}" has ${unnamed} states whose ids it doesn't know, so it rejects queries. Send each of those entities any message.`,
+  ].filter((warning) => warning !== false);
+}
+
+/** Registers the gauges, and returns the function that sets them. */
+export function indexGauges(metrics: Metrics): (kinds: readonly IndexHealth[]) => void {
+  const unindexed = metrics.gauge('actor_entities_unindexed', 'Entities that this node has failed to index.');
+  const unnamed = metrics.gauge(
+    'actor_store_unnamed_states',
+    'States from an earlier release whose ids the store does not know.',
+  );
+  const needsUpgrade = metrics.gauge(
+    'actor_store_needs_upgrade',
+    '1 while the store is not upgraded, else 0.',
+  );
+  return (kinds) => {
+    for (const one of kinds) {
+      const labels = { entities: one.kind };
+      unindexed.set(one.unindexed ?? 0, labels);
+      unnamed.set(one.unnamed ?? 0, labels);
+      needsUpgrade.set(one.needsUpgrade === true ? 1 : 0, labels);
+    }
+  };
+}

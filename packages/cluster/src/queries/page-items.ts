@@ -1,0 +1,63 @@
+// Turns the hits of a page into items. A list stays usable while its rows lack a new field, so a hit may not have the fields of this
+// application version. Such an item is computed from the entity's stored state.
+
+import type { IndexHit, StoredState } from '@actor/core/plugin';
+import { idOf, type KindIndex } from './kind-index.ts';
+import type { ListBuilder } from './list-builder.ts';
+import { isWithin } from './places.ts';
+import type { Plan } from './plan.ts';
+import type { AnyFields, FoundPage } from './query.ts';
+import { merged } from './store-reader.ts';
+import { isUnindexable, type StoredRows } from './stored-rows.ts';
+
+export interface PageSource {
+  readonly index: KindIndex;
+  readonly rows: StoredRows;
+  readonly builder: ListBuilder;
+  /** Reads a state that another node holds. Undefined if this node's store has all states. */
+  readonly readRemote: ((key: string) => Promise<StoredState>) | undefined;
+}
+
+/** @param covered - the part of the list that the page stands for */
+export async function pageItems(
+  hits: readonly IndexHit[],
+  covered: Plan,
+  { index, rows, builder, readRemote }: PageSource,
+): Promise<Pick<FoundPage<AnyFields>, 'items' | 'incomplete'>> {
+  const current: IndexHit[] = [];
+  const stale: IndexHit[] = [];
+  for (const hit of hits) {
+    const fields = index.ownOf(hit.fields);
+    if (fields === undefined) stale.push(hit);
+    else current.push({ ...hit, fields });
+  }
+  if (stale.length === 0) return { items: current.map(itemOf) };
+
+  const failed = new Set<string>();
+  const recompute = async (hit: IndexHit): Promise<readonly IndexHit[]> => {
+    const { key } = hit;
+    try {
+      const made = await rows.make(key, readRemote);
+      if (made === undefined) return [];
+      if (readRemote === undefined && index.ownOf(made.stored.row?.fields ?? {}) === undefined)
+        builder.rebuild(key);
+      if (covered.list === undefined) return [{ ...hit, fields: made.fields }];
+      // The entity may have been saved since the list was read.
+      const place = made.row.places[covered.list];
+      return place !== undefined && isWithin(place, covered) ? [{ key, place, fields: made.fields }] : [];
+    } catch (error) {
+      if (!isUnindexable(error)) throw error;
+      if (readRemote === undefined) builder.watchUnindexed();
+      failed.add(key);
+      return [{ ...hit, fields: index.knownOf(hit.fields) }];
+    }
+  };
+  const all = merged([current, ...(await Promise.all(stale.map(recompute)))], covered.descending, Infinity);
+  const incomplete = all.filter(({ key }) => failed.has(key)).map(({ key }) => idOf(key));
+  return { items: all.map(itemOf), ...(incomplete.length > 0 && { incomplete }) };
+}
+
+export const itemOf = ({ key, fields }: IndexHit): FoundPage<AnyFields>['items'][number] => ({
+  id: idOf(key),
+  ...fields,
+});

@@ -1,0 +1,109 @@
+// Tracks the states that a store can't list. Releases before the index stored only a hash of each key, and the store learns a key when the
+// entity is loaded again. Until the last one is loaded, any query may miss entities. The store can't tell which kind such a state belongs to.
+
+import { ActorError, type Logger, type Runtime } from '@actor/core';
+import { pause, type StateIndex, type StoredState } from '@actor/core/plugin';
+import { apart } from '../apart.ts';
+
+export interface UnnamedStatesOptions {
+  readonly kind: string;
+  readonly store: StateIndex;
+  readonly read: (key: string) => Promise<StoredState>;
+  /** Returns the keys of the records that the cluster itself keeps for the kind. */
+  readonly internalKeys: () => readonly string[];
+  readonly runtime: Runtime;
+  readonly logger: Logger;
+}
+
+const pollMs = 10_000;
+const readsMax = 16;
+
+export class UnnamedStates {
+  readonly #options: UnnamedStatesOptions;
+  readonly #stopping = new AbortController();
+  #count = 0;
+  /** An upgraded store gets no new unnamed states, so a count of zero is final. */
+  #isFinished = false;
+  #naming: Promise<void> | undefined;
+
+  constructor(options: UnnamedStatesOptions) {
+    this.#options = options;
+  }
+
+  /** The number at the last check. */
+  get count(): number {
+    return this.#count;
+  }
+
+  /** Keeps `count` up to date until the upgrade is finished. */
+  start(): void {
+    const { runtime, logger } = this.#options;
+    const { signal } = this.#stopping;
+    void apart(runtime, async () => {
+      while (!signal.aborted) {
+        await this.check().catch((error: unknown) =>
+          logger.debug({ err: error }, 'the unnamed states of the store can’t be counted now'),
+        );
+        if (this.#isFinished) return;
+        await pause(runtime, pollMs, signal);
+      }
+    });
+  }
+
+  stop(): void {
+    this.#stopping.abort();
+  }
+
+  /** @throws {@link ActorError} ACTOR_CONFIG_INVALID if a query could miss entities; what the store throws. */
+  async requireNone(): Promise<void> {
+    const unnamed = await this.check();
+    if (unnamed === 0) return;
+    const { kind } = this.#options;
+    const why = `A query of "${kind}" could miss entities: its store has ${unnamed} states from an earlier release whose ids it doesn't know. Send each of those entities any message, or pass allowIncomplete: true to query the others.`;
+    const details = { path: 'store', kind, unnamed };
+    throw new ActorError('ACTOR_CONFIG_INVALID', why, { details, outcome: 'none' });
+  }
+
+  /** Asks the store, and resolves with the new `count`. */
+  async check(): Promise<number> {
+    if (this.#isFinished) return 0;
+    const isUpgraded = await this.#options.store.isUpgraded();
+    let count = await this.#ask(isUpgraded);
+    if (isUpgraded && count > 0) {
+      await this.#nameInternalOnce();
+      count = await this.#ask(isUpgraded);
+    }
+    this.#isFinished ||= isUpgraded && count === 0;
+    this.#count = this.#isFinished ? 0 : count;
+    return this.#count;
+  }
+
+  async #ask(isUpgraded: boolean): Promise<number> {
+    const { store } = this.#options;
+    if (store.countUnnamed !== undefined) return store.countUnnamed();
+    return isUpgraded ? (await store.upgrade()).unnamed : 0;
+  }
+
+  #nameInternalOnce(): Promise<void> {
+    this.#naming ??= this.#nameInternal().catch((error: unknown) => {
+      this.#naming = undefined;
+      throw error;
+    });
+    return this.#naming;
+  }
+
+  /** No message loads these records, so they would be counted forever. Writing a row tells the store a key, and doesn't fence its owner. */
+  async #nameInternal(): Promise<void> {
+    const { store, read, internalKeys } = this.#options;
+    const left = internalKeys().values();
+    const nameNext = async (): Promise<void> => {
+      for (const key of left) {
+        if (this.#stopping.signal.aborted) return;
+        const { value, events, row, fence } = await read(key);
+        if (row === undefined && (value !== undefined || events.length > 0))
+          await store.putRow(key, { fields: {}, places: {} }, fence);
+      }
+    };
+    await Promise.all(Array.from({ length: readsMax }, nameNext));
+  }
+}
