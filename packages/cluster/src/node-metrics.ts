@@ -3,6 +3,7 @@
 import type { CapacityUsage, Gauge, Labels, Member, MemberStatus, Metrics, Unsubscribe } from '@actor/core';
 import type { EntitiesInspection, ShardsInspection } from './entities/entities-inspection.ts';
 import type { LinkInspection } from './inspection.ts';
+import { indexGauges } from './entities/index-health.ts';
 
 export interface ReportingNode {
   members(): readonly Member[];
@@ -42,6 +43,7 @@ export function reportNode(metrics: Metrics, node: ReportingNode): Unsubscribe |
   const leaderKnown = metrics.gauge('actor_raft_leader_known', '1 while this node knows a leader, else 0.');
   const capacity = new CapacityGauges(metrics);
   const warnings = metrics.gauge('actor_health_warnings', 'Health warnings, without those about capacity.');
+  const setIndexGauges = indexGauges(metrics);
   return metrics.beforeRead?.(() => {
     capacity.set(node.capacity());
     warnings.set(node.warnings().length);
@@ -53,6 +55,7 @@ export function reportNode(metrics: Metrics, node: ReportingNode): Unsubscribe |
       if (failed !== undefined) failedReminders.set(failed, { entities: kind });
       if (some !== undefined) unreadable.set(some, { entities: kind });
     }
+    setIndexGauges(node.entities());
     load.set(node.load() ?? 0);
     for (const shards of node.shards()) {
       owned.set(shards.owned, { entities: shards.kind });

@@ -65,6 +65,25 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} has health warnings. Run "actor-ops status" to see them.'
+      - alert: ActorEntitiesUnindexed
+        expr: max by (entities) (actor_entities_unindexed) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value }} entities of {{ $labels.entities }} can not be indexed, so some queries fail or lack fields.'
+      - alert: ActorStoreNeedsUpgrade
+        expr: max by (entities) (actor_store_needs_upgrade) > 0
+        # The wait leaves time for a rollback.
+        for: 1d
+        labels: { severity: warning }
+        annotations:
+          summary: 'The store of {{ $labels.entities }} is not upgraded. Run "actor-ops upgrade" once you will not roll back.'
+      - alert: ActorStoreUnnamedStates
+        expr: max by (entities) (actor_store_unnamed_states) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The store of {{ $labels.entities }} does not know the ids of {{ $value }} states, so it rejects queries.'
       - alert: ActorDeadLetters
         expr: sum by (reason) (rate(actor_dead_letters_total[5m])) > 1
         for: 5m

@@ -158,6 +158,7 @@ export class Entities {
     return Array.from(this.#hosts, ([kind, { size: count, reminders, unreadable }]) => ({
       ...{ kind, count, ...reminders?.counts },
       ...(unreadable !== undefined && { unreadable }),
+      ...this.#queries.gapsOf(kind),
       ...(this.#kept.get(kind)?.store.needsUpgrade === true && { needsUpgrade: true }),
     }));
   }
@@ -237,6 +238,7 @@ export class Entities {
         if (!this.#isStopped && keeper instanceof EntityState) await keeper.name();
     };
     await Promise.all(Array.from({ length: namingMax }, nameNext));
+    await this.#queries.upgraded(kind);
   }
 
   /** Who answers the queries about the kind. */

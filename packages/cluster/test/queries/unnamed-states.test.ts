@@ -1,0 +1,88 @@
+// An upgraded store can't list the states that an earlier release stored without ids. Its queries reject until it knows them all.
+
+import { memoryStateStore, type Metrics, type StateStore, type StateStoreFactory } from '@actor/core';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { replicatedState } from '../../src/index.ts';
+import { World } from '../world.ts';
+import { idsOf, index, order } from './shop.ts';
+
+let world: World;
+beforeEach(() => (world = new World()));
+afterEach(() => world.stop());
+
+const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const refusal = (unnamed: number) => ({ code: 'ACTOR_CONFIG_INVALID', details: { unnamed } });
+
+function gauges(): { readonly metrics: Metrics; readonly read: (name: string) => number | undefined } {
+  const values = new Map<string, number>();
+  const updates = new Set<() => void>();
+  return {
+    metrics: {
+      counter: () => ({ add: () => {} }),
+      histogram: () => ({ record: () => {} }),
+      gauge: (name) => ({ set: (value) => void values.set(name, value) }),
+      beforeRead: (update) => (updates.add(update), () => updates.delete(update)),
+    },
+    read(name) {
+      for (const update of updates) update();
+      return values.get(name);
+    },
+  };
+}
+
+test('queries reject and the node warns until every entity of the earlier release has been loaded', async () => {
+  const { metrics, read } = gauges();
+  const node = world.make('a', { ...world.withRaft('a'), joinAddresses: [], bootstrapExpect: 1, metrics });
+  // A store that can't exclude earlier releases writes as they do, until the upgrade.
+  let opened: StateStore | undefined;
+  const store: StateStoreFactory = (context) =>
+    (opened = replicatedState()({ ...context, excludeEarlier: undefined }));
+  const orders = node.entities(order, { store, index, shards: 2, passivateAfterMs: 1_000 });
+  await settle(node.start());
+  for (const id of ['1', '2']) await settle(orders.get(id).ask.save({ total: 5 }));
+  // No entity's load would name this record of the cluster, so it must not be counted.
+  const internal = opened ?? expect.unreachable();
+  await settle(internal.load('order:shards', 1));
+  await settle(internal.save('order:shards', Uint8Array.of(1), { epoch: 1, version: 1 }));
+  await world.simulation.advance(15_000);
+  expect(node.health().warnings).toEqual([expect.stringContaining('actor-ops upgrade')]);
+  expect(read('actor_store_needs_upgrade')).toBe(1);
+
+  expect(await settle(node.upgrade())).toMatchObject({ unnamed: 2 });
+  await expect(settle(orders.count())).rejects.toMatchObject(refusal(2));
+  expect(node.health().warnings).toEqual([expect.stringContaining('2 states whose ids')]);
+  expect([read('actor_store_needs_upgrade'), read('actor_store_unnamed_states')]).toEqual([0, 2]);
+
+  await settle(orders.get('1').ask.state());
+  const where = { total: 5 };
+  await expect(settle(orders.find({ where }))).rejects.toMatchObject(refusal(1));
+  expect(idsOf((await settle(orders.find({ where, allowIncomplete: true }))).items)).toEqual(['1']);
+  expect(await settle(orders.count({ where, allowIncomplete: true }))).toBe(1);
+
+  await settle(orders.get('2').ask.state());
+  await world.simulation.advance(11_000);
+  expect([node.health().warnings, read('actor_store_unnamed_states')]).toEqual([undefined, 0]);
+  expect(await settle(orders.count({ where }))).toBe(2);
+});
+
+test('a query rejects if another owner’s store reports unnamed states through upgrade() alone', async () => {
+  await world.of('ab');
+  const withUnnamed: StateStoreFactory = () => {
+    const store = memoryStateStore()();
+    return Object.assign(store, {
+      index: { ...store.index, upgrade: () => Promise.resolve({ unnamed: 3 }) },
+    });
+  };
+  const options = { stateLoss: 'accepted', shards: 1 } as const;
+  await settle(
+    world
+      .node('a')
+      .entities(order, { ...options, store: withUnnamed })
+      .get('1')
+      .ask.save({}),
+  );
+  const orders = world.node('b').entities(order, { ...options, store: memoryStateStore() });
+  await world.simulation.advance(2_000);
+  await expect(settle(orders.count())).rejects.toMatchObject(refusal(3));
+  expect(await settle(orders.count({ allowIncomplete: true }))).toBe(1);
+});
