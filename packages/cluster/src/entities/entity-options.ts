@@ -1,13 +1,7 @@
 // What a program says about entities, and how it reaches them.
 
 import type { Actor, Consensus, Messages, Metadata, OptionIssue, StateStoreFactory } from '@actor/core';
-import {
-  optionRules as rules,
-  optionsError,
-  OptionTable,
-  unchangeable,
-  versionAfter,
-} from '@actor/core/plugin';
+import { optionRules as rules, optionsError, OptionTable, unchangeable } from '@actor/core/plugin';
 import { indexOptions, KindIndex } from '../queries/kind-index.ts';
 import type { AnyFields, IndexOptions } from '../queries/query.ts';
 import type { BoundedStore } from './bounded-store.ts';
@@ -165,7 +159,7 @@ export function kindOf<M extends Messages, S, A>(
     standing: undefined,
     inspect: options.inspect,
     store: opened,
-    index: index && new KindIndex(index, versionAfter(actor.definition.migrate)),
+    index: index && new KindIndex(index, actor.definition),
   };
 }
 

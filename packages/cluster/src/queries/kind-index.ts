@@ -2,7 +2,7 @@
 
 /* oxlint-disable no-restricted-globals -- dates are values here, and no clock is read */
 
-import { ActorError } from '@actor/core';
+import { ActorError, type Migrations } from '@actor/core';
 import {
   type IndexRow,
   type IndexValue,
@@ -12,6 +12,7 @@ import {
   OptionTable,
   rowMaxBytes,
   shown,
+  versionAfter,
 } from '@actor/core/plugin';
 import { placeOf } from './places.ts';
 import type { AnyFields, IndexOptions } from './query.ts';
@@ -55,12 +56,20 @@ export const nameOf = (list: List, stateVersion = 1): string =>
 /** No kind has a "/". */
 export const idOf = (key: string): string => key.slice(key.indexOf('/') + 1);
 
+/** The parts of an actor's definition that decide what a stored state comes back as. */
+interface IndexedActor {
+  readonly migrate?: Migrations | undefined;
+  readonly stored?: unknown;
+}
+
 export class KindIndex {
   readonly lists: readonly List[];
   /** With the list by id, the shortest first. */
   readonly allLists: readonly List[];
   /** The version of the states that `fields` is called with. */
   readonly stateVersion: number;
+  /** Whether the actor has `stored`, which may leave out any part of a state. */
+  readonly hasStateCodec: boolean;
   /** The name of the field that marks the rows of this index definition. */
   readonly stamp: string;
   readonly #fields: (state: unknown) => unknown;
@@ -70,13 +79,15 @@ export class KindIndex {
   /** The fields that any row of this process has had. */
   readonly #seen = new Set<string>();
 
-  constructor(options: IndexOptions<unknown, AnyFields>, stateVersion = 1) {
+  constructor(options: IndexOptions<unknown, AnyFields>, { migrate, stored }: IndexedActor = {}) {
+    const stateVersion = versionAfter(migrate);
     const { fields, lists } = indexOptions.read(options);
     this.#fields = fields;
     this.lists = Object.freeze(lists.map((list) => Object.freeze([...list])));
     this.allLists = [[], ...this.lists.toSorted((one, other) => one.length - other.length)];
     this.#named = this.allLists.map((list) => [nameOf(list, stateVersion), list]);
     this.stateVersion = stateVersion;
+    this.hasStateCodec = stored !== undefined;
     this.stamp = stampName([String(fields), ...this.#named.map(([name]) => name).toSorted()]);
     this.#listed = [...new Set(lists.flat())];
   }

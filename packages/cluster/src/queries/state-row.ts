@@ -32,9 +32,25 @@ export class StateRow {
     this.#options = options;
   }
 
-  /** @throws as {@link KindIndex.fieldsOf}, and what decoding the value throws. */
-  forValue(value: Uint8Array): IndexRow | 'same' {
+  /** Returns the fields of a state in memory, as a hint for `forValue`. Undefined if they say nothing about the stored state. */
+  fieldsOf(state: unknown): AnyFields | undefined {
+    const { index } = this.#options;
+    if (state === undefined || index.hasStateCodec) return undefined;
+    try {
+      return index.fieldsOf(state);
+    } catch {
+      // The stored state decides.
+      return undefined;
+    }
+  }
+
+  /**
+   * @param hint - from `fieldsOf`. If it equals the stored row, the value is not decoded, which would double the cost of a large save.
+   * @throws as {@link KindIndex.fieldsOf}, and what decoding the value throws.
+   */
+  forValue(value: Uint8Array, hint?: AnyFields): IndexRow | 'same' {
     this.#next = undefined;
+    if (hint !== undefined && this.#fields !== undefined && areSame(hint, this.#fields)) return 'same';
     return this.#forState(this.#options.replay(value, []));
   }
 

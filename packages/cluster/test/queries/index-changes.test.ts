@@ -301,6 +301,7 @@ test('a row has nothing that `stored` leaves out', async () => {
     decode: (total: number) => ({ ...blank(), total }),
   };
   const orders = await deploy(withStatus, actor(Order, { ...order.definition, stored } as never));
+  await settle(orders.get('1').ask.save({ total: 4 }));
   await settle(orders.get('1').ask.save({ total: 5, status: 'paid' }));
   expect((await settle(orders.find())).items).toEqual([{ id: '1', total: 5, status: 'open' }]);
 });
