@@ -3,7 +3,7 @@
 import type { CapacityUsage, Gauge, Labels, Member, MemberStatus, Metrics, Unsubscribe } from '@actor/core';
 import type { EntitiesInspection, ShardsInspection } from './entities/entities-inspection.ts';
 import type { LinkInspection } from './inspection.ts';
-import { indexGauges } from './entities/index-health.ts';
+import { indexGauges } from './entities/entity-health.ts';
 
 export interface ReportingNode {
   members(): readonly Member[];

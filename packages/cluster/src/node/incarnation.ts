@@ -27,7 +27,7 @@ import { ConsoleChannel, type ConsoleChannelOptions } from '../console/console-c
 import type { Coordination } from './coordination.ts';
 import { DiscoveryDriver } from './discovery-driver.ts';
 import { Entities, type EntityKind } from '../entities/entities.ts';
-import { indexWarnings } from '../entities/index-health.ts';
+import { entityWarnings } from '../entities/entity-health.ts';
 import type { Inspection } from '../inspection.ts';
 import { Inspector, type Look } from './inspector.ts';
 import { SettingsVersions } from './settings-versions.ts';
@@ -345,11 +345,7 @@ export class Incarnation {
 
   /** What is wrong at this node though it is ready, for people. */
   get warnings(): readonly string[] {
-    const { entities } = this;
-    const unread = entities.flatMap(({ kind, unreadable = 0 }) =>
-      unreadable > 0 ? `The program can't read the stored state of ${unreadable} entities of "${kind}".` : [],
-    );
-    return [...unread, ...entities.flatMap(indexWarnings)];
+    return this.entities.flatMap(entityWarnings);
   }
 
   /** The components of this incarnation that have capacity limits. */

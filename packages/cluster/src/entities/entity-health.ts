@@ -1,17 +1,12 @@
-// What a node reports in `health()` and in its metrics when queries can't cover all entities.
+// The health warnings and gauges for stored entities that a node can't read, index or list.
 
 import type { Metrics } from '@actor/core';
+import type { EntitiesInspection } from './entities-inspection.ts';
 
-/** The numbers of one entity type. A missing number counts as zero. */
-export interface IndexHealth {
-  readonly kind: string;
-  readonly unindexed?: number | undefined;
-  readonly unnamed?: number | undefined;
-  readonly needsUpgrade?: boolean | undefined;
-}
-
-export function indexWarnings({ kind, unindexed = 0, unnamed = 0, needsUpgrade }: IndexHealth): string[] {
+export function entityWarnings(entities: EntitiesInspection): string[] {
+  const { kind, unreadable = 0, unindexed = 0, unnamed = 0, needsUpgrade } = entities;
   return [
+    unreadable > 0 && `The program can't read the stored state of ${unreadable} entities of "${kind}".`,
     unindexed > 0 &&
       `${unindexed} entities of "${kind}" can't be indexed. The log has the cause: fix index.fields, or delete them.`,
     needsUpgrade === true &&
@@ -22,7 +17,7 @@ export function indexWarnings({ kind, unindexed = 0, unnamed = 0, needsUpgrade }
 }
 
 /** Registers the gauges, and returns the function that sets them. */
-export function indexGauges(metrics: Metrics): (kinds: readonly IndexHealth[]) => void {
+export function indexGauges(metrics: Metrics): (kinds: readonly EntitiesInspection[]) => void {
   const unindexed = metrics.gauge('actor_entities_unindexed', 'Entities that this node has failed to index.');
   const unnamed = metrics.gauge(
     'actor_store_unnamed_states',
