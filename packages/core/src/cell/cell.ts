@@ -81,6 +81,10 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
     return this.backlog === 0 && this.extras?.streams?.isEmpty !== false;
   }
 
+  get isStarting(): boolean {
+    return this.phase === 'starting';
+  }
+
   peek(max: number): TenantView {
     const { mail, context, waiting } = this;
     const inHand = mail?.method && { name: mail.method.name, payload: mail.payload };
@@ -209,8 +213,9 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
   private deleteFor(reply: ReplySink): void {
     const { context, address } = this;
     this.kernel.processed += 1;
+    const hasStash = this.mail?.stash?.some((stashed) => stashed.reply?.closed !== true) === true;
     this.perform(
-      () => context?.delete(),
+      () => this.ownership?.expire?.(reply, context?.home.receipts ?? [], hasStash) ?? context?.delete(),
       true,
       (failure) => {
         if (failure === undefined) reply.resolve(undefined);

@@ -81,6 +81,8 @@ export interface Tenant extends Pick<Recipient, 'send' | 'watch' | 'unwatch'> {
   readonly isHandling?: boolean;
   /** One of its timers needs it to be there: it doesn't rest before, but it may move. */
   readonly isKeptAlive?: boolean;
+  /** Its `onStart` is running. */
+  readonly isStarting?: boolean;
   /**
    * After the message that it handles now; the others go to its tenure. One that rests or moves first ends what it does beside
    * its messages, unless it is told again.

@@ -4,6 +4,7 @@ import type { Envelope, Headers, Message } from '../contract/envelope.ts';
 import type { SaveOptions } from '../contract/actor.ts';
 import type { ActorRef } from '../contract/ref.ts';
 import type { Reminder, ReminderTime } from '../contract/reminder.ts';
+import type { ReplySink } from '../contract/reply.ts';
 
 /**
  * Supplied by the cluster with each entity that it starts.
@@ -25,6 +26,12 @@ export interface Tenure {
   readonly work?: WorkMeter | undefined;
   /** Gets a message that it has not begun: because it ends, or may not act any more. */
   inherit(envelope: Envelope): void;
+  /**
+   * Called in the entity's turn for each `$delete` message. Returns undefined for an ordinary deletion. If the message only checks the
+   * entity's expiry, the cluster decides, deletes and stops the entity itself, and the entity handles nothing until the promise settles.
+   * @param hasStash - whether a stashed message is still waiting
+   */
+  expire?(reply: ReplySink, receipts: Iterable<string>, hasStash: boolean): Promise<void> | undefined;
   /** It could not begin, and is not tried again: it ends now. */
   failed(error: unknown): void;
   /** It has ended for good. */
@@ -53,6 +60,8 @@ export interface ReminderKeeper {
   set(name: string, time: ReminderTime, message: Message, headers?: Headers): Promise<void>;
   forget(name: string): Promise<void>;
   list(): Promise<readonly Reminder[]>;
+  /** Returns the entity's stored `deleteAt`, or undefined if it has none. */
+  expiresAt?(): Promise<number | undefined>;
 }
 
 /**
