@@ -255,6 +255,13 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
     return this.#remember((reminders) => reminders.list());
   }
 
+  expiresAt(): Promise<number | undefined> {
+    return this.#remember(async (reminders) => {
+      if (reminders.expiresAt === undefined) throw unkept('Upgrade @actor/cluster to use ctx.expiresAt().');
+      return reminders.expiresAt();
+    });
+  }
+
   /** Of the messages that have led to the state. */
   get receipts(): Iterable<string> {
     return this.#receipts ?? [];
@@ -330,9 +337,9 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
   }
 
   #withHeaders(options: SaveOptions | undefined): KeepOptions | undefined {
-    const { within, remind, deleteAt } = options ?? {};
+    const { within, remind, deleteAt, deleteAfterMs } = options ?? {};
     if ((remind ?? undefined) === undefined) return options ?? undefined;
-    return { within, remind, deleteAt, headers: this.headers };
+    return { within, remind, deleteAt, deleteAfterMs, headers: this.headers };
   }
 
   #keep(body: (keeper: StateKeeper) => Promise<void>): Promise<void> {

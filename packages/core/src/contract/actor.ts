@@ -167,7 +167,8 @@ export interface HandlerContext<M extends Messages, S, A, L = unknown> extends C
   delete(): Promise<void>;
   /**
    * Sends the message to this entity when it is due, wherever it lives then, and wakes it for that. Resolves when the store of the entity
-   * keeps the reminder; one of the same name that was set before is replaced. A handler that keeps something runs once for each due time,
+   * keeps the reminder; one of the same name that was set before is replaced. If that one is already due, it still runs when the time is
+   * unchanged or the call is made in `onStart`. A handler that keeps something runs once for each due time,
    * any other at least once. One that throws runs again, ten times in some forty minutes.
    * @throws {@link ActorError} ACTOR_CONFIG_INVALID naming what is wrong, also for an actor without a store; ACTOR_UNKNOWN_MESSAGE;
    * ACTOR_NOT_SERIALIZABLE; ACTOR_STORAGE_FULL when there are too many; what `save` does.
@@ -177,6 +178,8 @@ export interface HandlerContext<M extends Messages, S, A, L = unknown> extends C
   forget(name: string): Promise<void>;
   /** Those of this entity that are set, or have failed. */
   reminders(): Promise<readonly Reminder[]>;
+  /** Returns when this entity is deleted, in milliseconds since 1970, or undefined if no `deleteAt` or `deleteAfterMs` is stored. */
+  expiresAt(): Promise<number | undefined>;
 }
 
 /**
