@@ -129,6 +129,11 @@ export class Deletions {
     }
   }
 
+  /** Whether a message waits here for the deleted keys of its shard. */
+  get isHolding(): boolean {
+    return this.#held > 0;
+  }
+
   stop(): void {
     this.#isStopped = true;
     this.#sweep?.cancel();

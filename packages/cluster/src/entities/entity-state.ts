@@ -196,9 +196,10 @@ export class EntityState implements StateKeeper {
     }
   }
 
-  delete(receipts: Iterable<string>): Promise<void> {
+  /** @param onDelete - replaces the usual one, for a deletion that has a condition */
+  delete(receipts: Iterable<string>, onDelete: EntityState['onDelete'] = this.onDelete): Promise<void> {
     const all = [...receipts];
-    return this.#writer.inTurn(() => this.onDelete(all, this.deletion));
+    return this.#writer.inTurn(() => onDelete(all, this.deletion));
   }
 
   /** What a deletion has left that was decided, and not finished; undefined for any other state. */
