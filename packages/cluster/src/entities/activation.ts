@@ -12,6 +12,7 @@ import {
   type Envelope,
   isError,
   messageOf,
+  type ReplySink,
   type StateKeeper,
   type Tenant,
   type Tenure,
@@ -19,6 +20,8 @@ import {
 } from '@actor/core/plugin';
 import { Delivery } from '../reminders/delivery.ts';
 import type { OwnReminders } from '../reminders/own-reminders.ts';
+import { noteArrival } from './arrivals.ts';
+import { ExpiryGate, isCheck } from './expiry-gate.ts';
 
 /** The kind of entities at this node that it belongs to. */
 export interface Home {
@@ -54,6 +57,9 @@ export class Activation implements Tenure {
   keeper: StateKeeper | undefined = undefined;
   /** Called when it rests, or has ended by itself. */
   onRest: (() => void) | undefined = undefined;
+  /** Deletes the entity if the condition holds at the write, and resolves with whether it did. Set with `keeper`. */
+  deleteIf: ((receipts: Iterable<string>, condition: () => boolean) => Promise<boolean>) | undefined =
+    undefined;
   readonly reminders: OwnReminders | undefined;
   readonly work: WorkMeter | undefined;
   /** When it got its last message, on the monotonic clock. */
@@ -70,6 +76,8 @@ export class Activation implements Tenure {
   readonly #home: Home;
   #tenant: Tenant | undefined;
   #waiting: Map<Envelope, Timer | undefined> | undefined;
+  /** Undefined until a message arrives after the deadline. */
+  #gate: ExpiryGate | undefined;
   readonly #isKept: boolean;
   readonly #isAwaited: boolean;
   /** Messages that its actor got. */
@@ -116,13 +124,36 @@ export class Activation implements Tenure {
   }
 
   send(envelope: Envelope): void {
-    if (this.#tenant === undefined || this.#ending !== undefined) this.inherit(envelope);
-    else {
-      this.#sent += 1;
-      // While its shard drains, the router lets through only messages that a running handler waits for.
-      if (this.isDraining) this.#tenant.setPaused?.(false);
-      this.#tenant.send(envelope);
+    const tenant = this.#tenant;
+    if (tenant === undefined || this.#ending !== undefined) {
+      this.#queue(envelope, this.#home.runtime.monotonicMs());
+      return;
     }
+    this.#sent += 1;
+    // While its shard drains, the router lets through only messages that a running handler waits for.
+    if (this.isDraining) tenant.setPaused?.(false);
+    const expiry = this.reminders?.expiry;
+    if (expiry !== undefined && (expiry.mayHavePassed || this.#gate !== undefined || isCheck(envelope))) {
+      this.#gate ??= new ExpiryGate(expiry, {
+        runtime: this.#home.runtime,
+        isHandling: () => !tenant.isIdle,
+        isEnding: () => this.isEnding,
+        send: (passed) => void tenant.send(passed),
+        refuse: (held, why) => this.#home.refuse(this.entityId, held, why),
+      });
+      this.#gate.pass(envelope);
+    } else tenant.send(envelope);
+  }
+
+  expire(reply: ReplySink, receipts: Iterable<string>, hasStash: boolean): Promise<void> | undefined {
+    return reply instanceof Delivery ? this.#expire(reply, receipts, hasStash) : undefined;
+  }
+
+  async #expire(reply: Delivery, receipts: Iterable<string>, hasStash: boolean): Promise<void> {
+    const { deleteIf } = this;
+    if (deleteIf === undefined) return;
+    const isDeleted = await this.#gate?.check(reply, hasStash, (condition) => deleteIf(receipts, condition));
+    if (isDeleted === true) this.#tenant?.stop({ kind: 'deleted' });
   }
 
   /** The actor is there. */
@@ -194,13 +225,13 @@ export class Activation implements Tenure {
 
   /** Messages that wait for its actor. */
   get waiting(): number {
-    return this.#waiting?.size ?? 0;
+    return (this.#waiting?.size ?? 0) + (this.#gate?.held ?? 0);
   }
 
   /** It does something, or a timer needs it to be there. */
   get isBusy(): boolean {
     const tenant = this.#tenant;
-    return tenant?.isIdle !== true || tenant.isWorking || tenant.isKeptAlive === true;
+    return tenant?.isIdle !== true || tenant.isWorking || tenant.isKeptAlive === true || this.waiting > 0;
   }
 
   /** Its actor, once there is one. */
@@ -209,6 +240,13 @@ export class Activation implements Tenure {
   }
 
   inherit(envelope: Envelope): void {
+    // The mailbox keeps no arrival times, but everything in it was admitted under the present deadline.
+    const hasDeadline = this.reminders?.expiry?.deadlineMs !== undefined;
+    this.#queue(envelope, hasDeadline ? -Infinity : this.#home.runtime.monotonicMs());
+  }
+
+  #queue(envelope: Envelope, arrivalMs: number): void {
+    if (this.#isKept) noteArrival(envelope, arrivalMs);
     this.#waiting ??= new Map();
     const isLoading = this.#isKept && this.#tenant === undefined;
     this.#waiting.set(envelope, isLoading ? this.#limit(envelope) : undefined);
@@ -237,12 +275,27 @@ export class Activation implements Tenure {
     return first;
   }
 
+  /** Returns whether such a message waits for the actor to start. */
+  hasWaiting(isSuch: (envelope: Envelope) => boolean): boolean {
+    return [...(this.#waiting?.keys() ?? [])].some(isSuch);
+  }
+
+  /** Removes and returns all such messages that wait for the actor to start. */
+  takeAll(isSuch: (envelope: Envelope) => boolean): readonly Envelope[] {
+    const taken = [...(this.#waiting?.keys() ?? [])].filter(isSuch);
+    for (const envelope of taken) {
+      this.#waiting?.get(envelope)?.cancel();
+      this.#waiting?.delete(envelope);
+    }
+    return taken;
+  }
+
   /** What waits, which nobody will begin with here. */
   abandon(): readonly Envelope[] {
     const waiting = this.#waiting ?? new Map<Envelope, Timer | undefined>();
     this.#waiting = undefined;
     for (const timer of waiting.values()) timer?.cancel();
-    return [...waiting.keys()];
+    return [...waiting.keys(), ...(this.#gate?.abandon() ?? [])];
   }
 
   #limit(envelope: Envelope): Timer | undefined {

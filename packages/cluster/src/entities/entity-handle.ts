@@ -42,6 +42,11 @@ export interface EntitiesOf<P extends Protocol> extends EntityHandle<P> {
   forget(id: string, name: string, options?: AskOptions): Promise<void>;
   /** Those of the entity that are set, or have failed. */
   reminders(id: string, options?: AskOptions): Promise<readonly Reminder[]>;
+  /**
+   * Returns when the entity is deleted, in milliseconds since 1970, or undefined if it has no `deleteAt`. The entity is not loaded.
+   * Fails as `remind` does.
+   */
+  expiresAt(id: string, options?: AskOptions): Promise<number | undefined>;
   /** Those of all entities, in no order. It asks the owner of one shard after the other, each as `options` say. */
   allReminders(options?: AskOptions): AsyncIterableIterator<EntityReminder>;
   /**
@@ -85,6 +90,8 @@ export function entityHandle<P extends Protocol>({
       own(id, (ask) => ask.$remind({ name, time: asNumber(time), message }, options)),
     forget: (id, name, options) => own(id, (ask) => ask.$forget(name, options)),
     reminders: (id, options) => own(id, (ask) => ask.$reminders(undefined, options)),
+    expiresAt: async (id, options) =>
+      (await own(id, (ask) => ask.$expiresAt(undefined, options))) ?? undefined,
     async *allReminders(options) {
       const seen = new Set<number>();
       // Ids that lead to each shard, be there such entities or not.

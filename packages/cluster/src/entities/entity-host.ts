@@ -14,9 +14,11 @@ import {
 import type { Envelope, Tenant, Tenure, WorkMeter } from '@actor/core/plugin';
 import { Activation, type Home } from './activation.ts';
 import { apart } from '../apart.ts';
+import { noteArrival } from './arrivals.ts';
 import type { Deletions } from './deletions.ts';
 import type { LocalEntities } from './entity-router.ts';
 import type { EntityState } from './entity-state.ts';
+import { isCheck } from './expiry-gate.ts';
 import type { Living } from './living.ts';
 import type { Owner, Ownership } from '../ownership/ownership.ts';
 import { Recall } from './recall.ts';
@@ -151,6 +153,11 @@ export class EntityHost implements LocalEntities, Home {
     return size;
   }
 
+  /** The shards that have an activation here. */
+  get activeShards(): Iterable<number> {
+    return this.#shards.keys();
+  }
+
   /** Entities that can't begin here, as nobody can read their state. */
   get unreadable(): number | undefined {
     return this.#unreadable?.count;
@@ -179,8 +186,12 @@ export class EntityHost implements LocalEntities, Home {
     const place = { id, shard, epoch };
     if (reminders.takes(place, envelope, this.#options)) return;
     if (this.#options.takesQuery?.(envelope) === true) return;
-    if (deletions?.takes(place, envelope) === true) return;
     const nowMs = runtime.monotonicMs();
+    // A check of the deadline is not deduplicated: it may come many times under one key.
+    if (!isCheck(envelope) && deletions?.takes(place, envelope) === true) {
+      noteArrival(envelope, nowMs);
+      return;
+    }
     const known = this.find(id, shard);
     if (known === undefined) void this.#activate(id, { shard, epoch, nowMs, isGuest: isLeaving }, envelope);
     else if (known.waiting >= waitingMax)
@@ -324,9 +335,15 @@ export class EntityHost implements LocalEntities, Home {
     const { shard } = place;
     const loader = this.#loader;
     const [isKept, isAwaited] = [loader !== undefined, first !== undefined];
-    const reminders = this.#options.reminders?.of({ id, shard, epoch: place.epoch });
+    const reminders = this.#options.reminders?.of(
+      { id, shard, epoch: place.epoch },
+      {
+        isStarting: () => activation.present?.isStarting === true,
+        lost: (error) => activation.lost(error),
+      },
+    );
     const work = this.#options.meter?.(shard);
-    const activation = new Activation(this, { id, ...place, isKept, isAwaited, reminders, work });
+    const activation: Activation = new Activation(this, { id, ...place, isKept, isAwaited, reminders, work });
     if (place.isGuest) this.#lookAgain();
     this.#reviewed.delete(shard);
     const entities = this.#shards.get(shard) ?? new Map<string, Activation>();

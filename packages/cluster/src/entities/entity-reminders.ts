@@ -3,6 +3,7 @@
 import type { ActorRef, Logger, Protocol, Runtime } from '@actor/core';
 import type { Inbound } from '@actor/core/plugin';
 import type { Owner, Ownership } from '../ownership/ownership.ts';
+import type { ExpiryContext } from '../reminders/expiries.ts';
 import { expiry } from '../reminders/reminder.ts';
 import { Reminders } from '../reminders/reminders.ts';
 import type { Turns } from '../turns.ts';
@@ -14,6 +15,7 @@ export interface EntityRemindersOptions {
   readonly protocol: Protocol;
   readonly ownership: Ownership;
   readonly store: KindStore;
+  readonly expiry: ExpiryContext;
   readonly turns: Turns | undefined;
   readonly refOf: (id: string) => ActorRef;
   readonly deliver: (inbound: Inbound) => void;
@@ -34,6 +36,7 @@ export function remindersOf(options: EntityRemindersOptions): Reminders {
     copy: (value) => store.payloads.copy(value),
     open: (shard, epoch) => store.reminders(shard, epoch),
     store: store.times,
+    expiry: options.expiry,
     send: (id, { message, payload, headers }, reply) =>
       deliver({
         path: entityPath({ kind, id }, undefined),

@@ -30,6 +30,7 @@ import type { ChangedKinds } from '../ownership/kind.ts';
 import type { Owner, Ownership } from '../ownership/ownership.ts';
 import type { Ownerships } from '../ownership/ownerships.ts';
 import { Delivery } from '../reminders/delivery.ts';
+import { arrivalOf, noteArrival, withAge, withoutAge } from './arrivals.ts';
 import { entityAddress, type EntityName, entityPath } from './entity-address.ts';
 
 type Watchable = Pick<Recipient, 'watch' | 'unwatch'>;
@@ -53,6 +54,8 @@ export interface EntityRouterOptions {
   readonly isReached: (origin: string) => boolean;
   /** Whether an entity that is to end here waits for what was asked because of that. */
   readonly isAwaited: (cause: Cause | undefined) => boolean;
+  /** Whether the node reads the age of a forwarded message. Without this option, no age is sent. */
+  readonly readsAge?: ((nodeId: NodeId) => boolean) | undefined;
   readonly discard: Discard;
 }
 
@@ -63,6 +66,8 @@ const waitMaxMs = 10_000;
 const waitShare = 0.95;
 const lookMs = 20;
 const relayedStreamMs = 1_000;
+/** How long a message that has waited here counts as held after it was forwarded, since it may still be in flight. */
+const inFlightMs = 1_000;
 /** Why an entity can't begin now, and may do so soon. */
 const passing: ReadonlySet<ActorErrorCode> = new Set([
   'ACTOR_SHARD_MOVING',
@@ -98,6 +103,8 @@ export class EntityRouter {
   #waiting = new Set<Waiting>();
   /** Requests that other nodes answer through this one, once it leaves. */
   #relayed: Set<ReplySink | StreamSink> | undefined;
+  /** When a message that had waited was last forwarded, by entity type and shard. */
+  readonly #forwardedMs = new Map<string, Map<number, number>>();
   #isStopped = false;
   #changes = 0;
 
@@ -111,6 +118,25 @@ export class EntityRouter {
     // Its node may own the entity again, in a later life that has entities of its own.
     if (this.#isStopped) return this.#refuse(name, envelope, 'terminated');
     return this.#pass(name, envelope, epoch) ? 'accepted' : this.#wait(name, envelope, epoch);
+  }
+
+  /** As `send`, for a message that may have waited at another node. */
+  receive(name: Destination, envelope: Envelope, epoch: number | undefined): SendResult {
+    const plain =
+      envelope.headers === undefined
+        ? envelope
+        : withoutAge(envelope, () => this.#options.runtime.monotonicMs());
+    return this.send(name, plain, epoch);
+  }
+
+  /** Returns the shards of the entity type for which a message waits here, or has just been forwarded after waiting. */
+  *heldShards(kind: string): Iterable<number> {
+    const { ownerships, runtime } = this.#options;
+    const shards = ownerships.of(kind).shardsOf(kind);
+    for (const { name } of this.#waiting)
+      if (name.kind === kind && shards !== undefined) yield shardOf(name.id, shards);
+    for (const [shard, atMs] of this.#forwardedMs.get(kind) ?? [])
+      if (runtime.monotonicMs() - atMs < inFlightMs) yield shard;
   }
 
   /** What entities of the kind speak, if they may live here. */
@@ -191,7 +217,7 @@ export class EntityRouter {
     if (recipient !== undefined) {
       if (reply instanceof Delivery) return false;
       if (this.#relayed !== undefined && reply !== undefined) this.#relayed.add(reply);
-      recipient.send(envelope);
+      recipient.send(this.#forwarded(name.kind, place, envelope));
       return true;
     }
     const home = this.#options.local(name.kind);
@@ -202,6 +228,15 @@ export class EntityRouter {
     if (owner.isLeaving && !isNeeded()) return false;
     home.take(name.id, shard, owner, envelope);
     return true;
+  }
+
+  /** Returns the message as the owner is to get it: with its age, if it has waited. */
+  #forwarded(kind: string, { owner, shard }: Place, envelope: Envelope): Envelope {
+    const arrivalMs = arrivalOf(envelope);
+    if (arrivalMs === undefined || this.#options.readsAge?.(owner.nodeId) !== true) return envelope;
+    const nowMs = this.#options.runtime.monotonicMs();
+    this.#forwardedMs.set(kind, (this.#forwardedMs.get(kind) ?? new Map<number, number>()).set(shard, nowMs));
+    return withAge(envelope, nowMs - arrivalMs);
   }
 
   /** Undefined while nobody has it, or its owner is out of reach. */
@@ -236,6 +271,7 @@ export class EntityRouter {
     if (outage !== undefined) return this.#refuse(name, envelope, 'no-route', outage);
     if (this.#waiting.size >= waitingMax) return this.#refuse(name, envelope, 'queue-full');
     const nowMs = runtime.monotonicMs();
+    noteArrival(envelope, nowMs);
     const leftMs = (reply?.deadlineMs ?? Infinity) - nowMs;
     const one: Waiting = {
       ...{ name, envelope, epoch, before: undefined, after: undefined },

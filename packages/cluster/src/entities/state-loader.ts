@@ -6,6 +6,9 @@ import type { Ownership } from '../ownership/ownership.ts';
 import { type Activation, notLoaded } from './activation.ts';
 import { type Deletions, isDeleteCall } from './deletions.ts';
 import type { Deletion, EntityState } from './entity-state.ts';
+import { expireAtLoad } from './expiry-at-load.ts';
+import { isCheck } from './expiry-gate.ts';
+import { DeletionDeclined } from '../reminders/own-reminders.ts';
 import type { Recall } from './recall.ts';
 import type { Reminders } from '../reminders/reminders.ts';
 import type { Remains } from './state-format.ts';
@@ -30,6 +33,8 @@ export interface StateLoaderOptions {
   /** Undefined when only messages bring entities back. */
   readonly recall: Recall | undefined;
   readonly unreadable: UnreadableStates;
+  /** Called for each message that is answered for an entity. */
+  readonly handled: () => void;
 }
 
 /** `unneeded`: nobody needs the entity here, and what waits for it goes on its way again. With a fault, that is refused. */
@@ -68,6 +73,8 @@ export class StateLoader {
         // What waits goes through the list of deleted keys again.
         const isOver = remains !== undefined || activation.isForRest || activation.isCalledOff;
         if (isOver || (await this.#isDeleted(activation, loaded))) return 'unneeded';
+        const expired = await this.#expire(activation, loaded, isNeeded);
+        if (expired !== undefined) return expired;
         const { unreadable } = this.#options;
         try {
           loaded.require();
@@ -82,6 +89,8 @@ export class StateLoader {
         loaded.isNeeded = isNeeded;
         loaded.isOwned = () => isNeeded() && activation.isHeld;
         activation.keeper = loaded;
+        activation.deleteIf = (receipts, condition) =>
+          this.#deleteIf(activation, loaded, receipts, condition);
         activation.onRest = () => {
           recall?.ended(entityId, shard, loaded.isEmpty);
           this.#leave(entityId, loaded);
@@ -122,14 +131,59 @@ export class StateLoader {
   /** To be deleted, an entity need not begin. True when that is what the first message wants. */
   async #isDeleted(activation: Activation, state: EntityState): Promise<boolean> {
     const { deletions } = this.#options;
-    const wish = deletions && activation.takeFirst(({ method }) => isDeletion(method));
+    const wish = deletions && activation.takeFirst((first) => isDeletion(first.method) && !isCheck(first));
     if (wish === undefined) return false;
     await deletions?.deleteFor(activation.entityId, wish, state);
     return true;
   }
 
+  /** Returns undefined if the entity has not expired, or has to handle something first. */
+  #expire(
+    activation: Activation,
+    state: EntityState,
+    isNeeded: () => boolean,
+  ): Promise<Loaded | undefined> | undefined {
+    const { runtime, handled } = this.#options;
+    const expiry = activation.reminders?.expiry;
+    if (expiry === undefined || !(expiry.mayHavePassed || activation.hasWaiting(isCheck))) return undefined;
+    const deleteIf = (condition: () => boolean): Promise<boolean> =>
+      this.#deleteIf(activation, state, state.receipts, condition);
+    return expireAtLoad({ activation, expiry, deleteIf, isNeeded, handled, runtime });
+  }
+
+  /** Deletes the entity if the condition holds at the deciding write, and resolves with whether it did. */
+  async #deleteIf(
+    activation: Activation,
+    state: EntityState,
+    receipts: Iterable<string>,
+    condition: () => boolean,
+  ): Promise<boolean> {
+    try {
+      await state.delete(receipts, (all, deletion) => this.#delete(activation, all, deletion, condition));
+      return true;
+    } catch (error) {
+      if (error instanceof DeletionDeclined) return false;
+      throw error;
+    }
+  }
+
+  #delete(
+    activation: Activation,
+    handled: readonly string[],
+    deletion: Deletion,
+    condition?: () => boolean,
+  ): Promise<void> {
+    const write = (): Promise<void> => this.#writeDeletion(activation, handled, deletion, condition);
+    return activation.reminders?.fence.delete(write) ?? write();
+  }
+
   /** One write decides: after it, the entity is deleted, whatever fails. Whoever loads it next drops what is left. */
-  async #delete(activation: Activation, handled: readonly string[], deletion: Deletion): Promise<void> {
+  async #writeDeletion(
+    activation: Activation,
+    handled: readonly string[],
+    deletion: Deletion,
+    condition: (() => boolean) | undefined,
+  ): Promise<void> {
     const { entityId: entity, shard, epoch } = activation;
     const { recall, reminders: all, logger } = this.#options;
     const [reminders = [], isRemembered = false] = await Promise.all([
@@ -138,7 +192,8 @@ export class StateLoader {
       recall?.has(entity, shard).catch(() => true),
     ]);
     this.#options.unreadable.remove(entity);
-    const dropping = reminders.length === 0 ? await activation.reminders?.dropping() : undefined;
+    const dropping = reminders.length === 0 ? await activation.reminders?.dropping(condition) : undefined;
+    if (condition !== undefined && dropping === undefined) throw new DeletionDeclined();
     // A reminder that goes in the same write as the state can't come again.
     const receipts = dropping === undefined ? handled : handled.filter((receipt) => !isOfReminder(receipt));
     if (reminders.length + receipts.length === 0 && !isRemembered) return deletion.drop(dropping);

@@ -17,6 +17,8 @@ export interface DispatcherOptions {
   readonly mayBegin: (shard: number) => boolean;
   /** Whether the actor has such a message. */
   readonly knows: (message: string) => boolean;
+  /** Whether the entity may be deleted now, as far as is known without loading it. */
+  readonly hasExpired: (alarm: Alarm) => boolean;
   readonly send: (id: string, reminder: KeptReminder, delivery: Delivery) => void;
   /** Called when there is less to be noted for the shard. */
   readonly onNoted: (shard: number) => void;
@@ -30,6 +32,8 @@ const turnMaxMs = 5_000;
 /** What has not reached its entity is sent again so long after; the log has it when that happens so often. */
 const againMs = 5_000;
 const missesTold = 10;
+/** A deletion that has to wait is tried again after this time, doubling up to `againMs`. */
+const postponeMinMs = 50;
 /** Of why a reminder has failed, in characters. */
 const failureMax = 100;
 
@@ -73,13 +77,22 @@ export class Dispatcher {
 
   /** Resolves when that is noted, or nobody wants it any more. */
   async dispatch(alarm: Alarm): Promise<void> {
-    const { runtime, lists, mayBegin } = this.#options;
-    while (true) {
+    const { runtime, lists, mayBegin, hasExpired } = this.#options;
+    const isExpiry = alarm.name === expiry.name;
+    for (let postponeMs = postponeMinMs; ; postponeMs = Math.min(againMs, postponeMs * 2)) {
       const done = await this.#turns.take();
       const reminder = lists.find(alarm);
       if (reminder === undefined || this.isStopped || !mayBegin(alarm.shard)) {
         done();
         return;
+      }
+      if (isExpiry && !hasExpired(alarm)) {
+        done();
+        // The clock was set back: the alarm clock sets a new timer.
+        if (reminder.course.dueMs > runtime.wallMs()) return;
+        if (postponeMs === againMs) lists.times?.missed(alarm);
+        await pause(runtime, postponeMs, this.#over.signal);
+        continue;
       }
       let hasTurn = true;
       const pass = (): void => {
@@ -89,16 +102,17 @@ export class Dispatcher {
       };
       const turn = (alarm.timer = runtime.after(turnMaxMs, pass));
       const failure = await this.#deliver(alarm, reminder);
-      const isMissed = failure !== undefined && (mayPass(failure) || alarm.name === expiry.name);
+      // Only the write that deletes or renews the entity removes its deadline.
+      const isMissed = isExpiry ? lists.find(alarm) !== undefined : failure !== undefined && mayPass(failure);
       // Its entity remembers only so many that are not noted.
-      if (!isMissed) await this.#note(alarm, this.#next(alarm, reminder, failure));
+      if (!isMissed && !isExpiry) await this.#note(alarm, this.#next(alarm, reminder, failure));
       this.#settled(alarm);
       turn.cancel();
       pass();
       if (!isMissed) return;
-      this.#missed(alarm, failure);
+      if (failure !== undefined) this.#missed(alarm, failure);
       lists.times?.missed(alarm);
-      await pause(runtime, againMs, this.#over.signal);
+      await pause(runtime, failure === undefined ? postponeMs : againMs, this.#over.signal);
     }
   }
 

@@ -1,9 +1,19 @@
 // The reminders of an entity that lives here, as its actor and its state use them. A write of the state carries what the actor has given with
 // it, and notes the reminders that it has the receipts of. So a reminder whose handler saves costs no write of its own.
 
-import type { Headers, Message, Reminder, ReminderTime } from '@actor/core';
+import {
+  ActorError,
+  type Headers,
+  isActorError,
+  type Message,
+  type Reminder,
+  type ReminderTime,
+} from '@actor/core';
 import { type KeepOptions, type ReminderKeeper, requireText, type StateTimes } from '@actor/core/plugin';
+import { isOpen } from '../repeat-call.ts';
+import { OwnExpiry, type OwnExpiryHome } from './own-expiry.ts';
 import { type Change, keyOf, type KeptReminder, type Place } from './reminder.ts';
+import { ReminderFence } from './reminder-fence.ts';
 import type { ReminderLists } from './reminder-lists.ts';
 import type { ReminderMaker } from './reminder-maker.ts';
 import type { CarryingWrite, Claim, Timetable } from './timetable.ts';
@@ -34,41 +44,76 @@ export async function carryWithin(
   await carried;
 }
 
-export interface OwnRemindersHome {
+export interface OwnRemindersHome extends OwnExpiryHome {
   readonly lists: ReminderLists;
   readonly maker: ReminderMaker;
   list(place: Place): Promise<readonly Reminder[]>;
+  expiresAt(place: Place): Promise<number | undefined>;
 }
+
+/** The activation that the reminders belong to. */
+export interface RemindedEntity {
+  /** Whether its `onStart` is running. */
+  isStarting(): boolean;
+  /** Another node has loaded the entity since. */
+  lost(error: unknown): void;
+}
+
+/** The error of a deletion whose condition did not hold. Nothing was written. */
+export class DeletionDeclined extends ActorError {
+  constructor() {
+    super('ACTOR_TERMINATED', 'The entity was not deleted, because it has not expired.', { outcome: 'none' });
+  }
+}
+
+const withoutTimes: Carrier = async (write) => {
+  await write(undefined);
+  return withoutTimes;
+};
 
 export class OwnReminders implements ReminderKeeper {
   readonly #home: OwnRemindersHome;
   readonly #place: Place;
   /** Undefined where the store has no index. */
   readonly #timetable: Timetable | undefined;
+  readonly #entity: RemindedEntity | undefined;
+  /** Undefined where the store has no index, and so no deadlines. */
+  readonly expiry: OwnExpiry | undefined;
+  readonly fence: ReminderFence = new ReminderFence();
+  /** The epoch of the load, where there is no consensus. With one, the store refuses the claim of a former owner anyway. */
+  #loadEpoch: number | undefined;
   #isReleased = false;
 
-  constructor(home: OwnRemindersHome, place: Place) {
+  constructor(home: OwnRemindersHome, place: Place, entity: RemindedEntity | undefined) {
+    this.#entity = entity;
     this.#home = home;
     this.#place = place;
     this.#timetable = home.lists.times?.hold(place);
+    this.expiry = this.#timetable && new OwnExpiry(home, this.#timetable);
   }
 
   async set(name: string, time: ReminderTime, message: Message, headers?: Headers): Promise<void> {
-    const { lists, maker } = this.#home;
-    await lists.change(this.#place, maker.setting(this.#place.id, { name, time, message }, headers));
+    const request = { name, time, message };
+    await this.#change(this.#home.maker.setting(this.#place.id, request, headers, this.#isStarting));
   }
 
   async forget(name: string): Promise<void> {
     requireText('name', name);
-    await this.#home.lists.change(this.#place, { id: this.#place.id, name });
+    await this.#change({ id: this.#place.id, name });
   }
 
   list(): Promise<readonly Reminder[]> {
     return this.#home.list(this.#place);
   }
 
-  load<T extends Claim>(load: () => Promise<T>): Promise<T> {
-    return this.#timetable?.load(load) ?? load();
+  expiresAt(): Promise<number | undefined> {
+    return this.#home.expiresAt(this.#place);
+  }
+
+  async load<T extends Claim>(load: () => Promise<T>): Promise<T> {
+    const loaded = await (this.#timetable?.load(load) ?? load());
+    if (this.#place.epoch === undefined) this.#loadEpoch = loaded.epoch;
+    return loaded;
   }
 
   /**
@@ -78,9 +123,10 @@ export class OwnReminders implements ReminderKeeper {
    */
   carrier(options: KeepOptions | undefined, receipts: Iterable<string | undefined>): Carrier | undefined {
     const { lists, maker } = this.#home;
-    const given = options === undefined ? [] : maker.changesOf(this.#place.id, options);
+    const given = options === undefined ? [] : maker.changesOf(this.#place.id, options, this.#isStarting);
     if (given.length > 0) {
-      const carrier = this.#carrierOf([...this.#handled(receipts), ...given]);
+      // In this order, a handler that saves its own reminder again, unchanged, does not start it over.
+      const carrier = this.#carrierOf([...given, ...this.#handled(receipts)]);
       return (write) =>
         lists.isKnownToHaveTimes(this.#place)
           ? carrier(write)
@@ -88,19 +134,43 @@ export class OwnReminders implements ReminderKeeper {
     }
     // The body of a transaction may call `remind`, which would wait for that transaction.
     const handled = options?.within === undefined ? this.#handled(receipts) : [];
-    return handled.length === 0 ? undefined : this.#carrierOf(handled);
+    if (handled.length === 0) return undefined;
+    return (write) =>
+      this.#carrierOf(handled)(write).catch((error: unknown) => {
+        if (!isActorError(error, 'ACTOR_STORAGE_FULL') || isOpen(error)) throw error;
+        // The state and the reminders may each fit into a write, but not together. The dispatcher then notes the reminder by itself.
+        return withoutTimes(write);
+      });
   }
 
-  /** For the write that deletes the entity. Undefined where the shard has a list. */
-  async dropping(): Promise<Carrier | undefined> {
-    const hasTimes = await this.#home.lists.hasTimes(this.#place);
-    return hasTimes ? this.#carrierOf([{ id: this.#place.id }]) : undefined;
+  /**
+   * For the write that deletes the entity. Undefined where the shard has a list.
+   * @param condition - evaluated right before the write, when no other change of the reminders can come between
+   */
+  async dropping(condition?: () => boolean): Promise<Carrier | undefined> {
+    if (!(await this.#home.lists.hasTimes(this.#place))) return undefined;
+    const carrier = this.#carrierOf([{ id: this.#place.id }]);
+    return (write) =>
+      carrier((times) => (condition?.() === false ? Promise.reject(new DeletionDeclined()) : write(times)));
   }
 
   /** The entity has ended. */
   release(): void {
     if (!this.#isReleased) this.#timetable?.release();
     this.#isReleased = true;
+  }
+
+  get #isStarting(): boolean {
+    return this.#entity?.isStarting() === true;
+  }
+
+  async #change(change: Change): Promise<void> {
+    try {
+      await this.fence.change(() => this.#home.lists.change(this.#place, change, this.#loadEpoch));
+    } catch (error) {
+      if (this.#loadEpoch !== undefined && isActorError(error, 'ACTOR_LEASE_LOST')) this.#entity?.lost(error);
+      throw error;
+    }
   }
 
   #carrierOf(changes: readonly Change[]): Carrier {

@@ -4,6 +4,7 @@
 import { ActorError } from '@actor/core';
 import type { StateKeeper } from '@actor/core/plugin';
 import { sendsAt } from './course.ts';
+import { resolveChange } from './occurrence.ts';
 import {
   allShare,
   applyChange,
@@ -173,14 +174,25 @@ export class ReminderList implements ShardReminders {
     const changes = [change];
     const written = this.#writing.then(() => {
       if (this.#batch === batch) this.#batch = undefined;
-      return this.#kept.record({ event: changes }, { state: this.#table, receipts: [] }, () =>
-        this.#apply(changes),
-      );
+      const event = this.#resolve(changes);
+      return this.#kept.record({ event }, { state: this.#table, receipts: [] }, () => this.#apply(event));
     });
     const batch = { changes, bytes, written };
     this.#batch = batch;
     this.#writing = written.catch(() => {});
     return written;
+  }
+
+  /** Resolves each change against the reminders as the changes before it leave them. */
+  #resolve(changes: readonly Change[]): readonly Change[] {
+    const drafts: Table = new Map();
+    return changes.map((change) => {
+      const draft = drafts.get(change.id) ?? new Map(this.of(change.id));
+      drafts.set(change.id, draft);
+      const resolved = resolveChange(draft, change);
+      applyChange(draft, resolved);
+      return resolved;
+    });
   }
 
   #apply(changes: readonly Change[]): void {

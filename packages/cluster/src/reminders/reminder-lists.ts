@@ -70,14 +70,14 @@ export class ReminderLists extends ShardLists<ShardReminders> {
     throw new ActorError('ACTOR_LEASE_LOST', 'The reminders of the entity belong to another node by now.');
   }
 
-  /** Resolves when the change is kept. */
-  async change(place: Place, change: Change): Promise<void> {
+  /** See {@link ShardReminders.change}. */
+  async change(place: Place, change: Change, fence?: number): Promise<void> {
     try {
-      await (await this.at(place)).change(change);
+      await (await this.at(place)).change(change, fence);
     } catch (error) {
       // The store may have forgotten who may write to it. Whoever has lost the shard learns that with the next call.
       if (!isActorError(error, 'ACTOR_LEASE_LOST')) throw error;
-      await (await this.at(place)).change(change);
+      await (await this.at(place)).change(change, fence);
     }
   }
 
@@ -95,7 +95,7 @@ export class ReminderLists extends ShardLists<ShardReminders> {
   demandIndex(): KindTimes {
     if (this.times !== undefined) return this.times;
     const why =
-      'store: it has no index, so a save can’t carry "remind" or "deleteAt". Call ctx.remind(), or take a built-in store.';
+      'store: it has no index, so a save can’t carry "remind", "deleteAt" or "deleteAfterMs". Call ctx.remind(), or take a built-in store.';
     throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'store' } });
   }
 

@@ -1,8 +1,6 @@
 // Checks what a program says about reminders, and makes the changes that a store keeps.
 
-import { types } from 'node:util';
-
-import { ActorError, type Headers, type Protocol, type Runtime, type SavedReminder } from '@actor/core';
+import type { Headers, Protocol, Runtime, SavedReminder } from '@actor/core';
 import {
   type KeepOptions,
   optionRules as rules,
@@ -11,7 +9,8 @@ import {
   requireText,
 } from '@actor/core/plugin';
 import type { Calendar } from './calendar.ts';
-import { afterHandled, firstCourse, readTime, type Recurrence } from './course.ts';
+import { afterHandled, firstCourse, type Recurrence } from './course.ts';
+import { readDeadline } from './deadline.ts';
 import { type Change, expiry, type KeptReminder } from './reminder.ts';
 import { requireMessage } from './reminder-message.ts';
 
@@ -23,6 +22,8 @@ export interface ReminderMakerOptions {
    */
   readonly copy: <T>(value: T) => { readonly copy: T; readonly bytes: number };
   readonly calendar: Calendar;
+  /** Returns the time from which `deleteAfterMs` counts. */
+  readonly deadlineBase: () => number;
   readonly runtime: Runtime;
 }
 
@@ -58,6 +59,7 @@ export class ReminderMaker {
     id: string,
     request: ReminderRequest,
     headers: Headers | undefined,
+    isStarting: boolean,
     tried: Try = this.newTry(),
   ): Change {
     const { protocol, calendar } = this.#options;
@@ -70,28 +72,27 @@ export class ReminderMaker {
     const all = { token: tried.token, message: method, payload, headers, cron, timezone, bytes: 0, course };
     // What is not there takes no room.
     const given = Object.entries(all).filter(([, value]) => value !== undefined);
-    return this.#copy({ id, name, set: Object.fromEntries(given) as unknown as KeptReminder });
+    const change = this.#copy({ id, name, set: Object.fromEntries(given) as unknown as KeptReminder });
+    return { ...change, setting: { nowMs: tried.askedMs, isStarting } };
   }
 
   /** Those that a write of the state is given. @throws {@link ActorError} naming what is wrong. */
-  changesOf(id: string, { remind, deleteAt, headers }: KeepOptions): readonly Change[] {
+  changesOf(id: string, options: KeepOptions, isStarting: boolean): readonly Change[] {
+    const { remind, headers } = options;
     const changes = [remind ?? []].flat().map((saved): Change => {
       savedOptions.check(saved);
-      if (saved.time !== null) return this.setting(id, saved, headers);
+      if (saved.time !== null) return this.setting(id, saved, headers, isStarting);
       requireText('name', saved.name);
       return { id, name: saved.name };
     });
-    if (deleteAt === undefined) return changes;
+    const dueMs = readDeadline(options, this.#options.deadlineBase);
+    if (dueMs === undefined) return changes;
     const { name, message } = expiry;
-    if (deleteAt === null) return [...changes, { id, name }];
-    // What may be meant as "never" must not delete the entity at once.
-    if (!types.isDate(deleteAt) && (typeof deleteAt !== 'number' || deleteAt <= 0)) {
-      const why = 'deleteAt: it must be a Date, the milliseconds since 1970, or null for never.';
-      throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'deleteAt', value: deleteAt } });
-    }
+    if (dueMs === null) return [...changes, { id, name }];
     const { token, askedMs } = this.newTry();
-    const course = { dueMs: Math.ceil(readTime(deleteAt, askedMs, 'deleteAt')) };
-    return [...changes, { id, name, set: { token, message, bytes: 2 * courseBytes, course } }];
+    const set = { token, message, bytes: 2 * courseBytes, course: { dueMs } };
+    // A new deadline replaces a due one also in `onStart`: an acknowledged renewal always holds.
+    return [...changes, { id, name, set, setting: { nowMs: askedMs, isStarting: false } }];
   }
 
   isDue(dueMs: number): boolean {

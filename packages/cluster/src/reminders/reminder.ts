@@ -17,6 +17,8 @@ export interface KeptReminder extends Recurrence {
   /** What it takes in the store. */
   readonly bytes: number;
   readonly course: Course;
+  /** What was set under this name while this occurrence was due. It takes over when the occurrence is done. */
+  readonly next?: KeptReminder | undefined;
 }
 
 /** Those of one entity, by name. */
@@ -24,7 +26,10 @@ export type ByName = ReadonlyMap<string, KeptReminder>;
 
 export type Entry = readonly [id: string, name: string, reminder: KeptReminder];
 
-/** `deleteAt` is a reminder that sends the entity's deletion. No program can give a reminder this name. */
+/**
+ * `deleteAt` is stored like a reminder, under a name that no application can use. Its message only asks the entity to apply the rule
+ * in expiry-rule.ts.
+ */
 export const expiry = { name: '', message: '$delete' } as const;
 
 /** Sets, moves or drops one reminder of an entity, or drops all of them. */
@@ -38,6 +43,15 @@ export interface Change {
   readonly renewal?: string | undefined;
   readonly set?: KeptReminder | undefined;
   readonly course?: Course | undefined;
+  /** Present where the application makes the `set`. `resolveChange` removes it, so it is never stored. */
+  readonly setting?: Setting | undefined;
+}
+
+/** The circumstances in which the application sets a reminder. */
+export interface Setting {
+  readonly nowMs: number;
+  /** The call is made in the entity's `onStart`. */
+  readonly isStarting: boolean;
 }
 
 /** Which ownership of which shard an entity belongs to. */
@@ -81,9 +95,10 @@ export interface ShardReminders {
   ): Promise<{ entities: readonly (readonly [string, ByName])[]; last?: string | undefined }>;
   /**
    * Resolves when the change is kept.
+   * @param fence - the epoch in which the entity was loaded, for a change that must fail if another node has loaded it since
    * @throws {@link ActorError} ACTOR_STORAGE_FULL when there is no room for what it sets; what the store throws.
    */
-  change(change: Change): Promise<void>;
+  change(change: Change, fence?: number): Promise<void>;
   /** Names each reminder that is still to be dropped after the write that deletes the entity. */
   renewalsOf(id: string): Promise<readonly string[]>;
   /** Drops those of an entity that were not set again since. Resolves when that is kept. */
@@ -124,7 +139,7 @@ export function applyChange(
 function continued(known: KeptReminder | undefined, set: KeptReminder): KeptReminder {
   const isSame = set.cron !== undefined && known?.cron === set.cron && known.timezone === set.timezone;
   return isSame && known.course.end === undefined
-    ? { ...set, token: known.token, renewal: set.token, course: known.course }
+    ? { ...set, token: known.token, renewal: renewalOf(set), course: known.course }
     : set;
 }
 

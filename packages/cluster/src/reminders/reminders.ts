@@ -20,7 +20,9 @@ import {
 import { AlarmClock } from './alarm-clock.ts';
 import { Calendar } from './calendar.ts';
 import { Dispatcher, type DispatcherOptions } from './dispatcher.ts';
-import { OwnReminders, type OwnRemindersHome } from './own-reminders.ts';
+import { Expiries, type ExpiryContext } from './expiries.ts';
+import { deadlineOf } from './expiry-rule.ts';
+import { OwnReminders, type OwnRemindersHome, type RemindedEntity } from './own-reminders.ts';
 import { type ByName, type Counts, expiry, type Place } from './reminder.ts';
 import { ReminderLists, type ReminderListsOptions } from './reminder-lists.ts';
 import { ReminderMaker, type ReminderMakerOptions, type Try } from './reminder-maker.ts';
@@ -33,6 +35,7 @@ export interface RemindersOptions
     Pick<ReminderMakerOptions, 'protocol' | 'copy'> {
   /** How many the kind has. */
   readonly shards: () => number;
+  readonly expiry?: ExpiryContext | undefined;
   readonly runtime: Runtime;
   readonly logger: Logger;
 }
@@ -61,7 +64,13 @@ export const noReminders: Pick<Reminders, 'takes'> = {
   },
 };
 
-const requests: ReadonlySet<string> = new Set(['$remind', '$forget', '$reminders', '$allReminders']);
+const requests: ReadonlySet<string> = new Set([
+  '$remind',
+  '$forget',
+  '$reminders',
+  '$allReminders',
+  '$expiresAt',
+]);
 
 export class Reminders {
   readonly #options: RemindersOptions;
@@ -81,10 +90,17 @@ export class Reminders {
     const lists = new ReminderLists({ ...options, knows });
     const common = { lists, calendar, mayBegin, runtime, logger };
     this.#lists = lists;
-    this.#maker = new ReminderMaker({ ...options, calendar });
-    this.#home = { lists, maker: this.#maker, list: (place) => this.#list(place) };
+    const expiries = new Expiries({ ...options, lists, context: options.expiry });
+    this.#maker = new ReminderMaker({ ...options, calendar, deadlineBase: () => expiries.nowMs() });
+    this.#home = {
+      ...{ lists, expiries, maker: this.#maker, send: options.send },
+      list: (place) => this.#list(place),
+      expiresAt: (place) => this.#expiresAt(place),
+    };
     this.#dispatcher = new Dispatcher({
       ...{ ...common, knows },
+      hasExpired: ({ shard, id }) =>
+        expiries.judge(shard, lists.of(shard)?.of(id) ?? new Map()) === 'expired',
       onNoted: (shard) => this.onNoted(shard),
       send: (id, reminder, delivery) => {
         // The handler may change what it gets, and get it again.
@@ -98,6 +114,7 @@ export class Reminders {
   /** The owner of the shard may be another one. */
   review(shard: number): void {
     this.#lists.review(shard);
+    this.#home.expiries.review(shard);
     if (this.#lists.of(shard) === undefined) this.#dispatcher.recall(shard);
   }
 
@@ -107,8 +124,8 @@ export class Reminders {
   }
 
   /** Those of an entity that begins here. To be released when it ends. */
-  of(place: Place): OwnReminders {
-    return new OwnReminders(this.#home, place);
+  of(place: Place, entity?: RemindedEntity): OwnReminders {
+    return new OwnReminders(this.#home, place, entity);
   }
 
   /** How many there are at this node, and how many of them have failed. */
@@ -171,11 +188,12 @@ export class Reminders {
     if (method === '$remind') return () => this.#set(place, payload as ReminderRequest & Try, headers);
     if (method === '$forget') return () => this.#forget(place, payload as string);
     if (method === '$reminders') return () => this.#list(place);
+    if (method === '$expiresAt') return async () => (await this.#expiresAt(place)) ?? null;
     return method === '$allReminders' ? () => this.#page(place, payload as PageRequest) : undefined;
   }
 
   async #set(place: Place, request: ReminderRequest & Try, headers: Headers | undefined): Promise<void> {
-    await this.#lists.change(place, this.#maker.setting(place.id, request, headers, request));
+    await this.#lists.change(place, this.#maker.setting(place.id, request, headers, false, request));
   }
 
   async #forget(place: Place, name: string): Promise<void> {
@@ -191,6 +209,10 @@ export class Reminders {
 
   async #list(place: Place): Promise<readonly Reminder[]> {
     return this.#told(await (await this.#lists.at(place)).read(place.id));
+  }
+
+  async #expiresAt(place: Place): Promise<number | undefined> {
+    return deadlineOf(await (await this.#lists.at(place)).read(place.id));
   }
 
   async #page(place: Place, { after }: PageRequest): Promise<ReminderPage> {

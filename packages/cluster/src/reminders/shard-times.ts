@@ -116,8 +116,8 @@ export class ShardTimes implements ShardReminders {
     };
   }
 
-  change(change: Change): Promise<void> {
-    return this.#with(change.id, (timetable) => timetable.change(change));
+  change(change: Change, fence?: number): Promise<void> {
+    return this.#with(change.id, (timetable) => timetable.change(change, fence));
   }
 
   /** The write that deletes the entity drops all of them. */

@@ -6,6 +6,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { isActorError, type Runtime } from '@actor/core';
 import type { StateIndex, StateTimes, Wake } from '@actor/core/plugin';
 import { isOpen, repeatCall } from '../repeat-call.ts';
+import { resolveChange } from './occurrence.ts';
 import {
   allShare,
   applyChange,
@@ -61,6 +62,13 @@ export interface Stored {
 /** Writes a state, and the times with it, unless those stay as they are. */
 export type CarryingWrite = (times: StateTimes | undefined) => Promise<void>;
 
+interface Batch {
+  readonly changes: Change[];
+  bytes: number;
+  readonly fence: number | undefined;
+  readonly written: Promise<void>;
+}
+
 const nothing: Stored = { revision: 0, reminders: new Map(), wake: undefined };
 
 export class Timetable implements Place {
@@ -77,7 +85,7 @@ export class Timetable implements Place {
   /** Undefined while nothing is under way. */
   #turn: Promise<unknown> | undefined;
   /** Changes that come while one is written share the next write. */
-  #batch: { readonly changes: Change[]; bytes: number; readonly written: Promise<void> } | undefined;
+  #batch: Batch | undefined;
 
   constructor(home: TimetableHome, { id, shard, epoch }: Place) {
     this.#home = home;
@@ -124,12 +132,16 @@ export class Timetable implements Place {
     });
   }
 
-  /** By a write of its own. */
-  change(change: Change): Promise<void> {
+  /** By a write of its own. See {@link ShardReminders.change}. */
+  change(change: Change, fence?: number): Promise<void> {
     const bytes = change.set?.bytes ?? 0;
     const last = this.#batch;
     // What may be refused for its size goes alone.
-    if (last !== undefined && this.#bytes + last.bytes + bytes <= this.#maxBytes * oneShare) {
+    if (
+      last !== undefined &&
+      last.fence === fence &&
+      this.#bytes + last.bytes + bytes <= this.#maxBytes * oneShare
+    ) {
       last.bytes += bytes;
       last.changes.push(change);
       return last.written;
@@ -138,15 +150,15 @@ export class Timetable implements Place {
     const written = this.#inTurn(async () => {
       if (this.#batch?.changes === changes) this.#batch = undefined;
       try {
-        await this.#put(changes);
+        await this.#put(changes, fence);
       } catch (error) {
         // The store may have forgotten who may write. Whoever has lost the shard is refused the claim.
-        if (!isActorError(error, 'ACTOR_LEASE_LOST')) throw error;
+        if (!isActorError(error, 'ACTOR_LEASE_LOST') || fence !== undefined) throw error;
         this.#claimed = undefined;
         await this.#put(changes);
       }
     });
-    this.#batch = { changes, bytes, written };
+    this.#batch = { changes, bytes, fence, written };
     return written;
   }
 
@@ -177,14 +189,14 @@ export class Timetable implements Place {
     return this.#stored.wake?.notes.length ?? 0;
   }
 
-  async #put(changes: readonly Change[]): Promise<void> {
+  async #put(changes: readonly Change[], fence?: number): Promise<void> {
     const { store, runtime } = this.#home;
     if (this.#claimed === undefined) {
       const claim = await repeatCall(runtime, () => store.claim(this));
       this.#claimed = claim.epoch;
       this.#found(claim.times, true);
     } else if (!this.#isSure) await this.#readAnew();
-    const epoch = this.#claimed;
+    const epoch = fence ?? this.#claimed;
     await this.#write(changes, async (times) => {
       if (times !== undefined)
         await repeatCall(runtime, () => store.index.putTimes(`${store.kind}/${this.id}`, times, epoch));
@@ -211,7 +223,7 @@ export class Timetable implements Place {
     const { revision, fault, wake: before } = this.#stored;
     if (fault !== undefined && changes[0]?.name !== undefined) throw fault.error;
     const reminders = new Map(this.#stored.reminders);
-    for (const change of changes) applyChange(reminders, change);
+    for (const change of changes) applyChange(reminders, resolveChange(reminders, change));
     if (reminders.size === 0) return before && { revision: revision + 1, reminders, wake: undefined };
     if (isDeepStrictEqual(reminders, this.#stored.reminders)) return undefined;
     const { store, runtime } = this.#home;

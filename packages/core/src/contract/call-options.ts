@@ -35,7 +35,11 @@ export const reliableOptions: OptionTable<ReliableOptions, 'key' | 'signal'> = n
 );
 
 /** Whether a time can be depends on the clock, so the cluster checks the values. */
-const wake = { remind: { rule: rules.anything }, deleteAt: { rule: rules.anything } };
+const wake = {
+  remind: { rule: rules.anything },
+  deleteAt: { rule: rules.anything },
+  deleteAfterMs: { rule: rules.anything },
+};
 
 export const saveOptions: OptionTable<SaveOptions, keyof SaveOptions> = new OptionTable(
   { within: { rule: rules.callable }, ...wake },

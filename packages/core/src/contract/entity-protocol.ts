@@ -37,6 +37,8 @@ export type EntityMessages = {
   /** By its name. */
   readonly $forget: AskSpec<string, void>;
   readonly $reminders: AskSpec<void, readonly Reminder[]>;
+  /** Returns its `deleteAt`, or null if it has none. */
+  readonly $expiresAt: AskSpec<void, number | null>;
   /** Those of all entities that move with it, from the id on. */
   readonly $allReminders: AskSpec<{ readonly after?: string | undefined }, ReminderPage>;
   /** To find entities. The owner answers it, and only the cluster reads the texts. */
@@ -52,6 +54,7 @@ export const EntityProtocol: Protocol<EntityMessages> = makeProtocol('$entity', 
   $remind: ask<ReminderRequest>(),
   $forget: ask<string>(),
   $reminders: ask<void, readonly Reminder[]>(),
+  $expiresAt: ask<void, number | null>(),
   $allReminders: ask<{ readonly after?: string | undefined }, ReminderPage>(),
   $query: ask<string, string>(),
 });

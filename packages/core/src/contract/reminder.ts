@@ -36,8 +36,14 @@ export type SavedReminder =
 /** The times that a save or an event changes, in the same write as the state. What it does not name stays as it is. */
 export interface WakeOptions {
   readonly remind?: SavedReminder | readonly SavedReminder[] | undefined;
-  /** When the entity is deleted: a date, or milliseconds since 1970. `null`: never. */
+  /** When the entity is deleted: a date, or milliseconds since 1970. `null`: never. For a duration, use `deleteAfterMs`. */
   readonly deleteAt?: Date | number | null | undefined;
+  /**
+   * Deletes the entity this many milliseconds from now, unless a later write moves the deadline. `null`: never.
+   * @example
+   * await ctx.save({ deleteAfterMs: 30 * 86_400_000 });
+   */
+  readonly deleteAfterMs?: number | null | undefined;
 }
 
 /** A reminder that is set, or has failed. */

@@ -1,0 +1,34 @@
+// Decides from the wall clocks of a node and of its peers whether the node may delete entities by its own clock.
+
+/** What a node knows about its clock. The offsets are to be added to its wall clock. */
+export interface ClockView {
+  /** `skewed`: no majority has a clock close to this node's. `unknown`: too few peers have answered to tell. */
+  readonly status: 'agreed' | 'skewed' | 'unknown';
+  /** Gives a time that a majority of the clocks has reached. Deadlines are compared with it. */
+  readonly earliestOffsetMs: number;
+  /** Gives a time that a majority of the clocks has not passed. New deadlines are counted from it. */
+  readonly latestOffsetMs: number;
+}
+
+/** Clocks that differ by more than this disagree. */
+export const skewMaxMs = 30_000;
+/** A smaller difference cannot be told from network latency. */
+export const precisionMs = 1_000;
+
+export const ownClock: ClockView = { status: 'agreed', earliestOffsetMs: 0, latestOffsetMs: 0 };
+
+/**
+ * @param offsets - how far the clock of each peer that has answered is ahead of this node's
+ * @param silent - how many peers have not answered
+ */
+export function voteOnClock(offsets: readonly number[], silent: number): ClockView {
+  const sorted = [0, ...offsets].toSorted((a, b) => a - b);
+  const voters = sorted.length + silent;
+  const close = sorted.filter((offset) => Math.abs(offset) <= skewMaxMs).length;
+  const lowerMedian = sorted[Math.floor((sorted.length - 1) / 2)] ?? 0;
+  const upperMedian = sorted[Math.floor(sorted.length / 2)] ?? 0;
+  if (close * 2 > voters)
+    return lowerMedian < -precisionMs ? { ...ownClock, earliestOffsetMs: lowerMedian } : ownClock;
+  const status = (close + silent) * 2 > voters ? 'unknown' : 'skewed';
+  return { status, earliestOffsetMs: lowerMedian, latestOffsetMs: upperMedian };
+}

@@ -1,0 +1,55 @@
+// Reads `deleteAt` and `deleteAfterMs`. A deletion cannot be undone, so a value that is probably a mistake is rejected.
+
+import { types } from 'node:util';
+
+import { ActorError, type WakeOptions } from '@actor/core';
+import { readTime } from './course.ts';
+
+const dayMs = 86_400_000;
+const yearMs = 365 * dayMs;
+/** 9 September 2001. Taken as a duration, it is more than 31 years. */
+const plausibleMinMs = 1e12;
+const dateMaxMs = 8.64e15;
+
+/**
+ * Returns the deadline in milliseconds since 1970, null for never, or undefined if the options do not change it.
+ * @throws {@link ActorError} ACTOR_CONFIG_INVALID naming the option.
+ */
+export function readDeadline(
+  { deleteAt, deleteAfterMs }: WakeOptions,
+  now: () => number,
+): number | null | undefined {
+  if (deleteAfterMs === undefined)
+    return deleteAt === undefined || deleteAt === null ? deleteAt : readDate(deleteAt, now());
+  if (deleteAt !== undefined)
+    throw invalid('deleteAfterMs', deleteAfterMs, 'give either this or deleteAt, not both');
+  if (deleteAfterMs === null) return null;
+  // Zero often means "never".
+  const deadlineMs = typeof deleteAfterMs === 'number' && deleteAfterMs > 0 ? now() + deleteAfterMs : NaN;
+  if (deadlineMs <= dateMaxMs) return Math.ceil(deadlineMs);
+  const why = 'it must be a positive, finite number of milliseconds, or null for never';
+  throw invalid('deleteAfterMs', deleteAfterMs, why);
+}
+
+function readDate(deleteAt: unknown, nowMs: number): number {
+  const atMs = types.isDate(deleteAt) || typeof deleteAt === 'number' ? Number(deleteAt) : NaN;
+  if (!(atMs > 0))
+    throw invalid(
+      'deleteAt',
+      deleteAt,
+      'it must be a valid Date after 1970, the milliseconds since 1970, or null for never',
+    );
+  const isWholeYears =
+    typeof deleteAt === 'number' && (atMs % yearMs === 0 || atMs % (yearMs + dayMs / 4) === 0);
+  // A simulated clock may itself be that early.
+  if (atMs < nowMs - yearMs && (atMs < plausibleMinMs || isWholeYears)) {
+    const date = new Date(atMs).toISOString().slice(0, 10);
+    const why = `${atMs} is a time on ${date}. Give milliseconds since 1970, not seconds; for a duration, use deleteAfterMs`;
+    throw invalid('deleteAt', deleteAt, why);
+  }
+  return Math.ceil(readTime(atMs, nowMs, 'deleteAt'));
+}
+
+function invalid(path: string, value: unknown, why: string): ActorError {
+  return new ActorError('ACTOR_CONFIG_INVALID', `${path}: ${why}.`, { details: { path, value } });
+}

@@ -1,0 +1,106 @@
+// Collects what the expiry rule needs to know about this node and its peers, for the entities of one type.
+
+import type { Runtime } from '@actor/core';
+import { ownClock } from './clock-vote.ts';
+import { type ExpiryVerdict, type Handover, handoverMaxMs, judgeExpiry } from './expiry-rule.ts';
+import type { Handovers } from './handovers.ts';
+import type { PeerClocks } from './peer-clocks.ts';
+import type { ByName } from './reminder.ts';
+import type { ReminderLists, ReminderListsOptions } from './reminder-lists.ts';
+import { ShardTimes } from './shard-times.ts';
+
+/** What expiry depends on outside of the reminders. */
+export interface ExpiryContext {
+  readonly kind: string;
+  readonly clocks: Pick<PeerClocks, 'view' | 'lagMs'>;
+  readonly handovers: Pick<Handovers, 'nextRequest' | 'hasOlderPeers' | 'isDrained'>;
+  /** Whether messages wait on this node before they reach the queue of their entity. */
+  readonly hasUnqueued: () => boolean;
+}
+
+export interface ExpiriesOptions extends Pick<ReminderListsOptions, 'ownerOf'> {
+  readonly lists: ReminderLists;
+  /** Undefined where there is no cluster around the reminders. */
+  readonly context: ExpiryContext | undefined;
+  readonly runtime: Runtime;
+}
+
+/** The arrival of a shard at this node. */
+interface Takeover {
+  readonly epoch: number | undefined;
+  readonly atMs: number;
+  readonly firstRequest: number;
+  hadOlderPeers: boolean;
+  isDrained: boolean;
+}
+
+/** How long a previous owner of an earlier release gets to forward its messages. */
+const unreportedMs = 15_000;
+
+export class Expiries {
+  readonly #options: ExpiriesOptions;
+  readonly #takeovers = new Map<number, Takeover>();
+
+  constructor(options: ExpiriesOptions) {
+    this.#options = options;
+  }
+
+  /** Notes whether the shard has arrived or left. */
+  review(shard: number): void {
+    const { ownerOf, context, runtime } = this.#options;
+    const owner = ownerOf(shard);
+    const known = this.#takeovers.get(shard);
+    if (owner === undefined || context === undefined) this.#takeovers.delete(shard);
+    else if (known === undefined || known.epoch !== owner.epoch) {
+      const { nextRequest: firstRequest, hasOlderPeers: hadOlderPeers } = context.handovers;
+      const atMs = runtime.monotonicMs();
+      this.#takeovers.set(shard, { epoch: owner.epoch, atMs, firstRequest, hadOlderPeers, isDrained: false });
+    }
+  }
+
+  /** Returns false if the deadline is certainly ahead. It is cheap enough to call for each message. */
+  mayHavePassed(deadlineMs: number): boolean {
+    const { runtime, context } = this.#options;
+    return runtime.wallMs() + (context?.clocks.lagMs ?? 0) >= deadlineMs;
+  }
+
+  /** Returns whether that time of the monotonic clock was before the deadline. */
+  isBefore(monotonicMs: number, deadlineMs: number): boolean {
+    const { runtime, context } = this.#options;
+    const { status, earliestOffsetMs } = context?.clocks.view() ?? ownClock;
+    const nowMs = runtime.wallMs() + (status === 'unknown' ? 0 : earliestOffsetMs);
+    return nowMs - (runtime.monotonicMs() - monotonicMs) < deadlineMs;
+  }
+
+  /** Returns the time from which `deleteAfterMs` counts. A node whose clock is wrong takes its peers' time. */
+  nowMs(): number {
+    const { runtime, context } = this.#options;
+    return runtime.wallMs() + (context?.clocks.view().latestOffsetMs ?? 0);
+  }
+
+  judge(shard: number, reminders: ByName): ExpiryVerdict {
+    const { runtime, context, lists } = this.#options;
+    const clock = context?.clocks.view() ?? ownClock;
+    const handover = (): Handover => this.#handover(shard);
+    const verdict = judgeExpiry({ reminders, wallMs: runtime.wallMs(), clock, handover });
+    if (verdict !== 'expired' && verdict !== 'reminder-first') return verdict;
+    // Until the shard's list has moved to its entities, an earlier reminder may be in that list.
+    const list = lists.wanted(shard)?.list;
+    if (list === undefined) return 'undecided';
+    return list instanceof ShardTimes ? verdict : 'alive';
+  }
+
+  #handover(shard: number): Handover {
+    const { context, runtime } = this.#options;
+    if (context === undefined) return 'done';
+    this.review(shard);
+    const takeover = this.#takeovers.get(shard);
+    if (takeover === undefined || context.hasUnqueued()) return 'running';
+    const { handovers, kind } = context;
+    const ageMs = runtime.monotonicMs() - takeover.atMs;
+    takeover.isDrained ||= ageMs > handoverMaxMs || handovers.isDrained(kind, shard, takeover.firstRequest);
+    if (!takeover.isDrained) return 'running';
+    takeover.hadOlderPeers ||= ageMs < unreportedMs && handovers.hasOlderPeers;
+    return takeover.hadOlderPeers && ageMs < unreportedMs ? 'unreported' : 'done';
+  }
+}

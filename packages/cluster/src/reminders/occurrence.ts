@@ -1,0 +1,40 @@
+// Keeps a due occurrence of a reminder when the reminder is set again. It turns a change into a plain one before that is applied or
+// stored, so that a stored list of changes replays alike in every release.
+
+import { isDeepStrictEqual } from 'node:util';
+
+import { type ByName, type Change, type KeptReminder, type Setting } from './reminder.ts';
+
+/** Returns the change as it is to be applied to these reminders. */
+export function resolveChange(reminders: ByName, { setting, ...change }: Change): Change {
+  const { id, name, token, renewal, set, course } = change;
+  const known = name === undefined ? undefined : reminders.get(name);
+  if (known === undefined) return change;
+  if (set !== undefined)
+    return setting === undefined ? change : { ...change, set: merged(known, set, setting) };
+  // A change with a `renewal` belongs to a deletion, and one without a token forgets the reminder.
+  if (known.next === undefined || token !== known.token || renewal !== undefined) return change;
+  const isOver = course === undefined || course.end !== undefined || course.lastMs === known.course.dueMs;
+  return isOver ? { id, name, set: known.next } : change;
+}
+
+function merged(known: KeptReminder, set: KeptReminder, { nowMs, isStarting }: Setting): KeptReminder {
+  if (known.course.end !== undefined) return set;
+  // `applyChange` continues a recurring reminder whose schedule is unchanged.
+  if (set.cron !== undefined && set.cron === known.cron && set.timezone === known.timezone) return set;
+  const isSameTime = hasTimeOf(set, known);
+  if (isSameTime && set.message === known.message && isDeepStrictEqual(set.payload, known.payload))
+    return { ...set, token: known.token, renewal: set.token, course: known.course };
+  const keepsOccurrence =
+    isStarting || isSameTime || (known.next !== undefined && hasTimeOf(set, known.next));
+  if (!keepsOccurrence || known.course.dueMs > nowMs) return set;
+  const bytes = known.bytes - (known.next?.bytes ?? 0) + set.bytes;
+  return { ...known, renewal: set.token, next: set, bytes };
+}
+
+/** Returns whether `set` names, as a date, the time at which `known` is due once. */
+const hasTimeOf = (set: KeptReminder, known: KeptReminder): boolean =>
+  set.cron === undefined &&
+  known.cron === undefined &&
+  set.course.setMs === undefined &&
+  set.course.dueMs === known.course.dueMs;

@@ -1,0 +1,64 @@
+// The deadline of one entity that is loaded, or being loaded, on this node.
+
+import type { ActorError } from '@actor/core';
+import type { Envelope } from '@actor/core/plugin';
+import { Delivery } from './delivery.ts';
+import type { DispatcherOptions } from './dispatcher.ts';
+import type { Expiries } from './expiries.ts';
+import { deadlineOf, type ExpiryVerdict, pendingBefore } from './expiry-rule.ts';
+import { expiry, keyOf } from './reminder.ts';
+import type { Timetable } from './timetable.ts';
+
+export interface OwnExpiryHome extends Pick<DispatcherOptions, 'send'> {
+  readonly expiries: Expiries;
+}
+
+export class OwnExpiry {
+  readonly #home: OwnExpiryHome;
+  readonly #timetable: Timetable;
+
+  constructor(home: OwnExpiryHome, timetable: Timetable) {
+    this.#home = home;
+    this.#timetable = timetable;
+  }
+
+  /** The stored deadline, or undefined if the entity has none. */
+  get deadlineMs(): number | undefined {
+    return deadlineOf(this.#timetable.stored.reminders);
+  }
+
+  /** False if the entity has no deadline, or that is certainly ahead. It is cheap enough to read for each message. */
+  get mayHavePassed(): boolean {
+    const { deadlineMs } = this;
+    return deadlineMs !== undefined && this.#home.expiries.mayHavePassed(deadlineMs);
+  }
+
+  judge(): ExpiryVerdict {
+    const { shard, stored } = this.#timetable;
+    return this.mayHavePassed ? this.#home.expiries.judge(shard, stored.reminders) : 'alive';
+  }
+
+  /**
+   * Returns whether the message has to be handled before a deletion: it arrived before the deadline, or is a reminder that was due by then.
+   * @param arrivalMs - on the monotonic clock; undefined for a message that has just arrived
+   */
+  isOnTime({ reply }: Envelope, arrivalMs: number | undefined): boolean {
+    const { deadlineMs } = this;
+    if (deadlineMs === undefined || reply?.closed === true) return false;
+    if (!(reply instanceof Delivery))
+      return arrivalMs !== undefined && this.#home.expiries.isBefore(arrivalMs, deadlineMs);
+    return pendingBefore(this.#timetable.stored.reminders, deadlineMs).some(
+      (one) => keyOf(one) === reply.key,
+    );
+  }
+
+  /** Sends the entity the message that its timer would send. Resolves when that is handled, with the error if it failed. */
+  async sendCheck(): Promise<ActorError | undefined> {
+    const { id, stored } = this.#timetable;
+    const reminder = stored.reminders.get(expiry.name);
+    if (reminder === undefined) return undefined;
+    const delivery = new Delivery(keyOf(reminder));
+    this.#home.send(id, reminder, delivery);
+    return delivery.failure;
+  }
+}

@@ -1,0 +1,215 @@
+// Compares this node's wall clock with those of a few peers, so that a node with a wrong clock deletes no entities. It works with any
+// membership and belongs to one incarnation of the node.
+// A request is a 0 and the sender's monotonic time. A reply is a 1, that time, and the peer's wall clock. Times are big-endian doubles.
+
+import { Buffer } from 'node:buffer';
+import type { Logger, NodeId, Runtime, Timer, Unsubscribe } from '@actor/core';
+import type { Channel, PeerFeatures } from '@actor/core/plugin';
+import { type ClockView, ownClock, precisionMs, skewMaxMs, voteOnClock } from './clock-vote.ts';
+
+export interface PeerClocksOptions {
+  readonly nodeId: NodeId;
+  readonly channel: Pick<Channel, 'send' | 'receive'>;
+  readonly features: PeerFeatures;
+  /** Returns the other members. */
+  readonly peers: () => readonly NodeId[];
+  readonly runtime: Runtime;
+  readonly logger: Logger;
+}
+
+interface Reading {
+  /** The peer's wall clock minus this node's monotonic clock, which stays valid when this node's wall clock is set. */
+  readonly baseMs: number;
+  readonly askedMs: number;
+}
+
+const feature = 'clocks';
+const [request, reply] = [0, 1];
+const [requestBytes, replyBytes] = [9, 17];
+/** A larger cluster is sampled, so that the cost for each node is constant. */
+const votersMax = 8;
+const pollMs = 10_000;
+/** The shortest time between two rounds of requests, while the clock is not known to be right. */
+const retryMs = { unknown: 100, skewed: 1_000 };
+/** A slower reply makes the peer's clock look too far behind. */
+const roundTripMaxMs = 10_000;
+const readingMaxAgeMs = 60_000;
+
+export class PeerClocks {
+  readonly #options: PeerClocksOptions;
+  readonly #readings = new Map<NodeId, Reading>();
+  readonly #unsubscribe: Unsubscribe;
+  #view = ownClock;
+  /** At least two peers have agreed that this clock is wrong. That stays true when they leave. */
+  #isOutvoted = false;
+  #hasWarned = false;
+  /** The wall clock minus the monotonic clock. */
+  #baseMs: number;
+  /** When the wall clock was last seen to jump, in monotonic time. */
+  #jumpedAtMs = -Infinity;
+  /** The sum of its jumps since it was last trusted. */
+  #jumpsMs = 0;
+  #askedMs = -Infinity;
+  #timer: Timer | undefined;
+  #hasJoined = false;
+  #isWatching = false;
+
+  constructor(options: PeerClocksOptions) {
+    const { features, channel, runtime } = options;
+    this.#options = options;
+    this.#baseMs = runtime.wallMs() - runtime.monotonicMs();
+    features.offer(feature);
+    features.onIntroduced((nodeId) => {
+      this.#readings.delete(nodeId);
+      if (!this.#isWatching) return;
+      this.#ask([nodeId]);
+      this.#pollLater();
+    });
+    this.#unsubscribe = channel.receive(({ nodeId }, bytes) => this.#receive(nodeId, bytes));
+  }
+
+  /** Starts to poll the peers. A node without stored entities only replies. */
+  watch(): void {
+    if (this.#isWatching) return;
+    this.#isWatching = true;
+    this.#poll();
+  }
+
+  /** The node has finished its first search for peers. Until then, having none does not mean that it is alone. */
+  joined(): void {
+    this.#hasJoined = true;
+  }
+
+  stop(): void {
+    this.#isWatching = false;
+    this.#timer?.cancel();
+    this.#unsubscribe();
+  }
+
+  /** Returns the current view, and asks the peers again unless it is `agreed`. */
+  view(): ClockView {
+    const view = this.#update();
+    const sinceMs = this.#options.runtime.monotonicMs() - this.#askedMs;
+    if (view.status !== 'agreed' && sinceMs >= retryMs[view.status]) this.#askVoters();
+    return view;
+  }
+
+  /** How far this node's clock was behind the majority's at the last comparison. It is cheap enough to read for each message. */
+  get lagMs(): number {
+    return Math.max(0, this.#view.earliestOffsetMs);
+  }
+
+  /** The warning for `health()`, while the clock is skewed. */
+  get warnings(): readonly string[] {
+    if (!this.#isWatching) return [];
+    const view = this.#update();
+    if (view.status !== 'skewed') return [];
+    const skewMs = skewOf(view);
+    const skew = `${Math.round(Math.abs(skewMs) / 1_000)} s ${skewMs > 0 ? 'ahead of' : 'behind'}`;
+    return [
+      `The clock of this node is ${skew} its peers' clocks, so it deletes no expired entities. Synchronize the clocks.`,
+    ];
+  }
+
+  #update(): ClockView {
+    const { runtime, logger } = this.#options;
+    const nowMs = runtime.monotonicMs();
+    const baseMs = runtime.wallMs() - nowMs;
+    if (Math.abs(baseMs - this.#baseMs) > precisionMs) {
+      this.#jumpsMs += baseMs - this.#baseMs;
+      this.#jumpedAtMs = nowMs;
+      this.#isOutvoted = false;
+    }
+    this.#baseMs = baseMs;
+    const view = (this.#view = this.#vote(nowMs));
+    if (view.status === 'unknown' || this.#hasWarned === (view.status === 'skewed')) return view;
+    this.#hasWarned = !this.#hasWarned;
+    if (this.#hasWarned) {
+      const message =
+        'the clock of this node is far from the clocks of its peers: it deletes no expired entities';
+      logger.warn({ skewMs: Math.round(skewOf(view)) }, message);
+    } else logger.info({}, 'the clock of this node is trusted again: it deletes expired entities');
+    return view;
+  }
+
+  #vote(nowMs: number): ClockView {
+    const voters = this.#voters();
+    if (voters.length === 0) return this.#withoutVoters();
+    const readings = voters.flatMap((nodeId) => this.#readings.get(nodeId) ?? []);
+    const offsetsSince = (sinceMs: number): readonly number[] =>
+      readings.filter(({ askedMs }) => askedMs >= sinceMs).map(({ baseMs }) => baseMs - this.#baseMs);
+    // Readings from before a jump do not vote: the peers' clocks may have been set at the same time.
+    const offsets = offsetsSince(Math.max(this.#jumpedAtMs, nowMs - readingMaxAgeMs));
+    const view = voteOnClock(offsets, voters.length - offsets.length);
+    if (view.status === 'unknown') return { ...voteOnClock(offsetsSince(-Infinity), 0), status: 'unknown' };
+    this.#isOutvoted = view.status === 'skewed' && offsets.length >= 2;
+    if (view.status === 'agreed') this.#jumpsMs = 0;
+    return view;
+  }
+
+  #withoutVoters(): ClockView {
+    if (this.#isOutvoted) return { ...this.#view, status: 'skewed' };
+    if (!this.#hasJoined) return { ...ownClock, status: 'unknown' };
+    if (this.#options.peers().length === 0) this.#jumpsMs = 0;
+    // Peers of an earlier release do not report their clocks. The best guess is that theirs have not jumped.
+    return voteOnClock(Math.abs(this.#jumpsMs) > skewMaxMs ? [-this.#jumpsMs] : [], 0);
+  }
+
+  /** Returns the peers that follow this node in the order of ids, except those that are known not to reply. */
+  #voters(): readonly NodeId[] {
+    const { peers, features, nodeId: self } = this.#options;
+    const able = peers()
+      .filter((nodeId) => features.isKnownBy(nodeId, feature) || !features.isIntroduced(nodeId))
+      .toSorted();
+    return [...able.filter((id) => id > self), ...able.filter((id) => id < self)].slice(0, votersMax);
+  }
+
+  #poll(): void {
+    const peers = new Set(this.#options.peers());
+    for (const nodeId of this.#readings.keys()) if (!peers.has(nodeId)) this.#readings.delete(nodeId);
+    this.#update();
+    this.#askVoters();
+    if (peers.size > 0) this.#pollLater();
+  }
+
+  #pollLater(): void {
+    this.#timer ??= this.#options.runtime.after(pollMs, () => {
+      this.#timer = undefined;
+      this.#poll();
+    });
+  }
+
+  #askVoters(): void {
+    this.#askedMs = this.#options.runtime.monotonicMs();
+    this.#ask(this.#voters());
+  }
+
+  #ask(nodeIds: readonly NodeId[]): void {
+    const { features, channel, runtime } = this.#options;
+    const bytes = Buffer.alloc(requestBytes, request);
+    bytes.writeDoubleBE(runtime.monotonicMs(), 1);
+    for (const nodeId of nodeIds) if (features.isKnownBy(nodeId, feature)) channel.send(nodeId, bytes);
+  }
+
+  #receive(nodeId: NodeId, received: Uint8Array): void {
+    const { channel, runtime } = this.#options;
+    const bytes = Buffer.from(received);
+    if (bytes[0] === request && bytes.length >= requestBytes) {
+      const answer = Buffer.alloc(replyBytes, reply);
+      bytes.copy(answer, 1, 1, requestBytes);
+      answer.writeDoubleBE(runtime.wallMs(), requestBytes);
+      channel.send(nodeId, answer);
+    }
+    if (bytes[0] !== reply || bytes.length < replyBytes) return;
+    const [askedMs, wallMs] = [bytes.readDoubleBE(1), bytes.readDoubleBE(requestBytes)];
+    const nowMs = runtime.monotonicMs();
+    if (!(askedMs <= nowMs && nowMs - askedMs <= roundTripMaxMs && Number.isFinite(wallMs))) return;
+    // Latency makes the peer's clock look earlier than it is, which can only delay a deletion.
+    this.#readings.set(nodeId, { baseMs: wallMs - nowMs, askedMs });
+    this.#update();
+  }
+}
+
+/** Returns how far this node's clock is ahead. Where the clocks are split evenly, one of the two offsets is its own. */
+const skewOf = ({ earliestOffsetMs, latestOffsetMs }: ClockView): number =>
+  -(Math.abs(earliestOffsetMs) > Math.abs(latestOffsetMs) ? earliestOffsetMs : latestOffsetMs);
