@@ -17,6 +17,8 @@ import type { Ownerships } from '../ownership/ownerships.ts';
 import type { ChangedKinds, Kind } from '../ownership/kind.ts';
 import type { Answerers } from '../queries/finder.ts';
 import type { KindIndex } from '../queries/kind-index.ts';
+import { Handovers, handoversFeature, type HandoversOptions } from '../reminders/handovers.ts';
+import type { PeerClocks } from '../reminders/peer-clocks.ts';
 import { entityAddress, readEntityAddress } from './entity-address.ts';
 import { apart } from '../apart.ts';
 import { listTurns } from '../shard-lists.ts';
@@ -61,6 +63,8 @@ export interface EntitiesOptions {
   readonly serializer: Serializer;
   readonly localSystem: BridgePort;
   readonly features: PeerFeatures;
+  readonly clocks: PeerClocks;
+  readonly handovers: Pick<HandoversOptions, 'channel' | 'peers'>;
   /** Undefined when nothing is measured. */
   readonly load?: NodeLoad | undefined;
   /** See {@link EntityRouterOptions}. */
@@ -81,6 +85,7 @@ const farewellShare = 0.5;
 export class Entities {
   readonly #options: EntitiesOptions;
   readonly #router: EntityRouter;
+  readonly #handovers: Handovers;
   readonly #hosts = new Map<string, EntityHost>();
   /** Those that decide about entities of this node. */
   readonly #ownerships = new Set<Ownership>();
@@ -103,6 +108,14 @@ export class Entities {
       resolve: (address) => localSystem.resolve(address),
       local: (kind) => this.#hosts.get(kind),
       isAwaited: (cause) => this.#isAwaited(cause),
+      readsAge: (nodeId) => options.features.isKnownBy(nodeId, handoversFeature),
+    });
+    this.#handovers = new Handovers({
+      ...{ ...options.handovers, features: options.features, runtime },
+      heldShards: (kind) => [
+        ...this.#router.heldShards(kind),
+        ...(this.#hosts.get(kind)?.activeShards ?? []),
+      ],
     });
     localSystem.register(new EntityResolver(this.#router));
     this.#unsubscribe = ownerships.onChange((kinds) => this.#review(kinds));
@@ -216,6 +229,7 @@ export class Entities {
 
   stop(): void {
     this.#isStopped = true;
+    this.#handovers.stop();
     this.#starts.stop();
     this.#queries.stop();
     this.#unsubscribe();
@@ -277,10 +291,20 @@ export class Entities {
     };
     const refOf = (id: string): ActorRef =>
       localSystem.ref(entityAddress({ kind: name, id }), { protocol: actor.protocol });
+    const deletions =
+      kept && new Deletions({ ...{ runtime, logger, ...ways }, open: (...shard) => kept.deleted(...shard) });
+    const { clocks } = this.#options;
+    if (kept !== undefined) clocks.watch();
     const reminders =
       kept &&
       remindersOf({
         ...{ kind: name, protocol: actor.protocol, store: kept, turns, ownership, runtime, logger, refOf },
+        expiry: {
+          kind: name,
+          clocks,
+          handovers: this.#handovers,
+          hasUnqueued: () => deletions?.isHolding === true,
+        },
         deliver: (inbound) => {
           localSystem.sent();
           localSystem.deliver(inbound);
@@ -295,9 +319,7 @@ export class Entities {
       takesQuery: (envelope) => this.#queries.takes(name, envelope),
       keeper: kept && ((...entity) => kept.state(...entity)),
       living: kept && isRemembered ? (...shard) => kept.living(...shard) : undefined,
-      deletions:
-        kept &&
-        new Deletions({ ...{ runtime, logger, ...ways }, open: (...shard) => kept.deleted(...shard) }),
+      deletions,
     });
   }
 
