@@ -53,7 +53,7 @@ export const order = actor(Order, {
     async expire(ctx) {
       if (ctx.state.status !== 'placed') return;
       ctx.state.status = 'expired';
-      await ctx.save({ deleteAt: ctx.now() + expiredKeptMs });
+      await ctx.save({ deleteAfterMs: expiredKeptMs });
     },
   },
 });
