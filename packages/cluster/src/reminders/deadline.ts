@@ -43,8 +43,8 @@ function readDate(deleteAt: unknown, nowMs: number): number {
     typeof deleteAt === 'number' && (atMs % yearMs === 0 || atMs % (yearMs + dayMs / 4) === 0);
   // A simulated clock may itself be that early.
   if (atMs < nowMs - yearMs && (atMs < plausibleMinMs || isWholeYears)) {
-    const date = new Date(atMs).toISOString().slice(0, 10);
-    const why = `${atMs} is a time on ${date}. Give milliseconds since 1970, not seconds; for a duration, use deleteAfterMs`;
+    const year = 1970 + Math.floor(atMs / yearMs);
+    const why = `${atMs} is a time around ${year}. Give milliseconds since 1970, not seconds; for a duration, use deleteAfterMs`;
     throw invalid('deleteAt', deleteAt, why);
   }
   return Math.ceil(readTime(atMs, nowMs, 'deleteAt'));

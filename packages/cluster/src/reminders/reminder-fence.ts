@@ -26,7 +26,7 @@ export class ReminderFence {
 
   /** Runs a deletion after the changes in flight. Deletions of one entity do not overlap. */
   delete(write: () => Promise<void>): Promise<void> {
-    const deleted = Promise.allSettled(this.#changes ?? []).then(write);
+    const deleted = Promise.allSettled([...(this.#changes ?? [])]).then(write);
     const end = (mayBeDeleted: boolean): void => {
       this.#isClosed ||= mayBeDeleted;
       this.#deletion = undefined;
