@@ -1,12 +1,23 @@
 // Entities of one life of the node: what they need to find each other, and the kinds that live here.
 
-import type { Actor, ActorError, ActorRef, CapacityUsage, Logger, Runtime, StopReason } from '@actor/core';
+import type {
+  Actor,
+  ActorError,
+  ActorRef,
+  CapacityUsage,
+  Logger,
+  Member,
+  NodeId,
+  Runtime,
+  StopReason,
+} from '@actor/core';
 import {
   type Cause,
   type Envelope,
   type BridgePort,
   pause,
   type PeerFeatures,
+  type PluginContext,
   type Serializer,
   shardOf,
   versionAfter,
@@ -17,8 +28,8 @@ import type { Ownerships } from '../ownership/ownerships.ts';
 import type { ChangedKinds, Kind } from '../ownership/kind.ts';
 import type { Answerers } from '../queries/finder.ts';
 import type { KindIndex } from '../queries/kind-index.ts';
-import { Handovers, handoversFeature, type HandoversOptions } from '../reminders/handovers.ts';
-import type { PeerClocks } from '../reminders/peer-clocks.ts';
+import { Handovers, handoversFeature } from '../reminders/handovers.ts';
+import { PeerClocks } from '../reminders/peer-clocks.ts';
 import { entityAddress, readEntityAddress } from './entity-address.ts';
 import { apart } from '../apart.ts';
 import { listTurns } from '../shard-lists.ts';
@@ -63,8 +74,8 @@ export interface EntitiesOptions {
   readonly serializer: Serializer;
   readonly localSystem: BridgePort;
   readonly features: PeerFeatures;
-  readonly clocks: PeerClocks;
-  readonly handovers: Pick<HandoversOptions, 'channel' | 'peers'>;
+  readonly context: Pick<PluginContext, 'nodeId' | 'channel'>;
+  readonly members: () => readonly Member[];
   /** Undefined when nothing is measured. */
   readonly load?: NodeLoad | undefined;
   /** See {@link EntityRouterOptions}. */
@@ -85,6 +96,7 @@ const farewellShare = 0.5;
 export class Entities {
   readonly #options: EntitiesOptions;
   readonly #router: EntityRouter;
+  readonly #clocks: PeerClocks;
   readonly #handovers: Handovers;
   readonly #hosts = new Map<string, EntityHost>();
   /** Those that decide about entities of this node. */
@@ -110,8 +122,20 @@ export class Entities {
       isAwaited: (cause) => this.#isAwaited(cause),
       readsAge: (nodeId) => options.features.isKnownBy(nodeId, handoversFeature),
     });
+    const { context, members, features, logger } = options;
+    const { nodeId } = context;
+    const peers = (): readonly NodeId[] =>
+      members().flatMap((member) => (member.nodeId === nodeId ? [] : member.nodeId));
+    this.#clocks = new PeerClocks({
+      nodeId,
+      features,
+      peers,
+      runtime,
+      logger,
+      channel: context.channel('clocks', 'control'),
+    });
     this.#handovers = new Handovers({
-      ...{ ...options.handovers, features: options.features, runtime },
+      ...{ features, peers, runtime, channel: context.channel('handovers', 'user') },
       heldShards: (kind) => [
         ...this.#router.heldShards(kind),
         ...(this.#hosts.get(kind)?.activeShards ?? []),
@@ -164,6 +188,16 @@ export class Entities {
 
   capacity(): readonly CapacityUsage[] {
     return this.#router.capacity();
+  }
+
+  /** See {@link PeerClocks.joined}. */
+  joined(): void {
+    this.#clocks.joined();
+  }
+
+  /** See {@link PeerClocks.warnings}. */
+  get clockWarnings(): readonly string[] {
+    return this.#clocks.warnings;
   }
 
   /** How many of each kind live here. */
@@ -229,6 +263,7 @@ export class Entities {
 
   stop(): void {
     this.#isStopped = true;
+    this.#clocks.stop();
     this.#handovers.stop();
     this.#starts.stop();
     this.#queries.stop();
@@ -293,7 +328,7 @@ export class Entities {
       localSystem.ref(entityAddress({ kind: name, id }), { protocol: actor.protocol });
     const deletions =
       kept && new Deletions({ ...{ runtime, logger, ...ways }, open: (...shard) => kept.deleted(...shard) });
-    const { clocks } = this.#options;
+    const clocks = this.#clocks;
     if (kept !== undefined) clocks.watch();
     const reminders =
       kept &&

@@ -41,7 +41,6 @@ import { shutDown, within } from '../shutdown.ts';
 import { heartbeats } from '../membership/heartbeat-membership.ts';
 import { ObservedOwnership } from '../ownership/observed-ownership.ts';
 import { Ownerships } from '../ownership/ownerships.ts';
-import { PeerClocks } from '../reminders/peer-clocks.ts';
 import { limitsWithin } from '../remoting/limits.ts';
 import { storedBy } from '../remoting/payload-codec.ts';
 import { largeObjects } from '../remoting/msgpack-format.ts';
@@ -98,7 +97,6 @@ export class Incarnation {
   readonly versions: SettingsVersions;
   readonly upgrades: StoreUpgrades;
   readonly console: ConsoleChannel;
-  readonly clocks: PeerClocks;
   readonly #options: IncarnationOptions;
   readonly #host: PluginHost;
   readonly #coordination: Coordination | undefined;
@@ -157,10 +155,6 @@ export class Incarnation {
     this.versions = new SettingsVersions({
       ...{ channel: context.channel('settings', 'control'), features, own: options.version },
       others: () => this.members().flatMap((member) => (member.nodeId === nodeId ? [] : member.nodeId)),
-    });
-    this.clocks = new PeerClocks({
-      ...{ nodeId, features, runtime, logger: context.logger, peers: () => this.#peers() },
-      channel: context.channel('clocks', 'control'),
     });
     const channel = context.channel('upgrades', 'bulk');
     const nameLiving = (kind: string): Promise<void> | undefined => this.#entities?.nameLiving(kind);
@@ -239,11 +233,6 @@ export class Incarnation {
       if (member.nodeId !== this.#options.config.nodeId) this.#remoting?.peerUp(member);
     }
     return members;
-  }
-
-  #peers(): readonly NodeId[] {
-    const { nodeId: self } = this.#options.config;
-    return (this.#membership?.members() ?? []).flatMap(({ nodeId }) => (nodeId === self ? [] : nodeId));
   }
 
   /** Makes this node findable, unless it is. */
@@ -348,7 +337,7 @@ export class Incarnation {
   }
 
   /** What programs read of entities. */
-  get reading(): Pick<Entities, 'events' | 'answerers' | 'find' | 'keptOf'> {
+  get reading(): Pick<Entities, 'events' | 'answerers' | 'find' | 'keptOf' | 'joined'> {
     if (this.#entities === undefined)
       throw new ActorError('ACTOR_NODE_NOT_STARTED', 'The node is not up yet.');
     return this.#entities;
@@ -356,7 +345,7 @@ export class Incarnation {
 
   /** What is wrong at this node though it is ready, for people. */
   get warnings(): readonly string[] {
-    return [...this.entities.flatMap(entityWarnings), ...this.clocks.warnings];
+    return [...this.entities.flatMap(entityWarnings), ...(this.#entities?.clockWarnings ?? [])];
   }
 
   /** The components of this incarnation that have capacity limits. */
@@ -425,7 +414,6 @@ export class Incarnation {
       { name: 'services', share: 1, run: async () => this.#directorySync?.stop() },
       { name: 'inspector', share: 1, run: async () => this.#inspector?.stop() },
       { name: 'leases', share: 1, run: async () => this.#legacyLeases?.stop() },
-      { name: 'clocks', share: 1, run: async () => this.clocks.stop() },
       { name: 'console', share: 1, run: async () => this.console.stop() },
       { name: 'load', share: 1, run: async () => this.#stopLoads() },
       // Now, and not when the last entity has ended: by then the node may own something in its next life.
@@ -484,8 +472,7 @@ export class Incarnation {
           .every(({ nodeId }) => nodeId === config.nodeId || features.isKnownBy(nodeId, largeObjects)),
       ),
       ...{ localSystem: this.#localSystem, features },
-      clocks: this.clocks,
-      handovers: { channel: context.channel('handovers', 'user'), peers: () => this.#peers() },
+      ...{ context, members: () => membership.members() },
       load: this.#load,
       isReached: (origin) => remoting.reaches(origin),
     });

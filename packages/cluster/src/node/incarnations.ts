@@ -187,7 +187,7 @@ export class Incarnations {
 
   #run(life: Incarnation): void {
     this.#hasLooked = true;
-    life.clocks.joined();
+    life.reading.joined();
     this.#options.turned('running');
     this.#search?.begin();
     void life.condemned.then((verdict) => this.#follow(life, verdict));
