@@ -34,7 +34,7 @@ const own: {
   readonly [K in keyof RunMessages]: Request<Parameters<Handlers<RunMessages, History, Life>[K]>[1]>;
 } = {
   'workflow-start': (runner, request) => requests.start(runner, request),
-  'workflow-status': requests.status,
+  'workflow-status': (runner) => (runner.stall.isOn ? runner.status() : requests.status(runner)),
   'workflow-result': requests.outcome,
   'workflow-history': requests.history,
   'workflow-send': requests.send,
@@ -98,7 +98,8 @@ export function runActor(host: Host, stopTimeoutMs: number): Actor<Messages, His
     runner.isWatched ||=
       name === 'workflow-start' ? (payload as StartRequest).waits === true : !inner.includes(name);
     try {
-      const answer = await request(runner, payload as never, ctx);
+      const result = request(runner, payload as never, ctx);
+      const answer = await (result instanceof Promise ? runner.stall.guard(result) : result);
       return answer === requests.later ? ctx.stash() : answer;
     } catch (error) {
       throw asRefusal(kind, error);

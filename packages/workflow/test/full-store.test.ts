@@ -1,5 +1,6 @@
 // A step does not run again just because the store has no room for its outcome.
 
+import { memoryStateStore } from '@actor/core';
 import { expect, test } from 'vitest';
 import { workflow } from '../src/index.ts';
 import { Job, World } from './world.ts';
@@ -40,4 +41,26 @@ test('a running step is not given up when the store has no room for a message to
   world.isFull = false;
   await world.settle(one.result(), 120_000);
   expect(mails).toBe(1);
+});
+
+test('a run that waits for room tells its status, and tells a caller that the store is full', async () => {
+  const world = new World();
+  const code = workflow(Job, (run) => run.step('mail', () => void (world.isFull = true)));
+  const one = (await world.node('a', code)).get('1');
+  await world.settle(one.start(''));
+  await world.pass(100_000);
+  expect(await world.settle(one.status())).toMatchObject({ state: 'running' });
+  const error = await world.settle(one.cancel('too late').catch((thrown: unknown) => thrown));
+  expect(error).toMatchObject({ code: 'ACTOR_STORAGE_FULL', outcome: 'unknown' });
+});
+
+test('a run whose history can never fit into its store gets stuck, and can be cancelled', async () => {
+  const world = new World();
+  const code = workflow(Job, (run) => run.step('report', () => 'x'.repeat(12_000)));
+  const store = memoryStateStore({ valueMaxBytes: 10_000 });
+  const one = (await world.node('a', code, { store, stateLoss: 'accepted' })).get('1');
+  await world.settle(one.start(''));
+  await world.pass(1_200_000);
+  expect(await world.settle(one.status())).toMatchObject({ state: 'stuck' });
+  expect(await world.settle(one.cancel('too large'))).toMatchObject({ state: 'cancelled' });
 });

@@ -67,7 +67,10 @@ export function stateRefused(
     }
     case 'too-large': {
       const why = `A value has at most ${valueMaxBytes} bytes here, with the events after it.`;
-      return new ActorError('ACTOR_STORAGE_FULL', why, { details: { limitBytes: valueMaxBytes }, outcome });
+      return new ActorError('ACTOR_STORAGE_FULL', why, {
+        details: { limitBytes: valueMaxBytes, isValueTooLarge: true },
+        outcome,
+      });
     }
     case 'full': {
       const why = `All states together have at most ${totalMaxBytes} bytes here.`;

@@ -2,6 +2,7 @@
 // with the times to wake and delete the run. So a step costs one write, and a job two.
 
 import {
+  type ActorError,
   type HandlerContext,
   isActorError,
   message,
@@ -33,6 +34,8 @@ export class Journal {
   #changes: Change[] = [];
   #reminders: SavedReminder[] = [];
   #times: Pick<History, 'wakeMs' | 'deleteMs'>;
+  #retry: AbortController | undefined;
+  #isClosed = false;
 
   constructor(ctx: RunContext, host: Host) {
     this.#ctx = ctx;
@@ -70,9 +73,10 @@ export class Journal {
 
   /**
    * Writes the pending changes; calls must not overlap. If it rejects, the journal is unusable, and each step whose outcome is not stored runs
-   * again. To avoid that, it retries a refused write while there is such a step, until the store takes it or the entity stops.
+   * again. To avoid that, it retries a refused write while there is such a step, until the write succeeds or the entity has ended.
+   * @param onStalled - called after each refusal that may not pass by itself
    */
-  async write(isStepRunning: () => boolean): Promise<void> {
+  async write(isStepRunning: () => boolean, onStalled: (error: ActorError) => void): Promise<void> {
     const ctx = this.#ctx;
     const { history } = this;
     const changes = this.#changes;
@@ -89,14 +93,26 @@ export class Journal {
         return;
       } catch (error) {
         const wouldRepeatStep = changes.some(isCostly) || this.#changes.some(isCostly) || isStepRunning();
-        if (!wouldRepeatStep || ctx.stopping.aborted) throw error;
+        if (!wouldRepeatStep || this.#isClosed) throw error;
         if (!isActorError(error) || !error.retryable || error.outcome !== 'none') throw error;
-        if (writes >= quickAttemptsMax && storeFailureOf(error) === undefined) throw error;
+        const isSlow = writes >= quickAttemptsMax;
+        // No operator can make room for a value that is too large by itself.
+        const failure = error.details['isValueTooLarge'] === true ? undefined : storeFailureOf(error);
+        if (isSlow && failure === undefined) throw error;
         if (writes === quickAttemptsMax)
-          ctx.log.warn({ err: error }, 'a run waits until its store takes the outcome of a step');
-        await pause(this.#host.site.runtime, writes < quickAttemptsMax ? retryMs : slowRetryMs, ctx.stopping);
+          ctx.log.warn({ err: error }, 'the outcome of a step can’t be stored; the run keeps retrying');
+        if (isSlow || error.code === 'ACTOR_STORAGE_FULL') onStalled(error);
+        this.#retry = new AbortController();
+        await pause(this.#host.site.runtime, isSlow ? slowRetryMs : retryMs, this.#retry.signal);
+        if (this.#isClosed) throw error;
       }
     }
+  }
+
+  /** Ends the retries of a refused write. */
+  close(): void {
+    this.#isClosed = true;
+    this.#retry?.abort();
   }
 
   #wakeOptions(): WakeOptions {

@@ -21,6 +21,7 @@ import { Execution, type Owner, suspectLives } from './execution.ts';
 import { Journal, type RunContext } from './journal.ts';
 import { statusOf } from './run-status.ts';
 import { type Host, sendMs } from './site.ts';
+import { Stall } from './stall.ts';
 import { Try } from './try.ts';
 
 /** Of a run that has not begun by itself. */
@@ -42,6 +43,7 @@ export class Runner implements Owner {
   readonly host: Host;
   readonly journal: Journal;
   readonly id: string;
+  readonly stall: Stall = new Stall();
   /** Called when the entity has ended, or its journal has failed. */
   onEnd: ((error: unknown) => void) | undefined;
   /** Somebody has asked about it in this life. A job that nobody has leaves memory with its end. */
@@ -163,6 +165,7 @@ export class Runner implements Owner {
   /** The entity has ended, or its journal has failed. */
   end(error: unknown): void {
     this.#failure ??= { error };
+    this.journal.close();
     this.#endCourse('The run goes on elsewhere.');
     this.#telling?.giveUp(error);
     this.onEnd?.(error);
@@ -179,13 +182,17 @@ export class Runner implements Owner {
     const { hasAnswers } = journal;
     this.#isWriting = true;
     try {
-      await journal.write(() => [...this.#executions].some(({ hasStarted }) => hasStarted));
+      await journal.write(
+        () => [...this.#executions].some(({ hasStarted }) => hasStarted),
+        (error) => this.stall.begin(error),
+      );
     } catch (error) {
       this.#waiters.push(...waiters);
       this.#fail(error);
       throw error;
     }
     this.#isWriting = false;
+    this.stall.end();
     const { limit, turn } = journal.kept.summary;
     if (limit !== undefined && turn !== undefined && turn !== before.turn)
       this.host.site.places.queued(this.host.workflow.protocol.name, limit, turn);

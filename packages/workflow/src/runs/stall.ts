@@ -1,0 +1,40 @@
+// While a store keeps refusing a run's write, the run retries it, so that no step repeats. Requests must not wait for that: each would block
+// the mailbox, and its caller would see only a timeout.
+
+import { ActorError } from '@actor/core';
+
+export class Stall {
+  #error: ActorError | undefined;
+  readonly #waiting = new Set<(error: ActorError) => void>();
+
+  get isOn(): boolean {
+    return this.#error !== undefined;
+  }
+
+  /** Rejects the waiting requests. Their changes stay in the journal and may still be written, so the outcome is unknown. */
+  begin(cause: ActorError): void {
+    this.#error = new ActorError(cause.code, cause.message, { cause, outcome: 'unknown' });
+    for (const reject of this.#waiting) reject(this.#error);
+    this.#waiting.clear();
+  }
+
+  end(): void {
+    this.#error = undefined;
+  }
+
+  /** Settles as the request does, or rejects as soon as the store stalls. */
+  guard<T>(request: Promise<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const settle = (done: () => void): void => {
+        this.#waiting.delete(reject);
+        done();
+      };
+      request.then(
+        (answer) => settle(() => resolve(answer)),
+        (error: unknown) => settle(() => reject(error)),
+      );
+      if (this.#error === undefined) this.#waiting.add(reject);
+      else reject(this.#error);
+    });
+  }
+}
