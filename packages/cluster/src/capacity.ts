@@ -32,7 +32,7 @@ export function capacityWarnings(usages: readonly CapacityUsage[]): readonly str
   return usages.filter(isHigh).map((usage) => {
     const { limit, scope, used, max } = usage;
     const name = scope === undefined ? limit : `${limit} of "${scope}"`;
-    return `${name} is ${Math.floor(100 * shareOf(usage))} % used (${used} of ${max}). Free some of it or raise the limit.`;
+    return `${name} is ${Math.floor(100 * shareOf(usage))} % used (${used} of ${max}). Reduce the usage, or raise the limit if it has an option.`;
   });
 }
 

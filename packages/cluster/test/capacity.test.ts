@@ -165,5 +165,7 @@ test('a part reports its own limits, and one that throws or rejects hides no oth
   await node.open({ ...part, name: 'broken', capacity: broken });
   await node.open({ ...part, name: 'late', capacity: () => Promise.reject(new Error('late')) as never });
   await node.open({ ...part, name: 'pool', capacity: () => [{ limit: 'pool.size', used: 4, max: 5 }] });
-  expect(warningsOf(node)).toEqual(['pool.size is 80 % used (4 of 5). Free some of it or raise the limit.']);
+  expect(warningsOf(node)).toEqual([
+    'pool.size is 80 % used (4 of 5). Reduce the usage, or raise the limit if it has an option.',
+  ]);
 });

@@ -123,7 +123,10 @@ export class BoundedStore implements StateStore {
     const done = await this.#reads.take();
     try {
       if (isNeeded()) {
-        const stored = await this.#answer('load', 'none', () => this.#store.load(key, epoch, rest));
+        const stored = await this.#answer('load', 'none', () => this.#store.load(key, epoch, rest), {
+          succeeded: () => this.monitor.loadSucceeded(),
+          failed: (error) => this.monitor.loadFailed(key, error),
+        });
         this.monitor.loaded(key, stored);
         return stored;
       }

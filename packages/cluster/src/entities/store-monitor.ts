@@ -1,4 +1,4 @@
-// Watches the calls to one state store for what the store can't report itself: values that approach their size limit, and writes that fail.
+// Watches the calls to one state store for what the store can't report itself: values that approach their size limit, and calls that fail.
 
 import { type CapacityUsage, isActorError, type Runtime, storeFailureOf } from '@actor/core';
 import { eventHeadBytes, kindOfKey, type StateTimes, type StoredState } from '@actor/core/plugin';
@@ -17,6 +17,7 @@ export class StoreMonitor {
   readonly #reminders: LargestSizes;
   #full: Failure | undefined;
   #outage: Failure | undefined;
+  #loadOutage: Failure | undefined;
 
   constructor(runtime: Runtime, valueMaxBytes: number) {
     this.#runtime = runtime;
@@ -30,7 +31,7 @@ export class StoreMonitor {
 
   get warnings(): readonly string[] {
     const nowMs = this.#runtime.monotonicMs();
-    return [this.#full, this.#outage].flatMap((failure) =>
+    return [this.#full, this.#outage, this.#loadOutage].flatMap((failure) =>
       failure !== undefined && nowMs < failure.untilMs ? failure.warning : [],
     );
   }
@@ -59,6 +60,17 @@ export class StoreMonitor {
 
   remindersChanged(key: string, bytes: number): void {
     this.#reminders.set(key, bytes);
+  }
+
+  loadSucceeded(): void {
+    this.#loadOutage = undefined;
+  }
+
+  loadFailed(key: string, error: unknown): void {
+    const failure = storeFailureOf(error);
+    if (failure === undefined) return;
+    const warning = `The store of "${typeOf(key)}" is ${failure}: a load failed within the last minute.`;
+    this.#loadOutage = { warning, untilMs: this.#runtime.monotonicMs() + failureKeptMs };
   }
 
   writeSucceeded(): void {
