@@ -129,3 +129,20 @@ describe('a store wrapper', () => {
     expect(await warningsAfterSave(replace)).toBeUndefined();
   });
 });
+
+test('health warns when loads fail, and when many messages wait for one load', async () => {
+  const down = new ActorError('ACTOR_STORAGE_UNAVAILABLE', 'down');
+  const [owner] = await hostWith(
+    wrapped((inner) => ({
+      load: (key, ...rest) => (key.startsWith('cart/') ? Promise.reject(down) : inner.load(key, ...rest)),
+    })),
+  );
+  const asks = Array.from({ length: 8_000 }, () => owner.entities(Cart).get('1').ask.save());
+  const settled = Promise.allSettled(asks);
+  await world.simulation.advance(100);
+  expect(owner.health().warnings).toEqual([
+    'The store of "cart" is unavailable: a load failed within the last minute.',
+    expect.stringContaining('entities.waitingForStart of "cart" is 80 % used'),
+  ]);
+  await settle(settled);
+});

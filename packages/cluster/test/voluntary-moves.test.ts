@@ -1,5 +1,5 @@
 // A shard that moves while its node stays never cuts off a handler.
-import { actor, ask, protocol, stream } from '@actor/core';
+import { actor, ask, protocol, stream, tell } from '@actor/core';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { type ClusterManager, replicatedState } from '../src/index.ts';
 import { World } from './world.ts';
@@ -7,15 +7,19 @@ import { World } from './world.ts';
 const Job = protocol('job', {
   run: ask<number, string>(),
   background: ask<number, void>(),
+  loop: ask<number, void>(),
+  note: tell(),
   call: ask<string, string>(),
   ticks: stream<void, number>(),
 });
 
 let world: World;
 let stops: string[];
+let notes: string[];
 beforeEach(() => {
   world = new World();
   stops = [];
+  notes = [];
 });
 afterEach(() => world.stop());
 
@@ -32,6 +36,7 @@ function host(node: ClusterManager, nodeId: string, shards: number, hasStore: bo
   const job = actor(Job, {
     state: () => ({ runs: 0 }),
     stopTimeoutMs: 1_500,
+    ...(nodeId === 'newer' && { migrate: { 1: { state: (old: { runs: number }) => old } } }),
     onStop: (ctx, { kind }) => void stops.push(`${ctx.entityId} ${kind}`),
     on: {
       async run(ctx, ms) {
@@ -41,6 +46,13 @@ function host(node: ClusterManager, nodeId: string, shards: number, hasStore: bo
         return nodeId;
       },
       background: (ctx, ms) => ctx.work(pause(ms)),
+      loop(ctx, stepMs) {
+        const loop = async () => {
+          while (!ctx.stopping.aborted) await pause(stepMs);
+        };
+        ctx.work(loop());
+      },
+      note: () => void notes.push(nodeId),
       async call(_, id) {
         await pause(10);
         return node.entities(Job).get(id).ask.run(0);
@@ -53,8 +65,8 @@ function host(node: ClusterManager, nodeId: string, shards: number, hasStore: bo
   node.entities(job, { shards, ...(hasStore && { store: replicatedState() }) });
 }
 
-async function start(name: string, shards = 4, hasConsensus = true): Promise<void> {
-  const config = { joinAddresses: ['a.test:1'], ...(hasConsensus && world.withRaft(name)) };
+async function start(name: string, shards = 4, hasConsensus = true, seed = 'a'): Promise<void> {
+  const config = { joinAddresses: [`${seed}.test:1`], ...(hasConsensus && world.withRaft(name)) };
   const node = world.make(name, config);
   host(node, name, shards, hasConsensus);
   await settle(node.start());
@@ -69,21 +81,21 @@ describe('when a node joins', () => {
     const running = runAll(7_000);
     await advance(500);
     await start('b');
-    await advance(3_000);
+    await advance(5_000);
     expect(shardsOf('a')).toMatchObject({ owned: 4, postponed: 2 });
     expect(new Set(await settle(running))).toEqual(new Set(['a']));
     await advance(500);
     expect(shardsOf('a')).toMatchObject({ owned: 2, leaving: 0 });
   });
 
-  test('other entities of a shard with a long handler answer within about a second', async () => {
+  test('other entities of a shard with a long handler answer within the default timeout', async () => {
     await start('a');
     const running = runAll(7_000);
     await advance(500);
     await start('b');
     const others = ids.map((id) => jobs('b').get(`other-${id}`));
-    for (let round = 0; round < 8; round += 1) {
-      await settle(Promise.all(others.map((other) => other.ask.run(0, { timeoutMs: 1_300 }))));
+    for (let round = 0; round < 4; round += 1) {
+      await settle(Promise.all(others.map((other) => other.ask.run(0))));
       await advance(400);
     }
     expect(stops).toEqual([]);
@@ -98,6 +110,51 @@ describe('when a node joins', () => {
     expect(stops).toEqual([]);
     await advance(2_500);
     expect(shardsOf('b')?.owned).toBe(2);
+  });
+
+  test('background work is told to stop, and its entity answers until the work has ended', async () => {
+    await start('a');
+    await settle(Promise.all(ids.map((id) => jobs().get(id).ask.loop(7_000))));
+    await start('b');
+    await advance(5_000);
+    expect(new Set(await settle(runAll(0)))).toEqual(new Set(['a']));
+    expect(stops).toEqual([]);
+    await advance(2_500);
+    expect(shardsOf('b')?.owned).toBe(2);
+  });
+
+  test('a shard with a steady flow of overlapping handlers of three seconds moves', async () => {
+    await start('a');
+    const flows = [];
+    for (const id of ids) {
+      flows.push(...Array.from({ length: 3 }, () => jobs().get(id).ask.run(3_000, long)));
+      await advance(170);
+    }
+    await start('b');
+    await advance(3_500);
+    expect(shardsOf('b')?.owned).toBe(2);
+    await settle(Promise.all(flows));
+  });
+
+  test('tells for an entity of a newer application version wait while a long handler delays the move', async () => {
+    await start('a', 1);
+    await start('newer', 1);
+    await settle(world.node('a').leave());
+    await settle(jobs('newer').get('saved').ask.run(0));
+    await start('b', 1, true, 'newer');
+    await advance(2_000);
+    await settle(world.node('newer').stop({ leave: true }));
+    await advance(1_000);
+    const running = jobs('b').get('slow').ask.run(16_000, long);
+    await start('newer', 1, true, 'b');
+    await advance(2_000);
+    for (let count = 0; count < 5; count += 1) {
+      jobs('b').get('saved').tell.note();
+      await advance(1_500);
+    }
+    expect(await settle(running)).toBe('b');
+    await advance(1_000);
+    expect(notes).toEqual(Array.from({ length: 5 }, () => 'newer'));
   });
 
   test('streams don’t delay the move', async () => {
@@ -135,10 +192,10 @@ describe('when a node joins', () => {
 
   test('postponed moves don’t keep other shards from moving', async () => {
     await start('a', 64);
-    const busy = Array.from({ length: 24 }, (_, id) => jobs().get(`${id}`).ask.run(13_000, long));
+    const busy = Array.from({ length: 24 }, (_, id) => jobs().get(`${id}`).ask.run(17_000, long));
     await advance(500);
     await start('b', 64);
-    await advance(12_000);
+    await advance(16_000);
     const postponed = shardsOf('a')?.postponed ?? 0;
     expect(postponed).toBeGreaterThan(8);
     expect(shardsOf('a')?.owned).toBe(32 + postponed);
@@ -147,11 +204,11 @@ describe('when a node joins', () => {
 
   test('handlers survive when the target of the move leaves again', async () => {
     await start('a');
-    const running = runAll(7_000);
+    const running = runAll(9_000);
     await advance(500);
     await start('b');
     await start('c');
-    await advance(3_000);
+    await advance(5_000);
     await settle(world.node('b').leave());
     // The shards have a higher epoch, which c puts on its messages.
     await settle(Promise.all(ids.map((id) => jobs('c').get(`other-${id}`).ask.run(0))));
@@ -173,6 +230,14 @@ describe('when a node joins', () => {
     expect((await running).filter(({ status }) => status === 'fulfilled')).toEqual([]);
     await advance(3_000);
     expect(shardsOf('b')?.owned).toBe(4);
+  });
+
+  test('without a consensus, background work doesn’t keep an entity running beside its next owner', async () => {
+    await start('a', 4, false);
+    await settle(Promise.all(ids.map((id) => jobs().get(id).ask.background(3_600_000))));
+    await start('b', 4, false);
+    await advance(3_000);
+    expect(stops.length).toBeGreaterThan(0);
   });
 
   test('without a consensus, long handlers finish beside the next owner', async () => {

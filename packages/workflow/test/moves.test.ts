@@ -24,3 +24,26 @@ test('a step that takes longer than stopTimeoutMs runs once, although a node joi
       .shards?.find(({ kind }) => kind === 'job')?.owned,
   ).toBe(3);
 });
+
+test('runs with one step after the other move to a node that joins, and no step repeats', async () => {
+  const [world, started] = [new World({ hasRaft: true }), [] as string[]];
+  const code = workflow(Job, async (run, id) => {
+    for (const name of ids(4))
+      await run.step(name, async () => {
+        started.push(`${id} ${name}`);
+        await world.sleep(3_000);
+      });
+  });
+  const runs = await world.node('a', code);
+  await world.settle(Promise.all(ids(12).map((id) => runs.get(id).start(id))));
+  await world.node('b', code);
+  await world.pass(2_000);
+  expect(
+    world
+      .cluster('b')
+      .inspect()
+      .shards?.find(({ kind }) => kind === 'job')?.owned,
+  ).toBe(3);
+  await world.settle(Promise.all(ids(12).map((id) => runs.get(id).result())));
+  expect([started.length, new Set(started).size]).toEqual([48, 48]);
+});

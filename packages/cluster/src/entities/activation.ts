@@ -83,6 +83,8 @@ export class Activation implements Tenure {
   /** Messages that its actor got. */
   #sent = 0;
   #ending: StopReason | undefined;
+  /** It stops by itself, for a move, once its background work has ended. */
+  #isRetiring = false;
 
   constructor(
     home: Home,
@@ -166,6 +168,12 @@ export class Activation implements Tenure {
   pause(): void {
     this.isDraining = true;
     this.#tenant?.setPaused?.(true);
+    this.retire();
+  }
+
+  /** Tells its background work to stop, if that listens. This can't be undone: the entity ends with the work, even if its shard stays. */
+  retire(): void {
+    this.#isRetiring ||= this.#tenant?.retire?.({ kind: 'moved' }) === true;
   }
 
   /** Its shard stays for now. */
@@ -180,7 +188,7 @@ export class Activation implements Tenure {
     return this.#tenant?.isHandling === true;
   }
 
-  /** @param hasDeadline - false lets a running handler and background work take as long as they need, until `hasten` */
+  /** @param hasDeadline - false lets a running handler take as long as it needs, until `hasten` */
   end(reason: StopReason, hasDeadline = true): void {
     const isWorse = reason.kind === 'lease-lost' && this.#ending?.kind !== reason.kind;
     if (this.#ending !== undefined && !isWorse) return;
@@ -205,12 +213,12 @@ export class Activation implements Tenure {
 
   /** It has ended by itself or for rest, and goes on nowhere without a message. */
   get isOver(): boolean {
-    return this.#ending === undefined || this.#ending.kind === 'passivated';
+    return this.#ending === undefined ? !this.#isRetiring : this.#ending.kind === 'passivated';
   }
 
   /** It began for a message, and has stopped by itself before any: it would do so again. */
   hasOnlyStopped(left: readonly Envelope[]): boolean {
-    return this.#ending === undefined && this.#isAwaited && left.length === this.#sent;
+    return this.#ending === undefined && !this.#isRetiring && this.#isAwaited && left.length === this.#sent;
   }
 
   /** It was to begin for reminders alone, and those were forgotten meanwhile. */

@@ -187,7 +187,7 @@ export class Entities {
   }
 
   capacity(): readonly CapacityUsage[] {
-    return this.#router.capacity();
+    return [this.#router, ...this.#hosts.values()].flatMap((source) => source.capacity());
   }
 
   /** See {@link PeerClocks.joined}. */

@@ -5,6 +5,7 @@ import {
   type Actor,
   ActorError,
   type ActorRef,
+  type CapacityUsage,
   type Logger,
   type Protocol,
   type Runtime,
@@ -89,6 +90,8 @@ export class EntityHost implements LocalEntities, Home {
   /** Undefined when the kind keeps nothing. */
   readonly #unreadable: UnreadableStates | undefined;
   readonly #drains: ShardDrains;
+  /** The entity with the most waiting messages, as of the last message that had to wait. */
+  #fullest: Activation | undefined;
   #timer: Timer | undefined;
   #look: Timer | undefined;
   /** Nothing begins here by itself any more. */
@@ -153,6 +156,12 @@ export class EntityHost implements LocalEntities, Home {
     return size;
   }
 
+  /** Reports the longest queue of an entity that is starting or ending, or that waits for the decision on its expiry. */
+  capacity(): readonly CapacityUsage[] {
+    const used = this.#fullest?.waiting ?? 0;
+    return [{ limit: 'entities.waitingForStart', scope: this.#options.kind, used, max: waitingMax }];
+  }
+
   /** The shards that have an activation here. */
   get activeShards(): Iterable<number> {
     return this.#shards.keys();
@@ -199,6 +208,7 @@ export class EntityHost implements LocalEntities, Home {
     else {
       known.usedMs = nowMs;
       known.send(envelope);
+      if (known.waiting > (this.#fullest?.waiting ?? 0)) this.#fullest = known;
     }
   }
 
@@ -225,7 +235,7 @@ export class EntityHost implements LocalEntities, Home {
           const mayFinish = owner?.isHere === false && owner.isMoveVoluntary === true;
           activation.end({ kind: 'moved' }, !mayFinish);
         } else if (activation.epoch === undefined && !activation.isOver) {
-          // The shard has come back, and its messages do wait.
+          // The shard has come back, so new messages wait for this handler.
           activation.hasten();
         }
       }
@@ -423,6 +433,7 @@ export class EntityHost implements LocalEntities, Home {
     const { entityId, shard } = activation;
     const entities = this.#shards.get(shard);
     activation.reminders?.release();
+    if (this.#fullest === activation) this.#fullest = undefined;
     // It may live again already.
     if (entities?.get(entityId) === activation) entities.delete(entityId);
     if (entities?.size === 0) this.#shards.delete(shard);

@@ -1,14 +1,14 @@
 // Lets a shard move voluntarily only at a moment when none of its entities runs a handler or background work.
 //
-// A busy shard may never have such a moment by itself, so it is drained: its entities start no new message, and the running handlers get a
-// short time to finish. If one takes longer, the move is postponed, and the shard handles messages again. So a long handler is never cut
-// off, and never blocks the other entities of its shard for long. Streams don't count: they end when the shard moves.
+// A busy shard may never have such a moment by itself, so it is drained: its entities start no new message, background work is told to stop,
+// and both get a few seconds to finish. If something takes longer, the move is postponed, and the shard handles messages again. So a long
+// handler is never cut off, and never blocks the other entities of its shard for long. Streams don't count: they end when the shard moves.
 
 import type { Logger, Runtime, Timer } from '@actor/core';
 import type { Ownership } from '../ownership/ownership.ts';
 import type { Activation } from './activation.ts';
 
-type Drained = Pick<Activation, 'entityId' | 'isHandling' | 'pause' | 'resume'>;
+type Drained = Pick<Activation, 'entityId' | 'isHandling' | 'pause' | 'resume' | 'retire'>;
 
 export interface ShardDrainsOptions {
   readonly kind: string;
@@ -19,12 +19,14 @@ export interface ShardDrainsOptions {
   readonly entitiesOf: (shard: number) => Iterable<Drained>;
 }
 
-/** How long new messages wait for the running handlers of their shard. */
-const drainMaxMs = 1_000;
+/** How long new messages wait for the running handlers of their shard. It is below the default timeout of an ask. */
+const drainMaxMs = 4_000;
 /** How often a shard is checked for running handlers while it drains, and while its move is postponed. */
 const [drainPollMs, postponedPollMs] = [5, 100];
-/** The time between two drains of a shard. It doubles after each one that fails. A handler that is still running adds the maximum to it. */
-const [backoffMinMs, backoffMaxMs] = [4_000, 60_000];
+/** The time between two drains of a shard. It doubles after each one that fails. */
+const [backoffMinMs, backoffMaxMs] = [15_000, 300_000];
+/** After this many failed drains, which take about eight minutes, the log has a warning. */
+const warnAfterFailures = 6;
 
 interface Drain {
   readonly epoch: number | undefined;
@@ -34,8 +36,6 @@ interface Drain {
   failures: number;
   /** The entity that was running at the last check. Checking it first saves a scan of the shard. */
   blocker: Drained | undefined;
-  /** The entity that made the last drain fail, for as long as every check has found it running. */
-  longRunner: Drained | undefined;
   timer: Timer | undefined;
 }
 
@@ -77,7 +77,6 @@ export class ShardDrains {
       untilMs: 0,
       failures: 0,
       blocker: undefined,
-      longRunner: undefined,
       timer: undefined,
     };
     this.#drains.set(shard, drain);
@@ -98,7 +97,6 @@ export class ShardDrains {
     const { kind, ownership, runtime, entitiesOf } = this.#options;
     const isFirst = drain.phase === 'done';
     drain.phase = phase;
-    drain.longRunner = phase === 'postponed' ? drain.blocker : undefined;
     drain.untilMs = runtime.monotonicMs() + forMs;
     for (const entity of entitiesOf(shard))
       if (phase === 'draining') entity.pause();
@@ -114,18 +112,20 @@ export class ShardDrains {
 
   #poll(shard: number, drain: Drain): void {
     const { kind, ownership, runtime, logger } = this.#options;
-    if (drain.longRunner?.isHandling !== true) drain.longRunner = undefined;
-    const untilMs = drain.untilMs + (drain.longRunner === undefined ? 0 : backoffMaxMs);
     if (!this.#isHandling(shard, drain)) {
       // The ownership reports this change at once, so the entities are ended before another handler can start.
       drain.phase = 'done';
       ownership.postponeMove?.(kind, shard, false);
-    } else if (runtime.monotonicMs() < untilMs) this.#pollLater(shard, drain);
-    else if (drain.phase === 'postponed') this.#enter(shard, drain, 'draining', drainMaxMs);
+    } else if (runtime.monotonicMs() < drain.untilMs) {
+      // A handler that was running when the drain began may have started background work since.
+      if (drain.phase === 'draining') drain.blocker?.retire();
+      this.#pollLater(shard, drain);
+    } else if (drain.phase === 'postponed') this.#enter(shard, drain, 'draining', drainMaxMs);
     else {
       const backoffMs = Math.min(backoffMaxMs, backoffMinMs * 2 ** drain.failures);
       drain.failures += 1;
-      logger[drain.failures === 1 ? 'info' : 'debug'](
+      const level = drain.failures === warnAfterFailures ? 'warn' : drain.failures === 1 ? 'info' : 'debug';
+      logger[level](
         { shard, entity: drain.blocker?.entityId },
         'the move of a shard is postponed until its running handlers have finished',
       );

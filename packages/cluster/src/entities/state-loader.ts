@@ -99,7 +99,7 @@ export class StateLoader {
       } catch (error) {
         if (!isNeeded()) return 'unneeded';
         const version = neededVersion(error);
-        if (version !== undefined) return this.#leaveToNewer(activation, version, error);
+        if (version !== undefined) return this.#leaveToNewer(activation, { version, error }, isNeeded);
         // Whoever sends to it hears why. To what lives always, nobody may send.
         const level = standing === undefined ? 'debug' : 'warn';
         logger[level]({ err: error, entity: entityId }, 'the state of an entity can’t be read');
@@ -226,13 +226,25 @@ export class StateLoader {
   }
 
   /** A newer program has stored its state: it goes to a node that has that, or waits for one. */
-  #leaveToNewer({ entityId, epoch, shard, isGuest }: Activation, version: number, why: unknown): Loaded {
-    const { kind, ownership, logger } = this.#options;
+  async #leaveToNewer(
+    activation: Activation,
+    { version, error: why }: { readonly version: number; readonly error: unknown },
+    isNeeded: () => boolean,
+  ): Promise<Loaded> {
+    const { entityId, epoch, shard, isGuest } = activation;
+    const { kind, ownership, runtime, logger } = this.#options;
     // A shard that another entity keeps here goes only after that, which may wait for this one.
     const goes = ownership.outgrown(kind, shard, epoch, version) && !isGuest;
     logger.debug({ entity: entityId, version, goes }, 'a newer program has stored the state of an entity');
-    if (!goes) this.#options.unreadable.add(entityId, shard, why);
-    return goes ? 'unneeded' : { fault: why };
+    if (!goes) {
+      this.#options.unreadable.add(entityId, shard, why);
+      return { fault: why };
+    }
+    // The move may wait for a long handler. Meanwhile the messages stay here, where a tell has no time limit.
+    activation.trouble = why;
+    const isMoving = (): boolean => ownership.ownerOf(kind, shard)?.isMoveVoluntary === true;
+    while (isNeeded() && isMoving()) await pause(runtime, reloadMs);
+    return 'unneeded';
   }
 }
 

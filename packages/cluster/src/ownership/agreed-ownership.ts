@@ -415,8 +415,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   outgrown(kind: string, number: number, epoch: number | undefined, stateVersion: number): boolean {
     if (!this.#outgrown.add({ kind, number, epoch: epoch ?? 0, stateVersion })) return false;
     this.#changed(new Set([kind]));
-    // While the move is postponed, a message that is sent again would come back to the same entity.
-    return this.ownerOf(kind, number)?.isLeaving !== false;
+    return true;
   }
 
   surpass(kind: string, shard: number, epoch: number, seen: number): Promise<void> {

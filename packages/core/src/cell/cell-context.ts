@@ -218,12 +218,12 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
         failed(error);
       }
     };
-    works?.begin('other');
+    works?.begin('background');
     const unlisten = onStopping === undefined || this.#isOver() ? undefined : cell.whenStopping(stop);
     if (unlisten === undefined) stop();
     const done = (): void => {
       unlisten?.();
-      works?.end('other');
+      works?.end('background');
     };
     Promise.resolve(promise).then(done, (error: unknown) => {
       failed(error);

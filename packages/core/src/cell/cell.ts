@@ -99,6 +99,14 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
     this.order({ kind: 'stop', reason, hasDeadline });
   }
 
+  retire(reason: StopReason): boolean {
+    const { works, stopping, stoppers } = this.extras ?? {};
+    const isListening = stopping instanceof AbortController || (stoppers?.size ?? 0) > 0;
+    if (works?.hasBackground !== true || !isListening) return false;
+    this.order({ kind: 'retire', reason });
+    return true;
+  }
+
   setPaused(isPaused: boolean): void {
     const { works } = this;
     if (works !== undefined) works.isPaused = isPaused;

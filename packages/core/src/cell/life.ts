@@ -88,7 +88,17 @@ export abstract class Life extends RunLoop {
   protected override obey(order: Order): void {
     switch (order.kind) {
       case 'stop':
-        if (isCalm(order) && !this.isFinishing && this.isWorking) this.finish(order);
+        if (isCalm(order) && !this.isFinishing && this.isWorking) this.finish(order.reason);
+        else this.beginStop(order.reason);
+        break;
+      case 'retire':
+        // A handler may start more work before the repeated order has its turn.
+        if (this.isWorking)
+          this.works?.whenDone(
+            () => !this.isWorking,
+            undefined,
+            () => this.order(order),
+          );
         else this.beginStop(order.reason);
         break;
       case 'verdict':
@@ -248,13 +258,13 @@ export abstract class Life extends RunLoop {
   }
 
   /** Ends it once nothing is under way beside its handlers, or when it is told again. */
-  private finish({ reason, hasDeadline }: Order & { readonly kind: 'stop' }): void {
+  private finish(reason: StopReason): void {
     if (this.works !== undefined) this.works.areLast = true;
-    this.afterWorks('isUnderWay', () => this.order({ kind: 'stop', reason }), hasDeadline);
+    this.afterWorks('isUnderWay', () => this.order({ kind: 'stop', reason }));
   }
 
   /** What is not done within `stopTimeoutMs` is not waited for. */
-  private afterWorks(kind: 'isUnderWay' | 'isWriting', body: () => void, hasDeadline = true): void {
+  private afterWorks(kind: 'isUnderWay' | 'isWriting', body: () => void): void {
     const { works, kernel } = this;
     if (works === undefined || !works[kind]) {
       body();
@@ -262,7 +272,7 @@ export abstract class Life extends RunLoop {
     }
     const { stopTimeoutMs } = this.blueprint;
     const isDone = (): boolean => !works[kind];
-    works.whenDone(isDone, hasDeadline ? stopTimeoutMs : undefined, (isLate) => {
+    works.whenDone(isDone, stopTimeoutMs, (isLate) => {
       if (isLate) kernel.log('warn', { actor: this.path, stopTimeoutMs }, 'ends in the middle of its work');
       if (!this.isStopped) body();
     });

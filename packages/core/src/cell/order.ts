@@ -5,6 +5,8 @@ import type { Decision } from '../contract/supervision.ts';
 
 export type Order =
   | { readonly kind: 'stop'; readonly reason: StopReason; readonly hasDeadline?: boolean }
+  /** Stops the actor once its background work has ended, however long that takes. It handles messages until then. */
+  | { readonly kind: 'retire'; readonly reason: StopReason }
   | { readonly kind: 'verdict'; readonly decision: Decision; readonly error: unknown }
   | { readonly kind: 'child-gone' };
 

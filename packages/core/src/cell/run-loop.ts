@@ -116,7 +116,7 @@ export abstract class RunLoop extends Place implements Runnable {
     if (this.phase === 'stopped') return;
     (this.extra().orders ??= new Ring()).push(order);
     if (!this.scheduled && !this.busy) this.schedule();
-    if (order.kind === 'stop') this.announceEnd();
+    if (order.kind === 'stop' || order.kind === 'retire') this.announceEnd();
     const hastens = order.kind === 'stop' ? order.hasDeadline !== false : order.kind === 'verdict';
     if (hastens && this.runId !== 0 && !this.isTearingDown()) {
       if (!isCalm(order)) this.abort();

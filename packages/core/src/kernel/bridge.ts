@@ -86,9 +86,14 @@ export interface Tenant extends Pick<Recipient, 'send' | 'watch' | 'unwatch'> {
   /**
    * After the message that it handles now; the others go to its tenure. One that rests or moves first ends what it does beside
    * its messages, unless it is told again.
-   * @param hasDeadline - false lets that take longer than `stopTimeoutMs`; true by default
+   * @param hasDeadline - false lets a running handler take longer than `stopTimeoutMs`; true by default
    */
   stop(reason: StopReason, hasDeadline?: boolean): void;
+  /**
+   * If it has background work that listens to `ctx.stopping`, aborts that signal and returns true. The entity then stops when the work has
+   * ended, without a deadline, and handles messages until then.
+   */
+  retire?(reason: StopReason): boolean;
   /** A paused entity starts no message. Its timers, streams and background work go on, and it can be stopped. */
   setPaused?(isPaused: boolean): void;
   /** At once, whatever it does: that message is a dead letter, and its outcome unknown. */

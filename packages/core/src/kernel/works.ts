@@ -3,8 +3,8 @@
 
 import type { Runtime, Timer } from '../runtime/runtime.ts';
 
-/** `write`: of its state. */
-export type WorkKind = 'write' | 'other';
+/** `write`: of its state. `background`: registered with `ctx.work`. */
+export type WorkKind = 'write' | 'background' | 'other';
 
 interface Waiter {
   readonly isDone: () => boolean;
@@ -19,6 +19,7 @@ export class Works {
   /** The actor starts no message for now. */
   isPaused = false;
   #writes = 0;
+  #background = 0;
   #others = 0;
   #waiters: Set<Waiter> | undefined;
 
@@ -27,7 +28,11 @@ export class Works {
   }
 
   get isUnderWay(): boolean {
-    return this.isWriting || this.#others > 0;
+    return this.isWriting || this.hasBackground || this.#others > 0;
+  }
+
+  get hasBackground(): boolean {
+    return this.#background > 0;
   }
 
   get isWriting(): boolean {
@@ -36,11 +41,13 @@ export class Works {
 
   begin(kind: WorkKind): void {
     if (kind === 'write') this.#writes += 1;
+    else if (kind === 'background') this.#background += 1;
     else this.#others += 1;
   }
 
   end(kind: WorkKind): void {
     if (kind === 'write') this.#writes -= 1;
+    else if (kind === 'background') this.#background -= 1;
     else this.#others -= 1;
     // Whoever has waited for it may go on with something else, which belongs to it.
     if (this.#waiters !== undefined) this.#runtime.macrotask(() => this.#look());
