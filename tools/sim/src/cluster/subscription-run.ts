@@ -9,7 +9,7 @@ import { hostSubscriptions } from '../subscriptions/subscription.ts';
 import type { Program } from './ticket-run.ts';
 
 /** The mean time between two calls of a process. */
-const callMs = 70;
+const callMs = 110;
 const speeds = [1, 0.5, 2];
 const dayMs = 86_400_000;
 const graceful: readonly Fault['kind'][] = ['leave', 'clock-jump', 'clock-drift'];

@@ -4,7 +4,7 @@ import { isActorError } from '@actor/core';
 import type { RandomStream } from '@actor/core/testkit';
 import type { Program } from '../tickets/ticket.ts';
 import type { ClockErrors } from './clock-errors.ts';
-import { centsPerEuro, type Item, type SubscriptionCall } from './subscription.ts';
+import { centsPerEuro, type Prices, type SubscriptionCall } from './subscription.ts';
 
 export interface SubscriptionNode {
   readonly program: Program;
@@ -30,6 +30,7 @@ interface Known {
 
 /** A renewal outlasts every run, but not the error of a wrong clock. */
 const renewalMs = 3_600_000;
+const queryShare = 0.03;
 const trialMaxMs = 3_000;
 const exportMaxMs = 2_500;
 /** Most calls go to this many of the newest subscriptions, whose deadlines are near. */
@@ -48,18 +49,8 @@ export class SubscriptionClients {
 
   /** Makes one random call. @throws ActorError as the node does */
   async step(node: SubscriptionNode, random: RandomStream): Promise<void> {
-    const f = random.pick([
-      'open',
-      'open',
-      'renew',
-      'look',
-      'look',
-      'look',
-      'exists',
-      'export',
-      'list',
-    ] as const);
-    if (f === 'list') return this.#list(node, random.chance(0.7));
+    if (random.chance(queryShare)) return this.#list(node, random.chance(0.7));
+    const f = random.pick(['open', 'open', 'renew', 'look', 'look', 'look', 'exists', 'export'] as const);
     const open = this.#all.filter(({ isOpen }) => isOpen);
     if (open.length === 0 || (f === 'open' && this.#all.length < subscriptionsMax))
       return this.#open(node, random);
@@ -126,12 +117,11 @@ export class SubscriptionClients {
 
   async #list(node: SubscriptionNode, byPrice: boolean): Promise<void> {
     const before = this.#all.map((known) => ({ ...known }));
-    const items = (await node.callSubscription({ f: 'list', byPrice })) as readonly Item[];
-    const prices = new Map(items.map(({ id, price }) => [id, price]));
+    const prices = (await node.callSubscription({ f: 'list', byPrice })) as Prices;
     for (const { id, euros, keptUntil } of before) {
-      const price = prices.get(id);
-      // The first version can't convert what the second one has stored.
-      const isRight = price === euros * centsPerEuro || (price === euros && node.program === 1);
+      const price = prices[id];
+      // The first version can't read what the second one has stored.
+      const isRight = node.program === 1 ? price === euros || price === null : price === euros * centsPerEuro;
       if (price === undefined) this.#checkGone(id, keptUntil, `a query of version ${node.program}`);
       else if (!isRight)
         this.#options.broken(

@@ -13,10 +13,8 @@ interface Opening {
   readonly renewUntil: number;
 }
 
-export interface Item {
-  readonly id: string;
-  readonly price: number;
-}
+/** The price of each subscription that a query has found. It is null where the page says that the item is incomplete. */
+export type Prices = Readonly<Record<string, number | null>>;
 
 /** Each message except `open` answers whether the subscription had a state. */
 export type SubscriptionCall =
@@ -150,7 +148,9 @@ export function hostSubscriptions(
         return subscriptions.exists(call.id, { timeoutMs });
       case 'list': {
         const order = call.byPrice ? ({ orderBy: 'price' } as const) : {};
-        return (await subscriptions.find({ ...order, limit: 1_000 }, { timeoutMs })).items;
+        const { items, incomplete } = await subscriptions.find({ ...order, limit: 1_000 }, { timeoutMs });
+        const unknown = new Set(incomplete);
+        return Object.fromEntries(items.map(({ id, price }) => [id, unknown.has(id) ? null : price]));
       }
     }
   };
