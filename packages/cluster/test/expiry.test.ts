@@ -143,14 +143,36 @@ describe('on one node', () => {
     expect([await count(), rung]).toEqual([expected, ['a']]);
   });
 
-  test('the deletion waits for an earlier reminder that is being retried', async () => {
+  test('the deletion waits for an earlier reminder that is being retried, and late messages are rejected meanwhile', async () => {
     await open(20 * second);
     await remind(10 * second);
     hooks.ring = () => Promise.reject(new Error('unavailable'));
     await pass(minute);
+    await expect(count()).rejects.toThrow('an earlier reminder, which may renew it, keeps failing');
     hooks.ring = (ctx) => ctx.save({ deleteAfterMs: day });
     await pass(2 * minute);
     expect(await count()).toBe(1);
+  });
+
+  test('a late message does not wait for the overdue reminders of other entities', async () => {
+    hooks.ring = () => sleep(3 * second);
+    const ids = Array.from({ length: 200 }, (_, id) => `${id}`);
+    for (const [at, id] of ids.entries()) {
+      await settle(carts.get(id).ask.open(2 * minute));
+      await settle(carts.remind(id, 'a', { afterMs: minute + at }, message('ring', id)));
+    }
+    await start(day);
+    await pass(second);
+    expect(await settle(carts.get('199').ask.count())).toBe(0);
+    expect(rung).toContain('199');
+  });
+
+  test('a reminder that its handler saves again for the same time runs again', async () => {
+    const again = { name: 'a', time: { at: now() + second }, message: message('ring', 'a') };
+    hooks.ring = (ctx) => (rung.length < 3 ? ctx.save({ remind: again }) : undefined);
+    await run((ctx) => ctx.save({ remind: again }));
+    await pass(minute);
+    expect(rung).toEqual(['a', 'a', 'a']);
   });
 
   test('a stashed message postpones the deletion, but not forever', async () => {
@@ -193,6 +215,15 @@ describe.each(ways)('with reminders %s', (way) => {
     });
     await pass(minute);
     expect(rung).toEqual(expected);
+  });
+
+  test('a reminder that its handler sets again for the same time runs again', async () => {
+    const at = now() + second;
+    const arm: Hook = (ctx) => ctx.remind('a', { at }, message('ring', 'a'));
+    hooks.ring = (ctx) => (rung.length < 3 ? arm(ctx) : undefined);
+    await run(arm);
+    await pass(minute);
+    expect(rung).toEqual(['a', 'a', 'a']);
   });
 
   test('a reminder that onStart sets again runs when it wakes the entity, and then at its new time', async () => {

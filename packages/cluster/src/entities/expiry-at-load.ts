@@ -5,7 +5,14 @@ import { type Envelope, pause, storageError } from '@actor/core/plugin';
 import type { OwnExpiry } from '../reminders/own-expiry.ts';
 import type { Activation } from './activation.ts';
 import { arrivalOf } from './arrivals.ts';
-import { type ConditionalDelete, isCheck, pollMs, undecided, undecidedMaxMs } from './expiry-gate.ts';
+import {
+  type ConditionalDelete,
+  isBlocked,
+  isCheck,
+  pollMs,
+  undecided,
+  undecidedMaxMs,
+} from './expiry-gate.ts';
 
 export interface ExpiryAtLoad {
   readonly activation: Activation;
@@ -43,7 +50,7 @@ export async function expireAtLoad(
     if (verdict === 'alive' || verdict === 'reminder-first') return undefined;
     const waitedMs = runtime.monotonicMs() - startMs;
     activation.trouble = undecided(verdict);
-    if (verdict === 'clock-skewed' || waitedMs > undecidedMaxMs) return { fault: activation.trouble };
+    if (isBlocked(verdict) || waitedMs > undecidedMaxMs) return { fault: activation.trouble };
     await pause(runtime, pollMs(waitedMs));
   }
   return 'unneeded';

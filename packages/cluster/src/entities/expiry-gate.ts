@@ -1,11 +1,12 @@
 // Stands between a loaded entity and the messages that arrive after its deadline. It holds them until the entity has handled what arrived in
-// time, and is then either deleted or renewed. So a late message never sees an expired state.
+// time, and is then either deleted or renewed. So a late message doesn't see an expired state, unless the entity has stashed a timely one.
 //
 // The deletion runs in the entity's turn: a check, which is a `$delete` message of the reminders, waits in the mailbox behind the others.
 
 import { ActorError, type Runtime } from '@actor/core';
 import { type Envelope, isDeletion, pause } from '@actor/core/plugin';
 import { Delivery } from '../reminders/delivery.ts';
+import type { ExpiryVerdict } from '../reminders/expiry-rule.ts';
 import type { OwnExpiry } from '../reminders/own-expiry.ts';
 import { arrivalOf, noteArrival } from './arrivals.ts';
 
@@ -33,12 +34,24 @@ export const pollMs = (waitedMs: number): number => Math.min(500, Math.max(5, wa
 export const isCheck = ({ method, reply }: Envelope): boolean =>
   reply instanceof Delivery && isDeletion(method);
 
-export function undecided(verdict: string): ActorError {
+/** Returns whether waiting a little longer can't bring a decision. */
+export const isBlocked = (verdict: ExpiryVerdict): boolean =>
+  verdict === 'clock-skewed' || verdict === 'reminder-stuck';
+
+const reasons: Partial<Record<ExpiryVerdict, string>> = {
+  'clock-skewed': 'the clock of its node is far from the clocks of the other nodes. Synchronize the clocks',
+  'reminder-stuck':
+    'an earlier reminder, which may renew it, keeps failing or has no handler. Fix the handler, or forget the reminder',
+};
+
+export function undecided(verdict: ExpiryVerdict): ActorError {
   const why =
-    verdict === 'clock-skewed'
-      ? 'its deleteAt has passed, but the clock of its node is far from the clocks of the other nodes, so it cannot be deleted. Synchronize the clocks'
-      : 'its deleteAt has passed, and its node is still waiting for an earlier reminder, another node or the store. Try again';
-  return new ActorError('ACTOR_SHARD_MOVING', `${why}.`);
+    reasons[verdict] ??
+    'its node is still waiting for an earlier reminder, another node or the store. Try again';
+  return new ActorError(
+    'ACTOR_SHARD_MOVING',
+    `The entity is past its deleteAt, but can't be deleted yet: ${why}.`,
+  );
 }
 
 export class ExpiryGate {
@@ -117,7 +130,7 @@ export class ExpiryGate {
       const verdict = this.#expiry.judge();
       if (isHandling()) busyMs = runtime.monotonicMs();
       if (this.#isOpen()) for (const envelope of this.abandon()) send(envelope);
-      else if (verdict === 'clock-skewed' || runtime.monotonicMs() - busyMs > undecidedMaxMs)
+      else if (isBlocked(verdict) || runtime.monotonicMs() - busyMs > undecidedMaxMs)
         this.#refuseAll(undecided(verdict));
       else {
         const failure = verdict === 'expired' ? await this.#expiry.sendCheck() : undefined;

@@ -65,6 +65,17 @@ export class AlarmClock {
     this.#lookLater();
   }
 
+  /** Returns whether the handler of that reminder is running. */
+  isRunning(token: string): boolean {
+    const delivery = this.#alarms.get(token)?.delivery;
+    return delivery?.stage === 'started' && !delivery.closed;
+  }
+
+  /** Sends that reminder ahead of the others, if it is due and waits for its turn. */
+  expedite(token: string): void {
+    this.#alarms.get(token)?.skipQueue?.();
+  }
+
   /** Why it has not reached its entity; undefined when it has, or was not sent. */
   troubleOf(token: string): ActorError | undefined {
     return this.#alarms.get(token)?.trouble;

@@ -13,6 +13,8 @@ export interface Alarm {
   timer?: Timer | undefined;
   /** It is due, and what becomes of it is not noted yet. */
   isRinging?: boolean;
+  /** Set while it waits for its turn among the due reminders. Calling it sends the reminder at once. */
+  skipQueue?: (() => void) | undefined;
   /** The last one. */
   delivery?: Delivery | undefined;
   /** How often it has not reached its entity, and why. */

@@ -28,7 +28,11 @@ export function voteOnClock(offsets: readonly number[], silent: number): ClockVi
   const lowerMedian = sorted[Math.floor((sorted.length - 1) / 2)] ?? 0;
   const upperMedian = sorted[Math.floor(sorted.length / 2)] ?? 0;
   if (close * 2 > voters)
-    return lowerMedian < -precisionMs ? { ...ownClock, earliestOffsetMs: lowerMedian } : ownClock;
+    return {
+      status: 'agreed',
+      earliestOffsetMs: lowerMedian < -precisionMs ? lowerMedian : 0,
+      latestOffsetMs: upperMedian > precisionMs ? upperMedian : 0,
+    };
   const status = (close + silent) * 2 > voters ? 'unknown' : 'skewed';
   return { status, earliestOffsetMs: lowerMedian, latestOffsetMs: upperMedian };
 }

@@ -80,7 +80,7 @@ export class Dispatcher {
     const { runtime, lists, mayBegin, hasExpired } = this.#options;
     const isExpiry = alarm.name === expiry.name;
     for (let postponeMs = postponeMinMs; ; postponeMs = Math.min(againMs, postponeMs * 2)) {
-      const done = await this.#turns.take();
+      const done = await this.#turnFor(alarm);
       const reminder = lists.find(alarm);
       if (reminder === undefined || this.isStopped || !mayBegin(alarm.shard)) {
         done();
@@ -114,6 +114,22 @@ export class Dispatcher {
       lists.times?.missed(alarm);
       await pause(runtime, failure === undefined ? postponeMs : againMs, this.#over.signal);
     }
+  }
+
+  /** Resolves with the function that ends the turn. */
+  #turnFor(alarm: Alarm): Promise<() => void> {
+    return new Promise((resolve, reject) => {
+      let hasSkipped = false;
+      alarm.skipQueue = () => {
+        [hasSkipped, alarm.skipQueue] = [true, undefined];
+        resolve(() => {});
+      };
+      this.#turns.take().then((done) => {
+        if (hasSkipped) return done();
+        alarm.skipQueue = undefined;
+        resolve(done);
+      }, reject);
+    });
   }
 
   /** Gives why it has failed; undefined when it was handled, or is not wanted any more. */

@@ -6,11 +6,18 @@ import { type ByName, expiry, type KeptReminder } from './reminder.ts';
 /**
  * - `alive`: the entity stays and handles messages.
  * - `reminder-first`: a reminder that was due before the deadline has to run, and may move the deadline.
+ * - `reminder-stuck`: such a reminder waits for a retry or for a deploy. The entity is neither deleted nor served.
  * - `undecided`: the node waits for its peers or its store.
  * - `clock-skewed`: the deadline has passed for a majority, but this node must not delete.
  * - `expired`: the entity is to be deleted, once the messages that arrived in time are handled.
  */
-export type ExpiryVerdict = 'alive' | 'reminder-first' | 'undecided' | 'clock-skewed' | 'expired';
+export type ExpiryVerdict =
+  | 'alive'
+  | 'reminder-first'
+  | 'reminder-stuck'
+  | 'undecided'
+  | 'clock-skewed'
+  | 'expired';
 
 /**
  * Whether the previous owner of a shard may still forward messages.
@@ -33,7 +40,7 @@ export const deadlineOf = (reminders: ByName): number | undefined => reminders.g
 
 /** Returns the reminders that are due no later than the deadline and may still run. */
 export function pendingBefore(reminders: ByName, deadlineMs: number): readonly KeptReminder[] {
-  // One whose message the actor lacks counts: it runs when a rollback is over.
+  // A reminder whose message the actor lacks is pending, because it runs when a rollback is over.
   return [...reminders]
     .filter(
       ([name, { course }]) => name !== expiry.name && course.dueMs <= deadlineMs && course.end !== 'failed',
@@ -52,7 +59,7 @@ export function judgeExpiry({ reminders, wallMs, clock, handover }: ExpiryFacts)
   // Messages do not wait for a retry, which may be many minutes away.
   const isDue = ({ course }: KeptReminder): boolean =>
     course.end === undefined && course.failures === undefined;
-  if (pending.length > 0) return pending.some(isDue) ? 'reminder-first' : 'alive';
+  if (pending.length > 0) return pending.some(isDue) ? 'reminder-first' : 'reminder-stuck';
   const state = handover();
   if (state === 'unreported' && overdueMs < handoverMaxMs) return 'alive';
   return state === 'running' ? 'undecided' : 'expired';

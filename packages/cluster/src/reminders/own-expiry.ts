@@ -11,6 +11,7 @@ import type { Timetable } from './timetable.ts';
 
 export interface OwnExpiryHome extends Pick<DispatcherOptions, 'send'> {
   readonly expiries: Expiries;
+  expedite(token: string): void;
 }
 
 export class OwnExpiry {
@@ -33,9 +34,14 @@ export class OwnExpiry {
     return deadlineMs !== undefined && this.#home.expiries.mayHavePassed(deadlineMs);
   }
 
+  /** Applies the expiry rule. If that waits for reminders, they go ahead of the node's backlog, because a message may be waiting too. */
   judge(): ExpiryVerdict {
     const { shard, stored } = this.#timetable;
-    return this.mayHavePassed ? this.#home.expiries.judge(shard, stored.reminders) : 'alive';
+    const verdict = this.mayHavePassed ? this.#home.expiries.judge(shard, stored.reminders) : 'alive';
+    if (verdict === 'reminder-first')
+      for (const { token } of pendingBefore(stored.reminders, this.deadlineMs ?? 0))
+        this.#home.expedite(token);
+    return verdict;
   }
 
   /**

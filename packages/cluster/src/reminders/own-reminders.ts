@@ -12,7 +12,7 @@ import {
 import { type KeepOptions, type ReminderKeeper, requireText, type StateTimes } from '@actor/core/plugin';
 import { isOpen } from '../repeat-call.ts';
 import { OwnExpiry, type OwnExpiryHome } from './own-expiry.ts';
-import { type Change, keyOf, type KeptReminder, type Place } from './reminder.ts';
+import { type Change, expiry, keyOf, type KeptReminder, type Place } from './reminder.ts';
 import { ReminderFence } from './reminder-fence.ts';
 import type { ReminderLists } from './reminder-lists.ts';
 import type { ReminderMaker } from './reminder-maker.ts';
@@ -47,6 +47,7 @@ export async function carryWithin(
 export interface OwnRemindersHome extends OwnExpiryHome {
   readonly lists: ReminderLists;
   readonly maker: ReminderMaker;
+  isRunning(token: string): boolean;
   list(place: Place): Promise<readonly Reminder[]>;
   expiresAt(place: Place): Promise<number | undefined>;
 }
@@ -94,7 +95,9 @@ export class OwnReminders implements ReminderKeeper {
 
   async set(name: string, time: ReminderTime, message: Message, headers?: Headers): Promise<void> {
     const request = { name, time, message };
-    await this.#change(this.#home.maker.setting(this.#place.id, request, headers, this.#isStarting));
+    await this.#change(
+      this.#rearming(this.#home.maker.setting(this.#place.id, request, headers, this.#isStarting)),
+    );
   }
 
   async forget(name: string): Promise<void> {
@@ -125,8 +128,10 @@ export class OwnReminders implements ReminderKeeper {
     const { lists, maker } = this.#home;
     const given = options === undefined ? [] : maker.changesOf(this.#place.id, options, this.#isStarting);
     if (given.length > 0) {
-      // In this order, a handler that saves its own reminder again, unchanged, does not start it over.
-      const carrier = this.#carrierOf([...given, ...this.#handled(receipts)]);
+      const carrier = this.#carrierOf([
+        ...this.#handled(receipts),
+        ...given.map((one) => this.#rearming(one)),
+      ]);
       return (write) =>
         lists.isKnownToHaveTimes(this.#place)
           ? carrier(write)
@@ -162,6 +167,16 @@ export class OwnReminders implements ReminderKeeper {
 
   get #isStarting(): boolean {
     return this.#entity?.isStarting() === true;
+  }
+
+  /** A reminder that its own handler sets again is a new occurrence, even for the same time: the present one is being handled. */
+  #rearming(change: Change): Change {
+    const { id, name } = change;
+    if (name === undefined || name === expiry.name) return change;
+    const known = this.#home.lists.of(this.#place.shard)?.of(id).get(name);
+    return known !== undefined && this.#home.isRunning(known.token)
+      ? { ...change, setting: undefined }
+      : change;
   }
 
   async #change(change: Change): Promise<void> {

@@ -94,6 +94,8 @@ export class Reminders {
     this.#maker = new ReminderMaker({ ...options, calendar, deadlineBase: () => expiries.nowMs() });
     this.#home = {
       ...{ lists, expiries, maker: this.#maker, send: options.send },
+      isRunning: (token) => this.#clock.isRunning(token),
+      expedite: (token) => this.#clock.expedite(token),
       list: (place) => this.#list(place),
       expiresAt: (place) => this.#expiresAt(place),
     };
