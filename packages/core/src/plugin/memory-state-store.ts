@@ -2,6 +2,7 @@
 
 import type { CapacityUsage } from '../runtime/capacity.ts';
 import type { StartOptions } from '../runtime/startable.ts';
+import { digestOf } from '../runtime/system-digest.ts';
 import { catalogReads } from './state-catalog.ts';
 import type { RowOptions, StateIndex } from './state-index.ts';
 import { listingChangeOf, rowAndTimesOf } from './state-listing.ts';
@@ -31,21 +32,28 @@ export function memoryStateStore(
   };
 }
 
+/** The fence of a deleted key outlives the key, so the table is keyed by hashes and drops the names that it doesn't need. */
+function newTable(): StateTable {
+  const table = new StateTable();
+  table.dropUnusedNames();
+  return table;
+}
+
 export class MemoryStateStore implements StateStore {
   readonly scope = 'node';
   readonly valueMaxBytes: number;
   readonly #limits: StateLimits;
   readonly #life = new StorageLife({
-    open: () => Promise.resolve(new StateTable()),
+    open: () => Promise.resolve(newTable()),
     close: () => Promise.resolve(),
   });
 
   readonly index: StateIndex = {
     ...catalogReads(async (question) => this.#life.store.catalog.answer(question)),
     putRow: async (key, row, fence) =>
-      this.#demand(this.#life.store.putRow(key, encodeRow(row), fence, this.#limits)),
+      this.#demand(this.#life.store.putRow(digestOf(key), encodeRow(row), fence, this.#limits)),
     putTimes: async (key, times, epoch) =>
-      this.#demand(this.#life.store.putTimes(key, encodeTimes(times), epoch, this.#limits)),
+      this.#demand(this.#life.store.putTimes(digestOf(key), encodeTimes(times), epoch, this.#limits, key)),
     // It knows the name of each key. As every call, these are refused while it does not run.
     isUpgraded: async () => this.#life.store.unnamed === 0,
     upgrade: async () => ({ unnamed: this.#life.store.unnamed }),
@@ -79,12 +87,13 @@ export class MemoryStateStore implements StateStore {
     const table = this.#life.store;
     signal?.throwIfAborted();
     demandEpoch(epoch);
-    if (!table.claim(key, epoch, key)) throw stateTaken(table.read(key).owner);
+    const digest = digestOf(key);
+    if (!table.claim(digest, epoch)) throw stateTaken(table.read(digest).owner);
     return this.read(key);
   }
 
   async read(key: string): Promise<StoredState> {
-    const { fence, value, events, listing } = this.#life.store.read(key);
+    const { fence, value, events, listing } = this.#life.store.read(digestOf(key));
     return {
       fence,
       value: value?.slice(),
@@ -106,7 +115,8 @@ export class MemoryStateStore implements StateStore {
   }
 
   async #write(key: string, write: StateWrite, fence: Fence, options?: RowOptions): Promise<void> {
-    this.#demand(this.#life.store.write(key, write, fence, this.#limits, listingChangeOf(options)));
+    const change = { name: key, ...listingChangeOf(options) };
+    this.#demand(this.#life.store.write(digestOf(key), write, fence, this.#limits, change));
   }
 
   #demand(refusal: StateRefusal | undefined): void {

@@ -45,6 +45,10 @@ export function rowAndTimesOf(listing: Listing | undefined): Pick<StoredState, '
 export const named = (listing: Listing | undefined, name: string | undefined): Listing | undefined =>
   listing ?? (name === undefined ? undefined : { name, row: undefined, times: undefined });
 
+/** Returns what a key without content or pending times needs of its listing: only the revision of its times. */
+export const withoutName = (listing: Listing | undefined): Listing | undefined =>
+  listing?.times === undefined ? undefined : { name: '', row: undefined, times: listing.times };
+
 /** The same object when nothing changes. */
 export function listingAfter(
   before: Listing | undefined,

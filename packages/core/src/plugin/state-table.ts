@@ -14,6 +14,7 @@ import {
   type ListingChange,
   named,
   textOf,
+  withoutName,
 } from './state-listing.ts';
 import { StateMemory } from './state-memory.ts';
 import { eventHeadBytes, type Fence, type StoredState } from './state-store.ts';
@@ -66,6 +67,7 @@ export class StateTable {
   readonly #buckets: Bucket[] = Array.from({ length: bucketCount }, newBucket);
   #heldBytes = 0;
   #unnamed = 0;
+  #dropsNames = false;
   /** Finds the keys whose names the table knows. */
   readonly catalog: StateCatalog = new StateCatalog();
 
@@ -79,8 +81,40 @@ export class StateTable {
     return this.#unnamed;
   }
 
+  /** Whether {@link StateTable.dropUnusedNames} has been called. */
+  get dropsNames(): boolean {
+    return this.#dropsNames;
+  }
+
+  /**
+   * Removes the name of every key that has neither content nor pending times, now and after each later change. Such a key keeps its fence
+   * and the revision of its times. The change that gives it content or pending times must carry its name.
+   */
+  dropUnusedNames(): void {
+    if (this.#dropsNames) return;
+    this.#dropsNames = true;
+    for (const bucket of this.#buckets) {
+      detachView(bucket);
+      bucket.bareBytes = 0;
+      for (const [key, record] of bucket.bare) {
+        const listing = withoutName(record.listing);
+        bucket.bare.set(key, changed(record, record.owner, listing));
+        bucket.bareBytes += sizeOf(key, 0, listing);
+      }
+    }
+  }
+
+  /**
+   * Returns whether a change of the key must carry its name.
+   * @param adds - whether the change stores content or pending times
+   */
+  needsName(key: string, adds: boolean): boolean {
+    const record = recordIn(this.#bucketOf(key), key);
+    return this.#isNameless(record) ? adds : record.listing === undefined;
+  }
+
   isNamed(key: string): boolean {
-    return recordIn(this.#bucketOf(key), key).listing !== undefined;
+    return !this.needsName(key, true);
   }
 
   /** The bytes are the table's own. */
@@ -116,7 +150,8 @@ export class StateTable {
     if (verdict !== 'taken') return verdict;
     if (timed !== undefined && timed !== 'taken') return timed === 'too-large' ? timed : 'outdated';
     const isDeleted = write.kind === 'delete';
-    const listing = listingAfter(record.listing, isDeleted ? { ...change, row: undefined } : change);
+    const before = this.#listingOf(record, change?.name);
+    const listing = listingAfter(before, isDeleted ? { ...change, row: undefined } : change);
     const bytes = bytesAfter(record, write);
     if (!this.#fits(key, record, isDeleted && !isWaiting(listing) ? 0 : sizeOf(key, bytes, listing), limits))
       return 'full';
@@ -158,7 +193,7 @@ export class StateTable {
     name?: string,
   ): StateRefusal | undefined {
     const record = recordIn(this.#bucketOf(key), key);
-    const listing = named(record.listing, name);
+    const listing = this.#listingOf(record, name);
     if (record === noRecord || epoch !== record.owner || listing === undefined) return 'outdated';
     const verdict = judgeTimesOf(record, times, limits);
     if (verdict === 'taken') return this.#relist(key, record, { ...listing, times: textOf(times) }, limits);
@@ -189,6 +224,16 @@ export class StateTable {
     return entriesOf(this.#buckets.map((bucket) => (bucket.view ??= new BucketView(bucket))));
   }
 
+  #isNameless(record: StateRecord): boolean {
+    return this.#dropsNames && !isHeld(record);
+  }
+
+  /** Returns the listing that a change with this name starts from. */
+  #listingOf(record: StateRecord, name: string | undefined): Listing | undefined {
+    if (!this.#isNameless(record)) return named(record.listing, name);
+    return { name: name ?? '', row: undefined, times: record.listing?.times };
+  }
+
   #relist(key: string, record: StateRecord, listing: Listing, limits: StateLimits): 'full' | undefined {
     const next = changed(record, record.owner, listing);
     if (!this.#fits(key, record, heldSizeOf(key, next), limits)) return 'full';
@@ -203,8 +248,7 @@ export class StateTable {
   }
 
   #put(bucket: Bucket, key: string, record: StateRecord): void {
-    bucket.view?.keep();
-    bucket.view = undefined;
+    detachView(bucket);
     const before = recordIn(bucket, key);
     this.#heldBytes += heldSizeOf(key, record) - heldSizeOf(key, before);
     this.#unnamed += Number(isUnnamed(record)) - Number(isUnnamed(before));
@@ -213,9 +257,10 @@ export class StateTable {
     if (isHeld(record)) {
       bucket.held.set(key, record);
     } else {
+      const bare = this.#dropsNames ? changed(record, record.owner, withoutName(record.listing)) : record;
       bucket.held.delete(key);
-      bucket.bare.set(key, record);
-      bucket.bareBytes += sizeOf(key, 0, record.listing);
+      bucket.bare.set(key, bare);
+      bucket.bareBytes += sizeOf(key, 0, bare.listing);
       forget(bucket);
     }
     if (hasContent(before)) release(bucket, before, record);
@@ -259,6 +304,12 @@ const listOf = (map: ReadonlyMap<string, StateRecord>): RecordList => ({
 
 function newBucket(): Bucket {
   return { held: new Map(), bare: new Map(), bareBytes: 0, memory: new StateMemory(), view: undefined };
+}
+
+/** Must be called before the bucket changes. */
+function detachView(bucket: Bucket): void {
+  bucket.view?.keep();
+  bucket.view = undefined;
 }
 
 const recordIn = ({ held, bare }: Bucket, key: string): StateRecord =>

@@ -1,0 +1,6 @@
+// Hashes text with Node's crypto module. The result is deterministic, so a simulation needs no substitute.
+
+import { hash } from 'node:crypto';
+
+/** Returns the SHA-256 of the text, one character per byte. It hashes UTF-16, which keeps unpaired surrogates distinct. */
+export const digestOf = (text: string): string => hash('sha256', Buffer.from(text, 'utf16le'), 'binary');

@@ -1,0 +1,17 @@
+import { expect, test, vi } from 'vitest';
+import { memoryStateStore, StateTable } from '../../src/index.ts';
+
+test('the memory store keeps the fence and the times revision of an empty key, but not its id', async () => {
+  using claim = vi.spyOn(StateTable.prototype, 'claim');
+  await using store = memoryStateStore()();
+  await store.start();
+  for (const key of ['k/kept', 'k/deleted', 'k/read']) await store.load(key, 2);
+  for (const key of ['k/kept', 'k/deleted'])
+    await store.save(key, Uint8Array.of(1), { epoch: 2, version: 1 });
+  await store.delete('k/deleted', { epoch: 2, version: 2 }, { times: { revision: 1 } });
+
+  const table = claim.mock.contexts[0] as StateTable;
+  expect(JSON.stringify([...table.entries()]).match(/k\/(kept|deleted|read)/g)).toEqual(['k/kept']);
+  await expect(store.load('k/read', 1)).rejects.toMatchObject({ code: 'ACTOR_LEASE_LOST' });
+  expect(await store.load('k/deleted', 3)).toMatchObject({ fence: { version: 2 }, times: { revision: 1 } });
+});
