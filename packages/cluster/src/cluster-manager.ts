@@ -273,7 +273,8 @@ export class ClusterManager<
 
   /**
    * Ends a deploy for good: the stores of all members begin to keep what earlier releases don't know, and no node of such a release can join
-   * any more. It may be called again, also after it has failed.
+   * any more. It may be called again, also after it has failed. It also makes `replicatedState()` drop the ids of deleted entities, which a new
+   * cluster doesn't do by itself.
    * @throws {@link ActorError} ACTOR_PROTOCOL_MISMATCH while a member runs an earlier release; ACTOR_NO_ROUTE while one can't be asked.
    */
   upgrade(options: ClusterChangeOptions = {}): Promise<ClusterUpgrade> {

@@ -92,6 +92,10 @@ test('upgrade says what is not found yet, and why it is refused', async () => {
   expect((await ops(['upgrade'])).text).toBe(
     `${done}The store of cart at a has states that are found only after their next load: 7. Until then, it rejects queries without allowIncomplete.\n`,
   );
+  upgrade.mockResolvedValueOnce({ stores: [], unnamed: 0, idRemovalBlockedBy: ['b', 'c'] });
+  expect((await ops(['upgrade'])).text).toMatch(
+    /\nPending: .* ids of deleted entities .* on b, c\. Then run/,
+  );
   upgrade.mockRejectedValueOnce(new ActorError('ACTOR_PROTOCOL_MISMATCH', 'An earlier release runs at b.'));
   expect(await ops(['upgrade'])).toEqual({
     code: 3,

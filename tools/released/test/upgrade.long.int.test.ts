@@ -60,6 +60,21 @@ describe.each(releases())('the replicated states of release %s', { timeout: 180_
       await ask(0, 'put', 'large', 'x'.repeat(900_000));
   };
 
+  const isKeptOut = async (
+    node: number,
+    reason = /the node has failed: .*version 4 of its shard table, and this node knows 1: renew its program/,
+  ): Promise<void> => {
+    const [program, log] = [join(folder, 'telling.mjs'), join(folder, 'errors.txt')];
+    writeFileSync(log, '');
+    writeFileSync(program, withErrorLog(readFileSync(previous, 'utf8'), log));
+    // It fails while it starts, or right after that.
+    const starting = world.start(node, '1.0.0', program).catch(() => {});
+    await time.eventually(() => readFileSync(log, 'utf8').includes('the node has failed'), 'it has failed');
+    await world.kill(node);
+    await starting;
+    expect(readFileSync(log, 'utf8')).toMatch(reason);
+  };
+
   test('are rolled back from a log and from snapshots of today', async () => {
     await renew(present);
     if (hasIndex) expect(await ask(0, 'keys', '')).toHaveLength(keys.length);
@@ -69,6 +84,22 @@ describe.each(releases())('the replicated states of release %s', { timeout: 180_
     await ask(0, 'put', 'one', 'third');
     await renew(previous);
     expect(await values(1)).toEqual(['third', 'second', 'second']);
+  });
+
+  test.runIf(hasIndex)('drop the ids of deleted entities only once no member runs the release', async () => {
+    const renewOne = async (node: number): Promise<void> => {
+      await world.stop(node);
+      await world.start(node, '1.0.0', present);
+      await ask(node, 'get', 'one');
+    };
+    for (const node of [0, 1]) await renewOne(node);
+    expect((await world.ask(0, 'upgrade')).value).toMatchObject({ idRemovalBlockedBy: ['node-2'] });
+    await put('mixed');
+    expect(await values(2)).toEqual(keys.map(() => 'mixed'));
+    await renewOne(2);
+    expect((await world.ask(0, 'upgrade')).value).toEqual({ stores: expect.any(Array), unnamed: 0 });
+    await world.stop(2);
+    await isKeptOut(2, /the node has failed: .*version 6 of its shard table, and this node knows 4/);
   });
 
   // The remaining tests are about the upgrade that adds the index.
@@ -96,20 +127,6 @@ describe.each(releases())('the replicated states of release %s', { timeout: 180_
     await put('fourth');
     expect(await ask(1, 'keys', '')).toEqual(['register/one', 'register/three', 'register/two']);
   });
-
-  const isKeptOut = async (node: number): Promise<void> => {
-    const [program, log] = [join(folder, 'telling.mjs'), join(folder, 'errors.txt')];
-    writeFileSync(log, '');
-    writeFileSync(program, withErrorLog(readFileSync(previous, 'utf8'), log));
-    // It fails while it starts, or right after that.
-    const starting = world.start(node, '1.0.0', program).catch(() => {});
-    await time.eventually(() => readFileSync(log, 'utf8').includes('the node has failed'), 'it has failed');
-    await world.kill(node);
-    await starting;
-    expect(readFileSync(log, 'utf8')).toMatch(
-      /the node has failed: .*version 4 of its shard table, and this node knows 1: renew its program/,
-    );
-  };
 
   test('keep a new node of the release out, and say why', () => isKeptOut(3));
 

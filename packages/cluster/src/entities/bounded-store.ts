@@ -86,6 +86,11 @@ export class BoundedStore implements StateStore {
     return this.#inner.length > 0 ? this.#inner : [this.#store];
   }
 
+  /** The backends that `replicatedState()` has created. */
+  get replicated(): readonly ReplicatedState[] {
+    return this.backends.filter((backend) => backend instanceof ReplicatedState);
+  }
+
   capacity(): readonly CapacityUsage[] {
     const loads = { limit: 'store.waitingLoads', used: this.#reads.waiting, max: waitingMax };
     return [loads, ...this.monitor.capacity(), ...this.backends.flatMap(capacityOf)];

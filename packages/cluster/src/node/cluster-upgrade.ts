@@ -16,6 +16,11 @@ export interface ClusterUpgrade {
   readonly stores: readonly UpgradedStore[];
   /** The sum of theirs. */
   readonly unnamed: number;
+  /**
+   * The nodes that run an earlier release or can't be reached, and so keep `replicatedState()` from dropping the ids of deleted entities.
+   * Call `upgrade()` again when they run this release. Undefined if nothing is pending.
+   */
+  readonly idRemovalBlockedBy?: readonly NodeId[] | undefined;
 }
 
 interface Patience {
@@ -36,10 +41,27 @@ export async function upgradeCluster(
   const { runtime, logger } = node.settings.config;
   const patience = { untilMs: runtime.monotonicMs() + timeoutMs, signal };
   await exclude(node, patience);
-  const stores = distinct(await upgradeStores(node, patience));
+  const stores = distinct(await upgradeStores(node, patience, false));
+  const blockers = stores.some(({ group }) => group !== undefined) ? await dropNames(node, patience) : [];
   const unnamed = stores.reduce((sum, store) => sum + store.unnamed, 0);
-  logger.info({ stores: stores.length, unnamed }, 'the cluster is upgraded');
-  return { stores, unnamed };
+  const pending = blockers.length > 0 && { idRemovalBlockedBy: blockers };
+  logger.info({ stores: stores.length, unnamed, ...pending }, 'the cluster is upgraded');
+  return { stores, unnamed, ...pending };
+}
+
+/** Makes the replicated states drop the ids of deleted entities. Returns the nodes that prevent it, in which case nothing has changed. */
+async function dropNames(node: ChangingNode, patience: Patience): Promise<readonly NodeId[]> {
+  const ownership = node.coordination?.ownership;
+  if (ownership === undefined) return [];
+  if (!ownership.dropsNames) {
+    const blockers = peersOf(node).filter((nodeId) => !node.life().upgrades.canDropNames(nodeId));
+    if (blockers.length > 0) return blockers;
+    const timeoutMs = Math.max(1, patience.untilMs - node.settings.config.runtime.monotonicMs());
+    const result = await ownership.dropNames({ timeoutMs, signal: patience.signal });
+    if ('outdated' in result) return result.outdated;
+  }
+  await upgradeStores(node, patience, true);
+  return [];
 }
 
 /** See {@link StateStoreContext.excludeEarlier}. */
@@ -81,20 +103,26 @@ async function exclude(node: ChangingNode, { untilMs, signal }: Patience): Promi
   if (result !== undefined && 'outdated' in result) throw tooOld(result.outdated);
 }
 
-/** The other nodes that know rows, or don't, or have not said. A node that is down counts while it has a place in the consensus. */
+/** The other nodes that know rows, or don't, or have not said. */
 function others(node: ChangingNode, areRowsKnown: boolean | undefined): readonly NodeId[] {
-  const life = node.life();
-  const all = [...life.members(), ...(node.coordination?.consensus.nodes() ?? [])];
+  return peersOf(node).filter((nodeId) => node.life().upgrades.isKnownBy(nodeId) === areRowsKnown);
+}
+
+/** Returns the other nodes. A node that is down counts while it has a place in the consensus. */
+function peersOf(node: ChangingNode): readonly NodeId[] {
+  const all = [...node.life().members(), ...(node.coordination?.consensus.nodes() ?? [])];
   return [...new Set(all.map(({ nodeId }) => nodeId))]
-    .filter(
-      (nodeId) => nodeId !== node.settings.config.nodeId && life.upgrades.isKnownBy(nodeId) === areRowsKnown,
-    )
+    .filter((nodeId) => nodeId !== node.settings.config.nodeId)
     .sort();
 }
 
-async function upgradeStores(node: ChangingNode, { untilMs, signal }: Patience): Promise<UpgradedStore[]> {
+async function upgradeStores(
+  node: ChangingNode,
+  { untilMs, signal }: Patience,
+  dropsNames: boolean,
+): Promise<UpgradedStore[]> {
   const { runtime, nodeId: self } = node.settings.config;
-  const answerOf = node.life().upgrades.round();
+  const answerOf = node.life().upgrades.round(dropsNames);
   const answers = new Map<NodeId, NodeUpgrade>();
   const lacking = (): readonly NodeId[] => {
     const members = node.life().members();

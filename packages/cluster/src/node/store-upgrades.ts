@@ -9,6 +9,8 @@ import { decode, encode, isListOf, isRecord, isText, isWhole } from '../ownershi
 
 /** The feature of nodes whose stores know rows and times, and that answer here. */
 const stateRows = 'state-rows';
+/** The feature of nodes whose replicated states can drop the ids of deleted entities. */
+const dropNames = 'drop-names';
 
 /** One store after `cluster.upgrade()`. */
 export interface UpgradedStore {
@@ -41,11 +43,14 @@ export class StoreUpgrades {
   /** The last question of each node that waits for the upgrade that is under way. */
   readonly #askers = new Map<NodeId, number>();
   #round: number;
+  /** True once a question has said that the releases without `drop-names` are excluded. */
+  #dropsNames = false;
 
   constructor(options: StoreUpgradesOptions) {
     this.#options = options;
     this.#round = firstRequestId(options.runtime);
     options.features.offer(stateRows);
+    options.features.offer(dropNames);
     options.channel.receive(({ nodeId }, bytes) => this.#receive(nodeId, bytes));
   }
 
@@ -55,19 +60,28 @@ export class StoreUpgrades {
     return features.isIntroduced(nodeId) ? features.isKnownBy(nodeId, stateRows) : undefined;
   }
 
+  /** Returns false also while the node has not said what it knows. */
+  canDropNames(nodeId: NodeId): boolean {
+    const { features } = this.#options;
+    return features.isIntroduced(nodeId) && features.isKnownBy(nodeId, dropNames);
+  }
+
   async #upgradeOwn(): Promise<readonly UpgradedStore[]> {
     const { nodeId } = this.#options;
+    const dropsNames = this.#dropsNames;
     const kindsOf = new Map<BoundedStore, readonly string[]>();
     for (const { name, store } of this.#options.kinds())
       if (store !== undefined) kindsOf.set(store, [...(kindsOf.get(store) ?? []), name]);
     const stores: UpgradedStore[] = [];
-    for (const [{ index, scope, group }, kinds] of kindsOf) {
+    for (const [{ index, scope, replicated }, kinds] of kindsOf) {
       if (index === undefined) continue;
       let { unnamed } = await index.upgrade();
       if (unnamed > 0) {
         for (const kind of kinds) await this.#options.nameLiving(kind);
         ({ unnamed } = await index.upgrade());
       }
+      if (dropsNames) for (const backend of replicated) await backend.dropUnusedNames();
+      const group = replicated[0]?.group;
       stores.push({
         kinds,
         ...(scope === 'node' && { nodeId }),
@@ -75,16 +89,18 @@ export class StoreUpgrades {
         unnamed,
       });
     }
-    return stores;
+    // A question that arrived meanwhile gets this answer too, and may have asked for more.
+    return dropsNames === this.#dropsNames ? stores : this.#upgradeOwn();
   }
 
   /** Begins a round. What it returns gives the answer of a node in that round or a later one, and asks again as long as there is none. */
-  round(): (nodeId: NodeId) => NodeUpgrade | undefined {
+  round(dropsNames: boolean): (nodeId: NodeId) => NodeUpgrade | undefined {
     const ask = (this.#round += 1);
     return (nodeId) => {
       const answer = this.#answers.get(nodeId);
       if (answer !== undefined && answer.answers >= ask) return answer;
-      if (nodeId === this.#options.nodeId || this.isKnownBy(nodeId) === true) this.#send(nodeId, { ask });
+      if (nodeId === this.#options.nodeId || this.isKnownBy(nodeId) === true)
+        this.#send(nodeId, { ask, dropsNames });
       return undefined;
     };
   }
@@ -93,6 +109,7 @@ export class StoreUpgrades {
     const message = read(bytes);
     if (!isRecord(message)) return;
     const { ask, answers, stores, error } = message;
+    this.#dropsNames ||= message['dropsNames'] === true;
     if (isWhole(ask)) void this.#answer(nodeId, ask);
     if (!isWhole(answers) || answers > this.#round) return;
     if (isText(error)) this.#answers.set(nodeId, { answers, error });

@@ -34,7 +34,14 @@ import type { PeerReleases } from './peer-releases.ts';
 import { type Amending, type Era, rowsVersion, type Shard, ShardTable } from './shard-table.ts';
 import type { ChangedKinds, Kind } from './kind.ts';
 import type { Host, Seat } from './host.ts';
-import { decode, encode, halvesAfter, type TableCommand, tableVersion } from './table-command.ts';
+import {
+  decode,
+  dropNamesVersion,
+  encode,
+  halvesAfter,
+  type TableCommand,
+  tableVersion,
+} from './table-command.ts';
 import { StaleEpochs, surpassFeature } from './stale-epochs.ts';
 import { Succession, type SuccessionOptions } from './succession.ts';
 import { Tenancy } from './tenancy.ts';
@@ -181,6 +188,15 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   /** Keeps nodes of releases without rows out. @throws {@link ActorError} as a proposal does. */
   upgrade(patience: Patience): Promise<Amending> {
     return this.#agree({ do: 'upgrade', since: rowsVersion }, patience);
+  }
+
+  get dropsNames(): boolean {
+    return this.#table.dropsNames;
+  }
+
+  /** Excludes the releases whose replicated states keep the ids of deleted entities. @throws {@link ActorError} as a proposal does. */
+  dropNames(patience: Patience): Promise<Amending> {
+    return this.#agree({ do: 'drop-names', since: dropNamesVersion }, patience);
   }
 
   async #agree(command: TableCommand, patience: Patience): Promise<Amending> {

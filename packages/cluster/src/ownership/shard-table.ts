@@ -7,6 +7,7 @@ import { type Host, stateVersionOf } from './host.ts';
 import type { ChangedKinds, Kind } from './kind.ts';
 import { type LockEvents, LockQueues } from './lock-queues.ts';
 import {
+  dropNamesVersion,
   encode,
   type LaterCommand,
   type Move,
@@ -39,7 +40,7 @@ export type Entry =
 /** What came of a `lock`: the claim is in the queue, or too many are. */
 export type Queueing = 'queued' | 'full';
 
-/** What came of an `amend`, an `upgrade` or an `enable-value`: its index, which is the version of the settings, or the nodes whose release doesn't know the command. */
+/** What came of an `amend`, an `upgrade`, an `enable-value` or a `drop-names`: its index, which is the version of the settings, or the nodes whose release doesn't know the command. */
 export type Amending = { readonly version: number } | { readonly outdated: readonly NodeId[] };
 
 /**
@@ -69,6 +70,7 @@ export class ShardTable implements StateMachine {
   #agreement = noAgreement;
   #era: Era = 'new';
   #value: Uint8Array | undefined;
+  #dropsNames = false;
 
   /**
    * @param changed - called after each command about hosts and shards, and after a snapshot
@@ -102,6 +104,11 @@ export class ShardTable implements StateMachine {
   /** The value that the application proposed last. It is undefined until values are enabled. */
   get value(): Uint8Array | undefined {
     return this.#value;
+  }
+
+  /** Whether the releases whose replicated states keep the ids of deleted entities are excluded. */
+  get dropsNames(): boolean {
+    return this.#dropsNames;
   }
 
   shards(kind: string): readonly Shard[] {
@@ -151,6 +158,7 @@ export class ShardTable implements StateMachine {
       isNew,
       isUpgraded = since === rowsVersion,
       value,
+      dropsNames,
       epochMin = 0,
       agreement = noAgreement,
     } = readSnapshot(Buffer.concat(parts));
@@ -172,6 +180,7 @@ export class ShardTable implements StateMachine {
     this.#agreement = agreement;
     this.#era = isUpgraded ? 'upgraded' : isNew === true ? 'new' : 'mixed';
     this.#value = value === undefined ? undefined : Buffer.from(value, 'base64');
+    this.#dropsNames = dropsNames === true;
     this.#touched = undefined;
     this.#tell();
   }
@@ -202,6 +211,7 @@ export class ShardTable implements StateMachine {
       case 'amend':
       case 'upgrade':
       case 'enable-value':
+      case 'drop-names':
         return this.#amend(command, index);
       case 'adopt':
         if (command.version === this.#agreement.version)
@@ -236,13 +246,14 @@ export class ShardTable implements StateMachine {
   }
 
   #amend(
-    command: TableCommand & { readonly do: 'amend' | 'upgrade' | 'enable-value' },
+    command: TableCommand & { readonly do: 'amend' | 'upgrade' | 'enable-value' | 'drop-names' },
     index: number,
   ): Amending {
     const outdated = [...this.#hosts.values()].filter(({ knows }) => knows < command.since);
     if (outdated.length > 0) return { outdated: outdated.map(({ nodeId }) => nodeId) };
     if (command.do === 'upgrade') this.#era = 'upgraded';
     else if (command.do === 'enable-value') this.#value ??= new Uint8Array();
+    else if (command.do === 'drop-names') this.#dropsNames = true;
     else this.#agreement = amended(this.#agreement, command, index, [...this.#hosts.keys()]);
     return { version: index };
   }
@@ -357,10 +368,10 @@ export class ShardTable implements StateMachine {
       ...(this.#era === 'new' && { isNew: true }),
     };
     const [epochMin, agreement] = [this.#epochMin, this.#agreement];
-    if (this.#value !== undefined) {
-      const [value, isUpgraded] = [Buffer.from(this.#value).toString('base64'), this.#era === 'upgraded'];
-      return encode({ ...snapshot, since: valueVersion, epochMin, agreement, isUpgraded, value });
-    }
+    const value = this.#value && Buffer.from(this.#value).toString('base64');
+    const full = { ...snapshot, epochMin, agreement, isUpgraded: this.#era === 'upgraded', value };
+    if (this.#dropsNames) return encode({ ...full, since: dropNamesVersion, dropsNames: true });
+    if (value !== undefined) return encode({ ...full, since: valueVersion });
     if (this.#era === 'upgraded') return encode({ ...snapshot, since: rowsVersion, epochMin, agreement });
     if (agreement.version > 0) return encode({ ...snapshot, since: 3, epochMin, agreement });
     return encode(epochMin === 0 ? snapshot : { ...snapshot, since: 2, epochMin });

@@ -7,9 +7,11 @@ import type { Kind } from './kind.ts';
 import type { Host } from './host.ts';
 
 /** The latest version of the commands that this program knows. */
-export const tableVersion = 5;
+export const tableVersion = 6;
 /** The version that added the application's value. */
 export const valueVersion = 5;
+/** The version whose replicated states can drop the ids of deleted entities. */
+export const dropNamesVersion = 6;
 /** No release will use a higher version. */
 const versionMax = 255;
 /** The first byte of an entry that holds the application's value. It can't occur in UTF-8, so no command starts with it. */
@@ -63,7 +65,9 @@ export type TableCommand =
   /** Nodes that don't know this command are kept out from now on: the stores get what they would misread. */
   | { readonly do: 'upgrade'; readonly since: 4 }
   /** The table stores the application's value from here on. Nodes that don't know this command would lose the value, and are kept out. */
-  | { readonly do: 'enable-value'; readonly since: 5 };
+  | { readonly do: 'enable-value'; readonly since: 5 }
+  /** Keeps out the nodes that don't know this command, because their replicas of the states would keep names that the others drop. */
+  | { readonly do: 'drop-names'; readonly since: 6 };
 
 /** A command that this version has no word for. */
 export interface LaterCommand {
@@ -127,6 +131,7 @@ function isCommand(command: Fields): boolean {
       : command['do'] === 'adopt' && isWhole(command['host']) && isWhole(command['version']);
   if (command['since'] === 4) return command['do'] === 'upgrade';
   if (command['since'] === 5) return command['do'] === 'enable-value';
+  if (command['since'] === 6) return command['do'] === 'drop-names';
   switch (command['do']) {
     case 'enter':
       return (

@@ -33,6 +33,8 @@ export interface TableSnapshot {
   readonly isUpgraded?: boolean | undefined;
   /** Since version 5: the application's value, in base64. @defaultValue values are not enabled */
   readonly value?: string | undefined;
+  /** Since version 6: whether `drop-names` has been committed. @defaultValue false */
+  readonly dropsNames?: boolean | undefined;
 }
 
 /**

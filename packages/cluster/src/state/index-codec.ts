@@ -2,6 +2,7 @@
 //
 //   upgrade  kind 1 | only if no state is unnamed 1
 //   listed   kind 1 | has 1 | { length 4 | bytes } of name (UTF-16), row and times, where it has them | a command
+//   drop-names  kind 1
 //
 // Questions and their answers never leave the process, so they are in the format of V8.
 
@@ -12,6 +13,7 @@ import { commandMemory } from './state-codec.ts';
 
 export type IndexCommand =
   | { readonly kind: 'upgrade'; readonly ifAllNamed: boolean }
+  | { readonly kind: 'drop-names' }
   | { readonly kind: 'listed'; readonly change: ListingChange; readonly command: Uint8Array };
 
 export type IndexQuestion = CatalogQuestion | { readonly call: 'status' };
@@ -22,11 +24,13 @@ export interface IndexStatus {
 }
 
 /** Above the kinds of other commands and questions. */
-const kinds = { upgrade: 16, listed: 17, question: 16 };
+const kinds = { upgrade: 16, listed: 17, dropNames: 18, question: 16 };
 const has = { name: 1, row: 2, times: 4, same: 8, unlisted: 16 };
 
 export const encodeUpgrade = (ifAllNamed: boolean): Uint8Array =>
   Uint8Array.of(kinds.upgrade, Number(ifAllNamed));
+
+export const encodeDropNames = (): Uint8Array => Uint8Array.of(kinds.dropNames);
 
 export function encodeListed({ name, row, times }: ListingChange, command: Uint8Array): Uint8Array {
   const rowBytes = typeof row === 'object' ? row : undefined;
@@ -53,6 +57,7 @@ const partBytes = (part: Uint8Array | undefined): number => (part === undefined 
 /** Undefined when it is none of these. The parts are views of the entry. */
 export function decodeIndexCommand(entry: Uint8Array): IndexCommand | undefined {
   if (entry[0] === kinds.upgrade) return { kind: 'upgrade', ifAllNamed: entry[1] === 1 };
+  if (entry[0] === kinds.dropNames) return { kind: 'drop-names' };
   if (entry[0] !== kinds.listed) return undefined;
   const bytes = Buffer.from(entry.buffer, entry.byteOffset, entry.length);
   const flags = bytes[1] ?? 0;

@@ -45,10 +45,11 @@ import {
   encodeCommand,
   encodeQuestion,
   type StateAnswer,
+  type StateCommand,
   type StateQuestion,
 } from './state-codec.ts';
-import { decodeIndexAnswer, encodeIndexQuestion, encodeListed } from './index-codec.ts';
-import { EntityStateMachine } from './state-machine.ts';
+import { decodeIndexAnswer, encodeDropNames, encodeIndexQuestion, encodeListed } from './index-codec.ts';
+import { addsData, EntityStateMachine } from './state-machine.ts';
 import { propose, retryMs } from './state-proposal.ts';
 import { UpgradeGate } from './upgrade-gate.ts';
 
@@ -152,9 +153,9 @@ export class ReplicatedState implements StateStore {
     demandEpoch(epoch);
     if (!gate.isDecided) await (signal === undefined ? gate.decide() : unlessAborted(gate.decide(), signal));
     const key = digestOf(name);
-    const claim = async (): Promise<void> => {
+    const claim = async (change?: ListingChange): Promise<void> => {
       const command = encodeCommand({ kind: 'claim', key, epoch });
-      const entry = gate.isOpen ? encodeListed({ name: listedName(name) }, command) : command;
+      const entry = change === undefined ? command : encodeListed(change, command);
       this.#demand(...(await propose(this.#context, group, entry, signal)));
     };
     // Whoever owns it already, as after a rest, need not write to the log. Later owners show in the second look.
@@ -163,7 +164,9 @@ export class ReplicatedState implements StateStore {
     if (state.owner !== epoch) throw stateTaken(state.owner);
     // This node's copy is as late as that answer now.
     const isUpgraded = gate.isOpen || (await gate.look('stale')).isUpgraded;
-    if (isUpgraded && state.listing === undefined) await claim();
+    // Only a state from before the upgrade gets its name from a load. Reading an empty key must not store its id.
+    const hasContent = state.value !== undefined || state.events.length > 0;
+    if (isUpgraded && hasContent && state.listing === undefined) await claim({ name: listedName(name) });
     return storedOf(state);
   }
 
@@ -181,6 +184,15 @@ export class ReplicatedState implements StateStore {
 
   delete(key: string, fence: Fence, options?: RowOptions): Promise<void> {
     return this.#write(key, { kind: 'delete' }, fence, options);
+  }
+
+  /**
+   * Makes the group drop the names of keys without content or pending times, for good. The caller must first exclude the releases that
+   * don't know this command.
+   * @internal
+   */
+  async dropUnusedNames(): Promise<void> {
+    this.#demand(...(await propose(this.#context, this.#life.store, encodeDropNames())));
   }
 
   /** This node answers, from its own copy of the states. */
@@ -201,27 +213,44 @@ export class ReplicatedState implements StateStore {
     fence: Fence,
     options: RowOptions | undefined,
   ): Promise<void> {
-    const [group, gate, limits] = [this.#life.store, this.#gate, this.#limits];
+    const limits = this.#limits;
     // It need not travel to be refused, and may be more than a proposal can have.
     if (write.kind !== 'delete' && write.bytes.length > limits.valueMaxBytes)
       throw stateRefused('too-large', limits);
-    const command = encodeCommand({ kind: 'write', key: digestOf(name), write, fence, limits });
     const change = listingChangeOf(options);
-    if (change?.times !== undefined && !gate.isOpen) await this.#demandUpgrade('keep times');
-    const entry = change !== undefined && gate.isOpen ? encodeListed(change, command) : command;
-    const [answer, outcome] = await propose(this.#context, group, entry);
-    if (answer !== 'unnamed') return this.#demand(answer, outcome);
-    // It was loaded before the upgrade.
-    gate.opened();
-    const named = encodeListed({ ...change, name: listedName(name) }, command);
-    return this.#demand(...(await propose(this.#context, group, named, undefined, outcome)));
+    const command = { kind: 'write', key: digestOf(name), write, fence, limits } as const;
+    return this.#change(name, command, change, change?.times && 'keep times');
   }
 
   async #put(kind: 'row' | 'times', name: string, fence: Fence, change: ListingChange): Promise<void> {
-    if (!this.#gate.isOpen) await this.#demandUpgrade(kind === 'row' ? 'keep rows' : 'keep times');
-    const command = encodeCommand({ kind, key: digestOf(name), fence, limits: this.#limits });
-    const entry = encodeListed({ ...change, name: listedName(name) }, command);
-    this.#demand(...(await propose(this.#context, this.#life.store, entry)));
+    const command = { kind, key: digestOf(name), fence, limits: this.#limits };
+    return this.#change(name, command, change, kind === 'row' ? 'keep rows' : 'keep times');
+  }
+
+  /**
+   * Proposes a change. A change that only removes data leaves the name out of the log, unless the group asks for it.
+   * @param needsUpgradeTo - what the change does, if only an upgraded group can do that
+   */
+  async #change(
+    name: string,
+    command: StateCommand,
+    change: ListingChange | undefined,
+    needsUpgradeTo: string | undefined,
+  ): Promise<void> {
+    const [group, gate] = [this.#life.store, this.#gate];
+    // The caller may reuse its bytes after the first await.
+    const bytes = encodeCommand(command);
+    if (needsUpgradeTo !== undefined && !gate.isOpen) await this.#demandUpgrade(needsUpgradeTo);
+    const named = { name: listedName(name), ...change };
+    const entry = gate.isOpen
+      ? encodeListed(addsData(command, change) ? named : (change ?? {}), bytes)
+      : bytes;
+    const [answer, outcome] = await propose(this.#context, group, entry);
+    if (answer !== 'unnamed') return this.#demand(answer, outcome);
+    gate.opened();
+    return this.#demand(
+      ...(await propose(this.#context, group, encodeListed(named, bytes), undefined, outcome)),
+    );
   }
 
   async #demandUpgrade(what: string): Promise<void> {

@@ -7,7 +7,7 @@
 //   snapshot  { length 4 | key 32 | state } of each key
 //
 // Only an upgraded group has names, rows and times. Its snapshot begins with a record that is too short for a key, so that earlier releases
-// refuse it: they would take a name for an event.
+// refuse it: they would take a name for an event. After `drop-names` that record differs, so that releases without the command refuse it too.
 
 import { hash } from 'node:crypto';
 
@@ -49,11 +49,14 @@ export interface StateQuestion {
   readonly key: string;
 }
 
+/** The first record of a snapshot, which says how far the group is upgraded. `dropsNames` implies `upgraded`. */
+export type SnapshotMark = keyof typeof marks;
+
 const commandKinds = ['claim', 'save', 'append', 'delete', 'row', 'times'] as const;
 const questionKinds = ['owner', 'state'] as const;
 const answers: readonly StateAnswer[] = ['taken', 'outdated', 'too-large', 'full', 'unknown', 'unnamed'];
 const has = { value: 1, name: 2, row: 4, times: 8 };
-const upgradedMark = '\0\0\0\x04rows';
+const marks = { upgraded: '\0\0\0\x04rows', dropsNames: '\0\0\0\x04drop' };
 
 const keyBytes = 32;
 const claimBytes = 1 + keyBytes + 8;
@@ -130,10 +133,10 @@ export function decodeState(state: Uint8Array): OwnedState {
 export function* encodeEntries(
   entries: Iterable<readonly [string, OwnedState]>,
   pieceBytes: number,
-  isUpgraded: boolean,
+  mark: SnapshotMark | undefined,
 ): Iterable<Uint8Array> {
   let piece = Buffer.allocUnsafe(pieceBytes);
-  let end = isUpgraded ? piece.write(upgradedMark, 'latin1') : 0;
+  let end = mark === undefined ? 0 : piece.write(marks[mark], 'latin1');
   for (const [key, state] of entries) {
     const length = keyBytes + sizeOf(state);
     if (end + 4 + length > piece.length) {
@@ -151,12 +154,12 @@ export function* encodeEntries(
 
 /**
  * The keys of a snapshot whose pieces may be cut anywhere, those that a piece completes at a time. Their content is a view of it.
- * @param upgraded - called when it is the snapshot of an upgraded group
+ * @param marked - called before the first key, if the snapshot has a mark
  * @throws {@link ActorError} ACTOR_STORAGE_CORRUPT
  */
 export async function* decodeEntries(
   pieces: AsyncIterable<Uint8Array>,
-  upgraded?: () => void,
+  marked?: (mark: SnapshotMark) => void,
 ): AsyncIterable<Iterable<readonly [string, OwnedState]>> {
   let held: Uint8Array[] = [];
   let heldBytes = 0;
@@ -172,7 +175,9 @@ export async function* decodeEntries(
     for (; at + 4 <= bytes.length && at + lengthAt(at) <= bytes.length; at += lengthAt(at)) {
       const state = at + 4 + keyBytes;
       const end = at + lengthAt(at);
-      if (end < state && bytes.toString('latin1', at, end) === upgradedMark) upgraded?.();
+      const text = end < state ? bytes.toString('latin1', at, end) : undefined;
+      if (text === marks.upgraded) marked?.('upgraded');
+      else if (text === marks.dropsNames) marked?.('dropsNames');
       else entries.push([keyIn(bytes, at + 4), stateIn(bytes, state, end)]);
     }
     yield entries;

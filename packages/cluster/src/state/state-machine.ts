@@ -1,8 +1,9 @@
 // The replicated state of entities: a pure, deterministic machine that every node of a consensus group keeps alike. Until the group is
 // upgraded it knows no names, and its snapshots are those of earlier releases. From then on no state is written without its name.
+// After `drop-names`, a key has a name only while it has content or pending times.
 
 import type { StateMachine } from '@actor/core';
-import { assert, type ListingChange, StateTable } from '@actor/core/plugin';
+import { assert, hasWake, type ListingChange, StateTable } from '@actor/core/plugin';
 import {
   decodeIndexCommand,
   decodeIndexQuestion,
@@ -17,11 +18,19 @@ import {
   encodeAnswer,
   encodeEntries,
   encodeState,
+  type SnapshotMark,
   type StateAnswer,
+  type StateCommand,
 } from './state-codec.ts';
 
 /** A snapshot is read in pieces of up to so many bytes, or of one larger state, and whoever reads it may pause between them. */
 const pieceBytes = 65_536;
+
+/** Returns whether the command stores content, a row or pending times, all of which are listed under the name of the key. */
+export function addsData(command: StateCommand, change: ListingChange | undefined): boolean {
+  if (command.kind === 'row' || (command.kind === 'write' && command.write.kind !== 'delete')) return true;
+  return change?.times !== undefined && hasWake(change.times);
+}
 
 export class EntityStateMachine implements StateMachine {
   #table = new StateTable();
@@ -48,8 +57,9 @@ export class EntityStateMachine implements StateMachine {
   }
 
   snapshot(): AsyncIterable<Uint8Array> {
+    const mark = this.#table.dropsNames ? 'dropsNames' : this.#isUpgraded ? 'upgraded' : undefined;
     // The state is that of now, not of when somebody reads it.
-    const pieces = encodeEntries(this.#table.entries(), pieceBytes, this.#isUpgraded);
+    const pieces = encodeEntries(this.#table.entries(), pieceBytes, mark);
     return (async function* () {
       yield* pieces;
     })();
@@ -58,7 +68,11 @@ export class EntityStateMachine implements StateMachine {
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const table = new StateTable();
     let isUpgraded = false;
-    for await (const entries of decodeEntries(chunks, () => (isUpgraded = true)))
+    const marked = (mark: SnapshotMark): void => {
+      isUpgraded = true;
+      if (mark === 'dropsNames') table.dropUnusedNames();
+    };
+    for await (const entries of decodeEntries(chunks, marked))
       for (const [key, state] of entries) table.put(key, state);
     this.#table = table;
     this.#isUpgraded = isUpgraded;
@@ -75,7 +89,8 @@ export class EntityStateMachine implements StateMachine {
     if (indexed.kind === 'upgrade' && indexed.ifAllNamed && this.#table.unnamed > 0) return 'unnamed';
     // A listed command comes first only in a log that has lost entries, and proves that there was an upgrade.
     this.#isUpgraded = true;
-    return indexed.kind === 'upgrade' ? 'taken' : this.#change(indexed.command, indexed.change);
+    if (indexed.kind === 'drop-names') this.#table.dropUnusedNames();
+    return indexed.kind === 'listed' ? this.#change(indexed.command, indexed.change) : 'taken';
   }
 
   #change(entry: Uint8Array, change: ListingChange | undefined): StateAnswer {
@@ -83,7 +98,8 @@ export class EntityStateMachine implements StateMachine {
     if (command === undefined) return 'unknown';
     const { key } = command;
     if (command.kind === 'claim') return table.claim(key, command.epoch, change?.name) ? 'taken' : 'outdated';
-    if (this.#isUpgraded && change?.name === undefined && !table.isNamed(key)) return 'unnamed';
+    if (this.#isUpgraded && change?.name === undefined && table.needsName(key, addsData(command, change)))
+      return 'unnamed';
     const { kind, fence, limits } = command;
     if (kind === 'write') return table.write(key, command.write, fence, limits, change) ?? 'taken';
     const { name, row, times } = change ?? {};

@@ -3,12 +3,14 @@ import {
   decodeTimes,
   encodeRow,
   encodeTimes,
+  hasWake,
   type ListingChange,
 } from '@actor/core/plugin';
 import { RandomStream } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
 import {
   decodeIndexAnswer,
+  encodeDropNames,
   encodeIndexQuestion,
   encodeListed,
   encodeUpgrade,
@@ -36,8 +38,8 @@ const questions: readonly CatalogQuestion[] = [
 const ask = (machine: EntityStateMachine, question: IndexQuestion): unknown =>
   decodeIndexAnswer(machine.query(encodeIndexQuestion(question)));
 
-/** What an owner might propose, right or wrong. */
-function randomEntry(machine: EntityStateMachine, random: RandomStream): Uint8Array {
+/** What an owner might propose, right or wrong: an entry that may lack the name, and the same entry with it. */
+function randomEntries(machine: EntityStateMachine, random: RandomStream): readonly [Uint8Array, Uint8Array] {
   const name = random.pick(names);
   const key = digestOf(name);
   const { owner, fence, listing } = decodeState(machine.query(encodeQuestion({ kind: 'state', key })));
@@ -69,12 +71,13 @@ function randomEntry(machine: EntityStateMachine, random: RandomStream): Uint8Ar
       { row: random.pick(['same', 'unlisted', undefined] as const) },
     ],
   ]);
-  return encodeListed({ ...change, name: random.chance(0.3) ? name : undefined }, encodeCommand(command));
+  const named = encodeListed({ ...change, name }, encodeCommand(command));
+  return [random.chance(0.3) ? named : encodeListed(change, encodeCommand(command)), named];
 }
 
 function run(machine: EntityStateMachine, seed: string): readonly string[] {
   const random = new RandomStream(seed);
-  return Array.from({ length: 600 }, () => decodeAnswer(machine.apply(randomEntry(machine, random))));
+  return Array.from({ length: 600 }, () => decodeAnswer(machine.apply(randomEntries(machine, random)[0])));
 }
 
 async function collect(pieces: AsyncIterable<Uint8Array>): Promise<Buffer> {
@@ -100,6 +103,45 @@ test.each([3, 1e9])(
     expect(run(other, 'after')).toEqual(answers);
     expect(answers).toEqual(expect.arrayContaining(['taken', 'full']));
     expect(await collect(other.snapshot())).toEqual(await collect(one.snapshot()));
+  },
+);
+
+test.each(['a', 'b', 'c'])(
+  'drop-names removes the names of empty keys and changes nothing else, also across snapshots (seed %s)',
+  async (seed) => {
+    const random = new RandomStream(seed);
+    const [model, one] = [new EntityStateMachine(), new EntityStateMachine()];
+    const restored = new EntityStateMachine();
+    const stateIn = (machine: EntityStateMachine, name: string) =>
+      decodeState(machine.query(encodeQuestion({ kind: 'state', key: digestOf(name) })));
+    for (const machine of [one, restored]) machine.apply(encodeUpgrade(false));
+    const dropAt = 100 + random.below(200);
+    for (let step = 0; step < 500; step += 1) {
+      if (step === dropAt) {
+        const [before, unread] = [await collect(one.snapshot()), one.snapshot()];
+        for (const machine of [one, restored]) machine.apply(encodeDropNames());
+        expect(await collect(unread)).toEqual(before);
+      }
+      // The model keeps every name. The others get the entry as a store sends it: again with the name, if they ask for that.
+      const [entry, named] = randomEntries(model, random);
+      const answers = [one, restored].map((machine) => {
+        const answer = decodeAnswer(machine.apply(entry));
+        return answer === 'unnamed' ? decodeAnswer(machine.apply(named)) : answer;
+      });
+      const expected = decodeAnswer(model.apply(named));
+      expect(answers).toEqual([expected, expected]);
+      if (step % 25 !== 0) continue;
+      const snapshot = await collect(one.snapshot());
+      expect(snapshot.equals(await collect(restored.snapshot()))).toBe(true);
+      await restored.restore(cut(snapshot, 999));
+      expect(questions.map((each) => ask(restored, each))).toEqual(questions.map((each) => ask(model, each)));
+      for (const name of step < dropAt ? [] : names) {
+        const { listing, ...state } = stateIn(model, name);
+        const isUsed = state.value !== undefined || hasWake(listing?.times ?? '');
+        const unnamed = listing?.times === undefined ? undefined : { name: '', times: listing.times };
+        expect(stateIn(restored, name)).toEqual({ ...state, listing: isUsed ? listing : unnamed });
+      }
+    }
   },
 );
 

@@ -14,6 +14,10 @@ export async function upgrade(command: Command, endpoint: Endpoint, shell: Shell
       : `${store} has states that are found only after their next load: ${unnamed}. Until then, it rejects queries without allowIncomplete.`;
   });
   const words = ['The cluster is upgraded. It can’t be rolled back to an earlier release.', ...lines];
+  if (result.idRemovalBlockedBy !== undefined)
+    words.push(
+      `Pending: replicatedState() keeps the ids of deleted entities until this release runs on ${result.idRemovalBlockedBy.join(', ')}. Then run this command again.`,
+    );
   shell.print(`${command.isJson ? JSON.stringify(result) : words.map(plain).join('\n')}\n`);
   return exitCode.fine;
 }
