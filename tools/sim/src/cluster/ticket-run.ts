@@ -15,6 +15,8 @@ export interface Program extends Pick<SimulateOptions, 'workload' | 'check' | 'o
 const changeMs = 100;
 const queryMs = 200;
 const lookMs = 1_000;
+/** In the runs that upgrade the cluster, the mean time until a process calls `upgrade()`. */
+const upgradeMs = 15_000;
 
 /** Without a consensus, each node keeps the states of its own shards. */
 export async function ticketRun(hasConsensus: boolean, hasOperator: boolean): Promise<Program> {
@@ -25,6 +27,7 @@ export async function ticketRun(hasConsensus: boolean, hasOperator: boolean): Pr
   const broken = (text: string): void => void wrong.push({ text });
   const clients = new TicketClients({ areKept: hasConsensus, broken });
   const nodes = new Map<SimulatedProcess, TicketNode>();
+  let upgrades: boolean | undefined;
   return {
     async workload(process) {
       const { cluster, random, nodeId } = process;
@@ -35,6 +38,8 @@ export async function ticketRun(hasConsensus: boolean, hasOperator: boolean): Pr
       await process.started;
       process.every(changeMs, () => clients.change(node, random).catch(unlessFault));
       process.every(queryMs, () => clients.query(node, random).catch(unlessFault));
+      upgrades ??= random.chance(0.5);
+      if (upgrades) process.every(upgradeMs, () => cluster.upgrade().then(() => {}, unlessFault));
       if (hasOperator) process.every(lookMs, () => lookAtTicket(process, broken).catch(unlessFault));
     },
     async check({ processes }) {
