@@ -111,7 +111,6 @@ function parse(args: readonly string[]) {
   }
 }
 
-/** `node-1:9464` will do, too. */
 function readToken(given: string | undefined): string | undefined {
   const token = given?.trim();
   const why = unsendableToken(token ?? '');
@@ -119,6 +118,7 @@ function readToken(given: string | undefined): string | undefined {
   return token;
 }
 
+/** Also accepts an address without a scheme, such as `node-1:9464`. */
 function readUrl(written: string): URL {
   const full = /^\w+:\/\//.test(written) ? written : `http://${written}`;
   if (!URL.canParse(full) || !/^https?:/.test(full))
