@@ -30,13 +30,13 @@ const ownedMinBytes = 32 * 1024;
 /** Returns an equal frame that keeps no unrelated memory alive. */
 export function ownedFrame(frame: Frame, arena: ByteArena): Frame {
   const own = (bytes: Uint8Array): Uint8Array => (bytes.length < ownedMinBytes ? arena.own(bytes) : bytes);
-  if (frame instanceof Uint8Array) return own(frame);
+  if (ArrayBuffer.isView(frame)) return own(frame);
   return new ReadyFrame(own(frame.bytes), frame.tail && own(frame.tail));
 }
 
 /** What comes next of the frame as it travels, when `sent` bytes of that are gone: as it lies, `maxBytes` at most. */
 export function pieceOf(frame: Frame, sent: number, maxBytes: number): Uint8Array {
-  if (frame instanceof Uint8Array) {
+  if (ArrayBuffer.isView(frame)) {
     return sent === 0 ? headerOf(frame) : part(frame, sent - headerBytes, maxBytes);
   }
   const { bytes, tail } = frame;
@@ -53,7 +53,7 @@ export function joined(frames: readonly Frame[]): Uint8Array {
   const bytes = Buffer.allocUnsafe(size);
   let at = 0;
   for (const frame of frames) {
-    if (frame instanceof Uint8Array) {
+    if (ArrayBuffer.isView(frame)) {
       writeHeader(bytes, at, frame.byteLength, frameKind.frame);
       bytes.set(frame, at + headerBytes);
     } else {
