@@ -16,7 +16,7 @@ test('the metadata key "entities" is rejected at startup and in a change', async
   expect(() => a.reconfigure({ metadata })).toThrow(/"entities"/);
 });
 
-test("a node's own metadata can be spread into a change, and its list of entity types is not taken over", async () => {
+test("a node's own metadata can be spread into a change, and no other list of entity types is accepted", async () => {
   const [a] = (await world.of('a')) as [ClusterManager];
   const carts = a.entities(cart);
   await world.simulation.advance(1_000);
@@ -24,7 +24,7 @@ test("a node's own metadata can be spread into a change, and its list of entity 
   a.reconfigure({ metadata: { ...metadata, zone: 'b' } });
   expect(a.self().metadata).toEqual({ entities: 'cart/256', zone: 'b' });
   expect(await world.simulation.settle(carts.get('1').ask.hi())).toBe('hi');
-  const b = world.make('b', { metadata });
-  await world.simulation.settle(b.start());
-  expect(b.self().metadata).toEqual({});
+  expect(() => world.make('b', { metadata })).toThrow(/"entities"/);
+  for (const entities of ['orders/1', 'cart/1', 'cart/256 orders/1', ''])
+    expect(() => a.reconfigure({ metadata: { entities } })).toThrow(/"entities"/);
 });

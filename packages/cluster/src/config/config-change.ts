@@ -2,12 +2,29 @@
 // their changes too.
 
 import type { AgreedSettings, OptionIssue } from '@actor/core';
-import { withoutReserved } from './config-rule.ts';
 import { withoutGaps } from '@actor/core/plugin';
 import type { ClusterConfig, Reconfiguration } from './cluster-config.ts';
 import { configOptions, limitOptions } from './config-check.ts';
 import { type CompleteConfig, defaultsOf } from './config.ts';
 import { contradictions } from './contradictions.ts';
+
+/**
+ * Removes the node's own list of entity types, such as `cart/256 order/64`, which comes back with `{ ...cluster.self().metadata }`. Any
+ * other value of the key `entities` stays, and is rejected.
+ */
+export function withoutOwnList(
+  changes: Reconfiguration,
+  kinds: ReadonlyMap<string, { readonly shards: number }>,
+): Reconfiguration {
+  const { entities, ...metadata } = changes.metadata ?? {};
+  const isHosted = (entry: string): boolean => {
+    const [name = '', shards] = entry.split('/');
+    return kinds.get(name)?.shards === Number(shards);
+  };
+  return typeof entities === 'string' && entities.split(' ').every(isHosted)
+    ? { ...changes, metadata }
+    : changes;
+}
 
 /** @param written - the config as the user wrote it, with all changes so far */
 export function issuesOfChange(
@@ -56,7 +73,7 @@ export function rewritten(written: ClusterConfig, changes: Reconfiguration): Clu
   return {
     ...written,
     ...withoutGaps(changes),
-    metadata: withoutReserved({ ...(changes.metadata ?? written.metadata) }),
+    metadata: Object.freeze({ ...(changes.metadata ?? written.metadata) }),
     remoting: { ...written.remoting, ...withoutGaps(changes.remoting ?? {}) },
   };
 }

@@ -76,14 +76,6 @@ export const interceptor: OptionRule = (value) => {
   );
 };
 
-/** A node lists its entity types under the metadata key `entities`, as in `cart/256 order/64`. */
-const entityTypes = /^[^\s/]+\/\d/;
-
-/** Drops the node's own list, which comes back with `{ ...cluster.self().metadata }`. */
-export function withoutReserved({ entities: _, ...rest }: Metadata): Metadata {
-  return Object.freeze(rest);
-}
-
 export const metadata: OptionRule = (value) => {
   const fault = rules.object(value, shown);
   if (fault !== undefined) return fault;
@@ -94,10 +86,9 @@ export const metadata: OptionRule = (value) => {
     const names = wrong.map(([key]) => key).join(', ');
     return `may hold texts, finite numbers and booleans; ${names} ${wrong.length === 1 ? 'is none' : 'are none'} of them`;
   }
-  const { entities } = value as Metadata;
-  if (entities !== undefined && !entityTypes.test(String(entities)))
+  if (Object.hasOwn(value as Metadata, 'entities'))
     return 'has the key "entities", which the cluster uses to list the entity types of a node. Choose another key';
-  const bytes = encodeMetadata(withoutReserved(value as Metadata)).length;
+  const bytes = encodeMetadata(value as Metadata).length;
   return bytes <= metadataMaxBytes
     ? undefined
     : `takes ${bytes} bytes of the ${metadataMaxBytes} it may take`;

@@ -1,7 +1,6 @@
 // The config that a node runs with: what the user wrote, checked, and the defaults that depend on other options.
 
 import { systemRuntime, type Logger, type Metrics, type NodeId, type Runtime } from '@actor/core';
-import { withoutReserved } from './config-rule.ts';
 import {
   noMetrics,
   systemFiles,
@@ -107,7 +106,7 @@ export function completeConfig(config: ClusterConfig): CompleteConfig {
     host: (config.host ?? defaultsOf(config).host).trim(),
     gossip: enableGossip ? config.gossip : undefined,
     consensus: enableConsensus ? config.consensus : undefined,
-    metadata: withoutReserved({ ...config.metadata }),
+    metadata: Object.freeze({ ...config.metadata }),
     remoting: { ...defaultRemotingLimits, ...withoutGaps(config.remoting ?? {}) },
     interceptors: [...(config.interceptors ?? [])],
     joinAddresses: toAddresses(joinAddresses),

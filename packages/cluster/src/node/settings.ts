@@ -4,7 +4,13 @@
 import type { ActorSystem, AgreedSettings, OptionIssue } from '@actor/core';
 import { optionsError, steadyLogger, type Timing, unchangeable, withoutGaps } from '@actor/core/plugin';
 import type { ClusterConfig, NodeChanges } from '../config/cluster-config.ts';
-import { issuesOfChange, reconfigured, rewritten, writtenOf } from '../config/config-change.ts';
+import {
+  issuesOfChange,
+  reconfigured,
+  rewritten,
+  withoutOwnList,
+  writtenOf,
+} from '../config/config-change.ts';
 import { refuse } from '../config/config-fault.ts';
 import { completeConfig, type CompleteConfig } from '../config/config.ts';
 import { levelled } from '../config/log-level.ts';
@@ -59,7 +65,8 @@ export class Settings {
   /** See {@link ClusterManager.reconfigure}. */
   change(changes: NodeChanges, { system, kinds, incarnations }: RunningNode): void {
     if (!isRecord(changes)) refuse([{ path: 'changes', message: 'must be an object' }]);
-    const { transport, discovery, gossip, consensus, entities = {}, ...own } = changes;
+    const { transport, discovery, gossip, consensus, entities = {}, ...given } = changes;
+    const own = withoutOwnList(given, kinds);
     const { settings } = this.#agreement;
     const ownIssues = issuesOfChange(this.#written, own, settings);
     // Plugins get no timing that is wrong by itself.
