@@ -250,7 +250,7 @@ describe('payloads', () => {
       expect(failure(() => travel([{ o }])).details['path']).toMatch(/^payload\[0\]\.o/);
     }
     expect(failure(() => travel(throwing)).message).toBe(
-      "payload.a can't be sent to another node: to read it throws: as told.",
+      "payload.a can't be sent to another node: reading it failed: as told.",
     );
   });
 

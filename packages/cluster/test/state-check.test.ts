@@ -1,5 +1,6 @@
 import { silentLogger } from '@actor/core';
 import { type Serializer, TaggedJson } from '@actor/core/plugin';
+import { EventEmitter } from 'node:events';
 import { deserialize, serialize } from 'node:v8';
 import { describe, expect, test } from 'vitest';
 import { StateFormat } from '../src/entities/state-format.ts';
@@ -64,6 +65,72 @@ describe.each([msgpack(), new TaggedJson()])('a state in $name', (serializer) =>
     class Samples extends Int16Array {}
     const parts = [new Line(), new Price(), new Counts([['a', 1]]), new Samples([7])];
     expect(format.copyOf(parts)).toStrictEqual([{ count: 2 }, 5, new Map([['a', 1]]), new Int16Array([7])]);
+  });
+
+  test('is rejected if an array, an error or a getter in it hides data', () => {
+    class Page extends Array<number> {
+      readonly total = 70;
+    }
+    class HttpError extends Error {
+      readonly #status = 503;
+      static statusOf(error: HttpError): number {
+        return error.#status;
+      }
+    }
+    class Token {
+      readonly id = 1;
+      constructor(secret: string) {
+        Object.defineProperty(this, 'secret', { get: () => secret });
+      }
+    }
+    for (const part of [new Page(), new HttpError(), new Token('a')])
+      expect(() => format.copyOf({ part })).toThrow(rejected('state.part'));
+  });
+
+  test('may contain an EventEmitter, a DOMException, and an array of a subclass without fields', () => {
+    class Cart extends EventEmitter {
+      readonly items = [1];
+    }
+    class Rows extends Array<number> {}
+    const copy = format.copyOf([new Cart(), new DOMException('stop', 'AbortError'), Rows.of(1, 2)]);
+    expect(copy).toMatchObject([{ items: [1] }, { name: 'AbortError', message: 'stop' }, [1, 2]]);
+  });
+
+  test('uses the toJSON of a subclass of a built-in type, and not one that is assigned to an instance', () => {
+    const toJSON = (): string => 'converted';
+    for (const Base of [Array, Map, Set, Date, Error] as (new () => object)[]) {
+      class Converted extends Base {}
+      Object.assign(Converted.prototype, { toJSON });
+      expect(format.copyOf([new Converted()])).toEqual(['converted']);
+      expect(format.copyOf([Object.assign(new Base(), { toJSON })])).toEqual([expect.any(Base)]);
+    }
+    expect(format.copyOf(Object.defineProperty({ a: 1 }, 'toJSON', { value: toJSON }))).toEqual({ a: 1 });
+  });
+
+  const storedError = (error: Error): Error => (format.copyOf({ error }) as { error: Error }).error;
+
+  test('keeps any cause of an error that can be encoded', () => {
+    for (const cause of [
+      new Map([['email', 'required']]),
+      { body: 'x'.repeat(5_000) },
+      new Error('a'),
+      null,
+    ]) {
+      expect(storedError(new Error('failed', { cause })).cause).toEqual(cause);
+      expect(storedError(new AggregateError([cause]))).toHaveProperty('errors', [cause]);
+    }
+  });
+
+  test("omits a cause that can't be encoded, and keeps the rest", () => {
+    const loop: Record<string, unknown> = {};
+    loop['loop'] = loop;
+    const error = Object.assign(new Error('failed'), { code: 'E_DOWN' });
+    for (const cause of [loop, { id: { a: 1 }, run() {} }, new Response('x'), error, { error }]) {
+      error.cause = cause;
+      const copy = format.copyOf({ error, after: { a: 2 } }) as { error: Error };
+      expect(copy).toMatchObject({ error: { message: 'failed', code: 'E_DOWN' }, after: { a: 2 } });
+      expect(copy.error.cause).toBeUndefined();
+    }
   });
 
   test('is readable if its only defined field looks like a tag', () => {

@@ -65,7 +65,7 @@ export type {
   StateStoreFactory,
 } from './plugin/state-store.ts';
 export * from './threads/pool.ts';
-export { move } from './threads/move.ts';
+export { move } from './contract/move.ts';
 export * from './contract/protocol.ts';
 export * from './contract/ref.ts';
 export {

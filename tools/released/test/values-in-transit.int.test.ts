@@ -135,8 +135,8 @@ describe.for(stores)('%s', (store) => {
     const loop: unknown[] = [];
     loop.push(loop);
     const cases: readonly (readonly [value: unknown, path: string, why: RegExp])[] = [
-      [{ lines: [new Money()] }, 'state.value.lines[0]', /a Money keeps its content private.*`local`/],
-      [{ changes: new FeedSource() }, 'state.value.changes', /a FeedSource .*`local`/],
+      [{ lines: [new Money()] }, 'state.value.lines[0]', /this Money keeps its content private.*`local`/],
+      [{ changes: new FeedSource() }, 'state.value.changes', /this FeedSource .*`local`/],
       [new Map([['done', () => {}]]), 'state.value.get("done")', /it is a function.*`local`/],
       [loop, 'state.value[0]', /it contains itself/],
     ];

@@ -25,6 +25,7 @@ import {
   shardOf,
   storeDetails,
   type StreamSink,
+  withCopiedBytes,
 } from '@actor/core/plugin';
 import type { ChangedKinds } from '../ownership/kind.ts';
 import type { Owner, Ownership } from '../ownership/ownership.ts';
@@ -117,7 +118,9 @@ export class EntityRouter {
   send(name: Destination, envelope: Envelope, epoch = 0): SendResult {
     // Its node may own the entity again, in a later life that has entities of its own.
     if (this.#isStopped) return this.#refuse(name, envelope, 'terminated');
-    return this.#pass(name, envelope, epoch) ? 'accepted' : this.#wait(name, envelope, epoch);
+    return this.#pass(name, envelope, epoch)
+      ? 'accepted'
+      : this.#wait(name, withCopiedBytes(envelope), epoch);
   }
 
   /** As `send`, for a message that may have waited at another node. */
@@ -226,7 +229,9 @@ export class EntityRouter {
     const isNeeded = (): boolean =>
       home.isLivedIn(shard, owner.epoch) && this.#options.isAwaited(reply?.cause);
     if (owner.isLeaving && !isNeeded()) return false;
-    home.take(name.id, shard, owner, envelope);
+    // Callers don't know where an entity is, so they may reuse buffers as with another node. Only other nodes send an epoch.
+    if (reply?.copiesBytes === false) reply.copiesBytes = true;
+    home.take(name.id, shard, owner, epoch === 0 ? withCopiedBytes(envelope) : envelope);
     return true;
   }
 

@@ -313,6 +313,6 @@ function unstorable(content: unknown, problem: Problem, purpose: Purpose): Actor
 }
 
 function withoutMethods({ path, className, methods }: Loss): ActorError {
-  const why = `The state is a ${className}, which would come back as a plain object, without ${methods.slice(0, 3).join(', ')}. Say how it is kept with "stored" beside "state", or keep plain data. Put what should not be saved into "local".`;
+  const why = `The state is an instance of ${className}, which would come back as a plain object, without ${methods.slice(0, 3).join(', ')}. Say how it is kept with "stored" beside "state", or keep plain data. Put what should not be saved into "local".`;
   return new ActorError('ACTOR_NOT_SERIALIZABLE', why, { details: { path, className, methods } });
 }

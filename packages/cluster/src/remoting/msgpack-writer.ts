@@ -3,7 +3,7 @@
 
 import { Buffer } from 'node:buffer';
 import type { ActorRef } from '@actor/core';
-import { canonicalAddressOf, objectKind, typeTag } from '@actor/core/plugin';
+import { canonicalAddressOf, objectKind, typeTag, usesToJson } from '@actor/core/plugin';
 import { errorParts } from './error-payload.ts';
 import {
   arrayBufferCode,
@@ -16,7 +16,7 @@ import {
   typedArrays,
 } from './msgpack-format.ts';
 import type { MsgpackOutput } from './msgpack-output.ts';
-import { isOpaque, usesToJson } from './not-serializable.ts';
+import { isOpaque } from './not-serializable.ts';
 import { indexOfShape, type SharedShapes } from './shared-shapes.ts';
 
 export interface WriterOptions {
@@ -26,6 +26,8 @@ export interface WriterOptions {
   /** Tells whether every reader of the payload accepts objects with more than 65,535 keys. */
   readonly isLargeRead: () => boolean;
   readonly canonicalRefs: boolean;
+  /** Omits the cause of an error if it can't be encoded, instead of failing. */
+  readonly omitsBadCauses: boolean;
 }
 
 /** Each payload gets its own writer, because a getter or a `toJSON` may send another message while it is read. */
@@ -33,7 +35,9 @@ export class MsgpackWriter {
   readonly #out: MsgpackOutput;
   readonly #options: WriterOptions;
   /** The shapes that this payload has defined. When all ids are taken, the oldest is redefined. */
-  readonly #ownShapes: (readonly string[])[] = [];
+  #ownShapes: (readonly string[])[] = [];
+  /** The errors that are being written. */
+  #openErrors: Set<Error> | undefined;
   #definitions = 0;
   #valuesLeft: number;
 
@@ -81,7 +85,7 @@ export class MsgpackWriter {
       case 'regexp':
         return this.#tagged(extension.regexp, [(value as RegExp).source, (value as RegExp).flags], depth);
       case 'error':
-        return this.#tagged(extension.error, errorParts(value as Error), depth);
+        return this.#error(value as Error, depth);
       case 'ref':
         return this.#ref(value as ActorRef, depth);
       case 'other':
@@ -119,9 +123,13 @@ export class MsgpackWriter {
 
   #array(items: readonly unknown[], depth: number): void {
     const { length } = items;
+    this.#arrayHeader(length, depth);
+    for (let at = 0; at < length; at += 1) this.value(items[at], depth + 1);
+  }
+
+  #arrayHeader(length: number, depth: number): void {
     this.#enter(length, depth);
     this.#out.arrayHeader(length);
-    for (let at = 0; at < length; at += 1) this.value(items[at], depth + 1);
   }
 
   #map(map: ReadonlyMap<unknown, unknown>, depth: number): void {
@@ -135,6 +143,42 @@ export class MsgpackWriter {
       this.value(part, depth + 1);
     }
     if (count !== size) throw new RangeError('a Map changed while it was read');
+  }
+
+  #error(error: Error, depth: number): void {
+    const parts = errorParts(error);
+    if (!this.#options.omitsBadCauses) return this.#tagged(extension.error, parts, depth);
+    const open = (this.#openErrors ??= new Set());
+    if (open.has(error)) throw new TypeError('it contains itself');
+    const [name, message, cause, members, ...rest] = parts;
+    open.add(error);
+    try {
+      this.#enter(1, depth);
+      this.#out.tag(extension.error);
+      this.#arrayHeader(parts.length, depth + 1);
+      this.value(name, depth + 2);
+      this.value(message, depth + 2);
+      this.#valueOrUndefined(cause, depth + 2);
+      if (Array.isArray(members)) {
+        this.#arrayHeader(members.length, depth + 2);
+        for (const member of [...(members as unknown[])]) this.#valueOrUndefined(member, depth + 3);
+      } else if (parts.length > 3) this.value(undefined, depth + 2);
+      for (const part of rest) this.value(part, depth + 2);
+    } finally {
+      open.delete(error);
+    }
+  }
+
+  /** If the value can't be encoded, takes back what was written of it and writes `undefined`. */
+  #valueOrUndefined(value: unknown, depth: number): void {
+    const before = [this.#out.length, this.#valuesLeft, this.#definitions, [...this.#ownShapes]] as const;
+    try {
+      this.value(value, depth);
+    } catch {
+      [this.#out.length, this.#valuesLeft, this.#definitions] = before;
+      this.#ownShapes = [...before[3]];
+      this.value(undefined, depth);
+    }
   }
 
   #view(view: ArrayBufferView): void {

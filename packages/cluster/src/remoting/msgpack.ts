@@ -31,6 +31,8 @@ export interface EncoderOptions {
   readonly isLargeRead?: (() => boolean) | undefined;
   /** Writes refs with the address that their node advertises. Stored refs keep their name, which outlasts that address. @defaultValue false */
   readonly canonicalRefs?: boolean | undefined;
+  /** Omits the cause of an error if it can't be encoded, as every store does. @defaultValue false */
+  readonly omitsBadCauses?: boolean | undefined;
 }
 
 /** One direction of one session. The result of `encode` is `lead`, then `bytes` from `start` to `end`, until the next call. */
@@ -45,9 +47,16 @@ export class PayloadEncoder {
   /** The working buffer. It is undefined while in use, so a getter that sends a message gets another one. */
   #spare: Buffer | undefined;
 
-  constructor({ limits, sharesShapes, isLargeRead = () => false, canonicalRefs = false }: EncoderOptions) {
+  constructor(options: EncoderOptions) {
+    const {
+      limits,
+      sharesShapes,
+      isLargeRead = () => false,
+      canonicalRefs = false,
+      omitsBadCauses = false,
+    } = options;
     const shapes = sharesShapes ? new SharedShapes() : undefined;
-    this.#options = { limits, shapes, isLargeRead, canonicalRefs };
+    this.#options = { limits, shapes, isLargeRead, canonicalRefs, omitsBadCauses };
   }
 
   /** @throws {@link ActorError} ACTOR_NOT_SERIALIZABLE with `details.path` naming the value that can't be encoded. */
@@ -135,7 +144,12 @@ export class Msgpack implements Serializer {
 
   /** @internal */
   constructor(isLargeRead?: () => boolean) {
-    this.#encoder = new PayloadEncoder({ limits: defaultRemotingLimits, sharesShapes: false, isLargeRead });
+    this.#encoder = new PayloadEncoder({
+      limits: defaultRemotingLimits,
+      sharesShapes: false,
+      isLargeRead,
+      omitsBadCauses: true,
+    });
   }
 
   encode(value: unknown): Uint8Array {

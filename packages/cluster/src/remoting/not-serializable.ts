@@ -4,12 +4,13 @@
 import { ActorError } from '@actor/core';
 import {
   hasPrivateData,
-  hasToJson,
   hidesContent,
+  isSubclass,
   messageOf,
   type ObjectKind,
   objectKind,
   typeTag,
+  usesToJson,
 } from '@actor/core/plugin';
 import { aggregatedErrors } from './error-payload.ts';
 import type { PayloadLimits } from './msgpack-format.ts';
@@ -52,33 +53,23 @@ export function findProblem(value: unknown, limits: PayloadLimits, purpose: Purp
   return new ProblemSearch(limits, purpose).value(value);
 }
 
-/** Returns true if the result of the object's `toJSON` is encoded in its place. */
-export function usesToJson(value: object, kind: ObjectKind): value is { toJSON(): unknown } {
-  if (kind === 'plain' || kind === 'array' || kind === 'view' || kind === 'ref') return false;
-  if (!hasToJson(value)) return false;
-  // A built-in type has an encoding of its own, unless a subclass overrides `toJSON`.
-  return kind === 'other' || value.toJSON !== (builtInPrototype(value) as Partial<typeof value>).toJSON;
-}
-
 /** Returns true if encoding the object would drop its content. */
 export function isOpaque(value: object, kind: ObjectKind): boolean {
   if (kind === 'map') return isSubclass(value) && Object.keys(value).length > 0;
   return kind === 'other' && hidesContent(value);
 }
 
-const prototypeOf = (value: object): object | null => Object.getPrototypeOf(value) as object | null;
-
-/** Returns the last prototype before `Object.prototype`, such as `Date.prototype` of the object's own realm. */
-function builtInPrototype(value: object): object {
-  const prototype = prototypeOf(value);
-  return prototype === null || prototypeOf(prototype) === null ? value : builtInPrototype(prototype);
+/** Returns true if an instance of a built-in type has fields that the encoding of that type omits. */
+function hasExtraFields(value: object, kind: ObjectKind): boolean {
+  if (kind === 'error') return false;
+  // The keys of an array list its indexes first.
+  const lastKey = Object.keys(value).at(-1);
+  return lastKey !== undefined && (kind !== 'array' || !/^\d+$/.test(lastKey));
 }
-
-const isSubclass = (value: object): boolean => builtInPrototype(value) !== prototypeOf(value);
 
 const within = (step: string, { path, why }: Problem): Problem => ({ path: step + path, why });
 const problem = (why: string): Problem => ({ path: '', why });
-const unreadable = (error: unknown): Problem => problem(`to read it throws: ${messageOf(error)}`);
+const unreadable = (error: unknown): Problem => problem(`reading it failed: ${messageOf(error)}`);
 
 class ProblemSearch {
   readonly #limits: PayloadLimits;
@@ -112,16 +103,15 @@ class ProblemSearch {
     const { depthMax } = this.#limits;
     if (this.#ancestors.length > depthMax) return problem(`it nests deeper than ${depthMax}`);
     if (kind === 'plain') return this.#fields(value);
-    if (kind === 'array') return this.#items(value as unknown[]);
     if (usesToJson(value, kind)) {
       const json = value.toJSON();
       if (json !== value) return this.value(json);
     }
-    if (kind === 'error')
-      return this.#fields({ cause: (value as Error).cause, errors: aggregatedErrors(value as Error) });
-    if ('then' in value && typeof value.then === 'function')
+    if (kind === 'other' && 'then' in value && typeof value.then === 'function')
       return problem('it is a promise; await it first');
     if (isOpaque(value, kind) || this.#losesData(value, kind)) return problem(this.#whyPrivate(value));
+    if (kind === 'array') return this.#items(value as unknown[]);
+    if (kind === 'error') return this.#causes(value as Error);
     if (kind === 'map') return this.#entries(value as Map<unknown, unknown>);
     if (kind === 'set') return this.#members(value as Set<unknown>);
     return kind === 'other' ? this.#fields(value) : undefined;
@@ -132,7 +122,13 @@ class ProblemSearch {
     // An event or a reminder that is itself an instance reaches the actor as a plain object from the start, as a message does.
     if (verb !== 'stored' || (root !== 'state' && this.#ancestors.length === 1)) return false;
     if (kind === 'other') return hasPrivateData(value);
-    return isSubclass(value) && (Object.keys(value).length > 0 || hasPrivateData(value));
+    return isSubclass(value) && (hasExtraFields(value, kind) || hasPrivateData(value));
+  }
+
+  #causes(error: Error): Problem | undefined {
+    // A store omits a cause that it can't encode.
+    if (this.#purpose.verb === 'stored') return undefined;
+    return this.#fields({ cause: error.cause, errors: aggregatedErrors(error) });
   }
 
   #fields(record: object): Problem | undefined {
@@ -183,10 +179,11 @@ class ProblemSearch {
     const { constructor } = value;
     const name =
       typeof constructor === 'function' && constructor !== Object ? constructor.name : typeTag(value);
-    const instead = Symbol.iterator in value ? 'an array of its entries' : 'plain data';
+    const instead =
+      Symbol.iterator in value && !Array.isArray(value) ? 'an array of its entries' : 'plain data';
     const conversion =
       this.#purpose.root === 'state' ? 'convert it with `stored`' : 'give the class a toJSON()';
-    return `a ${name} keeps its content private; use ${instead} instead, or ${conversion}${this.#localHint()}`;
+    return `this ${name} keeps its content private; use ${instead} instead, or ${conversion}${this.#localHint()}`;
   }
 
   #localHint(): string {

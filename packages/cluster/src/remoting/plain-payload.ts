@@ -159,7 +159,9 @@ function writeValue(
         return at + 1;
       }
       if (depth > levelsMax) return 0;
-      if (Array.isArray(value)) return writeArray(target, at, value, shape, depth);
+      // A subclass may have a `toJSON`.
+      if (Array.isArray(value))
+        return value.constructor === Array ? writeArray(target, at, value, shape, depth) : 0;
       if (value.constructor === Object) return writeObject(target, at, value as Fields, shape, depth);
       return value.constructor === Uint8Array ? writeBytes(target, at, value as Uint8Array) : 0;
     case 'bigint':

@@ -32,7 +32,7 @@ export interface ErrorData extends ErrorHead {
 /** For the fields of an error and its causes together. */
 const fieldsMaxBytes = 4_096;
 /** How many causes travel, each that of the one before. */
-const causesMax = 4;
+export const causesMax = 4;
 
 const notFields = new Set(['name', 'message', 'code', 'stack', 'cause']);
 

@@ -2,14 +2,12 @@
 // it would arrive empty, and nobody would be told.
 
 import { objectKind, typeTag } from './object-kind.ts';
+import { declaresPrivateField } from './private-fields.ts';
 
-/** A private member, also as TypeScript, esbuild, Babel and SWC write it for older engines; or a class of the engine itself. */
-const hidden = /\.#|classPrivate|__private|class_private|\[native code\]/;
-/** Like `hidden`, but only for data: a private method or a static field holds none. `.set(this,` is the WeakMap idiom for private fields. */
-const privateField =
-  /this\.#[\p{ID_Continue}$]+(?![\p{ID_Continue}$(])|\.set\(this,|PrivateFieldSet|__privateSet|private_field_set/u;
 const nativeClass = /^function [^{]*\{\s*\[native code\]/;
 const containerTags = new Set(['WeakMap', 'WeakSet', 'Number', 'String', 'Boolean']);
+/** Node's EventEmitter keeps two flags under these symbols. They are not data of the application. */
+const emitterSymbols: ReadonlySet<string | undefined> = new Set(['shapeMode', 'kCapture']);
 /** Caches, by prototype, whether a class or one of its base classes has private fields. */
 const privateClasses = new WeakMap<object, boolean>();
 
@@ -20,12 +18,9 @@ const privateClasses = new WeakMap<object, boolean>();
 export function hidesContent(value: object): boolean {
   if (isContainer(value) || ('then' in value && typeof value.then === 'function')) return true;
   for (const key in value) if (Object.hasOwn(value, key)) return false;
-  const prototypes = prototypesOf(value);
-  if (prototypes.length === 0) return false;
+  if (!isInstance(value)) return false;
   const isIterable = Symbol.iterator in value || Symbol.asyncIterator in value;
-  return (
-    isIterable || Reflect.ownKeys(value).length > 0 || prototypes.some((one) => hidden.test(sourceOf(one)))
-  );
+  return isIterable || Reflect.ownKeys(value).length > 0 || isOfPrivateClass(value);
 }
 
 /**
@@ -34,22 +29,35 @@ export function hidesContent(value: object): boolean {
  * @experimental
  */
 export function hasPrivateData(value: object): boolean {
+  if (!isInstance(value)) return false;
+  if (isOfPrivateClass(value)) return true;
+  return objectKind(value) === 'other' && Reflect.ownKeys(value).some((key) => isHiddenData(value, key));
+}
+
+function isInstance(value: object): boolean {
   const prototype = protoOf(value);
-  if (prototype === null || protoOf(prototype) === null) return false;
+  return prototype !== null && protoOf(prototype) !== null;
+}
+
+function isOfPrivateClass(instance: object): boolean {
+  const prototype = protoOf(instance) as object;
   let isPrivate = privateClasses.get(prototype);
   if (isPrivate === undefined) {
-    const sources = prototypesOf(value).map(sourceOf);
-    // The content of a Map, a Date and the like is encoded, although their classes are native.
-    const isOpaque = objectKind(value) === 'other' && sources.some((source) => nativeClass.test(source));
-    isPrivate = isOpaque || sources.some((source) => privateField.test(source));
+    const sources = prototypesOf(instance).map(sourceOf);
+    // The content of a Map, a Date and the like is encoded, although their classes are native. So is the private content of a DOMException.
+    const isOpaque = objectKind(instance) === 'other' && sources.some((source) => nativeClass.test(source));
+    isPrivate = isOpaque || (typeTag(instance) !== 'DOMException' && sources.some(declaresPrivateField));
     privateClasses.set(prototype, isPrivate);
   }
-  if (isPrivate || objectKind(value) !== 'other') return isPrivate;
-  return Reflect.ownKeys(value).some((key) => {
-    const property = Object.getOwnPropertyDescriptor(value, key);
-    const isEncoded = typeof key === 'string' && property?.enumerable === true;
-    return !isEncoded && property?.value !== undefined && typeof property.value !== 'function';
-  });
+  return isPrivate;
+}
+
+/** Returns true if an own property has a value that no encoder reads. An own getter counts, because it may read a closure. */
+function isHiddenData(instance: object, key: string | symbol): boolean {
+  if (typeof key === 'symbol' && '_events' in instance && emitterSymbols.has(key.description)) return false;
+  const property = Object.getOwnPropertyDescriptor(instance, key);
+  if (property === undefined || (typeof key === 'string' && property.enumerable === true)) return false;
+  return property.get !== undefined || (property.value !== undefined && typeof property.value !== 'function');
 }
 
 /** Its content is in no field, whatever fields a subclass adds. */

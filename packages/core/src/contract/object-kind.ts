@@ -58,10 +58,35 @@ export function typeTag(value: object): string {
   return Object.prototype.toString.call(value).slice(8, -1);
 }
 
-/**
- * Returns true if the object has a `toJSON` method. A data field with that name doesn't count.
- * @experimental
- */
+/** Returns true if the object has a `toJSON` method. A data field with that name doesn't count. */
 export function hasToJson(value: object): value is { toJSON(key?: string): unknown } {
   return typeof (value as { toJSON?: unknown }).toJSON === 'function';
+}
+
+/**
+ * Returns true if the result of the object's `toJSON` is sent or stored in its place. Every encoder uses this rule.
+ * @experimental
+ */
+export function usesToJson(value: object, kind: ObjectKind): value is { toJSON(key?: string): unknown } {
+  if (kind === 'plain' || kind === 'view' || kind === 'ref' || !hasToJson(value)) return false;
+  if (kind === 'other') return true;
+  // A built-in type has an encoding of its own, unless a subclass overrides `toJSON`.
+  return isSubclass(value) && value.toJSON !== (builtInPrototype(value) as Partial<typeof value>).toJSON;
+}
+
+/**
+ * Returns true if the class of an array, a `Map` or the like extends the built-in one.
+ * @experimental
+ */
+export function isSubclass(value: object): boolean {
+  const prototype = prototypeOf(value);
+  return prototype !== Array.prototype && builtInPrototype(value) !== prototype;
+}
+
+const prototypeOf = (value: object): object | null => Object.getPrototypeOf(value) as object | null;
+
+/** Returns the last prototype before `Object.prototype`, such as `Date.prototype` of the object's own realm. */
+function builtInPrototype(value: object): object {
+  const prototype = prototypeOf(value);
+  return prototype === null || prototypeOf(prototype) === null ? value : builtInPrototype(prototype);
 }

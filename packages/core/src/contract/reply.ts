@@ -48,6 +48,11 @@ export interface Request {
   onAnswer?: ((answer: Answer) => void) | undefined;
   /** The handler's hook, called when it puts the message aside. It must not throw. */
   readonly onAside?: (() => void) | undefined;
+  /**
+   * False on a sink that hands answers to a caller in this process as they are. The holder sets it to true to have their bytes copied, as
+   * for an entity, whose caller doesn't know which node answers.
+   */
+  copiesBytes?: boolean | undefined;
   /** True for a tell on its way through another thread: nobody but the system learns how it ends. */
   readonly isTell?: boolean | undefined;
   /** Ends the request with an error. Does nothing once closed. */

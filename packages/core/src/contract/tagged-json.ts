@@ -4,12 +4,15 @@
 /* oxlint-disable no-restricted-globals -- dates are values here, and no clock is read */
 
 import { fromBase64, toBase64 } from './base64.ts';
-import { errorFrom, errorValueData } from './error-data.ts';
+import { causesMax, errorFrom, errorValueData } from './error-data.ts';
 import { hidesContent } from './hidden-content.ts';
-import { hasToJson, objectKind, typeTag } from './object-kind.ts';
+import { hasToJson, objectKind, typeTag, usesToJson } from './object-kind.ts';
 import type { ActorRef } from './ref.ts';
+import { isError } from '../thrown.ts';
 
 type Tagged = Readonly<Record<`$${string}`, unknown>>;
+/** The errors around the value that is being written, which reveal an error among its own causes. */
+type OpenErrors = Error[];
 
 /** How deep a value nests, as in a message. */
 const depthMax = 64;
@@ -52,7 +55,7 @@ export class TaggedJson {
 
   /** @throws for what can't be written, as a function. */
   encode(value: unknown): Uint8Array {
-    const text = JSON.stringify(written(value, 0));
+    const text = JSON.stringify(written(value, 0, []));
     if (!text.includes(negativeZero)) return this.#encoder.encode(text);
     return this.#encoder.encode(text.replace(negativeZeros, (all, wrapper) => (wrapper ? all : '-0')));
   }
@@ -140,23 +143,29 @@ function bytesFrom(text: string): ArrayBuffer | ArrayBufferView {
 }
 
 /** What `JSON.stringify` writes for the value: the value itself where it is plain. */
-function written(value: unknown, depth: number): unknown {
-  if (typeof value === 'object') return value === null ? null : writtenObject(value, depth);
+function written(value: unknown, depth: number, open: OpenErrors): unknown {
+  if (typeof value === 'object') return value === null ? null : writtenObject(value, depth, open);
   if (Object.is(value, -0)) return { $number: '-0' };
   if (typeof value === 'number') return Number.isFinite(value) ? value : { $number: String(value) };
   if (typeof value === 'bigint') return { $bigint: String(value) };
   if (value === undefined) return { $undefined: true };
-  if (typeof value === 'function' || typeof value === 'symbol') throw new TypeError(`a ${typeof value}`);
+  if (typeof value === 'function' || typeof value === 'symbol')
+    throw new TypeError(`it is a ${typeof value}`);
   return value;
 }
 
-function writtenObject(value: object, depth: number): unknown {
+function writtenObject(value: object, depth: number, open: OpenErrors): unknown {
   if (depth >= depthMax) throw new TypeError(`it nests deeper than ${depthMax}`);
-  switch (objectKind(value)) {
+  const kind = objectKind(value);
+  if (usesToJson(value, kind)) {
+    const json = value.toJSON('');
+    if (json !== value) return written(json, depth + 1, open);
+  }
+  switch (kind) {
     case 'plain':
-      return writtenFields(value, depth);
+      return writtenFields(value, depth, open);
     case 'array':
-      return writtenList(value as unknown[], depth);
+      return writtenList(value as unknown[], depth, open);
     case 'view':
       return writtenView(value as ArrayBufferView);
     case 'array-buffer':
@@ -166,21 +175,19 @@ function writtenObject(value: object, depth: number): unknown {
       return { $date: Number.isNaN(time) ? null : new Date(time).toISOString() };
     }
     case 'map':
-      return { $map: writtenList([...(value as Map<unknown, unknown>)], depth) };
+      return { $map: writtenList([...(value as Map<unknown, unknown>)], depth, open) };
     case 'set':
-      return { $set: writtenList([...(value as Set<unknown>)], depth) };
+      return { $set: writtenList([...(value as Set<unknown>)], depth, open) };
     case 'regexp':
       return { $regexp: [(value as RegExp).source, (value as RegExp).flags] };
     case 'error':
-      return hasToJson(value)
-        ? writtenInstance(value, depth)
-        : { $error: written(errorValueData(value), depth) };
+      return { $error: writtenError(value as Error, depth, open, causesMax) };
     case 'ref': {
       const { address, uid, protocolName } = value as ActorRef;
       return { $ref: [address, uid ?? null, protocolName ?? null] };
     }
     case 'other':
-      return writtenInstance(value, depth);
+      return writtenInstance(value, depth, open);
   }
 }
 
@@ -194,24 +201,55 @@ function writtenView(view: ArrayBufferView): Tagged {
   throw new TypeError(`a ${type} is not supported`);
 }
 
-/** As in a message: a plain object of its public fields, or what its `toJSON` says. */
-function writtenInstance(value: object, depth: number): unknown {
-  if (hasToJson(value)) return written(value.toJSON(''), depth + 1);
-  if (hidesContent(value)) throw new TypeError('nothing can be read out of it');
-  return writtenFields({ ...value }, depth);
+/** Writes an error as `ErrorData`. A cause or a member that can't be written is omitted, so that it doesn't fail the whole value. */
+function writtenError(error: Error, depth: number, open: OpenErrors, causesLeft: number): object {
+  if (open.includes(error)) throw new TypeError('it contains itself');
+  const data = writtenFields(errorValueData(error, 0), depth, open);
+  const { cause, errors } = error as AggregateError;
+  const writtenCause = (): object =>
+    causesLeft > 0 && isError(cause) && !usesToJson(cause, 'error')
+      ? { cause: writtenError(cause, depth + 1, open, causesLeft - 1) }
+      : { causeValue: written(cause, depth + 1, open) };
+  const writtenMember = (member: unknown): object =>
+    orEmpty(() => ({ value: written(member, depth + 2, open) }));
+  const isAggregate = error instanceof AggregateError || error.name === 'AggregateError';
+  open.push(error);
+  try {
+    return {
+      ...data,
+      ...(cause !== undefined && orEmpty(writtenCause)),
+      ...(isAggregate && Array.isArray(errors) && { errors: errors.map(writtenMember) }),
+    };
+  } finally {
+    open.pop();
+  }
 }
 
-function writtenList(values: readonly unknown[], depth: number): readonly unknown[] {
-  // `JSON.stringify` would call the `toJSON` of a subclass.
+function orEmpty(write: () => object): object {
+  try {
+    return write();
+  } catch {
+    return {};
+  }
+}
+
+/** Writes the public fields, as in a message. */
+function writtenInstance(value: object, depth: number, open: OpenErrors): unknown {
+  if (hidesContent(value)) throw new TypeError('nothing can be read out of it');
+  return writtenFields({ ...value }, depth, open);
+}
+
+function writtenList(values: readonly unknown[], depth: number, open: OpenErrors): readonly unknown[] {
+  // `JSON.stringify` would call it.
   let copy = hasToJson(values) ? [...values] : undefined;
   for (let at = 0; at < values.length; at += 1) {
-    const part = written(values[at], depth + 1);
+    const part = written(values[at], depth + 1, open);
     if (part !== values[at] || !(at in values)) (copy ??= [...values])[at] = part;
   }
   return copy ?? values;
 }
 
-function writtenFields(value: object, depth: number): object {
+function writtenFields(value: object, depth: number, open: OpenErrors): object {
   const keys = Object.keys(value);
   let copy: object | undefined;
   let count = 0;
@@ -222,12 +260,11 @@ function writtenFields(value: object, depth: number): object {
     if (before === undefined) continue;
     count += 1;
     lastKey = key;
-    const part = written(before, depth + 1);
+    const part = written(before, depth + 1, open);
     if (part !== before) Object.defineProperty((copy ??= { ...value }), key, { value: part });
   }
-  const plain = copy ?? value;
+  // `JSON.stringify` would call a `toJSON` that is not enumerable.
+  const plain = copy ?? (hasToJson(value) ? { ...value } : value);
   const isLikeTag = count === 1 && lastKey.startsWith('$');
-  // `JSON.stringify` would ask it.
-  if (hasToJson(plain)) throw new TypeError('a function');
   return isLikeTag ? { $object: plain } : plain;
 }

@@ -106,7 +106,7 @@ export type { Startable } from '../runtime/startable.ts';
 export * from '../runtime/system-datagrams.ts';
 export * from '../runtime/system-files.ts';
 export * from '../runtime/threads.ts';
-export { withSnapshot } from '../threads/snapshot.ts';
+export { withCopiedBytes, withSnapshot } from '../contract/snapshot.ts';
 export { keepShape } from '../shapes.ts';
 export * from '../thrown.ts';
 export { lineEndVariants } from './line-ends.ts';

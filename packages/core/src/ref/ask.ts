@@ -9,6 +9,7 @@ import type { Recipient } from '../contract/recipient.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { Method } from '../contract/method.ts';
 import type { Answer, Cause, ReplySink, Stage, Withdrawal } from '../contract/reply.ts';
+import { withOwnBytes } from '../contract/snapshot.ts';
 import { conform } from '../contract/standard-schema.ts';
 import type { Works } from '../kernel/works.ts';
 import { keepShape } from '../shapes.ts';
@@ -20,6 +21,7 @@ export class Call implements ReplySink, Pending {
   stage: Stage = 'queued';
   withdrawn: Withdrawal | undefined = undefined;
   closed = false;
+  copiesBytes = false;
   onAbort: ((reason: unknown) => void) | undefined = undefined;
   onClosed: (() => void) | undefined = undefined;
   onAnswer: ((answer: Answer) => void) | undefined = undefined;
@@ -60,7 +62,8 @@ export class Call implements ReplySink, Pending {
     return 'ask';
   }
 
-  resolve(value: unknown): void {
+  resolve(given: unknown): void {
+    const value = this.copiesBytes ? withOwnBytes(given) : given;
     const { reply } = this.method;
     if (reply === undefined || this.closed) {
       this.fulfilWith(value);

@@ -9,6 +9,7 @@ import type { Recipient } from '../contract/recipient.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { Method } from '../contract/method.ts';
 import type { ReliableOptions } from '../contract/ref.ts';
+import { withOwnBytes } from '../contract/snapshot.ts';
 import { mayFareBetter, pauseAfter } from './retry.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 
@@ -21,11 +22,13 @@ export interface Delivery {
 
 /** Resolves when the receiver has acknowledged it. */
 export async function deliver(
-  { kernel, recipient, method, payload }: Delivery,
+  { kernel, recipient, method, payload: given }: Delivery,
   options?: ReliableOptions,
 ): Promise<void> {
   const { runtime } = kernel;
   const { key = newKey(runtime), timeoutMs, signal } = reliableOptions.read(options);
+  // A later try must send the same bytes, although the sender may have reused its buffer.
+  const payload = withOwnBytes(given);
   const speaker = kernel.speaker();
   const { self: sender, ownership, headers } = speaker ?? {};
   const cause = speaker?.cause();

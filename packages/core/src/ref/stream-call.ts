@@ -8,6 +8,7 @@ import { answerInvalid, askTimeout } from '../contract/failure.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { Method } from '../contract/method.ts';
 import type { Answer, Cause, Stage, StreamSink, Withdrawal } from '../contract/reply.ts';
+import { withOwnBytes } from '../contract/snapshot.ts';
 import { conform } from '../contract/standard-schema.ts';
 
 export interface StreamCallOptions {
@@ -39,6 +40,7 @@ export class StreamCall implements StreamSink, Pending {
   stage: Stage = 'queued';
   withdrawn: Withdrawal | undefined;
   closed = false;
+  copiesBytes = false;
   credit: number;
   onAbort: ((reason: unknown) => void) | undefined;
   onCredit: ((added: number) => void) | undefined;
@@ -70,8 +72,9 @@ export class StreamCall implements StreamSink, Pending {
     return 'stream';
   }
 
-  next(given: unknown): void {
+  next(produced: unknown): void {
     if (this.closed) return;
+    const given = this.copiesBytes ? withOwnBytes(produced) : produced;
     const { method, recipient } = this.#options;
     const checked = method.reply === undefined ? { value: given } : conform(method.reply, given);
     if (checked.why !== undefined) {

@@ -151,6 +151,11 @@ export function* framesOf<Frame extends readonly unknown[]>(batch: Batch): Itera
 }
 
 export function notSerializable(cause: unknown): ActorError {
-  const why = messageOf(cause);
-  return new ActorError('ACTOR_NOT_SERIALIZABLE', `This can't go to another thread: ${why}`, { cause });
+  const text = messageOf(cause);
+  // V8 quotes the whole source of a function that it can't clone.
+  const isFunction = text.endsWith(' could not be cloned.') && /=>|\{/.test(text);
+  const why = isFunction ? 'it contains a function or a class.' : text;
+  return new ActorError('ACTOR_NOT_SERIALIZABLE', `The value can't be sent to another thread: ${why}`, {
+    cause,
+  });
 }

@@ -1,12 +1,13 @@
 // What a message holds, on its way between two threads. Node copies most of it well. Here is the rest: refs, errors and Buffers keep what
 // they are, a part of a large memory takes only itself along, and memory that was marked by `move` is handed over.
 
+import { isClonedWhole, isShared, partOf } from '../contract/cloning.ts';
 import type { Headers } from '../contract/envelope.ts';
 import { type ErrorData, errorFrom, errorValueData } from '../contract/error-data.ts';
 import { hidesContent } from '../contract/hidden-content.ts';
-import { hasToJson, objectKind, typeTag } from '../contract/object-kind.ts';
+import { objectKind, usesToJson } from '../contract/object-kind.ts';
 import type { ActorRef } from '../contract/ref.ts';
-import { isMoved } from './move.ts';
+import { isMoved } from '../contract/move.ts';
 import { isError } from '../thrown.ts';
 
 /** A ref on its way. */
@@ -133,6 +134,12 @@ export class Packer {
     if (kind === 'view') return this.#view(value as ArrayBufferView);
     if (kind === 'array-buffer') return this.#memory(value as ArrayBuffer);
     if (kind === 'ref') return this.#changed({}, 'ref', this.refData(value as ActorRef));
+    if (kind === 'other' && isClonedWhole(value)) return value;
+    // A logger needs the stack of an error.
+    if (usesToJson(value, kind) && !(this.#isLenient && kind === 'error')) {
+      const json = value.toJSON();
+      if (json !== value) return this.#part(json);
+    }
     if (kind === 'error') return this.#changed({}, 'error', packError(value));
     if (this.#seen?.has(value) === true) return this.#seen.get(value);
     if (kind === 'array') return this.#list(value as unknown[]);
@@ -140,13 +147,11 @@ export class Packer {
     return kind === 'other' && hidesContent(value) ? this.#opaque(value) : this.#record(value);
   }
 
-  /** Node clones some objects without public fields, such as a Blob. The others would arrive empty, so they are treated as between nodes. */
+  /** The object would arrive empty, so it is rejected as it is between nodes. */
   #opaque(value: object): unknown {
-    if (isClonedWhole(value)) return value;
-    if (hasToJson(value)) return this.#part(value.toJSON());
     if (this.#isLenient) return {};
     throw new TypeError(
-      `a ${value.constructor.name} keeps its content private; send plain data instead, or give the class a toJSON()`,
+      `this ${value.constructor.name} keeps its content private; send plain data instead, or give the class a toJSON()`,
     );
   }
 
@@ -235,25 +240,6 @@ export class Packer {
     }
     return isWhole ? view : partOf(view);
   }
-}
-
-export const isShared = (memory: object): boolean => typeTag(memory) === 'SharedArrayBuffer';
-
-function isClonedWhole(value: object): boolean {
-  try {
-    const prototype = Object.getPrototypeOf(structuredClone(value)) as object;
-    return Object.getPrototypeOf(prototype) !== null;
-  } catch {
-    return false;
-  }
-}
-
-/** The same bytes in memory of their own. */
-export function partOf(view: ArrayBufferView): ArrayBufferView {
-  if (typeTag(view) === 'DataView') {
-    return new DataView(view.buffer.slice(view.byteOffset, view.byteOffset + view.byteLength));
-  }
-  return (view as Uint8Array).slice();
 }
 
 export function refData({ address, uid, protocolName }: ActorRef): RefData {

@@ -19,7 +19,7 @@ import { Handle } from '../ref/handle.ts';
 import type { Threads } from '../runtime/threads.ts';
 import { sendThrough } from './around.ts';
 import { Packer, type RefData, refData } from './payload.ts';
-import { withSnapshot } from './snapshot.ts';
+import { withSnapshot } from '../contract/snapshot.ts';
 import { isHopeless, type Owner, ThreadLink } from './thread-link.ts';
 
 /** How many messages may follow the one that a thread handles: as many small ones as it handles before it can be sent more. */

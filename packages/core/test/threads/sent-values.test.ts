@@ -1,4 +1,5 @@
 import { type Actor, actor, ask, pool, protocol } from '@actor/core';
+import { createHistogram } from 'node:perf_hooks';
 import { expect, test } from 'vitest';
 import { World } from '../world.ts';
 import { SimulatedThreads } from './simulated-threads.ts';
@@ -23,6 +24,47 @@ test('a message that is posted again after its thread was lost has its original 
   payload.list.push(2);
   threads.lose('out of memory');
   expect(await world.value(answer)).toEqual({ bytes: Buffer.of(1), list: [1] });
+});
+
+test('toJSON gives what it gives between nodes, and a private method is not private data', async () => {
+  class Money {
+    readonly currency = 'EUR';
+    readonly #cents = 5;
+    toJSON(): object {
+      return { currency: this.currency, cents: this.#cents };
+    }
+  }
+  class Tags extends Set<string> {
+    toJSON(): string {
+      return [...this].join();
+    }
+  }
+  class Helper {
+    run(): void {
+      this.#step();
+    }
+    #step(): void {}
+  }
+  const { world, ref } = start();
+  const arrived = await world.value(ref.ask.echo([new Money(), new Tags(['a', 'b']), new Helper()]));
+  expect(arrived).toEqual([{ currency: 'EUR', cents: 5 }, 'a,b', {}]);
+});
+
+test('what Node.js clones with its class arrives whole', async () => {
+  const { world, ref } = start();
+  const key = await crypto.subtle.generateKey({ name: 'HMAC', hash: 'SHA-256' }, true, ['sign']);
+  const histogram = createHistogram();
+  histogram.record(7);
+  const arrived = await world.value(ref.ask.echo({ key, histogram }));
+  expect(arrived).toHaveProperty('key.type', 'secret');
+  expect(arrived).toHaveProperty('histogram.max', 7);
+});
+
+test("the error for a function doesn't quote its source", async () => {
+  const { world, ref } = start();
+  const { message } = (await world.error(ref.ask.echo({ run: () => 'secret' }))) as Error;
+  expect(message).toContain('it contains a function or a class');
+  expect(message).not.toContain('secret');
 });
 
 test('an object without public fields is cloned, converted by its toJSON or rejected, and never arrives empty', async () => {

@@ -1,11 +1,12 @@
-// Copies the payload of a message that leaves its thread but is not encoded at once, or may be encoded again. By then the sender may have
-// changed the payload or reused its buffer.
+// Copies a payload that is not encoded at once, or may be encoded again. By then the sender may have changed the payload or reused its
+// buffer.
 
-import { Envelope } from '../contract/envelope.ts';
-import { hidesContent } from '../contract/hidden-content.ts';
-import { objectKind } from '../contract/object-kind.ts';
+import { containsBytes } from './byte-search.ts';
+import { isClonedWhole, isShared, partOf } from './cloning.ts';
+import { Envelope } from './envelope.ts';
+import { hidesContent } from './hidden-content.ts';
 import { isMarkedToMove } from './move.ts';
-import { isShared, partOf } from './payload.ts';
+import { isSubclass, type ObjectKind, objectKind, usesToJson } from './object-kind.ts';
 
 type Fields = Record<string, unknown>;
 
@@ -15,14 +16,9 @@ interface Snapshot {
   readonly instances: 'flatten' | 'keep';
 }
 
-const builtInPrototypes: ReadonlySet<unknown> = new Set(
-  // oxlint-disable-next-line no-restricted-globals -- no clock is read
-  [Object, Array, Map, Set, Date, ArrayBuffer].map(({ prototype }) => prototype as unknown),
-);
-
 /**
  * Returns the envelope with a copy of its payload. Shared memory and bytes marked by `move` are not copied.
- * @param instances - `flatten` copies the public fields of a class instance, as a thread gets them. `keep` leaves it for a serializer.
+ * @param instances - `flatten` turns a class instance into plain data, as a thread gets it. `keep` preserves its class for a serializer.
  * @experimental
  */
 export function withSnapshot(envelope: Envelope, instances: 'flatten' | 'keep'): Envelope {
@@ -36,14 +32,45 @@ export function withSnapshot(envelope: Envelope, instances: 'flatten' | 'keep'):
   }
 }
 
+/** Returns a copy of a value that contains bytes, and any other value itself. Instances keep their class. */
+export function withOwnBytes(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null) return value;
+  try {
+    return containsBytes(value) ? copyOf(value, { copies: new Map(), instances: 'keep' }) : value;
+  } catch {
+    // The value throws when it is read, so its receiver gets that error.
+    return value;
+  }
+}
+
+/**
+ * Returns the envelope with a copy of its payload if that contains bytes, so that the sender may reuse them.
+ * @experimental
+ */
+export function withCopiedBytes(envelope: Envelope): Envelope {
+  const payload = withOwnBytes(envelope.payload);
+  if (Object.is(payload, envelope.payload)) return envelope;
+  return new Envelope(envelope.method, payload, envelope.sender, envelope.reply, envelope.headers);
+}
+
+/** Returns true if the snapshot refers to the original object, because a copy would not be equivalent. */
+function isLeftAlone(value: object, kind: ObjectKind, { instances }: Snapshot): boolean {
+  if (kind === 'plain' || kind === 'view') return false;
+  if (instances === 'flatten') return kind === 'other' && isClonedWhole(value);
+  return kind === 'other' ? !containsBytes(value) : isSubclass(value);
+}
+
 function copyOf(value: unknown, snapshot: Snapshot): unknown {
   if (typeof value !== 'object' || value === null) return value;
   const { copies, instances } = snapshot;
   const known = copies.get(value);
   if (known !== undefined) return known;
   const kind = objectKind(value);
-  if (instances === 'keep' && kind !== 'view' && !builtInPrototypes.has(Object.getPrototypeOf(value)))
-    return value;
+  if (isLeftAlone(value, kind, snapshot)) return value;
+  if (instances === 'flatten' && usesToJson(value, kind)) {
+    const json = value.toJSON();
+    if (json !== value) return copyOf(json, snapshot);
+  }
   const remember = <T>(copy: T): T => {
     copies.set(value, copy);
     return copy;
@@ -71,6 +98,7 @@ function copyOf(value: unknown, snapshot: Snapshot): unknown {
       return set;
     }
     case 'other':
+      if (instances === 'keep') return copyInstance(value, snapshot);
       return hidesContent(value) ? value : copyFields(remember({ ...value }), snapshot);
     case 'regexp':
     case 'error':
@@ -85,6 +113,17 @@ function copyFields(copy: object, snapshot: Snapshot): object {
   for (const key of Object.keys(fields)) {
     const part = fields[key];
     if (typeof part === 'object') fields[key] = copyOf(part, snapshot);
+  }
+  return copy;
+}
+
+function copyInstance(instance: object, snapshot: Snapshot): object {
+  const copy = Object.create(Object.getPrototypeOf(instance) as object | null) as object;
+  snapshot.copies.set(instance, copy);
+  for (const key of Reflect.ownKeys(instance)) {
+    const enumerable = Object.prototype.propertyIsEnumerable.call(instance, key);
+    const value = copyOf(Reflect.get(instance, key), snapshot);
+    Object.defineProperty(copy, key, { value, enumerable, writable: true, configurable: true });
   }
   return copy;
 }
@@ -105,5 +144,6 @@ function copyItems(items: readonly unknown[], snapshot: Snapshot): object {
 function copyView(view: ArrayBufferView): ArrayBufferView {
   if (isMarkedToMove(view) || isShared(view.buffer)) return view;
   // The `slice` of a Buffer doesn't copy, and `Buffer.from(view)` would keep a pooled block alive.
-  return Buffer.isBuffer(view) ? Buffer.from(new Uint8Array(view).buffer) : partOf(view);
+  const isBuffer = typeof Buffer === 'function' && Buffer.isBuffer(view);
+  return isBuffer ? Buffer.from(new Uint8Array(view).buffer) : partOf(view);
 }

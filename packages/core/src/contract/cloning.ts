@@ -1,0 +1,32 @@
+// Describes what the structured clone algorithm does with a value, for the code that copies messages.
+
+import { typeTag } from './object-kind.ts';
+
+/** Caches the result of `isClonedWhole` by prototype. */
+const clonedClasses = new WeakMap<object, boolean>();
+
+/** Returns true if a clone of the instance keeps its class, as that of a `Blob` or a `CryptoKey` does. */
+export function isClonedWhole(value: object): boolean {
+  const prototype = Object.getPrototypeOf(value) as object | null;
+  if (prototype === null) return false;
+  let isWhole = clonedClasses.get(prototype);
+  if (isWhole === undefined) {
+    try {
+      isWhole = Object.getPrototypeOf(Object.getPrototypeOf(structuredClone(value))) !== null;
+    } catch {
+      isWhole = false;
+    }
+    clonedClasses.set(prototype, isWhole);
+  }
+  return isWhole;
+}
+
+export const isShared = (memory: object): boolean => typeTag(memory) === 'SharedArrayBuffer';
+
+/** Returns the same bytes in memory of their own. */
+export function partOf(view: ArrayBufferView): ArrayBufferView {
+  if (typeTag(view) === 'DataView') {
+    return new DataView(view.buffer.slice(view.byteOffset, view.byteOffset + view.byteLength));
+  }
+  return (view as Uint8Array).slice();
+}
