@@ -35,7 +35,7 @@ type StoreOptions = Parameters<ClusterManager['entities']>[1];
 /** The entity stops after its save, so the value that it returns next has been loaded from the store. */
 function throughStore(node: ClusterManager, kind: string, options: StoreOptions): Carry {
   const Box = protocol(kind, {
-    put: ask<{ value: unknown; onSent: () => void }>(),
+    put: ask<{ value: unknown }>(),
     get: ask<void, unknown>(),
   });
   let starts = 0;
@@ -43,10 +43,11 @@ function throughStore(node: ClusterManager, kind: string, options: StoreOptions)
     state: (): { value?: unknown } => ({}),
     onStart: () => void (starts += 1),
     on: {
-      async put(ctx, { value, onSent }) {
+      async put(ctx, { value }) {
         ctx.state = { value };
         const saved = ctx.save();
-        onSent();
+        // The entity has its own copy of the bytes.
+        overwriteBytes(value);
         await saved.finally(() => ctx.stop());
       },
       get: (ctx) => ctx.state.value,
@@ -54,7 +55,9 @@ function throughStore(node: ClusterManager, kind: string, options: StoreOptions)
   });
   const one = node.entities(box, { ...options, shards: 1 }).get('one');
   return async (value, onSent) => {
-    await one.ask.put({ value, onSent });
+    const put = one.ask.put({ value });
+    onSent();
+    await put;
     const before = starts;
     const loaded = await one.ask.get();
     expect(starts).toBe(before + 1);

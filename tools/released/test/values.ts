@@ -99,10 +99,11 @@ export function described(value: unknown): unknown {
 }
 
 /** Overwrites all bytes in the value, as a sender does that reuses its buffers. */
-export function overwriteBytes(value: unknown): void {
-  if (typeof value !== 'object' || value === null) return;
+export function overwriteBytes(value: unknown, seen: Set<object> = new Set()): void {
+  if (typeof value !== 'object' || value === null || seen.has(value)) return;
+  seen.add(value);
   const memory = memoryOf(value);
-  if (memory === undefined) for (const part of partsOf(value)) overwriteBytes(part);
+  if (memory === undefined) for (const part of partsOf(value)) overwriteBytes(part, seen);
   else memory.fill(0xee);
 }
 
