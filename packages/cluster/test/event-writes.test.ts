@@ -35,6 +35,24 @@ describe('an entity at its size limit', () => {
     expect((await listIn(store, 2)).list.state).toEqual(['first']);
   });
 
+  test('shrinks event by event, although short events have made it larger than the limit', async () => {
+    const expand = (lines: unknown, event: unknown): unknown =>
+      event === 'pop' ? (lines as string[]).slice(0, -1) : [...(lines as string[]), 'x'.repeat(100)];
+    const store = newStore({ valueMaxBytes: 2_000 });
+    const kept = await settle(statesIn(store, { apply: expand }).load('list/1', 1));
+    const list = { ...kept.restore(() => []) };
+    const record = (event: string) =>
+      settle(kept.record({ event }, list, () => void (list.state = expand(list.state, event))));
+    const fill = async (): Promise<void> => {
+      for (let count = 0; count < 500; count += 1) await record('add');
+    };
+    await expect(fill()).rejects.toMatchObject({ code: 'ACTOR_STORAGE_FULL' });
+    const { length } = list.state as string[];
+    expect(length).toBeGreaterThan(21);
+    for (let count = 0; count < length; count += 1) await record('pop');
+    expect(list.state).toEqual([]);
+  });
+
   test('takes such an event back if the actor refuses it', async () => {
     const { store, list, record } = await full();
     const refuse = (): void => {

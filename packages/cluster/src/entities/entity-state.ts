@@ -12,6 +12,7 @@ import {
   ownedBytes,
   type SaveWriteOptions,
   type StateKeeper,
+  stateRefused,
   type StateTimes,
   type StoredState,
 } from '@actor/core/plugin';
@@ -57,6 +58,8 @@ const snapshotMinEvents = 100;
 const snapshotMinShare = 0.25;
 /** How much of what the store takes for an entity may be events. */
 const eventsShare = 0.25;
+/** From this share of the size limit on, each event is checked against the state that results. */
+const checkedShare = 0.9;
 /** A list is written whole when its events have grown as long as it is, and longer than this: so a change costs the same in each list. */
 const listEventsMinBytes = 16_384;
 
@@ -181,6 +184,7 @@ export class EntityState implements StateKeeper {
     try {
       await this.#writer.inTurn(async () => {
         const { bytes } = recording;
+        if (this.#wouldOutgrowStore(bytes, state)) throw this.#tooLarge();
         try {
           if (this.#isLong(bytes)) await this.#shorten(state);
           if (this.#trial?.refuses(bytes, state.state) === true)
@@ -395,7 +399,7 @@ export class EntityState implements StateKeeper {
     this.#hold(value, row);
   }
 
-  /** Writes an event that the store had no room for, if the state that results from it fits. Otherwise throws `full`. */
+  /** Writes an event that the store had no room for, if the state that results from it fits or is smaller. Otherwise throws `full`. */
   async #writeResult(
     event: Uint8Array,
     state: KeptState,
@@ -404,11 +408,36 @@ export class EntityState implements StateKeeper {
   ): Promise<Carrier | undefined> {
     const { format, store } = this.#options;
     if (sizeOf(event) > store.valueMaxBytes) throw full;
-    const value = this.#whole(format.encode(state), [event]);
-    if (value.length > store.valueMaxBytes) throw full;
-    // Followers need the event itself. The next write replaces it by a snapshot.
+    const before = format.encode(state);
+    const value = this.#whole(before, [event]);
+    const fits = value.length <= store.valueMaxBytes;
+    if (!fits && value.length >= before.length) throw full;
+    // Followers need the event itself. A later write replaces it by a snapshot.
     if (store.eventsAfter !== undefined) return this.#append(event, carrier, { mayOverflow: true });
+    if (!fits) return this.#append(event, carrier);
     return this.#replace(value, { row: this.#row?.forValue(value) }, { carrier });
+  }
+
+  /**
+   * Small events can make a state larger than the store's limit, because `apply` expands them. Such a state shrinks only by further events, so
+   * the last of the room is kept for those.
+   */
+  #wouldOutgrowStore(event: Uint8Array, state: KeptState): boolean {
+    const { format, store, isList } = this.#options;
+    const storedBytes = (this.#value?.length ?? 0) + this.#eventsBytes;
+    if (isList === true || storedBytes < store.valueMaxBytes * checkedShare) return false;
+    try {
+      const before = format.encode(state);
+      return this.#whole(before, [event]).length > Math.max(store.valueMaxBytes, before.length);
+    } catch {
+      // The write reports a state that can't be encoded, or an event that can't be applied.
+      return false;
+    }
+  }
+
+  #tooLarge(): ActorError {
+    const { valueMaxBytes } = this.#options.store;
+    return stateRefused('too-large', { valueMaxBytes, totalMaxBytes: Infinity });
   }
 
   async #append(event: Uint8Array, carrier?: Carrier, options?: AppendOptions): Promise<Carrier | undefined> {
