@@ -5,6 +5,8 @@ import { objectKind, typeTag } from './object-kind.ts';
 import { declaresPrivateField } from './private-fields.ts';
 
 const nativeClass = /^function [^{]*\{\s*\[native code\]/;
+/** A private member, also as TypeScript, esbuild, Babel and SWC write it for older engines; or a class of the engine itself. */
+const privateMember = /\.#|classPrivate|__private|class_private|\[native code\]/;
 const containerTags = new Set(['WeakMap', 'WeakSet', 'Number', 'String', 'Boolean']);
 /** Node's EventEmitter keeps two flags under these symbols. They are not data of the application. */
 const emitterSymbols: ReadonlySet<string | undefined> = new Set(['shapeMode', 'kCapture']);
@@ -15,12 +17,20 @@ const privateClasses = new WeakMap<object, boolean>();
  * Whether an object of which only the fields are written would lose what it holds, as a promise does.
  * @experimental
  */
-export function hidesContent(value: object): boolean {
+export const hidesContent = (value: object): boolean => looksEmpty(value, hasPrivateMember);
+
+/** Like {@link hidesContent}, but a private method doesn't count. Telling it from a field takes more code than a browser bundle should have. */
+export const hidesData = (value: object): boolean => looksEmpty(value, isOfPrivateClass);
+
+const hasPrivateMember = (instance: object): boolean =>
+  prototypesOf(instance).some((prototype) => privateMember.test(sourceOf(prototype)));
+
+function looksEmpty(value: object, isPrivate: (instance: object) => boolean): boolean {
   if (isContainer(value) || ('then' in value && typeof value.then === 'function')) return true;
   for (const key in value) if (Object.hasOwn(value, key)) return false;
   if (!isInstance(value)) return false;
   const isIterable = Symbol.iterator in value || Symbol.asyncIterator in value;
-  return isIterable || Reflect.ownKeys(value).length > 0 || isOfPrivateClass(value);
+  return isIterable || Reflect.ownKeys(value).length > 0 || isPrivate(value);
 }
 
 /**
@@ -34,10 +44,7 @@ export function hasPrivateData(value: object): boolean {
   return objectKind(value) === 'other' && Reflect.ownKeys(value).some((key) => isHiddenData(value, key));
 }
 
-function isInstance(value: object): boolean {
-  const prototype = protoOf(value);
-  return prototype !== null && protoOf(prototype) !== null;
-}
+const isInstance = (value: object): boolean => prototypesOf(value).length > 0;
 
 function isOfPrivateClass(instance: object): boolean {
   const prototype = protoOf(instance) as object;

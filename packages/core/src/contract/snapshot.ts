@@ -4,7 +4,7 @@
 import { containsBytes } from './byte-search.ts';
 import { isClonedWhole, isShared, partOf } from './cloning.ts';
 import { Envelope } from './envelope.ts';
-import { hidesContent } from './hidden-content.ts';
+import { hidesData } from './hidden-content.ts';
 import { isMarkedToMove } from './move.ts';
 import { isSubclass, type ObjectKind, objectKind, usesToJson } from './object-kind.ts';
 
@@ -99,7 +99,7 @@ function copyOf(value: unknown, snapshot: Snapshot): unknown {
     }
     case 'other':
       if (instances === 'keep') return copyInstance(value, snapshot);
-      return hidesContent(value) ? value : copyFields(remember({ ...value }), snapshot);
+      return hidesData(value) ? value : copyFields(remember({ ...value }), snapshot);
     case 'regexp':
     case 'error':
     case 'ref':

@@ -235,7 +235,7 @@ function orEmpty(write: () => object): object {
 
 /** Writes the public fields, as in a message. */
 function writtenInstance(value: object, depth: number, open: OpenErrors): unknown {
-  if (hidesContent(value)) throw new TypeError('nothing can be read out of it');
+  if (hidesContent(value)) throw new TypeError('its data is private');
   return writtenFields({ ...value }, depth, open);
 }
 
