@@ -12,7 +12,7 @@ import {
 import { storageFull } from '@actor/core/plugin';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
-import type { ClusterManager, EntitiesOf } from '../src/index.ts';
+import type { ClusterManager, FindableEntities } from '../src/index.ts';
 import { reminderStore, ways } from './reminder-stores.ts';
 import { LogBook, World } from './world.ts';
 
@@ -30,7 +30,7 @@ const Cart = protocol('cart', {
   later: tell(),
 });
 let world: World;
-let carts: EntitiesOf<typeof Cart>;
+let carts: FindableEntities<typeof Cart>;
 let store: StateStore;
 let log: LogBook;
 let rung: string[];
@@ -65,7 +65,7 @@ const cart = actor(Cart, {
   },
 });
 
-function host(node: ClusterManager): EntitiesOf<typeof Cart> {
+function host(node: ClusterManager): FindableEntities<typeof Cart> {
   Object.assign(store, { scope: 'cluster', stop: () => Promise.resolve() });
   return node.entities(cart, { shards: 32, passivateAfterMs: 5 * second, store: () => store });
 }

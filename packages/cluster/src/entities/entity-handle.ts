@@ -42,11 +42,6 @@ export interface EntitiesOf<P extends Protocol> extends EntityHandle<P> {
   forget(id: string, name: string, options?: AskOptions): Promise<void>;
   /** Those of the entity that are set, or have failed. */
   reminders(id: string, options?: AskOptions): Promise<readonly Reminder[]>;
-  /**
-   * Returns when the entity is deleted, in milliseconds since 1970, or undefined if it has no `deleteAt`. The entity is not loaded.
-   * Fails as `remind` does.
-   */
-  expiresAt(id: string, options?: AskOptions): Promise<number | undefined>;
   /** Those of all entities, in no order. It asks the owner of one shard after the other, each as `options` say. */
   allReminders(options?: AskOptions): AsyncIterableIterator<EntityReminder>;
   /**
@@ -59,7 +54,13 @@ export interface EntitiesOf<P extends Protocol> extends EntityHandle<P> {
 }
 
 /** What `entities()` returns. `F` is what `index.fields` returns. */
-export interface FindableEntities<P extends Protocol, F = NoFields> extends EntitiesOf<P>, EntityFinder<F> {}
+export interface FindableEntities<P extends Protocol, F = NoFields> extends EntitiesOf<P>, EntityFinder<F> {
+  /**
+   * Returns when the entity is deleted, in milliseconds since 1970, or undefined if it has no `deleteAt`. The entity is not loaded.
+   * Fails as `remind` does.
+   */
+  expiresAt(id: string, options?: AskOptions): Promise<number | undefined>;
+}
 
 export interface EntityWay<P extends Protocol> {
   readonly get: (id: string) => ActorRef<P>;
