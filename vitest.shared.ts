@@ -38,7 +38,7 @@ export const withGossip = {
 };
 
 /** Packages whose tests start threads. Node loads those past the test runner, so the tests take what is built too. */
-const threaded = new Set(['core']);
+const threaded = new Set(['core', 'released']);
 
 export const integration = (name: string, changes: Changes = {}): ReturnType<typeof defineProject> =>
   defineProject({

@@ -28,7 +28,9 @@ class Point {
 test('a state that would come back without its methods is refused, with the way out', () => {
   const format = formatOf({});
   for (let times = 0; times < 2; times += 1)
-    expect(() => format.encode(kept(new Basket()))).toThrow(/is a Basket.* without add.*"stored"/);
+    expect(() => format.encode(kept(new Basket()))).toThrow(
+      /is an instance of Basket.* without add.*"stored"/,
+    );
 });
 
 test.each([

@@ -37,7 +37,7 @@ export function markStoreOutage(error: unknown): void {
 }
 
 /** Returns the fields to add to the `details` of an error that wraps `cause`. */
-export function storeDetails(cause: unknown): { readonly store?: StoreFailure } {
+export function storeDetails(cause: unknown): { readonly store?: StoreFailure | undefined } {
   const store = storeFailureOf(cause);
   return store === undefined ? {} : { store };
 }

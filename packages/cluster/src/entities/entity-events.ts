@@ -11,7 +11,7 @@ export interface EntityEvent {
   /** Undefined in a deletion marker. */
   readonly event: unknown;
   /** Set in the marker that follows the last event of a deleted entity. Only `events({ deletions: true })` yields markers. */
-  readonly deleted?: true;
+  readonly deleted?: true | undefined;
   /** Where it stands among all events of the store. Keep it beside what you make of the event, to go on from there. */
   readonly position: number;
   /** In milliseconds since 1970. */

@@ -4,7 +4,7 @@
 import { isClonedWhole, isShared, partOf } from '../contract/cloning.ts';
 import type { Headers } from '../contract/envelope.ts';
 import { type ErrorData, errorFrom, errorValueData } from '../contract/error-data.ts';
-import { hidesContent } from '../contract/hidden-content.ts';
+import { hidesData } from '../contract/hidden-content.ts';
 import { objectKind, usesToJson } from '../contract/object-kind.ts';
 import type { ActorRef } from '../contract/ref.ts';
 import { isMoved } from '../contract/move.ts';
@@ -144,7 +144,7 @@ export class Packer {
     if (this.#seen?.has(value) === true) return this.#seen.get(value);
     if (kind === 'array') return this.#list(value as unknown[]);
     if (kind === 'map' || kind === 'set') return this.#collection(value as Set<unknown>);
-    return kind === 'other' && hidesContent(value) ? this.#opaque(value) : this.#record(value);
+    return kind === 'other' && hidesData(value) ? this.#opaque(value) : this.#record(value);
   }
 
   /** The object would arrive empty, so it is rejected as it is between nodes. */
