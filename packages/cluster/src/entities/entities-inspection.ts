@@ -17,6 +17,8 @@ export interface EntitiesInspection {
   readonly unreadable?: number | undefined;
   /** How many entities this node has failed to index, up to 10,000. Undefined if there are none. */
   readonly unindexed?: number | undefined;
+  /** How many other entities this node can't index because a newer application version has saved them. Undefined if there are none. */
+  readonly newerStates?: number | undefined;
   /** How many states of any kind their store can't list, because an earlier release stored them without ids. Undefined if there are none. */
   readonly unnamed?: number | undefined;
   /** True while their store waits for `cluster.upgrade()`; else undefined. */

@@ -1,18 +1,22 @@
 // The health warnings and gauges for stored entities that a node can't read, index or list.
 
 import type { Metrics } from '@actor/core';
+import { counted } from '../counted.ts';
 import type { EntitiesInspection } from './entities-inspection.ts';
 
 export function entityWarnings(entities: EntitiesInspection): string[] {
-  const { kind, unreadable = 0, unindexed = 0, unnamed = 0, needsUpgrade } = entities;
+  const { kind, unreadable = 0, unindexed = 0, newerStates = 0, unnamed = 0, needsUpgrade } = entities;
+  const some = (count: number): string => `${counted(count, 'entity', 'entities')} of "${kind}"`;
   return [
-    unreadable > 0 && `The program can't read the stored state of ${unreadable} entities of "${kind}".`,
+    unreadable > 0 && `The program can't read the stored state of ${some(unreadable)}.`,
     unindexed > 0 &&
-      `${unindexed} entities of "${kind}" can't be indexed. The log has the cause: fix index.fields, or delete them.`,
+      `${some(unindexed)} can't be indexed. The log has the cause, such as an error in index.fields or in a migrate step.`,
+    newerStates > 0 &&
+      `A newer application version has saved ${some(newerStates)}, so this node may reject queries. Run that version on all nodes.`,
     needsUpgrade === true &&
       `The store of "${kind}" is not upgraded. When all nodes run this release and you won't roll back, run "actor-ops upgrade".`,
     unnamed > 0 &&
-      `The store of "${kind}" has ${unnamed} states whose ids it doesn't know, so it rejects queries. Send each of those entities any message.`,
+      `The store of "${kind}" doesn't know the ids of ${counted(unnamed, 'state', 'states')}, so it rejects queries. Send each of those entities any message.`,
   ].filter((warning) => warning !== false);
 }
 

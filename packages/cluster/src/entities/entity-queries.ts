@@ -74,9 +74,13 @@ export class EntityQueries {
   }
 
   /** Returns the numbers of {@link KindQueries.gaps} that are above zero. */
-  gapsOf(kind: string): Pick<EntitiesInspection, 'unindexed' | 'unnamed'> {
-    const { unindexed = 0, unnamed = 0 } = this.#kinds.get(kind)?.gaps ?? {};
-    return { ...(unindexed > 0 && { unindexed }), ...(unnamed > 0 && { unnamed }) };
+  gapsOf(kind: string): Pick<EntitiesInspection, 'unindexed' | 'newerStates' | 'unnamed'> {
+    const { unindexed = 0, newerStates = 0, unnamed = 0 } = this.#kinds.get(kind)?.gaps ?? {};
+    return {
+      ...(unindexed > 0 && { unindexed }),
+      ...(newerStates > 0 && { newerStates }),
+      ...(unnamed > 0 && { unnamed }),
+    };
   }
 
   stop(): void {

@@ -2,7 +2,7 @@
 
 /* oxlint-disable no-restricted-globals -- dates are values here, and no clock is read */
 
-import { ActorError, type Migrations } from '@actor/core';
+import { ActorError, type Migrations, type StateCodec } from '@actor/core';
 import {
   type IndexRow,
   type IndexValue,
@@ -46,12 +46,8 @@ function faultOf(list: List, earlier: readonly List[]): string | false {
   return earlier.some((other) => nameOf(other) === nameOf(list)) && 'is there twice';
 }
 
-/**
- * Returns the name under which stores keep the list. A `migrate` step may change any value, so each state version has lists of its own.
- * No field of a list has an "@".
- */
-export const nameOf = (list: List, stateVersion = 1): string =>
-  `${list.length === 0 ? 'id' : list.join()}${stateVersion === 1 ? '' : `@${stateVersion}`}`;
+/** Returns the name under which stores keep the list. */
+export const nameOf = (list: List): string => (list.length === 0 ? 'id' : list.join());
 
 /** No kind has a "/". */
 export const idOf = (key: string): string => key.slice(key.indexOf('/') + 1);
@@ -60,6 +56,15 @@ export const idOf = (key: string): string => key.slice(key.indexOf('/') + 1);
 interface IndexedActor {
   readonly migrate?: Migrations | undefined;
   readonly stored?: unknown;
+  readonly apply?: unknown;
+  readonly state?: unknown;
+}
+
+/** Returns the source text of each function that takes part in loading a state. */
+function sourcesOf({ migrate = {}, stored, apply, state }: IndexedActor): string[] {
+  const { encode, decode } = (stored ?? {}) as Partial<StateCodec<unknown>>;
+  const steps = Object.values(migrate).flatMap((step) => [step.state, step.event, step.additive]);
+  return [state, apply, encode, decode, ...steps].map(String);
 }
 
 export class KindIndex {
@@ -79,16 +84,16 @@ export class KindIndex {
   /** The fields that any row of this process has had. */
   readonly #seen = new Set<string>();
 
-  constructor(options: IndexOptions<unknown, AnyFields>, { migrate, stored }: IndexedActor = {}) {
-    const stateVersion = versionAfter(migrate);
+  constructor(options: IndexOptions<unknown, AnyFields>, actor: IndexedActor = {}) {
     const { fields, lists } = indexOptions.read(options);
     this.#fields = fields;
     this.lists = Object.freeze(lists.map((list) => Object.freeze([...list])));
     this.allLists = [[], ...this.lists.toSorted((one, other) => one.length - other.length)];
-    this.#named = this.allLists.map((list) => [nameOf(list, stateVersion), list]);
-    this.stateVersion = stateVersion;
-    this.hasStateCodec = stored !== undefined;
-    this.stamp = stampName([String(fields), ...this.#named.map(([name]) => name).toSorted()]);
+    this.#named = this.allLists.map((list) => [nameOf(list), list]);
+    this.stateVersion = versionAfter(actor.migrate);
+    this.hasStateCodec = actor.stored !== undefined;
+    const listNames = this.#named.map(([name]) => name).toSorted();
+    this.stamp = stampName(this.stateVersion, [String(fields), ...sourcesOf(actor), ...listNames]);
     this.#listed = [...new Set(lists.flat())];
   }
 

@@ -55,7 +55,7 @@ export class KindQueries {
     const { kind, index, stateOf, internalKeys, owners, runtime, logger } = options;
     const { index: store, read } = options.store ?? {};
     this.#options = options;
-    this.#planner = new Planner(kind, index?.allLists, index?.stateVersion);
+    this.#planner = new Planner(kind, index?.allLists);
     if (store === undefined || read === undefined) return;
     const rows = index && new StoredRows({ kind, index, store, read, stateOf });
     // An earlier release drops the row with each write.
@@ -63,13 +63,18 @@ export class KindQueries {
       owners.isEarlier(id) || (await owners.ask(id, { kind: 'announce', id })) === true;
     this.#indexed = index &&
       rows && { rows, builder: new ListBuilder({ index, rows, store, announce, runtime, logger }) };
-    this.#reader = new StoreReader({ kind, store, indexed: this.#indexed });
+    this.#reader = new StoreReader({ kind, store, indexed: this.#indexed, runtime });
     this.#unnamed = new UnnamedStates({ kind, store, read, internalKeys, runtime, logger });
   }
 
-  /** How many entities can't be indexed, and how many states the store can't list, as far as this node knows. */
-  get gaps(): { readonly unindexed: number; readonly unnamed: number } {
-    return { unindexed: this.#indexed?.rows.unindexed.size ?? 0, unnamed: this.#unnamed?.count ?? 0 };
+  /** The numbers of `EntitiesInspection` with the same names, as far as this node knows them. */
+  get gaps(): { readonly unindexed: number; readonly newerStates: number; readonly unnamed: number } {
+    const { unindexed, newer = 0 } = this.#indexed?.rows ?? {};
+    return {
+      unindexed: (unindexed?.size ?? 0) - newer,
+      newerStates: newer,
+      unnamed: this.#unnamed?.count ?? 0,
+    };
   }
 
   /** Whether only the owner of an entity has its state. */
@@ -156,7 +161,7 @@ export class KindQueries {
           plan.descending,
           limit,
         )
-      : await this.#requireReader().find(plan, limit, undefined);
+      : await this.#requireReader().find(plan, limit, { allowIncomplete });
     const page = hits.slice(0, query.limit);
     const last = hits.length > page.length ? page.at(-1) : undefined;
     const next = last && this.#planner.cursor(whole, last.place);
@@ -176,7 +181,7 @@ export class KindQueries {
     const { allowIncomplete } = query;
     if (!this.#isSpread) await this.#requireAllNamed(query);
     return firstUsable(plans, async (plan) => {
-      if (!this.#isSpread) return reader.count(plan, undefined);
+      if (!this.#isSpread) return reader.count(plan, { allowIncomplete });
       const counts = await this.#parts<number>({ plan, limit: undefined, allowIncomplete }, options);
       return counts.reduce((sum, count) => sum + count, 0);
     });
@@ -197,10 +202,14 @@ export class KindQueries {
   }
 
   async #parts<T>(part: Omit<Part, 'kind' | 'shards'>, options: AskOptions | undefined): Promise<T[]> {
-    const { owners, runtime } = this.#options;
+    const { index, owners, runtime } = this.#options;
     const endMs = runtime.monotonicMs() + Math.min(movesMaxMs, (options?.timeoutMs ?? Infinity) / 2);
     const ask = (shards: readonly number[]): Promise<unknown> =>
-      owners.ask(owners.idIn(shards), { kind: 'part', ...part, shards }, options);
+      owners.ask(
+        owners.idIn(shards),
+        { kind: 'part', ...part, shards, stateVersion: index?.stateVersion },
+        options,
+      );
     for (;;) {
       try {
         return (await Promise.all(owners.all().map(ask))) as T[];
@@ -213,10 +222,11 @@ export class KindQueries {
     }
   }
 
-  async #part({ plan, shards, limit, allowIncomplete }: Part): Promise<unknown> {
+  async #part({ plan, shards, limit, stateVersion, allowIncomplete }: Part): Promise<unknown> {
     const { kind, index, ownedHere } = this.#options;
     const reader = this.#requireReader();
-    if (plan.list !== undefined && index?.hasList(plan.list) !== true) {
+    const isOtherVersion = stateVersion !== undefined && stateVersion !== index?.stateVersion;
+    if (plan.list !== undefined && (isOtherVersion || index?.hasList(plan.list) !== true)) {
       const why = `Entities of "${kind}" live at a node whose program lacks the list "${plan.list}" or has other migrate steps: try again after the deploy.`;
       throw new ActorError('ACTOR_SHARD_MOVING', why, { details: { kind, list: plan.list } });
     }
@@ -229,8 +239,8 @@ export class KindQueries {
     const [before, wanted, total] = [epochs(), new Set(shards), this.#options.shards()];
     const isWanted = wanted.size === total ? undefined : (id: string) => wanted.has(shardOf(id, total));
     const answer = await (limit === undefined
-      ? reader.count(plan, isWanted)
-      : reader.find(plan, limit, isWanted));
+      ? reader.count(plan, { isWanted, allowIncomplete })
+      : reader.find(plan, limit, { isWanted, allowIncomplete }));
     if (epochs() !== before) throw shardsMove(kind);
     return answer;
   }

@@ -4,8 +4,10 @@
 import { isActorError, type Logger, type Runtime } from '@actor/core';
 import { type IndexRow, isRowStamp, pause, type StateIndex } from '@actor/core/plugin';
 import { apart } from '../apart.ts';
+import { BuildConflicts } from './build-conflicts.ts';
 import { fitsRow, idOf, isSameValue, type KindIndex } from './kind-index.ts';
-import { behindMax, isUnindexable, type StoredRows, unindexedMax } from './stored-rows.ts';
+import { stampedVersions, versionOfStamp } from './row-stamp.ts';
+import { behindMax, isUnindexable, type MadeRow, type StoredRows, unindexedMax } from './stored-rows.ts';
 
 export interface ListBuilderOptions {
   readonly index: KindIndex;
@@ -33,6 +35,7 @@ export class ListBuilder {
   readonly #options: ListBuilderOptions;
   /** Keys to rewrite even if the store doesn't report them as stale. */
   readonly #requested = new Set<string>();
+  readonly #conflicts = new BuildConflicts();
   readonly #stopping = new AbortController();
   #isWanted = false;
   #isRunning = false;
@@ -92,6 +95,11 @@ export class ListBuilder {
         if (tries < triesMax && (!isActorError(error) || error.retryable)) this.#isWanted = true;
         await pause(runtime, againMs, signal);
       }
+      if (this.#conflicts.isContested) {
+        const backoffMs = this.#conflicts.nextBackoffMs(runtime.monotonicMs());
+        logger.warn({ backoffMs }, 'another application version writes different values to the index');
+        await pause(runtime, backoffMs, signal);
+      }
     }
     this.#isRunning = false;
     this.watchUnindexed();
@@ -104,7 +112,7 @@ export class ListBuilder {
     this.#isRecheckDue = false;
     for (let at = 0; at < first.length; at += batchKeys) await this.#batch(first.slice(at, at + batchKeys));
     await this.#writeStale();
-    const unindexed = rows.unindexed.size;
+    const unindexed = rows.unindexed.size - rows.newer;
     if (unindexed > this.#loggedUnindexed)
       logger.warn({ err: rows.lastFailure, unindexed }, 'entities can’t be indexed');
     this.#loggedUnindexed = unindexed;
@@ -115,7 +123,7 @@ export class ListBuilder {
     // A store reports stale keys without a cursor, so each request also covers the keys that stay stale.
     const skipped = new Set(rows.unindexed);
     let tried: readonly string[] = [];
-    while (!this.#stopping.signal.aborted && skipped.size <= unindexedMax) {
+    while (!this.#stopping.signal.aborted && !this.#conflicts.isContested && skipped.size <= unindexedMax) {
       const limit = skipped.size + batchKeys;
       const stale = new Set(await rows.stale(limit));
       const isLast = stale.size < limit;
@@ -135,7 +143,7 @@ export class ListBuilder {
   }
 
   async #writeAll(keys: readonly string[]): Promise<void> {
-    const { index, rows, store, announce } = this.#options;
+    const { rows, announce } = this.#options;
     const left = keys.values();
     const faults: unknown[] = [];
     const skip = (error: unknown): undefined => {
@@ -147,7 +155,7 @@ export class ListBuilder {
         if (this.#stopping.signal.aborted) return;
         const made = await rows.make(key).catch(skip);
         if (made === undefined || !(await announce(idOf(key)))) continue;
-        await store.putRow(key, together(made.stored.row, made.row, index), made.stored.fence);
+        await this.#write(made);
       }
     };
     const ends = await Promise.allSettled(Array.from({ length: writesMax }, writeNext));
@@ -155,21 +163,29 @@ export class ListBuilder {
     this.fault = faults[0] ?? failed?.reason;
     if (failed !== undefined) throw failed.reason;
   }
+
+  async #write({ key, stored: { row: theirs, fence }, row: ours }: MadeRow): Promise<void> {
+    const { index, store } = this.#options;
+    if (theirs === undefined) return store.putRow(key, ours, fence);
+    const isConflict = Object.entries(index.knownOf(theirs.fields)).some(
+      ([name, value]) => !isSameValue(value, ours.fields[name]),
+    );
+    if (!isConflict) return store.putRow(key, together(theirs, ours, index), fence);
+    await store.putRow(key, ours, fence);
+    // A deploy usually ends with the higher state version, so only the lower one backs off.
+    const versions = stampedVersions(theirs.fields);
+    const isOursNewer = versions.length > 0 && Math.max(...versions) < versionOfStamp(index.stamp);
+    if (!isOursNewer) this.#conflicts.record(key, fence);
+  }
 }
 
 /** Adds what other application versions have computed from the same state, so that two versions don't remove each other's lists. */
-function together(theirs: IndexRow | undefined, ours: IndexRow, index: KindIndex): IndexRow {
-  if (theirs === undefined) return ours;
+function together(theirs: IndexRow, ours: IndexRow, index: KindIndex): IndexRow {
   const entries = Object.entries(theirs.fields);
   const stamps = entries.filter(([name]) => isRowStamp(name) && name !== index.stamp);
-  const isConflict = Object.entries(index.knownOf(theirs.fields)).some(
-    ([name, value]) => !isSameValue(value, ours.fields[name]),
-  );
-  // A release that writes no stamps would return our values for the hits in its own lists.
-  if (isConflict && stamps.length === 0) return ours;
   const kept = [...entries.filter(([name]) => !isRowStamp(name)), ...stamps.slice(-otherStampsMax)];
   const both = {
-    fields: isConflict ? ours.fields : { ...Object.fromEntries(kept), ...ours.fields },
+    fields: { ...Object.fromEntries(kept), ...ours.fields },
     places: { ...theirs.places, ...ours.places },
   };
   return fitsRow(both.fields) && Object.keys(both.places).length <= placesMax ? both : ours;

@@ -121,12 +121,10 @@ export class Planner {
   readonly #kind: string;
   /** The shortest first; undefined without an index. */
   readonly #lists: readonly List[] | undefined;
-  readonly #stateVersion: number;
 
-  constructor(kind: string, lists: readonly List[] | undefined, stateVersion = 1) {
+  constructor(kind: string, lists: readonly List[] | undefined) {
     this.#kind = kind;
     this.#lists = lists;
-    this.#stateVersion = stateVersion;
   }
 
   /** To count all entities takes no list. */
@@ -160,7 +158,7 @@ export class Planner {
     );
     const plans = lists.map((list): Plan => {
       const values = list.slice(0, names.length).map((name) => fixed[name] ?? null);
-      return { list: nameOf(list, this.#stateVersion), ...rangeOf(values, range), descending };
+      return { list: nameOf(list), ...rangeOf(values, range), descending };
     });
     // The keys are always complete, and in the order of the list by id.
     if (isOfAll(query)) return [...plans.slice(0, 1), allKeys(descending)];

@@ -52,7 +52,8 @@ export interface CountQuery<F> {
   /** @defaultValue {}: all that have a stored state */
   readonly where?: Where<F> | undefined;
   /**
-   * Answers even if the store has states from an earlier release whose ids it doesn't know yet. The answer leaves those entities out.
+   * Answers even if the store has states from an earlier release whose ids it doesn't know yet, or the list lacks entities that can't be
+   * indexed. The answer leaves those entities out.
    * @defaultValue false: the query is rejected
    */
   readonly allowIncomplete?: boolean | undefined;

@@ -19,6 +19,8 @@ export interface Part {
   readonly plan: Plan;
   readonly shards: readonly number[];
   readonly limit: number | undefined;
+  /** The state version of the caller. Earlier releases don't send it. */
+  readonly stateVersion?: number | undefined;
   /** Earlier releases don't send it. */
   readonly allowIncomplete?: boolean | undefined;
 }

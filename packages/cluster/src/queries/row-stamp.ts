@@ -3,11 +3,24 @@
 // The checksum also detects values that another application version has overwritten since. Stores persist both: the format can't change.
 
 import { hash } from 'node:crypto';
+import { isRowStamp } from '@actor/core/plugin';
 import type { AnyFields } from './query.ts';
 
-/** Returns the name of the stamp for an index definition, which is given as strings. `isRowStamp` is true for it. */
-export const stampName = (definition: readonly string[]): string =>
-  `#${hash('sha256', JSON.stringify(definition), 'hex').slice(0, 10)}`;
+const versionDigits = 3;
+const hashDigits = 7;
+
+/** Returns the name of a stamp: the state version and a hash of the index definition, in hexadecimal. `isRowStamp` is true for it. */
+export function stampName(stateVersion: number, definition: readonly string[]): string {
+  const version = stateVersion.toString(16).padStart(versionDigits, '0').slice(-versionDigits);
+  return `#${version}${hash('sha256', JSON.stringify(definition), 'hex').slice(0, hashDigits)}`;
+}
+
+/** Returns the state version in the name of a stamp. */
+export const versionOfStamp = (name: string): number => Number.parseInt(name.slice(1, 1 + versionDigits), 16);
+
+/** Returns the state version of each stamp among the fields of a row. */
+export const stampedVersions = (fields: AnyFields): number[] =>
+  Object.keys(fields).filter(isRowStamp).map(versionOfStamp);
 
 /** Returns the sum of an FNV-1a hash of each field, so the order of the fields doesn't matter. */
 export function checksumOf(fields: AnyFields): number {

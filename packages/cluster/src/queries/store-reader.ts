@@ -1,59 +1,80 @@
 // Answers a plan from the store of this node. A store that keeps states at one node alone may still have those of shards that have left, so
 // such a store answers for some ids only.
+//
+// The store is first asked for the rows with this index definition's stamp, and the other rows are computed from their states. If there are
+// too many of those, or one can't be computed, the places that other definitions have stored are used, unless a sample shows a difference.
 
-import { ActorError } from '@actor/core';
-import { type IndexHit, type IndexRange, messageOf, type StateIndex } from '@actor/core/plugin';
+import { ActorError, isActorError, type Runtime } from '@actor/core';
+import {
+  type IndexHit,
+  type IndexRange,
+  messageOf,
+  type StateIndex,
+  type WithBehind,
+} from '@actor/core/plugin';
 import { idOf } from './kind-index.ts';
 import type { ListBuilder } from './list-builder.ts';
 import { isWithin } from './places.ts';
 import { type Plan, planAfter } from './plan.ts';
-import { behindMax, type StoredRows } from './stored-rows.ts';
+import { behindMax, type MadeRow, type StoredRows } from './stored-rows.ts';
 
 export interface StoreReaderOptions {
   readonly kind: string;
   readonly store: StateIndex;
   /** Undefined without an index. */
   readonly indexed: { readonly rows: StoredRows; readonly builder: ListBuilder } | undefined;
+  readonly runtime: Pick<Runtime, 'monotonicMs'>;
 }
 
-/** Undefined for all. */
-export type Wanted = ((id: string) => boolean) | undefined;
+/** Which entities an answer has to cover. */
+export interface Coverage {
+  /** Undefined for all ids. */
+  readonly isWanted?: ((id: string) => boolean) | undefined;
+  /** Whether entities that can't be indexed may be left out. */
+  readonly allowIncomplete?: boolean | undefined;
+}
 
+/** An answer of the store, and the matches among the keys that it has left out. */
+type Completed<T> = T & { readonly computed: readonly IndexHit[] };
+
+/** Queries share one check of a sample for this long. */
+const sampleValidMs = 1_000;
 /** Of the pages in which the store is read when only some ids count. */
 const scanPage = 1_000;
 
 export class StoreReader {
   readonly #options: StoreReaderOptions;
+  #sample: { readonly checked: Promise<unknown>; expiresMs: number } | undefined;
 
   constructor(options: StoreReaderOptions) {
     this.#options = options;
   }
 
-  async find(plan: Plan, limit: number, isWanted: Wanted): Promise<readonly IndexHit[]> {
+  async find(plan: Plan, limit: number, coverage: Coverage): Promise<readonly IndexHit[]> {
     const found: IndexHit[] = [];
-    for await (const hits of this.#pages(plan, limit, isWanted)) if (found.push(...hits) >= limit) break;
+    for await (const hits of this.#pages(plan, limit, coverage)) if (found.push(...hits) >= limit) break;
     return found.slice(0, limit);
   }
 
-  async count(plan: Plan, isWanted: Wanted): Promise<number> {
+  async count(plan: Plan, coverage: Coverage): Promise<number> {
     const { kind, store } = this.#options;
-    if (isWanted !== undefined) {
+    if (coverage.isWanted !== undefined) {
       let count = 0;
-      for await (const hits of this.#pages(plan, scanPage, isWanted)) count += hits.length;
+      for await (const hits of this.#pages(plan, scanPage, coverage)) count += hits.length;
       return count;
     }
     if (plan.list === undefined) return store.countKeys(kind);
-    const range = await this.#rangeOf(plan.list, plan);
-    const { count, behind } = await store.count(range);
-    return count + (await this.#hitsAmong(behind, range, isWanted)).length;
+    const { count, computed } = await this.#read(plan.list, plan, coverage, (range) => store.count(range));
+    return count + computed.length;
   }
 
-  async *#pages(whole: Plan, first: number, isWanted: Wanted): AsyncGenerator<readonly IndexHit[]> {
+  async *#pages(whole: Plan, first: number, coverage: Coverage): AsyncGenerator<readonly IndexHit[]> {
+    const { isWanted } = coverage;
     // An entity that is saved between two pages may be in both.
     const seen = new Set<string>();
     const isNew = (key: string): boolean => seen.size < seen.add(key).size;
     for (let [plan, limit] = [whole, first]; ; limit = Math.min(limit * 2, scanPage)) {
-      const hits = await this.#page(plan, limit, isWanted);
+      const hits = await this.#page(plan, limit, coverage);
       yield isWanted === undefined ? hits : hits.filter(({ key }) => isWanted(idOf(key)) && isNew(key));
       const last = hits[limit - 1];
       if (last === undefined) return;
@@ -61,7 +82,7 @@ export class StoreReader {
     }
   }
 
-  async #page(plan: Plan, limit: number, isWanted: Wanted): Promise<readonly IndexHit[]> {
+  async #page(plan: Plan, limit: number, coverage: Coverage): Promise<readonly IndexHit[]> {
     const { kind, store } = this.#options;
     const { list, descending } = plan;
     if (list === undefined) {
@@ -69,31 +90,64 @@ export class StoreReader {
       const keys = await store.keys(kind, { limit, descending, after });
       return keys.map((key) => ({ key, place: new TextEncoder().encode(key), fields: {} }));
     }
-    const range = await this.#rangeOf(list, plan);
-    const { hits, behind } = await store.find(range, { limit, descending });
-    if (behind.length === 0) return hits;
-    return merged([hits, await this.#hitsAmong(behind, range, isWanted)], descending, limit);
+    const ask = (range: IndexRange) => store.find(range, { limit, descending });
+    const { hits, computed } = await this.#read(list, plan, coverage, ask);
+    return computed.length === 0 ? hits : merged([hits, computed], descending, limit);
   }
 
-  #rangeOf(list: string, { from, before }: Plan): Promise<IndexRange> {
-    // A range that ends before it begins is empty, whatever a store makes of it.
-    return this.#indexed.rows.range(list, { from, before: Buffer.compare(from, before) > 0 ? from : before });
-  }
-
-  /** What the store has left out. */
-  async #hitsAmong(behind: readonly string[], range: IndexRange, isWanted: Wanted): Promise<IndexHit[]> {
+  async #read<T>(
+    list: string,
+    { from, before }: Plan,
+    { isWanted, allowIncomplete }: Coverage,
+    ask: (range: IndexRange) => Promise<WithBehind<T>>,
+  ): Promise<Completed<T>> {
     const { rows, builder } = this.#indexed;
-    if (behind.some((key) => !rows.unindexed.has(key))) builder.build();
-    if (behind.length > behindMax) {
-      const isBlocked = behind.some((key) => rows.unindexed.has(key));
-      throw beingBuilt(range, isBlocked ? rows.lastFailure : builder.fault);
-    }
-    const keys = behind.filter((key) => isWanted?.(idOf(key)) !== false);
-    return (await Promise.all(keys.map((key) => rows.make(key)))).flatMap((made) => {
-      const place = made?.row.places[range.list];
-      if (made === undefined || place === undefined || !isWithin(place, range)) return [];
-      return [{ key: made.key, place, fields: made.row.fields }];
+    // A range that ends before it begins is empty, whatever a store makes of it.
+    const stamped = await rows.range(list, {
+      from,
+      before: Buffer.compare(from, before) > 0 ? from : before,
     });
+    for (let range = stamped; ; range = { ...stamped, fields: [] }) {
+      const answer = await ask(range);
+      const { behind } = answer;
+      const isTooMany = behind.length > behindMax;
+      if (isTooMany || behind.some((key) => !rows.unindexed.has(key))) builder.build();
+      const mayUseUnstamped = (): boolean => range === stamped && !rows.isRedefined(list);
+      if (isTooMany) {
+        if (mayUseUnstamped()) await this.#checkSample(behind);
+        if (mayUseUnstamped()) continue;
+        const isBlocked = behind.some((key) => rows.unindexed.has(key));
+        throw beingBuilt(range, isBlocked ? rows.lastFailure : builder.fault);
+      }
+      const keys = behind.filter((key) => isWanted?.(idOf(key)) !== false);
+      const made = await Promise.all(keys.map((key) => rows.tryMake(key)));
+      const failure = made.find((one) => isActorError(one));
+      if (failure !== undefined && mayUseUnstamped()) continue;
+      if (failure !== undefined && allowIncomplete !== true) throw failure;
+      const computed = made.flatMap((one) =>
+        one === undefined || isActorError(one) ? [] : hitIn(range, one),
+      );
+      return { ...answer, computed };
+    }
+  }
+
+  /** Computes the rows of the keys, which updates `isRedefined` for all lists. */
+  async #checkSample(keys: readonly string[]): Promise<void> {
+    const { runtime } = this.#options;
+    if (this.#sample !== undefined && runtime.monotonicMs() < this.#sample.expiresMs) {
+      await this.#sample.checked;
+      return;
+    }
+    const checked = Promise.all(keys.map(async (key) => void (await this.#indexed.rows.tryMake(key))));
+    const sample = { checked, expiresMs: Infinity };
+    this.#sample = sample;
+    try {
+      await checked;
+      sample.expiresMs = runtime.monotonicMs() + sampleValidMs;
+    } catch (error) {
+      this.#sample = undefined;
+      throw error;
+    }
   }
 
   get #indexed(): NonNullable<StoreReaderOptions['indexed']> {
@@ -101,6 +155,11 @@ export class StoreReader {
     if (indexed === undefined) throw new ActorError('ACTOR_ASSERTION', 'There is a list, and no index.');
     return indexed;
   }
+}
+
+function hitIn(range: IndexRange, { key, row }: MadeRow): IndexHit[] {
+  const place = row.places[range.list];
+  return place !== undefined && isWithin(place, range) ? [{ key, place, fields: row.fields }] : [];
 }
 
 /** The first hits of several answers. */

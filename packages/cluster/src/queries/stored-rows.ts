@@ -1,5 +1,6 @@
 // The rows of one kind as this application version sees them in its store. Staleness is tracked for each list: a key is behind for a list
-// when its row has no place in that list. Its row is then computed from its state, so that an answer is complete or is rejected.
+// when its row has no place in that list, or lacks the stamp of this index definition. Its row is then computed from its state, so that an
+// answer is complete or is rejected.
 
 import { ActorError, isActorError } from '@actor/core';
 import {
@@ -12,6 +13,7 @@ import {
 import { Turns } from '../turns.ts';
 import { idOf, type KindIndex, nameOf } from './kind-index.ts';
 import type { AnyFields } from './query.ts';
+import { stampedVersions, versionOfStamp } from './row-stamp.ts';
 
 export interface StoredRowsOptions {
   readonly kind: string;
@@ -30,25 +32,29 @@ export interface MadeRow {
   readonly fields: AnyFields;
 }
 
-/** A query reads at most so many states, and is refused when more are behind. */
+/** The maximum number of stale rows that a query computes from their states. */
 export const behindMax = 256;
-/** So many entities that can't be indexed are remembered. With more, a build stops. */
+/** The maximum number of entities that a node remembers as not indexable. With more, a build stops. */
 export const unindexedMax = 10_000;
-/** So many states are read at once, for all queries of a kind. */
+/** The maximum number of concurrent state reads, shared by all queries of a kind. */
 const readsMax = 16;
 const waitingMax = 100_000;
-/** So many states are tried to learn the names of the fields. */
+/** The maximum number of states that are read to learn the names of the fields. */
 const samplesMax = 8;
 
 /** Whether the error says that the row of one entity can't be computed. Other entities are not affected. */
 export const isUnindexable = (error: unknown): boolean =>
   isActorError(error) && error.details['isUnindexable'] === true;
 
+const isOfNewerVersion = (error: unknown): boolean =>
+  isActorError(error, 'ACTOR_SHARD_MOVING') && error.details['version'] !== undefined;
+
 export class StoredRows {
   readonly #options: StoredRowsOptions;
   readonly #reads = new Turns({ atOnceMax: readsMax, waitingMax });
   readonly #unindexed = new Set<string>();
-  /** Lists in which another index definition has put an entity at a different place than this one does. */
+  readonly #newer = new Set<string>();
+  /** Lists in which a row has been seen at another place than this index definition computes, or with another state version. */
   readonly #redefined = new Set<string>();
   #lastFailure: unknown;
 
@@ -61,28 +67,32 @@ export class StoredRows {
     return this.#unindexed;
   }
 
+  /** The number of `unindexed` keys whose states are intact, but were saved by a newer application version. */
+  get newer(): number {
+    return this.#newer.size;
+  }
+
   get lastFailure(): unknown {
     return this.#lastFailure;
   }
 
-  /** Whether `fields` has been seen to compute other values for the list than stored rows have. */
+  /** Whether the places that other index definitions have written to the list are known to be unreliable. */
   isRedefined(list: string): boolean {
     return this.#redefined.has(list);
   }
 
-  /** As the store is asked for it: it tells one key more than a query reads. */
+  /** Resolves with the range of the rows that have this definition's stamp. It asks for one extra stale key, to detect that there are too many. */
   async range(list: string, { from, before }: Pick<IndexRange, 'from' | 'before'>): Promise<IndexRange> {
     const { kind, index } = this.#options;
     if (index.names === undefined) await this.#learnNames();
-    const fields = this.isRedefined(list) ? [index.stamp] : [];
-    return { kind, list, from, before, fields, behindMax: behindMax + 1 };
+    return { kind, list, from, before, fields: [index.stamp], behindMax: behindMax + 1 };
   }
 
   /** Resolves with up to `limit` keys whose rows lack a list or a field, or come from another index definition. */
   async stale(limit: number): Promise<readonly string[]> {
     const { index, store } = this.#options;
     const empty = { from: new Uint8Array(), before: new Uint8Array() };
-    const range = await this.range(nameOf([], index.stateVersion), empty);
+    const range = await this.range(nameOf([]), empty);
     // The stamp covers the lists. It doesn't cover a field that a function outside of `fields` adds.
     const fields = [index.stamp, ...(index.names ?? [])];
     return (await store.find({ ...range, fields, behindMax: limit }, { limit: 1 })).behind;
@@ -101,13 +111,31 @@ export class StoredRows {
         throw isActorError(error, 'ACTOR_STORAGE_CORRUPT') ? this.#failed(key, error, isLocal) : error;
       })
       .finally(done);
+    this.#checkVersion(stored.row);
     try {
       const made = this.#compute(key, stored);
       this.#unindexed.delete(key);
+      this.#newer.delete(key);
       return made;
     } catch (error) {
       throw this.#failed(key, error, isLocal);
     }
+  }
+
+  /** Like `make`, but resolves with the error of an entity that can't be indexed. */
+  tryMake(key: string): Promise<MadeRow | ActorError | undefined> {
+    return this.make(key).catch((error: unknown) => {
+      if (isActorError(error) && isUnindexable(error)) return error;
+      throw error;
+    });
+  }
+
+  /** A `migrate` step may change any value of any state, so no sample can vouch for the rows of another state version. */
+  #checkVersion(row: IndexRow | undefined): void {
+    const { index } = this.#options;
+    const versions = stampedVersions(row?.fields ?? {});
+    if (versions.length === 0 || versions.includes(versionOfStamp(index.stamp))) return;
+    for (const list of index.allLists) this.#redefined.add(nameOf(list));
   }
 
   #compute(key: string, stored: StoredState): MadeRow | undefined {
@@ -128,17 +156,16 @@ export class StoredRows {
     const details = { id: idOf(key), isUnindexable: true };
     const error = new ActorError(code, why, { cause, details, outcome: 'none' });
     if (isLocal && this.#unindexed.size < unindexedMax) this.#unindexed.add(key);
+    if (this.#unindexed.has(key)) this.#newer[isOfNewerVersion(cause) ? 'add' : 'delete'](key);
     this.#lastFailure = error;
     return error;
   }
 
-  /** Only a call of `fields` tells them, and this process has saved nothing yet. */
+  /** Calls `fields` on a stored state to learn the names of the fields, if this process has saved nothing yet. */
   async #learnNames(): Promise<void> {
     const { kind, index, store } = this.#options;
     for (const key of await store.keys(kind, { limit: samplesMax })) {
-      await this.make(key).catch((error: unknown) => {
-        if (!isUnindexable(error)) throw error;
-      });
+      await this.tryMake(key);
       if (index.names !== undefined) return;
     }
   }

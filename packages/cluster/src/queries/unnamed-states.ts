@@ -4,6 +4,7 @@
 import { ActorError, type Logger, type Runtime } from '@actor/core';
 import { pause, type StateIndex, type StoredState } from '@actor/core/plugin';
 import { apart } from '../apart.ts';
+import { counted } from '../counted.ts';
 
 export interface UnnamedStatesOptions {
   readonly kind: string;
@@ -59,7 +60,7 @@ export class UnnamedStates {
     const unnamed = await this.check();
     if (unnamed === 0) return;
     const { kind } = this.#options;
-    const why = `A query of "${kind}" could miss entities: its store has ${unnamed} states from an earlier release whose ids it doesn't know. Send each of those entities any message, or pass allowIncomplete: true to query the others.`;
+    const why = `A query of "${kind}" could miss entities: its store doesn't know the ids of ${counted(unnamed, 'state', 'states')} from an earlier release. Send each of those entities any message, or pass allowIncomplete: true to query the others.`;
     const details = { path: 'store', kind, unnamed };
     throw new ActorError('ACTOR_CONFIG_INVALID', why, { details, outcome: 'none' });
   }

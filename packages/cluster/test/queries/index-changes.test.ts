@@ -233,6 +233,52 @@ test('rows without a stamp, as an earlier release wrote them, answer at once and
   expect(read).not.toHaveBeenCalled();
 });
 
+describe('beside a version whose `fields` computes other values', () => {
+  const shifted: Index = { ...byTotal, fields: ({ total }) => ({ total: total + 1_000 }) };
+  const query = { where: { total: { before: 1_000 } } };
+
+  async function overwritten(count: number): Promise<{ readonly ours: Orders; readonly theirs: Orders }> {
+    await world.of('ab');
+    const ours = host('a', byTotal);
+    await fill(ours, count);
+    await pass(1_000);
+    const theirs = host('b', shifted);
+    await pass(1_000);
+    return { ours, theirs };
+  }
+
+  test('a few rows that it wrote after this node’s build are computed from their states', async () => {
+    const { ours } = await overwritten(3);
+    expect(await settle(ours.count(query))).toBe(3);
+  });
+
+  test('many such rows make the query reject until they are rebuilt', async () => {
+    const { ours } = await overwritten(many);
+    const stalled = stallBuild();
+    await expect(settle(ours.count(query))).rejects.toThrow('being built');
+    stalled.mockRestore();
+    await settle(Promise.allSettled([ours.count(query)]));
+    await pass(2_000);
+    expect(await settle(ours.count(query))).toBe(many);
+  });
+
+  test('the builds back off, and the remaining version completes its own', async () => {
+    const { ours, theirs } = await overwritten(3);
+    const putRow = vi.spyOn(storeIndex, 'putRow');
+    for (let round = 0; round < 40; round += 1)
+      for (const orders of [ours, theirs]) {
+        expect(await settle(orders.count(query))).toBe(orders === ours ? 3 : 0);
+        await pass(200);
+      }
+    // Without a backoff, each of the 80 queries leads to 3 writes.
+    expect(putRow.mock.calls.length).toBeLessThan(60);
+    await settle(world.node('b').stop());
+    await settle(ours.count(query));
+    await pass(61_000);
+    expect((await store.read?.('order/2'))?.row?.fields).toMatchObject({ total: 2 });
+  });
+});
+
 describe('a migrate step', () => {
   const fromHundred = { where: { total: { from: 100 } } };
 
@@ -248,24 +294,87 @@ describe('a migrate step', () => {
     expect(await settle(orders.count(fromHundred))).toBe(many - 1);
   });
 
-  test('leaves each version its own values, side by side and after a rollback', async () => {
+  test.each([200, many])('gives no version the values of the other, with %i entities', async (count) => {
     await world.of('ab');
     const euros = host('a', byTotal);
-    await fill(euros, many);
+    await fill(euros, count);
     const cents = host('b', byTotal, inCents);
+    // Only a query with too many stale rows may reject.
+    const orRetryable = async (answer: Promise<unknown>, expected: unknown): Promise<void> => {
+      const [outcome] = await settle(Promise.allSettled([answer]));
+      if (outcome.status === 'rejected' && count === many)
+        expect(outcome.reason).toMatchObject({ retryable: true });
+      else expect(outcome).toEqual({ status: 'fulfilled', value: expected });
+    };
     for (let round = 0; round < 3; round += 1) {
       await pass(500);
-      expect([await settle(euros.count(fromHundred)), await settle(cents.count(fromHundred))]).toEqual([
-        200, 299,
-      ]);
-      expect((await settle(euros.find({ where: { total: 2 } }))).items).toEqual([{ id: '2', total: 2 }]);
-      expect((await settle(cents.find({ where: { total: 200 } }))).items).toEqual([{ id: '2', total: 200 }]);
+      await orRetryable(euros.count(fromHundred), count - 100);
+      await orRetryable(cents.count(fromHundred), count - 1);
+      await orRetryable(euros.find({ where: { total: 2 } }), { items: [{ id: '2', total: 2 }] });
+      await orRetryable(cents.find({ where: { total: 200 } }), { items: [{ id: '2', total: 200 }] });
     }
     await settle(world.node('b').stop());
     const rolledBack = await deploy(byTotal);
     await pass(1_000);
-    expect(await settle(rolledBack.count(fromHundred))).toBe(200);
+    expect(await settle(rolledBack.count(fromHundred))).toBe(count - 100);
     expect((await store.read?.('order/7'))?.row?.fields).toMatchObject({ total: 7 });
+  });
+
+  test('that changes no field lets both versions answer side by side', async () => {
+    await world.of('ab');
+    const before = host('a', byTotal);
+    await fill(before, many);
+    const after = host('b', byTotal, migrated({ 1: { additive: true } }));
+    await pass(1_000);
+    const putRow = vi.spyOn(storeIndex, 'putRow');
+    for (const orders of [before, after]) expect(await settle(orders.count(fromHundred))).toBe(200);
+    await pass(1_000);
+    expect(putRow).not.toHaveBeenCalled();
+  });
+
+  test('makes a list reject even if it changes only a state that the sample misses', async () => {
+    await fill(await deploy(byTotal), many);
+    stallBuild();
+    const last = migrated({
+      1: { state: (old: OrderState) => (old.total === 99 ? { ...old, total: 100 } : old) },
+    });
+    await expect(settle((await deploy(byTotal, last)).count(fromHundred))).rejects.toThrow('being built');
+  });
+
+  test.each([3, many])('that is corrected replaces the values of %i entities', async (count) => {
+    await fill(await deploy(byTotal), count);
+    await deploy(byTotal, migrated({ 1: { state: (old: OrderState) => ({ ...old, total: 0 }) } }));
+    await pass(1_000);
+    const orders = await deploy(byTotal, inCents);
+    await pass(1_000);
+    expect(await settle(orders.count(fromHundred))).toBe(count - 1);
+  });
+
+  test('doesn’t stop the queries on rows that an earlier release wrote with the same step', async () => {
+    await fill(await deploy(byTotal, inCents), many);
+    const orders = await deploy(byTotal, inCents);
+    await pass(1_000);
+    for (let id = 0; id < many; id += 1)
+      await rewriteRow(`${id}`, (row) => {
+        expect(Object.keys(row.places).toSorted()).toEqual(['id', 'total']);
+        return withoutStamps(row);
+      });
+    stallBuild();
+    expect(await settle(orders.count(fromHundred))).toBe(200);
+  });
+
+  test('that throws is named by the warning, and allowIncomplete leaves its entity out', async () => {
+    await fill(await deploy(byTotal), 3);
+    const state = (old: OrderState): OrderState => (old.total === 1 ? expect.unreachable() : old);
+    const orders = await deploy(byTotal, migrated({ 1: { state } }));
+    await pass(1_000);
+    const where = { total: {} };
+    await expect(settle(orders.count({ where }))).rejects.toMatchObject({ details: { id: '1' } });
+    expect(await settle(orders.count({ where, allowIncomplete: true }))).toBe(2);
+    expect(idsOf((await settle(orders.find({ where, allowIncomplete: true }))).items)).toEqual(['0', '2']);
+    expect(world.node('a').health().warnings).toEqual([
+      expect.stringMatching(/^1 entity of .* migrate step/),
+    ]);
   });
 
   test('makes queries reject after a rollback, while a state can’t be read', async () => {
@@ -273,6 +382,9 @@ describe('a migrate step', () => {
     await settle((await deploy(byTotal, inCents)).get('1').ask.save({}));
     const orders = await deploy(byTotal);
     await expect(settle(orders.count(fromHundred))).rejects.toMatchObject({ details: { id: '1' } });
+    expect(world.node('a').health().warnings).toEqual([
+      expect.stringMatching(/^A newer application version has saved 1 entity of "order"/),
+    ]);
   });
 
   test('is not undone by an earlier release that writes its values into the row', async () => {

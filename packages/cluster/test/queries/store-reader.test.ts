@@ -25,6 +25,13 @@ test('an entity that moves in the list between two pages is counted once', async
   };
   const read = store.read.bind(store);
   const rows = new StoredRows({ kind: 'k', index, store: store.index, read, stateOf: () => undefined });
-  const reader = new StoreReader({ kind: 'k', store: store.index, indexed: { rows, builder: {} as never } });
-  expect(await reader.count({ list: 'at', ...rangeOf([]), descending: false }, () => true)).toBe(1_100);
+  const reader = new StoreReader({
+    kind: 'k',
+    store: store.index,
+    indexed: { rows, builder: {} as never },
+    runtime: { monotonicMs: () => 0 },
+  });
+  expect(
+    await reader.count({ list: 'at', ...rangeOf([]), descending: false }, { isWanted: () => true }),
+  ).toBe(1_100);
 });

@@ -50,7 +50,7 @@ test('queries reject and the node warns until every entity of the earlier releas
 
   expect(await settle(node.upgrade())).toMatchObject({ unnamed: 2 });
   await expect(settle(orders.count())).rejects.toMatchObject(refusal(2));
-  expect(node.health().warnings).toEqual([expect.stringContaining('2 states whose ids')]);
+  expect(node.health().warnings).toEqual([expect.stringContaining('the ids of 2 states')]);
   expect([read('actor_store_needs_upgrade'), read('actor_store_unnamed_states')]).toEqual([0, 2]);
 
   await settle(orders.get('1').ask.state());
