@@ -15,8 +15,11 @@ import { Site } from './runs/site.ts';
 import type { RunFields, StuckRun } from './status.ts';
 import { requireProtocol, type Workflow } from './workflow.ts';
 
-/** `stateLoss`, `shards` and `where` are those of entities. */
-export interface WorkflowsOptions extends Pick<EntityOptions<void>, 'stateLoss' | 'shards' | 'where'> {
+/** `stateLoss`, `ignoreUnnamedStates`, `shards` and `where` are those of entities. */
+export interface WorkflowsOptions extends Pick<
+  EntityOptions<void>,
+  'stateLoss' | 'ignoreUnnamedStates' | 'shards' | 'where'
+> {
   /** Where the runs are kept: `db.state`, `replicatedState()`, or another store that can find entities. */
   readonly store: StateStoreFactory;
   /**
@@ -45,7 +48,7 @@ export interface WorkflowsOptions extends Pick<EntityOptions<void>, 'stateLoss' 
 
 export const workflowsOptions: OptionTable<
   WorkflowsOptions,
-  'stateLoss' | 'shards' | 'where' | 'onStuck' | 'inspect'
+  'stateLoss' | 'ignoreUnnamedStates' | 'shards' | 'where' | 'onStuck' | 'inspect'
 > = new OptionTable({
   store: {
     rule: rules.that((value) => typeof value === 'function', 'a state store, such as replicatedState()'),
@@ -59,6 +62,7 @@ export const workflowsOptions: OptionTable<
     rule: rules.that((value) => value === false || typeof value === 'function', 'a function, or false'),
   },
   stateLoss: { rule: rules.oneOf('accepted') },
+  ignoreUnnamedStates: { rule: rules.flag },
   shards: { rule: rules.whole(1, 65_536) },
   where: { rule: rules.object },
 });
@@ -120,11 +124,11 @@ export function workflows(
 }
 
 function host(cluster: ClusterManager, workflow: Workflow, options: WorkflowsOptions | undefined): void {
-  const { store, stateLoss, shards, where, stopTimeoutMs, inspect, ...terms } =
+  const { store, stateLoss, ignoreUnnamedStates, shards, where, stopTimeoutMs, inspect, ...terms } =
     workflowsOptions.read(options);
   const site = Site.of(cluster);
   cluster.entities(runActor(site.host(workflow, terms), stopTimeoutMs), {
-    ...{ store, stateLoss, shards, where, index: runIndex, passivateAfterMs: nearMs },
+    ...{ store, stateLoss, ignoreUnnamedStates, shards, where, index: runIndex, passivateAfterMs: nearMs },
     args: () => ({}),
     // The history is a stored format, and nothing for programs to take apart.
     inspect: inspect && ((history) => inspect(runIndex.fields(history))),

@@ -56,6 +56,7 @@ export interface EntityKind extends Kind {
   readonly passivateAfterMs: number;
   readonly store: BoundedStore | undefined;
   readonly index?: KindIndex | undefined;
+  readonly ignoresUnnamedStates?: boolean | undefined;
   /** Undefined for what the cluster can promise. */
   readonly isExclusive: boolean | undefined;
   readonly isRemembered: boolean;
@@ -164,7 +165,7 @@ export class Entities {
     this.#hosts.set(name, this.#hostOf(kind, ownership));
     const kept = this.#kept.get(name);
     this.#queries.host({
-      ...{ name, index: kind.index, kept },
+      ...{ name, index: kind.index, kept, ignoresUnnamedStates: kind.ignoresUnnamedStates === true },
       initial: (id) => kind.actor.definition.state?.(kind.args(id)),
       keeperOf: (id, shard) => this.#hosts.get(name)?.find(id, shard)?.keeper,
     });

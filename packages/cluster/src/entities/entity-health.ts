@@ -16,7 +16,7 @@ export function entityWarnings(entities: EntitiesInspection): string[] {
     needsUpgrade === true &&
       `The store of "${kind}" is not upgraded. When all nodes run this release and you won't roll back, run "actor-ops upgrade".`,
     unnamed > 0 &&
-      `The store of "${kind}" doesn't know the ids of ${counted(unnamed, 'state', 'states')}, so it rejects queries. Send each of those entities any message.`,
+      `The store of "${kind}" doesn't know the ids of ${counted(unnamed, 'state', 'states')}, so it rejects queries. Send each of those entities any message, or set ignoreUnnamedStates if their entity type was removed.`,
   ].filter((warning) => warning !== false);
 }
 

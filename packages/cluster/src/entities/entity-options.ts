@@ -53,6 +53,12 @@ export type EntityOptions<A, Ordered extends boolean = boolean, S = unknown> = {
   /** Needed for a store that keeps states at one node alone: they are lost with it, and left behind by a move. */
   readonly stateLoss?: 'accepted' | undefined;
   /**
+   * Lets `find` and `count` answer while the store has states from an earlier release whose ids it doesn't know. Set it only if none of
+   * those states belongs to this entity type, because the answers leave them out.
+   * @defaultValue false: queries reject, and `health()` warns
+   */
+  readonly ignoreUnnamedStates?: boolean | undefined;
+  /**
    * `load`: shards also leave a busy node. `count`: they move only when nodes come and go. The same on all nodes.
    * @defaultValue 'load' where a move keeps the states: with a `store`, and without `stateLoss`
    */
@@ -99,6 +105,7 @@ export const entityOptions: OptionTable<
     },
     index: { rule: indexOptions.rule, change: { restart: 'it is code of the program' } },
     stateLoss: { rule: rules.oneOf('accepted'), change: { restart: 'it belongs to the store' } },
+    ignoreUnnamedStates: { rule: rules.flag, default: false, change: { restart: 'it belongs to the store' } },
     balanceBy: {
       rule: rules.oneOf('load', 'count'),
       change: { restart: 'entities get their meter as they begin' },
@@ -138,8 +145,9 @@ export function kindOf<M extends Messages, S, A>(
   options: Partial<EntityOptions<A>>,
   open: (factory: StateStoreFactory, mayLose: boolean) => BoundedStore,
 ): EntityKind {
+  const checked = entityOptions.read(options as AnyOptions);
   const { shards, passivateAfterMs, where, args, store, index, stateLoss, exclusive, remember, balanceBy } =
-    entityOptions.read(options as AnyOptions);
+    checked;
   const { name } = actor.protocol;
   const opened = store && open(store, stateLoss === 'accepted');
   if (index !== undefined && (opened?.index === undefined || opened.read === undefined)) {
@@ -160,6 +168,7 @@ export function kindOf<M extends Messages, S, A>(
     inspect: options.inspect,
     store: opened,
     index: index && new KindIndex(index, actor.definition),
+    ignoresUnnamedStates: checked.ignoreUnnamedStates,
   };
 }
 

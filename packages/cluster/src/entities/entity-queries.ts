@@ -25,6 +25,7 @@ export interface QueriedKind {
   readonly name: string;
   readonly index: KindIndex | undefined;
   readonly kept: KindStore | undefined;
+  readonly ignoresUnnamedStates: boolean;
   /** The state of an entity that has kept nothing. */
   readonly initial: (id: string) => unknown;
   /** What keeps the state of the entity, if it lives here. */
@@ -41,12 +42,13 @@ export class EntityQueries {
   }
 
   /** This node has the actor of the kind. */
-  host({ name: kind, index, kept, initial, keeperOf }: QueriedKind): void {
+  host({ name: kind, index, kept, ignoresUnnamedStates, initial, keeperOf }: QueriedKind): void {
     const { ownerships, runtime, logger } = this.#options;
     const shards = (): number => ownerships.of(kind).shardsOf(kind) ?? 1;
     const queries = new KindQueries({
       ...{ kind, index, store: kept?.store, owners: this.#ownersOf(kind), shards, runtime },
       logger: logger.child({ entities: kind }),
+      ignoresUnnamedStates,
       internalKeys: () => kept?.internalKeys ?? [],
       isKept: (stored) => kept?.holdsState(stored) === true,
       stateOf: (id, stored) => kept?.stateIn(stored, () => initial(id)),

@@ -29,6 +29,8 @@ export interface KindQueriesOptions {
   /** Whether a state is kept, and is not the mark of a deletion. */
   readonly isKept: (stored: Parameters<StoredRowsOptions['stateOf']>[1]) => boolean;
   readonly internalKeys: UnnamedStatesOptions['internalKeys'];
+  /** The option `ignoreUnnamedStates`. */
+  readonly ignoresUnnamedStates: boolean;
   readonly owners: Owners;
   readonly shards: () => number;
   /** Undefined unless this node owns the shard, and keeps it. */
@@ -73,7 +75,7 @@ export class KindQueries {
     return {
       unindexed: (unindexed?.size ?? 0) - newer,
       newerStates: newer,
-      unnamed: this.#unnamed?.count ?? 0,
+      unnamed: this.#options.ignoresUnnamedStates ? 0 : (this.#unnamed?.count ?? 0),
     };
   }
 
@@ -188,7 +190,7 @@ export class KindQueries {
   }
 
   async #requireAllNamed({ allowIncomplete }: Pick<Query, 'allowIncomplete'>): Promise<void> {
-    if (allowIncomplete !== true) await this.#unnamed?.requireNone();
+    if (allowIncomplete !== true && !this.#options.ignoresUnnamedStates) await this.#unnamed?.requireNone();
   }
 
   async #isStored(id: string): Promise<boolean> {

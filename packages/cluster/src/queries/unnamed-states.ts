@@ -60,7 +60,7 @@ export class UnnamedStates {
     const unnamed = await this.check();
     if (unnamed === 0) return;
     const { kind } = this.#options;
-    const why = `A query of "${kind}" could miss entities: its store doesn't know the ids of ${counted(unnamed, 'state', 'states')} from an earlier release. Send each of those entities any message, or pass allowIncomplete: true to query the others.`;
+    const why = `A query of "${kind}" could miss entities: its store doesn't know the ids of ${counted(unnamed, 'state', 'states')} from an earlier release. Send each of those entities any message, or pass allowIncomplete: true to query the others. If those states belong to an entity type that you have removed, set ignoreUnnamedStates: true in the options of entities() or workflows().`;
     const details = { path: 'store', kind, unnamed };
     throw new ActorError('ACTOR_CONFIG_INVALID', why, { details, outcome: 'none' });
   }

@@ -65,14 +65,15 @@ test('queries reject and the node warns until every entity of the earlier releas
   expect(await settle(orders.count({ where }))).toBe(2);
 });
 
+const withUnnamed: StateStoreFactory = () => {
+  const store = memoryStateStore()();
+  return Object.assign(store, {
+    index: { ...store.index, upgrade: () => Promise.resolve({ unnamed: 3 }) },
+  });
+};
+
 test('a query rejects if another owner’s store reports unnamed states through upgrade() alone', async () => {
   await world.of('ab');
-  const withUnnamed: StateStoreFactory = () => {
-    const store = memoryStateStore()();
-    return Object.assign(store, {
-      index: { ...store.index, upgrade: () => Promise.resolve({ unnamed: 3 }) },
-    });
-  };
   const options = { stateLoss: 'accepted', shards: 1 } as const;
   await settle(
     world
@@ -85,4 +86,18 @@ test('a query rejects if another owner’s store reports unnamed states through 
   await world.simulation.advance(2_000);
   await expect(settle(orders.count())).rejects.toMatchObject(refusal(3));
   expect(await settle(orders.count({ allowIncomplete: true }))).toBe(1);
+});
+
+test('ignoreUnnamedStates lets queries answer and ends the warning', async () => {
+  await world.of('a');
+  const options = {
+    stateLoss: 'accepted',
+    shards: 1,
+    store: withUnnamed,
+    ignoreUnnamedStates: true,
+  } as const;
+  const orders = world.node('a').entities(order, options);
+  await settle(orders.get('1').ask.save({}));
+  await world.simulation.advance(11_000);
+  expect([await settle(orders.count()), world.node('a').health().warnings]).toEqual([1, undefined]);
 });
