@@ -98,10 +98,10 @@ export class Journal {
         const isSlow = writes >= quickAttemptsMax;
         // No operator can make room for a value that is too large by itself.
         const failure = error.details['isValueTooLarge'] === true ? undefined : storeFailureOf(error);
-        if (isSlow && failure === undefined) throw error;
+        if ((isSlow || ctx.stopping.aborted) && failure === undefined) throw error;
         if (writes === quickAttemptsMax)
           ctx.log.warn({ err: error }, 'the outcome of a step can’t be stored; the run keeps retrying');
-        if (isSlow || error.code === 'ACTOR_STORAGE_FULL') onStalled(error);
+        if (isSlow || ctx.stopping.aborted || error.code === 'ACTOR_STORAGE_FULL') onStalled(error);
         this.#retry = new AbortController();
         await pause(this.#host.site.runtime, isSlow ? slowRetryMs : retryMs, this.#retry.signal);
         if (this.#isClosed) throw error;
