@@ -3,7 +3,7 @@
 
 import { ActorError } from '@actor/core';
 import type { AsyncContext } from '@actor/core/plugin';
-import { carryContext, type SimulatedRuntime } from '@actor/core/testkit';
+import type { SimulatedRuntime } from '@actor/core/testkit';
 
 interface Source {
   readonly owner: object;
@@ -54,14 +54,9 @@ export class Guard {
   /** Runs the body with the globals replaced, and puts them back however it ends. */
   async around<T>(body: () => Promise<T>): Promise<T> {
     for (const source of this.#sources) this.#replace(source);
-    const stopCarrying = carryContext(() => {
-      const context = this.#contexts.find((one) => one.get() === true);
-      return context && ((inner) => context.run(true, inner));
-    });
     try {
       return await body();
     } finally {
-      stopCarrying();
       for (const source of this.#sources) this.#restore(source);
     }
   }

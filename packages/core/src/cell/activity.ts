@@ -9,7 +9,6 @@ import type { Headers } from '../contract/envelope.ts';
 import type { ActorRef } from '../contract/ref.ts';
 import type { Run, Speaker } from '../kernel/run.ts';
 import type { Tenure } from '../kernel/ownership.ts';
-import { fromOutside } from '../runtime/system-outside.ts';
 import { Extras } from './extras.ts';
 import type { Child } from './family.ts';
 import { isThenable } from './thenable.ts';
@@ -97,7 +96,7 @@ export abstract class Activity<C extends Child<C>> implements Speaker {
     let result: unknown;
     let waits: boolean;
     try {
-      result = promising ? this.kernel.runAs(this.asRun(), body) : fromOutside(body);
+      result = promising ? this.kernel.runAs(this.asRun(), body) : this.kernel.isolate(body);
       waits = isThenable(result);
     } catch (error) {
       over({ error });
@@ -180,7 +179,7 @@ export abstract class Activity<C extends Child<C>> implements Speaker {
     const { kernel } = this;
     const before = kernel.current;
     kernel.current = this;
-    fromOutside(() => controller.abort(reason));
+    this.kernel.isolate(() => controller.abort(reason));
     kernel.current = before;
   }
 }

@@ -38,7 +38,6 @@ import { InterceptedRecipient } from '../ref/intercepted-recipient.ts';
 import { LocalPath } from '../addresses/local-path.ts';
 import { areUsualForSpawn } from '../options/usual.ts';
 import type { Logger } from '../runtime/logger.ts';
-import { fromOutside } from '../runtime/system-outside.ts';
 import { Streams } from './streams.ts';
 import type { ActorTimer, Alarm } from './timers.ts';
 
@@ -170,8 +169,8 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
       else if (!context.isFor(mail)) own = this.context = context.ofSender(mail);
       if (isPromising || this.blueprint.interceptors !== undefined) {
         const run = this.wrapped(mail, duty.handler, payload, own);
-        result = isPromising ? this.kernel.runAs(this.asRun(), run) : fromOutside(run);
-      } else result = fromOutside(duty.handler, own, payload);
+        result = isPromising ? this.kernel.runAs(this.asRun(), run) : this.kernel.isolate(run);
+      } else result = this.kernel.isolate(duty.handler, own, payload);
       if (result !== undefined) waits = isThenable(result);
     } catch (error) {
       timed?.();

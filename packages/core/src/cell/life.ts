@@ -14,7 +14,6 @@ import { isActorError } from '../errors.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { Tenure } from '../kernel/ownership.ts';
 import { Handle } from '../ref/handle.ts';
-import { fromOutside } from '../runtime/system-outside.ts';
 import type { Place } from './place.ts';
 import { isCalm, type Order } from './order.ts';
 import { RunLoop } from './run-loop.ts';
@@ -157,7 +156,7 @@ export abstract class Life extends RunLoop {
     if (definition.state !== undefined || definition.local !== undefined || keeper !== undefined) {
       this.begin();
       try {
-        fromOutside(Life.fill, this, context);
+        this.kernel.isolate(Life.fill, this, context);
       } catch (error) {
         this.end();
         this.context = undefined;

@@ -6,7 +6,6 @@ import { terminated } from '../contract/failure.ts';
 import type { Runnable } from '../kernel/dispatcher.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import { Ring } from '../ring.ts';
-import { fromOutside } from '../runtime/system-outside.ts';
 import { isCalm, type Order } from './order.ts';
 import { Place } from './place.ts';
 import { type ActorTimer, type Alarm, Timers } from './timers.ts';
@@ -80,7 +79,7 @@ export abstract class RunLoop extends Place implements Runnable {
     // They run as this actor, whoever stops it.
     const before = this.kernel.current;
     this.kernel.current = this;
-    for (const body of stoppers) fromOutside(body);
+    for (const body of stoppers) this.kernel.isolate(body);
     this.kernel.current = before;
   }
 

@@ -11,7 +11,6 @@ import type { ActorRef } from '../contract/ref.ts';
 import type { StreamSink } from '../contract/reply.ts';
 import { Run, type Speaker } from '../kernel/run.ts';
 import type { Tenure } from '../kernel/ownership.ts';
-import { fromOutside } from '../runtime/system-outside.ts';
 
 export class StreamRun implements Runnable, Speaker {
   readonly self: ActorRef;
@@ -136,7 +135,7 @@ export class StreamRun implements Runnable, Speaker {
     const before = kernel.current;
     kernel.current = this;
     try {
-      fromOutside(() => this.#controller.abort(reason));
+      kernel.isolate(() => this.#controller.abort(reason));
       // A generator that waits finishes its wait first; its `finally` runs then. What it throws after the end is of no use.
       const returned: unknown = kernel.runAs(this, () => this.#iterator?.return?.());
       Promise.resolve(returned).catch(() => {});

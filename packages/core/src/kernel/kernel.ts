@@ -88,6 +88,8 @@ export class Kernel {
   onDeadLetter: ((letter: DeadLetter) => void) | undefined;
   /** Called once nothing is reported any more. */
   onClosed: (() => void) | undefined;
+  /** Calls a handler, a hook or a listener in an async context of its own. */
+  declare readonly isolate: typeof fromOutside;
   private run: number;
   // Made with the first asynchronous handler: on Node 20 an async context in use slows every await of the process.
   #speakers: AsyncContext<Speaker | undefined> | undefined;
@@ -95,6 +97,7 @@ export class Kernel {
   constructor(options: KernelOptions) {
     this.name = options.name;
     this.runtime = options.runtime;
+    this.isolate = isolationOf(options.runtime);
     this.logger = options.logger;
     this.askTimeoutMs = options.askTimeoutMs;
     this.interceptors = options.interceptors;
@@ -126,7 +129,7 @@ export class Kernel {
   /** Runs asynchronous code in an async context of its own, in which what it sends after an `await` still has its sender. */
   runAs<R>(speaker: Speaker, body: () => R): R {
     const speakers = (this.#speakers ??= this.runtime.asyncContext<Speaker | undefined>());
-    return fromOutside(() => speakers.run(speaker, body));
+    return this.isolate(() => speakers.run(speaker, body));
   }
 
   /** A turn of the actors may be called for by code of one of them, which does not speak for the others. */
@@ -193,4 +196,11 @@ export class Kernel {
   event(event: SystemEvent): void {
     if (this.events.readers > 0) this.events.publish(event);
   }
+}
+
+function isolationOf(runtime: Runtime): typeof fromOutside {
+  const enter = runtime.enterHandler?.bind(runtime);
+  if (enter === undefined) return fromOutside;
+  return <R>(body: (first?: unknown, second?: unknown) => R, first?: unknown, second?: unknown): R =>
+    fromOutside(() => enter(() => body(first, second)));
 }

@@ -32,6 +32,11 @@ export interface Runtime {
    * @defaultValue some microtasks later
    */
   afterReactions?(body: () => void): void;
+  /**
+   * Wraps each call of an actor's code, which starts in an empty async context. A simulation restores its own context here.
+   * @defaultValue the code is called directly
+   */
+  enterHandler?<R>(body: () => R): R;
   /** Calls `body` after timers and I/O that are due had their turn. */
   macrotask(body: () => void): void;
   /** A number in [0, 1). Not for secrets. */

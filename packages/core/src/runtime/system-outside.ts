@@ -16,28 +16,6 @@ for (const key of Object.getOwnPropertySymbols(outside)) {
  */
 const storesInResource = 'kResourceStore' in new AsyncLocalStorage();
 
-/** Returns a function that runs code in the caller's present context again, or undefined if the caller has none. */
-export type ContextCarrier = () => (<R>(body: () => R) => R) | undefined;
-
-const carriers: ContextCarrier[] = [];
-
-/**
- * For test tools that have to see all code of a simulated process: keeps one async context in handlers, which otherwise start with none.
- * Returns the function that ends this.
- * @experimental
- */
-export function carryContext(carrier: ContextCarrier): () => void {
-  carriers.push(carrier);
-  return () => void carriers.splice(carriers.indexOf(carrier) >>> 0, 1);
-}
-
-function carried<R>(body: () => R): () => R {
-  return carriers.reduce((inner, carrier) => {
-    const within = carrier();
-    return within === undefined ? inner : () => within(inner);
-  }, body);
-}
-
 /**
  * Calls `body` in a new, empty async context. A context that `body` enters with `enterWith` stays with the work that `body` starts: neither
  * the caller nor a later call sees it.
@@ -51,6 +29,5 @@ export function fromOutside<R>(
   second?: unknown,
 ): R {
   const scope = storesInResource ? (Object.create(outside) as AsyncResource) : outside;
-  if (carriers.length > 0) return scope.runInAsyncScope(carried(body.bind(undefined, first, second)));
   return scope.runInAsyncScope(body, undefined, first, second);
 }

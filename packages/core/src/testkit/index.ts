@@ -31,4 +31,3 @@ export * from './state-store-suite.ts';
 export * from './trace-hash.ts';
 export * from './transport-fixture.ts';
 export * from './transport-suite.ts';
-export { carryContext, type ContextCarrier } from '../runtime/system-outside.ts';

@@ -239,6 +239,13 @@ export class SimulatedRuntime implements Runtime, Owner {
     this.#around = around;
   }
 
+  enterHandler<R>(body: () => R): R {
+    if (this.#around === undefined) return body();
+    let result: R | undefined;
+    this.#around(() => void (result = body()));
+    return result as R;
+  }
+
   #schedule(trueMs: number, phase: Phase, body: () => void): ReturnType<Agenda['schedule']> {
     return this.#agenda.schedule(this, this.#agenda.nowUs + trueMs * 1_000, phase, () => this.#run(body));
   }
