@@ -275,6 +275,16 @@ describe('the bounds of a session', () => {
     expect(received?.batches.map(numberOf)).toEqual([1, 2, 3, 4, 5]);
   });
 
+  test('acknowledge at once while frames that were dropped for lack of room are missing', () => {
+    const session = introduced();
+    const receive = (sequence: number) =>
+      session.receive({ sequence, ack: 0, greeting: false, batch: batch(sequence) }, 0);
+    receive(100);
+    expect(session.poll(0)).toMatchObject({ ack: 0 });
+    receive(1);
+    expect(session.poll(0)).toMatchObject({ ack: 1 });
+  });
+
   test('keep what comes ahead in memory of their own', () => {
     const session = introduced();
     const second = Buffer.from(batch(2));

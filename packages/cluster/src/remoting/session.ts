@@ -74,6 +74,8 @@ export class Session<T> {
   readonly #ahead = new Map<number, Uint8Array>();
   #aheadBytes = 0;
   #received = 0;
+  /** The highest sequence that has arrived out of order, also if there was no room to keep it. */
+  #highestSeen = 0;
   #owedFrames = 0;
   #owedBytes = 0;
   #ackAt = Infinity;
@@ -262,6 +264,7 @@ export class Session<T> {
 
   #accept(sequence: number, batch: Uint8Array, now: number): readonly Uint8Array[] {
     if (sequence !== this.#received + 1) {
+      this.#highestSeen = Math.max(this.#highestSeen, sequence);
       if (sequence > this.#received) this.#keep(sequence, batch);
       this.#ackAt = now;
       return nothing;
@@ -283,8 +286,13 @@ export class Session<T> {
   #owe(frames: number, bytes: number, now: number): void {
     this.#owedFrames += frames;
     this.#owedBytes += bytes;
+    // The sender repairs one gap for each acknowledgement, so a delay here would slow its recovery (RFC 5681, section 4.2).
+    const hasGap = this.#received < this.#highestSeen;
     const urgent =
-      frames > 1 || this.#owedFrames >= ackEveryFrames || this.#owedBytes >= this.#limits.windowMaxBytes / 4;
+      hasGap ||
+      frames > 1 ||
+      this.#owedFrames >= ackEveryFrames ||
+      this.#owedBytes >= this.#limits.windowMaxBytes / 4;
     this.#ackAt = Math.min(this.#ackAt, urgent ? now : now + this.#limits.ackDelayMs);
   }
 
