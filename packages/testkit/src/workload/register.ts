@@ -90,6 +90,8 @@ export const registerOf = (version: 1 | 2): Actor<RegisterMessages, State, Regis
         await ctx.remind(`${id}`, { afterMs }, message('add', { id }));
       },
       async reminders(ctx) {
+        // An owner may have stored what a reminder brought, and crashed before it could report that.
+        tally(ctx);
         const reminders = await ctx.reminders();
         const isAhead = ({ dueMs = 0 }: Reminder): boolean => dueMs > ctx.now() - lateMaxMs;
         return reminders.filter(isAhead).map(({ name }) => Number(name));
