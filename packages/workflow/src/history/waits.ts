@@ -85,8 +85,9 @@ export function wakeMsOf(history: History, nowMs: number, isLeaving: boolean): n
     return state === 'running' ? Math.min(wakeMs ?? nowMs, nowMs) : dueMs;
   const isAwaited = isUntold === true || needsVersion !== undefined;
   const maxMs = state === 'running' ? checkMaxMs : isAwaited ? retellMaxMs : undefined;
-  const checkMs =
-    maxMs === undefined ? Infinity : nowMs + Math.max(checkMinMs, Math.min(maxMs, nowMs - sinceMs));
+  // An overdue reminder may mean that the clock has jumped ahead. Then the run only seems old, so it doesn't back off.
+  const ageMs = wakeMs !== undefined && wakeMs < nowMs - overdueMs ? 0 : nowMs - sinceMs;
+  const checkMs = maxMs === undefined ? Infinity : nowMs + Math.max(checkMinMs, Math.min(maxMs, ageMs));
   // For a near time, the reminder only stands behind the timer.
   const latestMs = Math.min(checkMs, dueMs - nowMs <= nearMs ? Math.max(dueMs, nowMs) + checkMinMs : dueMs);
   if (latestMs === Infinity) return undefined;

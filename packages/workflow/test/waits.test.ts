@@ -1,0 +1,25 @@
+import { describe, expect, it } from 'vitest';
+import { emptyHistory, type History } from '../src/history/history.ts';
+import { wakeMsOf } from '../src/history/waits.ts';
+
+const endedMs = 1_700_000_000_000;
+const dayMs = 86_400_000;
+const endedChild = (wakeMs: number | undefined): History => ({
+  ...emptyHistory(),
+  summary: { state: 'done' },
+  sinceMs: endedMs,
+  isUntold: true,
+  wakeMs,
+});
+
+describe('a child that has not yet told its parent of its end', () => {
+  it('retries within seconds if the clock jumps ahead during an attempt', () => {
+    const nowMs = endedMs + dayMs;
+    expect(wakeMsOf(endedChild(endedMs + 5_000), nowMs, false)).toBe(nowMs + 5_000);
+  });
+
+  it('backs off to an hour while its reminders arrive and its attempts fail', () => {
+    const nowMs = endedMs + dayMs;
+    expect(wakeMsOf(endedChild(undefined), nowMs, false)).toBe(nowMs + 3_600_000);
+  });
+});
