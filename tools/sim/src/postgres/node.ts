@@ -198,7 +198,16 @@ async function follow(): Promise<never> {
   }
 }
 
+/** A node that has failed rejects every call, and those errors don't say why. */
+async function reportFailure(): Promise<void> {
+  for await (const event of cluster.events()) {
+    if (event.kind === 'status-changed' && event.status === 'failed')
+      report({ kind: 'broken', why: `${nodeName} has failed: ${event.error?.stack}` });
+  }
+}
+
 await cluster.start();
+void reportFailure();
 let replicated = cluster.replicate('registers', machine);
 replicated.catch(() => {});
 void follow();
