@@ -286,6 +286,21 @@ describe('in a cluster', () => {
     },
   );
 
+  test('a shard moves although its stop timeout cuts off a deletion that waits for the store', async () => {
+    await form('abc', true);
+    const [id = ''] = await ownedBy('b');
+    await settle(carts.get(id).ask.open(second));
+    const storeDelete = store.delete?.bind(store);
+    const slow: StateStore['delete'] = (...call) => sleep(20 * second).then(() => storeDelete?.(...call));
+    Object.assign(store, { delete: slow });
+    await pass(2 * second);
+    Object.assign(store, { delete: storeDelete });
+    const stopped = world.node('b').stop({ deadlineMs: 10 * minute });
+    await pass(15 * second);
+    expect([world.node('b').status(), await isStored(id)]).toEqual(['stopped', false]);
+    await settle(stopped);
+  });
+
   test.each(['ab', 'abc'])(
     'a node whose clock is ahead deletes nothing, answers and warns (%s)',
     async (names) => {

@@ -208,9 +208,11 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
       if (alarm !== undefined) this.handleTimer(alarm);
     } else if (reply?.closed === true) {
       this.kernel.discard(envelope, this.address, reply.withdrawn ?? 'cancelled');
-    } else if (isDeletion(method) && this.ownership !== undefined && reply?.kind === 'ask')
+    } else if (isDeletion(method) && this.ownership !== undefined && reply?.kind === 'ask') {
+      // It stays the current message, so that its caller gets an error if the deletion is cut off.
+      mail.hold(envelope);
       this.deleteFor(reply);
-    else {
+    } else {
       this.kernel.discard(envelope, this.address, 'unknown-message');
       reply?.reject(unknownMessage(this.address, method));
     }
