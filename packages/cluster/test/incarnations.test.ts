@@ -1,6 +1,7 @@
 // Two lives of a node must never have one incarnation: their sessions would be taken for one another.
 import { actor, ask, protocol } from '@actor/core';
 import { expect, test } from 'vitest';
+import type { ClusterManager } from '../src/index.ts';
 import { World } from './world.ts';
 
 const Echo = protocol('echo', { same: ask<number, number>() });
@@ -39,4 +40,36 @@ test('two lives of a node whose clock went back are told apart, also by nodes th
   const hasMet = (): boolean => a?.members().some(({ incarnation }) => incarnation === present()) === true;
   await world.simulation.runUntil(hasMet, { what: 'a has met the present life of b' });
   expect(await world.simulation.settle(ref?.ask.same(7) ?? Promise.reject())).toBe(7);
+});
+
+/** Makes a second process named `b`, at another address, whose clock is `offsetMs` off. It starts alone. */
+async function startNamesake(world: World, offsetMs: number): Promise<ClusterManager> {
+  const runtime = world.simulation.runtime('other', { offsetMs });
+  return world.start('other', { nodeId: 'b', runtime, joinAddresses: [] });
+}
+
+test('a node that restarts elsewhere with its clock back, and joins after its start, keeps its name', async () => {
+  const world = new World();
+  await world.of('ab');
+  world.crash('b');
+  // Long enough for the link to close, and too short for `b` to be declared dead.
+  await world.simulation.advance(100);
+  const restarted = await startNamesake(world, -86_400_000);
+  await world.simulation.settle(restarted.join(['a.test:1']));
+  await world.simulation.advance(10_000);
+  expect(restarted.status()).toBe('running');
+  expect(world.node('a').members()).toContainEqual(restarted.self());
+  await world.stop();
+});
+
+test('a node that has run alone does not take the name from a process that started after it', async () => {
+  const world = new World();
+  const earlier = await startNamesake(world, 0);
+  await world.simulation.advance(1_000);
+  const [a, later] = await world.of('ab');
+  await world.simulation.settle(earlier.join(['a.test:1']).catch(() => {}));
+  await world.simulation.advance(70_000);
+  expect([earlier.status(), later?.status()]).toEqual(['failed', 'running']);
+  expect(a?.members()).toContainEqual(later?.self());
+  await world.stop();
 });

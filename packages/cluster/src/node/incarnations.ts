@@ -21,6 +21,7 @@ import { Incarnation, type IncarnationOptions, type Verdict } from './incarnatio
 import type { Inspection, MissingNode } from '../inspection.ts';
 import type { Look } from './inspector.ts';
 import { Losses } from './losses.ts';
+import { NameClaim } from './name-claim.ts';
 import { Search, type SearchOptions } from './search.ts';
 import { Seeds } from './seeds.ts';
 import { type Settings, timingOf } from './settings.ts';
@@ -58,6 +59,7 @@ export class Incarnations {
   /** Nodes that have gone on purpose, the last ones last, and are not back. */
   readonly #left = new Set<NodeId>();
   readonly #losses: Losses;
+  readonly #nameClaim: NameClaim;
   #life: Incarnation | undefined;
   /** The one that begins, or the present one. */
   #newest: Incarnation | undefined;
@@ -71,6 +73,7 @@ export class Incarnations {
     this.#options = options;
     this.#seeds = new Seeds(options.config().joinAddresses);
     this.#losses = new Losses(options.config().runtime);
+    this.#nameClaim = new NameClaim(options.config().runtime);
   }
 
   /** The present life, or the last one. */
@@ -151,8 +154,7 @@ export class Incarnations {
         this.#over.signal.throwIfAborted();
         if (verdict === undefined) break;
         last = Math.max(life.incarnation, verdict.incarnation);
-        // The process that starts last has the name, though its clock may say that it was first.
-        await this.#bury(life, above === 0 ? { ...verdict, successor: undefined } : verdict);
+        await this.#bury(life, this.#nameClaim.review(verdict, above === 0));
       }
       this.#run(life);
     } catch (error) {
@@ -197,7 +199,7 @@ export class Incarnations {
     if (this.#over.signal.aborted) return;
     this.#search?.end();
     this.#options.turned('joining');
-    this.#succession = this.#bury(life, verdict).then(() =>
+    this.#succession = this.#bury(life, this.#nameClaim.review(verdict, false)).then(() =>
       this.#begin(Math.max(life.incarnation, verdict.incarnation)),
     );
     this.#succession.catch((error: unknown) => {
@@ -300,6 +302,7 @@ export class Incarnations {
     if (event.kind === 'member-up') {
       this.#seeds.remember([event.member.address]);
       this.#left.delete(event.member.nodeId);
+      if (event.member.nodeId !== this.#options.config().nodeId) this.#nameClaim.metPeer();
     }
     if (event.kind === 'member-left') {
       this.#seeds.forget(event.member.address);
