@@ -142,6 +142,13 @@ test('a mailbox that fills up causes a warning, unless it is meant to drop messa
   expect(warningsOf(node)).toEqual([expect.stringContaining('mailbox.capacity of "reject" is 90 % used')]);
 });
 
+test('a mailbox is reported before any message has had to wait in it', async () => {
+  const node = await alone();
+  node.system.spawn(actor(protocol('job', { run: tell() }), { mailbox: bounded(10), on: { run() {} } }));
+  const usage = { limit: 'mailbox.capacity', scope: 'job', used: 0, max: 10 };
+  expect(node.inspect().capacity).toContainEqual(usage);
+});
+
 test('an inspection has the limits of the node, and counts locks', async () => {
   const own = { a: world.withRaft('a'), b: world.withRaft('b') };
   await world.of('ab', {}, own);
@@ -151,7 +158,13 @@ test('an inspection has the limits of the node, and counts locks', async () => {
   expect(capacity).toContainEqual({ limit: 'locks.claims', used: 1, max: 10_000 });
   expect(capacity.map(({ limit }) => limit).toSorted()).toEqual([
     ...['consensus.pendingMaxBytes', 'entities.waitingForOwner', 'locks.claims'],
-    ...['log.groupsMax', 'log.pendingMaxBytes', 'membership.membersMax', 'membership.metadataMaxBytes'],
+    ...[
+      'log.groupsMax',
+      'log.pendingMaxBytes',
+      'mailbox.capacity',
+      'membership.membersMax',
+      'membership.metadataMaxBytes',
+    ],
     ...['remoting.requestsMax', 'remoting.watchesMax', 'remoting.windowMaxBytes', 'services.registrations'],
   ]);
 });

@@ -75,7 +75,8 @@ describe.runIf(found.folder !== undefined)('with Prometheus', () => {
       await new Promise((resolve) => setTimeout(resolve, 200));
   }
 
-  const series = async (): Promise<number> => Number((await query('count({job="actor"})'))[0]?.value[1]);
+  const series = async (): Promise<readonly string[]> =>
+    (await query('{job="actor"}')).map(({ metric }) => JSON.stringify(metric));
 
   beforeAll(async () => {
     const [port = 0, ...ports] = await freePorts(4);
@@ -159,9 +160,9 @@ describe.runIf(found.folder !== undefined)('with Prometheus', () => {
     // Each node has some, and asks for some.
     await add(0, 500);
     await scraped();
-    const before = await series();
+    const before = new Set(await series());
     for (let from = 500; from < 10_500; from += 500) await add(from, 500);
     await scraped();
-    expect(await series()).toBe(before);
+    expect((await series()).filter((one) => !before.has(one))).toEqual([]);
   });
 });

@@ -65,6 +65,8 @@ export class Blueprint {
     this.initial = new Behaviour(actor, definition.on, this.counts, around);
     const { rows } = actorOptions;
     this.mailbox = definition.mailbox ?? rows.mailbox.default;
+    const { capacity, overflow } = this.mailbox;
+    if (overflow === 'reject' && capacity !== Infinity) this.counts.mailboxMax = capacity;
     this.supervise = definition.supervise ?? rows.supervise.default;
     this.stashMax = definition.stashMax ?? rows.stashMax.default;
     this.streamsMax = definition.streamsMax ?? rows.streamsMax.default;

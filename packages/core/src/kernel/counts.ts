@@ -42,6 +42,8 @@ export class ProtocolCounts {
   readonly protocol: string;
   /** Those that live. */
   actors = 0;
+  /** The capacity of their mailboxes. Undefined if those are unbounded, or drop messages when they are full. */
+  mailboxMax: number | undefined = undefined;
   /** By name. */
   readonly messages: Map<string, MessageCounts> = new Map();
   /** What was decided about actors that failed. */

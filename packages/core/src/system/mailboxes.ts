@@ -57,10 +57,12 @@ export class MailboxSurvey {
     return tally;
   }
 
-  /** Returns the fullest mailbox of each protocol that has messages waiting. */
+  /** Returns the fullest mailbox of each protocol, also while all of them are empty, so that its gauge exists from the start. */
   capacity(): readonly CapacityUsage[] {
-    const { dispatcher, runs, resting } = this.#kernel;
+    const { counts, dispatcher, runs, resting } = this.#kernel;
     const fullest = new Map<string, CapacityUsage>();
+    for (const { protocol: scope, mailboxMax: max } of counts.protocols())
+      if (max !== undefined) fullest.set(scope, { limit: 'mailbox.capacity', scope, used: 0, max });
     for (const list of [dispatcher.ready, runs, resting]) {
       const step = Math.max(1, Math.ceil(list.length / lookedAtMax));
       for (let index = this.#looks % step; index < list.length; index += step) {

@@ -272,7 +272,7 @@ export class ActorSystem implements AsyncDisposable {
     return inspect(this.#kernel, this.#mailboxes);
   }
 
-  /** Returns the usage of the fullest mailbox of each protocol that has messages waiting. A cluster node reports it in its health and metrics. */
+  /** Returns the usage of the fullest mailbox of each protocol. A cluster node reports it in its health and metrics. */
   capacity(): readonly CapacityUsage[] {
     return this.#mailboxes.capacity();
   }
