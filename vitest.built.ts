@@ -36,6 +36,12 @@ export const simulationFlags = [
   '--max-semi-space-size=32',
 ];
 
+/** For tests that mostly wait for timers and other processes: a small machine runs more of them than it has cores, after all others. */
+export const mostlyWaiting = {
+  maxWorkers: Math.max(4, availableParallelism()),
+  sequence: { groupOrder: 1 },
+};
+
 type TagExpression = 'long' | '!long';
 
 /** Vitest would load these files only to skip all of their tests, and loading one may download a browser. */
@@ -73,9 +79,7 @@ export function testsTagged(expression: TagExpression): Project[] {
     built('int', {
       include: ['{packages,examples}/*/test/**/*.int.test.ts', 'tools/{,*/test/}*.int.test.ts'],
       exclude: ['**/*.long.int.test.ts', ...excluded],
-      // These tests mostly wait for timers and other processes, so a small machine runs more of them than it has cores.
-      maxWorkers: Math.max(4, availableParallelism()),
-      sequence: { groupOrder: 1 },
+      ...mostlyWaiting,
       tagsFilter,
     }),
   ];

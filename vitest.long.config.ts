@@ -1,8 +1,8 @@
-// What `pnpm test:long` runs: benchmarks, soaks, the tests tagged `long`, and the seeds that `npm test` leaves out.
+// What `pnpm test:long` runs: the tests tagged `long`, crash tests, a short soak, and the tests of other PostgreSQL set-ups.
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
-import { built, simulationFlags, testsTagged } from './vitest.built.ts';
-import { integration } from './vitest.shared.ts';
+import { built, mostlyWaiting, testsTagged } from './vitest.built.ts';
+import { integration, nightlyFiles } from './vitest.shared.ts';
 
 export default defineConfig({
   test: {
@@ -10,28 +10,23 @@ export default defineConfig({
     projects: [
       integration('long', {
         include: ['{packages,examples,tools}/*/test/**/*.long.int.test.ts'],
-        // Those run by `pnpm --filter tool-released test:int`.
-        exclude: ['tools/released/**'],
+        // Those of `tools/released` run by `pnpm --filter tool-released test:int`.
+        exclude: ['tools/released/**', ...nightlyFiles],
+        ...mostlyWaiting,
       }),
       // The oldest that is supported, and the newest.
       ...[13, 18].map((version) =>
         built(`postgres-${version}:int`, {
           include: ['packages/postgres/test/{consensus,entity-store,schema,restore}.int.test.ts'],
           env: { POSTGRES_VERSION: String(version) },
+          ...mostlyWaiting,
         }),
       ),
       built('postgres-behind-pgbouncer:int', {
         include: ['packages/postgres/test/*.int.test.ts'],
         exclude: ['**/*.long.int.test.ts'],
         env: { BEHIND: 'pgbouncer' },
-      }),
-      built('seeds', {
-        include: [
-          'packages/testkit/test/{cluster,consensus,services,sizes}.sim.test.ts',
-          'packages/postgres/test/cluster.sim.test.ts',
-        ],
-        env: { SEEDS: 'rest' },
-        execArgv: simulationFlags,
+        ...mostlyWaiting,
       }),
       ...testsTagged('long'),
     ],

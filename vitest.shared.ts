@@ -37,6 +37,12 @@ export const withGossip = {
   env: { MEMBERSHIP: 'gossip' },
 };
 
+/** The `*.long.int.test.ts` files that `pnpm test:nightly` runs instead of `pnpm test:long`. */
+export const nightlyFiles = [
+  'tools/bench/test/bench.long.int.test.ts',
+  'tools/sim/test/seeds.long.int.test.ts',
+];
+
 /** Packages whose tests start threads. Node loads those past the test runner, so the tests take what is built too. */
 const threaded = new Set(['core', 'released']);
 

@@ -1,5 +1,5 @@
 // Which seeds a simulated test runs: a fixed range, so that a change is to blame for a test that fails. `npm test` runs the first few of
-// them, and `pnpm test:long` the rest. SEED=7 runs that one alone, RUNS=1000 that many fresh ones, whose numbers are in the names of the
+// them, and `pnpm test:nightly` the rest. SEED=7 runs that one alone, RUNS=1000 that many fresh ones, whose numbers are in the names of the
 // tests.
 
 interface Range {
