@@ -75,45 +75,77 @@ export class Dispatcher {
     return this.#over.signal.aborted;
   }
 
-  /** Resolves when that is noted, or nobody wants it any more. */
-  async dispatch(alarm: Alarm): Promise<void> {
-    const { runtime, lists, mayBegin, hasExpired } = this.#options;
-    const isExpiry = alarm.name === expiry.name;
+  /** Resolves when the outcome of the reminder is stored, or the reminder is gone from this node. */
+  dispatch(alarm: Alarm): Promise<void> {
+    return alarm.name === expiry.name ? this.#expire(alarm) : this.#remind(alarm);
+  }
+
+  /** Sends the reminder until it reaches its entity. */
+  async #remind(alarm: Alarm): Promise<void> {
+    const { runtime, lists } = this.#options;
+    for (;;) {
+      const done = await this.#turnFor(alarm);
+      const reminder = this.#stillWanted(alarm);
+      if (reminder === undefined) return done();
+      const endTurn = this.#limitTurn(alarm, done);
+      const failure = await this.#deliver(alarm, reminder);
+      const isMissed = failure !== undefined && mayPass(failure);
+      // The turn covers this write: an entity remembers only a limited number of reminders whose outcome is not stored.
+      if (!isMissed) await this.#note(alarm, this.#next(alarm, reminder, failure));
+      this.#settled(alarm);
+      endTurn();
+      if (!isMissed) return;
+      this.#missed(alarm, failure);
+      lists.times?.missed(alarm);
+      await pause(runtime, againMs, this.#over.signal);
+    }
+  }
+
+  /** Has the entity check its deadline until that is gone. Only the write that deletes or renews the entity removes it. */
+  async #expire(alarm: Alarm): Promise<void> {
+    const { runtime, lists, hasExpired } = this.#options;
     for (let postponeMs = postponeMinMs; ; postponeMs = Math.min(againMs, postponeMs * 2)) {
       const done = await this.#turnFor(alarm);
-      const reminder = lists.find(alarm);
-      if (reminder === undefined || this.isStopped || !mayBegin(alarm.shard)) {
-        done();
-        return;
-      }
-      if (isExpiry && !hasExpired(alarm)) {
+      const deadline = this.#stillWanted(alarm);
+      if (deadline === undefined) return done();
+      if (!hasExpired(alarm)) {
         done();
         // The clock was set back: the alarm clock sets a new timer.
-        if (reminder.course.dueMs > runtime.wallMs()) return;
+        if (deadline.course.dueMs > runtime.wallMs()) return;
         if (postponeMs === againMs) lists.times?.missed(alarm);
         await pause(runtime, postponeMs, this.#over.signal);
         continue;
       }
-      let hasTurn = true;
-      const pass = (): void => {
-        // Where a store answers at once, the other work of this node has its turn too.
-        if (hasTurn) runtime.macrotask(done);
-        hasTurn = false;
-      };
-      const turn = (alarm.timer = runtime.after(turnMaxMs, pass));
-      const failure = await this.#deliver(alarm, reminder);
-      // Only the write that deletes or renews the entity removes its deadline.
-      const isMissed = isExpiry ? lists.find(alarm) !== undefined : failure !== undefined && mayPass(failure);
-      // Its entity remembers only so many that are not noted.
-      if (!isMissed && !isExpiry) await this.#note(alarm, this.#next(alarm, reminder, failure));
+      const endTurn = this.#limitTurn(alarm, done);
+      const failure = await this.#deliver(alarm, deadline);
+      const isGone = lists.find(alarm) === undefined;
       this.#settled(alarm);
-      turn.cancel();
-      pass();
-      if (!isMissed) return;
+      endTurn();
+      if (isGone) return;
       if (failure !== undefined) this.#missed(alarm, failure);
       lists.times?.missed(alarm);
       await pause(runtime, failure === undefined ? postponeMs : againMs, this.#over.signal);
     }
+  }
+
+  /** Returns the reminder, unless it is gone or this node may not start its entity. */
+  #stillWanted(alarm: Alarm): KeptReminder | undefined {
+    const { lists, mayBegin } = this.#options;
+    return this.isStopped || !mayBegin(alarm.shard) ? undefined : lists.find(alarm);
+  }
+
+  /** Ends the turn after `turnMaxMs`, and returns a function that ends it earlier. */
+  #limitTurn(alarm: Alarm, done: () => void): () => void {
+    const { runtime } = this.#options;
+    let hasTurn = true;
+    const endTurn = (): void => {
+      timer.cancel();
+      // Where a store answers at once, the other work of this node has its turn too.
+      if (hasTurn) runtime.macrotask(done);
+      hasTurn = false;
+    };
+    const timer = (alarm.timer = runtime.after(turnMaxMs, endTurn));
+    return endTurn;
   }
 
   /** Resolves with the function that ends the turn. */
