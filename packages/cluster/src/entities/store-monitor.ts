@@ -68,9 +68,7 @@ export class StoreMonitor {
 
   loadFailed(key: string, error: unknown): void {
     const failure = storeFailureOf(error);
-    if (failure === undefined) return;
-    const warning = `The store of "${typeOf(key)}" is ${failure}: a load failed within the last minute.`;
-    this.#loadOutage = { warning, untilMs: this.#runtime.monotonicMs() + failureKeptMs };
+    if (failure !== undefined) this.#loadOutage = this.#failure(key, failure, 'load');
   }
 
   writeSucceeded(): void {
@@ -83,10 +81,13 @@ export class StoreMonitor {
     if (failure === undefined) return;
     // One value that is too large does not mean that the store is full.
     if (isActorError(error) && error.details['limitBytes'] === this.#values.maxBytes) return;
-    const untilMs = this.#runtime.monotonicMs() + failureKeptMs;
-    const warning = `The store of "${typeOf(key)}" is ${failure}: a write failed within the last minute.`;
-    if (failure === 'full') this.#full = { warning, untilMs };
-    else this.#outage = { warning, untilMs };
+    if (failure === 'full') this.#full = this.#failure(key, failure, 'write');
+    else this.#outage = this.#failure(key, failure, 'write');
+  }
+
+  #failure(key: string, condition: string, call: 'load' | 'write'): Failure {
+    const warning = `The store of "${typeOf(key)}" is ${condition}: a ${call} failed within the last minute.`;
+    return { warning, untilMs: this.#runtime.monotonicMs() + failureKeptMs };
   }
 }
 
