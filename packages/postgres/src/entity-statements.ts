@@ -33,7 +33,7 @@ export interface Write {
   readonly program: number;
   readonly json: string | null;
   readonly content: Buffer | null;
-  /** Of an event: it stays. Of a state: the event before it did not happen. Of a deletion: the key is that of an entity. */
+  /** For an event: it is retained. For a state: the preceding event is revoked. For a deletion: the key belongs to an entity. */
   readonly isMarked: boolean;
   /** There may be some that the state replaces. */
   readonly hasEvents: boolean;

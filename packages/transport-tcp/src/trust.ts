@@ -59,7 +59,7 @@ export function demandUsable(tls: TlsIdentity, before: TlsIdentity | undefined, 
 }
 
 /**
- * One program reads the file of a secret with its line end, and another without. Peers of earlier releases accept only their own spelling.
+ * Rejects a new secret that differs from the old one only in a final line break: peers of earlier releases accept only their own spelling.
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID
  */
 export function refuseLookalike(before: TcpSettings, after: TcpSettings): void {

@@ -52,7 +52,7 @@ export class Activation implements Tenure {
   readonly epoch: number | undefined;
   /** It has begun in a shard that leaves, as another one waited for it, and ends when it has nothing to do. */
   isGuest: boolean;
-  /** Its shard waits for running handlers to finish, in order to move. */
+  /** True while the entity's shard waits for running handlers to finish, in order to move. */
   isDraining = false;
   keeper: StateKeeper | undefined = undefined;
   /** Called when it rests, or has ended by itself. */
@@ -83,7 +83,7 @@ export class Activation implements Tenure {
   /** Messages that its actor got. */
   #sent = 0;
   #ending: StopReason | undefined;
-  /** It stops by itself, for a move, once its background work has ended. */
+  /** True if the entity will stop for a move once its background work has ended. */
   #isRetiring = false;
 
   constructor(
@@ -176,7 +176,7 @@ export class Activation implements Tenure {
     this.#isRetiring ||= this.#tenant?.retire?.({ kind: 'moved' }) === true;
   }
 
-  /** Its shard stays for now. */
+  /** Handles messages again, because the move of the shard is postponed or cancelled. */
   resume(): void {
     this.isGuest = false;
     if (this.isDraining) this.#tenant?.setPaused?.(false);

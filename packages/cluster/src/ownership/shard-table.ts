@@ -40,7 +40,10 @@ export type Entry =
 /** What came of a `lock`: the claim is in the queue, or too many are. */
 export type Queueing = 'queued' | 'full';
 
-/** What came of an `amend`, an `upgrade`, an `enable-value` or a `drop-names`: its index, which is the version of the settings, or the nodes whose release doesn't know the command. */
+/**
+ * The result of an `amend`, `upgrade`, `enable-value` or `drop-names` command: either its log index, which is the version of the settings,
+ * or the nodes whose release doesn't know the command.
+ */
 export type Amending = { readonly version: number } | { readonly outdated: readonly NodeId[] };
 
 /**
