@@ -93,7 +93,7 @@ export class KindIndex {
     this.stateVersion = versionAfter(actor.migrate);
     this.hasStateCodec = actor.stored !== undefined;
     const listNames = this.#named.map(([name]) => name).toSorted();
-    this.stamp = stampName(this.stateVersion, [String(fields), ...sourcesOf(actor), ...listNames]);
+    this.stamp = stampName(this.stateVersion, String(fields), [...sourcesOf(actor), ...listNames]);
     this.#listed = [...new Set(lists.flat())];
   }
 

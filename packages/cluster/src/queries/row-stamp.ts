@@ -7,12 +7,23 @@ import { isRowStamp } from '@actor/core/plugin';
 import type { AnyFields } from './query.ts';
 
 const versionDigits = 3;
-const hashDigits = 7;
+const [definitionDigits, fieldsDigits] = [7, 4];
 
-/** Returns the name of a stamp: the state version and a hash of the index definition, in hexadecimal. `isRowStamp` is true for it. */
-export function stampName(stateVersion: number, definition: readonly string[]): string {
+/**
+ * Returns the name of a stamp, in hexadecimal: the state version, a hash of the whole index definition, and a hash of the source text of
+ * `fields` alone. `isRowStamp` is true for it.
+ */
+export function stampName(stateVersion: number, fieldsSource: string, others: readonly string[]): string {
   const version = stateVersion.toString(16).padStart(versionDigits, '0').slice(-versionDigits);
-  return `#${version}${hash('sha256', JSON.stringify(definition), 'hex').slice(0, hashDigits)}`;
+  const definition = hash('sha256', JSON.stringify([fieldsSource, ...others]), 'hex');
+  const fields = hash('sha256', fieldsSource, 'hex');
+  return `#${version}${definition.slice(0, definitionDigits)}${fields.slice(0, fieldsDigits)}`;
+}
+
+/** Returns whether the row has stamps, and each of them comes from another `fields` function than this stamp. */
+export function isOfOtherFields(fields: AnyFields, stamp: string): boolean {
+  const stamps = Object.keys(fields).filter(isRowStamp);
+  return stamps.length > 0 && !stamps.some((other) => other.endsWith(stamp.slice(-fieldsDigits)));
 }
 
 /** Returns the state version in the name of a stamp. */

@@ -2,7 +2,8 @@
 // such a store answers for some ids only.
 //
 // The store is first asked for the rows with this index definition's stamp, and the other rows are computed from their states. If there are
-// too many of those, or one can't be computed, the places that other definitions have stored are used, unless a sample shows a difference.
+// too many of those, or one can't be computed, the places that other definitions have stored are used, unless a sample shows a difference
+// or that `fields` was edited for another reason than to add or remove a field.
 
 import { ActorError, isActorError, type Runtime } from '@actor/core';
 import {
@@ -44,7 +45,7 @@ const scanPage = 1_000;
 
 export class StoreReader {
   readonly #options: StoreReaderOptions;
-  #sample: { readonly checked: Promise<unknown>; expiresMs: number } | undefined;
+  #sample: { readonly checked: Promise<boolean>; expiresMs: number } | undefined;
 
   constructor(options: StoreReaderOptions) {
     this.#options = options;
@@ -114,8 +115,8 @@ export class StoreReader {
       if (isTooMany || behind.some((key) => !rows.unindexed.has(key))) builder.build();
       const mayUseUnstamped = (): boolean => range === stamped && !rows.isRedefined(list);
       if (isTooMany) {
-        if (mayUseUnstamped()) await this.#checkSample(behind);
-        if (mayUseUnstamped()) continue;
+        const isTrusted = mayUseUnstamped() && (await this.#checkSample(behind));
+        if (isTrusted && mayUseUnstamped()) continue;
         const isBlocked = behind.some((key) => rows.unindexed.has(key));
         throw beingBuilt(range, isBlocked ? rows.lastFailure : builder.fault);
       }
@@ -131,19 +132,22 @@ export class StoreReader {
     }
   }
 
-  /** Computes the rows of the keys, which updates `isRedefined` for all lists. */
-  async #checkSample(keys: readonly string[]): Promise<void> {
+  /** Computes the rows of the keys, which updates `isRedefined` for all lists. Resolves with false if no stale row may be used at all. */
+  async #checkSample(keys: readonly string[]): Promise<boolean> {
     const { runtime } = this.#options;
-    if (this.#sample !== undefined && runtime.monotonicMs() < this.#sample.expiresMs) {
-      await this.#sample.checked;
-      return;
-    }
-    const checked = Promise.all(keys.map(async (key) => void (await this.#indexed.rows.tryMake(key))));
+    const { rows } = this.#indexed;
+    if (this.#sample !== undefined && runtime.monotonicMs() < this.#sample.expiresMs)
+      return this.#sample.checked;
+    const checked = Promise.all(keys.map((key) => rows.tryMake(key))).then(
+      (made) =>
+        !rows.areOfEditedFields(made.flatMap((one) => (one === undefined || isActorError(one) ? [] : one))),
+    );
     const sample = { checked, expiresMs: Infinity };
     this.#sample = sample;
     try {
-      await checked;
+      const isTrusted = await checked;
       sample.expiresMs = runtime.monotonicMs() + sampleValidMs;
+      return isTrusted;
     } catch (error) {
       this.#sample = undefined;
       throw error;

@@ -6,6 +6,7 @@ import { ActorError, isActorError } from '@actor/core';
 import {
   type IndexRange,
   type IndexRow,
+  isRowStamp,
   messageOf,
   type StateIndex,
   type StoredState,
@@ -13,7 +14,7 @@ import {
 import { Turns } from '../turns.ts';
 import { idOf, type KindIndex, nameOf } from './kind-index.ts';
 import type { AnyFields } from './query.ts';
-import { stampedVersions, versionOfStamp } from './row-stamp.ts';
+import { isOfOtherFields, stampedVersions, versionOfStamp } from './row-stamp.ts';
 
 export interface StoredRowsOptions {
   readonly kind: string;
@@ -48,6 +49,11 @@ export const isUnindexable = (error: unknown): boolean =>
 
 const isOfNewerVersion = (error: unknown): boolean =>
   isActorError(error, 'ACTOR_SHARD_MOVING') && error.details['version'] !== undefined;
+
+function hasSameFieldNames({ stored, fields }: MadeRow): boolean {
+  const names = Object.keys(stored.row?.fields ?? {}).filter((name) => !isRowStamp(name));
+  return names.length === Object.keys(fields).length && names.every((name) => Object.hasOwn(fields, name));
+}
 
 export class StoredRows {
   readonly #options: StoredRowsOptions;
@@ -128,6 +134,16 @@ export class StoredRows {
       if (isActorError(error) && isUnindexable(error)) return error;
       throw error;
     });
+  }
+
+  /**
+   * Returns whether `fields` was edited since these rows were stored, without adding or removing a field. Then the edit probably changes
+   * values, and a sample may miss which.
+   */
+  areOfEditedFields(sample: readonly MadeRow[]): boolean {
+    const { stamp } = this.#options.index;
+    const edited = sample.filter(({ stored }) => isOfOtherFields(stored.row?.fields ?? {}, stamp));
+    return edited.length > 0 && edited.every(hasSameFieldNames);
   }
 
   /** A `migrate` step may change any value of any state, so no sample can vouch for the rows of another state version. */

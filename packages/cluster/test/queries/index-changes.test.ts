@@ -219,6 +219,20 @@ test('a list whose field is computed differently rejects until it is rebuilt', a
   expect(await settle(orders.count(query))).toBe(many);
 });
 
+test('an edit of `fields` that adds no field makes the lists reject, even if the sample misses its effect', async () => {
+  const lists = [['isLarge']];
+  await fill(await deploy({ fields: ({ total }) => ({ isLarge: total > 1_000 }), lists }), many);
+  const stalled = stallBuild();
+  const orders = await deploy({ fields: ({ total }) => ({ isLarge: total === 99 }), lists });
+  const query = { where: { isLarge: true } };
+  await expect(settle(orders.count(query))).rejects.toMatchObject({ code: 'ACTOR_STORAGE_UNAVAILABLE' });
+  stalled.mockRestore();
+  await pass(5_000);
+  await settle(orders.count(query).catch(() => 0));
+  await pass(5_000);
+  expect(await settle(orders.count(query))).toBe(1);
+});
+
 test('rows without a stamp, as an earlier release wrote them, answer at once and get a stamp', async () => {
   await fill(await deploy(byTotal), many);
   for (let id = 0; id < many; id += 1) await rewriteRow(`${id}`, withoutStamps);

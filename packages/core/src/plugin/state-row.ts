@@ -56,7 +56,7 @@ export const shapeOfRow = (row: IndexRow | undefined): RowShape => ({
 export const isShapeBehind = ({ fields, lists }: RowShape, range: IndexRange): boolean =>
   !lists.includes(range.list) || !range.fields.every((field) => fields.includes(field));
 
-const stampPattern = /^#[\da-f]{10}$/;
+const stampPattern = /^#[\da-f]{14}$/;
 
 /**
  * Whether a field of a row is a stamp, which the cluster adds to record the index definition that computed the row. A store keeps it like
