@@ -47,3 +47,23 @@ test('runs with one step after the other move to a node that joins, and no step 
   await world.settle(Promise.all(ids(12).map((id) => runs.get(id).result())));
   expect([started.length, new Set(started).size]).toEqual([48, 48]);
 });
+
+test('while a long step postpones its move, a run goes on with its other branches', async () => {
+  const [world, renewals] = [new World({ hasRaft: true }), new Map<string, number>()];
+  const code = workflow(Job, async (run, id) => {
+    const renew = async (): Promise<void> => {
+      for (const name of ids(5)) {
+        await run.sleep(name, 10_000);
+        await run.step(name, () => void renewals.set(id, (renewals.get(id) ?? 0) + 1));
+      }
+    };
+    await Promise.all([run.step('convert', () => world.sleep(90_000)), renew()]);
+  });
+  const runs = await world.node('a', code);
+  await world.settle(Promise.all(ids(4).map((id) => runs.get(id).start(id))));
+  await world.node('b', code);
+  await world.pass(80_000);
+  expect([...renewals.values()]).toEqual([5, 5, 5, 5]);
+  await world.pass(15_000);
+  expect(await world.settle(runs.count({ where: { state: 'done' } }))).toBe(4);
+});

@@ -68,6 +68,8 @@ export class Runner implements Owner {
   #hasTurn = false;
   #isWriting = false;
   #isStopping = false;
+  /** The steps that postpone the run's move. Until they have ended, its other branches go on. */
+  #postponing = new Set<Execution>();
 
   constructor(ctx: RunContext, host: Host) {
     this.#ctx = ctx;
@@ -160,6 +162,12 @@ export class Runner implements Owner {
     if (wakeMs === undefined || wakeMs !== this.journal.history.wakeMs) return;
     this.journal.woke();
     this.#mayTell = true;
+    // This reminder was meant for the next owner. It comes here only if the move is postponed.
+    if (this.#isStopping && this.#executions.size > 0) {
+      this.#postponing = new Set(this.#executions);
+      this.#isStopping = false;
+      this.#isRoused = true;
+    }
   }
 
   /** The entity has ended, or its journal has failed. */
@@ -307,6 +315,7 @@ export class Runner implements Owner {
         .catch((error: unknown) => this.#fail(error))
         .then(() => {
           this.#executions.delete(execution);
+          if (this.#postponing.delete(execution) && this.#postponing.size === 0) this.#stop();
           this.#turnSoon();
         });
     }
