@@ -8,6 +8,8 @@ const Job = protocol('job', {
   run: ask<number, string>(),
   background: ask<number, void>(),
   loop: ask<number, void>(),
+  poll: ask<number, void>(),
+  fail: tell(),
   note: tell(),
   call: ask<string, string>(),
   ticks: stream<void, number>(),
@@ -51,6 +53,10 @@ function host(node: ClusterManager, nodeId: string, shards: number, hasStore: bo
           while (!ctx.stopping.aborted) await pause(stepMs);
         };
         ctx.work(loop());
+      },
+      poll: (ctx, ms) => void ctx.every(ms, () => pause(ms)),
+      fail() {
+        throw new Error('restart');
       },
       note: () => void notes.push(nodeId),
       async call(_, id) {
@@ -121,6 +127,51 @@ describe('when a node joins', () => {
     expect(stops).toEqual([]);
     await advance(2_500);
     expect(shardsOf('b')?.owned).toBe(2);
+  });
+
+  test('work that an entity starts after a restart is told to stop too', async () => {
+    await start('a');
+    await settle(Promise.all(ids.map((id) => jobs().get(id).ask.loop(12_000))));
+    await start('b');
+    await advance(5_000);
+    for (const id of ids) jobs().get(id).tell.fail();
+    await settle(Promise.all(ids.map((id) => jobs().get(id).ask.loop(100, long))));
+    await advance(30_000);
+    expect(shardsOf('b')?.owned).toBe(2);
+  });
+
+  test('timers don’t keep a shard busy', async () => {
+    await start('a');
+    await settle(
+      Promise.all(
+        ids.map((id, at) =>
+          jobs()
+            .get(id)
+            .ask.poll(300 + at),
+        ),
+      ),
+    );
+    await advance(1_000);
+    await start('b');
+    await advance(2_000);
+    expect(shardsOf('b')?.owned).toBe(2);
+  });
+
+  test('a drain ends before the messages that it holds back fill their queue', { tags: 'long' }, async () => {
+    await start('a', 2);
+    const running = runAll(6_000);
+    await advance(100);
+    await start('b', 2);
+    for (let round = 0; round < 30; round += 1) {
+      for (let count = 0; count < 1_000; count += 1)
+        jobs()
+          .get(`other-${count % 50}`)
+          .tell.note();
+      await advance(100);
+    }
+    await settle(running);
+    await advance(1_000);
+    expect(notes).toHaveLength(30_000);
   });
 
   test('a shard with a steady flow of overlapping handlers of three seconds moves', async () => {

@@ -173,7 +173,8 @@ export class Activation implements Tenure {
 
   /** Tells its background work to stop, if that listens. This can't be undone: the entity ends with the work, even if its shard stays. */
   retire(): void {
-    this.#isRetiring ||= this.#tenant?.retire?.({ kind: 'moved' }) === true;
+    // Also if it is retiring already: after a restart it may have new work.
+    if (this.#tenant?.retire?.({ kind: 'moved' }) === true) this.#isRetiring = true;
   }
 
   /** Handles messages again, because the move of the shard is postponed or cancelled. */

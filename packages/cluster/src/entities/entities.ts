@@ -352,6 +352,7 @@ export class Entities {
       meter: kind.balanceBy === 'count' ? undefined : load && ((shard) => load.meter(name, shard)),
       settle: (...settled) => localSystem.settle(...settled),
       ...{ refOf, reminders, turns, ...ways },
+      isCongested: () => this.#router.isCongested,
       takesQuery: (envelope) => this.#queries.takes(name, envelope),
       keeper: kept && ((...entity) => kept.state(...entity)),
       living: kept && isRemembered ? (...shard) => kept.living(...shard) : undefined,

@@ -57,6 +57,8 @@ export interface EntityHostOptions {
   readonly reminders: Reminders | undefined;
   /** Answers a query, for which no entity begins. False for any other message. */
   readonly takesQuery?: ((envelope: Envelope) => boolean) | undefined;
+  /** See {@link ShardDrainsOptions}. */
+  readonly isCongested: () => boolean;
   /** Called for each message that is answered for an entity. */
   readonly handled: () => void;
   /** Takes a message that the entity has not begun with. */

@@ -303,6 +303,11 @@ export class EntityRouter {
     this.#deadlines.remove(one);
   }
 
+  /** True if half of the room for messages that wait for an owner is in use. */
+  get isCongested(): boolean {
+    return this.#waiting.size >= waitingMax / 2;
+  }
+
   capacity(): readonly CapacityUsage[] {
     return [{ limit: 'entities.waitingForOwner', used: this.#waiting.size, max: waitingMax }];
   }

@@ -15,6 +15,8 @@ export interface ShardDrainsOptions {
   readonly ownership: Pick<Ownership, 'ownerOf' | 'isHeld' | 'delayMove' | 'postponeMove'>;
   readonly runtime: Runtime;
   readonly logger: Logger;
+  /** Returns true if so many messages are held back on this node that further ones may soon be dropped. */
+  readonly isCongested: () => boolean;
   /** Returns the active entities of the shard. */
   readonly entitiesOf: (shard: number) => Iterable<Drained>;
 }
@@ -111,12 +113,13 @@ export class ShardDrains {
   }
 
   #poll(shard: number, drain: Drain): void {
-    const { kind, ownership, runtime, logger } = this.#options;
+    const { kind, ownership, runtime, logger, isCongested } = this.#options;
+    const isCutShort = drain.phase === 'draining' && isCongested();
     if (!this.#isHandling(shard, drain)) {
       // The ownership reports this change at once, so the entities are ended before another handler can start.
       drain.phase = 'done';
       ownership.postponeMove?.(kind, shard, false);
-    } else if (runtime.monotonicMs() < drain.untilMs) {
+    } else if (runtime.monotonicMs() < drain.untilMs && !isCutShort) {
       // A handler that was running when the drain began may have started background work since.
       if (drain.phase === 'draining') drain.blocker?.retire();
       this.#pollLater(shard, drain);

@@ -56,6 +56,11 @@ export abstract class Activity<C extends Child<C>> implements Speaker {
     return this.extras?.works?.areLast === true;
   }
 
+  /** True while the actor starts neither messages nor timers, because its shard waits for a moment to move. */
+  protected get isPaused(): boolean {
+    return this.extras?.works?.isPaused === true;
+  }
+
   /** False while it finishes its work or is paused. */
   protected get takesMail(): boolean {
     const works = this.extras?.works;

@@ -131,7 +131,7 @@ export abstract class RunLoop extends Place implements Runnable {
   protected override rouse(): void {
     if (this.scheduled || this.busy || this.phase === 'stopped') return;
     const mail = this.phase === 'running' && this.takesMail && this.hasMail();
-    const isDue = this.extras?.timers?.isDue === true && this.phase === 'running';
+    const isDue = this.extras?.timers?.isDue === true && this.phase === 'running' && !this.isPaused;
     if (mail || this.extras?.orders !== undefined || this.phase === 'new' || isDue) this.schedule();
   }
 
@@ -143,7 +143,7 @@ export abstract class RunLoop extends Place implements Runnable {
 
   /** Gives a timer its turn; false when none is due, or a message goes first. */
   private takeTimer(timers: Timers): boolean {
-    if (!timers.isDue) return false;
+    if (!timers.isDue || this.isPaused) return false;
     const alarm = timers.next(this.takesMail && this.hasMail());
     if (alarm === undefined) return false;
     if (this.ownership?.isHeld !== false) this.handleTimer(alarm);

@@ -16,7 +16,7 @@ export class Works {
   readonly #runtime: Runtime;
   /** The actor begins with no message any more, and ends once all is done. */
   areLast = false;
-  /** The actor starts no message for now. */
+  /** The actor starts no message and no timer for now. */
   isPaused = false;
   #writes = 0;
   #background = 0;
