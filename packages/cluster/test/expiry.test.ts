@@ -28,6 +28,7 @@ const Cart = protocol('cart', {
   count: ask<void, number>(),
   ring: tell<string>(),
   later: tell(),
+  release: tell(),
 });
 let world: World;
 let carts: FindableEntities<typeof Cart>;
@@ -62,6 +63,7 @@ const cart = actor(Cart, {
       await hooks.ring?.(ctx as never);
     },
     later: (ctx) => ctx.stash(),
+    release: (ctx) => ctx.unstashAll(),
   },
 });
 
@@ -152,6 +154,50 @@ describe('on one node', () => {
     hooks.ring = (ctx) => ctx.save({ deleteAfterMs: day });
     await pass(2 * minute);
     expect(await count()).toBe(1);
+  });
+
+  test.each([0, 6 * second])(
+    'late tells wait while an earlier reminder is retried, and reach the renewed entity (idle for %i ms)',
+    async (idleMs) => {
+      const renewsMs = now() + 15 * second;
+      hooks.ring = (ctx) => {
+        if (rung.includes('late')) return undefined;
+        return now() < renewsMs ? Promise.reject(new Error('not yet')) : ctx.save({ deleteAt: null });
+      };
+      await remind(second);
+      await open(second);
+      await pass(2 * second + idleMs);
+      carts.get('7').tell.ring('late');
+      await expect(count()).rejects.toMatchObject({ code: 'ACTOR_SHARD_MOVING' });
+      await pass(minute);
+      expect([rung.at(-1), await count()]).toEqual(['late', 1]);
+    },
+  );
+
+  test('an entity that has stashed an earlier reminder gets the message that releases it', async () => {
+    hooks.ring = async (ctx) => (rung.length === 1 ? ctx.stash() : undefined);
+    await remind(second);
+    await open(2 * second);
+    await pass(3 * second);
+    expect(await count()).toBe(1);
+    carts.get('7').tell.release();
+    await pass(10 * second);
+    expect([rung, await isStored()]).toEqual([['a', 'a'], false]);
+  });
+
+  test.each([
+    ['runs once if it is set again', ['a', 'a'], 'set'],
+    ['does not run if it is forgotten', ['a'], 'forget'],
+  ])('a stashed reminder %s', async (_, expected, change) => {
+    const at = now() + second;
+    const set: Hook = (ctx) => ctx.remind('a', { at }, message('ring', 'a'));
+    hooks.ring = async (ctx) => (rung.length === 1 ? ctx.stash() : undefined);
+    await run(set);
+    await pass(2 * second);
+    await run(change === 'set' ? set : (ctx) => ctx.forget('a'));
+    carts.get('7').tell.release();
+    await pass(20 * second);
+    expect(rung).toEqual(expected);
   });
 
   test('a late message does not wait for the overdue reminders of other entities', async () => {

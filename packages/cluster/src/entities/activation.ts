@@ -299,6 +299,11 @@ export class Activation implements Tenure {
     return taken;
   }
 
+  /** Rejects all such messages that wait for the actor to start. */
+  refuseWaiting(isSuch: (envelope: Envelope) => boolean, why: unknown): void {
+    for (const envelope of this.takeAll(isSuch)) this.#home.refuse(this.entityId, envelope, why);
+  }
+
   /** What waits, which nobody will begin with here. */
   abandon(): readonly Envelope[] {
     const waiting = this.#waiting ?? new Map<Envelope, Timer | undefined>();

@@ -5,11 +5,14 @@ import { type Envelope, pause, storageError } from '@actor/core/plugin';
 import type { OwnExpiry } from '../reminders/own-expiry.ts';
 import type { Activation } from './activation.ts';
 import { arrivalOf } from './arrivals.ts';
+import { isDeleteCall } from './deletions.ts';
 import {
   type ConditionalDelete,
   isBlocked,
   isCheck,
+  isTell,
   pollMs,
+  tellsWaitMaxMs,
   undecided,
   undecidedMaxMs,
 } from './expiry-gate.ts';
@@ -50,7 +53,11 @@ export async function expireAtLoad(
     if (verdict === 'alive' || verdict === 'reminder-first') return undefined;
     const waitedMs = runtime.monotonicMs() - startMs;
     activation.trouble = undecided(verdict);
-    if (isBlocked(verdict) || waitedMs > undecidedMaxMs) return { fault: activation.trouble };
+    if (isBlocked(verdict) || waitedMs > undecidedMaxMs) {
+      const mayWait = activation.hasWaiting(isTell) && !activation.hasWaiting(isDeleteCall);
+      if (!mayWait || waitedMs > tellsWaitMaxMs) return { fault: activation.trouble };
+      activation.refuseWaiting((envelope) => !isTell(envelope), activation.trouble);
+    }
     await pause(runtime, pollMs(waitedMs));
   }
   return 'unneeded';

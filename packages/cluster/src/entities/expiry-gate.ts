@@ -23,8 +23,10 @@ export interface GatedEntity {
 /** Deletes the entity if the condition holds at the write. Resolves with whether it did. */
 export type ConditionalDelete = (condition: () => boolean) => Promise<boolean>;
 
-/** How long messages wait for a decision about an idle entity before they are refused. */
+/** How long asks wait for a decision about an idle entity before they are rejected. */
 export const undecidedMaxMs = 60_000;
+/** A tell has no caller who could retry it, so it waits longer: until after the last retry of a failing reminder. */
+export const tellsWaitMaxMs = 3_600_000;
 /** How long stashed messages postpone the deletion. Only a later message can release them, so the gate is open meanwhile. */
 const stashMaxMs = 60_000;
 
@@ -33,6 +35,8 @@ export const pollMs = (waitedMs: number): number => Math.min(500, Math.max(5, wa
 
 export const isCheck = ({ method, reply }: Envelope): boolean =>
   reply instanceof Delivery && isDeletion(method);
+
+export const isTell = ({ reply }: Envelope): boolean => reply === undefined;
 
 /** Returns whether waiting a little longer can't bring a decision. */
 export const isBlocked = (verdict: ExpiryVerdict): boolean =>
@@ -110,7 +114,7 @@ export class ExpiryGate {
   }
 
   #isOpen(): boolean {
-    return this.#expiry.judge() === 'alive' || this.#awaitsStash();
+    return this.#expiry.judge() === 'alive' || this.#awaitsStash() || this.#expiry.hasStashedReminder;
   }
 
   #awaitsStash(): boolean {
@@ -129,23 +133,34 @@ export class ExpiryGate {
     while (isWanted()) {
       const verdict = this.#expiry.judge();
       if (isHandling()) busyMs = runtime.monotonicMs();
-      if (this.#isOpen()) for (const envelope of this.abandon()) send(envelope);
-      else if (isBlocked(verdict) || runtime.monotonicMs() - busyMs > undecidedMaxMs)
-        this.#refuseAll(undecided(verdict));
-      else {
-        const failure = verdict === 'expired' ? await this.#expiry.sendCheck() : undefined;
-        if (isWanted() && failure?.code.startsWith('ACTOR_STORAGE_') === true) this.#refuseAll(failure);
-        if (isWanted() && !this.#isOpen()) await pause(runtime, pollMs(runtime.monotonicMs() - startMs));
+      if (this.#isOpen()) {
+        for (const envelope of this.abandon()) send(envelope);
+        continue;
       }
+      if (isBlocked(verdict) || runtime.monotonicMs() - busyMs > undecidedMaxMs)
+        this.#refuse(undecided(verdict));
+      if (verdict === 'expired' && isWanted()) {
+        const failure = await this.#expiry.sendCheck();
+        if (isWanted() && failure?.code.startsWith('ACTOR_STORAGE_') === true) this.#refuse(failure);
+      }
+      if (isWanted() && !this.#isOpen()) await pause(runtime, pollMs(runtime.monotonicMs() - startMs));
     }
     this.#isDeciding = false;
   }
 
-  #refuseAll(why: ActorError): void {
-    const { send, refuse } = this.#entity;
-    for (const envelope of this.abandon())
+  /** Rejects the held messages, except for the tells that may wait longer. */
+  #refuse(why: ActorError): void {
+    const { runtime, send, refuse } = this.#entity;
+    const held = this.abandon();
+    // A tell that was sent before a deletion must not reach the entity's next life.
+    const lastDeletion = held.findLastIndex(({ method }) => isDeletion(method));
+    const oldestMs = runtime.monotonicMs() - tellsWaitMaxMs;
+    for (const [at, envelope] of held.entries()) {
+      const mayWait = isTell(envelope) && at > lastDeletion && (arrivalOf(envelope) ?? oldestMs) > oldestMs;
       // An explicit deletion does not depend on any clock.
       if (isDeletion(envelope.method)) send(envelope);
+      else if (mayWait) this.#held.push(envelope);
       else refuse(envelope, why);
+    }
   }
 }

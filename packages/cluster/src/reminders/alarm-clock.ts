@@ -71,6 +71,11 @@ export class AlarmClock {
     return delivery?.stage === 'started' && !delivery.closed;
   }
 
+  /** Returns whether the entity has stashed that reminder. */
+  isStashed(token: string): boolean {
+    return this.#alarms.get(token)?.delivery?.isStashed === true;
+  }
+
   /** Sends that reminder ahead of the others, if it is due and waits for its turn. */
   expedite(token: string): void {
     this.#alarms.get(token)?.skipQueue?.();

@@ -19,10 +19,21 @@ export class Delivery implements ReplySink {
   /** Undefined when it was handled, or is not wanted any more. */
   readonly failure: Promise<ActorError | undefined>;
   #settle: (failure?: ActorError) => void = () => {};
+  #wasStashed = false;
 
   constructor(key: string) {
     this.key = key;
     this.failure = new Promise((resolve) => (this.#settle = resolve));
+  }
+
+  get isStashed(): boolean {
+    return this.#wasStashed && this.stage === 'queued' && !this.closed;
+  }
+
+  /** A stashed reminder waits again, so it can still be forgotten or replaced. */
+  onAside(): void {
+    this.stage = 'queued';
+    this.#wasStashed = true;
   }
 
   resolve(value: unknown): void {

@@ -11,6 +11,7 @@ import type { Timetable } from './timetable.ts';
 
 export interface OwnExpiryHome extends Pick<DispatcherOptions, 'send'> {
   readonly expiries: Expiries;
+  isStashed(token: string): boolean;
   expedite(token: string): void;
 }
 
@@ -32,6 +33,12 @@ export class OwnExpiry {
   get mayHavePassed(): boolean {
     const { deadlineMs } = this;
     return deadlineMs !== undefined && this.#home.expiries.mayHavePassed(deadlineMs);
+  }
+
+  /** True if the entity has stashed a reminder that has to run before the deletion. Only another message can release that. */
+  get hasStashedReminder(): boolean {
+    const pending = pendingBefore(this.#timetable.stored.reminders, this.deadlineMs ?? -Infinity);
+    return pending.some(({ token }) => this.#home.isStashed(token));
   }
 
   /** Applies the expiry rule. If that waits for reminders, they go ahead of the node's backlog, because a message may be waiting too. */

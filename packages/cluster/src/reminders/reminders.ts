@@ -95,6 +95,7 @@ export class Reminders {
     this.#home = {
       ...{ lists, expiries, maker: this.#maker, send: options.send },
       isRunning: (token) => this.#clock.isRunning(token),
+      isStashed: (token) => this.#clock.isStashed(token),
       expedite: (token) => this.#clock.expedite(token),
       list: (place) => this.#list(place),
       expiresAt: (place) => this.#expiresAt(place),
