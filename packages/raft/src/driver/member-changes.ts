@@ -227,7 +227,9 @@ export class MemberChanges {
       (other) => this.#silentTicks(other) <= this.#silentTicks(id),
     );
     const hasAnswered = (core.progress(id)?.match ?? 0) > 0;
-    const isThere = hasAnswered && !hasSuccessor && !this.#options.hasLeft(nodeId ?? '');
+    // The link of a killed process goes down long before its silence is noticed.
+    const isLinked = this.#options.calls.isLinked(nodeId ?? '');
+    const isThere = hasAnswered && isLinked && !hasSuccessor && !this.#options.hasLeft(nodeId ?? '');
     return isThere ? sight : { ...sight, silentMs: Infinity };
   }
 

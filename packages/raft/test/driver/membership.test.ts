@@ -83,6 +83,15 @@ describe('a node that joins is settled', () => {
     }
   });
 
+  test('not while a voter that has just been killed still has its vote', async () => {
+    const world = await World.running('abc');
+    const killed = [...'abc'].find((name) => world.node(name).raft.leader() !== name) ?? '';
+    world.crash(killed);
+    await world.start('d');
+    await world.until(() => world.node('d').raft.isSettled, 'd is settled', 70_000);
+    expect(world.members('d')).not.toContain('(d)');
+  });
+
   test('beside three voters as an observer', async () => {
     const world = await withObserver();
     expect(world.node('d').raft.isSettled).toBe(true);
