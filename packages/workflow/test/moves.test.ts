@@ -67,3 +67,27 @@ test('while a long step postpones its move, a run goes on with its other branche
   await world.pass(15_000);
   expect(await world.settle(runs.count({ where: { state: 'done' } }))).toBe(4);
 });
+
+test.each(['start', 'startAll'])(
+  'a node that wakes up without its lease starts no step that was waiting (%s)',
+  async (call) => {
+    const [world, started] = [new World({ hasRaft: true }), [] as string[]];
+    const code = (node: string) =>
+      workflow(Job, (run, id) =>
+        run.step('charge', async () => {
+          started.push(node);
+          await world.sleepAt(node, 100);
+          return id;
+        }),
+      );
+    for (const node of 'ab') await world.node(node, code(node), { stepsMax: 1 });
+    const runs = await world.node('c', code('c'), { stepsMax: 1 });
+    if (call === 'start') await world.settle(Promise.all(ids(30).map((id) => runs.get(id).start(id))));
+    else for (const key of ids(6)) await world.settle(runs.startAll(ids(10), { key }));
+    await world.until(() => started.at(-1) === 'c');
+    world.pause('c', 60_000);
+    started.length = 0;
+    await world.pass(60_001);
+    expect(started).not.toContain('c');
+  },
+);

@@ -101,6 +101,11 @@ export class World {
     this.#nodes.delete(name);
   }
 
+  /** Nothing runs on the node for that long, as when its machine is suspended. */
+  pause(name: string, ms: number): void {
+    this.#nodes.get(name)!.runtime.pause(ms);
+  }
+
   async stop(name: string): Promise<void> {
     await this.settle(this.cluster(name).stop({ leave: true }));
     this.kill(name);

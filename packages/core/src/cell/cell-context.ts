@@ -167,6 +167,10 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
     return this.#cell.ownership?.epoch;
   }
 
+  get isOwner(): boolean {
+    return this.#cell.ownership?.isHeld !== false;
+  }
+
   save(options?: SaveOptions): Promise<void> {
     const issues = options === undefined ? undefined : saveOptions.issues(options);
     if (issues?.length) return this.#watch(Promise.reject(optionsError(issues)), 'a state was not kept');

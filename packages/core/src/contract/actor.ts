@@ -57,6 +57,11 @@ interface CommonContext<M extends Messages, A> {
    * earlier owner. Undefined for an actor that is no entity, and where nodes agree on nothing.
    */
   readonly epoch: number | undefined;
+  /**
+   * False if this entity's node has lost its lease, so that another node may run the entity. Handlers and timers don't start then. Check it in
+   * background work before each action that only the owner may start. It is always true for an actor that is not an entity.
+   */
+  readonly isOwner: boolean;
   /** The system's logger, bound to the path. */
   readonly log: Logger;
   /**

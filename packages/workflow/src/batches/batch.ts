@@ -124,7 +124,8 @@ export class Batch {
       hasBegun = true;
       this.#goOn(priority);
     };
-    const attempt = new FirstTry({ host, log, id: idAt({ batch, at }), round: this.#roundOf(at), began });
+    const [id, round] = [idAt({ batch, at }), this.#roundOf(at)];
+    const attempt = new FirstTry({ host, log, id, round, batch: this.#runner, began });
     this.#tries.set(at, attempt);
     const changes = await attempt.run();
     this.#tries.delete(at);

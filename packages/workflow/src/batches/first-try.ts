@@ -11,6 +11,7 @@ export interface FirstTryOptions {
   readonly log: Logger;
   readonly id: string;
   readonly round: Round;
+  readonly batch: Pick<Owner, 'isOwner'>;
   /** Its step has begun. */
   readonly began: (priority: number) => void;
 }
@@ -45,6 +46,10 @@ export class FirstTry implements Owner {
 
   get log(): Logger {
     return this.#options.log.child({ run: this.#options.id });
+  }
+
+  get isOwner(): boolean {
+    return this.#options.batch.isOwner;
   }
 
   /** The name of its step, while that is under way. */

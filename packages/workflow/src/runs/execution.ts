@@ -21,6 +21,8 @@ export interface Owner {
   readonly log: Logger;
   /** This life counts in the history already. */
   readonly isCounted: boolean;
+  /** False while the node has no lease, so that another node may have the run. */
+  readonly isOwner: boolean;
   count(): void;
   /** Resolves when all changes until now are kept. */
   kept(): Promise<void>;
@@ -36,6 +38,7 @@ const aloneMaxMs = 60_000;
 /** Steps that wait in the memory of a node for their turn. Further ones sleep for a while. */
 const waitingMax = 10_000;
 const postponeMs = 30_000;
+const leasePollMs = 50;
 
 /** Few steps ask for their signal, and it takes long to make one. */
 class Context implements StepContext {
@@ -154,6 +157,8 @@ export class Execution {
     if (fromMs === undefined) return this.#putOff({ limit: ticket?.limit, turn: ticket?.turn });
     if (!owner.isCounted && !(await this.#count())) return false;
     if (fromMs > 0 && fromMs > runtime.monotonicMs()) await pause(runtime, fromMs - runtime.monotonicMs());
+    // After a pause of the process, this may come before the run is ended. Then the run ends soon, or the lease is renewed.
+    while (!owner.isOwner && this.#isWanted) await pause(runtime, leasePollMs);
     return true;
   }
 

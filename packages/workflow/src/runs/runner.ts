@@ -85,6 +85,10 @@ export class Runner implements Owner {
     return this.#ctx.log;
   }
 
+  get isOwner(): boolean {
+    return this.#ctx.isOwner;
+  }
+
   get isCounted(): boolean {
     return this.#hasCounted && this.journal.history.lives > 0;
   }
