@@ -84,7 +84,8 @@ describe('a node that joins is settled', () => {
   });
 
   test('not while a voter that has just been killed still has its vote', async () => {
-    const world = await World.running('abc');
+    const world = await World.running('abc', { electionTimeoutMs: 3_000 });
+    await world.simulation.advance(3_000);
     const killed = [...'abc'].find((name) => world.node(name).raft.leader() !== name) ?? '';
     world.crash(killed);
     await world.start('d');
