@@ -75,7 +75,7 @@ function ticketOf({ transact, broken, early }: TicketsOptions) {
         const { step, how } = change;
         const isThere = ctx.state.step > 0;
         if (isThere === (how === 'create') || step <= ctx.state.step) return isThere;
-        const [patch, options] = writeOf(change, ctx.now());
+        const [patch, options] = writeOf(change, ctx.now(), ctx.state);
         if (how === 'delete') await ctx.delete();
         else if (how === 'record') await ctx.record(patch, options);
         else if (how === 'transaction' && transact)
@@ -110,10 +110,13 @@ function ticketOf({ transact, broken, early }: TicketsOptions) {
 function writeOf(
   { step, content, ringInMs, expireInMs }: Change,
   nowMs: number,
+  { ringsAtMs }: State,
 ): readonly [Partial<State>, SaveOptions] {
-  const [at, deleteAt] = [ringInMs, expireInMs].map((ms) =>
+  const [wantedAt, deleteAt] = [ringInMs, expireInMs].map((ms) =>
     typeof ms === 'number' ? Math.ceil(nowMs + ms) : ms,
   );
+  // A due reminder that is set again for the same time still runs, and this model expects it to be replaced.
+  const at = typeof wantedAt === 'number' && wantedAt === ringsAtMs ? wantedAt + 1 : wantedAt;
   const patch = {
     ...{ step, ...content },
     ...(at !== undefined && { bell: at === null ? 0 : step, ringsAtMs: at }),
