@@ -71,6 +71,7 @@ import {
 } from './shutdown.ts';
 import { Incarnations } from './node/incarnations.ts';
 import { Settings } from './node/settings.ts';
+import type { StoredFormat } from './node/stored-formats.ts';
 import { storesOf } from './node/stores.ts';
 import type { Lock, LockOptions } from './ownership/lock.ts';
 import { reportNode } from './node-metrics.ts';
@@ -445,6 +446,11 @@ export class ClusterManager<
   members(): readonly Member[] {
     const life = this.#isLiving() ? this.#incarnations.current : undefined;
     return life === undefined || life.isOver ? [] : life.members();
+  }
+
+  /** For `@actor/workflow`: returns false if a member runs a release that can't read this stored format. */
+  allMembersSupport(format: StoredFormat): boolean {
+    return this.#incarnations.current?.versions.allMembersSupport(format) === true;
   }
 
   /** This node as the others see it. @throws {@link ActorError} ACTOR_NODE_NOT_STARTED before it has started. */

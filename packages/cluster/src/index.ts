@@ -4,6 +4,7 @@ export type { ClusterEvent, ClusterStatus, NodeRole } from './node/cluster-event
 export type { ClusterChange, ClusterChangeOptions } from './node/cluster-change.ts';
 export type { ClusterUpgrade } from './node/cluster-upgrade.ts';
 export type { UpgradedStore } from './node/store-upgrades.ts';
+export type { StoredFormat } from './node/stored-formats.ts';
 export type { LongRun } from './node/long-runs.ts';
 export type { TrendInspection } from './node/trend.ts';
 export type {

@@ -4,6 +4,7 @@
 import { Buffer } from 'node:buffer';
 import type { NodeId } from '@actor/core';
 import type { Channel, PeerFeatures } from '@actor/core/plugin';
+import { type StoredFormat, storedFormats } from './stored-formats.ts';
 
 /** The feature of nodes that can change settings for the whole cluster. */
 const agreedSettings = 'agreed-settings';
@@ -30,7 +31,7 @@ export class SettingsVersions {
     this.#others = others;
     this.#channel = channel;
     this.#features = features;
-    features.offer(agreedSettings);
+    for (const feature of [agreedSettings, ...storedFormats]) features.offer(feature);
     channel.receive(({ nodeId }, bytes) => {
       if (bytes[0] === question) channel.send(nodeId, answerOf(own()));
       else if (bytes[0] === answer && bytes.length >= answerBytes && this.#told.has(nodeId))
@@ -49,6 +50,14 @@ export class SettingsVersions {
   /** The members that have not said yet what their release knows. */
   get unknown(): readonly NodeId[] {
     return this.#others().filter((nodeId) => !this.#features.isIntroduced(nodeId));
+  }
+
+  /** A member whose handshake is still pending doesn't count. */
+  allMembersSupport(format: StoredFormat): boolean {
+    const features = this.#features;
+    return this.#others().every(
+      (nodeId) => !features.isIntroduced(nodeId) || features.isKnownBy(nodeId, format),
+    );
   }
 
   /** The members that have not said that they have the version, or a later one. They are asked again. */
