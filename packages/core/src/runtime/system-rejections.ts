@@ -1,0 +1,30 @@
+// Routes the unhandled rejections of one piece of user code to a handler, instead of ending the process. A listener for `unhandledRejection`
+// can't do that: the application's own listeners would still see the event, and other rejections would no longer end the process. So this
+// module wraps `process.emit`, and passes on each event that doesn't come from such code.
+
+import { AsyncLocalStorage } from 'node:async_hooks';
+
+const handlers = new AsyncLocalStorage<((reason: unknown) => void) | undefined>();
+let isInstalled = false;
+
+/** Calls `body`. If a promise that it creates, now or after an `await`, is rejected and has no handler, `onUnhandled` gets the reason. */
+export function catchUnhandledRejections<R>(onUnhandled: (reason: unknown) => void, body: () => R): R {
+  if (!isInstalled) install();
+  return handlers.run(onUnhandled, body);
+}
+
+function install(): void {
+  isInstalled = true;
+  const caught = new WeakSet<object>();
+  // oxlint-disable-next-line typescript/unbound-method -- it is called with its receiver below
+  const emit = process.emit as (this: unknown, ...event: unknown[]) => boolean;
+  process.emit = function (this: unknown, ...event: unknown[]): boolean {
+    if (event[0] === 'rejectionHandled' && caught.has(event[1] as object)) return true;
+    // Node emits the event in the async context of the promise.
+    const handler = event[0] === 'unhandledRejection' ? handlers.getStore() : undefined;
+    if (handler === undefined) return emit.apply(this, event);
+    caught.add(Object(event[2]) as object);
+    handlers.run(undefined, handler, event[1]);
+    return true;
+  } as typeof process.emit;
+}
