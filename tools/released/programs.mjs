@@ -66,6 +66,9 @@ const outdated = Object.values({
   'a simulated run may lack a kind of fault that was asked for': [
     'has only the kinds that are asked for, and these as with all of them',
   ],
+  'a function can catch the error of a result that could not be stored': [
+    'a step whose result is too large runs once, and the error says so',
+  ],
   'which life of a node is asked right after a partition': [
     'two lives of a node whose clock went back are told apart',
   ],

@@ -1,9 +1,9 @@
 // Says before a deploy whether new code can go on with a run. It replays the history, and runs no step.
 
 import { ActorSystem, type Runtime, systemRuntime } from '@actor/core';
-import { optionRules as rules, optionsError, OptionTable, pause } from '@actor/core/plugin';
-import { Replay } from './history/replay.ts';
-import { Script, type Stage } from './history/script.ts';
+import { optionRules as rules, optionsError, OptionTable } from '@actor/core/plugin';
+import { dryRun } from './history/dry-run.ts';
+import { replayedOf } from './history/run-history.ts';
 import { Values } from './history/values.ts';
 import type { WorkflowMessages } from './run.ts';
 import type { RunHistory } from './status.ts';
@@ -28,7 +28,7 @@ export const fitsOptions: OptionTable<FitsOptions, 'runtime'> = new OptionTable(
 });
 
 /**
- * Whether the code of a workflow asks for the steps that a run has taken.
+ * Whether the code of a workflow asks for the steps that a run has finished or started.
  * @param history - from `history()` of the run, also after a way through JSON
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID for what is no history.
  */
@@ -40,26 +40,16 @@ export async function fits<M extends WorkflowMessages>(
   const { lateMs, runtime = systemRuntime() } = fitsOptions.read(options);
   if (!Array.isArray((history as Partial<RunHistory> | undefined)?.entries))
     throw optionsError([{ path: 'history', message: 'must be what history() of a run gives' }]);
-  const { id, input, beganMs, entries, cancelledAfter: after } = history;
-  if (entries.length === 0) return { ok: true };
+  const { id, input, beganMs, entries, started } = history;
+  if (entries.length === 0 && started === undefined) return { ok: true };
   // A ref in a result needs a system, although nothing is sent to it.
   await using system = new ActorSystem({ runtime });
-  const values = new Values(system);
-  const never = (): Promise<never> => new Promise(() => {});
-  const stage: Stage = { values, isInStep: () => false, startChild: never, cancelChild: never };
-  let changed = new AbortController();
-  const cancellation = after === undefined ? undefined : { why: '', after };
-  const replay = new Replay({ entries: [...entries], cancellation }, workflow.version, () => changed.abort());
-  const round = { number: history.round, token: '', input, beganMs };
-  Script.begin({ workflow, id, round, replay, stage, answer: () => {}, endOf: () => undefined });
-  while (replay.isBehind) {
-    await new Promise<void>((resolve) => runtime.macrotask(resolve));
-    if (replay.play()) continue;
-    changed = new AbortController();
-    if (replay.end === undefined) await pause(runtime, lateMs, changed.signal);
-    if (changed.signal.aborted) continue;
-    const { step, error } = replay.mismatch();
-    return { ok: false, step, why: error.message };
-  }
-  return { ok: true };
+  const replay = await dryRun({
+    ...{ workflow, id, runtime, lateMs, values: new Values(system) },
+    round: { number: history.round, token: '', input, beganMs },
+    history: replayedOf(history),
+  });
+  if (!replay.isBehind) return { ok: true };
+  const { step, error } = replay.mismatch();
+  return { ok: false, step, why: error.message };
 }

@@ -42,6 +42,8 @@ export interface CancelRequest {
   readonly undo?: boolean | undefined;
   /** Only a child of this step is meant. */
   readonly parentKey?: string | undefined;
+  /** Only stop the run and its descendants. A later request without this field starts the undo. */
+  readonly defersUndo?: boolean | undefined;
 }
 
 export interface ScheduleRequest {

@@ -18,7 +18,7 @@ export type Received<M extends Messages, N extends keyof M> = N extends unknown
   : never;
 
 export interface StepContext {
-  /** The same for each try of this step, and for no other step of any run. Give it to whatever must not happen twice. */
+  /** The idempotency key: the same for each attempt of this step, and for no other step of any run. At most 64 ASCII characters. */
   readonly key: string;
   /** Counts from 1. A try that a crash has interrupted doesn't count. */
   readonly attempt: number;
@@ -113,10 +113,10 @@ export interface Run<M extends WorkflowMessages = WorkflowMessages> {
   sleep(name: string, time: number | Date): Promise<void>;
   /** Takes the oldest message of that name, or of one of the names. Messages that came early are kept. */
   until<const N extends MessageName<M>>(name: N | readonly N[]): Promise<Received<M, N>>;
-  /** Gives `undefined` when no message has come in time. */
+  /** Returns `undefined` if no message has arrived within `timeoutMs`, or by the date. A deadline in the past only checks for waiting messages. */
   until<const N extends MessageName<M>>(
     name: N | readonly N[],
-    options: { readonly timeoutMs: number },
+    deadline: { readonly timeoutMs: number } | Date,
   ): Promise<Received<M, N> | undefined>;
   /**
    * Starts a run of another workflow, or of this one, and waits for its result. It waits on while the child is stuck.

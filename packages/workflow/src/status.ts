@@ -43,6 +43,17 @@ export interface RunStatus<R = unknown> {
   readonly cancelled?: string | undefined;
   /** Of a run that is done. */
   readonly result?: R | undefined;
+  /** The steps of a stuck run that completed after its failure, such as a refund in a `catch`. Check them before `retry()`. Absent if none. */
+  readonly stepsAfterFailure?: readonly string[] | undefined;
+  /** The messages that a finished run accepted but never consumed, oldest first. Absent if none. */
+  readonly unreadMessages?: readonly UnreadMessage[] | undefined;
+}
+
+export interface UnreadMessage {
+  readonly name: string;
+  /** The key with which it was sent. */
+  readonly key: string;
+  readonly payload?: unknown;
 }
 
 /** What `find` knows of a run. */
@@ -82,8 +93,26 @@ export interface HistoryEntry {
   readonly tookMs?: number | undefined;
   /** How many tries it has taken, where more than one. */
   readonly tries?: number | undefined;
-  /** That of the code, where not 1. */
+  /** What `run.version` was just before this entry, if not 1. */
   readonly version?: number | undefined;
+  /** The run that a `child` entry has started. */
+  readonly child?: ChildAddress | undefined;
+  /** True if the step has thrown the error of `run.cancel()`. */
+  readonly cancels?: boolean | undefined;
+}
+
+export interface ChildAddress {
+  readonly workflow: string;
+  /** Absent if the child has the default id. */
+  readonly id?: string | undefined;
+}
+
+/** A step or child that has started and has no outcome yet, so it may have had its effect. */
+export interface StartedStep extends Pick<HistoryEntry, 'kind' | 'name' | 'nth'> {
+  /** What `run.version` was when it started. */
+  readonly version: number;
+  /** How many entries the function had received when it asked for the step. Absent if that was on a path that `retry()` has left. */
+  readonly askedAt?: number | undefined;
 }
 
 /** The present round of a run. It is the same after `JSON.stringify` and `JSON.parse`. */
@@ -95,8 +124,12 @@ export interface RunHistory {
   readonly input?: string | undefined;
   /** When the round began, in milliseconds since 1970. */
   readonly beganMs: number;
-  /** In the order in which the function has got them. */
+  /** In the order in which they were recorded. The list only grows, also through `retry()`. */
   readonly entries: readonly HistoryEntry[];
+  /** After `retry()`: the indexes of the entries that a replay gives to the function, in that order. */
+  readonly replayOrder?: readonly number[] | undefined;
+  /** Absent if no step is unfinished. */
+  readonly started?: readonly StartedStep[] | undefined;
   /** How many entries the function had got when the run was cancelled. */
   readonly cancelledAfter?: number | undefined;
 }

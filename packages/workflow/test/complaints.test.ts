@@ -214,7 +214,7 @@ describe('messages', () => {
 
 describe('failures', () => {
   // pydantic/pydantic-ai#7157
-  test('a step whose result is too large runs once, and the error says so', async () => {
+  test('a step whose result is too large runs once, and its run is stuck with an error that says so', async () => {
     let runs = 0;
     const code = workflow(Job, (run) =>
       run
@@ -223,7 +223,10 @@ describe('failures', () => {
     );
     await testWorkflow(code, async (jobs) => {
       const message = expect.stringContaining('The result of "fetch" has 100003 bytes');
-      expect([await jobs.get('1').run(''), runs]).toEqual([{ code: 'WORKFLOW_TOO_LARGE', message }, 1]);
+      await expect(jobs.get('1').run('')).rejects.toMatchObject({
+        cause: { code: 'WORKFLOW_TOO_LARGE', message },
+      });
+      expect(runs).toBe(1);
     });
   });
 

@@ -20,6 +20,14 @@ describe('a child that has not yet told its parent of its end', () => {
 
   it('backs off to an hour while its reminders arrive and its attempts fail', () => {
     const nowMs = endedMs + dayMs;
-    expect(wakeMsOf(endedChild(undefined), nowMs, false)).toBe(nowMs + 3_600_000);
+    expect(wakeMsOf({ ...endedChild(undefined), wakes: 10 }, nowMs, false)).toBe(nowMs + 3_600_000);
   });
+
+  it.each([dayMs, -dayMs])(
+    'doubles its delay with each reminder, also if the clock jumps by %i ms',
+    (jumpMs) => {
+      const nowMs = endedMs + jumpMs;
+      expect(wakeMsOf({ ...endedChild(undefined), wakes: 2 }, nowMs, false)).toBe(nowMs + 20_000);
+    },
+  );
 });

@@ -35,6 +35,7 @@ export class Batch {
   readonly #open: Set<number>;
   readonly #life = new AbortController();
   #turn: Pass | undefined;
+  #marking: Promise<void> | undefined;
   #next = 0;
   #sliceEndMs = 0;
 
@@ -48,11 +49,16 @@ export class Batch {
     if (this.#open.size > 0) runner.host.batches.add(this);
     runner.onEnd = (error) => this.#end(error);
     ctx.stopping.addEventListener('abort', () => this.#stop());
+    if (isFirstLife) ctx.stopping.addEventListener('abort', () => this.#recordStarts());
     const begin = (): void => {
       this.#beginSlice();
       if (isFirstLife && !start.isDelayed) return this.#tryNext();
-      // A step of theirs may have ended the first life.
-      for (const at of this.#open) this.#handOver(at, isFirstLife ? [] : [{ is: 'life' }]);
+      // After a crash, the step of any open run may have started.
+      const { untried } = runner.journal.history;
+      for (const at of this.#open) {
+        const isKnown = isFirstLife || untried?.includes(at) === true;
+        this.#handOver(at, isKnown ? [] : [{ is: 'life', batchVersion: start.version }]);
+      }
     };
     // Steps are no part of the ask that has started the batch: they may ask whoever has sent that.
     runner.kept().then(
@@ -107,7 +113,7 @@ export class Batch {
   #tryNext(): void {
     const ctx = this.#ctx;
     const { runtime } = this.#runner.host.site;
-    const isUntried = (at: number): boolean => this.#seated(at) === null && !this.#leaving.has(at);
+    const isUntried = (at: number): boolean => this.#open.has(at) && !this.#leaving.has(at);
     while (this.#next < this.#start.inputs.length && !isUntried(this.#next)) this.#next += 1;
     if (this.#isStopping || this.#next === this.#start.inputs.length) return this.#turn?.leave();
     if (runtime.monotonicMs() <= this.#sliceEndMs) return ctx.work(this.#try(this.#next++));
@@ -124,8 +130,9 @@ export class Batch {
       hasBegun = true;
       this.#goOn(priority);
     };
+    const keepMarker = (marker: Change): Promise<void> => (this.#marking ??= this.#mark(marker));
     const [id, round] = [idAt({ batch, at }), this.#roundOf(at)];
-    const attempt = new FirstTry({ host, log, id, round, batch: this.#runner, began });
+    const attempt = new FirstTry({ host, log, id, round, batch: this.#runner, began, keepMarker });
     this.#tries.set(at, attempt);
     const changes = await attempt.run();
     this.#tries.delete(at);
@@ -137,6 +144,12 @@ export class Batch {
     if (!isShort || this.#open.has(at) || attempt.isWithdrawn) this.#handOver(at, isKept ? [] : changes);
     if (attempt.isWithdrawn) this.#leaving.get(at)?.leave();
     if (!hasBegun) this.#goOn(0);
+  }
+
+  /** Gives all untried runs the key marker in one write. If the write fails, the batch ends and drops its attempts. */
+  async #mark(marker: Change): Promise<void> {
+    for (const at of this.#open) if (this.#seated(at) === null) this.#keep(at, [marker]);
+    await this.#runner.kept().catch(() => {});
   }
 
   #hasRoom(bytes: number): boolean {
@@ -158,7 +171,7 @@ export class Batch {
     if (seated === 'left' || this.#leaving.has(at)) return;
     // The next life can hand over the rest, but not the outcome of a step.
     const signal = unkept.some(({ is }) => is !== 'life') ? this.#life.signal : this.#ctx.stopping;
-    if (!signal.aborted) this.#ctx.work(this.#send(at, [...unkept, ...(seated ?? [])], signal));
+    if (!signal.aborted) this.#ctx.work(this.#send(at, [...(seated ?? []), ...unkept], signal));
   }
 
   async #send(at: number, changes: readonly Change[], signal: AbortSignal): Promise<void> {
@@ -197,6 +210,18 @@ export class Batch {
     this.#turn?.leave();
     for (const attempt of this.#tries.values()) attempt.withdraw();
     for (const pass of this.#leaving.values()) pass.leave();
+  }
+
+  /** Records which steps have started, so that the next activation doesn't have to assume that all have. */
+  #recordStarts(): void {
+    if (this.#open.size === 0 || this.#life.signal.aborted) return;
+    const seats: number[] = [];
+    for (const at of this.#open) {
+      const record = this.#tries.get(at)?.startRecord();
+      if (record !== undefined) this.#keep(at, record);
+      else if (at >= this.#next || this.#tries.has(at)) seats.push(at);
+    }
+    this.#runner.take({ is: 'untried', seats });
   }
 
   #end(reason: unknown): void {

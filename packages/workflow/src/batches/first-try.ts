@@ -1,8 +1,9 @@
 // A run inside its batch. It gets as far as the first try of its first step, which is all that most jobs need.
 
 import type { Logger } from '@actor/core';
-import { Course } from '../history/course.ts';
+import { Course, type Task } from '../history/course.ts';
 import { apply, type Change, type History, historyOf, type Round } from '../history/history.ts';
+import { isMarker, needsHash } from '../history/keys.ts';
 import { Execution, type Owner } from '../runs/execution.ts';
 import type { Host } from '../runs/site.ts';
 
@@ -14,18 +15,22 @@ export interface FirstTryOptions {
   readonly batch: Pick<Owner, 'isOwner'>;
   /** Its step has begun. */
   readonly began: (priority: number) => void;
+  /** Stores the key marker of the run. It must be stored before a step uses a hashed key. */
+  readonly keepMarker: (marker: Change) => Promise<void>;
 }
+
+const isMarkerChange = (change: Change): boolean => change.is === 'entry' && isMarker(change.entry);
 
 export class FirstTry implements Owner {
   readonly host: Host;
   readonly journal: { readonly history: History };
-  /** The batch tries a run in one life only, and counts that when it hands the run over. */
-  readonly isCounted = true;
+  readonly isInBatch = true;
   readonly began: (priority: number) => void;
   isWithdrawn = false;
   readonly #options: FirstTryOptions;
   readonly #changes: Change[] = [];
   readonly #course: Course;
+  #task: Task | undefined;
   #execution: Execution | undefined;
 
   /** The function begins to run. */
@@ -41,7 +46,8 @@ export class FirstTry implements Owner {
       this.#changes.push(one);
     };
     const { workflow, site: stage } = host;
-    this.#course = new Course({ workflow, id, round, history, stage, change, changed() {} });
+    const mayHashKeys = (): boolean => stage.mayHashKeys();
+    this.#course = new Course({ workflow, id, round, history, stage, change, mayHashKeys, changed() {} });
   }
 
   get log(): Logger {
@@ -57,7 +63,13 @@ export class FirstTry implements Owner {
     return this.#course.running;
   }
 
-  count(): void {}
+  /** Returns the changes that record the start of its step, or undefined if the step has not started. */
+  startRecord(): readonly Change[] | undefined {
+    const task = this.#execution?.hasStarted === true ? this.#task : undefined;
+    if (task === undefined) return undefined;
+    const wait = { tries: 0, start: { ...this.#course.startOf(task), version: this.host.workflow.version } };
+    return [...this.#changes.filter(isMarkerChange), { is: 'wait', step: task.id, wait }];
+  }
 
   /** What has led to the step is the input, which the batch has kept. */
   async kept(): Promise<void> {}
@@ -71,6 +83,14 @@ export class FirstTry implements Owner {
     const [task, other] = course.begin(site.nowMs);
     if (task === undefined) return this.#ending([]);
     if (other !== undefined || task.kind !== 'step' || task.work.limit !== undefined) return [];
+    if (needsHash(task)) {
+      // Without the marker, a later activation of the batch couldn't know which key the step had.
+      const marker = this.#changes.find(isMarkerChange);
+      if (marker === undefined) return [];
+      await this.#options.keepMarker(marker);
+      if (this.isWithdrawn) return [];
+    }
+    this.#task = task;
     await (this.#execution = new Execution(this, course, task)).run();
     course.takeOutcome();
     const outcome = [...this.#changes];

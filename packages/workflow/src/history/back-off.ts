@@ -15,7 +15,7 @@ export function backOffMs(
 ): number | undefined {
   const { max, minMs, maxMs, when = mayPass } = retryOptions.read(retry);
   try {
-    if (tries > max || errorHead(error).code === 'WORKFLOW_CANCELLED' || !when(error)) return undefined;
+    if (tries > max || !when(error)) return undefined;
   } catch {
     // The error of the step says more than that of `when`.
     return undefined;

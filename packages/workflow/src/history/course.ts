@@ -10,14 +10,20 @@ import {
   type Change,
   endOfChild,
   type History,
-  idOf,
   receiptOf,
   type Round,
+  type Start,
   type Summary,
   type Wait,
 } from './history.ts';
-import { type Named, Replay, type Step, type Work } from './replay.ts';
-import { Script, type Stage } from './script.ts';
+import { isMarker, keyMarker, keyOf, needsHash } from './keys.ts';
+import { nextEntry } from './next-entry.ts';
+import { Replay, type Work } from './replay.ts';
+import { RetriedPaths } from './retried-paths.ts';
+import { logOf, retryingFrom } from './retry.ts';
+import { Script, type ScriptOptions, type Stage } from './script.ts';
+import { describe, idOf, type Named, namedBy } from './step-id.ts';
+import { type NextUndo, nextUndo } from './undo.ts';
 import { type Kept, runError } from './values.ts';
 import { pauseOf, summaryOfWaits } from './waits.ts';
 
@@ -28,6 +34,8 @@ export interface CourseOptions {
   /** Each change is applied to it at once. */
   readonly history: History;
   readonly stage: Stage;
+  /** Returns false while a member of the cluster couldn't continue a run with hashed keys. */
+  readonly mayHashKeys: () => boolean;
   readonly change: (change: Change) => void;
   /** The function has done something, so there may be more to decide. */
   readonly changed: () => void;
@@ -44,50 +52,69 @@ export type Outcome = ({ readonly value: unknown } | { readonly error: unknown }
 };
 
 /** Why a run is stuck. */
-export interface Fault extends Pick<Summary, 'step' | 'retryFrom' | 'needsVersion'> {
+export interface Fault extends Pick<Summary, 'step' | 'retryFrom' | 'markedRetryFrom' | 'needsVersion'> {
   readonly error: unknown;
 }
 
 const roundMaxBytes = 500_000;
+/** A child that waits for its turn to undo wakes this often. Release 7561df54 ignores the parent's signal, and undoes when it wakes. */
+const deferredCheckMs = 300_000;
 
 export class Course {
   /** Once it is set, nothing begins. The run is stuck when the steps under way have ended. */
   fault: Fault | undefined;
   readonly #options: CourseOptions;
   readonly #replay: Replay;
-  readonly #originOf: (error: unknown) => number | undefined;
+  readonly #script: Script;
+  readonly #paths: RetriedPaths;
+  /** The current path, and those that were retried. */
+  readonly #replays: readonly Replay[];
   /** By id: those that the node has been given, until their outcome is an entry. */
   readonly #tasks = new Map<string, Task>();
   readonly #outcomes: HistoryEntry[] = [];
   readonly #invited = new Set<string>();
   #result: { readonly value: Kept } | undefined;
+  #areChildrenStopped = false;
+  #deferredUntilMs = 0;
+  #hasWaitedForFunction = false;
 
   /** The function begins to run. */
   constructor(options: CourseOptions) {
-    const { history, workflow, change, changed } = options;
+    const { history, workflow, id, round, stage, change, changed } = options;
     this.#options = options;
-    this.#replay = new Replay(history, workflow.version, changed);
-    this.#originOf = Script.begin({
-      replay: this.#replay,
+    if (history.lives !== null) change({ is: 'track' });
+    const replay = (this.#replay = new Replay(history, workflow.version, changed));
+    const script: ScriptOptions = {
+      ...{ workflow, id, round, stage, replay },
+      recordsCalls: history.paths !== undefined,
       endOf: (key) => endOfChild(history, key),
+      keyOf: (step) => keyOf(round.token, step, history.entries),
+      onUnhandled: (error) => replay.finish({ is: 'threw', error }),
       answer: (receipt) => {
         if (receiptOf(history, receipt.name, receipt.key)?.answer !== undefined) return;
         change({ is: 'answer', receipt });
         changed();
       },
-      ...options,
-    });
+    };
+    this.#script = Script.begin(script);
+    this.#paths = new RetriedPaths(history, script, changed);
+    this.#replays = [replay, ...this.#paths.replays];
+    for (const [step, { fault }] of Object.entries(history.waits))
+      if (fault !== undefined && !this.#isCancelled)
+        this.fault ??= { step: namedBy(step).name, error: fault };
   }
 
-  /** The entry that the function has yet to ask for; undefined when it has got them all. */
+  /** How far the replay has got while it waits for the function; undefined when it has caught up. */
   get lateAt(): number | undefined {
-    return this.#replay.isBehind && this.fault === undefined ? this.#replay.cursor : undefined;
+    if (this.#lagging === undefined || this.fault !== undefined) return undefined;
+    return this.#replays.reduce((sum, { cursor, steps }) => sum + cursor + steps.size, 0);
   }
 
   /** The input of the next round, once the function has asked for one. */
   get again(): { readonly input: Kept } | undefined {
-    const { end, isBehind } = this.#replay;
-    return end?.is === 'again' && !isBehind && !this.#isCancelled && !this.#startsChild ? end : undefined;
+    const { end } = this.#replay;
+    if (end?.is !== 'again' || this.#lagging !== undefined || this.fault !== undefined) return undefined;
+    return this.#isCancelled || this.#startsChild ? undefined : end;
   }
 
   /** The name of a step that is under way. */
@@ -97,14 +124,15 @@ export class Course {
 
   /** Makes one move, after which the function needs its turn. False when there is none to make. */
   advance(nowMs: number): boolean {
-    const replay = this.#replay;
-    if (replay.isBehind) {
-      if (this.fault === undefined && replay.play()) return true;
-      if (replay.end !== undefined) this.giveUp();
+    const lagging = this.#lagging;
+    if (lagging !== undefined) {
+      if (this.fault === undefined && lagging.play()) return true;
+      if (lagging.end !== undefined) this.giveUp();
       return false;
     }
-    if (this.#judgeEnd()) return true;
-    return this.takeOutcome() || (this.#goesOn && this.#enter(this.#nextEntry(nowMs)));
+    if (!this.#isCancelled) this.fault ??= this.#paths.findConflict();
+    if (this.#judgeEnd() || this.takeOutcome()) return true;
+    return this.#goesOn && this.#enter(nextEntry(this.#options.history, this.#replay.open, nowMs));
   }
 
   /** Gives the function the outcome of a step that has finished. False when there is none. */
@@ -114,12 +142,22 @@ export class Course {
 
   /** The function stays behind its history: it is not late, but changed. */
   giveUp(): void {
-    const { history, workflow } = this.#options;
-    const written = Math.max(...history.entries.map(({ version = 1 }) => version));
+    const lagging = this.#lagging ?? this.#replay;
+    if (!lagging.isBehind) return void (this.#hasWaitedForFunction = true);
+    const { recordedVersion } = lagging;
     this.fault ??= {
-      ...this.#replay.mismatch(),
-      needsVersion: written > workflow.version ? written : undefined,
+      ...lagging.mismatch(),
+      needsVersion: recordedVersion > this.#options.workflow.version ? recordedVersion : undefined,
     };
+  }
+
+  get areChildrenStopped(): boolean {
+    return this.#areChildrenStopped;
+  }
+
+  /** The first phase of the cancellation is over, so the undo can start. */
+  childrenStopped(): void {
+    this.#areChildrenStopped = true;
   }
 
   /** Its limit has a place for the step with that turn. */
@@ -130,7 +168,9 @@ export class Course {
   /** What can begin now. Each ends with one call of `finished` or `released`. */
   begin(nowMs: number): readonly Task[] {
     const { waits } = this.#options.history;
-    const tasks = this.#wanted().filter(({ id, work }) => {
+    let wanted = this.#wanted();
+    if (wanted.some(needsHash) && this.#switchToHashedKeys()) wanted = this.#wanted();
+    const tasks = wanted.filter(({ id, work }) => {
       const { dueMs = nowMs, limit, turn = '' } = waits[id] ?? {};
       const isQueued = limit !== undefined && limit === work.limit?.name && !this.#invited.delete(turn);
       return dueMs <= nowMs && !isQueued;
@@ -146,11 +186,23 @@ export class Course {
     return kind === 'undo' || this.#goesOn;
   }
 
-  /** It has not run. With a reason, it waits for that before it begins again. */
-  released({ id }: Task, why?: Omit<Wait, 'tries' | 'error'>): void {
+  /** Returns the record to store before the task's body is called. */
+  startOf({ id }: Task): Start {
+    const step = this.#replay.steps.get(id);
+    return { version: this.#replay.version, askedAt: step?.askedAt, child: step?.wish.child };
+  }
+
+  /** Replaces the start record of a task. */
+  recordStart({ id }: Task, start: Start | undefined): void {
     const { history, change } = this.#options;
-    const { tries = 0, error } = history.waits[id] ?? {};
-    if (why !== undefined) change({ is: 'wait', step: id, wait: { tries, error, ...why } });
+    change({ is: 'wait', step: id, wait: { tries: 0, ...history.waits[id], start } });
+  }
+
+  /** It has not run. With a reason, it waits for that before it begins again. */
+  released({ id }: Task, why?: Omit<Wait, 'tries' | 'error' | 'start'>): void {
+    const { history, change } = this.#options;
+    const { tries = 0, error, start } = history.waits[id] ?? {};
+    if (why !== undefined) change({ is: 'wait', step: id, wait: { tries, error, start, ...why } });
     this.#tasks.delete(id);
   }
 
@@ -159,35 +211,46 @@ export class Course {
     const { history, change, stage } = this.#options;
     const { id, kind, name, nth, work } = task;
     const tries = (history.waits[id]?.tries ?? 0) + 1;
-    const { tookMs } = outcome;
-    const end = (is: 'done' | 'failed', value: Kept): undefined =>
+    const start = this.startOf(task);
+    const end = (is: 'done' | 'failed', value: Kept, cancels = false): undefined =>
       void this.#outcomes.push({
-        kind,
-        name,
-        nth,
-        is,
-        atMs: nowMs,
-        value,
-        tookMs,
+        ...{ kind, name, nth, is, atMs: nowMs, value, tookMs: outcome.tookMs },
         tries: tries > 1 ? tries : undefined,
+        ...(start.child && { child: start.child }),
+        ...(cancels && { cancels }),
       });
-    const fail = (error: unknown): undefined =>
-      end('failed', this.#isFull ? JSON.stringify(runError(error, 200)) : stage.values.writeError(error));
+    const fail = (error: unknown, cancels = false): undefined =>
+      end(
+        'failed',
+        this.#isFull ? JSON.stringify(runError(error, 200)) : stage.values.writeError(error),
+        cancels,
+      );
+    const suspend = (wait: Partial<Wait>): void => {
+      change({ is: 'wait', step: id, wait: { tries, start, ...wait } });
+      this.#tasks.delete(id);
+    };
+    // The step may have had its effect, so the function must not handle this as the step's failure.
+    const failInEngine = (error: unknown): undefined => {
+      if (this.#isCancelled) return fail(error);
+      this.fault ??= { step: name, error };
+      suspend({ tries: 0, fault: runError(error) });
+      return undefined;
+    };
     if ('error' in outcome) {
       const { error } = outcome;
+      if (this.#script.isCancellation(error)) return fail(error, true);
       const isMoot = kind !== 'undo' && this.#isCancelled;
       const ms = isMoot ? undefined : backOffMs(work.retry, { error, tries, chance });
-      if (ms === undefined) return fail(error);
-      change({ is: 'wait', step: id, wait: { tries, error: runError(error, 200), ...pauseOf(ms, nowMs) } });
-      this.#tasks.delete(id);
+      if (ms === undefined)
+        return kind === 'child' && !isRefusedStart(error) ? failInEngine(error) : fail(error);
+      suspend({ error: runError(error, 200), ...pauseOf(ms, nowMs) });
       return ms;
     }
     try {
       if (this.#isFull && outcome.value !== undefined) throw tooLarge();
       return end('done', stage.values.write(outcome.value, `The result of "${name}"`));
     } catch (error) {
-      // It has happened, and another try would give the same.
-      return fail(error);
+      return failInEngine(error);
     }
   }
 
@@ -196,14 +259,32 @@ export class Course {
     const { fault } = this;
     if (this.#result !== undefined && !this.#isCancelled)
       return { state: 'done', result: this.#result.value };
-    const isBusy = this.#tasks.size > 0;
+    const isBusy = this.#tasks.size > 0 || (this.#isCancelled && !this.#areChildrenStopped);
     if (fault !== undefined)
       return isBusy ? { state: 'running' } : { ...fault, state: 'stuck', error: runError(fault.error) };
-    if (this.#replay.isBehind) return { state: 'running' };
+    if (this.#lagging !== undefined) return { state: 'running' };
     const wanted = this.#wanted();
-    if (this.#isCancelled && !isBusy && wanted.length === 0) return { state: 'cancelled' };
-    const waiting = this.#goesOn ? [...this.#replay.open.values()].filter(({ wish }) => !wish.work) : [];
+    if (this.#isCancelled && !isBusy && wanted.length === 0) {
+      if (this.#nextUndo() === undefined) return { state: 'cancelled' };
+      if (this.#deferredUntilMs <= nowMs) this.#deferredUntilMs = nowMs + deferredCheckMs;
+      return { state: 'waiting', step: 'the undo of its parent', dueMs: this.#deferredUntilMs };
+    }
+    const waiting = this.#goesOn
+      ? [...this.#replay.open.values()].filter(({ wish, promise }) => !wish.work && !promise?.hasLost)
+      : [];
     return summaryOfWaits({ isBusy, wanted, waiting, waits: this.#options.history.waits }, nowMs);
+  }
+
+  /** A replay that has not caught up with its history. */
+  get #lagging(): Replay | undefined {
+    return this.#replays.find(({ isBehind }) => isBehind) ?? (this.#mayRevealStep ? this.#replay : undefined);
+  }
+
+  /** True if the function of a cancelled run may be about to ask for a step that has started without a record. */
+  get #mayRevealStep(): boolean {
+    const { cancellation, untracked } = this.#options.history;
+    if (cancellation === undefined || untracked === undefined || this.#hasWaitedForFunction) return false;
+    return this.#replay.isIdle && this.#replay.cursor <= cancellation.after;
   }
 
   get #isCancelled(): boolean {
@@ -226,10 +307,24 @@ export class Course {
 
   #enter(entry: HistoryEntry | undefined): boolean {
     if (entry === undefined) return false;
-    const { workflow, change } = this.#options;
-    const version = workflow.version === 1 ? undefined : workflow.version;
+    const { change } = this.#options;
+    const version = this.#replay.version === 1 ? undefined : this.#replay.version;
     this.#tasks.delete(idOf(entry));
     change({ is: 'entry', entry: entry.version === version ? entry : { ...entry, version } });
+    return this.#replay.play();
+  }
+
+  /** Records the key marker, unless a step of this round may already have a key with a name that would be hashed. */
+  #switchToHashedKeys(): boolean {
+    const { history, round, change, mayHashKeys } = this.#options;
+    const { entries, waits, untracked } = history;
+    if (entries.some(isMarker) || (untracked !== undefined && untracked.batchVersion === undefined))
+      return false;
+    const hasStarted = ([id, { start }]: [string, Wait]): boolean =>
+      start !== undefined && needsHash(namedBy(id));
+    if ([...this.#tasks.values(), ...logOf(history)].some(needsHash)) return false;
+    if (Object.entries(waits).some(hasStarted) || !mayHashKeys()) return false;
+    change({ is: 'entry', entry: keyMarker(this.#replay.lastMs ?? round.beganMs) });
     return this.#replay.play();
   }
 
@@ -239,21 +334,25 @@ export class Course {
     const { end, open, askedAt } = this.#replay;
     if (this.#isCancelled) this.#judgeUndoing();
     if (this.#isCancelled || this.fault !== undefined || this.#result !== undefined) return false;
+    if (end !== undefined && end.is !== 'threw') this.fault = this.#paths.findUnclaimed();
+    if (this.fault !== undefined) return false;
     try {
       if (end?.is === 'threw') throw end.error;
       if (end?.is === 'returned' && !this.#startsChild)
         this.#result = { value: stage.values.write(end.value, 'The result of the run') };
       else if (end === undefined && open.size > 0 && this.#isFull) throw tooLarge();
     } catch (error) {
-      const { code, message } = errorHead(error);
-      if (code === 'WORKFLOW_CANCELLED') change({ is: 'cancel', why: message.slice(0, 1_000) });
+      if (this.#script.isCancellation(error))
+        change({ is: 'cancel', why: errorHead(error).message.slice(0, 1_000) });
       else {
-        const retryFrom = Math.min(this.#originOf(error) ?? Infinity, askedAt);
-        const failed = history.entries.find(({ is }, at) => at >= retryFrom && is === 'failed');
+        const { entries } = history;
+        const origin = this.#script.originOf(error);
+        const retryFrom = Math.min(origin ?? Infinity, askedAt);
+        const failed = entries.find(({ is }, at) => at >= retryFrom && is === 'failed');
         this.fault = {
           error,
-          retryFrom,
-          step: history.entries[this.#originOf(error) ?? -1]?.name ?? failed?.name,
+          step: (entries[origin ?? -1] ?? failed)?.name,
+          ...retryingFrom(entries, retryFrom),
         };
       }
       return this.#isCancelled;
@@ -264,50 +363,31 @@ export class Course {
   #judgeUndoing(): void {
     const { history, stage } = this.#options;
     const last = history.entries.at(-1);
-    if (last?.kind !== 'undo' || last.is !== 'failed') return;
-    const retryFrom = history.entries.length - 1;
-    this.fault ??= { error: stage.values.readError(last.value), step: last.name, retryFrom };
+    if (last?.kind === 'undo' && last.is === 'failed') {
+      const retryFrom = history.entries.length - 1;
+      this.fault ??= { error: stage.values.readError(last.value), step: last.name, retryFrom };
+    }
+    const next = this.#tasks.size > 0 ? undefined : this.#nextUndo();
+    if (next === undefined || !('unreachable' in next)) return;
+    const why = `The run can't undo ${describe(next.unreachable)}, which ran before a retry, because the function no longer reaches it. Undo it by hand, then cancel with { undo: false }.`;
+    this.fault ??= { step: next.unreachable.name, error: new WorkflowError('WORKFLOW_CHANGED', why) };
   }
 
-  /** A kept entry, else the end of a wait, the earliest first, else the beginning of one. */
-  #nextEntry(nowMs: number): HistoryEntry | undefined {
-    const { spares, inbox } = this.#options.history;
-    const { open } = this.#replay;
-    const spare = spares.find((one) => open.has(idOf(one)) && !this.#tasks.has(idOf(one)));
-    if (spare !== undefined) {
-      this.fault = mixUp(this.#options.history, spare);
-      return this.fault === undefined ? spare : undefined;
-    }
-    let next:
-      | { readonly step: Step; readonly rank: number; readonly rest: Partial<HistoryEntry> }
-      | undefined;
-    for (const step of open.values()) {
-      const { work, takes, dueMs: dueFrom } = step.wish;
-      if (work !== undefined) continue;
-      const dueMs = step.began?.dueMs ?? Infinity;
-      const message = takes && inbox.find(({ name, key, atMs }) => atMs <= dueMs && takes(name, key));
-      const rank = message?.atMs ?? (dueMs <= nowMs ? dueMs : Infinity);
-      if (
-        rank === Infinity ? step.began !== undefined || next !== undefined : rank >= (next?.rank ?? Infinity)
-      )
-        continue;
-      if (rank === Infinity) next = { step, rank, rest: { is: 'began', dueMs: dueFrom?.(nowMs) } };
-      else
-        next = {
-          step,
-          rank,
-          rest: { value: message?.value, message: message && { name: message.name, key: message.key } },
-        };
-    }
-    if (next === undefined) return undefined;
-    const { kind, name, nth } = next.step;
-    return { kind, name, ...(nth && { nth }), is: 'done', atMs: nowMs, ...next.rest };
+  #nextUndo(): NextUndo | undefined {
+    return nextUndo(this.#options.history, this.#replay, (id) => this.#paths.recordedStep(id));
   }
 
   /** The work that the run needs, and that the node has not been given. */
   #wanted(): readonly Task[] {
-    if (this.#replay.isBehind || this.fault !== undefined) return [];
-    if (this.#isCancelled) return this.#tasks.size > 0 ? [] : this.#nextUndoing();
+    if (this.#lagging !== undefined || this.fault !== undefined) return [];
+    const { cancellation } = this.#options.history;
+    if (cancellation !== undefined) {
+      const mayUndo = this.#tasks.size === 0 && this.#areChildrenStopped && cancellation.defersUndo !== true;
+      const next = mayUndo ? this.#nextUndo() : undefined;
+      return next !== undefined && 'work' in next
+        ? [{ ...next.named, id: idOf(next.named), work: next.work }]
+        : [];
+    }
     const tasks: Task[] = [];
     for (const step of this.#replay.open.values()) {
       const { id, kind, name, nth, wish } = step;
@@ -316,36 +396,11 @@ export class Course {
     }
     return tasks;
   }
-
-  /** The newest step first. One without an outcome may have happened. */
-  #nextUndoing(): readonly Task[] {
-    const { undoable, open } = this.#replay;
-    const { entries, spares } = this.#options.history;
-    const unfinished = [...open.values()]
-      .filter(({ wish }) => wish.undo !== undefined)
-      .map((step) => ({ step, result: spares.find((spare) => idOf(spare) === step.id)?.value }));
-    const undone = new Set(entries.filter(({ kind }) => kind === 'undo').map(idOf));
-    const next = [...undoable, ...unfinished].findLast(({ step }) => !undone.has(idOf(undoingOf(step))));
-    const work = next?.step.wish.undo?.(next.step, next.result);
-    if (next === undefined || work === undefined) return [];
-    const named = undoingOf(next.step);
-    return [{ ...named, id: idOf(named), work }];
-  }
 }
 
-const undoingOf = ({ kind, name, nth }: Named): Named => ({
-  ...{ kind: 'undo', nth },
-  name: kind === 'child' ? `child ${name}` : name,
-});
-
-/** A retried step leads to steps that it had skipped. In a loop they have the numbers, and so the results and keys, of a later turn. */
-function mixUp({ spares, retried = [] }: History, spare: HistoryEntry): Fault | undefined {
-  const before = spares.slice(0, spares.indexOf(spare));
-  const later = before.find(({ name, nth }) => nth !== undefined && retried.includes(name));
-  if (later === undefined) return undefined;
-  const why = `After the retry of "${later.name}", "${spare.name}" would get the result of a later turn of its loop. Give each turn's steps names of their own.`;
-  return { step: spare.name, error: new WorkflowError('WORKFLOW_CHANGED', why) };
-}
+/** Returns true if the child has certainly not started, so the function may handle the error. */
+const isRefusedStart = (error: unknown): boolean =>
+  ['WORKFLOW_ID_TAKEN', 'ACTOR_PAYLOAD_INVALID'].includes(String(errorHead(error).code));
 
 const tooLarge = (): WorkflowError =>
   new WorkflowError(

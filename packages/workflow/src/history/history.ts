@@ -1,8 +1,15 @@
 // All that is kept of a run, and the changes that lead to it. This is a stored format: later releases read what this one writes. Only
 // `apply` changes a history, and it never changes a part that is no list or table, so that a copy is cheap.
+//
+// Release 7561df54 reads this format too. It keeps unknown fields of a history, an entry, a wait and a summary, and ignores unknown changes.
 
-import type { HistoryEntry, RunError, RunState } from '../status.ts';
+import type { HistoryEntry } from '../status.ts';
+import type { Summary, Wait } from './records.ts';
+import { applyRetry, type LoggedEntry, type Path } from './retry.ts';
+import { idOf } from './step-id.ts';
 import { bytesOf, type Kept } from './values.ts';
+
+export type { Start, Summary, Wait } from './records.ts';
 
 /** The run that waits for this one. */
 export interface Parent {
@@ -22,18 +29,6 @@ export interface Round {
   readonly beganMs: number;
 }
 
-/** Why a step that the function has asked for doesn't run yet. */
-export interface Wait {
-  /** How many tries have failed. */
-  readonly tries: number;
-  readonly error?: RunError | undefined;
-  readonly dueMs?: number | undefined;
-  /** When `dueMs` was reckoned. */
-  readonly setMs?: number | undefined;
-  readonly limit?: string | undefined;
-  readonly turn?: string | undefined;
-}
-
 interface InboxMessage {
   readonly name: string;
   readonly key: string;
@@ -48,25 +43,20 @@ export interface Receipt {
   readonly answer?: { readonly value?: Kept } | undefined;
 }
 
-/** What a run does, as far as anybody needs to know without a replay. */
-export interface Summary {
-  readonly state: RunState;
-  readonly step?: string | undefined;
-  readonly error?: RunError | undefined;
-  readonly dueMs?: number | undefined;
-  readonly limit?: string | undefined;
-  readonly turn?: string | undefined;
-  readonly result?: Kept;
-  /** Of a stuck run: `retry` repeats the steps that have failed from this entry on. */
-  readonly retryFrom?: number | undefined;
-  /** Of a run that is stuck in older code than has written it: code of this version goes on with it. */
-  readonly needsVersion?: number | undefined;
-}
-
 interface Cancellation {
   readonly why: string;
   /** The function gets so many entries, and no more. */
   readonly after: number;
+  /** The parent is still stopping its other descendants, or undoing newer steps. It cancels this run again when its undo may start. */
+  readonly defersUndo?: boolean | undefined;
+}
+
+/** A part of a round in which steps ran without start records: in a batch, or on a node of release 7561df54. */
+interface Untracked {
+  /** Each step that the function asks for before it has received more entries than this may have started. */
+  readonly upTo: number;
+  /** Set if it was only a batch of this release: the version of the workflow there. */
+  readonly batchVersion?: number | undefined;
 }
 
 interface Recurrence {
@@ -82,6 +72,8 @@ export interface BatchStart {
   readonly token: string;
   readonly beganMs: number;
   readonly isDelayed: boolean;
+  /** The version of the workflow that gives the runs their first try. Release 7561df54 stored none. */
+  readonly version?: number | undefined;
   /** As they are kept; `''` stands for undefined. */
   readonly inputs: readonly string[];
 }
@@ -97,9 +89,14 @@ export interface History {
   /** The first round, once there is another. */
   first?: Round | undefined;
   parent?: Parent | undefined;
-  entries: HistoryEntry[];
+  /** In the order in which a replay gives them to the function. */
+  entries: LoggedEntry[];
   /** What had happened after a failure that is retried. A step that the function asks for again takes its entry from here. */
-  spares: HistoryEntry[];
+  spares: LoggedEntry[];
+  /** The failures that were retried. */
+  failures?: readonly LoggedEntry[] | undefined;
+  /** The retried paths on which other steps followed the failure, oldest first. */
+  paths?: readonly Path[] | undefined;
   /** The names of the steps that were retried. */
   retried?: readonly string[] | undefined;
   /** Of the inputs, entries and spares, roughly. */
@@ -110,8 +107,14 @@ export interface History {
   /** The oldest first. */
   receipts: Receipt[];
   cancellation?: Cancellation | undefined;
-  /** How many lives of the run have tried to get a step done since the last one was. */
-  lives: number;
+  /**
+   * Null while each step that has started is recorded. Release 7561df54 records no starts, but counts activations here before it starts a
+   * step. So a number means that any unfinished step may have started.
+   */
+  lives: number | null;
+  untracked?: Untracked | undefined;
+  /** How many reminders have arrived since the state last changed. The delay of the next one grows with it. */
+  wakes?: number | undefined;
   /** Its parent, or `onStuck`, has yet to hear of its state. */
   isUntold?: boolean | undefined;
   /** What its reminder and its deletion are set to. */
@@ -121,6 +124,8 @@ export interface History {
   batch?: BatchStart | undefined;
   /** One for each input of the batch. */
   seats?: readonly Seated[] | undefined;
+  /** The runs of a batch whose steps had not started when it shut down gracefully. */
+  untried?: readonly number[] | undefined;
 }
 
 export type Change =
@@ -129,14 +134,18 @@ export type Change =
   | { readonly is: 'wait'; readonly step: string; readonly wait: Wait }
   | { readonly is: 'message'; readonly message: InboxMessage; readonly isKeyed: boolean }
   | { readonly is: 'answer'; readonly receipt: Receipt }
-  | { readonly is: 'cancel'; readonly why: string }
+  | { readonly is: 'cancel'; readonly why: string; readonly defersUndo?: boolean }
+  | { readonly is: 'undo' }
   | { readonly is: 'retry' }
-  | { readonly is: 'life' }
+  | { readonly is: 'life'; readonly batchVersion?: number | undefined }
+  | { readonly is: 'track' }
+  | { readonly is: 'woke' }
   | { readonly is: 'summary'; readonly summary: Summary; readonly atMs: number; readonly isUntold?: boolean }
   | { readonly is: 'told' }
   | { readonly is: 'times'; readonly wakeMs?: number | undefined; readonly deleteMs?: number | undefined }
   | { readonly is: 'schedule'; readonly schedule: Recurrence }
   | { readonly is: 'batch'; readonly batch: BatchStart }
+  | { readonly is: 'untried'; readonly seats: readonly number[] }
   | { readonly is: 'seat'; readonly at: number; readonly seated: Seated };
 
 /** The end of a child comes as a message of this name, with the key of its step. */
@@ -159,7 +168,7 @@ export const emptyHistory = (): History => ({
   waits: {},
   inbox: [],
   receipts: [],
-  lives: 0,
+  lives: null,
 });
 
 /** Not by `...`: each field that such a copy gains later would cost V8 a new hidden class. */
@@ -186,9 +195,15 @@ export function historyOf(round: Round, changes: readonly Change[], nowMs: numbe
   return history;
 }
 
-/** Names a step within its round. */
-export const idOf = ({ kind, name, nth = 1 }: Pick<HistoryEntry, 'kind' | 'name' | 'nth'>): string =>
-  `${kind} ${nth} ${name}`;
+/** Returns false only if the body of this unfinished step has certainly never been called. */
+export function mayHaveStarted(
+  { waits, lives, untracked }: History,
+  { id, askedAt, cause }: { readonly id: string; readonly askedAt: number; readonly cause: unknown },
+): boolean {
+  const { start, tries = 0 } = waits[id] ?? {};
+  if (start !== undefined || tries > 0 || lives !== null) return true;
+  return untracked !== undefined && (askedAt <= untracked.upTo || cause === undefined);
+}
 
 export const hasEnded = ({ state }: Pick<Summary, 'state'>): boolean =>
   state === 'done' || state === 'cancelled';
@@ -205,17 +220,10 @@ export function endOfChild({ inbox, entries, spares }: History, key: string): Ke
 export function apply(history: History, change: Change): void {
   switch (change.is) {
     case 'round':
-      history.first ??= history.round;
-      history.parent ??= change.parent;
-      history.round = change.round;
-      history.inbox = history.inbox.filter(({ name }) => name !== childEnd);
-      history.bytes = bytesOf(change.round.input) + bytesOf(history.first?.input);
-      Object.assign(history, { entries: [], spares: [], retried: undefined, waits: {}, lives: 0 });
-      return;
+      return beginRound(history, change);
     case 'entry':
       return enter(history, change.entry);
     case 'wait':
-      if (change.wait.tries > (history.waits[change.step]?.tries ?? 0)) history.lives = 0;
       history.waits[change.step] = change.wait;
       return;
     case 'message':
@@ -225,19 +233,22 @@ export function apply(history: History, change: Change): void {
     case 'answer':
       return receive(history, change.receipt);
     case 'cancel':
-      history.cancellation = { why: change.why, after: history.entries.length };
-      history.lives = 0;
+      history.cancellation = {
+        why: change.why,
+        after: history.entries.length,
+        defersUndo: change.defersUndo,
+      };
+      return;
+    case 'undo':
+      history.cancellation &&= { ...history.cancellation, defersUndo: undefined };
       return;
     case 'retry':
-      return retry(history);
-    case 'life':
-      history.lives += 1;
+      return applyRetry(history);
+    case 'woke':
+      history.wakes = (history.wakes ?? 0) + 1;
       return;
     case 'summary':
-      if (change.summary.state !== history.summary.state) history.sinceMs = change.atMs;
-      history.summary = change.summary;
-      history.isUntold = change.isUntold;
-      return;
+      return summarize(history, change);
     case 'told':
       history.isUntold = undefined;
       return;
@@ -249,17 +260,58 @@ export function apply(history: History, change: Change): void {
       history.schedule = change.schedule;
       history.cancellation = undefined;
       return;
+    case 'life':
+    case 'track':
+      return track(history, change);
     case 'batch':
-      history.batch = change.batch;
-      history.seats = change.batch.inputs.map(() => null);
-      history.bytes = change.batch.inputs.reduce((sum, input) => sum + entryBytes + bytesOf(input), 0);
-      return;
+    case 'untried':
     case 'seat':
-      history.seats = history.seats?.with(change.at, change.seated);
+      return applyToBatch(history, change);
   }
 }
 
-const sizeOf = ({ name, value }: HistoryEntry): number => entryBytes + name.length + bytesOf(value);
+type ChangeOf<K extends Change['is']> = Extract<Change, { readonly is: K }>;
+
+function beginRound(history: History, change: ChangeOf<'round'>): void {
+  history.first ??= history.round;
+  history.parent ??= change.parent;
+  history.round = change.round;
+  history.inbox = history.inbox.filter(({ name }) => name !== childEnd);
+  history.bytes = bytesOf(change.round.input) + bytesOf(history.first?.input);
+  Object.assign(history, { entries: [], spares: [], waits: {}, lives: null });
+  if (history.first !== undefined)
+    history.retried = history.failures = history.paths = history.untracked = undefined;
+}
+
+function track(history: History, change: ChangeOf<'life' | 'track'>): void {
+  if (change.is === 'track') {
+    history.untracked = { upTo: history.entries.length };
+    history.lives = null;
+  } else if (change.batchVersion === undefined) history.lives = (history.lives ?? 0) + 1;
+  else history.untracked = { upTo: 0, batchVersion: change.batchVersion };
+}
+
+function applyToBatch(history: History, change: ChangeOf<'batch' | 'untried' | 'seat'>): void {
+  if (change.is === 'seat') history.seats = history.seats?.with(change.at, change.seated);
+  else if (change.is === 'untried') history.untried = change.seats;
+  else {
+    history.batch = change.batch;
+    history.seats = change.batch.inputs.map(() => null);
+    history.bytes = change.batch.inputs.reduce((sum, input) => sum + entryBytes + bytesOf(input), 0);
+  }
+}
+
+function summarize(history: History, change: ChangeOf<'summary'>): void {
+  if (change.summary.state !== history.summary.state) {
+    history.sinceMs = change.atMs;
+    if (history.wakes !== undefined) history.wakes = undefined;
+  }
+  history.summary = change.summary;
+  history.isUntold = change.isUntold;
+}
+
+const sizeOf = ({ name, value, child }: HistoryEntry): number =>
+  entryBytes + name.length + bytesOf(value) + bytesOf(child?.workflow) + bytesOf(child?.id);
 
 function enter(history: History, entry: HistoryEntry): void {
   const id = idOf(entry);
@@ -268,7 +320,6 @@ function enter(history: History, entry: HistoryEntry): void {
   if (!isSpare) history.bytes += sizeOf(entry);
   if (!isSpare && message !== undefined)
     remove(history.inbox, ({ name, key }) => name === message.name && key === message.key);
-  if (entry.tookMs !== undefined) history.lives = 0;
   history.entries.push(entry);
   delete history.waits[id];
 }
@@ -282,19 +333,6 @@ function receive({ receipts }: History, receipt: Receipt): void {
     return bytes > receiptsMaxBytes || receipts.length - at > receiptsMax;
   });
   receipts.splice(0, lastDropped + 1);
-}
-
-/** What came after a failure may have come because of it, so the function need not ask for that again. */
-function retry(history: History): void {
-  const { entries, summary, cancellation } = history;
-  const { retryFrom = entries.length } = summary;
-  const first = entries.findIndex(({ is }, at) => at >= retryFrom && is === 'failed');
-  const later = first < 0 ? [] : entries.splice(first);
-  const failed = later.filter(({ is }) => is === 'failed');
-  for (const entry of failed) history.bytes -= sizeOf(entry);
-  history.retried = [...new Set([...(history.retried ?? []), ...failed.map(({ name }) => name)])];
-  (cancellation === undefined ? history.spares : entries).push(...later.filter(({ is }) => is !== 'failed'));
-  history.lives = 0;
 }
 
 function remove<T>(list: T[], isIt: (one: T) => boolean): boolean {

@@ -3,9 +3,12 @@
 
 import { messageOf } from '@actor/core/plugin';
 import type { Limit, RetryOptions, StepContext } from '../run.ts';
-import type { HistoryEntry, StepKind } from '../status.ts';
+import type { ChildAddress, HistoryEntry, StepKind } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';
-import { type History, idOf } from './history.ts';
+import type { History } from './history.ts';
+import { isMarker } from './keys.ts';
+import type { MessagePromise } from './message-promise.ts';
+import { describe, hasEffect, idOf, type Named, namedBy } from './step-id.ts';
 import type { Kept } from './values.ts';
 
 /** What a node has to do for a step. */
@@ -31,15 +34,31 @@ export interface Wish {
   readonly dueMs?: ((nowMs: number) => number) | undefined;
   /** Whether a message ends the wait. */
   readonly takes?: ((name: string, key: string) => boolean) | undefined;
+  /** The messages that an `until` waits for. */
+  readonly names?: readonly string[] | undefined;
+  readonly child?: ChildAddress | undefined;
 }
 
-export type Named = Pick<HistoryEntry, 'kind' | 'name' | 'nth'>;
+export type Replayed = Pick<
+  History,
+  'entries' | 'spares' | 'waits' | 'cancellation' | 'untracked' | 'retried'
+>;
 
 export interface Step extends Named {
   readonly id: string;
   readonly wish: Wish;
   readonly settle: (entry: HistoryEntry, at: number) => void;
+  /** How many entries the function had received when it asked for this step. */
+  readonly askedAt: number;
+  /** The step whose outcome the function had received last at that time. */
+  readonly cause: Step | undefined;
   began?: HistoryEntry | undefined;
+  /** The index of the entry with its outcome. */
+  settledAt?: number | undefined;
+  /** The call stack with which the function asked for it. Only recorded after a retry. */
+  calledFrom?: readonly NodeJS.CallSite[] | undefined;
+  /** What an `until` has returned to the function. */
+  promise?: MessagePromise | undefined;
 }
 
 /** How the function has ended. */
@@ -53,35 +72,67 @@ const stepsMax = 1_000;
 export class Replay {
   /** What the function has asked for and not got, in that order. */
   readonly open: Map<string, Step> = new Map();
-  /** The steps with an outcome that can be undone, the oldest first. */
-  readonly undoable: { readonly step: Step; readonly result: Kept }[] = [];
+  /** Everything that the function has asked for, by id. */
+  readonly steps: Map<string, Step> = new Map();
   end: End | undefined;
   /** How many entries it has got. */
   cursor = 0;
   /** How many it had got when it last asked for something. */
   askedAt = 0;
-  readonly #history: Pick<History, 'entries' | 'cancellation'>;
+  readonly #history: Replayed;
   readonly #version: number;
   readonly #changed: () => void;
   readonly #uses = new Map<string, number>();
+  /** The ids of started steps that the function has yet to ask for. */
+  readonly #expected = new Set<string>();
   #steps = 0;
+  #lastSettled: Step | undefined;
+  /** The version after the last entry must not change while the function is there. */
+  #latest: { readonly at: number; readonly version: number } | undefined;
 
   /** @param changed - called when the function has asked for something, or has ended */
-  constructor(history: Pick<History, 'entries' | 'cancellation'>, version: number, changed: () => void) {
+  constructor(history: Replayed, version: number, changed: () => void) {
     this.#history = history;
     this.#version = version;
     this.#changed = changed;
+    for (const [id, { start, tries }] of Object.entries(history.waits)) {
+      const isOnPath =
+        start === undefined
+          ? tries > 0 && history.retried === undefined
+          : (start.askedAt ?? Infinity) <= history.entries.length;
+      if (isOnPath && hasEffect(namedBy(id))) this.#expected.add(id);
+    }
   }
 
-  /** It has yet to get entries that are there. Nothing new begins before it has. */
+  /** True until the function has received all entries and asked for all started steps. Nothing new starts before that. */
   get isBehind(): boolean {
-    return this.cursor < this.#history.entries.length;
+    return this.cursor < this.#history.entries.length || this.#expected.size > 0;
   }
 
-  /** The code that has written the next entry has been here first. */
+  /** True while the function awaits something other than `run`. */
+  get isIdle(): boolean {
+    return this.end === undefined && this.open.size === 0;
+  }
+
+  /** The version of the code that first got past this point, by recording an entry or starting a step. */
   get version(): number {
-    const next = this.#history.entries[this.cursor];
-    return next === undefined ? this.#version : (next.version ?? 1);
+    const { entries } = this.#history;
+    let at = this.cursor;
+    while (isMarker(entries[at])) at += 1;
+    if (at < entries.length) return entries[at]?.version ?? 1;
+    while (isMarker(entries[at - 1])) at -= 1;
+    if (this.#latest?.at !== at) this.#latest = { at, version: this.#startedVersion(at) ?? this.#version };
+    return this.#latest.version;
+  }
+
+  /** The highest version that has recorded anything. */
+  get recordedVersion(): number {
+    const { entries, waits } = this.#history;
+    const records = [
+      ...entries.filter((one) => !isMarker(one)),
+      ...Object.values(waits).map((one) => one.start),
+    ];
+    return records.reduce((max, one) => Math.max(max, one?.version ?? 1), 1);
   }
 
   /** When the last entry that it has got was written. */
@@ -94,6 +145,12 @@ export class Replay {
       (value) => this.finish({ is: 'returned', value }),
       (error: unknown) => this.finish({ is: 'threw', error }),
     );
+  }
+
+  /** Tells the engine that the function has subscribed to a promise, and returns the position at which it did. */
+  subscribed(): number {
+    this.#changed();
+    return this.cursor;
   }
 
   finish(end: End): void {
@@ -112,8 +169,11 @@ export class Replay {
     const uses = (this.#uses.get(`${kind} ${name}`) ?? 0) + 1;
     this.#uses.set(`${kind} ${name}`, uses);
     const nth = uses === 1 ? undefined : uses;
-    const step = { id: idOf({ kind, name, nth }), kind, name, nth, wish, settle };
-    this.open.set(step.id, step);
+    const id = idOf({ kind, name, nth });
+    const step = { id, kind, name, nth, wish, settle, askedAt: this.cursor, cause: this.#lastSettled };
+    this.open.set(id, step);
+    this.steps.set(id, step);
+    this.#expected.delete(id);
     this.askedAt = this.cursor;
     this.#changed();
     return step;
@@ -125,15 +185,15 @@ export class Replay {
     const at = this.cursor;
     const entry = entries[at];
     if (entry === undefined) return false;
-    const step = this.open.get(idOf(entry));
-    if (step === undefined && entry.kind !== 'undo') return false;
+    const step = entry.kind === 'until' ? this.#waitFor(entry) : this.open.get(idOf(entry));
+    if (step === undefined && entry.kind !== 'undo' && !isMarker(entry)) return false;
     this.cursor += 1;
     if (step === undefined) return true;
     if (entry.is === 'began') step.began = entry;
     else {
       this.open.delete(step.id);
-      const result = entry.is === 'done' ? entry.value : undefined;
-      if (step.wish.undo !== undefined) this.undoable.push({ step, result });
+      step.settledAt = at;
+      this.#lastSettled = step;
       if (at < (cancellation?.after ?? Infinity)) step.settle(entry, at);
     }
     return true;
@@ -142,14 +202,40 @@ export class Replay {
   /** Why a function that stays behind doesn't fit its history. */
   mismatch(): { readonly step: string; readonly error: WorkflowError } {
     const { end, open, cursor } = this;
-    const kept = this.#history.entries[cursor] ?? { kind: 'step', name: '' };
-    const asked = [...open.values()].slice(-3).map(shown).join(' and ');
+    const [started = ''] = this.#expected;
+    const kept = this.#history.entries[cursor] ?? namedBy(started);
+    const asked = [...open.values()].slice(-3).map(describe).join(' and ');
     const ends = end?.is === 'threw' ? `throws "${messageOf(end.error)}"` : 'ends';
     const does = asked !== '' ? `asks for ${asked}` : end === undefined ? 'asks for nothing' : ends;
-    const why = `The history has ${shown(kept)} next, but the code ${does}. Keep the old steps for runs that have passed them: see run.version.`;
+    const why = `The history has ${describe(kept)} next, but the code ${does}. Keep the old steps for runs that have passed them: see run.version.`;
     return { step: kept.name, error: new WorkflowError('WORKFLOW_CHANGED', why) };
   }
-}
 
-const shown = ({ kind, name, nth }: Named): string =>
-  `${kind} "${name}"${nth === undefined ? '' : ` number ${nth}`}`;
+  /** Steps that may have run keep the version under which they started, also those that a retry has set aside. */
+  #startedVersion(at: number): number | undefined {
+    const { waits, spares, untracked } = this.#history;
+    let setAside = spares[0] && (spares[0].version ?? 1);
+    for (const [id, { start }] of Object.entries(waits)) {
+      if (start === undefined || id.startsWith('undo ')) continue;
+      if (start.askedAt === undefined) setAside ??= start.version;
+      else if (start.askedAt >= at) return start.version;
+    }
+    return setAside ?? (at === 0 ? untracked?.batchVersion : undefined);
+  }
+
+  /** Finds the `until` of an entry. The code may have added, removed or reordered names in its list since the entry was recorded. */
+  #waitFor(entry: HistoryEntry): Step | undefined {
+    const id = idOf(entry);
+    const exact = this.open.get(id);
+    if (exact !== undefined && idOf(exact.began ?? exact) === id) return exact;
+    const waits = [...this.open.values()].filter(({ kind }) => kind === 'until');
+    const recorded = entry.name.split(' or ');
+    // A long list was cut off, so its last name may be incomplete.
+    if (entry.name.length === 200) recorded.pop();
+    const fits = ({ began, wish: { names = [] } }: Step): boolean =>
+      began === undefined &&
+      (recorded.every((name) => names.includes(name)) || names.every((name) => recorded.includes(name))) &&
+      (entry.message === undefined || names.includes(entry.message.name));
+    return waits.find(({ began }) => began !== undefined && idOf(began) === id) ?? waits.find(fits);
+  }
+}

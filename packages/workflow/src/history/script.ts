@@ -2,13 +2,16 @@
 // value or an error. It runs no step itself.
 
 import { ActorError, type Protocol } from '@actor/core';
-import { isError, optionsError, shown } from '@actor/core/plugin';
+import { catchUnhandledRejections, isError, optionsError, shown } from '@actor/core/plugin';
 import type { ChildOptions, StepContext, StepOptions, UndoContext } from '../run.ts';
-import type { HistoryEntry, RunStatus } from '../status.ts';
+import type { ChildAddress, HistoryEntry, RunStatus } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';
 import { requireProtocol, type Workflow } from '../workflow.ts';
+import { callSites } from './call-sites.ts';
 import { childEnd, type Parent, type Receipt, type Round } from './history.ts';
-import type { Named, Replay, Wish, Work } from './replay.ts';
+import { MessagePromise } from './message-promise.ts';
+import type { Replay, Step, Wish, Work } from './replay.ts';
+import type { Named } from './step-id.ts';
 import { childOptions, stepOptions, timeMaxMs, untilOptions } from './step-options.ts';
 import { beginningOf, type Kept, type Values } from './values.ts';
 
@@ -17,6 +20,12 @@ export interface Child {
   readonly id: string;
   readonly parent: Parent;
 }
+
+export const childOf = ({ workflow, id }: ChildAddress, parent: Parent): Child => ({
+  workflow,
+  id: id ?? `${beginningOf(parent.id, 40)}/${parent.key}`,
+  parent,
+});
 
 /** What a script needs of the node that it runs on. */
 export interface Stage {
@@ -37,6 +46,12 @@ export interface ScriptOptions {
   readonly answer: (receipt: Receipt) => void;
   /** What the child with that key has told of its end, also where the function has not got it. */
   readonly endOf: (key: string) => Kept;
+  /** Returns the idempotency key of a step. It is only final once the step is about to start. */
+  readonly keyOf: (step: Named) => string;
+  /** Called when a branch of the function has failed and nothing awaits it. */
+  readonly onUnhandled: (error: unknown) => void;
+  /** Whether steps record their call stack, which is slow. */
+  readonly recordsCalls?: boolean;
 }
 
 /** How a child has ended, as its parent keeps it. */
@@ -45,10 +60,14 @@ export type ChildEnd = Pick<RunStatus, 'result' | 'cancelled'>;
 /** To start or cancel a child is tried for about a quarter of an hour. */
 const childTerms = { retry: { max: 20 }, timeoutMs: 600_000, limit: undefined, priority: 0, isOwn: true };
 
+const framesMax = 32;
+
 export class Script {
   readonly id: string;
   /** Which entry each error of a step has come from. */
   readonly #failures = new Map<unknown, number>();
+  /** The errors that cancel this run when the function throws them. An error from elsewhere doesn't, whatever its code. */
+  readonly #cancellations = new Set<unknown>();
   readonly #options: ScriptOptions;
 
   constructor(options: ScriptOptions) {
@@ -56,19 +75,32 @@ export class Script {
     this.#options = options;
   }
 
-  /** Runs the function. Gives what finds the entry of a failed step that has led to an error. */
-  static begin(options: ScriptOptions): (error: unknown) => number | undefined {
-    const { workflow, replay, stage, round } = options;
+  /** Calls the function. */
+  static begin(options: ScriptOptions): Script {
+    const { workflow, replay, stage, round, onUnhandled } = options;
     const script = new Script(options);
-    replay.begin(() => workflow.body(script as never, stage.values.read(round.input) as never));
-    return (error) => {
-      try {
-        return script.#originOf(error, 4);
-      } catch {
-        // Its `cause` is a getter that throws.
-        return undefined;
-      }
-    };
+    catchUnhandledRejections(onUnhandled, () =>
+      replay.begin(() => workflow.body(script as never, stage.values.read(round.input) as never)),
+    );
+    return script;
+  }
+
+  /** Returns the index of the entry of the failed step that has led to an error. */
+  originOf(error: unknown): number | undefined {
+    try {
+      return this.#originOf(error, 4);
+    } catch {
+      // Its `cause` is a getter that throws.
+      return undefined;
+    }
+  }
+
+  isStepError(error: unknown): boolean {
+    return this.#failures.has(error);
+  }
+
+  isCancellation(error: unknown): boolean {
+    return this.#cancellations.has(error);
   }
 
   get version(): number {
@@ -102,28 +134,27 @@ export class Script {
   }
 
   sleep(name: string, time: number | Date): Promise<unknown> {
-    const ms = typeof time === 'object' && time !== null ? Number(time) : time;
-    if (typeof ms !== 'number' || !(ms <= timeMaxMs)) throw wrong('time', 'milliseconds, or a date', time);
-    const dueMs = (nowMs: number): number => Math.max(nowMs, typeof time === 'number' ? nowMs + ms : ms);
+    const dueMs = dueMsOf(time);
     return this.#ask({ kind: 'sleep', name, dueMs }, () => undefined).answer;
   }
 
-  until(name: string | readonly string[], options?: { readonly timeoutMs: number }): Promise<unknown> {
+  until(name: string | readonly string[], options?: { readonly timeoutMs: number } | Date): Promise<unknown> {
     const { workflow, stage, replay, answer } = this.#options;
     const { methods } = workflow.protocol;
     const names = [name].flat();
     if (names.length === 0 || names.some((one) => one === 'run' || !methods.has(one)))
       throw wrong('name', `a message of "${workflow.protocol.name}"`, name);
-    const { timeoutMs } = untilOptions.read(options);
-    const dueMs = timeoutMs > timeMaxMs ? undefined : (nowMs: number): number => nowMs + timeoutMs;
+    // oxlint-disable-next-line no-restricted-globals -- a date is a value here, and no clock is read
+    const time = options instanceof Date ? options : untilOptions.read(options).timeoutMs;
+    const dueMs = Number(time) > timeMaxMs ? undefined : dueMsOf(time);
     const takes = (one: string): boolean => names.includes(one);
-    const wish = { kind: 'until', name: names.join(' or ').slice(0, 200), dueMs, takes } as const;
+    const wish = { kind: 'until', name: names.join(' or ').slice(0, 200), dueMs, takes, names } as const;
     return this.#ask(wish, ({ message, value }) => {
       if (message === undefined) return undefined;
       const received = { name: message.name, payload: stage.values.read(value) };
       if (methods.get(message.name)?.kind !== 'ask') return received;
       const reply = (given: unknown): void => {
-        const kept = stage.values.write(given, `The answer to "${message.name}"`);
+        const kept = this.#write(given, `The answer to "${message.name}"`);
         // An earlier life has kept it before the next entry.
         if (!replay.isBehind) answer({ ...message, answer: { value: kept } });
       };
@@ -136,31 +167,30 @@ export class Script {
     const { id, undo } = childOptions.read(options);
     const { stage, workflow, endOf } = this.#options;
     const { values } = stage;
-    const kept = values.write(input, `The input of "${name}"`);
-    const childOf = (key: string): Child => ({
-      workflow: protocol.name,
-      id: id ?? `${beginningOf(this.id, 40)}/${key}`,
-      parent: { workflow: workflow.protocol.name, id: this.id, key },
-    });
+    const kept = this.#write(input, `The input of "${name}"`);
+    const child = { workflow: protocol.name, id };
+    const childAt = (key: string): Child =>
+      childOf(child, { workflow: workflow.protocol.name, id: this.id, key });
     const cancel = async (context: UndoContext): Promise<void> => {
       // A child that has told its end may be deleted by now.
       const known = values.read(endOf(context.key)) as ChildEnd | undefined;
-      const status = known ?? (await stage.cancelChild(childOf(context.key), context.signal));
+      const status = known ?? (await stage.cancelChild(childAt(context.key), context.signal));
       const isDone = 'state' in status ? status.state === 'done' : status.cancelled === undefined;
       if (isDone) await undo?.(status.result, context);
     };
     const start = async ({ key, signal }: StepContext): Promise<void> =>
-      void (await stage.startChild(childOf(key), values.read(kept), signal));
+      void (await stage.startChild(childAt(key), values.read(kept), signal));
     const { answer, step } = this.#ask(
       {
-        ...{ kind: 'child', name },
+        ...{ kind: 'child', name, child },
         work: (own) => ({ ...childTerms, key: this.#keyOf(own), body: start }),
         undo: (own) => this.#undoing(own, childTerms, cancel),
       },
       () => undefined,
     );
-    const key = step && this.#keyOf(step);
-    const takes = (one: string, its: string): boolean => one === childEnd && its === key;
+    let key: string | undefined;
+    const takes = (one: string, its: string): boolean =>
+      one === childEnd && its === (key ??= step && this.#keyOf(step));
     const result = ({ value }: HistoryEntry): unknown => {
       const end = values.read(value) as ChildEnd;
       if (end.cancelled === undefined) return end.result;
@@ -170,14 +200,27 @@ export class Script {
   }
 
   again(input: unknown): Promise<never> {
-    const { replay, stage } = this.#options;
     this.#requireOutside('again');
-    replay.finish({ is: 'again', input: stage.values.write(input, 'The input of the next round') });
+    this.#options.replay.finish({ is: 'again', input: this.#write(input, 'The input of the next round') });
     return new Promise(() => {});
   }
 
   cancel(why: string): Error {
-    return new WorkflowError('WORKFLOW_CANCELLED', why);
+    const error = new WorkflowError('WORKFLOW_CANCELLED', why);
+    this.#cancellations.add(error);
+    return error;
+  }
+
+  /** A value that can't be stored leaves the run stuck, even if the function catches the error. */
+  #write(value: unknown, what: string): Kept {
+    const { replay, stage } = this.#options;
+    try {
+      return stage.values.write(value, what);
+    } catch (error) {
+      // An earlier release let the function go on, and its history must still replay.
+      if (!replay.isBehind) replay.finish({ is: 'threw', error });
+      throw error;
+    }
   }
 
   #ask(
@@ -189,19 +232,27 @@ export class Script {
       throw wrong('name', 'a text of 1 to 200 characters', name);
     this.#requireOutside(name);
     const { replay, stage } = this.#options;
-    let step: Named | undefined;
-    const answer = new Promise((resolve, reject) => {
+    let step: Step | undefined;
+    const ask = (resolve: (value: unknown) => void, reject: (error: unknown) => void): void => {
       step = replay.ask(wish, (entry, at) => {
         try {
           if (entry.is === 'failed') throw stage.values.readError(entry.value);
           resolve(read(entry));
         } catch (error) {
           if (entry.is === 'failed') this.#failures.set(error, at);
+          if (entry.cancels === true) this.#cancellations.add(error);
           reject(error);
         }
       });
-    });
-    return { answer: watched(answer), step };
+    };
+    if (wish.kind !== 'until') {
+      const answer = watched(new Promise(ask));
+      if (step !== undefined && this.#options.recordsCalls === true) step.calledFrom = callSites(framesMax);
+      return { answer, step };
+    }
+    const answer = new MessagePromise(ask, () => replay.subscribed());
+    if (step !== undefined) step.promise = answer;
+    return { answer, step };
   }
 
   /** A replay would not ask for it, as it does not run the step around it. */
@@ -211,8 +262,8 @@ export class Script {
     throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'run' } });
   }
 
-  #keyOf({ kind, name, nth = 1 }: Named): string {
-    return `${this.#options.round.token}-${kind === 'child' ? 'c' : ''}${nth}-${name}`;
+  #keyOf(step: Named): string {
+    return this.#options.keyOf(step);
   }
 
   #undoing(step: Named, terms: Omit<Work, 'key' | 'body'>, undo: (context: UndoContext) => unknown): Work {
@@ -229,6 +280,13 @@ export class Script {
     const origins = causes.flatMap((cause) => this.#originOf(cause, depth - 1) ?? []);
     return origins.length === 0 ? undefined : Math.min(...origins);
   }
+}
+
+/** Returns a function that computes when a wait is over. A time in the past means at once. */
+function dueMsOf(time: number | Date): (nowMs: number) => number {
+  const ms = typeof time === 'object' && time !== null ? Number(time) : time;
+  if (typeof ms !== 'number' || !(ms <= timeMaxMs)) throw wrong('time', 'milliseconds, or a date', time);
+  return (nowMs) => Math.max(nowMs, typeof time === 'number' ? nowMs + ms : ms);
 }
 
 /** A function may await it later, or never: that must not end the process. */

@@ -61,7 +61,10 @@ export const childOptions: OptionTable<ChildOptions<unknown>, 'id' | 'undo'> = n
 });
 
 export const untilOptions: OptionTable<{ readonly timeoutMs?: number | undefined }> = new OptionTable({
-  timeoutMs: { rule: rules.amount, default: Infinity },
+  timeoutMs: {
+    rule: rules.that((ms) => typeof ms === 'number' && !Number.isNaN(ms), 'a number of milliseconds'),
+    default: Infinity,
+  },
 });
 
 /** Some three thousand years after 1970. */

@@ -2,7 +2,8 @@
 // after a crash, although nobody sends it anything.
 
 import { type Change, hasEnded, type History, type Summary, type Wait } from './history.ts';
-import type { Named, Step } from './replay.ts';
+import type { Step } from './replay.ts';
+import type { Named } from './step-id.ts';
 
 interface Open {
   /** A step is under way. */
@@ -16,7 +17,7 @@ interface Open {
 
 /** A run waits in memory for a time that is so near. */
 export const nearMs = 10_000;
-/** The reminder of a run that works comes after as long as it has worked, within these bounds. */
+/** The delay of the reminder of a running run doubles with each reminder, within these bounds. */
 const checkMinMs = 5_000;
 const checkMaxMs = 30_000;
 /** The same for a run that has something to tell, or waits for newer code. */
@@ -79,15 +80,13 @@ export const isSame = (a: Summary, b: Summary): boolean =>
  * @param isLeaving - this life does nothing more, so the next one begins as soon as there is something to do
  */
 export function wakeMsOf(history: History, nowMs: number, isLeaving: boolean): number | undefined {
-  const { summary, sinceMs, isUntold, wakeMs } = history;
+  const { summary, isUntold, wakeMs, wakes = 0 } = history;
   const { state, dueMs = Infinity, needsVersion } = summary;
   if (isLeaving && (state === 'running' || dueMs - nowMs <= nearMs))
     return state === 'running' ? Math.min(wakeMs ?? nowMs, nowMs) : dueMs;
   const isAwaited = isUntold === true || needsVersion !== undefined;
   const maxMs = state === 'running' ? checkMaxMs : isAwaited ? retellMaxMs : undefined;
-  // An overdue reminder may mean that the clock has jumped ahead. Then the run only seems old, so it doesn't back off.
-  const ageMs = wakeMs !== undefined && wakeMs < nowMs - overdueMs ? 0 : nowMs - sinceMs;
-  const checkMs = maxMs === undefined ? Infinity : nowMs + Math.max(checkMinMs, Math.min(maxMs, ageMs));
+  const checkMs = maxMs === undefined ? Infinity : nowMs + Math.min(maxMs, checkMinMs * 2 ** wakes);
   // For a near time, the reminder only stands behind the timer.
   const latestMs = Math.min(checkMs, dueMs - nowMs <= nearMs ? Math.max(dueMs, nowMs) + checkMinMs : dueMs);
   if (latestMs === Infinity) return undefined;

@@ -4,14 +4,15 @@
 import type { Logger, Timer } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import type { Course, Task } from '../history/course.ts';
-import type { Wait } from '../history/history.ts';
+import type { History, Start, Wait } from '../history/history.ts';
+import { isMarker } from '../history/keys.ts';
 import { pauseOf } from '../history/waits.ts';
 import type { Ticket } from '../limits/places.ts';
 import type { StepContext } from '../run.ts';
 import { WorkflowError } from '../workflow-error.ts';
 import type { Gate, Pass } from './gate.ts';
 import type { Journal } from './journal.ts';
-import type { Host } from './site.ts';
+import type { Host, Site } from './site.ts';
 import { Try } from './try.ts';
 
 /** What a step needs of its run. */
@@ -19,26 +20,61 @@ export interface Owner {
   readonly host: Host;
   readonly journal: Pick<Journal, 'history'>;
   readonly log: Logger;
-  /** This life counts in the history already. */
-  readonly isCounted: boolean;
   /** False while the node has no lease, so that another node may have the run. */
   readonly isOwner: boolean;
-  count(): void;
+  /** The run is in a batch, which stores no start records. */
+  readonly isInBatch?: boolean;
   /** Resolves when all changes until now are kept. */
   kept(): Promise<void>;
   /** The step has begun. */
   began?(priority: number): void;
 }
 
-/** After so many lives in vain, a run is suspected of ending its process. */
-export const suspectLives = 3;
-const livesMax = 10;
+/** After this many crashes in a row, a step is suspected of ending its process. */
+const suspectCrashes = 3;
+const interruptionsMax = 10;
+/** A step that has waited this long for its turn withdraws its start record, so that a crash doesn't count against it. */
+const recordedWaitMaxMs = 250;
 /** A suspect that has run for so long lets the next one begin. */
 const aloneMaxMs = 60_000;
 /** Steps that wait in the memory of a node for their turn. Further ones sleep for a while. */
 const waitingMax = 10_000;
 const postponeMs = 30_000;
 const leasePollMs = 50;
+
+const processes = new WeakMap<Site, string>();
+
+/** Returns a name for this process. A run that is merely reloaded here has not crashed. */
+function processOf(site: Site): string {
+  const name = processes.get(site) ?? site.token();
+  processes.set(site, name);
+  return name;
+}
+
+type Interruptions = Pick<Start, 'crashes' | 'reloads'>;
+
+/** Counts the attempts in a row that ended with neither a stored outcome nor a graceful shutdown. */
+function interruptionsOf({ waits, untracked, entries }: History, task: Task, site: Site): Interruptions {
+  // Starting a child runs no code of the application.
+  if (task.kind === 'child') return {};
+  const start = waits[task.id]?.start;
+  if (start === undefined)
+    return untracked?.batchVersion !== undefined && entries.every(isMarker) ? { crashes: 1 } : {};
+  const { process, crashes, reloads } = start;
+  if (process === undefined) return { crashes, reloads };
+  return process === processOf(site)
+    ? { crashes, reloads: (reloads ?? 0) + 1 }
+    : { crashes: (crashes ?? 0) + 1, reloads };
+}
+
+function interruptionError(step: string, { crashes = 0, reloads = 0 }: Interruptions): Error | undefined {
+  if (Math.max(crashes, reloads) < interruptionsMax) return undefined;
+  const why =
+    crashes >= interruptionsMax
+      ? `The process crashed ${crashes} times in a row while "${step}" was running. The step may be the cause.`
+      : `The outcome of "${step}" couldn't be stored in ${reloads} attempts in a row. Check the store and its size limit.`;
+  return new WorkflowError('WORKFLOW_CRASHES', why);
+}
 
 /** Few steps ask for their signal, and it takes long to make one. */
 class Context implements StepContext {
@@ -68,6 +104,10 @@ export class Execution {
   readonly #task: Task;
   readonly #ticket: Ticket | undefined;
   readonly #passes: Pass[] = [];
+  /** The start record of earlier attempts. */
+  readonly #earlier: Start | undefined;
+  readonly #interruptions: Interruptions;
+  #isRecorded = false;
   #alone: Timer | undefined;
   #try: Try | undefined;
   #waitsFor: Partial<Wait> | undefined;
@@ -80,6 +120,8 @@ export class Execution {
     this.#task = task;
     const { limit, priority } = task.work;
     const wait = this.#wait;
+    this.#earlier = wait?.start;
+    this.#interruptions = interruptionsOf(owner.journal.history, task, owner.host.site);
     const turn = wait?.limit === limit?.name ? wait?.turn : undefined;
     this.#ticket = limit && owner.host.site.places.ticket(limit, priority, turn);
   }
@@ -93,7 +135,10 @@ export class Execution {
   async run(): Promise<void> {
     try {
       if ((await this.#prepare()) && this.#isWanted) await this.#perform();
-      else this.#course.released(this.#task, this.#isWanted ? this.#waitsFor : undefined);
+      else {
+        this.#withdrawRecord();
+        this.#course.released(this.#task, this.#isWanted ? this.#waitsFor : undefined);
+      }
       // The next suspect may end the process, and would take this outcome with it.
       if (this.#alone !== undefined) await this.#owner.kept();
     } finally {
@@ -109,6 +154,14 @@ export class Execution {
     if (this.#try !== undefined) return;
     this.#ticket?.withdraw();
     for (const pass of this.#passes) pass.leave();
+  }
+
+  /** The node shuts down or hands the run over. If that cuts the step off, it is no crash. */
+  stop(): void {
+    const start = this.#wait?.start;
+    this.withdraw();
+    if (this.#try !== undefined && !this.#isDropped && start?.process !== undefined)
+      this.#course.recordStart(this.#task, { ...start, process: undefined });
   }
 
   /** The run is cancelled: its outcome is still kept. */
@@ -138,10 +191,16 @@ export class Execution {
     const owner = this.#owner;
     const { site, gate } = owner.host;
     const { runtime } = site;
-    const { history } = owner.journal;
     if (gate.waiting >= waitingMax)
       return this.#putOff(pauseOf(postponeMs * (0.5 + runtime.random()), runtime.wallMs()));
-    const isSuspect = this.#task.work.isOwn !== true && !owner.isCounted && history.lives >= suspectLives;
+    const error = interruptionError(this.#task.name, this.#interruptions);
+    if (error !== undefined) {
+      this.#course.fault ??= { step: this.#task.name, error };
+      return false;
+    }
+    const isSuspect = this.#task.work.isOwn !== true && (this.#interruptions.crashes ?? 0) >= suspectCrashes;
+    // Most steps start at once, so the record goes with the write that leads to the step.
+    if (!isSuspect) this.#record();
     await owner.kept();
     const alone = isSuspect ? this.#enter(site.suspects) : undefined;
     if (alone !== undefined) {
@@ -150,16 +209,48 @@ export class Execution {
     }
     // What waits for a child takes no place: the child may need it.
     const entered = this.#task.work.isOwn === true ? undefined : this.#enter(gate)?.entered;
-    if (entered !== undefined) await entered;
+    if (entered !== undefined) await this.#waitForTurn(entered);
     const ticket = this.#ticket;
     if (!this.#isWanted) return false;
     const fromMs = ticket === undefined ? 0 : await ticket.take();
     if (fromMs === undefined) return this.#putOff({ limit: ticket?.limit, turn: ticket?.turn });
-    if (!owner.isCounted && !(await this.#count())) return false;
-    if (fromMs > 0 && fromMs > runtime.monotonicMs()) await pause(runtime, fromMs - runtime.monotonicMs());
+    const delayMs = fromMs > 0 ? fromMs - runtime.monotonicMs() : 0;
+    if (delayMs > 0) await this.#waitForTurn(pause(runtime, delayMs));
+    if (this.#isWanted && this.#record()) await owner.kept();
     // After a pause of the process, this may come before the run is ended. Then the run ends soon, or the lease is renewed.
     while (!owner.isOwner && this.#isWanted) await pause(runtime, leasePollMs);
     return true;
+  }
+
+  async #waitForTurn(turn: Promise<unknown>): Promise<void> {
+    const owner = this.#owner;
+    const timer = this.#isRecorded
+      ? owner.host.site.runtime.after(recordedWaitMaxMs, () => {
+          this.#withdrawRecord();
+          // The next write reports a failure.
+          owner.kept().catch(() => {});
+        })
+      : undefined;
+    await turn;
+    timer?.cancel();
+  }
+
+  /** Returns true if it has added the start record, which must be stored before the step starts. */
+  #record(): boolean {
+    if (this.#isRecorded || this.#owner.isInBatch === true) return false;
+    this.#isRecorded = true;
+    const process = processOf(this.#owner.host.site);
+    this.#course.recordStart(this.#task, {
+      ...this.#course.startOf(this.#task),
+      process,
+      ...this.#interruptions,
+    });
+    return true;
+  }
+
+  #withdrawRecord(): void {
+    if (this.#isRecorded && !this.#isDropped) this.#course.recordStart(this.#task, this.#earlier);
+    this.#isRecorded = false;
   }
 
   #enter(gate: Gate): Pass | undefined {
@@ -171,21 +262,6 @@ export class Execution {
   #putOff(why: Partial<Wait>): false {
     this.#waitsFor = why;
     return false;
-  }
-
-  /** The life is kept before the step begins, which may end the process. False after the last one. */
-  async #count(): Promise<boolean> {
-    const owner = this.#owner;
-    const step = this.#task.name;
-    if (!this.#isWanted) return false;
-    if (owner.journal.history.lives >= livesMax) {
-      const why = `"${step}" was interrupted in ${livesMax} lives of the run: it may be what ends their process.`;
-      this.#course.fault ??= { step, error: new WorkflowError('WORKFLOW_CRASHES', why) };
-      return false;
-    }
-    owner.count();
-    await owner.kept();
-    return true;
   }
 
   async #perform(): Promise<void> {

@@ -28,7 +28,7 @@ const finalStates = ['done', 'cancelled', 'stuck', 'scheduled'];
 export class Journal {
   readonly history: History;
   /** What the store has of it. */
-  kept: Pick<History, 'summary' | 'sinceMs' | 'cancellation' | 'isUntold'>;
+  kept: Readonly<History>;
   readonly #ctx: RunContext;
   readonly #host: Host;
   #changes: Change[] = [];
@@ -69,6 +69,7 @@ export class Journal {
   woke(): void {
     this.#times = { deleteMs: this.#times.deleteMs, wakeMs: NaN };
     this.change({ is: 'times', deleteMs: this.history.deleteMs });
+    this.change({ is: 'woke' });
   }
 
   /**
@@ -81,7 +82,8 @@ export class Journal {
     const { history } = this;
     const changes = this.#changes;
     const options = this.#wakeOptions();
-    const isWhole = isShort(history) || fillsBatch(changes);
+    // Release 7561df54 would apply a retry event differently, and drop the failures.
+    const isWhole = isShort(history) || fillsBatch(changes) || changes.some(({ is }) => is === 'retry');
     const kept = isWhole ? (ctx.state = copyOf(history)) : { ...history };
     this.#changes = [];
     this.#reminders = [];
@@ -137,7 +139,9 @@ export class Journal {
 
 /** Without it, a step would run again. */
 const isCostly = (change: Change): boolean =>
-  change.is === 'seat' || (change.is === 'entry' && change.entry.tookMs !== undefined);
+  change.is === 'seat' ||
+  (change.is === 'wait' && change.wait.fault !== undefined) ||
+  (change.is === 'entry' && change.entry.tookMs !== undefined);
 
 /** These too cost less with the whole history than as an event. */
 const fillsBatch = (changes: readonly Change[]): boolean =>

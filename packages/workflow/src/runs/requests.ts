@@ -3,6 +3,7 @@
 
 import { ActorError, message } from '@actor/core';
 import { childEnd, hasEnded, receiptOf } from '../history/history.ts';
+import { runHistoryOf } from '../history/run-history.ts';
 import { beginningOf, bytesOf, type Kept } from '../history/values.ts';
 import {
   type Beginning,
@@ -134,7 +135,8 @@ export async function cancel(runner: Runner, request: CancelRequest = {}): Promi
     return { state: 'new', sinceMs: 0 };
   }
   if (summary.state === 'scheduled') journal.remind({ name: 'schedule', time: null });
-  if (summary.state !== 'new' && !hasEnded(summary)) runner.cancel(why.slice(0, 1_000), undo);
+  if (summary.state !== 'new' && !hasEnded(summary))
+    runner.cancel(why.slice(0, 1_000), undo, request.defersUndo === true);
   return status(runner);
 }
 
@@ -150,10 +152,7 @@ const isCalledOff = ({ journal }: Runner, key: string): boolean =>
   journal.history.inbox.some((one) => one.name === childEnd && one.key === key);
 
 export async function history(runner: Runner): Promise<RunHistory> {
-  const { round, entries, cancellation } = runner.journal.history;
-  const { number = 0, input, beganMs = 0 } = round ?? {};
-  const copy = { id: runner.id, round: number, input, beganMs, entries, cancelledAfter: cancellation?.after };
-  const told = JSON.parse(JSON.stringify(copy)) as RunHistory;
+  const told = runHistoryOf(runner.id, runner.journal.history);
   await runner.kept();
   return told;
 }

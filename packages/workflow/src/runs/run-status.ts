@@ -1,15 +1,17 @@
 // What callers are told of a history.
 
-import type { History } from '../history/history.ts';
+import { childEnd, hasEnded, type History } from '../history/history.ts';
+import { stepsAfterFailure } from '../history/retry.ts';
 import type { Values } from '../history/values.ts';
 import type { RunStatus } from '../status.ts';
 
+/** Returns the messages that a finished run has accepted and never consumed. */
+export const unreadOf = ({ summary, inbox }: Readonly<History>): History['inbox'] =>
+  hasEnded(summary) ? inbox.filter(({ name }) => name !== childEnd) : [];
+
 /** @param running - the name of a step that is under way */
-export function statusOf(
-  { summary, sinceMs, cancellation }: Pick<History, 'summary' | 'sinceMs' | 'cancellation'>,
-  values: Values,
-  running: string | undefined,
-): RunStatus {
+export function statusOf(history: Readonly<History>, values: Values, running: string | undefined): RunStatus {
+  const { summary, sinceMs, cancellation } = history;
   const { state, error, dueMs, limit } = summary;
   const step = (state === 'running' ? running : undefined) ?? summary.step;
   const result = values.read(summary.result);
@@ -20,5 +22,14 @@ export function statusOf(
   if (limit !== undefined) status.limit = limit;
   if (cancellation !== undefined) status.cancelled = cancellation.why;
   if (result !== undefined) status.result = result;
+  const after = stepsAfterFailure(history);
+  if (after.length > 0) status.stepsAfterFailure = after;
+  const unread = unreadOf(history);
+  if (unread.length > 0)
+    status.unreadMessages = unread.map(({ name, key, value }) => ({
+      name,
+      key,
+      payload: values.read(value),
+    }));
   return status;
 }

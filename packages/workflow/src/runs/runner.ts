@@ -1,7 +1,7 @@
 // Drives one run while it is loaded, beside the handlers of its entity. In each turn the course makes its moves; then the changes are
 // written, and only after that do steps begin and callers hear of them. The function is replayed only when there is something for it to do.
 
-import { ActorError, type Logger, type Timer } from '@actor/core';
+import { type Logger, type Timer } from '@actor/core';
 import { Course, type Task } from '../history/course.ts';
 import {
   type Change,
@@ -11,15 +11,17 @@ import {
   type Summary,
   summaryAtStart,
 } from '../history/history.ts';
+import { markerVersion } from '../history/keys.ts';
 import type { ChildEnd } from '../history/script.ts';
 import type { Kept } from '../history/values.ts';
 import { deleteMsOf, endsOfPauses, isSame, nearMs, wakeMsOf } from '../history/waits.ts';
 import { repeat } from '../repeat.ts';
 import type { RunStatus } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';
-import { Execution, type Owner, suspectLives } from './execution.ts';
+import { abandonChildren, mayHaveChildren, stopChildren, wakeChildren } from './children.ts';
+import { Execution, type Owner } from './execution.ts';
 import { Journal, type RunContext } from './journal.ts';
-import { statusOf } from './run-status.ts';
+import { statusOf, unreadOf } from './run-status.ts';
 import { type Host, sendMs } from './site.ts';
 import { Stall } from './stall.ts';
 import { Try } from './try.ts';
@@ -38,6 +40,8 @@ interface Waiter {
 
 /** A function that has not asked for the next step of its history by then has changed. Before, it may await something else. */
 const lateMaxMs = 5_000;
+/** A cancelled run starts its undo after this time, even if a step of a descendant is still running. */
+const stopChildrenMaxMs = 600_000;
 
 export class Runner implements Owner {
   readonly host: Host;
@@ -55,6 +59,8 @@ export class Runner implements Owner {
   /** For the next time, or for a function that is late. */
   #timer: { readonly timer: Timer; readonly key: number } | undefined;
   #telling: Try | undefined;
+  /** The first phase of the current course's cancellation. */
+  #stoppingChildren: Try | undefined;
   /** Ends what keeps the entity from resting or moving. */
   #endWork: (() => void) | undefined;
   #failure: { readonly error: unknown } | undefined;
@@ -63,7 +69,6 @@ export class Runner implements Owner {
   #invitation: string | undefined;
   #mayTell = true;
   #hasAnswers = false;
-  #hasCounted = false;
   #hasEndedIt = false;
   #hasTurn = false;
   #isWriting = false;
@@ -77,7 +82,8 @@ export class Runner implements Owner {
     this.id = ctx.entityId ?? '';
     this.journal = new Journal(ctx, host);
     const { state, needsVersion = Infinity } = ctx.state.summary;
-    if (state === 'stuck' && needsVersion <= host.workflow.version) this.retry();
+    if (state === 'stuck' && (needsVersion <= host.workflow.version || needsVersion === markerVersion))
+      this.retry();
     else if (state !== 'new') this.#turnSoon();
   }
 
@@ -89,10 +95,6 @@ export class Runner implements Owner {
     return this.#ctx.isOwner;
   }
 
-  get isCounted(): boolean {
-    return this.#hasCounted && this.journal.history.lives > 0;
-  }
-
   get nowMs(): number {
     return this.host.site.nowMs;
   }
@@ -100,11 +102,6 @@ export class Runner implements Owner {
   /** As the store has it. */
   status(): RunStatus {
     return statusOf(this.journal.kept, this.host.site.values, this.#course?.running);
-  }
-
-  count(): void {
-    this.#hasCounted = true;
-    this.journal.change({ is: 'life' });
   }
 
   /** Resolves when all changes until now are kept, with what the function has made of them. */
@@ -126,11 +123,19 @@ export class Runner implements Owner {
     if (isSame(summary, history.summary)) return;
     const { state } = summary;
     const isUntold =
-      state === 'stuck' ? this.host.onStuck !== undefined : hasEnded(summary) && history.parent !== undefined;
+      state === 'stuck'
+        ? this.host.onStuck !== undefined
+        : hasEnded(summary) && (history.parent !== undefined || summary.abandonsChildren === true);
     this.journal.change({ is: 'summary', summary, atMs: this.nowMs, ...(isUntold && { isUntold }) });
     this.#mayTell = true;
     if (state === 'stuck')
       this.log.error({ err: this.#course?.fault?.error, step: summary.step }, 'a run is stuck');
+    const unread = unreadOf(history).map(({ name }) => name);
+    if (unread.length > 0)
+      this.log.warn(
+        { count: unread.length, names: [...new Set(unread)] },
+        'a run has ended with unread messages; status() lists them',
+      );
     this.#hasEndedIt = state === 'done' && this.#course !== undefined && !isUntold;
     if (state === 'stuck' || hasEnded(summary)) this.#endCourse('The run has ended.');
   }
@@ -144,14 +149,26 @@ export class Runner implements Owner {
   retry(): void {
     this.take({ is: 'retry' });
     this.summarize({ state: 'running' });
+    if (!mayHaveChildren(this.journal.history)) return;
+    this.kept()
+      .then(() => wakeChildren(this))
+      .catch((error: unknown) => this.log.debug({ err: error }, 'failed to wake the children of a run'));
   }
 
-  cancel(why: string, undo: boolean): void {
-    const { round, summary, cancellation } = this.journal.history;
+  /** @param defersUndo - only stop the run and its descendants; the undo starts with the next call without it */
+  cancel(why: string, undo: boolean, defersUndo = false): void {
+    const { history } = this.journal;
+    const { round, summary, cancellation } = history;
     const hasBegun = round !== undefined && (round.beganMs <= this.nowMs || summary.state !== 'sleeping');
-    if (cancellation === undefined) this.take({ is: 'cancel', why });
-    if (!undo || !hasBegun) this.summarize({ state: 'cancelled' });
-    else if (cancellation === undefined) this.summarize({ state: 'running' });
+    const startsUndo = cancellation?.defersUndo === true && !defersUndo;
+    if (cancellation === undefined) this.take({ is: 'cancel', why, ...(defersUndo && { defersUndo }) });
+    else if (startsUndo) this.take({ is: 'undo' });
+    if (!undo || !hasBegun)
+      this.summarize({
+        state: 'cancelled',
+        ...(hasBegun && mayHaveChildren(history) && { abandonsChildren: true }),
+      });
+    else if (cancellation === undefined || startsUndo) this.summarize({ state: 'running' });
   }
 
   /** Its limit has a place for the step with that turn. */
@@ -163,8 +180,8 @@ export class Runner implements Owner {
 
   /** @param wakeMs - what the reminder was set to, where it is that */
   wake(wakeMs: number | undefined): void {
-    if (wakeMs === undefined || wakeMs !== this.journal.history.wakeMs) return;
-    this.journal.woke();
+    if (wakeMs !== undefined && wakeMs !== this.journal.history.wakeMs) return;
+    if (wakeMs !== undefined) this.journal.woke();
     this.#mayTell = true;
     // This reminder was meant for the next owner. It comes here only if the move is postponed.
     if (this.#isStopping && this.#executions.size > 0) {
@@ -224,7 +241,7 @@ export class Runner implements Owner {
   /** The entity is to move or rest. Steps under way may end; the next node begins the others. */
   readonly #stop = (): void => {
     this.#isStopping = true;
-    for (const execution of this.#executions) execution.withdraw();
+    for (const execution of this.#executions) execution.stop();
     if (this.#endWork !== undefined || this.#timer !== undefined) this.#turnSoon();
   };
 
@@ -280,6 +297,7 @@ export class Runner implements Owner {
       history,
       stage,
       change,
+      mayHashKeys: () => stage.mayHashKeys(),
       changed: () => this.#turnSoon(),
     });
     return true;
@@ -287,6 +305,8 @@ export class Runner implements Owner {
 
   #endCourse(why: string): void {
     this.#course = undefined;
+    this.#stoppingChildren?.giveUp(new WorkflowError('WORKFLOW_ENDED', why));
+    this.#stoppingChildren = undefined;
     for (const execution of this.#executions) execution.drop(new WorkflowError('WORKFLOW_ENDED', why));
   }
 
@@ -306,6 +326,7 @@ export class Runner implements Owner {
     if (cancellation !== undefined) {
       for (const execution of this.#executions)
         execution.abort(new WorkflowError('WORKFLOW_CANCELLED', cancellation.why));
+      this.#stopChildren(course);
     }
     if (this.#invitation !== undefined) course.invite(this.#invitation);
     this.#invitation = undefined;
@@ -323,8 +344,22 @@ export class Runner implements Owner {
           this.#turnSoon();
         });
     }
-    // With this write the life counts for nothing extra. A suspect counts it when its turn has come.
-    if (tasks.length > 0 && !this.isCounted && this.journal.history.lives < suspectLives) this.count();
+  }
+
+  #stopChildren(course: Course): void {
+    if (this.#stoppingChildren !== undefined || course.areChildrenStopped) return;
+    if (!mayHaveChildren(this.journal.history)) return course.childrenStopped();
+    const options = { name: 'stopping the children', timeoutMs: stopChildrenMaxMs };
+    this.#stoppingChildren = new Try(this.host.site.runtime, options, ({ signal }) =>
+      this.kept().then(() => stopChildren(this, signal)),
+    );
+    void this.#stoppingChildren.outcome.then((outcome) => {
+      if (course !== this.#course) return;
+      if ('error' in outcome)
+        this.log.warn({ err: outcome.error }, 'a run starts its undo before all children have stopped');
+      course.childrenStopped();
+      this.#turnSoon();
+    });
   }
 
   /** True when the task goes to the queue of its limit without asking for a place. */
@@ -369,7 +404,7 @@ export class Runner implements Owner {
   async #tell(): Promise<void> {
     if (this.#telling !== undefined) return;
     const { summary } = this.journal.kept;
-    const name = summary.state === 'stuck' ? 'onStuck' : 'telling the parent';
+    const name = summary.state === 'stuck' ? 'onStuck' : 'reporting the end of the run';
     this.#mayTell = false;
     this.#telling = new Try(this.host.site.runtime, { name, timeoutMs: 2 * sendMs }, ({ signal }) =>
       this.#told(signal),
@@ -383,13 +418,14 @@ export class Runner implements Owner {
     this.#turnSoon();
   }
 
-  #told(signal: AbortSignal): unknown {
+  async #told(signal: AbortSignal): Promise<unknown> {
     const { site, workflow, onStuck } = this.host;
     const { state, step, error, result, cancelled } = this.status();
     const { parent } = this.journal.history;
     if (state === 'stuck' && error !== undefined)
       return onStuck?.({ workflow: workflow.protocol.name, id: this.id, step, error });
-    if (parent === undefined) throw new ActorError('ACTOR_ASSERTION', 'Only a child has an end to tell.');
+    if (this.journal.kept.summary.abandonsChildren === true) await abandonChildren(this, signal);
+    if (parent === undefined) return undefined;
     const payload: ChildEnd = state === 'done' ? { result } : { cancelled };
     const { ask } = site.ref(parent.workflow, parent.id);
     const request = { name: childEnd, key: parent.key, payload };

@@ -103,6 +103,10 @@ export class Site implements Stage {
     return Directory.of(this.#cluster).runs(workflow).get(id);
   }
 
+  mayHashKeys(): boolean {
+    return this.#cluster.allMembersSupport('workflow-hashed-keys');
+  }
+
   isInStep(token: string): boolean {
     return this.inStep.get() === token;
   }

@@ -1,0 +1,35 @@
+// Reads the call stack as data. The engine uses it where JavaScript offers no other way to tell two calls apart.
+
+/** Returns up to `limit` frames, starting with the caller of the function that calls this. Returns none if `Error` is frozen. */
+export function callSites(limit: number): readonly NodeJS.CallSite[] {
+  // oxlint-disable-next-line typescript/unbound-method -- it is only put back
+  const { stackTraceLimit, prepareStackTrace } = Error;
+  const trace: { stack?: unknown } = {};
+  Reflect.set(Error, 'stackTraceLimit', limit + 1);
+  Reflect.set(Error, 'prepareStackTrace', (_: Error, sites: NodeJS.CallSite[]) => sites);
+  Error.captureStackTrace(trace, callSites);
+  const { stack } = trace;
+  Reflect.set(Error, 'stackTraceLimit', stackTraceLimit);
+  Reflect.set(Error, 'prepareStackTrace', prepareStackTrace);
+  return Array.isArray(stack) ? (stack.slice(1) as NodeJS.CallSite[]) : [];
+}
+
+/** Returns true if two calls certainly come from different lines of code. Both stacks must be from the same process. */
+export function areDifferentCalls(
+  one: readonly NodeJS.CallSite[],
+  other: readonly NodeJS.CallSite[],
+): boolean {
+  const others = other.filter(isInFile);
+  for (const [at, site] of one.filter(isInFile).entries()) {
+    const match = others[at];
+    // A caller that already awaits is shown at its `await`, and one that doesn't at its call. The two can't be compared.
+    if (match === undefined || match.isAsync() !== site.isAsync()) return false;
+    if (positionOf(match) !== positionOf(site)) return true;
+  }
+  return false;
+}
+
+const isInFile = (site: NodeJS.CallSite): boolean => site.getFileName()?.startsWith('node:') === false;
+
+const positionOf = (site: NodeJS.CallSite): string =>
+  `${site.getFileName()}:${site.getLineNumber()}:${site.getColumnNumber()}`;

@@ -1,0 +1,42 @@
+// Replays a history without running a step or changing anything, to learn what the function asks for.
+
+import type { Runtime } from '@actor/core';
+import { pause } from '@actor/core/plugin';
+import type { Workflow } from '../workflow.ts';
+import type { Round } from './history.ts';
+import { Replay, type Replayed } from './replay.ts';
+import { Script, type Stage } from './script.ts';
+import type { Values } from './values.ts';
+
+export interface DryRunOptions {
+  readonly workflow: Workflow;
+  readonly id: string;
+  readonly round: Round;
+  readonly history: Replayed;
+  readonly values: Values;
+  readonly runtime: Runtime;
+  /** How long to wait for a function that awaits something other than `run`. */
+  readonly lateMs: number;
+}
+
+const never = (): Promise<never> => new Promise(() => {});
+
+/** Returns the replay as far as it got. It is still behind if the code doesn't fit the history. */
+export async function dryRun(options: DryRunOptions): Promise<Replay> {
+  const { workflow, id, round, history, values, runtime, lateMs } = options;
+  const stage: Stage = { values, isInStep: () => false, startChild: never, cancelChild: never };
+  let changed = new AbortController();
+  const replay = new Replay(history, workflow.version, () => changed.abort());
+  Script.begin({
+    ...{ workflow, id, round, replay, stage },
+    ...{ answer() {}, onUnhandled() {}, endOf: () => undefined, keyOf: () => '' },
+  });
+  for (;;) {
+    await new Promise<void>((resolve) => runtime.macrotask(resolve));
+    if (replay.play()) continue;
+    if (!(replay.isBehind || replay.isIdle) || replay.end !== undefined) return replay;
+    changed = new AbortController();
+    await pause(runtime, lateMs, changed.signal);
+    if (!changed.signal.aborted) return replay;
+  }
+}

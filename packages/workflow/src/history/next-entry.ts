@@ -1,0 +1,54 @@
+// Chooses the next entry that needs no work: a result recorded before a retry, else the earliest end of a wait, else the start of a wait.
+
+import type { HistoryEntry } from '../status.ts';
+import type { History } from './history.ts';
+import type { Step } from './replay.ts';
+import { idOf } from './step-id.ts';
+
+interface WaitEnd {
+  readonly step: Step;
+  readonly atMs: number;
+  readonly message: History['inbox'][number] | undefined;
+}
+
+/** The caller must record the entry: a wait that gets a message has already won its races. */
+export function nextEntry(
+  { spares, inbox }: History,
+  open: ReadonlyMap<string, Step>,
+  nowMs: number,
+): HistoryEntry | undefined {
+  const spare = spares.find((one) => open.has(idOf(one)));
+  if (spare !== undefined) return spare;
+  const waiting = [...open.values()].filter(({ wish }) => wish.work === undefined);
+  for (let end; (end = earliestEnd(waiting, inbox, nowMs)) !== undefined;) {
+    const { step, message } = end;
+    if (message !== undefined && step.promise?.claim() === false) continue;
+    const taken = { value: message?.value, message: message && { name: message.name, key: message.key } };
+    return { ...named(step), is: 'done', atMs: nowMs, ...taken };
+  }
+  const step = waiting.find(({ began }) => began === undefined);
+  return step && { ...named(step), is: 'began', atMs: nowMs, dueMs: step.wish.dueMs?.(nowMs) };
+}
+
+/** Of several waits for one message, the one that the function awaited last gets it. The others are probably left over from a race. */
+function earliestEnd(waiting: readonly Step[], inbox: History['inbox'], nowMs: number): WaitEnd | undefined {
+  let best: WaitEnd | undefined;
+  for (const step of waiting) {
+    const dueMs = step.began?.dueMs ?? Infinity;
+    const takes = step.promise?.hasLost === true ? undefined : step.wish.takes;
+    const message = takes && inbox.find(({ name, key, atMs }) => atMs <= dueMs && takes(name, key));
+    const atMs = message?.atMs ?? (dueMs <= nowMs ? dueMs : Infinity);
+    const isPreferred =
+      message !== undefined &&
+      message === best?.message &&
+      (step.promise?.awaitedAt ?? 0) > (best.step.promise?.awaitedAt ?? 0);
+    if (isPreferred || atMs < (best?.atMs ?? Infinity)) best = { step, atMs, message };
+  }
+  return best;
+}
+
+/** A wait keeps the name under which it began, even if its list of messages has changed since. */
+function named(step: Step): Pick<HistoryEntry, 'kind' | 'name' | 'nth'> {
+  const { kind, name, nth } = step.began ?? step;
+  return { kind, name, ...(nth && { nth }) };
+}

@@ -1,0 +1,109 @@
+// What `retry()` does to a history. No entry is ever deleted: the entries from the failure on only leave the replay order. Failed ones go to
+// `failures`, and the others to `spares`, from where the function can claim them again. `logOf` returns all of them in their original order.
+
+import type { HistoryEntry } from '../status.ts';
+import { isMarker } from './keys.ts';
+import type { Start, Summary, Wait } from './records.ts';
+import { hasEffect, idOf } from './step-id.ts';
+
+/** An entry that has left the replay order remembers its position in the log. */
+export type LoggedEntry = HistoryEntry & { readonly position?: number };
+
+/** A path through the function that ended in a failure and was retried. */
+export interface Path {
+  /** The replay order, as positions in the log. */
+  readonly entries: readonly number[];
+  /** The steps that had started and not finished, by id. */
+  readonly started: Readonly<Record<string, Start>>;
+}
+
+/** The fields of a history that a retry reads or changes. */
+interface History {
+  readonly summary: Summary;
+  readonly entries: LoggedEntry[];
+  readonly spares: LoggedEntry[];
+  readonly waits: Record<string, Wait>;
+  readonly cancellation?: object | undefined;
+  failures?: readonly LoggedEntry[] | undefined;
+  paths?: readonly Path[] | undefined;
+  retried?: readonly string[] | undefined;
+  bytes: number;
+}
+
+type Recorded = Pick<History, 'entries' | 'spares' | 'failures'>;
+
+/** Returns every entry of the round, in the order in which they were recorded. */
+export function logOf({ entries, spares, failures = [] }: Recorded): readonly LoggedEntry[] {
+  if (spares.length === 0 && failures.length === 0) return entries;
+  const all = [...entries, ...spares, ...failures];
+  const log = all.filter(({ position }) => position === undefined);
+  const moved = all.filter(({ position }) => position !== undefined);
+  for (const entry of moved.sort((a, b) => (a.position ?? 0) - (b.position ?? 0)))
+    log.splice(entry.position ?? 0, 0, entry);
+  return log;
+}
+
+/** Returns the index of the first failure that a retry repeats, or -1. */
+function firstRetried({ entries, summary }: Pick<History, 'entries' | 'summary'>): number {
+  const from = summary.markedRetryFrom ?? summary.retryFrom ?? entries.length;
+  return entries.findIndex(({ is }, at) => at >= from && is === 'failed');
+}
+
+/** Returns the fields of a summary that make a retry start at this entry. */
+export const retryingFrom = (
+  entries: readonly HistoryEntry[],
+  at: number,
+): Pick<Summary, 'retryFrom' | 'markedRetryFrom'> =>
+  entries.findLastIndex(isMarker) > at ? { markedRetryFrom: at } : { retryFrom: at };
+
+/** Returns the names of the steps and children of a stuck run that completed after its failure. */
+export function stepsAfterFailure(history: Pick<History, 'entries' | 'spares' | 'summary'>): string[] {
+  if (history.summary.state !== 'stuck') return [];
+  const first = firstRetried(history);
+  const later = [...(first < 0 ? [] : history.entries.slice(first)), ...history.spares];
+  return [...new Set(later.filter((one) => one.is === 'done' && hasEffect(one)).map(({ name }) => name))];
+}
+
+export function applyRetry(history: History): void {
+  const first = firstRetried(history);
+  if (first >= 0) rewind(history, first);
+  for (const [id, wait] of Object.entries(history.waits)) {
+    if (wait.start === undefined) continue;
+    const { version, askedAt = Infinity, child } = wait.start;
+    const start = { version, child, askedAt: first < 0 || askedAt <= first ? wait.start.askedAt : undefined };
+    history.waits[id] = { ...wait, start, fault: undefined };
+  }
+}
+
+function rewind(history: History, first: number): void {
+  const { entries, waits } = history;
+  const positions = new Map(logOf(history).map((entry, position) => [entry, position]));
+  const started = Object.entries(waits).flatMap(([id, { start }]) =>
+    start?.askedAt === undefined ? [] : [[id, start] as const],
+  );
+  const order = entries.map((entry) => positions.get(entry) ?? 0);
+  const removed = entries.splice(first);
+  const isNew = (entry: LoggedEntry): boolean =>
+    entry.position === undefined &&
+    !isMarker(entry) &&
+    history.failures?.some((failure) => idOf(failure) === idOf(entry)) !== true;
+  const hasNewSteps = removed.slice(1).some(isNew) || started.some(([, { askedAt = 0 }]) => askedAt > first);
+  if (hasNewSteps && history.cancellation === undefined) {
+    history.paths = [...(history.paths ?? []), { entries: order, started: Object.fromEntries(started) }];
+    history.bytes += order.length * 4 + started.length * 80;
+  }
+  const failed: LoggedEntry[] = [];
+  for (const entry of removed) {
+    const moved = { ...entry, position: positions.get(entry) ?? 0 };
+    if (entry.is === 'failed') failed.push(moved);
+    else if (isMarker(entry) || history.cancellation !== undefined) entries.push(entry);
+    else history.spares.push(moved);
+  }
+  // A step that failed may have had its effect, so it counts as started.
+  for (const [index, entry] of failed.filter(hasEffect).entries()) {
+    const { version = 1, child } = entry;
+    waits[idOf(entry)] = { tries: 0, start: { version, child, askedAt: index === 0 ? first : undefined } };
+  }
+  history.failures = [...(history.failures ?? []), ...failed];
+  history.retried = [...new Set([...(history.retried ?? []), ...failed.map(({ name }) => name)])];
+}

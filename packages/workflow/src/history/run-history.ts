@@ -1,0 +1,41 @@
+// Converts between a stored history and what `history()` returns.
+
+import type { HistoryEntry, RunHistory } from '../status.ts';
+import type { History } from './history.ts';
+import { isMarker } from './keys.ts';
+import type { Replayed } from './replay.ts';
+import { type LoggedEntry, logOf } from './retry.ts';
+import { hasEffect, idOf, namedBy } from './step-id.ts';
+
+const withoutPosition = ({ position: _, ...entry }: LoggedEntry): HistoryEntry => entry;
+
+export function runHistoryOf(id: string, history: History): RunHistory {
+  const { round, entries, cancellation, waits } = history;
+  const { number = 0, input, beganMs = 0 } = round ?? {};
+  const log = logOf(history).filter((entry) => !isMarker(entry));
+  const indexes = new Map(log.map((entry, index) => [entry, index]));
+  const order = entries.flatMap((entry) => indexes.get(entry) ?? []);
+  const countUpTo = (end: number | undefined): number | undefined =>
+    end && entries.slice(0, end).filter((entry) => !isMarker(entry)).length;
+  const started = Object.entries(waits).flatMap(([step, { start }]) =>
+    start === undefined || !hasEffect(namedBy(step))
+      ? []
+      : { ...namedBy(step), version: start.version, askedAt: countUpTo(start.askedAt) },
+  );
+  const result: RunHistory = {
+    ...{ id, round: number, input, beganMs, entries: log.map(withoutPosition) },
+    replayOrder: order.length === log.length && order.every((index, at) => index === at) ? undefined : order,
+    started: started.length === 0 ? undefined : started,
+    cancelledAfter: countUpTo(cancellation?.after),
+  };
+  return JSON.parse(JSON.stringify(result)) as RunHistory;
+}
+
+export function replayedOf({ entries, replayOrder, started = [], cancelledAfter }: RunHistory): Replayed {
+  return {
+    entries: replayOrder?.flatMap((index) => entries[index] ?? []) ?? [...entries],
+    spares: [],
+    waits: Object.fromEntries(started.map((step) => [idOf(step), { tries: 0, start: step }])),
+    cancellation: cancelledAfter === undefined ? undefined : { why: '', after: cancelledAfter },
+  };
+}

@@ -1,0 +1,20 @@
+// How a step is identified within its round: by its kind, its name, and how often the function has used that name.
+
+import type { HistoryEntry, StepKind } from '../status.ts';
+
+export type Named = Pick<HistoryEntry, 'kind' | 'name' | 'nth'>;
+
+export const idOf = ({ kind, name, nth = 1 }: Named): string => `${kind} ${nth} ${name}`;
+
+/** The inverse of `idOf`. */
+export function namedBy(id: string): Named {
+  const [, kind = '', nth = '1', name = ''] = /^(\S+) (\d+) (.*)$/s.exec(id) ?? [];
+  return { kind: kind as StepKind, name, ...(nth !== '1' && { nth: Number(nth) }) };
+}
+
+/** Returns true for steps and children, which act outside the run and can be undone. */
+export const hasEffect = ({ kind }: Named): boolean => kind === 'step' || kind === 'child';
+
+/** Describes a step in an error message. */
+export const describe = ({ kind, name, nth }: Named): string =>
+  `${kind} "${name}"${nth === undefined ? '' : ` number ${nth}`}`;

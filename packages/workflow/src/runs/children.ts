@@ -1,0 +1,100 @@
+// Messages from a run to all of its unfinished children at once. Each is idempotent, so a later activation can send it again.
+
+import type { Logger } from '@actor/core';
+import { pause } from '@actor/core/plugin';
+import { dryRun } from '../history/dry-run.ts';
+import { endOfChild, type History, mayHaveStarted } from '../history/history.ts';
+import { keyOf } from '../history/keys.ts';
+import { logOf } from '../history/retry.ts';
+import { type Child, childOf } from '../history/script.ts';
+import { idOf, namedBy } from '../history/step-id.ts';
+import type { CancelRequest } from '../messages.ts';
+import { repeat } from '../repeat.ts';
+import type { ChildAddress, RunStatus } from '../status.ts';
+import { type Host, sendMs } from './site.ts';
+
+interface Parent {
+  readonly host: Host;
+  readonly id: string;
+  readonly log: Logger;
+  readonly journal: { readonly history: History };
+}
+
+const pollMinMs = 10;
+const pollMaxMs = 1_000;
+const lateMs = 1_000;
+
+/** Returns the children that may have started, by step id. Release 7561df54 recorded no addresses. */
+function recordedChildren(history: History): Map<string, ChildAddress | undefined> {
+  const children = new Map<string, ChildAddress | undefined>();
+  for (const entry of logOf(history)) if (entry.kind === 'child') children.set(idOf(entry), entry.child);
+  for (const [id, { start, tries }] of Object.entries(history.waits))
+    if (id.startsWith('child ') && (start !== undefined || tries > 0)) children.set(id, start?.child);
+  return children;
+}
+
+const isUntracked = ({ lives, untracked }: History): boolean => lives !== null || untracked !== undefined;
+
+export const mayHaveChildren = (history: History): boolean =>
+  isUntracked(history) || recordedChildren(history).size > 0;
+
+async function unfinishedChildren({ host, id, journal: { history } }: Parent): Promise<readonly Child[]> {
+  const { workflow, site } = host;
+  const { round } = history;
+  if (round === undefined) return [];
+  const children = recordedChildren(history);
+  if (isUntracked(history) || [...children.values()].includes(undefined)) {
+    const { values, runtime } = site;
+    const { steps } = await dryRun({ workflow, id, round, history, values, runtime, lateMs });
+    for (const step of steps.values())
+      if (step.kind === 'child' && (children.has(step.id) || mayHaveStarted(history, step)))
+        children.set(step.id, children.get(step.id) ?? step.wish.child);
+  }
+  return [...children].flatMap(([stepId, address]) => {
+    const key = keyOf(round.token, namedBy(stepId), history.entries);
+    if (address === undefined || endOfChild(history, key) !== undefined) return [];
+    return childOf(address, { workflow: workflow.protocol.name, id, key });
+  });
+}
+
+function cancel(
+  { host: { site } }: Parent,
+  child: Child,
+  options: Pick<CancelRequest, 'undo' | 'defersUndo'>,
+  signal: AbortSignal,
+): Promise<RunStatus> {
+  const { ask } = site.ref(child.workflow, child.id);
+  const request = { ...options, why: 'its parent was cancelled', parentKey: child.parent.key };
+  return repeat(site.runtime, { timeoutMs: sendMs, signal }, (terms) =>
+    ask['workflow-cancel'](request, terms),
+  );
+}
+
+/** The first phase of a cancellation. Resolves when no step of any descendant runs any more. The children don't undo anything yet. */
+export async function stopChildren(parent: Parent, signal: AbortSignal): Promise<void> {
+  const stop = async (child: Child): Promise<void> => {
+    try {
+      for (let pollMs = pollMinMs; !signal.aborted; pollMs = Math.min(pollMaxMs, pollMs * 2)) {
+        if ((await cancel(parent, child, { defersUndo: true }, signal)).state !== 'running') return;
+        await pause(parent.host.site.runtime, pollMs, signal);
+      }
+    } catch (error) {
+      if (!signal.aborted)
+        parent.log.warn({ err: error, child: child.id }, 'failed to stop a child; its undo will try again');
+    }
+  };
+  await Promise.all((await unfinishedChildren(parent)).map(stop));
+}
+
+/** Cancels the children without undoing their steps. Each child does the same for its own children. */
+export async function abandonChildren(parent: Parent, signal: AbortSignal): Promise<void> {
+  const children = await unfinishedChildren(parent);
+  const all = await Promise.allSettled(children.map((one) => cancel(parent, one, { undo: false }, signal)));
+  for (const outcome of all) if (outcome.status === 'rejected') throw outcome.reason;
+}
+
+/** Asks the children to report their results now. They may have backed off while the parent was stuck and its inbox was full. */
+export async function wakeChildren(parent: Parent): Promise<void> {
+  for (const { workflow, id } of await unfinishedChildren(parent))
+    parent.host.site.ref(workflow, id).tell['workflow-wake']();
+}

@@ -1,0 +1,133 @@
+// After `retry()`, a run is correct or stuck, and its history still has everything that happened.
+
+import { expect, test } from 'vitest';
+import { fits, type Run, workflow } from '../src/index.ts';
+import { Job, World } from './world.ts';
+
+type Step = (name: string, effect?: string) => Promise<unknown>;
+
+/** Runs the function until it is stuck. Effects that start with "!" fail until the first retry. */
+async function stuckRun(body: (step: Step, run: Run<typeof Job.messages>) => Promise<unknown>) {
+  const [world, effects, undone] = [new World(), [] as string[], [] as string[]];
+  let isDown = true;
+  const code = workflow(Job, (run) =>
+    body(
+      (name, effect = name) =>
+        run.step(
+          name,
+          () => (isDown && effect[0] === '!' ? Promise.reject(new Error('down')) : effects.push(effect)),
+          {
+            retry: { max: 0 },
+            undo: () => undone.push(effect),
+          },
+        ),
+      run,
+    ),
+  );
+  let one = (await world.node('a', code)).get('1');
+  await expect(world.settle(one.run(''))).rejects.toMatchObject({ code: 'WORKFLOW_STUCK' });
+  const status = () => world.settle(one.status());
+  /** Each call is followed by a restart, so that the outcome comes from the store. */
+  const call = async (request: () => Promise<unknown>) => {
+    isDown = false;
+    await world.settle(request());
+    await world.pass(200);
+    one = (await world.deploy(code)).get('1');
+    const { state, error } = await status();
+    return error?.code ?? state;
+  };
+  return {
+    ...{ code, effects, undone, status },
+    history: () => world.settle(one.history()),
+    retry: () => call(() => one.retry()),
+    cancel: () => call(() => one.cancel()),
+  };
+}
+
+const collecting = async (items: string[], each: (item: string) => Promise<unknown>): Promise<void> => {
+  const errors: unknown[] = [];
+  for (const item of items) await each(item).catch((error: unknown) => errors.push(error));
+  if (errors.length > 0) throw new AggregateError(errors);
+};
+
+test('a step does not take the result of a later iteration, and cancel() still undoes that one', async () => {
+  const run = await stuckRun((step) =>
+    collecting(['!ann', 'bob'], (name) => step(name).then(() => step('pay', `pay ${name}`))),
+  );
+  expect([await run.retry(), await run.retry()]).toEqual(['WORKFLOW_CHANGED', 'WORKFLOW_CHANGED']);
+  expect(run.effects).toEqual(['bob', 'pay bob', '!ann']);
+  expect([await run.cancel(), run.undone]).toEqual(['cancelled', ['!ann', 'pay bob', 'bob']]);
+});
+
+test('a step does not take the key of a later iteration that has failed', async () => {
+  const run = await stuckRun((step) =>
+    collecting(['!ann', 'bob'], (name) => step(name).then(() => step('pay', `!pay ${name}`))),
+  );
+  expect([await run.retry(), run.effects]).toEqual(['WORKFLOW_CHANGED', ['bob', '!ann']]);
+});
+
+test('a step that directly followed the failure does not run a second time under the next key', async () => {
+  const run = await stuckRun((step) =>
+    collecting(['ann', 'bob'], async (name) => {
+      if (name === 'ann') await step('!check');
+      await step('pay', `pay ${name}`);
+    }),
+  );
+  expect([await run.retry(), run.effects]).toEqual(['WORKFLOW_CHANGED', ['pay bob', '!check']]);
+});
+
+test('a step does not take the result of a step in a finally that has its name', async () => {
+  const run = await stuckRun(async (step) => {
+    try {
+      await step('!ship');
+      await step('pack');
+      await step('pay', 'pay ann');
+    } finally {
+      await step('pay', 'pay the fee');
+    }
+  });
+  expect([await run.retry(), run.effects]).toEqual(['WORKFLOW_CHANGED', ['pay the fee', '!ship', 'pack']]);
+});
+
+test('a run whose compensation has run lists it, keeps it in its history, and does not end as done', async () => {
+  const run = await stuckRun(async (step) => {
+    await step('charge');
+    await step('!ship').catch((error: unknown) => step('refund').then(() => Promise.reject(error as Error)));
+  });
+  const before = await run.history();
+  expect(await run.status()).toMatchObject({ step: '!ship', stepsAfterFailure: ['refund'] });
+  expect(await run.retry()).toBe('WORKFLOW_CHANGED');
+  expect(await run.status()).toMatchObject({ step: 'refund', stepsAfterFailure: ['refund'] });
+  const after = await run.history();
+  expect(after.entries).toMatchObject([...before.entries, { name: '!ship', is: 'done' }]);
+  expect(await fits(run.code, after)).toEqual({ ok: true });
+  expect([await run.cancel(), run.undone]).toEqual(['cancelled', ['!ship', 'refund', 'charge']]);
+});
+
+test('a loop with a finally continues after a retry', async () => {
+  const run = await stuckRun(async (step) => {
+    for (const item of ['a', '!b', 'c']) {
+      try {
+        await step('work', item);
+      } finally {
+        await step('clean', `clean ${item}`);
+      }
+    }
+  });
+  expect([await run.retry(), run.effects]).toEqual([
+    'done',
+    ['a', 'clean a', 'clean !b', '!b', 'c', 'clean c'],
+  ]);
+});
+
+test('parallel branches that have failed all continue after a retry', async () => {
+  const run = await stuckRun(async (step) => {
+    const branches = ['!a', 'b', '!c'].map((name) => step(name).then(() => step(`ship ${name}`)));
+    await Promise.allSettled(branches).then(() => Promise.all(branches));
+  });
+  expect([await run.retry(), run.effects.toSorted()]).toEqual([
+    'done',
+    ['!a', '!c', 'b', 'ship !a', 'ship !c', 'ship b'],
+  ]);
+  expect(await run.status()).not.toHaveProperty('stepsAfterFailure');
+});

@@ -1,0 +1,112 @@
+// A message that a run has accepted is consumed or reported.
+
+import { describe, expect, test } from 'vitest';
+import { type Run, workflow } from '../src/index.ts';
+import { Job, World } from './world.ts';
+
+type JobRun = Run<typeof Job.messages>;
+
+/** Sends one note after 1.5 s, restarts the node, and sends another. Returns the result of the run. */
+async function resultOf(body: (run: JobRun, world: World) => Promise<unknown>): Promise<unknown> {
+  const world = new World();
+  const code = workflow(Job, async (run) => [await body(run, world), (await run.until('note')).payload]);
+  const before = (await world.node('a', code)).get('1');
+  await world.settle(before.start(''));
+  await world.pass(1_500);
+  await world.settle(before.tell.note('first'));
+  await world.pass(3_000);
+  const after = (await world.deploy(code)).get('1');
+  await world.settle(after.tell.note('second'));
+  return world.settle(after.result());
+}
+
+describe('each message reaches the function once', () => {
+  test.each<[string, Parameters<typeof resultOf>[0]]>([
+    [
+      'if it arrives during a step, after a wait has lost a race',
+      async (run, world) => {
+        await Promise.race([run.until('note'), run.sleep('a while', 1_000).then(() => 'timeout')]);
+        await run.step('remind', () => world.sleep(1_000));
+        return (await run.until('note')).payload;
+      },
+    ],
+    [
+      'if a wait wins its race',
+      async (run) => (await Promise.any([run.until('note'), run.sleep('long', 60_000)]))?.payload,
+    ],
+    [
+      'if a wait that has lost a race is awaited later',
+      async (run) => {
+        const note = run.until('note');
+        await Promise.race([note, run.sleep('a while', 1_000)]);
+        await run.sleep('longer', 1_000);
+        return (await note).payload;
+      },
+    ],
+    [
+      'if a wait is part of Promise.all',
+      async (run) => (await Promise.all([run.until('note'), run.sleep('a while', 1_000)]))[0].payload,
+    ],
+    [
+      'if a branch that has lost a race still waits',
+      async (run) => {
+        const approval = async () => (await run.until('note')).payload;
+        await Promise.race([approval(), run.sleep('a while', 1_000)]);
+        return approval();
+      },
+    ],
+  ])('%s', async (_, body) => {
+    expect(await resultOf(body)).toEqual(['first', 'second']);
+  });
+});
+
+test('a finished run lists the messages that it never consumed', async () => {
+  const world = new World();
+  const one = (
+    await world.node(
+      'a',
+      workflow(Job, (run) => run.sleep('last', 1_000)),
+    )
+  ).get('1');
+  await world.settle(one.start(''));
+  await world.settle(one.tell.note('late', { key: 'k' }));
+  expect(await world.settle(one.status())).not.toHaveProperty('unreadMessages');
+  await world.settle(one.result());
+  expect((await world.settle(one.status())).unreadMessages).toEqual([
+    { name: 'note', key: 'k', payload: 'late' },
+  ]);
+});
+
+test.each<['note' | 'price', ...('note' | 'price')[]][]>([
+  [['note'], ['price', 'note']],
+  [
+    ['note', 'price'],
+    ['price', 'note'],
+  ],
+])('a waiting run continues when its list changes from %j to %j, and back', async (first, second) => {
+  const world = new World();
+  const code = (names: typeof first) =>
+    workflow(Job, async (run) => {
+      let text = '';
+      while (text.length < 3) text += (await run.until(names)).payload;
+      return text;
+    });
+  await world.settle((await world.node('a', code(first))).get('1').start(''));
+  for (const [letter, names] of Object.entries({ a: second, b: first }))
+    await world.settle((await world.deploy(code(names))).get('1').tell.note(letter));
+  const one = (await world.deploy(code(second))).get('1');
+  await world.settle(one.tell.note('c'));
+  expect(await world.settle(one.result())).toBe('abc');
+});
+
+test('a wait ends at a date, and at once if its deadline has passed', async () => {
+  const world = new World();
+  const code = workflow(Job, async (run) => {
+    const fromMs = run.now();
+    await run.until('note', new Date(fromMs + 5_000));
+    await run.until('note', new Date(fromMs));
+    await run.until('note', { timeoutMs: -1 });
+    return Math.round((run.now() - fromMs) / 1_000);
+  });
+  expect(await world.settle((await world.node('a', code)).get('1').run(''))).toBe(5);
+});
