@@ -29,13 +29,14 @@ const silent = {
   load: (id) => (id === '\0pino' ? 'export const pino = undefined;' : null),
 };
 
-async function node(program) {
+/** @param {(string | RegExp)[]} external - further modules that stay outside the bundle */
+async function node(program, external = []) {
   const bundle = await rolldown({
     input: join(root, program),
     platform: 'node',
     resolve: { conditionNames: ['@actor/source', 'node'] },
     // The first two only make msgpackr and pg faster, where they are installed. lmdb is a native module.
-    external: ['msgpackr-extract', 'pg-native', 'lmdb'],
+    external: ['msgpackr-extract', 'pg-native', 'lmdb', ...external],
     plugins: [silent],
   });
   const { output } = await bundle.generate({ format: 'esm', minify: true, codeSplitting: false });
@@ -85,5 +86,8 @@ for (const [file, program] of [
   ['lmdb-store.mjs.br', 'tools/released/lmdb-store.mjs'],
 ])
   writeFileSync(join(folder, file), brotliCompressSync(await node(program)));
+// The workflow engine runs on later packages, so that a simulation can move runs between releases. It must be built.
+const engine = await node('packages/workflow/dist/index.js', [/^@actor\//]);
+writeFileSync(join(folder, 'workflow.mjs.br'), brotliCompressSync(engine));
 writeFileSync(join(folder, 'programs.json.br'), brotliCompressSync(JSON.stringify(programs())));
 console.log(`${name} is a release that stays in use now.`);

@@ -1,0 +1,222 @@
+// Runs move between the workflow engine of release 7561df54 and today's, in both directions. Both engines run on today's cluster, in virtual
+// time, and share one store. `data.int.test.ts` covers the data of real nodes.
+
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { ClusterManager } from '@actor/cluster';
+import { ask, memoryStateStore, protocol, silentLogger, type StateStore, tell } from '@actor/core';
+import { Simulation } from '@actor/core/testkit';
+import { memory, memoryFabric } from '@actor/transport-memory';
+import * as today from '@actor/workflow';
+import { describe, expect, test } from 'vitest';
+import { released } from '../programs.mjs';
+
+const file = new URL('../.cache/workflow-7561df54.mjs', import.meta.url);
+mkdirSync(new URL('.', file), { recursive: true });
+writeFileSync(file, released('7561df54', 'workflow.mjs.br'));
+const earlier = (await import(file.href)) as typeof today;
+
+const Job = protocol('job', { run: ask<string, unknown>(), note: tell() });
+
+type Run = today.Run<typeof Job.messages>;
+type Step = (name: string, effect?: string) => Promise<unknown>;
+
+/** One node, which is killed and replaced by one of either release. */
+class Deployment {
+  /** The keys under which each effect was attempted. */
+  readonly keys = new Map<string, Set<string>>();
+  readonly undone: string[] = [];
+  /** The effects whose steps hang, and those whose steps fail. */
+  hanging: string[] = [];
+  failing: string[] = [];
+  runs!: today.Workflows<typeof Job.messages>;
+  cluster!: ClusterManager;
+  readonly #simulation = new Simulation();
+  readonly #store = memoryStateStore()();
+  readonly #body: (step: Step, run: Run, input: string) => unknown;
+
+  constructor(body: (step: Step, run: Run, input: string) => unknown) {
+    this.#body = body;
+  }
+
+  async deploy({ workflow, workflows }: typeof today): Promise<void> {
+    this.#simulation.kill('a');
+    this.cluster = new ClusterManager({
+      ...{ clusterName: 'test', nodeName: 'a', logger: silentLogger },
+      ...{ runtime: this.#simulation.runtime('a'), transport: memory({ fabric: memoryFabric() }) },
+    });
+    const code = workflow(Job, (run, input) =>
+      this.#body((...given) => this.#step(run, ...given), run, input),
+    );
+    const store = (): StateStore => this.#store;
+    this.runs = workflows(this.cluster, code, { store, stateLoss: 'accepted', shards: 1 });
+    await this.settle(this.cluster.start());
+  }
+
+  /** Waits for the call, and then until the runs have done what they can. */
+  async settle<T>(call: Promise<T>): Promise<T> {
+    const result = await this.#simulation.settle(call, { withinMs: 600_000 });
+    await this.#simulation.advance(12_000);
+    return result;
+  }
+
+  async state(id = '1'): Promise<unknown> {
+    const { state, error } = await this.settle(this.runs.get(id).status());
+    return error?.code ?? state;
+  }
+
+  get keysPerEffect(): Record<string, number> {
+    return Object.fromEntries([...this.keys].map(([effect, { size }]) => [effect, size]));
+  }
+
+  #step(run: Run, name: string, effect = name): Promise<unknown> {
+    const body = ({ key }: today.StepContext): unknown => {
+      this.keys.set(effect, (this.keys.get(effect) ?? new Set<string>()).add(key));
+      if (this.failing.includes(effect)) throw new Error('down');
+      return this.hanging.includes(effect) ? new Promise(() => {}) : effect;
+    };
+    const undo = (_: unknown, { key }: today.UndoContext): void =>
+      void this.undone.push(
+        this.keys.get(effect)?.has(key) === true ? effect : `${effect} under another key`,
+      );
+    return run.step(name, body, { retry: { max: 0 }, undo });
+  }
+}
+
+/** Starts the run "1" on that release. */
+async function started(
+  release: typeof today,
+  faults: Partial<Pick<Deployment, 'hanging' | 'failing'>>,
+  body: ConstructorParameters<typeof Deployment>[0],
+): Promise<Deployment> {
+  const app = Object.assign(new Deployment(body), faults);
+  await app.deploy(release);
+  await app.settle(app.runs.get('1').start(''));
+  return Object.assign(app, { hanging: [], failing: [] });
+}
+
+describe('a run of the earlier release', () => {
+  test('keeps its long keys, for a running step and for later ones', async () => {
+    const app = await started(earlier, { hanging: ['Łódź'] }, (step) =>
+      step('Łódź').then(() => step('Köln')),
+    );
+    await app.deploy(today);
+    expect([await app.state(), app.keysPerEffect]).toEqual(['done', { Łódź: 1, Köln: 1 }]);
+    expect([...(app.keys.get('Köln') ?? [])]).toEqual([expect.stringMatching(/-1-Köln$/)]);
+  });
+
+  test('keeps its key inside a batch', async () => {
+    const app = Object.assign(new Deployment((step) => step('Łódź')), { hanging: ['Łódź'] });
+    await app.deploy(earlier);
+    const [id] = await app.settle(app.runs.startAll(['']));
+    app.hanging = [];
+    await app.deploy(today);
+    expect([await app.state(id), app.keysPerEffect]).toEqual(['done', { Łódź: 1 }]);
+  });
+
+  test.each([true, false])('cancels its running step and its child, with undo: %s', async (undo) => {
+    const hanging = ['pay', 'ship'];
+    const app = await started(earlier, { hanging }, (step, run, input) =>
+      input === 'child'
+        ? step('ship')
+        : Promise.all([step('pay'), run.child('a child', Job, 'child', { id: '2' })]),
+    );
+    app.hanging = hanging;
+    await app.deploy(today);
+    await app.settle(app.runs.get('1').cancel('no', { undo }));
+    await app.deploy(today);
+    await app.state();
+    expect([await app.state(), await app.state('2'), app.undone.toSorted()]).toEqual([
+      ...['cancelled', 'cancelled'],
+      undo ? hanging : [],
+    ]);
+  });
+
+  test.each([
+    ['unique names', (name: string) => `pay ${name}`, 'done', { 'pay ann': 1 }],
+    ['one name', () => 'pay', 'WORKFLOW_CHANGED', {}],
+  ])('that was retried there continues with its recorded results: %s', async (_, nameOf, state, paid) => {
+    const app = await started(earlier, { failing: ['ann'] }, async (step) => {
+      const errors: unknown[] = [];
+      for (const name of ['ann', 'bob'])
+        await step(name)
+          .then(() => step(nameOf(name), `pay ${name}`))
+          .catch((error: unknown) => errors.push(error));
+      if (errors.length > 0) throw new AggregateError(errors);
+    });
+    app.hanging = ['ann'];
+    await app.settle(app.runs.get('1').retry());
+    app.hanging = [];
+    await app.deploy(today);
+    await app.state();
+    expect([await app.state(), app.keysPerEffect]).toEqual([
+      state,
+      { ann: 1, bob: 1, 'pay bob': 1, ...paid },
+    ]);
+  });
+});
+
+describe('after a rollback', () => {
+  // The large result makes the engine store events instead of whole states.
+  test.each(['small', 'x'.repeat(3_000)])(
+    'a run with plain names continues with its keys: %#',
+    async (first) => {
+      const app = await started(today, { hanging: ['pay'] }, async (step) => {
+        for (const effect of [first, 'pay', 'ship']) await step('step', effect);
+      });
+      app.hanging = ['ship'];
+      await app.deploy(earlier);
+      await app.state();
+      await app.deploy(today);
+      await app.settle(app.runs.get('1').cancel());
+      await app.deploy(today);
+      await app.state();
+      expect([app.undone, Object.values(app.keysPerEffect)]).toEqual([
+        ['ship', 'pay', first],
+        [1, 1, 1],
+      ]);
+    },
+  );
+
+  test.each(['start', 'startAll'])(
+    'a run with a hashed key waits for the next upgrade, after %s',
+    async (how) => {
+      const app = Object.assign(new Deployment((step) => step('Łódź')), { hanging: ['Łódź'] });
+      await app.deploy(today);
+      const [id = '1'] = how === 'startAll' ? await app.settle(app.runs.startAll([''])) : [];
+      if (how === 'start') await app.settle(app.runs.get(id).start(''));
+      app.hanging = [];
+      await app.deploy(earlier);
+      await app.settle(app.runs.get(id).retry());
+      expect(await app.state(id)).toBe('WORKFLOW_CHANGED');
+      await app.deploy(today);
+      await app.state(id);
+      expect([await app.state(id), app.keysPerEffect]).toEqual(['done', { Łódź: 1 }]);
+    },
+  );
+
+  test('a retry does not switch a run back to long keys', async () => {
+    const app = await started(today, { failing: ['pay'] }, async (step) => {
+      try {
+        await step('pay');
+      } finally {
+        await step('clean up');
+      }
+    });
+    await app.deploy(earlier);
+    await app.settle(app.runs.get('1').retry());
+    await app.deploy(today);
+    await app.settle(app.runs.get('1').retry());
+    await app.settle(app.runs.get('1').retry());
+    expect([await app.state(), app.keysPerEffect]).toEqual(['done', { pay: 1, 'clean up': 1 }]);
+  });
+});
+
+test('a run that starts while a member has the earlier release can move to it', async () => {
+  const app = Object.assign(new Deployment((step) => step('Łódź')), { hanging: ['Łódź'] });
+  await app.deploy(today);
+  app.cluster.allMembersSupport = () => false;
+  await app.settle(app.runs.get('1').start(''));
+  app.hanging = [];
+  await app.deploy(earlier);
+  expect([await app.state(), app.keysPerEffect]).toEqual(['done', { Łódź: 1 }]);
+});
