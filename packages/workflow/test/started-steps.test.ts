@@ -84,6 +84,32 @@ describe('a cancelled run', () => {
     expect([undone, await world.settle(runs.count({ where: { state: 'cancelled' } }))]).toEqual([['0'], 2]);
   });
 
+  test('undoes the step of a job whose batch has crashed, although the cancellation loads the batch', async () => {
+    const [world, undone] = [new World(), [] as string[]];
+    const code = workflow(Job, (run) => run.step('pay', never, { undo: () => undone.push(run.id) }));
+    const [id = ''] = await world.settle((await world.node('a', code)).startAll(ids(2)));
+    await world.pass(100);
+    await world.settle((await world.deploy(code)).get(id).cancel());
+    await world.pass(100);
+    expect(undone).toEqual([id]);
+  });
+
+  test('undoes its steps if it has failed, and still waits for a running step', async () => {
+    const [world, undone] = [new World(), [] as string[]];
+    const code = workflow(Job, (run) =>
+      Promise.all([
+        run.step('pay', () => world.sleep(1_000), { undo: () => undone.push('pay') }),
+        run.step('ship', () => Promise.reject(new Error('down')), { retry: { max: 0 } }),
+      ]),
+    );
+    const one = (await world.node('a', code)).get('1');
+    await world.settle(one.start(''));
+    await world.pass(100);
+    await world.settle(one.cancel());
+    await expect(world.settle(one.result())).rejects.toMatchObject({ code: 'WORKFLOW_CANCELLED' });
+    expect(undone).toEqual(['pay']);
+  });
+
   test('undoes a started step that the function only reaches after an await', async () => {
     const [world, undone] = [new World(), [] as string[]];
     const code = workflow(Job, async (run) => {

@@ -28,6 +28,7 @@ export class Batch {
   readonly #runner: Runner;
   readonly #ctx: RunContext;
   readonly #start: BatchStart;
+  readonly #isFirstLife: boolean;
   readonly #tries = new Map<number, FirstTry>();
   /** The runs that are on their way out, each with its place in the queue. One that leaves that is handed over at once. */
   readonly #leaving = new Map<number, Pass>();
@@ -45,6 +46,7 @@ export class Batch {
     this.#runner = runner;
     this.#ctx = ctx;
     this.#start = start;
+    this.#isFirstLife = isFirstLife;
     this.#open = new Set([...start.inputs.keys()].filter((at) => isOpen(this.#seated(at))));
     if (this.#open.size > 0) runner.host.batches.add(this);
     runner.onEnd = (error) => this.#end(error);
@@ -53,12 +55,7 @@ export class Batch {
     const begin = (): void => {
       this.#beginSlice();
       if (isFirstLife && !start.isDelayed) return this.#tryNext();
-      // After a crash, the step of any open run may have started.
-      const { untried } = runner.journal.history;
-      for (const at of this.#open) {
-        const isKnown = isFirstLife || untried?.includes(at) === true;
-        this.#handOver(at, isKnown ? [] : [{ is: 'life', batchVersion: start.version }]);
-      }
+      for (const at of this.#open) this.#handOver(at);
     };
     // Steps are no part of the ask that has started the batch: they may ask whoever has sent that.
     runner.kept().then(
@@ -170,8 +167,11 @@ export class Batch {
     const seated = this.#seated(at);
     if (seated === 'left' || this.#leaving.has(at)) return;
     // The next life can hand over the rest, but not the outcome of a step.
-    const signal = unkept.some(({ is }) => is !== 'life') ? this.#life.signal : this.#ctx.stopping;
-    if (!signal.aborted) this.#ctx.work(this.#send(at, [...(seated ?? []), ...unkept], signal));
+    const signal = unkept.length > 0 ? this.#life.signal : this.#ctx.stopping;
+    // After a crash, the step of any open run may have started.
+    const isKnown = this.#isFirstLife || this.#runner.journal.history.untried?.includes(at) === true;
+    const life: Change[] = isKnown ? [] : [{ is: 'life', batchVersion: this.#start.version }];
+    if (!signal.aborted) this.#ctx.work(this.#send(at, [...life, ...(seated ?? []), ...unkept], signal));
   }
 
   async #send(at: number, changes: readonly Change[], signal: AbortSignal): Promise<void> {

@@ -77,6 +77,7 @@ export class Course {
   #areChildrenStopped = false;
   #deferredUntilMs = 0;
   #hasWaitedForFunction = false;
+  #hasSeenCancellation = false;
 
   /** The function begins to run. */
   constructor(options: CourseOptions) {
@@ -124,6 +125,11 @@ export class Course {
 
   /** Makes one move, after which the function needs its turn. False when there is none to make. */
   advance(nowMs: number): boolean {
+    if (this.#isCancelled && !this.#hasSeenCancellation) {
+      // The run was about to get stuck. That is no reason not to undo it.
+      this.fault = undefined;
+      this.#hasSeenCancellation = true;
+    }
     const lagging = this.#lagging;
     if (lagging !== undefined) {
       if (this.fault === undefined && lagging.play()) return true;
