@@ -23,6 +23,7 @@ import {
   type SendResult,
   type SpawnArguments,
   type StateMachine,
+  type StateStoreFactory,
   type Topic,
   type Unsubscribe,
 } from '@actor/core';
@@ -446,6 +447,11 @@ export class ClusterManager<
   members(): readonly Member[] {
     const life = this.#isLiving() ? this.#incarnations.current : undefined;
     return life === undefined || life.isOver ? [] : life.members();
+  }
+
+  /** Returns how large the state of one entity may be in this store, in bytes. */
+  valueMaxBytesOf(store: StateStoreFactory): number {
+    return this.#stores.valueMaxBytesOf(store);
   }
 
   /** For `@actor/workflow`: returns false if a member runs a release that can't read this stored format. */

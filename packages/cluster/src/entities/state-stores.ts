@@ -51,6 +51,10 @@ export class StateStores {
     return store;
   }
 
+  valueMaxBytesOf(factory: StateStoreFactory): number {
+    return this.open(factory, true).valueMaxBytes;
+  }
+
   /** This node takes part in a group that keeps states of the cluster, so that a majority of all does. */
   keep(group: string): void {
     if (this.#isStopped || this.#groups.has(group)) return;
