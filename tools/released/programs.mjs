@@ -69,6 +69,10 @@ const outdated = Object.values({
   'a function can catch the error of a result that could not be stored': [
     'a step whose result is too large runs once, and the error says so',
   ],
+  'a history has at most 500,000 bytes': [
+    'a run with more than 500 kB is stuck, and the error says why',
+    'a run with large inputs, messages and results reaches its own bound, and not that of the store',
+  ],
   'which life of a node is asked right after a partition': [
     'two lives of a node whose clock went back are told apart',
   ],

@@ -87,6 +87,8 @@ export type RunMessages = {
   readonly 'workflow-seat': AskSpec<SeatRequest, RunStatus | undefined>;
   /** From a batch, which hands a run over to its entity. */
   readonly 'workflow-adopt': AskSpec<AdoptRequest, void>;
+  /** From a page, which is deleted if the run doesn't use it. */
+  readonly 'workflow-has-page': AskSpec<string, boolean>;
   /** Its reminder, with the time that it was set to. Without one, it only loads the run. */
   readonly 'workflow-wake': TellSpec<number | undefined>;
   /** The reminder of a schedule. */
@@ -160,6 +162,7 @@ export const runMessages: RunMessages = {
   'workflow-adopt': ask<AdoptRequest, void>(
     having({ round: rules.object, isDelayed: rules.flag, changes: rules.that(Array.isArray, 'a list') }),
   ),
+  'workflow-has-page': ask<string, boolean>(),
   'workflow-wake': tell<number | undefined>(),
   'workflow-tick': tell(),
 };

@@ -57,6 +57,8 @@ const own: {
     ctx.unstashAll();
     return batches.adopt(runner, request, ctx.args.cancellation);
   },
+  'workflow-has-page': (runner, id) =>
+    runner.kept().then(() => runner.journal.kept.pages?.includes(id) === true),
   'workflow-wake'(runner, wakeMs) {
     runner.wake(wakeMs);
     return runner.kept();
@@ -72,7 +74,9 @@ async function run(runner: Runner, input: unknown): Promise<unknown> {
 }
 
 /** Entities send these to each other. */
-const inner = ['batch', 'seat', 'adopt', 'turn', 'wake', 'tick'].map((name) => `workflow-${name}`);
+const inner = ['batch', 'seat', 'adopt', 'turn', 'has-page', 'wake', 'tick'].map(
+  (name) => `workflow-${name}`,
+);
 
 function withBatches(name: string, request: Request<never>): Request<never> {
   if (inner.includes(name)) return request;

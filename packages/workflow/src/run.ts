@@ -53,6 +53,11 @@ export interface RetryOptions {
    * @defaultValue for all errors but the refusal of an actor
    */
   readonly when?: ((error: unknown) => boolean) | undefined;
+  /**
+   * Returns the delay before the next attempt in milliseconds, such as from a `Retry-After` header. `maxMs` doesn't limit it.
+   * Return `undefined` to use the backoff.
+   */
+  readonly delayMs?: ((error: unknown, attempt: number) => number | undefined) | undefined;
 }
 
 /** Holds in the whole cluster, for all steps of all workflows that name it. */
@@ -98,6 +103,13 @@ export interface Run<M extends WorkflowMessages = WorkflowMessages> {
   readonly id: string;
   /** The `version` of the code that has passed this line first in this round. */
   readonly version: number;
+  /** How full the history of this round is, from 0 to 1. Call `run.again` before it reaches 1. It is the same in each replay. */
+  readonly usage: number;
+  /**
+   * Sets the `progress` that `status()` returns. It adds nothing to the history, and a step may call it too.
+   * @throws WORKFLOW_TOO_LARGE for more than 10,000 bytes; ACTOR_NOT_SERIALIZABLE
+   */
+  progress(value: unknown): void;
   /** When the last thing has happened that the function has got, in milliseconds since 1970. It is the same in each replay. */
   now(): number;
   /**

@@ -43,6 +43,8 @@ export interface RunStatus<R = unknown> {
   readonly cancelled?: string | undefined;
   /** Of a run that is done. */
   readonly result?: R | undefined;
+  /** The last value that the function has passed to `run.progress`. */
+  readonly progress?: unknown;
   /** The steps of a stuck run that completed after its failure, such as a refund in a `catch`. Check them before `retry()`. Absent if none. */
   readonly stepsAfterFailure?: readonly string[] | undefined;
   /** The messages that a finished run accepted but never consumed, oldest first. Absent if none. */

@@ -5,8 +5,10 @@ import type { Protocol, StateStoreFactory } from '@actor/core';
 import { optionRules as rules, OptionTable } from '@actor/core/plugin';
 import { startAll, type StartAllOptions } from './batches/start-all.ts';
 import { Directory } from './directory.ts';
+import { boundsOf, type BoundsOptions } from './history/bounds.ts';
 import { Values } from './history/values.ts';
 import { nearMs } from './history/waits.ts';
+import { pageActor, pageProtocol } from './page-actor.ts';
 import { runActor } from './run-actor.ts';
 import { Handle, type RunHandle } from './run-handle.ts';
 import type { InputOf, WorkflowMessages } from './run.ts';
@@ -37,6 +39,21 @@ export interface WorkflowsOptions extends Pick<
    * @defaultValue 10_000
    */
   readonly stopTimeoutMs?: number | undefined;
+  /**
+   * How large the history of one round may be, in bytes.
+   * @defaultValue half of the store's `valueMaxBytes`, and at least 4,000,000
+   */
+  readonly historyMaxBytes?: number | undefined;
+  /**
+   * How many steps, sleeps and children one round may have.
+   * @defaultValue one for each 1,000 bytes of the store's `valueMaxBytes`, from 1,000 to 10,000
+   */
+  readonly historyMaxSteps?: number | undefined;
+  /**
+   * How large the result of a step or the input of `run.again` may be, in bytes. It can't exceed half of the store's `valueMaxBytes`.
+   * @defaultValue a tenth of the store's `valueMaxBytes`, and at least 100,000
+   */
+  readonly resultMaxBytes?: number | undefined;
   /** Called at least once each time that a run gets stuck. When it throws, it is called again later. */
   readonly onStuck?: ((run: StuckRun) => unknown) | undefined;
   /**
@@ -48,7 +65,7 @@ export interface WorkflowsOptions extends Pick<
 
 export const workflowsOptions: OptionTable<
   WorkflowsOptions,
-  'stateLoss' | 'ignoreUnnamedStates' | 'shards' | 'where' | 'onStuck' | 'inspect'
+  'stateLoss' | 'ignoreUnnamedStates' | 'shards' | 'where' | 'onStuck' | 'inspect' | keyof BoundsOptions
 > = new OptionTable({
   store: {
     rule: rules.that((value) => typeof value === 'function', 'a state store, such as replicatedState()'),
@@ -57,6 +74,9 @@ export const workflowsOptions: OptionTable<
   keepMs: { rule: rules.patience, default: 86_400_000 },
   stepsMax: { rule: rules.whole(1), default: 100 },
   stopTimeoutMs: { rule: rules.duration(1), default: 10_000 },
+  historyMaxBytes: { rule: rules.whole(1) },
+  historyMaxSteps: { rule: rules.whole(1) },
+  resultMaxBytes: { rule: rules.whole(1) },
   onStuck: { rule: rules.callable },
   inspect: {
     rule: rules.that((value) => value === false || typeof value === 'function', 'a function, or false'),
@@ -127,11 +147,24 @@ function host(cluster: ClusterManager, workflow: Workflow, options: WorkflowsOpt
   const { store, stateLoss, ignoreUnnamedStates, shards, where, stopTimeoutMs, inspect, ...terms } =
     workflowsOptions.read(options);
   const site = Site.of(cluster);
-  cluster.entities(runActor(site.host(workflow, terms), stopTimeoutMs), {
-    ...{ store, stateLoss, ignoreUnnamedStates, shards, where, index: runIndex, passivateAfterMs: nearMs },
-    args: () => ({}),
-    // The history is a stored format, and nothing for programs to take apart.
-    inspect: inspect && ((history) => inspect(runIndex.fields(history))),
-  });
+  const { name } = workflow.protocol;
+  const bounds = boundsOf(cluster.valueMaxBytesOf(store), terms);
+  const pages = pageProtocol(name);
+  cluster.entities(
+    runActor(site.host(workflow, { ...terms, bounds, pages: cluster.entities(pages) }), stopTimeoutMs),
+    {
+      ...{ store, stateLoss, ignoreUnnamedStates, shards, where, index: runIndex, passivateAfterMs: nearMs },
+      args: () => ({}),
+      // The history is a stored format, and nothing for programs to take apart.
+      inspect: inspect && ((history) => inspect(runIndex.fields(history))),
+    },
+  );
+  cluster.entities(
+    pageActor(pages, (id) => site.ref(name, id)),
+    {
+      ...{ store, stateLoss, ignoreUnnamedStates, where },
+      ...{ shards: 4, passivateAfterMs: nearMs, inspect: false },
+    },
+  );
   site.places.watch(workflow.protocol.name);
 }

@@ -211,11 +211,11 @@ test('a run with large inputs, messages and results reaches its own bound, and n
   const code = workflow(Job, async (run, input) => {
     if (input === large) return run.again(`${large}!`);
     (await run.until('price')).reply(large as never);
-    for (const id of ids(6)) await run.step(id, () => (ran.push(id), large));
+    for (const id of ids(50)) await run.step(id, () => (ran.push(id), large));
     return large;
   });
   const one = (await world.node('a', code)).get('1');
   await world.settle(Promise.all([one.tell.note(large), one.start(large), one.ask.price('')]));
   await expect(world.settle(one.result())).rejects.toMatchObject({ cause: { code: 'WORKFLOW_TOO_LARGE' } });
-  expect(ran).toEqual(ids(4));
+  expect(ran).toEqual(ids(39));
 });

@@ -306,11 +306,11 @@ describe('bounds and mistakes', () => {
       'at most 1000 steps',
     ],
     [
-      'more than 500 kB',
+      'more than 4 MB',
       async (run) => {
         for (;;) await run.step('more', () => 'x'.repeat(90_000)).catch(() => {});
       },
-      'at most 500000 bytes',
+      'at most 4000000 bytes',
     ],
     [
       'a result that is no data',

@@ -4,6 +4,7 @@ import { ClusterManager } from '@actor/cluster';
 import {
   ActorError,
   ask,
+  type Interceptor,
   memoryStateStore,
   protocol,
   silentLogger,
@@ -42,11 +43,13 @@ export class World {
   readonly #fabric = memoryFabric();
   readonly #store = memoryStateStore()();
   readonly #hasRaft: boolean;
+  readonly #interceptors: readonly Interceptor[];
   #jumpedMs = 0;
   #starts = 0;
 
   /** With Raft, a run has ended at one node before it begins at the next. */
-  constructor({ hasRaft = false } = {}) {
+  constructor({ hasRaft = false, interceptors = [] as readonly Interceptor[] } = {}) {
+    this.#interceptors = interceptors;
     this.#hasRaft = hasRaft;
   }
 
@@ -71,7 +74,7 @@ export class World {
     const transport = memory({ fabric: this.#fabric });
     const cluster = new ClusterManager({
       ...{ clusterName: 'test', nodeName: name, port, joinAddresses },
-      ...{ transport, runtime, logger: silentLogger },
+      ...{ transport, runtime, logger: silentLogger, interceptors: this.#interceptors },
       ...(this.#hasRaft && { consensus: raft() }),
     });
     this.#nodes.set(name, { cluster, runtime, port });

@@ -77,6 +77,7 @@ export class Batch {
     }
     const { host, nowMs } = this.#runner;
     const history = historyOf(this.#roundOf(at), seated ?? [], nowMs);
+    history.progress ??= attempt?.progress;
     return statusOf(history, host.site.values, attempt?.running);
   }
 
@@ -240,5 +241,11 @@ const resultBytes = (seated: Seated): number =>
     ? 0
     : seated.reduce((sum, change) => sum + bytesOf(resultIn(change)), 0);
 
-const resultIn = (change: Change): Kept =>
-  change.is === 'entry' ? change.entry.value : change.is === 'summary' ? change.summary.result : undefined;
+function resultIn(change: Change): Kept {
+  if (change.is === 'progress') return change.value;
+  return change.is === 'entry'
+    ? change.entry.value
+    : change.is === 'summary'
+      ? change.summary.result
+      : undefined;
+}

@@ -4,6 +4,7 @@ import type { Logger } from '@actor/core';
 import { Course, type Task } from '../history/course.ts';
 import { apply, type Change, type History, historyOf, type Round } from '../history/history.ts';
 import { isMarker, needsHash } from '../history/keys.ts';
+import type { Kept } from '../history/values.ts';
 import { Execution, type Owner } from '../runs/execution.ts';
 import type { Host } from '../runs/site.ts';
 
@@ -23,6 +24,7 @@ const isMarkerChange = (change: Change): boolean => change.is === 'entry' && isM
 
 export class FirstTry implements Owner {
   readonly host: Host;
+  readonly id: string;
   readonly journal: { readonly history: History };
   readonly isInBatch = true;
   readonly began: (priority: number) => void;
@@ -39,15 +41,27 @@ export class FirstTry implements Owner {
     const history = historyOf(round, [], round.beganMs);
     this.#options = options;
     this.host = host;
+    this.id = id;
     this.journal = { history };
     this.began = options.began;
     const change = (one: Change): void => {
       apply(history, one);
+      if (one.is === 'progress' && this.#changes.at(-1)?.is === 'progress') this.#changes.pop();
       this.#changes.push(one);
     };
-    const { workflow, site: stage } = host;
+    const { workflow, bounds, site: stage } = host;
     const mayHashKeys = (): boolean => stage.mayHashKeys();
-    this.#course = new Course({ workflow, id, round, history, stage, change, mayHashKeys, changed() {} });
+    this.#course = new Course({
+      workflow,
+      id,
+      round,
+      history,
+      stage,
+      bounds,
+      change,
+      mayHashKeys,
+      changed() {},
+    });
   }
 
   get log(): Logger {
@@ -61,6 +75,12 @@ export class FirstTry implements Owner {
   /** The name of its step, while that is under way. */
   get running(): string | undefined {
     return this.#course.running;
+  }
+
+  /** The last value of `run.progress`, which is not stored yet. */
+  get progress(): Kept {
+    this.#course.recordProgress();
+    return this.journal.history.progress;
   }
 
   /** Returns the changes that record the start of its step, or undefined if the step has not started. */
@@ -92,11 +112,12 @@ export class FirstTry implements Owner {
     }
     this.#task = task;
     await (this.#execution = new Execution(this, course, task)).run();
+    course.recordProgress();
     course.takeOutcome();
     const outcome = [...this.#changes];
     await this.#reacted();
     // One that is to leave stays open, so that the next life of the batch hands it over if this one can't.
-    return this.isWithdrawn || course.advance(site.nowMs) ? outcome : this.#ending(outcome);
+    return this.isWithdrawn || course.advance(site.nowMs) ? outcome : this.#ending([...this.#changes]);
   }
 
   /** Its step doesn't begin any more. One that has begun goes on. */

@@ -6,6 +6,7 @@ import type { HistoryEntry } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';
 import type { Workflow } from '../workflow.ts';
 import { backOffMs } from './back-off.ts';
+import { type Bounds, historyTooLarge } from './bounds.ts';
 import {
   type Change,
   endOfChild,
@@ -16,8 +17,9 @@ import {
   type Summary,
   type Wait,
 } from './history.ts';
-import { isMarker, keyMarker, keyOf, needsHash } from './keys.ts';
+import { isKeyMarker, keyMarker, keyOf, needsHash } from './keys.ts';
 import { nextEntry } from './next-entry.ts';
+import { hasPageable, inlineBytesOf } from './paged.ts';
 import { Replay, type Work } from './replay.ts';
 import { RetriedPaths } from './retried-paths.ts';
 import { logOf, retryingFrom } from './retry.ts';
@@ -34,6 +36,7 @@ export interface CourseOptions {
   /** Each change is applied to it at once. */
   readonly history: History;
   readonly stage: Stage;
+  readonly bounds: Bounds;
   /** Returns false while a member of the cluster couldn't continue a run with hashed keys. */
   readonly mayHashKeys: () => boolean;
   readonly change: (change: Change) => void;
@@ -56,7 +59,6 @@ export interface Fault extends Pick<Summary, 'step' | 'retryFrom' | 'markedRetry
   readonly error: unknown;
 }
 
-const roundMaxBytes = 500_000;
 /** A child that waits for its turn to undo wakes this often. Release 7561df54 ignores the parent's signal, and undoes when it wakes. */
 const deferredCheckMs = 300_000;
 
@@ -74,6 +76,8 @@ export class Course {
   readonly #outcomes: HistoryEntry[] = [];
   readonly #invited = new Set<string>();
   #result: { readonly value: Kept } | undefined;
+  /** The last value of `run.progress`, until the next turn records it. */
+  #progress: { readonly value: Kept } | undefined;
   #areChildrenStopped = false;
   #deferredUntilMs = 0;
   #hasWaitedForFunction = false;
@@ -81,12 +85,13 @@ export class Course {
 
   /** The function begins to run. */
   constructor(options: CourseOptions) {
-    const { history, workflow, id, round, stage, change, changed } = options;
+    const { history, workflow, id, round, stage, bounds, change, changed } = options;
     this.#options = options;
     if (history.lives !== null) change({ is: 'track' });
-    const replay = (this.#replay = new Replay(history, workflow.version, changed));
+    const replay = (this.#replay = new Replay(history, workflow.version, bounds, changed));
     const script: ScriptOptions = {
-      ...{ workflow, id, round, stage, replay },
+      ...{ workflow, id, round, stage, replay, bounds },
+      onProgress: (value) => void (this.#progress = { value }),
       recordsCalls: history.paths !== undefined,
       endOf: (key) => endOfChild(history, key),
       keyOf: (step) => keyOf(round.token, step, history.entries),
@@ -125,6 +130,7 @@ export class Course {
 
   /** Makes one move, after which the function needs its turn. False when there is none to make. */
   advance(nowMs: number): boolean {
+    this.recordProgress();
     if (this.#isCancelled && !this.#hasSeenCancellation) {
       // The run was about to get stuck. That is no reason not to undo it.
       this.fault = undefined;
@@ -137,8 +143,24 @@ export class Course {
       return false;
     }
     if (!this.#isCancelled) this.fault ??= this.#paths.findConflict();
-    if (this.#judgeEnd() || this.takeOutcome()) return true;
+    if (this.#judgeEnd()) return true;
+    if (this.needsPage) return false;
+    if (this.takeOutcome()) return true;
     return this.#goesOn && this.#enter(nextEntry(this.#options.history, this.#replay.open, nowMs));
+  }
+
+  recordProgress(): void {
+    const { history, change } = this.#options;
+    const value = this.#progress?.value;
+    if (this.#progress !== undefined && value !== history.progress) change({ is: 'progress', value });
+    this.#progress = undefined;
+  }
+
+  /** True if the round can only go on once results have moved to a page. */
+  get needsPage(): boolean {
+    const { history, bounds } = this.#options;
+    if (inlineBytesOf(history) <= bounds.inlineMaxBytes || this.#isCancelled) return false;
+    return this.#lagging === undefined && this.#result === undefined && hasPageable(history);
   }
 
   /** Gives the function the outcome of a step that has finished. False when there is none. */
@@ -174,6 +196,7 @@ export class Course {
   /** What can begin now. Each ends with one call of `finished` or `released`. */
   begin(nowMs: number): readonly Task[] {
     const { waits } = this.#options.history;
+    if (this.needsPage) return [];
     let wanted = this.#wanted();
     if (wanted.some(needsHash) && this.#switchToHashedKeys()) wanted = this.#wanted();
     const tasks = wanted.filter(({ id, work }) => {
@@ -214,7 +237,7 @@ export class Course {
 
   /** @returns in how many milliseconds it is tried again; undefined when this was its last try */
   finished(task: Task, outcome: Outcome, nowMs: number, chance: number): number | undefined {
-    const { history, change, stage } = this.#options;
+    const { history, change, stage, bounds } = this.#options;
     const { id, kind, name, nth, work } = task;
     const tries = (history.waits[id]?.tries ?? 0) + 1;
     const start = this.startOf(task);
@@ -253,8 +276,8 @@ export class Course {
       return ms;
     }
     try {
-      if (this.#isFull && outcome.value !== undefined) throw tooLarge();
-      return end('done', stage.values.write(outcome.value, `The result of "${name}"`));
+      if (this.#isFull && outcome.value !== undefined) throw this.#tooLarge();
+      return end('done', stage.values.write(outcome.value, `The result of "${name}"`, bounds.resultMaxBytes));
     } catch (error) {
       return failInEngine(error);
     }
@@ -268,7 +291,7 @@ export class Course {
     const isBusy = this.#tasks.size > 0 || (this.#isCancelled && !this.#areChildrenStopped);
     if (fault !== undefined)
       return isBusy ? { state: 'running' } : { ...fault, state: 'stuck', error: runError(fault.error) };
-    if (this.#lagging !== undefined) return { state: 'running' };
+    if (this.#lagging !== undefined || this.needsPage) return { state: 'running' };
     const wanted = this.#wanted();
     if (this.#isCancelled && !isBusy && wanted.length === 0) {
       if (this.#nextUndo() === undefined) return { state: 'cancelled' };
@@ -298,7 +321,16 @@ export class Course {
   }
 
   get #isFull(): boolean {
-    return this.#options.history.bytes > roundMaxBytes;
+    const { history, bounds } = this.#options;
+    if (history.bytes > bounds.historyMaxBytes) return true;
+    return inlineBytesOf(history) > bounds.inlineMaxBytes && (this.#isCancelled || !hasPageable(history));
+  }
+
+  #tooLarge(): WorkflowError {
+    const { history, bounds } = this.#options;
+    return historyTooLarge(
+      history.bytes > bounds.historyMaxBytes ? bounds.historyMaxBytes : bounds.inlineMaxBytes,
+    );
   }
 
   /** The function still gets what it asks for. */
@@ -324,7 +356,7 @@ export class Course {
   #switchToHashedKeys(): boolean {
     const { history, round, change, mayHashKeys } = this.#options;
     const { entries, waits, untracked } = history;
-    if (entries.some(isMarker) || (untracked !== undefined && untracked.batchVersion === undefined))
+    if (entries.some(isKeyMarker) || (untracked !== undefined && untracked.batchVersion === undefined))
       return false;
     const hasStarted = ([id, { start }]: [string, Wait]): boolean =>
       start !== undefined && needsHash(namedBy(id));
@@ -346,7 +378,7 @@ export class Course {
       if (end?.is === 'threw') throw end.error;
       if (end?.is === 'returned' && !this.#startsChild)
         this.#result = { value: stage.values.write(end.value, 'The result of the run') };
-      else if (end === undefined && open.size > 0 && this.#isFull) throw tooLarge();
+      else if (end === undefined && open.size > 0 && this.#isFull) throw this.#tooLarge();
     } catch (error) {
       if (this.#script.isCancellation(error))
         change({ is: 'cancel', why: errorHead(error).message.slice(0, 1_000) });
@@ -407,9 +439,3 @@ export class Course {
 /** Returns true if the child has certainly not started, so the function may handle the error. */
 const isRefusedStart = (error: unknown): boolean =>
   ['WORKFLOW_ID_TAKEN', 'ACTOR_PAYLOAD_INVALID'].includes(String(errorHead(error).code));
-
-const tooLarge = (): WorkflowError =>
-  new WorkflowError(
-    'WORKFLOW_TOO_LARGE',
-    `The history of a round has at most ${roundMaxBytes} bytes. Keep smaller results, begin a new round with run.again(), or use children.`,
-  );

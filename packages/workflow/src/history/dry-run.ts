@@ -3,6 +3,7 @@
 import type { Runtime } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import type { Workflow } from '../workflow.ts';
+import { type Bounds, unbounded } from './bounds.ts';
 import type { Round } from './history.ts';
 import { Replay, type Replayed } from './replay.ts';
 import { Script, type Stage } from './script.ts';
@@ -17,19 +18,20 @@ export interface DryRunOptions {
   readonly runtime: Runtime;
   /** How long to wait for a function that awaits something other than `run`. */
   readonly lateMs: number;
+  readonly bounds?: Bounds;
 }
 
 const never = (): Promise<never> => new Promise(() => {});
 
 /** Returns the replay as far as it got. It is still behind if the code doesn't fit the history. */
 export async function dryRun(options: DryRunOptions): Promise<Replay> {
-  const { workflow, id, round, history, values, runtime, lateMs } = options;
+  const { workflow, id, round, history, values, runtime, lateMs, bounds = unbounded } = options;
   const stage: Stage = { values, isInStep: () => false, startChild: never, cancelChild: never };
   let changed = new AbortController();
-  const replay = new Replay(history, workflow.version, () => changed.abort());
+  const replay = new Replay(history, workflow.version, bounds, () => changed.abort());
   Script.begin({
-    ...{ workflow, id, round, replay, stage },
-    ...{ answer() {}, onUnhandled() {}, endOf: () => undefined, keyOf: () => '' },
+    ...{ workflow, id, round, replay, stage, bounds },
+    ...{ answer() {}, onProgress() {}, onUnhandled() {}, endOf: () => undefined, keyOf: () => '' },
   });
   for (;;) {
     await new Promise<void>((resolve) => runtime.macrotask(resolve));

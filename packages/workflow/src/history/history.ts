@@ -4,6 +4,8 @@
 // Release 7561df54 reads this format too. It keeps unknown fields of a history, an entry, a wait and a summary, and ignores unknown changes.
 
 import type { HistoryEntry } from '../status.ts';
+import { entryBytes, sizeOf } from './bounds.ts';
+import { addPage } from './paged.ts';
 import type { Summary, Wait } from './records.ts';
 import { applyRetry, type LoggedEntry, type Path } from './retry.ts';
 import { idOf } from './step-id.ts';
@@ -27,6 +29,8 @@ export interface Round {
   readonly input?: Kept;
   /** The function does not run before. */
   readonly beganMs: number;
+  /** The trace headers of the message that started it. Only stored if an interceptor wraps steps. */
+  readonly headers?: Readonly<Record<string, string>> | undefined;
 }
 
 interface InboxMessage {
@@ -101,6 +105,11 @@ export interface History {
   retried?: readonly string[] | undefined;
   /** Of the inputs, entries and spares, roughly. */
   bytes: number;
+  /** The ids of the pages that hold results of this round, and the part of `bytes` that is in them. */
+  pages?: readonly string[] | undefined;
+  pagedBytes?: number | undefined;
+  /** The last value of `run.progress`. */
+  progress?: Kept;
   /** By the id of the step. */
   waits: Record<string, Wait>;
   inbox: InboxMessage[];
@@ -139,6 +148,8 @@ export type Change =
   | { readonly is: 'retry' }
   | { readonly is: 'life'; readonly batchVersion?: number | undefined }
   | { readonly is: 'track' }
+  | { readonly is: 'progress'; readonly value?: Kept }
+  | { readonly is: 'page'; readonly id: string; readonly steps: readonly string[] }
   | { readonly is: 'woke' }
   | { readonly is: 'summary'; readonly summary: Summary; readonly atMs: number; readonly isUntold?: boolean }
   | { readonly is: 'told' }
@@ -156,8 +167,6 @@ export const seatsMax = 100;
 
 const receiptsMax = 1_000;
 const receiptsMaxBytes = 150_000;
-/** What an entry takes beside its name and value. */
-const entryBytes = 80;
 
 export const emptyHistory = (): History => ({
   summary: { state: 'new' },
@@ -244,6 +253,11 @@ export function apply(history: History, change: Change): void {
       return;
     case 'retry':
       return applyRetry(history);
+    case 'progress':
+      history.progress = change.value;
+      return;
+    case 'page':
+      return addPage(history, change.id, change.steps);
     case 'woke':
       history.wakes = (history.wakes ?? 0) + 1;
       return;
@@ -279,8 +293,9 @@ function beginRound(history: History, change: ChangeOf<'round'>): void {
   history.inbox = history.inbox.filter(({ name }) => name !== childEnd);
   history.bytes = bytesOf(change.round.input) + bytesOf(history.first?.input);
   Object.assign(history, { entries: [], spares: [], waits: {}, lives: null });
-  if (history.first !== undefined)
-    history.retried = history.failures = history.paths = history.untracked = undefined;
+  if (history.first === undefined) return;
+  history.retried = history.failures = history.paths = history.untracked = undefined;
+  history.pages = history.pagedBytes = undefined;
 }
 
 function track(history: History, change: ChangeOf<'life' | 'track'>): void {
@@ -309,9 +324,6 @@ function summarize(history: History, change: ChangeOf<'summary'>): void {
   history.summary = change.summary;
   history.isUntold = change.isUntold;
 }
-
-const sizeOf = ({ name, value, child }: HistoryEntry): number =>
-  entryBytes + name.length + bytesOf(value) + bytesOf(child?.workflow) + bytesOf(child?.id);
 
 function enter(history: History, entry: HistoryEntry): void {
   const id = idOf(entry);

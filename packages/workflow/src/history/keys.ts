@@ -12,6 +12,7 @@ import type { Named } from './step-id.ts';
 export const markerVersion = 1e9;
 
 const markerKind = 'format' as StepKind;
+const pagesName = 'paged results, which need a newer @actor/workflow';
 
 /** Release 7561df54 quotes the name in its error message. */
 export const keyMarker = (atMs: number): HistoryEntry => ({
@@ -21,6 +22,13 @@ export const keyMarker = (atMs: number): HistoryEntry => ({
   atMs,
   version: markerVersion,
 });
+
+/** Release 7561df54 would replay without the results that are in pages. */
+export const pageMarker = (atMs: number): HistoryEntry => ({ ...keyMarker(atMs), name: pagesName });
+
+export const isPageMarker = (entry: HistoryEntry): boolean => isMarker(entry) && entry.name === pagesName;
+
+export const isKeyMarker = (entry: HistoryEntry): boolean => isMarker(entry) && entry.name !== pagesName;
 
 export const isMarker = (entry: HistoryEntry | undefined): boolean => entry?.kind === markerKind;
 
@@ -32,7 +40,7 @@ export const needsHash = ({ kind, name }: Named): boolean =>
 export function keyOf(token: string, step: Named, entries: readonly HistoryEntry[]): string {
   const { kind, name, nth = 1 } = step;
   const prefix = `${token}-${kind === 'child' ? 'c' : ''}${nth}`;
-  if (!needsHash(step) || !entries.some(isMarker)) return `${prefix}-${name}`;
+  if (!needsHash(step) || !entries.some(isKeyMarker)) return `${prefix}-${name}`;
   // The separator differs, so that a hash never equals a plain name. The token keeps names from being looked up by their hash.
   return `${prefix}_${createHash('sha256').update(`${token} ${name}`).digest('base64url').slice(0, 22)}`;
 }

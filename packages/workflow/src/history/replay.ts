@@ -5,6 +5,7 @@ import { messageOf } from '@actor/core/plugin';
 import type { Limit, RetryOptions, StepContext } from '../run.ts';
 import type { ChildAddress, HistoryEntry, StepKind } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';
+import { type Bounds, pageableBytes, sizeOf } from './bounds.ts';
 import type { History } from './history.ts';
 import { isMarker } from './keys.ts';
 import type { MessagePromise } from './message-promise.ts';
@@ -67,8 +68,6 @@ export type End =
   | { readonly is: 'threw'; readonly error: unknown }
   | { readonly is: 'again'; readonly input: Kept };
 
-const stepsMax = 1_000;
-
 export class Replay {
   /** What the function has asked for and not got, in that order. */
   readonly open: Map<string, Step> = new Map();
@@ -85,13 +84,18 @@ export class Replay {
   readonly #uses = new Map<string, number>();
   /** The ids of started steps that the function has yet to ask for. */
   readonly #expected = new Set<string>();
+  readonly #bounds: Bounds;
   #steps = 0;
+  /** The size of the entries that the function has received, and the part of it that can't move to a page. */
+  #bytes = 0;
+  #inlineBytes = 0;
   #lastSettled: Step | undefined;
   /** The version after the last entry must not change while the function is there. */
   #latest: { readonly at: number; readonly version: number } | undefined;
 
   /** @param changed - called when the function has asked for something, or has ended */
-  constructor(history: Replayed, version: number, changed: () => void) {
+  constructor(history: Replayed, version: number, bounds: Bounds, changed: () => void) {
+    this.#bounds = bounds;
     this.#history = history;
     this.#version = version;
     this.#changed = changed;
@@ -123,6 +127,17 @@ export class Replay {
     while (isMarker(entries[at - 1])) at -= 1;
     if (this.#latest?.at !== at) this.#latest = { at, version: this.#startedVersion(at) ?? this.#version };
     return this.#latest.version;
+  }
+
+  /** How close the round is to the nearest of its bounds at this point of the function, from 0 to 1. */
+  get usage(): number {
+    const { historyMaxSteps, historyMaxBytes, inlineMaxBytes } = this.#bounds;
+    const shares = [
+      this.#steps / historyMaxSteps,
+      this.#bytes / historyMaxBytes,
+      this.#inlineBytes / inlineMaxBytes,
+    ];
+    return Math.min(1, Math.max(...shares));
   }
 
   /** The highest version that has recorded anything. */
@@ -161,8 +176,10 @@ export class Replay {
   /** Undefined when the round has too many steps: the function has ended then, whatever it catches. */
   ask(wish: Wish, settle: Step['settle']): Step | undefined {
     const { kind, name } = wish;
-    if (kind !== 'result' && (this.#steps += 1) > stepsMax) {
-      const why = `A round has at most ${stepsMax} steps, and "${name}" is one more. Begin a new round with run.again(), or use children.`;
+    const stepsMax = this.#bounds.historyMaxSteps;
+    // Senders decide how many messages there are, so only the size of the history limits those.
+    if (kind !== 'result' && kind !== 'until' && (this.#steps += 1) > stepsMax && !this.isBehind) {
+      const why = `A round has at most ${stepsMax} steps, and "${name}" is one more. Begin a new round with run.again(), use children, or raise historyMaxSteps.`;
       this.finish({ is: 'threw', error: new WorkflowError('WORKFLOW_TOO_LARGE', why) });
       return undefined;
     }
@@ -189,6 +206,9 @@ export class Replay {
     if (step === undefined && entry.kind !== 'undo' && !isMarker(entry)) return false;
     this.cursor += 1;
     if (step === undefined) return true;
+    const bytes = sizeOf(entry);
+    this.#bytes += bytes;
+    this.#inlineBytes += bytes - pageableBytes(entry);
     if (entry.is === 'began') step.began = entry;
     else {
       this.open.delete(step.id);

@@ -37,8 +37,13 @@ export class RetriedPaths {
       const entries = path.entries.flatMap((position) => log[position] ?? []);
       const started = Object.entries(path.started);
       const waits = Object.fromEntries(started.map(([id, one]) => [id, { tries: 0, start: one }]));
-      const replay = new Replay({ entries, waits, spares: [] }, options.workflow.version, changed);
-      const script = Script.begin({ ...options, replay, answer() {}, onUnhandled() {} });
+      const replay = new Replay(
+        { entries, waits, spares: [] },
+        options.workflow.version,
+        options.bounds,
+        changed,
+      );
+      const script = Script.begin({ ...options, replay, answer() {}, onProgress() {}, onUnhandled() {} });
       return { replay, script, recorded: new Set([...entries.map(idOf), ...Object.keys(waits)]) };
     };
     this.#paths = history.paths?.map(start) ?? [];

@@ -6,8 +6,12 @@ import { isMarker } from './keys.ts';
 import type { Start, Summary, Wait } from './records.ts';
 import { hasEffect, idOf } from './step-id.ts';
 
-/** An entry that has left the replay order remembers its position in the log. */
-export type LoggedEntry = HistoryEntry & { readonly position?: number };
+export interface LoggedEntry extends HistoryEntry {
+  /** Its position in the log, once it has left the replay order. */
+  readonly position?: number;
+  /** Its value is stored in a page. */
+  readonly isPaged?: boolean;
+}
 
 /** A path through the function that ended in a failure and was retried. */
 export interface Path {

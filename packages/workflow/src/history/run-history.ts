@@ -7,7 +7,7 @@ import type { Replayed } from './replay.ts';
 import { type LoggedEntry, logOf } from './retry.ts';
 import { hasEffect, idOf, namedBy } from './step-id.ts';
 
-const withoutPosition = ({ position: _, ...entry }: LoggedEntry): HistoryEntry => entry;
+const publicPart = ({ position: _, isPaged: __, ...entry }: LoggedEntry): HistoryEntry => entry;
 
 export function runHistoryOf(id: string, history: History): RunHistory {
   const { round, entries, cancellation, waits } = history;
@@ -23,7 +23,7 @@ export function runHistoryOf(id: string, history: History): RunHistory {
       : { ...namedBy(step), version: start.version, askedAt: countUpTo(start.askedAt) },
   );
   const result: RunHistory = {
-    ...{ id, round: number, input, beganMs, entries: log.map(withoutPosition) },
+    ...{ id, round: number, input, beganMs, entries: log.map(publicPart) },
     replayOrder: order.length === log.length && order.every((index, at) => index === at) ? undefined : order,
     started: started.length === 0 ? undefined : started,
     cancelledAfter: countUpTo(cancellation?.after),

@@ -7,6 +7,7 @@ import type { ChildOptions, StepContext, StepOptions, UndoContext } from '../run
 import type { ChildAddress, HistoryEntry, RunStatus } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';
 import { requireProtocol, type Workflow } from '../workflow.ts';
+import type { Bounds } from './bounds.ts';
 import { callSites } from './call-sites.ts';
 import { childEnd, type Parent, type Receipt, type Round } from './history.ts';
 import { MessagePromise } from './message-promise.ts';
@@ -43,6 +44,8 @@ export interface ScriptOptions {
   readonly round: Round;
   readonly replay: Replay;
   readonly stage: Stage;
+  readonly bounds: Bounds;
+  readonly onProgress: (value: Kept) => void;
   readonly answer: (receipt: Receipt) => void;
   /** What the child with that key has told of its end, also where the function has not got it. */
   readonly endOf: (key: string) => Kept;
@@ -61,6 +64,7 @@ export type ChildEnd = Pick<RunStatus, 'result' | 'cancelled'>;
 const childTerms = { retry: { max: 20 }, timeoutMs: 600_000, limit: undefined, priority: 0, isOwn: true };
 
 const framesMax = 32;
+const progressMaxBytes = 10_000;
 
 export class Script {
   readonly id: string;
@@ -105,6 +109,17 @@ export class Script {
 
   get version(): number {
     return this.#options.replay.version;
+  }
+
+  get usage(): number {
+    return this.#options.replay.usage;
+  }
+
+  progress(value: unknown): void {
+    const { stage, replay, onProgress } = this.#options;
+    const kept = stage.values.write(value, 'The progress', progressMaxBytes);
+    // A replay would move the progress backwards.
+    if (!replay.isBehind) onProgress(kept);
   }
 
   now(): number {
@@ -201,7 +216,10 @@ export class Script {
 
   again(input: unknown): Promise<never> {
     this.#requireOutside('again');
-    this.#options.replay.finish({ is: 'again', input: this.#write(input, 'The input of the next round') });
+    this.#options.replay.finish({
+      is: 'again',
+      input: this.#write(input, 'The input of the next round', this.#options.bounds.resultMaxBytes),
+    });
     return new Promise(() => {});
   }
 
@@ -212,10 +230,10 @@ export class Script {
   }
 
   /** A value that can't be stored leaves the run stuck, even if the function catches the error. */
-  #write(value: unknown, what: string): Kept {
+  #write(value: unknown, what: string, maxBytes?: number): Kept {
     const { replay, stage } = this.#options;
     try {
-      return stage.values.write(value, what);
+      return stage.values.write(value, what, maxBytes);
     } catch (error) {
       // An earlier release let the function go on, and its history must still replay.
       if (!replay.isBehind) replay.finish({ is: 'threw', error });

@@ -17,6 +17,7 @@ interface Parent {
   readonly host: Host;
   readonly id: string;
   readonly log: Logger;
+  readonly pages: { load(): Promise<void> };
   readonly journal: { readonly history: History };
 }
 
@@ -38,14 +39,29 @@ const isUntracked = ({ lives, untracked }: History): boolean => lives !== null |
 export const mayHaveChildren = (history: History): boolean =>
   isUntracked(history) || recordedChildren(history).size > 0;
 
-async function unfinishedChildren({ host, id, journal: { history } }: Parent): Promise<readonly Child[]> {
+async function unfinishedChildren({
+  host,
+  id,
+  pages,
+  journal: { history },
+}: Parent): Promise<readonly Child[]> {
   const { workflow, site } = host;
   const { round } = history;
   if (round === undefined) return [];
   const children = recordedChildren(history);
   if (isUntracked(history) || [...children.values()].includes(undefined)) {
     const { values, runtime } = site;
-    const { steps } = await dryRun({ workflow, id, round, history, values, runtime, lateMs });
+    await pages.load();
+    const { steps } = await dryRun({
+      workflow,
+      id,
+      round,
+      history,
+      values,
+      runtime,
+      lateMs,
+      bounds: host.bounds,
+    });
     for (const step of steps.values())
       if (step.kind === 'child' && (children.has(step.id) || mayHaveStarted(history, step)))
         children.set(step.id, children.get(step.id) ?? step.wish.child);

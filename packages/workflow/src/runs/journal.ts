@@ -13,6 +13,7 @@ import {
 } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import { apply, type Change, copyOf, type History, seatsMax } from '../history/history.ts';
+import { withoutPagedValues } from '../history/paged.ts';
 import type { Host } from './site.ts';
 
 export type RunContext = HandlerContext<Messages, History, unknown>;
@@ -82,9 +83,8 @@ export class Journal {
     const { history } = this;
     const changes = this.#changes;
     const options = this.#wakeOptions();
-    // Release 7561df54 would apply a retry event differently, and drop the failures.
-    const isWhole = isShort(history) || fillsBatch(changes) || changes.some(({ is }) => is === 'retry');
-    const kept = isWhole ? (ctx.state = copyOf(history)) : { ...history };
+    const isWhole = isShort(history) || fillsBatch(changes) || changes.some(isWholeOnly);
+    const kept = isWhole ? (ctx.state = withoutPagedValues(copyOf(history))) : { ...history };
     this.#changes = [];
     this.#reminders = [];
     this.#times = kept;
@@ -136,6 +136,10 @@ export class Journal {
     };
   }
 }
+
+/** Release 7561df54 would apply these events differently. A page also only frees room once the state is rewritten. */
+const isWholeOnly = (change: Change): boolean =>
+  change.is === 'retry' || change.is === 'page' || (change.is === 'entry' && 'isPaged' in change.entry);
 
 /** Without it, a step would run again. */
 const isCostly = (change: Change): boolean =>

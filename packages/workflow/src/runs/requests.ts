@@ -17,6 +17,7 @@ import { repeat } from '../repeat.ts';
 import type { RunHistory, RunStatus } from '../status.ts';
 import { newToken } from '../token.ts';
 import { WorkflowError } from '../workflow-error.ts';
+import { refusePolling } from './polling.ts';
 import type { Runner } from './runner.ts';
 import { sendMs } from './site.ts';
 
@@ -95,6 +96,7 @@ export async function send(
       `${nameOf(runner)} is ${history.summary.state}, and ${kind === 'ask' ? 'answers' : 'takes'} "${name}" no more.`,
     );
   if (receipt === undefined && !history.inbox.some((one) => one.key === key && one.name === name)) {
+    if (kind === 'ask') refusePolling(history, runner.host.bounds, name);
     const isKeyed = request.key !== undefined;
     const value =
       name === childEnd
@@ -152,6 +154,7 @@ const isCalledOff = ({ journal }: Runner, key: string): boolean =>
   journal.history.inbox.some((one) => one.name === childEnd && one.key === key);
 
 export async function history(runner: Runner): Promise<RunHistory> {
+  if (!runner.pages.isLoaded) await runner.pages.load();
   const told = runHistoryOf(runner.id, runner.journal.history);
   await runner.kept();
   return told;

@@ -22,6 +22,7 @@ export function statusOf(history: Readonly<History>, values: Values, running: st
   if (limit !== undefined) status.limit = limit;
   if (cancellation !== undefined) status.cancelled = cancellation.why;
   if (result !== undefined) status.result = result;
+  if (history.progress !== undefined) status.progress = values.read(history.progress);
   const after = stepsAfterFailure(history);
   if (after.length > 0) status.stepsAfterFailure = after;
   const unread = unreadOf(history);

@@ -13,7 +13,7 @@ import {
 } from '../history/history.ts';
 import { markerVersion } from '../history/keys.ts';
 import type { ChildEnd } from '../history/script.ts';
-import type { Kept } from '../history/values.ts';
+import { type Kept, runError } from '../history/values.ts';
 import { deleteMsOf, endsOfPauses, isSame, nearMs, wakeMsOf } from '../history/waits.ts';
 import { repeat } from '../repeat.ts';
 import type { RunStatus } from '../status.ts';
@@ -21,9 +21,11 @@ import { WorkflowError } from '../workflow-error.ts';
 import { abandonChildren, mayHaveChildren, stopChildren, wakeChildren } from './children.ts';
 import { Execution, type Owner } from './execution.ts';
 import { Journal, type RunContext } from './journal.ts';
+import { Pages } from './pages.ts';
 import { statusOf, unreadOf } from './run-status.ts';
 import { type Host, sendMs } from './site.ts';
 import { Stall } from './stall.ts';
+import { traceHeaders } from './step-interceptors.ts';
 import { Try } from './try.ts';
 
 /** Of a run that has not begun by itself. */
@@ -48,6 +50,7 @@ export class Runner implements Owner {
   readonly journal: Journal;
   readonly id: string;
   readonly stall: Stall = new Stall();
+  readonly pages: Pages = new Pages(this, () => this.#turnSoon());
   /** Called when the entity has ended, or its journal has failed. */
   onEnd: ((error: unknown) => void) | undefined;
   /** Somebody has asked about it in this life. A job that nobody has leaves memory with its end. */
@@ -142,7 +145,9 @@ export class Runner implements Owner {
 
   beginRound(input: Kept, beganMs: number, { parent, token = this.host.site.token() }: Origin = {}): void {
     const number = (this.journal.history.round?.number ?? 0) + 1;
-    this.journal.change({ is: 'round', round: { number, token, input, beganMs }, ...(parent && { parent }) });
+    const headers = number === 1 ? traceHeaders(this.host, this.#ctx.headers) : undefined;
+    const round = { number, token, input, beganMs, ...(headers && { headers }) };
+    this.journal.change({ is: 'round', round, ...(parent && { parent }) });
     this.summarize(summaryAtStart(beganMs, this.nowMs));
   }
 
@@ -195,6 +200,7 @@ export class Runner implements Owner {
   end(error: unknown): void {
     this.#failure ??= { error };
     this.journal.close();
+    this.pages.close();
     this.#endCourse('The run goes on elsewhere.');
     this.#telling?.giveUp(error);
     this.onEnd?.(error);
@@ -207,7 +213,7 @@ export class Runner implements Owner {
   async write(): Promise<void> {
     const { journal } = this;
     const waiters = this.#waiters.splice(0);
-    const before = journal.kept.summary;
+    const { summary: before, pages } = journal.kept;
     const { hasAnswers } = journal;
     this.#isWriting = true;
     try {
@@ -222,6 +228,7 @@ export class Runner implements Owner {
     }
     this.#isWriting = false;
     this.stall.end();
+    if (pages !== undefined && journal.kept.pages?.[0] !== pages[0]) this.pages.delete(pages);
     const { limit, turn } = journal.kept.summary;
     if (limit !== undefined && turn !== undefined && turn !== before.turn)
       this.host.site.places.queued(this.host.workflow.protocol.name, limit, turn);
@@ -288,7 +295,16 @@ export class Runner implements Owner {
     const isDelayed = summary.state === 'sleeping' && summary.step === undefined;
     const isDue = summary.state === 'running' || (summary.dueMs ?? Infinity) <= nowMs;
     if (!isDue && (isDelayed || !this.#isRoused)) return false;
-    const { workflow, site: stage } = this.host;
+    if (!this.pages.isLoaded) {
+      this.summarize({ state: 'running' });
+      void this.pages.load();
+      return false;
+    }
+    if (history.pages !== undefined && this.pages.error !== undefined) {
+      this.summarize({ state: 'stuck', error: runError(this.pages.error) });
+      return false;
+    }
+    const { workflow, bounds, site: stage } = this.host;
     const change = (one: Change): void => journal.change(one);
     this.#course = new Course({
       workflow,
@@ -296,6 +312,7 @@ export class Runner implements Owner {
       round,
       history,
       stage,
+      bounds,
       change,
       mayHashKeys: () => stage.mayHashKeys(),
       changed: () => this.#turnSoon(),
@@ -328,6 +345,7 @@ export class Runner implements Owner {
         execution.abort(new WorkflowError('WORKFLOW_CANCELLED', cancellation.why));
       this.#stopChildren(course);
     }
+    if (course.needsPage) this.pages.write();
     if (this.#invitation !== undefined) course.invite(this.#invitation);
     this.#invitation = undefined;
     const tasks = this.#isStopping ? [] : course.begin(nowMs).filter((task) => !this.#queues(course, task));

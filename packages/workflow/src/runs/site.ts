@@ -1,14 +1,16 @@
 // What all runs at one node share, whichever workflow they belong to: the places of limits, and the way to other runs.
 
-import type { ClusterManager } from '@actor/cluster';
-import type { Runtime } from '@actor/core';
+import type { ClusterManager, EntityHandle } from '@actor/cluster';
+import type { Interceptor, Runtime } from '@actor/core';
 import type { AsyncContext } from '@actor/core/plugin';
 import { Directory } from '../directory.ts';
+import type { Bounds } from '../history/bounds.ts';
 import { hasEnded } from '../history/history.ts';
 import type { Child, Stage } from '../history/script.ts';
 import { Values } from '../history/values.ts';
 import { Places } from '../limits/places.ts';
 import type { RunRef } from '../messages.ts';
+import type { PageProtocol } from '../page-actor.ts';
 import { repeat } from '../repeat.ts';
 import type { RunStatus, StuckRun } from '../status.ts';
 import { newToken } from '../token.ts';
@@ -28,6 +30,10 @@ export interface Host {
   readonly turns: Gate;
   /** For the runs that leave their batches. */
   readonly exit: Gate;
+  readonly bounds: Bounds;
+  readonly pages: EntityHandle<PageProtocol>;
+  /** The interceptors of the node that wrap steps. */
+  readonly stepInterceptors: readonly Interceptor[];
   readonly keepMs: number;
   readonly onStuck: ((run: StuckRun) => unknown) | undefined;
 }
@@ -71,11 +77,15 @@ export class Site implements Stage {
 
   host(
     workflow: Workflow,
-    { stepsMax, ...rest }: Pick<Host, 'keepMs' | 'onStuck'> & { readonly stepsMax: number },
+    {
+      stepsMax,
+      ...rest
+    }: Pick<Host, 'bounds' | 'pages' | 'keepMs' | 'onStuck'> & { readonly stepsMax: number },
   ): Host {
     return {
       ...rest,
       site: this,
+      stepInterceptors: this.#cluster.system.interceptors.filter((one) => one.step !== undefined),
       workflow,
       gate: new Gate(stepsMax),
       batches: new Set(),

@@ -1,0 +1,52 @@
+// How large the history of a round may grow. The stored state of a run holds up to `inlineMaxBytes` of it. Beyond that, results move to pages,
+// which are entities of their own: see runs/pages.ts.
+
+import type { HistoryEntry } from '../status.ts';
+import { WorkflowError } from '../workflow-error.ts';
+import { bytesOf } from './values.ts';
+
+export interface Bounds {
+  readonly historyMaxBytes: number;
+  readonly historyMaxSteps: number;
+  readonly resultMaxBytes: number;
+  /** The part of the history that the run's own state can hold. The rest of the state is for its messages, replies and result. */
+  readonly inlineMaxBytes: number;
+}
+
+export type BoundsOptions = { readonly [K in Exclude<keyof Bounds, 'inlineMaxBytes'>]?: number | undefined };
+
+/** For a replay that adds nothing. */
+export const unbounded: Bounds = {
+  ...{ historyMaxBytes: Infinity, historyMaxSteps: Infinity },
+  ...{ resultMaxBytes: Infinity, inlineMaxBytes: Infinity },
+};
+
+/** The defaults grow with the store's limit, and are never lower than those for a store of 1,000,000 bytes. */
+export function boundsOf(valueMaxBytes: number, options: BoundsOptions): Bounds {
+  const inlineMaxBytes = Math.floor(Math.max(1_000_000, Math.min(valueMaxBytes, 2 ** 27)) / 2);
+  return {
+    inlineMaxBytes,
+    historyMaxBytes: options.historyMaxBytes ?? Math.max(4_000_000, inlineMaxBytes),
+    historyMaxSteps: options.historyMaxSteps ?? Math.min(10_000, Math.floor(inlineMaxBytes / 500)),
+    resultMaxBytes: Math.min(options.resultMaxBytes ?? Math.floor(inlineMaxBytes / 5), inlineMaxBytes),
+  };
+}
+
+/** What an entry takes beside its name and value. */
+export const entryBytes = 80;
+const pageableMinBytes = 100;
+
+export const sizeOf = ({ name, value, child }: HistoryEntry): number =>
+  entryBytes + name.length + bytesOf(value) + bytesOf(child?.workflow) + bytesOf(child?.id);
+
+/** Returns the bytes of an entry that can move to a page. */
+export function pageableBytes({ kind, is, value }: HistoryEntry): number {
+  const bytes = is === 'done' && (kind === 'step' || kind === 'until') ? bytesOf(value) : 0;
+  return bytes < pageableMinBytes ? 0 : bytes;
+}
+
+export const historyTooLarge = (maxBytes: number): WorkflowError =>
+  new WorkflowError(
+    'WORKFLOW_TOO_LARGE',
+    `The history of a round has at most ${maxBytes} bytes. Check run.usage and start a new round with run.again(), use children, or raise historyMaxBytes.`,
+  );

@@ -1,0 +1,74 @@
+// The results of a history that are stored in pages. A loaded history has them in its entries again, and they are left out when it is written.
+
+import type { HistoryEntry } from '../status.ts';
+import { pageableBytes } from './bounds.ts';
+import type { LoggedEntry } from './retry.ts';
+import { idOf } from './step-id.ts';
+import { bytesOf } from './values.ts';
+
+/** The values of one page, by the id of their step. */
+export type Page = Readonly<Record<string, string>>;
+
+/** The fields of a history that paging reads or changes. */
+interface History {
+  entries: LoggedEntry[];
+  spares: LoggedEntry[];
+  bytes: number;
+  pages?: readonly string[] | undefined;
+  pagedBytes?: number | undefined;
+}
+
+/** A page takes results until it has this many bytes. */
+const pageBytes = 300_000;
+
+export const inlineBytesOf = ({ bytes, pagedBytes = 0 }: Readonly<History>): number => bytes - pagedBytes;
+
+const canMove = (entry: LoggedEntry): boolean => entry.isPaged !== true && pageableBytes(entry) > 0;
+
+export const hasPageable = ({ entries, spares }: Readonly<History>): boolean =>
+  entries.some(canMove) || spares.some(canMove);
+
+/** Returns the oldest results that are not in a page yet. */
+export function nextPage({ entries, spares }: Readonly<History>): Page {
+  const page: Record<string, string> = {};
+  let bytes = 0;
+  for (const entry of [...entries, ...spares].filter(canMove)) {
+    if (bytes > 0 && bytes + bytesOf(entry.value) > pageBytes) break;
+    bytes += bytesOf(entry.value);
+    page[idOf(entry)] = entry.value ?? '';
+  }
+  return page;
+}
+
+function update(history: History, change: (entry: LoggedEntry) => LoggedEntry): void {
+  for (const list of [history.entries, history.spares])
+    for (const [at, entry] of list.entries()) list[at] = change(entry);
+}
+
+/** Records that the results of these steps are stored in the page with this id. */
+export function addPage(history: History, id: string, steps: readonly string[]): void {
+  const moved = new Set(steps);
+  history.pages = [...(history.pages ?? []), id];
+  update(history, (entry) => {
+    if (!moved.has(idOf(entry)) || !canMove(entry)) return entry;
+    history.pagedBytes = (history.pagedBytes ?? 0) + bytesOf(entry.value);
+    return { ...entry, isPaged: true };
+  });
+}
+
+/** Puts the values of the pages back into their entries. Returns an entry whose value is missing, if there is one. */
+export function restoreValues(history: History, values: Page): HistoryEntry | undefined {
+  update(history, (entry) =>
+    entry.isPaged === true ? { ...entry, value: entry.value ?? values[idOf(entry)] } : entry,
+  );
+  return [...history.entries, ...history.spares].find(
+    ({ isPaged, value }) => isPaged === true && value === undefined,
+  );
+}
+
+/** Removes the values that are stored in pages from a copy of a history, and returns it. */
+export function withoutPagedValues<H extends History>(copy: H): H {
+  if (copy.pages !== undefined)
+    update(copy, (entry) => (entry.isPaged === true ? { ...entry, value: undefined } : entry));
+  return copy;
+}

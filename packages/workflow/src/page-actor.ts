@@ -1,0 +1,62 @@
+// A page holds results of a run whose history has outgrown one value of the store. It is written once, before the run refers to it. The run
+// deletes its pages when it drops its history. In case that message is lost, or the store expires the run, a page also checks daily.
+
+import {
+  type Actor,
+  actor,
+  ask,
+  type AskSpec,
+  message,
+  protocol,
+  type Protocol,
+  tell,
+  type TellSpec,
+} from '@actor/core';
+import type { Page } from './history/paged.ts';
+import type { RunRef } from './messages.ts';
+
+interface PageState {
+  /** The id of the run. */
+  run: string;
+  values: Page;
+}
+
+type PageMessages = {
+  readonly write: AskSpec<Readonly<PageState>, void>;
+  readonly read: AskSpec<void, Page>;
+  readonly delete: TellSpec<void>;
+  readonly check: TellSpec<void>;
+};
+
+export type PageProtocol = Protocol<PageMessages>;
+
+const checkMs = 86_400_000;
+
+export const pageProtocol = (workflow: string): PageProtocol =>
+  protocol(`workflow-pages-${workflow}`, {
+    write: ask<Readonly<PageState>, void>(),
+    read: ask<void, Page>(),
+    delete: tell(),
+    check: tell(),
+  });
+
+export const pageActor = (
+  pages: PageProtocol,
+  runOf: (id: string) => RunRef,
+): Actor<PageMessages, PageState, void> =>
+  actor(pages, {
+    state: (): PageState => ({ run: '', values: {} }),
+    on: {
+      write(ctx, { run, values }) {
+        ctx.state = { run, values };
+        return ctx.save({ remind: { name: 'check', time: { afterMs: checkMs }, message: message('check') } });
+      },
+      read: (ctx) => ctx.state.values,
+      delete: (ctx) => ctx.delete(),
+      async check(ctx) {
+        // First, so that a check that fails is not the last one.
+        await ctx.remind('check', { afterMs: checkMs }, message('check'));
+        if (!(await runOf(ctx.state.run).ask['workflow-has-page'](ctx.entityId ?? ''))) await ctx.delete();
+      },
+    },
+  });
