@@ -131,3 +131,49 @@ test('parallel branches that have failed all continue after a retry', async () =
   ]);
   expect(await run.status()).not.toHaveProperty('stepsAfterFailure');
 });
+
+test('a step of an inner loop does not take the result of the next outer iteration', async () => {
+  const run = await stuckRun((step) =>
+    collecting(['!a', 'b'], async (outer) => {
+      for (const id of [`${outer}0`, `${outer}1`]) {
+        try {
+          await step('pay', id);
+        } finally {
+          await step(`log ${id}`);
+        }
+        await step(`ship ${id}`);
+      }
+    }),
+  );
+  const before = run.effects.length;
+  expect([await run.retry(), run.effects.slice(before)]).toEqual(['WORKFLOW_CHANGED', ['!a0', 'ship !a0']]);
+});
+
+test('a line has the version that it had before the retry', async () => {
+  const [world, fees] = [new World(), [] as string[]];
+  let isDown = true;
+  const code = (version: number) =>
+    workflow(
+      Job,
+      async (run) => {
+        try {
+          await run.step('ship', () => isDown && Promise.reject(new Error('down')), { retry: { max: 0 } });
+        } catch (error) {
+          await run.sleep('a while', 3_000);
+          throw error;
+        } finally {
+          const name = version > 1 && run.version > 1 ? 'new' : 'old';
+          await run.step(name, () => fees.push(name));
+        }
+      },
+      { version },
+    );
+  await world.settle((await world.node('a', code(1))).get('1').start(''));
+  await world.pass(100);
+  const one = (await world.deploy(code(2))).get('1');
+  await expect(world.settle(one.result())).rejects.toMatchObject({ code: 'WORKFLOW_STUCK' });
+  isDown = false;
+  await world.settle(one.retry());
+  await world.pass(100);
+  expect(fees).toEqual(['new']);
+});

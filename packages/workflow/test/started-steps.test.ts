@@ -40,7 +40,11 @@ describe('a deploy while a step has no outcome', () => {
     expect([await world.settle(replayed.result()), keys]).toEqual([2, [keys[0], keys[0]]]);
   });
 
-  test.each(['start', 'startAll'])('that renames the step leaves the run stuck, after %s', async (how) => {
+  test.each([
+    ['start', 'stop'],
+    ['startAll', 'stop'],
+    ['startAll', 'kill'],
+  ] as const)('that renames the step leaves the run stuck, after %s and %s', async (how, end) => {
     const [world, { keys, charge }] = [new World(), charging(never)];
     const runs = await world.node(
       'a',
@@ -56,7 +60,7 @@ describe('a deploy while a step has no outcome', () => {
         : runs.startAll(['']),
     );
     await world.pass(100);
-    await world.stop('a');
+    await world[end]('a');
     const renamed = workflow(Job, (run) => charge(run, 'new'));
     const one = (await world.node('a', renamed)).get(id);
     await expect(world.settle(one.result())).rejects.toMatchObject({ cause: { code: 'WORKFLOW_CHANGED' } });
@@ -65,6 +69,29 @@ describe('a deploy while a step has no outcome', () => {
     });
     expect(keys).toHaveLength(1);
   });
+});
+
+test('older code starts no step behind a line that newer code has passed', async () => {
+  const [world, ran] = [new World(), [] as string[]];
+  const code = (version: number) =>
+    workflow(
+      Job,
+      (run) =>
+        Promise.all([
+          run.step('a', () => (ran.push('a') === 1 ? never() : undefined)),
+          run.step(version > 1 && run.version > 1 ? 'new' : 'old', () => ran.push(`b ${version}`)),
+        ]),
+      { version },
+    );
+  await world.settle((await world.node('a', code(2), { stepsMax: 1 })).get('1').start(''));
+  await world.pass(1_000);
+  const rolledBack = (await world.deploy(code(1))).get('1');
+  await expect(world.settle(rolledBack.result())).rejects.toMatchObject({
+    cause: { code: 'WORKFLOW_CHANGED' },
+  });
+  await world.settle((await world.deploy(code(2))).get('1').status());
+  await world.pass(100);
+  expect(ran).toEqual(['a', 'a', 'b 2']);
 });
 
 describe('a cancelled run', () => {
@@ -153,7 +180,7 @@ describe('the key of a step', () => {
     expect((await world.settle(one.history())).entries.map(({ name }) => name)).toEqual(names);
   });
 
-  test('stays the same when a batch crashes, and costs the batch one more write', async () => {
+  test('stays the same when a batch crashes, and costs the batch no write of its own', async () => {
     const [world, keys] = [new World(), [] as string[]];
     const code = workflow(Job, (run) => run.step('Łódź', ({ key }) => (keys.push(key) <= 3 ? never() : key)));
     const all = await world.settle((await world.node('a', code)).startAll(ids(3)));

@@ -13,7 +13,8 @@ import type { Runner } from '../runs/runner.ts';
 import { sendMs } from '../runs/site.ts';
 import type { RunStatus } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';
-import { FirstTry } from './first-try.ts';
+import { recordIfRenamed } from './first-step.ts';
+import { FirstTry, isMarkerChange } from './first-try.ts';
 import { idAt } from './ids.ts';
 
 /** A run leaves whose own result and that of its step are longer together, also when it is done. */
@@ -36,7 +37,8 @@ export class Batch {
   readonly #open: Set<number>;
   readonly #life = new AbortController();
   #turn: Pass | undefined;
-  #marking: Promise<void> | undefined;
+  #hasMarked = false;
+  #renamed: Promise<readonly Change[]> | undefined;
   #next = 0;
   #sliceEndMs = 0;
 
@@ -128,9 +130,9 @@ export class Batch {
       hasBegun = true;
       this.#goOn(priority);
     };
-    const keepMarker = (marker: Change): Promise<void> => (this.#marking ??= this.#mark(marker));
+    const prepare = (step: string, marker: Change | undefined) => this.#prepare(at, step, marker);
     const [id, round] = [idAt({ batch, at }), this.#roundOf(at)];
-    const attempt = new FirstTry({ host, log, id, round, batch: this.#runner, began, keepMarker });
+    const attempt = new FirstTry({ host, log, id, round, batch: this.#runner, began, prepare });
     this.#tries.set(at, attempt);
     const changes = await attempt.run();
     this.#tries.delete(at);
@@ -144,10 +146,29 @@ export class Batch {
     if (!hasBegun) this.#goOn(0);
   }
 
-  /** Gives all untried runs the key marker in one write. If the write fails, the batch ends and drops its attempts. */
-  async #mark(marker: Change): Promise<void> {
-    for (const at of this.#open) if (this.#seated(at) === null) this.#keep(at, [marker]);
-    await this.#runner.kept().catch(() => {});
+  /** Stores the batch's first step, and gives all untried runs the key marker. If the write fails, the batch ends and drops its attempts. */
+  #prepare(at: number, step: string, marker: Change | undefined): Promise<void> | undefined {
+    const runner = this.#runner;
+    const isFirst = runner.journal.history.firstStep === undefined;
+    if (!isFirst && (marker === undefined || this.#hasMarked)) return undefined;
+    if (isFirst) runner.take({ is: 'first-step', at, id: step });
+    if (marker !== undefined) {
+      this.#hasMarked = true;
+      for (const open of this.#open) if (this.#seated(open) === null) this.#keep(open, [marker]);
+    }
+    return runner.kept().catch(() => {});
+  }
+
+  /** Returns what a run needs besides its changes if its step may have started under another name. */
+  async #renamedStep(changes: readonly Change[]): Promise<readonly Change[]> {
+    const { host, journal, id: batch } = this.#runner;
+    const isUnknown = (change: Change): boolean => change.is === 'life' || isMarkerChange(change);
+    if (changes[0]?.is !== 'life' || !changes.every(isUnknown)) return [];
+    const at = journal.history.firstStep?.at ?? 0;
+    return (this.#renamed ??= recordIfRenamed(host, journal.history, {
+      id: idAt({ batch, at }),
+      round: this.#roundOf(at),
+    }));
   }
 
   #hasRoom(bytes: number): boolean {
@@ -187,6 +208,7 @@ export class Batch {
       this.#leaving.set(at, pass);
       try {
         await pass.entered;
+        request.changes = [...changes, ...(await this.#renamedStep(changes))];
         const { ask } = site.ref(workflow.protocol.name, id);
         const adopt = (): Promise<void> =>
           repeat(site.runtime, { timeoutMs: sendMs, signal }, (terms) =>

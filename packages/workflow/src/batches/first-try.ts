@@ -16,11 +16,11 @@ export interface FirstTryOptions {
   readonly batch: Pick<Owner, 'isOwner'>;
   /** Its step has begun. */
   readonly began: (priority: number) => void;
-  /** Stores the key marker of the run. It must be stored before a step uses a hashed key. */
-  readonly keepMarker: (marker: Change) => Promise<void>;
+  /** Stores what the batch must know before the step starts. Returns undefined if that is stored already. */
+  readonly prepare: (step: string, marker: Change | undefined) => Promise<void> | undefined;
 }
 
-const isMarkerChange = (change: Change): boolean => change.is === 'entry' && isMarker(change.entry);
+export const isMarkerChange = (change: Change): boolean => change.is === 'entry' && isMarker(change.entry);
 
 export class FirstTry implements Owner {
   readonly host: Host;
@@ -103,13 +103,12 @@ export class FirstTry implements Owner {
     const [task, other] = course.begin(site.nowMs);
     if (task === undefined) return this.#ending([]);
     if (other !== undefined || task.kind !== 'step' || task.work.limit !== undefined) return [];
-    if (needsHash(task)) {
-      // Without the marker, a later activation of the batch couldn't know which key the step had.
-      const marker = this.#changes.find(isMarkerChange);
-      if (marker === undefined) return [];
-      await this.#options.keepMarker(marker);
-      if (this.isWithdrawn) return [];
-    }
+    const marker = this.#changes.find(isMarkerChange);
+    // Without the marker, a later activation of the batch couldn't know which key the step had.
+    if (needsHash(task) && marker === undefined) return [];
+    const preparing = this.#options.prepare(task.id, marker);
+    if (preparing !== undefined) await preparing;
+    if (this.isWithdrawn) return [];
     this.#task = task;
     await (this.#execution = new Execution(this, course, task)).run();
     course.recordProgress();

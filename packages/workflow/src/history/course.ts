@@ -69,7 +69,7 @@ export class Course {
   readonly #replay: Replay;
   readonly #script: Script;
   readonly #paths: RetriedPaths;
-  /** The current path, and those that were retried. */
+  /** The paths that were retried, and then the current one. Each is replayed before the next. */
   readonly #replays: readonly Replay[];
   /** By id: those that the node has been given, until their outcome is an entry. */
   readonly #tasks = new Map<string, Task>();
@@ -92,7 +92,6 @@ export class Course {
     const script: ScriptOptions = {
       ...{ workflow, id, round, stage, replay, bounds },
       onProgress: (value) => void (this.#progress = { value }),
-      recordsCalls: history.paths !== undefined,
       endOf: (key) => endOfChild(history, key),
       keyOf: (step) => keyOf(round.token, step, history.entries),
       onUnhandled: (error) => replay.finish({ is: 'threw', error }),
@@ -102,9 +101,9 @@ export class Course {
         changed();
       },
     };
-    this.#script = Script.begin(script);
     this.#paths = new RetriedPaths(history, script, changed);
-    this.#replays = [replay, ...this.#paths.replays];
+    this.#script = Script.begin({ ...script, readVersion: this.#paths.readVersion });
+    this.#replays = [...this.#paths.replays, replay];
     for (const [step, { fault }] of Object.entries(history.waits))
       if (fault !== undefined && !this.#isCancelled)
         this.fault ??= { step: namedBy(step).name, error: fault };
@@ -142,7 +141,7 @@ export class Course {
       if (lagging.end !== undefined) this.giveUp();
       return false;
     }
-    if (!this.#isCancelled) this.fault ??= this.#paths.findConflict();
+    if (!this.#isCancelled) this.fault ??= this.#paths.findConflict() ?? this.#findNewerVersion();
     if (this.#judgeEnd()) return true;
     if (this.needsPage) return false;
     if (this.takeOutcome()) return true;
@@ -350,6 +349,24 @@ export class Course {
     this.#tasks.delete(idOf(entry));
     change({ is: 'entry', entry: entry.version === version ? entry : { ...entry, version } });
     return this.#replay.play();
+  }
+
+  /** Newer code has passed the line that leads to this step, and may take another step there once it has the run again. */
+  #findNewerVersion(): Fault | undefined {
+    const { history, workflow } = this.#options;
+    for (const step of this.#replay.open.values()) {
+      if (step.version <= workflow.version || step.began !== undefined || this.#replay.end !== undefined)
+        continue;
+      if (history.waits[step.id]?.start !== undefined || history.spares.some((one) => idOf(one) === step.id))
+        continue;
+      const why = `Version ${step.version} of the workflow has passed this point, so version ${workflow.version} can't start ${describe(step)}. The run continues when version ${step.version} is back.`;
+      return {
+        step: step.name,
+        needsVersion: step.version,
+        error: new WorkflowError('WORKFLOW_CHANGED', why),
+      };
+    }
+    return undefined;
   }
 
   /** Records the key marker, unless a step of this round may already have a key with a name that would be hashed. */

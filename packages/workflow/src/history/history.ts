@@ -135,6 +135,8 @@ export interface History {
   seats?: readonly Seated[] | undefined;
   /** The runs of a batch whose steps had not started when it shut down gracefully. */
   untried?: readonly number[] | undefined;
+  /** The first step that a batch has started, and the seat of its run. */
+  firstStep?: { readonly at: number; readonly id: string } | undefined;
 }
 
 export type Change =
@@ -156,6 +158,7 @@ export type Change =
   | { readonly is: 'times'; readonly wakeMs?: number | undefined; readonly deleteMs?: number | undefined }
   | { readonly is: 'schedule'; readonly schedule: Recurrence }
   | { readonly is: 'batch'; readonly batch: BatchStart }
+  | { readonly is: 'first-step'; readonly at: number; readonly id: string }
   | { readonly is: 'untried'; readonly seats: readonly number[] }
   | { readonly is: 'seat'; readonly at: number; readonly seated: Seated };
 
@@ -278,6 +281,7 @@ export function apply(history: History, change: Change): void {
     case 'track':
       return track(history, change);
     case 'batch':
+    case 'first-step':
     case 'untried':
     case 'seat':
       return applyToBatch(history, change);
@@ -306,8 +310,9 @@ function track(history: History, change: ChangeOf<'life' | 'track'>): void {
   else history.untracked = { upTo: 0, batchVersion: change.batchVersion };
 }
 
-function applyToBatch(history: History, change: ChangeOf<'batch' | 'untried' | 'seat'>): void {
+function applyToBatch(history: History, change: ChangeOf<'batch' | 'first-step' | 'untried' | 'seat'>): void {
   if (change.is === 'seat') history.seats = history.seats?.with(change.at, change.seated);
+  else if (change.is === 'first-step') history.firstStep = { at: change.at, id: change.id };
   else if (change.is === 'untried') history.untried = change.seats;
   else {
     history.batch = change.batch;

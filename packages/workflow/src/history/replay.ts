@@ -51,6 +51,8 @@ export interface Step extends Named {
   readonly settle: (entry: HistoryEntry, at: number) => void;
   /** How many entries the function had received when it asked for this step. */
   readonly askedAt: number;
+  /** The version of the history at that point. */
+  readonly version: number;
   /** The step whose outcome the function had received last at that time. */
   readonly cause: Step | undefined;
   began?: HistoryEntry | undefined;
@@ -129,6 +131,15 @@ export class Replay {
     return this.#latest.version;
   }
 
+  /** True if the version at this point comes from the history, and not from the current code. */
+  get isVersionRecorded(): boolean {
+    const { entries } = this.#history;
+    return (
+      this.cursor < entries.length ||
+      this.#startedVersion(entries.findLastIndex((one) => !isMarker(one)) + 1) !== undefined
+    );
+  }
+
   /** How close the round is to the nearest of its bounds at this point of the function, from 0 to 1. */
   get usage(): number {
     const { historyMaxSteps, historyMaxBytes, inlineMaxBytes } = this.#bounds;
@@ -187,7 +198,17 @@ export class Replay {
     this.#uses.set(`${kind} ${name}`, uses);
     const nth = uses === 1 ? undefined : uses;
     const id = idOf({ kind, name, nth });
-    const step = { id, kind, name, nth, wish, settle, askedAt: this.cursor, cause: this.#lastSettled };
+    const step = {
+      id,
+      kind,
+      name,
+      nth,
+      wish,
+      settle,
+      askedAt: this.cursor,
+      version: this.version,
+      cause: this.#lastSettled,
+    };
     this.open.set(id, step);
     this.steps.set(id, step);
     this.#expected.delete(id);

@@ -9,6 +9,7 @@ import { Replay, type Step } from './replay.ts';
 import { logOf, type Path } from './retry.ts';
 import { Script, type ScriptOptions } from './script.ts';
 import { describe, hasEffect, idOf, type Named, namedBy } from './step-id.ts';
+import { VersionReads } from './version-reads.ts';
 
 interface ReplayedPath {
   readonly replay: Replay;
@@ -23,6 +24,8 @@ export interface Conflict {
 }
 
 export class RetriedPaths {
+  /** For the current path. Undefined if no path was retried. */
+  readonly readVersion: ScriptOptions['readVersion'];
   readonly #history: History;
   readonly #current: Replay;
   readonly #paths: readonly ReplayedPath[];
@@ -33,6 +36,8 @@ export class RetriedPaths {
     this.#history = history;
     this.#current = options.replay;
     const log = history.paths === undefined ? [] : logOf(history);
+    const reads = history.paths && new VersionReads();
+    this.readVersion = reads?.reader(() => false);
     const start = (path: Path): ReplayedPath => {
       const entries = path.entries.flatMap((position) => log[position] ?? []);
       const started = Object.entries(path.started);
@@ -43,7 +48,15 @@ export class RetriedPaths {
         options.bounds,
         changed,
       );
-      const script = Script.begin({ ...options, replay, answer() {}, onProgress() {}, onUnhandled() {} });
+      const readVersion = reads?.reader(() => replay.isVersionRecorded);
+      const script = Script.begin({
+        ...options,
+        readVersion,
+        replay,
+        answer() {},
+        onProgress() {},
+        onUnhandled() {},
+      });
       return { replay, script, recorded: new Set([...entries.map(idOf), ...Object.keys(waits)]) };
     };
     this.#paths = history.paths?.map(start) ?? [];
@@ -88,32 +101,72 @@ export class RetriedPaths {
   }
 
   #firstRecorded(id: string): Step | undefined {
-    return this.#paths.find(({ recorded }) => recorded.has(id))?.replay.steps.get(id);
+    return this.#pathOf(id)?.replay.steps.get(id);
   }
 
   /** A step is the recorded one if the same line of code asks for it, and it follows the outcome that led to the recorded one. */
   #isAmbiguous(step: Step): boolean {
     const recorded = this.#firstRecorded(step.id);
+    if (this.#contradicts(step)) return true;
     if (recorded === undefined)
       return this.#skipsSpare(step) || this.#paths.some((path) => this.#shiftsCount(step, path));
     if (recorded.cause === undefined) return false;
     if (areDifferentCalls(recorded.calledFrom ?? [], step.calledFrom ?? [])) return true;
     const { settledAt = Infinity } = this.#current.steps.get(recorded.cause.id) ?? {};
-    return settledAt >= step.askedAt;
+    if (settledAt >= step.askedAt) return true;
+    return this.#isUncertain(step) && !this.#hasWitness(recorded);
   }
 
-  /**
-   * A step that directly followed the failure looks the same on both paths, even if it is a different one. A further use of its name gives
-   * that away. The exception is a `finally` in a loop that the error had ended: there the next iteration starts with a new step.
-   */
-  #shiftsCount(step: Step, { replay, script, recorded }: ReplayedPath): boolean {
+  /** Returns true if the step's name is reused and new steps have preceded it. In a loop, they may have led to another iteration. */
+  #isUncertain(step: Step): boolean {
+    const path = this.#pathOf(step.id);
+    if (path === undefined || step.cause?.id === path.replay.steps.get(step.id)?.cause?.id) return false;
+    return usesOf(step, path).some(({ nth }) => nth !== undefined) && !this.#isCleanup(step, path);
+  }
+
+  /** Returns true if a completed step led to one with a unique name. The function's next step then shows whether it is the same iteration. */
+  #hasWitness(recorded: Step): boolean {
+    const path = this.#pathOf(recorded.id);
+    if (path === undefined || !this.#hasFailed(recorded.cause) || this.#hasFailed(recorded)) return false;
+    const isWitness = (one: Step): boolean =>
+      one.cause === recorded && hasEffect(one) && path.recorded.has(one.id) && usesOf(one, path).length === 1;
+    return recorded.settledAt !== undefined && [...path.replay.steps.values()].some(isWitness);
+  }
+
+  /** Returns true if an uncertain step has led to another step than it did before. */
+  #contradicts({ id, cause }: Step): boolean {
+    return cause !== undefined && this.#isUncertain(cause) && this.#firstRecorded(id)?.cause?.id !== cause.id;
+  }
+
+  #pathOf(id: string): ReplayedPath | undefined {
+    return this.#paths.find(({ recorded }) => recorded.has(id));
+  }
+
+  /** A recorded step may look the same on both paths, although it is a different one. A further use of its name gives that away. */
+  #shiftsCount(step: Step, path: ReplayedPath): boolean {
     if (step.nth === undefined || !hasEffect(step)) return false;
-    const failed = new Set(this.#history.failures?.map(idOf));
-    const isSuspect = ({ id, kind, name, cause }: Step): boolean =>
-      kind === step.kind && name === step.name && recorded.has(id) && failed.has(cause?.id ?? '');
-    if (![...replay.steps.values()].some(isSuspect)) return false;
-    const wasRethrown = replay.end?.is === 'threw' && script.isStepError(replay.end.error);
-    return !wasRethrown || recorded.has(step.cause?.id ?? '');
+    const isSuspect = ({ id, cause }: Step): boolean =>
+      this.#hasFailed(cause) || cause?.id !== this.#current.steps.get(id)?.cause?.id;
+    if (!usesOf(step, path).some(isSuspect)) return false;
+    // After a cleanup, the next iteration starts with a new step.
+    return !this.#isCleanup(step, path) || path.recorded.has(step.cause?.id ?? '');
+  }
+
+  /** Returns true if the path used the step's name once while the error of a step ended the function, as a `finally` does. */
+  #isCleanup(step: Step, path: ReplayedPath): boolean {
+    const { end } = path.replay;
+    const failedAt =
+      end?.is === 'threw' && path.script.isStepError(end.error) ? path.script.originOf(end.error) : undefined;
+    if (failedAt === undefined) return false;
+    const uses = usesOf(step, path);
+    return (
+      !uses.some((use) => this.#hasFailed(use)) &&
+      uses.filter(({ askedAt }) => askedAt > failedAt).length <= 1
+    );
+  }
+
+  #hasFailed(step: Step | undefined): boolean {
+    return this.#history.failures?.some((failure) => idOf(failure) === step?.id) === true;
   }
 
   /** A retry by release 7561df54 stores no path. Its spares must be asked for in their order once a retried step has finished. */
@@ -124,3 +177,7 @@ export class RetriedPaths {
     return entries.slice(0, step.askedAt).some(({ name }) => retried.includes(name));
   }
 }
+
+/** Returns the steps with the same name that the path has recorded. */
+const usesOf = ({ kind, name }: Named, { replay, recorded }: ReplayedPath): readonly Step[] =>
+  [...replay.steps.values()].filter((one) => one.kind === kind && one.name === name && recorded.has(one.id));

@@ -53,8 +53,8 @@ export interface ScriptOptions {
   readonly keyOf: (step: Named) => string;
   /** Called when a branch of the function has failed and nothing awaits it. */
   readonly onUnhandled: (error: unknown) => void;
-  /** Whether steps record their call stack, which is slow. */
-  readonly recordsCalls?: boolean;
+  /** Only given if the round has retried paths. Steps then record their call stack, which is slow. */
+  readonly readVersion?: ((site: NodeJS.CallSite | undefined, own: number) => number) | undefined;
 }
 
 /** How a child has ended, as its parent keeps it. */
@@ -108,7 +108,8 @@ export class Script {
   }
 
   get version(): number {
-    return this.#options.replay.version;
+    const { replay, readVersion } = this.#options;
+    return readVersion?.(callSites(1)[0], replay.version) ?? replay.version;
   }
 
   get usage(): number {
@@ -265,7 +266,8 @@ export class Script {
     };
     if (wish.kind !== 'until') {
       const answer = watched(new Promise(ask));
-      if (step !== undefined && this.#options.recordsCalls === true) step.calledFrom = callSites(framesMax);
+      if (step !== undefined && this.#options.readVersion !== undefined)
+        step.calledFrom = callSites(framesMax);
       return { answer, step };
     }
     const answer = new MessagePromise(ask, () => replay.subscribed());

@@ -144,6 +144,7 @@ const isWholeOnly = (change: Change): boolean =>
 /** Without it, a step would run again. */
 const isCostly = (change: Change): boolean =>
   change.is === 'seat' ||
+  change.is === 'first-step' ||
   (change.is === 'wait' && change.wait.fault !== undefined) ||
   (change.is === 'entry' && change.entry.tookMs !== undefined);
 

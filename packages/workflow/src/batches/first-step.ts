@@ -1,0 +1,24 @@
+// A batch stores no start record for each run. It stores the name of the first step that it starts, so that it can tell after a crash whether
+// a deploy has renamed that step. The step may then have run under another key, so the runs must not just go on.
+
+import { dryRun } from '../history/dry-run.ts';
+import type { Change, History, Round } from '../history/history.ts';
+import type { Host } from '../runs/site.ts';
+
+const lateMs = 1_000;
+
+/**
+ * Returns a start record for the open runs of a crashed batch if the code no longer asks for the recorded step, and otherwise nothing.
+ * @param run - the id and the round of the run whose step was recorded
+ */
+export async function recordIfRenamed(
+  { workflow, bounds, site: { values, runtime } }: Host,
+  { batch, firstStep }: History,
+  run: { readonly id: string; readonly round: Round },
+): Promise<readonly Change[]> {
+  if (firstStep === undefined || batch?.version === undefined) return [];
+  const wait = { tries: 0, start: { version: batch.version, askedAt: 0 } };
+  const history = { entries: [], spares: [], waits: { [firstStep.id]: wait } };
+  const { isBehind } = await dryRun({ ...run, workflow, history, values, runtime, lateMs, bounds });
+  return isBehind ? [{ is: 'wait', step: firstStep.id, wait }] : [];
+}
