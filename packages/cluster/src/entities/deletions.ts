@@ -205,6 +205,24 @@ export function isDeleteCall(envelope: Envelope | undefined): boolean {
   return reply?.kind === 'ask' && !reply.closed && !(reply instanceof Delivery);
 }
 
+/** Rejects a `delete(id)` that the option `refuseDelete` forbids. Returns false for any other message. */
+export function refusesDelete(
+  id: string,
+  envelope: Envelope,
+  refuseDelete: ((id: string) => string | undefined) | undefined,
+): boolean {
+  if (refuseDelete === undefined || !isDeleteCall(envelope)) return false;
+  let why: string | undefined;
+  try {
+    why = refuseDelete(id);
+  } catch (error) {
+    why = `refuseDelete has failed: ${messageOf(error)}`;
+  }
+  if (why === undefined) return false;
+  envelope.reply?.reject(new ActorError('ACTOR_CONFIG_INVALID', `"${id}" was not deleted: ${why}`));
+  return true;
+}
+
 /** Whoever sends reliably tries again. */
 function unknown(cause: unknown): ActorError {
   const text = messageOf(cause);

@@ -66,6 +66,7 @@ export interface EntityKind extends Kind {
   readonly standing: string | undefined;
   /** What the console may show of a state; undefined for all. */
   readonly inspect?: ((state: unknown) => unknown) | false | undefined;
+  readonly refuseDelete?: ((id: string) => string | undefined) | undefined;
 }
 
 export interface EntitiesOptions {
@@ -353,6 +354,7 @@ export class Entities {
       settle: (...settled) => localSystem.settle(...settled),
       ...{ refOf, reminders, turns, ...ways },
       isCongested: () => this.#router.isCongested,
+      refuseDelete: kind.refuseDelete,
       takesQuery: (envelope) => this.#queries.takes(name, envelope),
       keeper: kept && ((...entity) => kept.state(...entity)),
       living: kept && isRemembered ? (...shard) => kept.living(...shard) : undefined,

@@ -16,7 +16,7 @@ import type { Envelope, Tenant, Tenure, WorkMeter } from '@actor/core/plugin';
 import { Activation, type Home } from './activation.ts';
 import { apart } from '../apart.ts';
 import { noteArrival } from './arrivals.ts';
-import type { Deletions } from './deletions.ts';
+import { type Deletions, refusesDelete } from './deletions.ts';
 import type { LocalEntities } from './entity-router.ts';
 import type { EntityState } from './entity-state.ts';
 import { isCheck } from './expiry-gate.ts';
@@ -34,6 +34,7 @@ export interface EntityHostOptions {
   readonly actor: Actor;
   readonly args: (id: string) => unknown;
   readonly passivateAfterMs: number;
+  readonly refuseDelete?: ((id: string) => string | undefined) | undefined;
   /** See {@link EntityKind}. */
   readonly standing: string | undefined;
   readonly ownership: Ownership;
@@ -197,6 +198,7 @@ export class EntityHost implements LocalEntities, Home {
     const place = { id, shard, epoch };
     if (reminders.takes(place, envelope, this.#options)) return;
     if (this.#options.takesQuery?.(envelope) === true) return;
+    if (refusesDelete(id, envelope, this.#options.refuseDelete)) return this.#options.handled();
     const nowMs = runtime.monotonicMs();
     // A check of the deadline is not deduplicated: it may come many times under one key.
     if (!isCheck(envelope) && deletions?.takes(place, envelope) === true) {

@@ -69,6 +69,12 @@ export type EntityOptions<A, Ordered extends boolean = boolean, S = unknown> = {
    * @defaultValue all, to those who may `read`
    */
   readonly inspect?: ((state: S) => unknown) | false | undefined;
+  /**
+   * Returns why `delete(id)` must reject for this id, or undefined to allow it. Use it where deleting the entity alone would leave its data
+   * behind elsewhere. `ctx.delete()` and expiry are not affected.
+   * @defaultValue none: every entity can be deleted
+   */
+  readonly refuseDelete?: ((id: string) => string | undefined) | undefined;
 } & ([A] extends [void]
   ? { readonly args?: undefined }
   : { /** What the actor is spawned with. */ readonly args: (id: string) => A });
@@ -95,7 +101,7 @@ export type EntityArguments<A, Ordered extends boolean = boolean, S = unknown> =
 
 export const entityOptions: OptionTable<
   AnyOptions,
-  'args' | 'store' | 'index' | 'stateLoss' | 'exclusive' | 'balanceBy' | 'inspect'
+  'args' | 'store' | 'index' | 'stateLoss' | 'exclusive' | 'balanceBy' | 'inspect' | 'refuseDelete'
 > = new OptionTable(
   {
     args: { rule: rules.callable, change: { restart: 'it is code of the program' } },
@@ -114,6 +120,7 @@ export const entityOptions: OptionTable<
       rule: rules.that((value) => value === false || typeof value === 'function', 'a function, or false'),
       change: { restart: 'it is code of the program' },
     },
+    refuseDelete: { rule: rules.callable, change: { restart: 'it is code of the program' } },
     remember: { rule: rules.flag, default: false, change: { restart: 'entities are noted as they begin' } },
     passivateAfterMs: { rule: rules.patience, default: 300_000, change: 'node' },
     where: {
@@ -166,6 +173,7 @@ export function kindOf<M extends Messages, S, A>(
     balanceBy: balanceBy ?? (store !== undefined && stateLoss === undefined ? 'load' : 'count'),
     standing: undefined,
     inspect: options.inspect,
+    refuseDelete: checked.refuseDelete,
     store: opened,
     index: index && new KindIndex(index, actor.definition),
     ignoresUnnamedStates: checked.ignoreUnnamedStates,
