@@ -2,6 +2,7 @@
 
 import { ActorSystem, type Runtime, systemRuntime } from '@actor/core';
 import { optionRules as rules, optionsError, OptionTable } from '@actor/core/plugin';
+import { withArgs } from './args.ts';
 import { dryRun } from './history/dry-run.ts';
 import { replayedOf } from './history/run-history.ts';
 import { Values } from './history/values.ts';
@@ -18,12 +19,15 @@ export interface FitsOptions {
    * @defaultValue 100
    */
   readonly lateMs?: number | undefined;
+  /** As for `workflows`. No step runs, so it only has to provide what the function uses outside of steps. */
+  readonly args?: ((id: string) => unknown) | undefined;
   /** @defaultValue that of the process */
   readonly runtime?: Runtime | undefined;
 }
 
-export const fitsOptions: OptionTable<FitsOptions, 'runtime'> = new OptionTable({
+export const fitsOptions: OptionTable<FitsOptions, 'args' | 'runtime'> = new OptionTable({
   lateMs: { rule: rules.duration(0), default: 100 },
+  args: { rule: rules.callable },
   runtime: { rule: rules.runtime },
 });
 
@@ -37,7 +41,7 @@ export async function fits<M extends WorkflowMessages>(
   history: RunHistory,
   options?: FitsOptions,
 ): Promise<Fit> {
-  const { lateMs, runtime = systemRuntime() } = fitsOptions.read(options);
+  const { lateMs, args, runtime = systemRuntime() } = fitsOptions.read(options);
   if (!Array.isArray((history as Partial<RunHistory> | undefined)?.entries))
     throw optionsError([{ path: 'history', message: 'must be what history() of a run gives' }]);
   const { id, input, beganMs, entries, started } = history;
@@ -45,7 +49,7 @@ export async function fits<M extends WorkflowMessages>(
   // A ref in a result needs a system, although nothing is sent to it.
   await using system = new ActorSystem({ runtime });
   const replay = await dryRun({
-    ...{ workflow, id, runtime, lateMs, values: new Values(system) },
+    ...{ workflow: withArgs(workflow, args), id, runtime, lateMs, values: new Values(system) },
     round: { number: history.round, token: '', input, beganMs },
     history: replayedOf(history),
   });

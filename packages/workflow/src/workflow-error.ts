@@ -2,9 +2,11 @@
 
 /** docs/reference/workflows.md tells what to do about each. */
 export type WorkflowErrorCode =
+  | 'WORKFLOW_ACTIVE'
   | 'WORKFLOW_CANCELLED'
   | 'WORKFLOW_CHANGED'
   | 'WORKFLOW_CRASHES'
+  | 'WORKFLOW_DELETED'
   | 'WORKFLOW_ENDED'
   | 'WORKFLOW_ID_TAKEN'
   | 'WORKFLOW_STEP_TIMEOUT'

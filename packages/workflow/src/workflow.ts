@@ -16,16 +16,17 @@ export const workflowOptions: OptionTable<WorkflowOptions> = new OptionTable({
   version: { rule: rules.whole(1), default: 1 },
 });
 
-/** Made by {@link workflow}. */
-export interface Workflow<M extends WorkflowMessages = WorkflowMessages> {
+/** Made by {@link workflow}. `A` is the type of its dependencies; any workflow fits the default. */
+export interface Workflow<M extends WorkflowMessages = WorkflowMessages, A = never> {
   readonly protocol: Protocol<M>;
   readonly version: number;
   /** The function. */
-  readonly body: (run: never, input: never) => unknown;
+  readonly body: (run: never, input: never, args?: A) => unknown;
 }
 
 /**
  * Defines a workflow: a function whose steps are kept, so that it goes on where it was after any crash.
+ * A third parameter of the function receives its dependencies, from the option `args` of `workflows`.
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID naming what is wrong with the protocol or the options.
  * @example
  * ```ts
@@ -39,15 +40,15 @@ export interface Workflow<M extends WorkflowMessages = WorkflowMessages> {
  * });
  * ```
  */
-export function workflow<M extends WorkflowMessages>(
+export function workflow<M extends WorkflowMessages, A = void>(
   protocol: Protocol<M>,
-  body: (run: Run<M>, input: InputOf<M>) => ResultOf<M> | PromiseLike<ResultOf<M>>,
+  body: (run: Run<M>, input: InputOf<M>, args: A) => ResultOf<M> | PromiseLike<ResultOf<M>>,
   options?: WorkflowOptions,
-): Workflow<M> {
+): Workflow<M, A> {
   const { version } = workflowOptions.read(options);
   requireProtocol(protocol);
   if (typeof body !== 'function') throw optionsError([{ path: 'body', message: 'must be a function' }]);
-  return { protocol, version, body };
+  return { protocol, version, body: body as Workflow<M, A>['body'] };
 }
 
 /** @throws {@link ActorError} ACTOR_CONFIG_INVALID unless a workflow can have it. */

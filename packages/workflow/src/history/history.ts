@@ -6,11 +6,14 @@
 import type { HistoryEntry } from '../status.ts';
 import { entryBytes, sizeOf } from './bounds.ts';
 import { addPage } from './paged.ts';
+import { addReceipt, type Receipt } from './receipts.ts';
 import type { Summary, Wait } from './records.ts';
 import { applyRetry, type LoggedEntry, type Path } from './retry.ts';
+import type { Starts } from './starts.ts';
 import { idOf } from './step-id.ts';
 import { bytesOf, type Kept } from './values.ts';
 
+export type { Receipt };
 export type { Start, Summary, Wait } from './records.ts';
 
 /** The run that waits for this one. */
@@ -40,13 +43,6 @@ interface InboxMessage {
   readonly atMs: number;
 }
 
-/** A message that has come, and must not come again. */
-export interface Receipt {
-  readonly name: string;
-  readonly key: string;
-  readonly answer?: { readonly value?: Kept } | undefined;
-}
-
 interface Cancellation {
   readonly why: string;
   /** The function gets so many entries, and no more. */
@@ -68,6 +64,7 @@ interface Recurrence {
   readonly input?: Kept;
   /** How many runs it has started. */
   readonly count: number;
+  readonly overlap?: 'allow' | 'skip' | undefined;
 }
 
 /** Runs that were started together, and have no entities of their own. */
@@ -129,6 +126,7 @@ export interface History {
   /** What its reminder and its deletion are set to. */
   wakeMs?: number | undefined;
   deleteMs?: number | undefined;
+  starts?: Starts | undefined;
   schedule?: Recurrence | undefined;
   batch?: BatchStart | undefined;
   /** One for each input of the batch. */
@@ -143,7 +141,12 @@ export type Change =
   | { readonly is: 'round'; readonly round: Round; readonly parent?: Parent | undefined }
   | { readonly is: 'entry'; readonly entry: HistoryEntry }
   | { readonly is: 'wait'; readonly step: string; readonly wait: Wait }
-  | { readonly is: 'message'; readonly message: InboxMessage; readonly isKeyed: boolean }
+  | {
+      readonly is: 'message';
+      readonly message: InboxMessage;
+      readonly isKeyed: boolean;
+      readonly isAsk?: boolean;
+    }
   | { readonly is: 'answer'; readonly receipt: Receipt }
   | { readonly is: 'cancel'; readonly why: string; readonly defersUndo?: boolean }
   | { readonly is: 'undo' }
@@ -156,6 +159,9 @@ export type Change =
   | { readonly is: 'summary'; readonly summary: Summary; readonly atMs: number; readonly isUntold?: boolean }
   | { readonly is: 'told' }
   | { readonly is: 'times'; readonly wakeMs?: number | undefined; readonly deleteMs?: number | undefined }
+  | { readonly is: 'starts'; readonly starts: Starts }
+  /** Never stored as an event: the history is written whole, so that the old data is gone. */
+  | { readonly is: 'reset'; readonly retained: Partial<History> }
   | { readonly is: 'schedule'; readonly schedule: Recurrence }
   | { readonly is: 'batch'; readonly batch: BatchStart }
   | { readonly is: 'first-step'; readonly at: number; readonly id: string }
@@ -167,9 +173,6 @@ export const childEnd = '$child';
 
 /** The runs of a batch. */
 export const seatsMax = 100;
-
-const receiptsMax = 1_000;
-const receiptsMaxBytes = 150_000;
 
 export const emptyHistory = (): History => ({
   summary: { state: 'new' },
@@ -238,12 +241,14 @@ export function apply(history: History, change: Change): void {
     case 'wait':
       history.waits[change.step] = change.wait;
       return;
-    case 'message':
+    case 'message': {
+      const { name, key } = change.message;
       history.inbox.push(change.message);
-      if (change.isKeyed) receive(history, { name: change.message.name, key: change.message.key });
+      if (change.isKeyed) addReceipt(history.receipts, { name, key, ...(change.isAsk && { isOpen: true }) });
       return;
+    }
     case 'answer':
-      return receive(history, change.receipt);
+      return addReceipt(history.receipts, change.receipt);
     case 'cancel':
       history.cancellation = {
         why: change.why,
@@ -272,6 +277,13 @@ export function apply(history: History, change: Change): void {
     case 'times':
       history.wakeMs = change.wakeMs;
       history.deleteMs = change.deleteMs;
+      return;
+    case 'starts':
+      history.starts = change.starts;
+      return;
+    case 'reset':
+      for (const name of Object.keys(history)) Reflect.deleteProperty(history, name);
+      Object.assign(history, emptyHistory(), change.retained);
       return;
     case 'schedule':
       history.schedule = change.schedule;
@@ -339,17 +351,6 @@ function enter(history: History, entry: HistoryEntry): void {
     remove(history.inbox, ({ name, key }) => name === message.name && key === message.key);
   history.entries.push(entry);
   delete history.waits[id];
-}
-
-function receive({ receipts }: History, receipt: Receipt): void {
-  remove(receipts, ({ name, key }) => name === receipt.name && key === receipt.key);
-  receipts.push(receipt);
-  let bytes = 0;
-  const lastDropped = receipts.findLastIndex(({ name, key, answer }, at) => {
-    bytes += name.length + key.length + bytesOf(answer?.value);
-    return bytes > receiptsMaxBytes || receipts.length - at > receiptsMax;
-  });
-  receipts.splice(0, lastDropped + 1);
 }
 
 function remove<T>(list: T[], isIt: (one: T) => boolean): boolean {

@@ -194,8 +194,10 @@ export class Script {
       const isDone = 'state' in status ? status.state === 'done' : status.cancelled === undefined;
       if (isDone) await undo?.(status.result, context);
     };
-    const start = async ({ key, signal }: StepContext): Promise<void> =>
-      void (await stage.startChild(childAt(key), values.read(kept), signal));
+    const start = async ({ key, signal }: StepContext): Promise<void> => {
+      // A child that has reported its end may be deleted by now, and would run again.
+      if (endOf(key) === undefined) await stage.startChild(childAt(key), values.read(kept), signal);
+    };
     const { answer, step } = this.#ask(
       {
         ...{ kind: 'child', name, child },

@@ -14,6 +14,7 @@ import {
 import { pause } from '@actor/core/plugin';
 import { apply, type Change, copyOf, type History, seatsMax } from '../history/history.ts';
 import { withoutPagedValues } from '../history/paged.ts';
+import { Replies } from './replies.ts';
 import type { Host } from './site.ts';
 
 export type RunContext = HandlerContext<Messages, History, unknown>;
@@ -28,6 +29,7 @@ const finalStates = ['done', 'cancelled', 'stuck', 'scheduled'];
 
 export class Journal {
   readonly history: History;
+  readonly replies: Replies = new Replies();
   /** What the store has of it. */
   kept: Readonly<History>;
   readonly #ctx: RunContext;
@@ -59,6 +61,7 @@ export class Journal {
   change(change: Change): void {
     apply(this.history, change);
     this.#changes.push(change);
+    if (change.is === 'answer') this.replies.add(change.receipt, this.#host.site.nowMs);
   }
 
   /** Goes with the next write. */
@@ -139,7 +142,10 @@ export class Journal {
 
 /** Release 7561df54 would apply these events differently. A page also only frees room once the state is rewritten. */
 const isWholeOnly = (change: Change): boolean =>
-  change.is === 'retry' || change.is === 'page' || (change.is === 'entry' && 'isPaged' in change.entry);
+  change.is === 'retry' ||
+  change.is === 'reset' ||
+  change.is === 'page' ||
+  (change.is === 'entry' && 'isPaged' in change.entry);
 
 /** Without it, a step would run again. */
 const isCostly = (change: Change): boolean =>
