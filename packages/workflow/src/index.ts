@@ -1,4 +1,5 @@
 // The public door of @actor/workflow: exports only. What is not named here is private.
+export type { ArgsOption } from './args.ts';
 export type { StartAllOptions } from './batches/start-all.ts';
 export { fits, type Fit, type FitsOptions } from './fits.ts';
 export type * from './run.ts';
@@ -7,6 +8,7 @@ export type {
   Schedule,
   SendOptions,
   StartOptions,
+  StartResult,
   WaitOptions,
   CancelOptions,
 } from './run-handle.ts';

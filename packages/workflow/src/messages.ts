@@ -29,12 +29,59 @@ export interface StartRequest extends Beginning {
   readonly parent?: Parent | undefined;
   /** The answer comes when the run has ended or is stuck. */
   readonly waits?: boolean | undefined;
+  /** The same for each retry of one call. */
+  readonly key?: string | undefined;
+  /** How long the caller retries. */
+  readonly retryMs?: number | undefined;
+  /** In a retry: how long ago the first attempt was sent. */
+  readonly ageMs?: number | undefined;
+  /** The id of the schedule that sends this. */
+  readonly holder?: string | undefined;
+  /** The caller asks for the result next, so the run stays in memory after its end. */
+  readonly isAwaited?: boolean | undefined;
+}
+
+/** A node of the first release replies with the status alone. */
+export interface StartReply extends RunStatus {
+  readonly started?: boolean | undefined;
+  /** Identifies the run among all that have had its id. */
+  readonly token?: string | undefined;
+}
+
+/** Asks for the reply {@link Pending} if there is no other within `waitMs`. */
+export interface Poll {
+  readonly id: string;
+  readonly waitMs: number;
+}
+
+/** Holds the id of the poll, so no reply of an application can be mistaken for it. */
+export interface Pending {
+  readonly 'workflow-pending': string;
+}
+
+export const pending = (id: string): Pending => ({ 'workflow-pending': id });
+
+export const isPending = (reply: unknown, id: string): reply is Pending =>
+  (reply as Partial<Pending> | null | undefined)?.['workflow-pending'] === id;
+
+export interface ResultRequest {
+  /** Only the run with this token is meant. */
+  readonly token?: string | undefined;
+  readonly poll?: Poll | undefined;
+}
+
+export interface NeedsRequest {
+  /** The id of the sender. */
+  readonly id: string;
+  /** The key with which the sender was started. */
+  readonly key?: string | undefined;
 }
 
 export interface SendRequest {
   readonly name: string;
   readonly key: string;
   readonly payload?: unknown;
+  readonly poll?: Poll | undefined;
 }
 
 export interface CancelRequest {
@@ -49,10 +96,11 @@ export interface CancelRequest {
 export interface ScheduleRequest {
   readonly cron: string;
   readonly timezone?: string | undefined;
+  readonly overlap?: 'allow' | 'skip' | undefined;
   readonly input?: unknown;
 }
 
-export interface BatchRequest extends Beginning, Pick<BatchStart, 'inputs'> {}
+export interface BatchRequest extends Beginning, Pick<BatchStart, 'inputs'>, Pick<StartRequest, 'retryMs'> {}
 
 export interface SeatRequest {
   readonly at: number;
@@ -70,10 +118,13 @@ export interface AdoptRequest {
 }
 
 export type RunMessages = {
-  readonly 'workflow-start': AskSpec<StartRequest, RunStatus>;
+  readonly 'workflow-start': AskSpec<StartRequest, StartReply>;
+  /** A message of its own, because a node of the first release would ignore an option. */
+  readonly 'workflow-replace': AskSpec<StartRequest, StartReply>;
+  readonly 'workflow-delete': AskSpec<void, void>;
   readonly 'workflow-status': AskSpec<void, RunStatus>;
   /** Answers when the run has ended or is stuck. */
-  readonly 'workflow-result': AskSpec<void, RunStatus>;
+  readonly 'workflow-result': AskSpec<ResultRequest | undefined, RunStatus>;
   readonly 'workflow-history': AskSpec<void, RunHistory>;
   /** Answers when a tell is kept, and with the reply to an ask. */
   readonly 'workflow-send': AskSpec<SendRequest, unknown>;
@@ -89,6 +140,10 @@ export type RunMessages = {
   readonly 'workflow-adopt': AskSpec<AdoptRequest, void>;
   /** From a page, which is deleted if the run doesn't use it. */
   readonly 'workflow-has-page': AskSpec<string, boolean>;
+  /** To a batch, from the entity of a run that is being deleted. */
+  readonly 'workflow-erase': AskSpec<{ readonly at: number }, void>;
+  /** Between a run and its batch or schedule. Answers whether the store must retain the sender. */
+  readonly 'workflow-needs': AskSpec<NeedsRequest, boolean>;
   /** Its reminder, with the time that it was set to. Without one, it only loads the run. */
   readonly 'workflow-wake': TellSpec<number | undefined>;
   /** The reminder of a schedule. */
@@ -137,25 +192,48 @@ const inputs = rules.that(
   `1 to ${seatsMax} texts`,
 );
 
+const duration = maybe(rules.duration(0));
+const poll = maybe(
+  rules.that((value) => {
+    const { id, waitMs } = Object(value) as Partial<Poll>;
+    return typeof id === 'string' && typeof waitMs === 'number' && waitMs >= 0 && waitMs <= timeMaxMs;
+  }, 'an id and a time to wait'),
+);
+
+const start = ask<StartRequest, StartReply>(
+  having({
+    ...{ afterMs: maybe(time), atMs: maybe(time), parent: maybe(parent), waits: maybe(rules.flag) },
+    ...{ key: maybe(rules.text(256)), retryMs: duration, ageMs: duration, holder: maybe(rules.string) },
+  }),
+);
+
 export const runMessages: RunMessages = {
-  'workflow-start': ask<StartRequest, RunStatus>(
-    having({ afterMs: maybe(time), atMs: maybe(time), parent: maybe(parent), waits: maybe(rules.flag) }),
-  ),
+  'workflow-start': start,
+  'workflow-replace': start,
+  'workflow-delete': ask<void, void>(),
   'workflow-status': ask<void, RunStatus>(),
-  'workflow-result': ask<void, RunStatus>(),
+  'workflow-result': ask<ResultRequest | undefined, RunStatus>(having({ token: maybe(rules.string), poll })),
   'workflow-history': ask<void, RunHistory>(),
-  'workflow-send': ask<SendRequest, unknown>(having({ name: rules.text(), key: rules.text(256) })),
+  'workflow-send': ask<SendRequest, unknown>(having({ name: rules.text(), key: rules.text(256), poll })),
   'workflow-retry': ask<void, RunStatus>(),
   'workflow-cancel': ask<CancelRequest | undefined, RunStatus>(
     having({ why: maybe(rules.string), undo: maybe(rules.flag), parentKey: maybe(rules.string) }),
   ),
   'workflow-schedule': ask<ScheduleRequest, RunStatus>(
-    having({ cron: rules.string, timezone: maybe(rules.string) }),
+    having({
+      cron: rules.string,
+      timezone: maybe(rules.string),
+      overlap: maybe(rules.oneOf('allow', 'skip')),
+    }),
   ),
   'workflow-turn': ask<{ readonly limit: string; readonly turn: string }, string | undefined>(
     having({ limit: rules.string, turn: rules.string }),
   ),
-  'workflow-batch': ask<BatchRequest, void>(having({ inputs, afterMs: maybe(time), atMs: maybe(time) })),
+  'workflow-batch': ask<BatchRequest, void>(
+    having({ inputs, afterMs: maybe(time), atMs: maybe(time), retryMs: duration }),
+  ),
+  'workflow-erase': ask<{ readonly at: number }, void>(having({ at: rules.whole(0) })),
+  'workflow-needs': ask<NeedsRequest, boolean>(having({ id: rules.string, key: maybe(rules.string) })),
   'workflow-seat': ask<SeatRequest, RunStatus | undefined>(
     having({ at: rules.whole(0), leaves: maybe(rules.flag), cancels: maybe(rules.string) }),
   ),

@@ -8,23 +8,41 @@ import {
   type HandlerContext,
   type Handlers,
   type Messages,
+  type MessageSpec,
   protocol,
   resume,
 } from '@actor/core';
 import { Batch } from './batches/batch.ts';
-import { type Awaiting, meet } from './batches/outsiders.ts';
+import { seatOf } from './batches/ids.ts';
+import { checkDrained, eraseFromBatch, mayHandOver } from './batches/lifetime.ts';
+import { type Awaiting, meet, recheck } from './batches/outsiders.ts';
 import * as batches from './batches/requests.ts';
-import { apply, type Change, emptyHistory, type History } from './history/history.ts';
-import { asRefusal, resultOf, runMessages, type RunMessages, type StartRequest } from './messages.ts';
+import { apply, type Change, emptyHistory, hasEnded, type History } from './history/history.ts';
+import {
+  asRefusal,
+  type CancelRequest,
+  type ResultRequest,
+  resultOf,
+  runMessages,
+  type RunMessages,
+  type StartRequest,
+} from './messages.ts';
+import { invite } from './runs/invitation.ts';
+import { Polls } from './runs/polls.ts';
 import * as requests from './runs/requests.ts';
 import { Runner } from './runs/runner.ts';
+import { isBehindSchedule, mayStart, schedule, tick } from './runs/schedule.ts';
 import type { Host } from './runs/site.ts';
+import { replace, start } from './runs/start.ts';
+import { cleanUp, erase, expire, isSettled, nameOf } from './runs/tombstones.ts';
+import { WorkflowError } from './workflow-error.ts';
 
 /** What one life of the entity has beside its state. */
 export interface Life extends Awaiting {
   runner?: Runner;
   /** Where the entity is one. */
   batch?: Batch;
+  polls?: Polls;
 }
 
 type Context = HandlerContext<Messages, History, Life>;
@@ -33,22 +51,23 @@ type Request<P> = (runner: Runner, payload: P, ctx: Context) => unknown;
 const own: {
   readonly [K in keyof RunMessages]: Request<Parameters<Handlers<RunMessages, History, Life>[K]>[1]>;
 } = {
-  'workflow-start': (runner, request) => requests.start(runner, request),
+  'workflow-start': start,
+  'workflow-replace': replaceRun,
+  'workflow-delete': (runner, _, ctx) => deleteRun(runner, ctx),
   'workflow-status': (runner) => (runner.stall.isOn ? runner.status() : requests.status(runner)),
   'workflow-result': requests.outcome,
   'workflow-history': requests.history,
   'workflow-send': requests.send,
-  'workflow-retry': requests.retry,
-  'workflow-cancel': requests.cancel,
-  'workflow-schedule': requests.schedule,
-  async 'workflow-turn'(runner, { limit, turn }) {
-    runner.invite(turn);
-    await runner.kept();
-    return runner.host.site.places.holder(limit, turn);
-  },
+  'workflow-retry': (runner) =>
+    isBehindSchedule(runner.journal.history)
+      ? tick(runner).then(() => requests.status(runner))
+      : requests.retry(runner),
+  'workflow-cancel': cancel,
+  'workflow-schedule': schedule,
+  'workflow-turn': (runner, { limit, turn }) => invite(runner, limit, turn),
   'workflow-batch'(runner, request, ctx) {
-    const start = batches.start(runner, request);
-    if (start !== undefined) ctx.args.batch = new Batch(runner, ctx, start);
+    const started = batches.start(runner, request);
+    if (started !== undefined) ctx.args.batch = new Batch(runner, ctx, started);
     return runner.kept();
   },
   'workflow-seat': (runner, request, ctx) => batches.seat(runner, ctx.args.batch, request),
@@ -59,28 +78,88 @@ const own: {
   },
   'workflow-has-page': (runner, id) =>
     runner.kept().then(() => runner.journal.kept.pages?.includes(id) === true),
-  'workflow-wake'(runner, wakeMs) {
+  'workflow-erase': (runner, { at }, ctx) => batches.erase(runner, ctx.args.batch, at),
+  async 'workflow-needs'(runner, { id, key }) {
+    expire(runner);
+    const { history } = runner.journal;
+    const isNeeded =
+      history.round === undefined
+        ? mayHandOver(history, id) || mayStart(history, key)
+        : seatOf(runner.id)?.batch === id;
+    await runner.kept();
+    return isNeeded;
+  },
+  async 'workflow-wake'(runner, wakeMs, ctx) {
+    const { history } = runner.journal;
+    if (history.batch !== undefined) ctx.work(checkDrained(runner, ctx.stopping));
+    else if (isBehindSchedule(history)) await tick(runner);
+    else if (history.round === undefined || hasEnded(history.summary)) await cleanUp(runner);
     runner.wake(wakeMs);
     return runner.kept();
   },
-  'workflow-tick': requests.tick,
+  'workflow-tick': tick,
 };
 
 async function run(runner: Runner, input: unknown): Promise<unknown> {
-  const status = await requests.start(runner, { input, waits: true }, true);
-  return status === requests.later
-    ? status
-    : resultOf(`${runner.host.workflow.protocol.name} "${runner.id}"`, status);
+  const status = await start(runner, { input, waits: true });
+  return status === requests.later ? status : resultOf(nameOf(runner), status);
+}
+
+async function replaceRun(runner: Runner, request: StartRequest, ctx: Context): Promise<unknown> {
+  if (seatOf(runner.id) !== undefined) throw requests.taken(runner, 'is an id that only startAll gives away');
+  const reply = await replace(runner, request);
+  if (reply === requests.later) return recheck(ctx);
+  // Callers may be waiting for the run that was replaced.
+  ctx.unstashAll();
+  return reply;
+}
+
+async function deleteRun(runner: Runner, ctx: Context): Promise<unknown> {
+  await runner.kept();
+  const { summary } = runner.journal.history;
+  if (summary.state !== 'new' && !hasEnded(summary)) {
+    const why = `${nameOf(runner)} is ${summary.state}, so it can't be deleted. Cancel it, and wait for its end.`;
+    throw new WorkflowError('WORKFLOW_ACTIVE', why);
+  }
+  if (hasEnded(summary) && !isSettled(runner)) return recheck(ctx);
+  await eraseFromBatch(runner);
+  erase(runner);
+  await runner.kept();
+  return ctx.unstashAll();
+}
+
+function cancel(runner: Runner, request: CancelRequest = {}, { args: { batch } }: Context): unknown {
+  if (batch === undefined) return requests.cancel(runner, request);
+  const { summary, seats } = runner.journal.history;
+  const hasRuns =
+    summary.state === 'running' || (summary.state === 'done' && seats?.includes('left') === true);
+  if (!hasRuns || request.parentKey !== undefined) return requests.status(runner);
+  batch.cancel(request);
+  return requests.later;
 }
 
 /** Entities send these to each other. */
-const inner = ['batch', 'seat', 'adopt', 'turn', 'has-page', 'wake', 'tick'].map(
+const inner = ['batch', 'seat', 'adopt', 'erase', 'needs', 'turn', 'has-page', 'wake', 'tick'].map(
   (name) => `workflow-${name}`,
 );
+/** The payloads of these may have a `poll`. */
+const polled = ['workflow-result', 'workflow-send'];
+
+/** Returns a spec whose schema checks the payload but leaves it as it is. A start is recognized by the input that the caller gave. */
+function checkOnly(spec: MessageSpec): MessageSpec {
+  const standard = spec.payload?.['~standard'];
+  if (standard === undefined) return spec;
+  const validate: typeof standard.validate = (value) => {
+    const result = standard.validate(value);
+    return 'then' in result || result.issues !== undefined ? result : { value };
+  };
+  return { ...spec, payload: { '~standard': { ...standard, validate } } };
+}
 
 function withBatches(name: string, request: Request<never>): Request<never> {
   if (inner.includes(name)) return request;
   return (runner, payload, ctx) => {
+    expire(runner);
     if (runner.journal.history.round !== undefined) return request(runner, payload, ctx);
     return meet(runner, ctx, { name, payload, handle: () => request(runner, payload, ctx) });
   };
@@ -99,17 +178,22 @@ export function runActor(host: Host, stopTimeoutMs: number): Actor<Messages, His
   const all = { ...own, run, ...Object.fromEntries(tells.map(([name]) => [name, told(name)])) };
   const handler = (name: string, request: Request<never>) => async (ctx: Context, payload: unknown) => {
     const runner = ctx.args.runner as Runner;
-    runner.isWatched ||=
-      name === 'workflow-start' ? (payload as StartRequest).waits === true : !inner.includes(name);
+    const { waits, isAwaited } = name === 'workflow-start' ? (payload as StartRequest) : {};
+    runner.isWatched ||= name === 'workflow-start' ? (waits ?? isAwaited) === true : !inner.includes(name);
+    const poll = polled.includes(name) ? (payload as ResultRequest | undefined)?.poll : undefined;
     try {
       const result = request(runner, payload as never, ctx);
       const answer = await (result instanceof Promise ? runner.stall.guard(result) : result);
-      return answer === requests.later ? ctx.stash() : answer;
+      if (poll === undefined) return answer === requests.later ? ctx.stash() : answer;
+      if (answer === requests.later)
+        return (ctx.args.polls ??= new Polls(ctx)).hold(poll, host.site.runtime.monotonicMs());
+      ctx.args.polls?.end(poll);
+      return answer;
     } catch (error) {
       throw asRefusal(kind, error);
     }
   };
-  const understood: Messages = { run: messages.run, ...Object.fromEntries(tells), ...runMessages };
+  const understood: Messages = { run: checkOnly(messages.run), ...Object.fromEntries(tells), ...runMessages };
   return actor(protocol(kind, understood), {
     state: (_: Life) => emptyHistory(),
     apply(history, changes: readonly Change[]) {

@@ -11,8 +11,10 @@ import {
   type TellSpec,
 } from '@actor/core';
 import { conform, optionRules as rules, OptionTable } from '@actor/core/plugin';
-import { type Beginning, resultOf, type RunRef, type StartRequest } from './messages.ts';
-import { repeat } from './repeat.ts';
+import { hasEnded } from './history/history.ts';
+import { retryMaxMs } from './history/starts.ts';
+import { type Beginning, resultOf, type RunRef, type StartReply } from './messages.ts';
+import { type Patience, repeat, untilUpgraded, waitFor } from './repeat.ts';
 import type { InputOf, MessageName, ResultOf, WorkflowMessages } from './run.ts';
 import type { RunHistory, RunStatus } from './status.ts';
 import { newToken } from './token.ts';
@@ -32,6 +34,18 @@ export interface StartOptions extends WaitOptions {
   readonly afterMs?: number | undefined;
   /** The function begins then: a date, or milliseconds since 1970. */
   readonly at?: number | Date | undefined;
+  /**
+   * Starts a new run in place of one that has ended, or whose delay is not over. Use it to debounce or reschedule. While a step of the old
+   * run is running, the call waits. It rejects with WORKFLOW_ACTIVE if that run has begun and then sleeps, waits, is queued or is stuck.
+   * @defaultValue false
+   */
+  readonly replace?: boolean | undefined;
+}
+
+/** What `start` resolves with: the status of the run, and whether this call started it. */
+export interface StartResult<R = unknown> extends RunStatus<R> {
+  /** False if the id already had a run, even a cancelled one. Undefined only if the run's node has a release that doesn't report it. */
+  readonly started: boolean | undefined;
 }
 
 export interface SendOptions extends WaitOptions {
@@ -56,21 +70,26 @@ export interface Schedule {
   readonly cron: string;
   /** @defaultValue 'UTC' */
   readonly timezone?: string | undefined;
+  /**
+   * `skip`: no run starts at a time when the last one has neither ended nor got stuck.
+   * @defaultValue 'allow'
+   */
+  readonly overlap?: 'allow' | 'skip' | undefined;
 }
 
 /** Each call rejects with ACTOR_ASK_TIMEOUT when its time is over; it may have had its effect then, and can be made again. */
 export interface RunHandle<M extends WorkflowMessages = WorkflowMessages> {
   readonly id: string;
   /**
-   * Resolves when the start is kept. A run starts once for its id: the same input again does nothing.
+   * Resolves when the start is kept. A run starts once for its id: the same input again does nothing, and `started` is false.
    * @throws WORKFLOW_ID_TAKEN when it was started with another input; WORKFLOW_TOO_LARGE; ACTOR_PAYLOAD_INVALID
    */
-  start(...input: Arguments<InputOf<M>, StartOptions>): Promise<void>;
-  /** `start` and `result` in one message. */
+  start(...input: Arguments<InputOf<M>, StartOptions>): Promise<StartResult<ResultOf<M>>>;
+  /** Starts the run as `start` does, and then waits for the result of that run. */
   run(...input: Arguments<InputOf<M>, StartOptions>): Promise<ResultOf<M>>;
   /**
    * Waits for the end, also of a run that has not started yet.
-   * @throws WORKFLOW_CANCELLED; WORKFLOW_STUCK, after which the run may still be retried
+   * @throws WORKFLOW_CANCELLED; WORKFLOW_STUCK, after which the run may still be retried; WORKFLOW_DELETED
    */
   result(options?: WaitOptions): Promise<ResultOf<M>>;
   status(options?: WaitOptions): Promise<RunStatus<ResultOf<M>>>;
@@ -89,8 +108,16 @@ export interface RunHandle<M extends WorkflowMessages = WorkflowMessages> {
   };
   /** Lets a stuck run go on, with the code of today: the steps that have failed get all their tries again. Does nothing to any other run. */
   retry(options?: WaitOptions): Promise<RunStatus<ResultOf<M>>>;
-  /** Resolves when the cancellation is kept; the undoing follows. Ends a schedule. Does nothing to a run that is new or has ended. */
+  /**
+   * Resolves when the cancellation is kept; the undoing follows. Ends a schedule. For the id of a batch, cancels each of its runs. Does
+   * nothing to a run that is new or has ended.
+   */
   cancel(why?: string, options?: CancelOptions): Promise<RunStatus<ResultOf<M>>>;
+  /**
+   * Deletes the input, history, messages and result of a run that has ended, also from its batch. Succeeds if there is no such run.
+   * @throws WORKFLOW_ACTIVE if the run has not ended: cancel it first
+   */
+  delete(options?: WaitOptions): Promise<void>;
   /**
    * Makes this id a schedule, or changes it: at each time it starts a run, whose id begins with this one and a slash.
    * @throws ACTOR_CONFIG_INVALID for a wrong line or timezone; WORKFLOW_ID_TAKEN when the id is that of a run
@@ -102,7 +129,16 @@ const waitRows = { timeoutMs: { rule: rules.patience, default: 60_000 }, signal:
 
 export const waitOptions: OptionTable<WaitOptions, 'signal'> = new OptionTable(waitRows);
 
-export const startOptions: OptionTable<StartOptions, 'signal' | 'afterMs' | 'at'> = new OptionTable(
+const exclusive = {
+  together: ({ afterMs, at }: StartOptions) => ({
+    at: at !== undefined && afterMs !== undefined && 'excludes afterMs',
+  }),
+};
+
+export const delayOptions: OptionTable<
+  Omit<StartOptions, 'replace'>,
+  'signal' | 'afterMs' | 'at'
+> = new OptionTable(
   {
     ...waitRows,
     afterMs: { rule: rules.duration(0) },
@@ -113,9 +149,12 @@ export const startOptions: OptionTable<StartOptions, 'signal' | 'afterMs' | 'at'
       ),
     },
   },
-  {
-    together: ({ afterMs, at }) => ({ at: at !== undefined && afterMs !== undefined && 'excludes afterMs' }),
-  },
+  exclusive,
+);
+
+export const startOptions: OptionTable<StartOptions, 'signal' | 'afterMs' | 'at'> = new OptionTable(
+  { ...delayOptions.rows, replace: { rule: rules.flag, default: false } },
+  exclusive,
 );
 
 /** As a request has it. */
@@ -133,7 +172,11 @@ export const cancelOptions: OptionTable<CancelOptions, 'signal'> = new OptionTab
 });
 
 const scheduleOptions = new OptionTable<Schedule, 'timezone'>(
-  { cron: { rule: rules.string, required: true }, timezone: { rule: rules.string } },
+  {
+    cron: { rule: rules.string, required: true },
+    timezone: { rule: rules.string },
+    overlap: { rule: rules.oneOf('allow', 'skip'), default: 'allow' },
+  },
   { called: 'schedule' },
 );
 
@@ -160,18 +203,23 @@ export class Handle {
     return this.#senders('ask');
   }
 
-  async start(input?: unknown, options?: StartOptions): Promise<void> {
-    await this.#start({ input }, options);
+  async start(input?: unknown, options?: StartOptions): Promise<StartResult> {
+    const { token: _, started, ...status } = await this.#start(input, startOptions.read(options), false);
+    return { ...status, started };
   }
 
   async run(input?: unknown, options?: StartOptions): Promise<unknown> {
-    return this.#resultOf(await this.#start({ input, waits: true }, options));
+    const settled = startOptions.read(options);
+    const { timeoutMs, signal } = settled;
+    const untilMs = this.#runtime.monotonicMs() + timeoutMs;
+    const reply = await this.#start(input, settled, true);
+    // Without a result, the reply may be from a tombstone whose result was deleted.
+    if (hasEnded(reply) && reply.result !== undefined) return this.#resultOf(reply);
+    return this.#result({ timeoutMs, untilMs, signal }, reply.token);
   }
 
   async result(options?: WaitOptions): Promise<unknown> {
-    return this.#resultOf(
-      await this.#call(options, (ask, terms) => ask['workflow-result'](undefined, terms)),
-    );
+    return this.#result(waitOptions.read(options), undefined);
   }
 
   status(options?: WaitOptions): Promise<RunStatus> {
@@ -191,15 +239,35 @@ export class Handle {
     return this.#call(patience, (ask, terms) => ask['workflow-cancel']({ why, undo }, terms));
   }
 
+  delete(options?: WaitOptions): Promise<void> {
+    return this.#call(options, (ask, terms) => untilUpgraded(ask['workflow-delete'](undefined, terms)));
+  }
+
   async every(schedule: Schedule, input?: unknown, options?: WaitOptions): Promise<void> {
     const request = { ...scheduleOptions.read(schedule), input };
     await this.#call(options, (ask, terms) => ask['workflow-schedule'](request, terms));
   }
 
-  #start(request: StartRequest, options: StartOptions | undefined): Promise<RunStatus> {
-    const patience = startOptions.read(options);
-    const timed = Object.assign(beginningAt(patience), request);
-    return repeat(this.#runtime, patience, (terms) => this.#ref.ask['workflow-start'](timed, terms));
+  #start(input: unknown, options: StartOptions & Patience, isAwaited: boolean): Promise<StartReply> {
+    const runtime = this.#runtime;
+    const { ask } = this.#ref;
+    const retryMs = Math.min(options.timeoutMs, retryMaxMs);
+    const first = { input, key: newToken(runtime), retryMs, isAwaited, ...beginningAt(options) };
+    let sentMs: number | undefined;
+    return repeat(runtime, { timeoutMs: retryMs, signal: options.signal }, (terms) => {
+      const request = sentMs === undefined ? first : { ...first, ageMs: runtime.monotonicMs() - sentMs };
+      sentMs ??= runtime.monotonicMs();
+      return options.replace === true
+        ? untilUpgraded(ask['workflow-replace'](request, terms))
+        : ask['workflow-start'](request, terms);
+    });
+  }
+
+  async #result(patience: Patience, token: string | undefined): Promise<unknown> {
+    const { ask } = this.#ref;
+    return this.#resultOf(
+      await waitFor(this.#runtime, patience, (poll, terms) => ask['workflow-result']({ token, poll }, terms)),
+    );
   }
 
   async #call<T>(
@@ -215,9 +283,11 @@ export class Handle {
     );
     const sender = (name: string) => async (payload?: unknown, options?: SendOptions) => {
       const { key = newToken(this.#runtime), ...patience } = sendOptions.read(options);
-      const answer = await this.#call(patience, (ask, terms) =>
-        ask['workflow-send']({ name, key, payload }, terms),
-      );
+      const answer = await (kind === 'tell'
+        ? this.#call(patience, (ask, terms) => ask['workflow-send']({ name, key, payload }, terms))
+        : waitFor(this.#runtime, patience, (poll, terms) =>
+            this.#ref.ask['workflow-send']({ name, key, payload, poll }, terms),
+          ));
       return this.#checked(name, answer);
     };
     return Object.fromEntries(methods.map(({ name }) => [name, sender(name)]));

@@ -3,6 +3,8 @@
 import type { ClusterManager, EntityFinder, EntityOptions } from '@actor/cluster';
 import type { Protocol, StateStoreFactory } from '@actor/core';
 import { optionRules as rules, OptionTable } from '@actor/core/plugin';
+import { type ArgsOption, withArgs } from './args.ts';
+import { seatOf } from './batches/ids.ts';
 import { startAll, type StartAllOptions } from './batches/start-all.ts';
 import { Directory } from './directory.ts';
 import { boundsOf, type BoundsOptions } from './history/bounds.ts';
@@ -25,7 +27,8 @@ export interface WorkflowsOptions extends Pick<
   /** Where the runs are kept: `db.state`, `replicatedState()`, or another store that can find entities. */
   readonly store: StateStoreFactory;
   /**
-   * For how long a run is kept after its end, in milliseconds; `Infinity` for ever. After that its id is free again.
+   * For how long a run is kept after its end, in milliseconds; `Infinity` for ever. After that its id is free again. With 0,
+   * callers that wait still get the result, and a retried call starts no second run.
    * @defaultValue 86_400_000
    */
   readonly keepMs?: number | undefined;
@@ -63,15 +66,31 @@ export interface WorkflowsOptions extends Pick<
   readonly inspect?: ((run: RunFields) => unknown) | false | undefined;
 }
 
+type HostOptions = WorkflowsOptions & { readonly args?: ((id: string) => unknown) | undefined };
+
 export const workflowsOptions: OptionTable<
-  WorkflowsOptions,
-  'stateLoss' | 'ignoreUnnamedStates' | 'shards' | 'where' | 'onStuck' | 'inspect' | keyof BoundsOptions
+  HostOptions,
+  | 'args'
+  | 'stateLoss'
+  | 'ignoreUnnamedStates'
+  | 'shards'
+  | 'where'
+  | 'onStuck'
+  | 'inspect'
+  | keyof BoundsOptions
 > = new OptionTable({
   store: {
     rule: rules.that((value) => typeof value === 'function', 'a state store, such as replicatedState()'),
     required: true,
   },
-  keepMs: { rule: rules.patience, default: 86_400_000 },
+  args: { rule: rules.callable },
+  keepMs: {
+    rule: rules.that(
+      (ms) => typeof ms === 'number' && ms >= 0,
+      'a number of at least 0 milliseconds, or Infinity',
+    ),
+    default: 86_400_000,
+  },
   stepsMax: { rule: rules.whole(1), default: 100 },
   stopTimeoutMs: { rule: rules.duration(1), default: 10_000 },
   historyMaxBytes: { rule: rules.whole(1) },
@@ -109,10 +128,10 @@ export interface Workflows<M extends WorkflowMessages = WorkflowMessages> extend
  * const orders = workflows(cluster, order, { store: db.state });
  * await orders.get('order-7').start({ items: ['ink'] });
  */
-export function workflows<M extends WorkflowMessages>(
+export function workflows<M extends WorkflowMessages, A = void>(
   cluster: ClusterManager,
-  workflow: Workflow<M>,
-  options: WorkflowsOptions,
+  workflow: Workflow<M, A>,
+  options: WorkflowsOptions & ArgsOption<NoInfer<A>>,
 ): Workflows<M>;
 export function workflows<M extends WorkflowMessages>(
   cluster: ClusterManager,
@@ -121,7 +140,7 @@ export function workflows<M extends WorkflowMessages>(
 export function workflows(
   cluster: ClusterManager,
   of: Workflow | Protocol,
-  options?: WorkflowsOptions,
+  options?: HostOptions,
 ): Workflows {
   const isHosted = 'body' in Object(of);
   const protocol = isHosted ? (of as Workflow).protocol : (of as Protocol);
@@ -143,18 +162,24 @@ export function workflows(
   };
 }
 
-function host(cluster: ClusterManager, workflow: Workflow, options: WorkflowsOptions | undefined): void {
-  const { store, stateLoss, ignoreUnnamedStates, shards, where, stopTimeoutMs, inspect, ...terms } =
+function host(cluster: ClusterManager, workflow: Workflow, options: HostOptions | undefined): void {
+  const { store, stateLoss, ignoreUnnamedStates, shards, where, stopTimeoutMs, inspect, args, ...terms } =
     workflowsOptions.read(options);
   const site = Site.of(cluster);
   const { name } = workflow.protocol;
   const bounds = boundsOf(cluster.valueMaxBytesOf(store), terms);
   const pages = pageProtocol(name);
   cluster.entities(
-    runActor(site.host(workflow, { ...terms, bounds, pages: cluster.entities(pages) }), stopTimeoutMs),
+    runActor(
+      site.host(withArgs(workflow, args), { ...terms, bounds, pages: cluster.entities(pages) }),
+      stopTimeoutMs,
+    ),
     {
       ...{ store, stateLoss, ignoreUnnamedStates, shards, where, index: runIndex, passivateAfterMs: nearMs },
       args: () => ({}),
+      refuseDelete: (id) =>
+        seatOf(id) &&
+        'its batch has data of this run. Call delete() on the handle from workflows(…).get(id).',
       // The history is a stored format, and nothing for programs to take apart.
       inspect: inspect && ((history) => inspect(runIndex.fields(history))),
     },

@@ -97,7 +97,7 @@ describe('startAll', () => {
     const calls = [
       runs.get('k/batch-0/1').start(''),
       runs.get('k/batch-1').start(''),
-      runs.get('k/batch-0').cancel(),
+      runs.get('k/batch-0').retry(),
     ];
     const refusals = await world.settle(Promise.allSettled(calls));
     expect(refusals).toMatchObject(calls.map(() => ({ reason: { code: 'WORKFLOW_ID_TAKEN' } })));

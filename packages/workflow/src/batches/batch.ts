@@ -4,11 +4,12 @@
 import { pause } from '@actor/core/plugin';
 import { type BatchStart, type Change, historyOf, type Round, type Seated } from '../history/history.ts';
 import { bytesOf, type Kept } from '../history/values.ts';
-import type { SeatRequest } from '../messages.ts';
+import type { CancelRequest, SeatRequest } from '../messages.ts';
 import { repeat } from '../repeat.ts';
 import type { Pass } from '../runs/gate.ts';
 import type { RunContext } from '../runs/journal.ts';
 import { statusOf } from '../runs/run-status.ts';
+import { reasonOf } from '../runs/requests.ts';
 import type { Runner } from '../runs/runner.ts';
 import { sendMs } from '../runs/site.ts';
 import type { RunStatus } from '../status.ts';
@@ -40,6 +41,7 @@ export class Batch {
   #hasMarked = false;
   #renamed: Promise<readonly Change[]> | undefined;
   #next = 0;
+  #isCancelling = false;
   #sliceEndMs = 0;
 
   /** Begins when its start is kept. */
@@ -83,6 +85,51 @@ export class Batch {
     return statusOf(history, host.site.values, attempt?.running);
   }
 
+  /** Records that the run has its own entity. */
+  markLeft(at: number): void {
+    if (this.#seated(at) !== 'left') this.#keep(at, 'left');
+  }
+
+  /**
+   * Tries no further run, and cancels each that has not ended, inside the batch or outside. The state of the batch becomes `cancelled` once
+   * each of them has stored its cancellation. After a crash or a move, the caller's retry starts this again.
+   */
+  cancel(request: CancelRequest): void {
+    if (this.#isCancelling) return;
+    this.#isCancelling = true;
+    const seats = [...this.#start.inputs.keys()].filter(
+      (at) => this.#open.has(at) || this.#seated(at) === 'left',
+    );
+    // Outside of the handler: each run asks the batch in turn, which would count as a cycle.
+    const cancelling = new Promise<void>((resolve) => this.#runner.host.site.afterFunctions(resolve))
+      .then(() => Promise.all(seats.map((at) => this.#cancelRun(at, request))))
+      .then(() => {
+        if (this.#isStopping) return;
+        this.#runner.cancel(reasonOf(request), false);
+        this.#ctx.unstashAll();
+      });
+    this.#ctx.work(cancelling);
+  }
+
+  async #cancelRun(at: number, { why, undo }: CancelRequest): Promise<void> {
+    const { host, log, id: batch } = this.#runner;
+    const { runtime } = host.site;
+    const [id, signal] = [idAt({ batch, at }), this.#ctx.stopping];
+    const { ask } = host.site.ref(host.workflow.protocol.name, id);
+    while (!this.#isStopping) {
+      try {
+        await repeat(runtime, { timeoutMs: sendMs, signal }, (terms) =>
+          ask['workflow-cancel']({ why, undo }, terms),
+        );
+        return this.markLeft(at);
+      } catch (error) {
+        if (!signal.aborted)
+          log.warn({ err: error, run: id }, 'a run of a cancelled batch has not confirmed yet');
+      }
+      await pause(runtime, againMs, signal);
+    }
+  }
+
   #seated(at: number): Seated {
     const seated = this.#runner.journal.history.seats?.[at];
     return seated === undefined ? 'left' : seated;
@@ -115,7 +162,8 @@ export class Batch {
     const { runtime } = this.#runner.host.site;
     const isUntried = (at: number): boolean => this.#open.has(at) && !this.#leaving.has(at);
     while (this.#next < this.#start.inputs.length && !isUntried(this.#next)) this.#next += 1;
-    if (this.#isStopping || this.#next === this.#start.inputs.length) return this.#turn?.leave();
+    if (this.#isStopping || this.#isCancelling || this.#next === this.#start.inputs.length)
+      return this.#turn?.leave();
     if (runtime.monotonicMs() <= this.#sliceEndMs) return ctx.work(this.#try(this.#next++));
     ctx.after(0, () => {
       this.#beginSlice();

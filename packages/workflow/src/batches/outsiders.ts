@@ -5,7 +5,7 @@ import { hasEnded } from '../history/history.ts';
 import { type CancelRequest, fromAnswer, type SeatRequest } from '../messages.ts';
 import { mayPass } from '../repeat.ts';
 import type { RunContext } from '../runs/journal.ts';
-import { later, taken } from '../runs/requests.ts';
+import { later, type Later, taken } from '../runs/requests.ts';
 import type { Runner } from '../runs/runner.ts';
 import type { RunStatus } from '../status.ts';
 import { isBatchId, type Seat, seatOf } from './ids.ts';
@@ -28,14 +28,14 @@ type Context = RunContext & { readonly args: Awaiting };
 
 const seatMs = 5_000;
 const askAgainMs = 2_000;
-const looks = ['workflow-status', 'workflow-history'];
-const starts = ['run', 'workflow-start', 'workflow-schedule'];
+const ofBatches = ['workflow-status', 'workflow-history', 'workflow-cancel'];
+const starts = ['run', 'workflow-start', 'workflow-replace', 'workflow-schedule'];
 
 /** For an entity that has no round. */
 export function meet(runner: Runner, ctx: Context, outsider: Outsider): unknown {
   const seat = seatOf(runner.id);
   if (seat !== undefined) return orLater(ctx, meetSeated(runner, ctx.args, seat, outsider));
-  if (isBatchId(runner.id) && !looks.includes(outsider.name))
+  if (isBatchId(runner.id) && !ofBatches.includes(outsider.name))
     throw taken(runner, 'is a batch, whose runs have ids of their own');
   return outsider.handle();
 }
@@ -43,7 +43,12 @@ export function meet(runner: Runner, ctx: Context, outsider: Outsider): unknown 
 /** A batch that was away, or had not started, or has moved since, doesn't know that a request waits. */
 async function orLater(ctx: Context, meeting: Promise<unknown>): Promise<unknown> {
   const answer = await meeting;
-  if (answer !== later || ctx.args.asksAgain === true) return answer;
+  return answer === later ? recheck(ctx) : answer;
+}
+
+/** Returns `later`, and makes sure that the stashed requests are handled again soon. */
+export function recheck(ctx: Context): Later {
+  if (ctx.args.asksAgain === true) return later;
   ctx.args.asksAgain = true;
   ctx.after(askAgainMs, () => {
     ctx.args.asksAgain = false;

@@ -2,6 +2,7 @@
 
 import { ActorError } from '@actor/core';
 import type { BatchStart } from '../history/history.ts';
+import { digestOf, retryEndMs, withStart } from '../history/starts.ts';
 import {
   type AdoptRequest,
   type BatchRequest,
@@ -11,9 +12,10 @@ import {
 } from '../messages.ts';
 import { beganMsOf, cancel, taken } from '../runs/requests.ts';
 import type { Runner } from '../runs/runner.ts';
+import { reset, tombstonesOf } from '../runs/tombstones.ts';
 import type { RunStatus } from '../status.ts';
 import type { Batch } from './batch.ts';
-import { isBatchId } from './ids.ts';
+import { isBatchId, seatOf } from './ids.ts';
 
 /** Of one workflow at one node, with runs that have neither ended nor left. Whoever brings more has to wait. */
 const batchesMax = 1_000;
@@ -28,6 +30,8 @@ export function start(runner: Runner, request: BatchRequest): BatchStart | undef
     return values.write(checkedPayload(protocol, 'run', values.read(input || undefined), what), what) ?? '';
   };
   if (!isBatchId(runner.id)) throw taken(runner, 'is no id of a batch');
+  const digest = journal.history.starts?.current?.digest;
+  if (digest !== undefined && digest === digestOf(request.inputs)) return undefined;
   const inputs =
     protocol.methods.get('run')?.payload === undefined ? request.inputs : request.inputs.map(checked);
   const before = journal.history.batch?.inputs;
@@ -50,7 +54,11 @@ export function start(runner: Runner, request: BatchRequest): BatchStart | undef
     inputs,
     version: host.workflow.version,
   };
+  const isChanged = inputs.some((input, at) => input !== request.inputs[at]);
+  const untilMs = retryEndMs(runner.nowMs, request.retryMs);
+  const current = { untilMs, ...(isChanged && { digest: digestOf(request.inputs) }) };
   journal.change({ is: 'batch', batch });
+  journal.change({ is: 'starts', starts: { current } });
   runner.summarize({ state: 'running', step: `a batch of ${inputs.length}` });
   return batch;
 }
@@ -67,14 +75,37 @@ export async function seat(
   return status;
 }
 
+/** Removes the input of a run that has its own entity. A hash of all inputs remains, by which a repeated `startAll` is recognized. */
+export function erase(runner: Runner, batch: Batch | undefined, at: number): Promise<void> {
+  const { history } = runner.journal;
+  const { batch: started, starts } = history;
+  if (started !== undefined && at < started.inputs.length) {
+    const { untilMs = 0, digest = digestOf(started.inputs) } = starts?.current ?? {};
+    batch?.markLeft(at);
+    reset(runner, {
+      ...history,
+      batch: { ...started, inputs: started.inputs.with(at, '') },
+      starts: { ...starts, current: { untilMs, digest } },
+    });
+  }
+  return runner.kept();
+}
+
 /** @param cancellation - one that waits for the run: it takes effect before any step can begin */
 export function adopt(
   runner: Runner,
   { round, isDelayed, changes }: AdoptRequest,
   cancellation: CancelRequest | undefined,
 ): Promise<void> {
-  if (runner.journal.history.round === undefined) {
+  const { journal, nowMs } = runner;
+  const { starts } = journal.history;
+  if (
+    journal.history.round === undefined &&
+    !tombstonesOf(runner).some(({ token }) => token === round.token)
+  ) {
+    const current = { untilMs: nowMs, holder: seatOf(runner.id)?.batch };
     runner.beginRound(round.input, round.beganMs, round);
+    journal.change({ is: 'starts', starts: withStart(starts, current, nowMs) });
     if (!isDelayed) runner.summarize({ state: 'running' });
     for (const change of changes) runner.take(change);
     if (cancellation !== undefined) return cancel(runner, cancellation).then(() => {});

@@ -1,25 +1,29 @@
 // What a run does with each message from outside. A request that comes again has no second effect, and none is answered before what it
 // has changed is kept.
 
-import { ActorError, message } from '@actor/core';
+import { ActorError } from '@actor/core';
 import { childEnd, hasEnded, receiptOf } from '../history/history.ts';
 import { runHistoryOf } from '../history/run-history.ts';
-import { beginningOf, bytesOf, type Kept } from '../history/values.ts';
+import { bytesOf, type Kept } from '../history/values.ts';
 import {
   type Beginning,
   type CancelRequest,
   checkedPayload,
-  type ScheduleRequest,
+  type ResultRequest,
   type SendRequest,
-  type StartRequest,
 } from '../messages.ts';
-import { repeat } from '../repeat.ts';
 import type { RunHistory, RunStatus } from '../status.ts';
-import { newToken } from '../token.ts';
 import { WorkflowError } from '../workflow-error.ts';
 import { refusePolling } from './polling.ts';
 import type { Runner } from './runner.ts';
-import { sendMs } from './site.ts';
+import {
+  nameOf,
+  outcomeOfTombstone,
+  recentTombstone,
+  statusOfTombstone,
+  tokenOf,
+  tombstonesOf,
+} from './tombstones.ts';
 
 /** The answer is not there yet: the request is put aside until a write keeps one. */
 export const later: unique symbol = Symbol('later');
@@ -28,10 +32,8 @@ export type Later = typeof later;
 const inboxMax = 1_000;
 const inboxMaxBytes = 150_000;
 
-const nameOf = ({ host, id }: Runner): string => `${host.workflow.protocol.name} "${id}"`;
-
 /** @throws ACTOR_PAYLOAD_INVALID, WORKFLOW_TOO_LARGE */
-function keptPayload({ host }: Runner, name: string, payload: unknown, isChecked = false): Kept {
+export function keptPayload({ host }: Runner, name: string, payload: unknown, isChecked = false): Kept {
   const value = isChecked
     ? payload
     : checkedPayload(host.workflow.protocol, name, payload, `The payload of "${name}"`);
@@ -46,31 +48,19 @@ export async function status(runner: Runner): Promise<RunStatus> {
   return runner.status();
 }
 
-export function outcome(runner: Runner): RunStatus | Later {
-  const { summary } = runner.journal.kept;
-  if (summary.state === 'scheduled') throw taken(runner, 'is a schedule, whose runs have ids of their own');
-  return summary.state === 'stuck' || hasEnded(summary) ? runner.status() : later;
-}
-
-export function start(
-  runner: Runner,
-  request: StartRequest,
-  isChecked = false,
-): Promise<RunStatus | Later> | RunStatus | Later {
-  const { parent, waits = false } = request;
+/** Returns the status once the run has ended or is stuck. A run that was deleted a moment ago still has its outcome. */
+export function outcome(runner: Runner, { token }: ResultRequest = {}): RunStatus | Later {
   const { history, kept } = runner.journal;
-  const input = keptPayload(runner, 'run', request.input, isChecked);
-  const first = history.first ?? history.round;
-  if (history.schedule !== undefined) throw taken(runner, 'is a schedule');
-  if (first === undefined && parent !== undefined && isCalledOff(runner, parent.key))
-    throw new WorkflowError('WORKFLOW_CANCELLED', `${nameOf(runner)} was cancelled before its start.`);
-  if (first === undefined) runner.beginRound(input, beganMsOf(runner, request), { parent });
-  else if (parent !== undefined && parent.key !== history.parent?.key)
-    throw taken(runner, 'was started by somebody else');
-  else if (!runner.host.site.values.areSame(input, first.input))
-    throw taken(runner, 'was started with another input');
-  const answer = (): RunStatus | Later => (waits ? outcome(runner) : runner.status());
-  return kept.summary.state === 'new' ? runner.kept().then(answer) : answer();
+  if (token !== undefined && token !== tokenOf(history))
+    return outcomeOfTombstone(
+      runner,
+      tombstonesOf(runner).find((one) => one.token === token),
+    );
+  const tombstone = recentTombstone(runner);
+  if (tombstone !== undefined) return outcomeOfTombstone(runner, tombstone);
+  if (history.schedule !== undefined && !hasEnded(kept.summary))
+    throw taken(runner, 'is a schedule, whose runs have ids of their own');
+  return kept.summary.state === 'stuck' || hasEnded(kept.summary) ? runner.status() : later;
 }
 
 /** Without a key, the message is an ordinary tell, whose payload its schema has seen. */
@@ -90,12 +80,19 @@ export async function send(
   if (isOver || isUnwanted) await runner.kept();
   if (isUnwanted) return undefined;
   const receipt = receiptOf(history, name, key);
-  if (isOver && (receipt === undefined || (kind === 'ask' && receipt.answer === undefined)))
+  const isAnswered = receipt?.answer !== undefined || receipt?.isAnswerDropped === true;
+  const isIt = (one: { name: string; key: string } | undefined): boolean =>
+    one?.key === key && one.name === name;
+  const isInInbox = history.inbox.some(isIt);
+  // A tombstone has the receipts of its run.
+  const wasDeleted = history.round === undefined && receipt !== undefined && !isInInbox;
+  if ((isOver || wasDeleted) && (receipt === undefined || (kind === 'ask' && !isAnswered)))
     throw new WorkflowError(
       'WORKFLOW_ENDED',
-      `${nameOf(runner)} is ${history.summary.state}, and ${kind === 'ask' ? 'answers' : 'takes'} "${name}" no more.`,
+      `${nameOf(runner)} is ${wasDeleted ? 'deleted' : history.summary.state}, and ${kind === 'ask' ? 'answers' : 'takes'} "${name}" no more.`,
     );
-  if (receipt === undefined && !history.inbox.some((one) => one.key === key && one.name === name)) {
+  const isTakenAsk = (): boolean => kind === 'ask' && history.entries.some(({ message }) => isIt(message));
+  if (receipt === undefined && !isInInbox && !isTakenAsk()) {
     if (kind === 'ask') refusePolling(history, runner.host.bounds, name);
     const isKeyed = request.key !== undefined;
     const value =
@@ -113,14 +110,25 @@ export async function send(
         'ACTOR_MAILBOX_FULL',
         `${nameOf(runner)} has too many messages that it has not taken.`,
       );
-    runner.take({ is: 'message', message: { name, key, value, atMs: runner.nowMs }, isKeyed });
+    const message = { name, key, value, atMs: runner.nowMs };
+    runner.take({ is: 'message', message, isKeyed, ...(kind === 'ask' && { isAsk: true }) });
   }
   await runner.kept();
-  if (kind !== 'ask') return undefined;
-  const answer = receiptOf(history, name, key)?.answer;
+  return kind === 'ask' ? replyTo(runner, { ...request, key }) : undefined;
+}
+
+async function replyTo(runner: Runner, request: SendRequest): Promise<unknown> {
+  const { name, key } = request;
+  const { history, replies } = runner.journal;
+  const receipt = receiptOf(history, name, key);
+  const answer = replies.take(name, key) ?? receipt?.answer;
+  if (answer === undefined && receipt?.isAnswerDropped === true) {
+    const why = `${nameOf(runner)} has answered "${name}", but later replies have taken the place of that one.`;
+    throw new WorkflowError('WORKFLOW_DELETED', why);
+  }
   if (answer === undefined) return hasEnded(history.summary) ? send(runner, request) : later;
   await runner.kept();
-  return site.values.read(answer.value);
+  return runner.host.site.values.read(answer.value);
 }
 
 export function retry(runner: Runner): Promise<RunStatus> {
@@ -129,18 +137,23 @@ export function retry(runner: Runner): Promise<RunStatus> {
 }
 
 export async function cancel(runner: Runner, request: CancelRequest = {}): Promise<RunStatus> {
-  const { why = 'no reason was given', undo = true, parentKey } = request;
+  const { undo = true, parentKey } = request;
   const { journal } = runner;
   const { summary, parent } = journal.history;
   if (parentKey !== undefined && parentKey !== parent?.key) {
+    const tombstone = tombstonesOf(runner).find(({ key }) => key === parentKey);
+    if (tombstone !== undefined) return statusOfTombstone(runner, tombstone);
     if (summary.state === 'new') await callOff(runner, parentKey);
     return { state: 'new', sinceMs: 0 };
   }
-  if (summary.state === 'scheduled') journal.remind({ name: 'schedule', time: null });
+  if (journal.history.schedule !== undefined && !hasEnded(summary))
+    journal.remind({ name: 'schedule', time: null });
   if (summary.state !== 'new' && !hasEnded(summary))
-    runner.cancel(why.slice(0, 1_000), undo, request.defersUndo === true);
+    runner.cancel(reasonOf(request), undo, request.defersUndo === true);
   return status(runner);
 }
+
+export const reasonOf = ({ why = 'no reason was given' }: CancelRequest): string => why.slice(0, 1_000);
 
 /** The start of a child may still be on its way. So its end is kept as a message, which goes with time, or when another run takes the id. */
 function callOff(runner: Runner, key: string): Promise<void> {
@@ -150,7 +163,7 @@ function callOff(runner: Runner, key: string): Promise<void> {
   return runner.kept();
 }
 
-const isCalledOff = ({ journal }: Runner, key: string): boolean =>
+export const isCalledOff = ({ journal }: Runner, key: string): boolean =>
   journal.history.inbox.some((one) => one.name === childEnd && one.key === key);
 
 export async function history(runner: Runner): Promise<RunHistory> {
@@ -158,41 +171,6 @@ export async function history(runner: Runner): Promise<RunHistory> {
   const told = runHistoryOf(runner.id, runner.journal.history);
   await runner.kept();
   return told;
-}
-
-export function schedule(runner: Runner, { cron, timezone, input }: ScheduleRequest): Promise<RunStatus> {
-  const { journal, host } = runner;
-  const { round, schedule: before = { token: newToken(host.site.runtime, 3), count: 0 } } = journal.history;
-  if (round !== undefined) throw taken(runner, 'is a run');
-  // Each start shows the input to its schema, so it is kept as it was given.
-  keptPayload(runner, 'run', input);
-  journal.change({ is: 'schedule', schedule: { ...before, input: keptPayload(runner, 'run', input, true) } });
-  journal.remind({ name: 'schedule', time: { cron, timezone }, message: message('workflow-tick') });
-  runner.summarize({
-    state: 'scheduled',
-    step: `${cron}${timezone === undefined ? '' : ` ${timezone}`}`.slice(0, 200),
-  });
-  return status(runner);
-}
-
-/** A tick that comes again before it is counted starts the same run. */
-export async function tick(runner: Runner): Promise<void> {
-  const { site, workflow } = runner.host;
-  const { schedule: before, summary } = runner.journal.history;
-  if (before === undefined || summary.state !== 'scheduled') return;
-  const count = before.count + 1;
-  const { ask } = site.ref(workflow.protocol.name, `${beginningOf(runner.id, 240)}/${before.token}-${count}`);
-  const request = { input: site.values.read(before.input) };
-  try {
-    await repeat(site.runtime, { timeoutMs: sendMs }, (terms) => ask['workflow-start'](request, terms));
-  } catch (error) {
-    // It has started, and the input of the schedule has changed since.
-    if (!(error instanceof WorkflowError) || error.code !== 'WORKFLOW_ID_TAKEN') throw error;
-  }
-  await runner.kept();
-  runner.journal.change({ is: 'schedule', schedule: { ...before, count } });
-  // By the handler itself, so that the write keeps which time it has handled.
-  await runner.write();
 }
 
 export const taken = (runner: Runner, why: string): WorkflowError =>

@@ -11,7 +11,7 @@ import { Values } from '../history/values.ts';
 import { Places } from '../limits/places.ts';
 import type { RunRef } from '../messages.ts';
 import type { PageProtocol } from '../page-actor.ts';
-import { repeat } from '../repeat.ts';
+import { repeat, waitFor } from '../repeat.ts';
 import type { RunStatus, StuckRun } from '../status.ts';
 import { newToken } from '../token.ts';
 import { WorkflowError } from '../workflow-error.ts';
@@ -134,7 +134,9 @@ export class Site implements Stage {
     const patience = { timeoutMs: Infinity, signal };
     const told = await repeat(this.runtime, patience, (terms) => ask['workflow-cancel'](request, terms));
     if (told.state === 'new' || hasEnded(told)) return told;
-    const status = await repeat(this.runtime, patience, (terms) => ask['workflow-result'](undefined, terms));
+    const status = await waitFor(this.runtime, patience, (poll, terms) =>
+      ask['workflow-result']({ poll }, terms),
+    );
     if (hasEnded(status)) return status;
     throw new WorkflowError('WORKFLOW_STUCK', `The child "${id}" is stuck: ${status.error?.message}`);
   }

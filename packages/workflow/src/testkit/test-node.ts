@@ -117,7 +117,7 @@ export class TestNode implements AsyncDisposable {
     ];
     const each = (holder: object, optionsAt?: number): object =>
       Object.fromEntries(Object.keys(holder).map((name) => driven(holder, name, optionsAt)));
-    const calls = ['start', 'status', 'history', 'retry', 'cancel', 'every'].map((name) =>
+    const calls = ['start', 'status', 'history', 'retry', 'cancel', 'delete', 'every'].map((name) =>
       driven(handle, name),
     );
     const waits = [driven(handle, 'run', 1), driven(handle, 'result', 0)];

@@ -2,6 +2,7 @@
 
 import { messageOf, optionRules as rules, OptionTable } from '@actor/core/plugin';
 import type { Protocol } from '@actor/core';
+import { type ArgsOption, withArgs } from '../args.ts';
 import type { WorkflowMessages } from '../run.ts';
 import type { Workflow } from '../workflow.ts';
 import type { Workflows } from '../workflows.ts';
@@ -20,6 +21,8 @@ export interface TestTools {
 
 export type Scenario<M extends WorkflowMessages> = (runs: Workflows<M>, tools: TestTools) => unknown;
 
+type Args = (id: string) => unknown;
+
 export interface TestOptions {
   /**
    * Runs the scenario again for each write that it has made. The run that makes that write loses all that it has in memory instead: so each
@@ -28,10 +31,10 @@ export interface TestOptions {
    */
   readonly crashes?: boolean | undefined;
   /**
-   * The workflows that run beside it, such as its children.
+   * The workflows that run beside it, such as its children. Give one that has dependencies as `{ workflow, args }`.
    * @defaultValue []
    */
-  readonly others?: readonly Workflow[] | undefined;
+  readonly others?: readonly (Workflow | { readonly workflow: Workflow; readonly args: Args })[] | undefined;
   /**
    * Simulated time waits so many real milliseconds for a step. After that it goes on, so a step that hangs runs into its `timeoutMs`.
    * @defaultValue 1000
@@ -39,11 +42,19 @@ export interface TestOptions {
   readonly patienceMs?: number | undefined;
 }
 
-export const testOptions: OptionTable<TestOptions> = new OptionTable({
-  crashes: { rule: rules.flag, default: false },
-  others: { rule: rules.listOf(rules.has('body')), default: [] },
-  patienceMs: { rule: rules.duration(0), default: 1_000 },
-});
+function isOther(value: unknown): boolean {
+  const { workflow = value, args } = Object(value) as { workflow?: unknown; args?: unknown };
+  const hasBody = typeof (Object(workflow) as Partial<Workflow>).body === 'function';
+  return hasBody && (workflow === value || typeof args === 'function');
+}
+
+export const testOptions: OptionTable<TestOptions & { readonly args?: Args | undefined }, 'args'> =
+  new OptionTable({
+    args: { rule: rules.callable },
+    crashes: { rule: rules.flag, default: false },
+    others: { rule: rules.listOf(rules.that(isOther, 'a workflow, or { workflow, args }')), default: [] },
+    patienceMs: { rule: rules.duration(0), default: 1_000 },
+  });
 
 /**
  * Runs a scenario against a workflow. Each call of a run resolves when all has happened that can happen at that time. `result()`, `run()` and
@@ -53,14 +64,18 @@ export const testOptions: OptionTable<TestOptions> = new OptionTable({
  * @example
  * await testWorkflow(order, async (orders) => assert.equal(await orders.get('7').run({ items: ['ink'] }), 'shipped'), { crashes: true });
  */
-export async function testWorkflow<M extends WorkflowMessages>(
-  workflow: Workflow<M>,
+export async function testWorkflow<M extends WorkflowMessages, A = void>(
+  workflow: Workflow<M, A>,
   scenario: Scenario<M>,
-  options?: TestOptions,
+  ...[options]: [A] extends [void] ? [options?: TestOptions] : [options: TestOptions & ArgsOption<NoInfer<A>>]
 ): Promise<{ readonly crashes: number }> {
-  const { crashes, others, patienceMs } = testOptions.read(options);
+  const { crashes, others, patienceMs, args } = testOptions.read(options);
+  const workflows = [
+    withArgs(workflow as Workflow<M>, args),
+    ...others.map((other) => ('body' in other ? other : withArgs(other.workflow, other.args))),
+  ];
   const play = async (crashAt: number): Promise<number> => {
-    await using node = await TestNode.start({ workflows: [workflow, ...others], patienceMs, crashAt });
+    await using node = await TestNode.start({ workflows, patienceMs, crashAt });
     await scenario(node.runsOf(workflow.protocol), {
       sleep: (ms) => node.sleep(ms),
       now: () => node.nowMs,

@@ -1,0 +1,46 @@
+// Long polling. A caller that waits for a run is told "not yet" before its ask times out, and asks again. So a wait of any length causes no
+// failed asks and no dead letters, which would raise alerts.
+
+import type { Timer } from '@actor/core';
+import { type Pending, pending, type Poll } from '../messages.ts';
+import type { RunContext } from './journal.ts';
+
+export class Polls {
+  readonly #ctx: RunContext;
+  /** The ids of the stashed polls. */
+  #waiting = new Set<string>();
+  /** The ids of the polls that the timer has released. */
+  #released = new Set<string>();
+  #timer: { readonly timer: Timer; readonly dueMs: number } | undefined;
+
+  constructor(ctx: RunContext) {
+    this.#ctx = ctx;
+  }
+
+  /** Stashes a request that has no reply yet, or returns "not yet" when its time is over. One timer releases all polls. */
+  hold({ id, waitMs }: Poll, nowMs: number): Pending | undefined {
+    if (this.#released.delete(id)) return pending(id);
+    this.#ctx.stash();
+    this.#waiting.add(id);
+    const dueMs = nowMs + waitMs;
+    if (dueMs < (this.#timer?.dueMs ?? Infinity)) {
+      this.#timer?.timer.cancel();
+      this.#timer = { dueMs, timer: this.#ctx.after(waitMs, () => this.#release()) };
+    }
+    return undefined;
+  }
+
+  /** The request has its reply. Without a timer, the entity can be passivated. */
+  end({ id }: Poll): void {
+    if (!this.#waiting.delete(id) || this.#waiting.size > 0) return;
+    this.#timer?.timer.cancel();
+    this.#timer = undefined;
+  }
+
+  #release(): void {
+    this.#timer = undefined;
+    this.#released = this.#waiting;
+    this.#waiting = new Set();
+    this.#ctx.unstashAll();
+  }
+}

@@ -1,0 +1,42 @@
+// Decides when an id is cleaned up. Usually the store deletes a run `keepMs` after its end, at no further cost. Where a retry could still
+// arrive by then, the run is woken instead and becomes a tombstone: see tombstones.ts.
+
+import type { History } from '../history/history.ts';
+import { graceMs } from '../history/starts.ts';
+import { deleteMsOf } from '../history/waits.ts';
+
+const recheckMinMs = 5_000;
+const recheckMaxMs = 3_600_000;
+
+type Times = Pick<History, 'wakeMs' | 'deleteMs'>;
+
+/** Returns when to wake or delete an entity that has no work of its own to be woken for. */
+export function retentionOf(history: History, keepMs: number, nowMs: number): Times {
+  const { summary, sinceMs, starts, schedule, seats, round, inbox } = history;
+  const deleteMs = deleteMsOf(history, keepMs);
+  if (schedule !== undefined && summary.state === 'stuck') return recheck(history, sinceMs, nowMs);
+  const isEmpty = summary.state === 'new' && starts !== undefined && inbox.length === 0;
+  if (deleteMs === undefined && !isEmpty) return {};
+  const { current, tombstones = [], isDrained = false } = starts ?? {};
+  const all = current === undefined ? tombstones : [...tombstones, current];
+  const untilMs = Math.max(deleteMs ?? 0, ...all.map((start) => start.untilMs));
+  if (seats !== undefined) {
+    const dueMs = Math.max(untilMs, sinceMs + graceMs);
+    return seats.includes('left') && !isDrained ? recheck(history, dueMs, nowMs) : { deleteMs: dueMs };
+  }
+  const isHeld = all.some(({ holder }) => holder !== undefined);
+  if (round === undefined || deleteMs === undefined) {
+    if (isHeld) return recheck(history, tombstones.at(-1)?.atMs ?? nowMs, nowMs);
+    return { deleteMs: untilMs > 0 ? untilMs : (history.deleteMs ?? nowMs + graceMs) };
+  }
+  const isSoon = deleteMs !== history.deleteMs && deleteMs < nowMs + graceMs;
+  return isHeld || isSoon || untilMs > deleteMs ? { wakeMs: deleteMs } : { deleteMs };
+}
+
+/** Wakes the entity at `dueMs`, and after that with a backoff. */
+function recheck({ wakeMs = Infinity }: History, dueMs: number, nowMs: number): Times {
+  if (nowMs < dueMs) return { wakeMs: dueMs };
+  const backoffMs = Math.max(recheckMinMs, Math.min(recheckMaxMs, nowMs - dueMs));
+  // A reminder that is long overdue may have been given up, so it is set again.
+  return { wakeMs: wakeMs < nowMs - graceMs ? nowMs : Math.min(wakeMs, nowMs + backoffMs) };
+}

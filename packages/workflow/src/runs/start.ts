@@ -1,0 +1,128 @@
+// Starts or replaces a run. Each call starts at most one run, however often it is retried and however soon that run is deleted.
+
+import { hasEnded } from '../history/history.ts';
+import { digestOf, retryEndMs, type Tombstone, withStart } from '../history/starts.ts';
+import type { Kept } from '../history/values.ts';
+import type { StartReply, StartRequest } from '../messages.ts';
+import { WorkflowError } from '../workflow-error.ts';
+import { beganMsOf, isCalledOff, keptPayload, later, type Later, outcome, taken } from './requests.ts';
+import type { Runner } from './runner.ts';
+import {
+  entombed,
+  isSettled,
+  nameOf,
+  outcomeOfTombstone,
+  recentTombstone,
+  reset,
+  statusOfTombstone,
+  tokenOf,
+  tombstonesOf,
+} from './tombstones.ts';
+
+type Reply = Promise<StartReply | Later> | StartReply | Later;
+
+export function start(runner: Runner, request: StartRequest): Reply {
+  const { parent } = request;
+  const { history } = runner.journal;
+  const first = history.first ?? history.round;
+  const earlier = replyToRetry(runner, request);
+  if (earlier !== undefined) return earlier;
+  if (first === undefined) {
+    if (parent !== undefined && isCalledOff(runner, parent.key))
+      throw new WorkflowError('WORKFLOW_CANCELLED', `${nameOf(runner)} was cancelled before its start.`);
+    return begin(runner, request, keptPayload(runner, 'run', request.input));
+  }
+  if (parent !== undefined && parent.key !== history.parent?.key)
+    throw taken(runner, 'was started by somebody else');
+  const digest = history.starts?.current?.digest;
+  const isSame =
+    (digest !== undefined && digest === digestOf([givenInput(runner, request)])) ||
+    runner.host.site.values.areSame(keptPayload(runner, 'run', request.input), first.input);
+  if (!isSame) throw taken(runner, 'was started with another input');
+  return reply(runner, request, false);
+}
+
+/** Starts a run in place of one that has ended or has not begun. Returns `later` while a step runs, since the run may be about to end. */
+export function replace(runner: Runner, request: StartRequest): Reply {
+  const { round, summary } = runner.journal.history;
+  const earlier = replyToRetry(runner, request);
+  if (earlier !== undefined) return earlier;
+  const input = keptPayload(runner, 'run', request.input);
+  if (round === undefined || isSettled(runner)) return begin(runner, request, input);
+  const isDelayed = summary.state === 'sleeping' && summary.step === undefined;
+  if (isDelayed && round.beganMs > runner.nowMs) return begin(runner, request, input);
+  if (isDelayed || summary.state === 'running' || hasEnded(summary)) return later;
+  const why = `${nameOf(runner)} has begun and is ${summary.state}, so it can't be replaced. Cancel it first.`;
+  throw new WorkflowError('WORKFLOW_ACTIVE', why);
+}
+
+/** Returns undefined unless an earlier attempt of this call has had its effect. */
+function replyToRetry(runner: Runner, request: StartRequest): Reply | undefined {
+  const { starts, schedule } = runner.journal.history;
+  if (schedule !== undefined) throw taken(runner, 'is a schedule');
+  if (starts === undefined) return undefined;
+  const { key } = request;
+  if (key !== undefined && key === starts.current?.key) return reply(runner, request, true);
+  const tombstone = tombstoneFor(runner, request);
+  if (tombstone === undefined) return undefined;
+  const status = (request.waits === true ? outcomeOfTombstone : statusOfTombstone)(runner, tombstone);
+  const started = key !== undefined && key === tombstone.key;
+  return runner.kept().then(() => ({ ...status, started, token: tombstone.token }));
+}
+
+function tombstoneFor(runner: Runner, request: StartRequest): Tombstone | undefined {
+  const { parent, key = parent?.key, ageMs } = request;
+  const own = key === undefined ? undefined : tombstonesOf(runner).findLast((one) => one.key === key);
+  if (own !== undefined || (key !== undefined && ageMs === undefined)) return own;
+  // The earlier attempt may have joined a run, or have reached a node that stores no keys. A call without a key may always be a retry.
+  const recent = recentTombstone(runner, ageMs);
+  return recent !== undefined && recent.digest === digestOf([givenInput(runner, request)])
+    ? recent
+    : undefined;
+}
+
+function begin(runner: Runner, request: StartRequest, input: Kept): Reply {
+  const { journal, nowMs, host } = runner;
+  const { history } = journal;
+  const { key, retryMs, ageMs, holder, parent } = request;
+  if (ageMs !== undefined && (history.starts?.droppedMs ?? -Infinity) >= nowMs - ageMs) {
+    const why = `${nameOf(runner)} has had too many runs since this call began to tell whether the call has started one.`;
+    throw new WorkflowError('WORKFLOW_DELETED', why);
+  }
+  if (history.round !== undefined || history.starts !== undefined) {
+    // Messages that came early are for the new run.
+    const inbox = hasEnded(history.summary) ? [] : history.inbox;
+    const receipts = history.receipts.filter((receipt) => inbox.some((one) => one.key === receipt.key));
+    reset(runner, { starts: entombed(runner), inbox, receipts });
+  }
+  const hasSchema = host.workflow.protocol.methods.get('run')?.payload !== undefined;
+  const given = hasSchema ? givenInput(runner, request) : input;
+  const current = {
+    ...{ key, untilMs: retryEndMs(nowMs, retryMs) },
+    ...(given !== input && { digest: digestOf([given]) }),
+    ...(holder !== undefined && { holder }),
+  };
+  runner.beginRound(input, beganMsOf(runner, request), { parent });
+  journal.change({ is: 'starts', starts: withStart(history.starts, current, nowMs) });
+  return reply(runner, request, true);
+}
+
+function reply(runner: Runner, { waits = false }: StartRequest, started: boolean): Reply {
+  const token = tokenOf(runner.journal.history);
+  const answer = (): StartReply | Later => {
+    const status = waits ? outcome(runner) : runner.status();
+    return status === later ? later : { ...status, started, token };
+  };
+  const isStored = !started && runner.journal.kept.summary.state !== 'new';
+  return isStored ? answer() : runner.kept().then(answer);
+}
+
+/** Returns the input before its schema has added defaults, which may differ each time. */
+function givenInput(runner: Runner, { input }: StartRequest): Kept {
+  try {
+    return runner.host.site.values.write(input, 'The input', Infinity);
+  } catch {
+    // Only the schema turns it into plain data.
+    return keptPayload(runner, 'run', input);
+  }
+}

@@ -1,0 +1,114 @@
+// Turns a run into a tombstone: at the end of `keepMs`, on `delete()`, or when a new run replaces it. The id is then free for a new call,
+// while retries of earlier calls are still recognized.
+
+import { hasEnded, type History } from '../history/history.ts';
+import {
+  digestOf,
+  erased,
+  graceMs,
+  liveTombstones,
+  type Starts,
+  type Tombstone,
+  withTombstone,
+} from '../history/starts.ts';
+import type { RunStatus } from '../status.ts';
+import { WorkflowError } from '../workflow-error.ts';
+import type { Runner } from './runner.ts';
+
+/** How long an entity waits for another to say whether it is still needed. It asks again later. */
+export const neededMs = 5_000;
+
+export const nameOf = ({ host, id }: Runner): string => `${host.workflow.protocol.name} "${id}"`;
+
+/** Identifies the current run of an id, over all its rounds. */
+export const tokenOf = ({ first, round }: History): string | undefined => (first ?? round)?.token;
+
+export const tombstonesOf = ({ journal, nowMs }: Runner): readonly Tombstone[] =>
+  liveTombstones(journal.history.starts, nowMs);
+
+/** Returns the tombstone of a run that was deleted in the last `ms`, unless the id has a new run. */
+export function recentTombstone(runner: Runner, ms: number = graceMs): Tombstone | undefined {
+  const last = runner.journal.history.summary.state === 'new' ? tombstonesOf(runner).at(-1) : undefined;
+  return last !== undefined && last.atMs >= runner.nowMs - ms ? last : undefined;
+}
+
+export function statusOfTombstone(
+  { host }: Runner,
+  { state, atMs, result, cancelled }: Tombstone,
+): RunStatus {
+  return { state, sinceMs: atMs, result: host.site.values.read(result), cancelled };
+}
+
+/** Returns how a deleted run ended. @throws WORKFLOW_DELETED when that is no longer stored */
+export function outcomeOfTombstone(runner: Runner, tombstone: Tombstone | undefined): RunStatus {
+  if (tombstone !== undefined && tombstone.isErased !== true) return statusOfTombstone(runner, tombstone);
+  throw new WorkflowError('WORKFLOW_DELETED', `${nameOf(runner)} has ended, and its result was deleted.`);
+}
+
+/** Returns the id's record of starts, with a tombstone in place of the current run. A run that has not ended counts as replaced. */
+export function entombed({ journal: { history }, nowMs }: Runner): Starts {
+  const { starts, summary, cancellation, parent } = history;
+  const first = history.first ?? history.round;
+  if (first === undefined) return starts ?? {};
+  const { key = parent?.key, untilMs = 0, digest = digestOf([first.input]), holder } = starts?.current ?? {};
+  return withTombstone(starts, {
+    ...{ key, digest, holder, token: first.token, atMs: nowMs, untilMs: Math.max(untilMs, nowMs + graceMs) },
+    ...(summary.state === 'done'
+      ? { state: 'done', result: summary.result }
+      : { state: 'cancelled', cancelled: cancellation?.why ?? 'a later start has replaced it' }),
+  });
+}
+
+/** Empties the history, except for `retained`. */
+export function reset({ journal }: Runner, retained: Partial<History>): void {
+  const { wakeMs, deleteMs } = journal.history;
+  journal.change({ is: 'reset', retained: { ...retained, wakeMs, deleteMs } });
+}
+
+/** Whether the run's end is stored, and its parent knows of it. */
+export const isSettled = ({ journal: { history, kept } }: Runner): boolean =>
+  hasEnded(history.summary) && hasEnded(kept.summary) && history.isUntold !== true;
+
+/** Turns a run into a tombstone if its `keepMs` is over and the store doesn't delete it by itself. */
+export function expire(runner: Runner): void {
+  const { round, sinceMs, deleteMs, receipts } = runner.journal.history;
+  if (round === undefined || deleteMs !== undefined || !isSettled(runner)) return;
+  if (sinceMs + runner.host.keepMs > runner.nowMs) return;
+  reset(runner, { starts: entombed(runner), receipts });
+  runner.kept().catch(() => {});
+}
+
+/** Deletes all the application's data of an id whose run has ended. */
+export function erase(runner: Runner): void {
+  const { summary, inbox, receipts, starts: before } = runner.journal.history;
+  if (summary.state === 'new' && inbox.length === 0 && before === undefined) return;
+  const starts = entombed(runner);
+  reset(runner, {
+    starts: { ...starts, tombstones: starts.tombstones?.map(erased) },
+    receipts: receipts.map(({ name, key }) => ({ name, key })),
+  });
+}
+
+/** Expires the run, and lets its tombstone expire too once its batch or schedule can't start it again. */
+export async function cleanUp(runner: Runner): Promise<void> {
+  const { journal, host, id } = runner;
+  const { history } = journal;
+  const isDue = isSettled(runner) && history.sinceMs + host.keepMs <= runner.nowMs;
+  const start = isDue ? history.starts?.current : undefined;
+  const { holder, key } = tombstonesOf(runner).find((one) => one.holder !== undefined) ?? start ?? {};
+  const isHeld =
+    holder === undefined ||
+    (await host.site
+      .ref(host.workflow.protocol.name, holder)
+      .ask['workflow-needs']({ id, key }, { timeoutMs: neededMs })
+      .catch(() => true));
+  expire(runner);
+  if (isHeld) return;
+  const untilMs = runner.nowMs + graceMs;
+  const tombstones = tombstonesOf(runner).map((one) =>
+    one.holder === holder && one.key === key
+      ? { ...one, holder: undefined, untilMs: Math.max(one.untilMs, untilMs) }
+      : one,
+  );
+  journal.change({ is: 'starts', starts: { ...history.starts, tombstones } });
+}
