@@ -14,7 +14,7 @@ import {
 import { markerVersion } from '../history/keys.ts';
 import type { ChildEnd } from '../history/script.ts';
 import { type Kept, runError } from '../history/values.ts';
-import { deleteMsOf, endsOfPauses, isSame, nearMs, wakeMsOf } from '../history/waits.ts';
+import { endsOfPauses, isSame, nearMs, wakeMsOf } from '../history/waits.ts';
 import { repeat } from '../repeat.ts';
 import type { RunStatus } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';
@@ -22,6 +22,7 @@ import { abandonChildren, mayHaveChildren, stopChildren, wakeChildren } from './
 import { Execution, type Owner } from './execution.ts';
 import { Journal, type RunContext } from './journal.ts';
 import { Pages } from './pages.ts';
+import { retentionOf } from './retention.ts';
 import { statusOf, unreadOf } from './run-status.ts';
 import { type Host, sendMs } from './site.ts';
 import { Stall } from './stall.ts';
@@ -392,10 +393,8 @@ export class Runner implements Owner {
   #setTimes(nowMs: number): void {
     const { journal } = this;
     const { history } = journal;
-    const [wakeMs, deleteMs] = [
-      wakeMsOf(history, nowMs, this.#isStopping),
-      deleteMsOf(history, this.host.keepMs),
-    ];
+    const { wakeMs: cleanUpMs, deleteMs } = retentionOf(history, this.host.keepMs, nowMs);
+    const wakeMs = wakeMsOf(history, nowMs, this.#isStopping) ?? cleanUpMs;
     if (wakeMs !== history.wakeMs || deleteMs !== history.deleteMs)
       journal.change({ is: 'times', wakeMs, deleteMs });
     const course = this.#course;
