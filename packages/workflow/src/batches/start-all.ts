@@ -3,14 +3,15 @@
 import { ActorError, type Protocol, type Runtime } from '@actor/core';
 import { optionRules as rules, optionsError, OptionTable, shown } from '@actor/core/plugin';
 import { seatsMax } from '../history/history.ts';
+import { retryMaxMs } from '../history/starts.ts';
 import { bytesOf, type Values } from '../history/values.ts';
 import { checkedPayload, type RunRef } from '../messages.ts';
 import { repeat } from '../repeat.ts';
-import { beginningAt, startOptions, type StartOptions } from '../run-handle.ts';
+import { beginningAt, delayOptions, type StartOptions } from '../run-handle.ts';
 import { newToken } from '../token.ts';
 import { batchId, idAt } from './ids.ts';
 
-export interface StartAllOptions extends StartOptions {
+export interface StartAllOptions extends Omit<StartOptions, 'replace'> {
   /**
    * The ids of the runs begin with it. The same key and inputs again start nothing, and give the same ids. 1 to 256 characters.
    * @defaultValue a new one for each call
@@ -19,7 +20,7 @@ export interface StartAllOptions extends StartOptions {
 }
 
 export const startAllOptions: OptionTable<StartAllOptions, 'signal' | 'afterMs' | 'at' | 'key'> =
-  new OptionTable({ ...startOptions.rows, key: { rule: rules.text(256) } });
+  new OptionTable({ ...delayOptions.rows, key: { rule: rules.text(256) } });
 
 export interface Target {
   readonly protocol: Protocol;
@@ -46,13 +47,17 @@ export async function startAll(
 ): Promise<readonly string[]> {
   const { runtime, refOf } = target;
   const { key = newToken(runtime), ...rest } = startAllOptions.read(options);
-  const { timeoutMs, signal, ...time } = startOptions.read(rest);
+  const { timeoutMs: wantedMs, signal, ...time } = delayOptions.read(rest);
+  const timeoutMs = Math.min(wantedMs, retryMaxMs);
   const untilMs = runtime.monotonicMs() + timeoutMs;
   const batches = cut(keptInputs(target, inputs)).map((kept, number) => ({ id: batchId(key, number), kept }));
   const waiting = batches.toReversed();
   const send = async (): Promise<void> => {
     for (let next = waiting.pop(); next !== undefined; next = waiting.pop()) {
-      const [{ ask }, request] = [refOf(next.id), { inputs: next.kept, ...beginningAt(time) }];
+      const [{ ask }, request] = [
+        refOf(next.id),
+        { inputs: next.kept, retryMs: timeoutMs, ...beginningAt(time) },
+      ];
       await repeat(runtime, { timeoutMs, untilMs, signal }, (terms) => ask['workflow-batch'](request, terms));
     }
   };
