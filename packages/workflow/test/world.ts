@@ -33,6 +33,8 @@ export class World {
   /** The keys of the writes and loads that the store has got. */
   readonly writes: string[] = [];
   readonly loads: string[] = [];
+  /** Returns true to refuse a write, as if the run had crashed just before it. */
+  losesWrite: (key: string) => boolean = () => false;
   /** The store refuses everything, as a database that restarts. */
   isAway = false;
   /** The store refuses the writes of runs, and nothing else. */
@@ -99,6 +101,12 @@ export class World {
     return this.node('a', workflow, options);
   }
 
+  /** Returns all that the store has of the run with this id, as a string. It is empty if there is nothing. */
+  async stored(id: string): Promise<string> {
+    const { value, events } = await this.#store.read(`job/${id}`);
+    return Buffer.concat([...(value === undefined ? [] : [value]), ...events]).toString('latin1');
+  }
+
   kill(name: string): void {
     this.simulation.kill(name);
     this.#nodes.delete(name);
@@ -156,6 +164,7 @@ export class World {
             if (typeof key === 'string' && key.startsWith('job/')) {
               const isWrite = name === 'save' || name === 'append';
               if (isWrite && this.isFull) throw new ActorError('ACTOR_STORAGE_FULL', 'full');
+              if (isWrite && this.losesWrite(key)) throw new ActorError('ACTOR_LEASE_LOST', 'lost');
               if (isWrite) this.writes.push(key);
               if (name === 'load') this.loads.push(key);
             }

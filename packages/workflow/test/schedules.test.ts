@@ -1,0 +1,68 @@
+import { ask, protocol, type StandardSchema } from '@actor/core';
+import { describe, expect, test } from 'vitest';
+import { type StuckRun, workflow } from '../src/index.ts';
+import { day, Job, World } from './world.ts';
+
+describe('a schedule whose input the schema refuses', () => {
+  async function stuckSchedule() {
+    const state = { isRefused: false, bills: 0, stuck: [] as StuckRun[] };
+    const validate = (value: unknown) =>
+      state.isRefused ? { issues: [{ message: 'currency is missing' }] } : { value };
+    const schema: StandardSchema = { '~standard': { version: 1, vendor: 'test', validate } };
+    const billing = workflow(protocol('job', { run: ask<unknown, unknown>(schema) }), (run) =>
+      run.step('bill', () => (state.bills += 1)),
+    );
+    const world = new World();
+    const runs = await world.node('a', billing, { onStuck: (run) => state.stuck.push(run) });
+    const schedule = runs.get('yearly');
+    await world.settle(schedule.every({ cron: '0 0 1 1 *' }, {}));
+    state.isRefused = true;
+    await world.jump(60 * day);
+    await world.pass(10_000);
+    expect(await world.settle(schedule.status())).toMatchObject({ state: 'stuck' });
+    return { world, schedule, state };
+  }
+
+  test('is stuck, calls onStuck once, and starts the missed run on retry()', async () => {
+    const { world, schedule, state } = await stuckSchedule();
+    expect(await world.settle(schedule.retry())).toMatchObject({ state: 'stuck' });
+    expect(state.stuck).toMatchObject([{ id: 'yearly', error: { code: 'ACTOR_PAYLOAD_INVALID' } }]);
+    state.isRefused = false;
+    expect(await world.settle(schedule.retry())).toMatchObject({ state: 'scheduled', step: '0 0 1 1 *' });
+    await world.jump(day);
+    expect(state.bills).toBe(1);
+  });
+
+  test('recovers by itself', async () => {
+    const { world, schedule, state } = await stuckSchedule();
+    state.isRefused = false;
+    await world.jump(3_600_000);
+    expect([state.bills, (await world.settle(schedule.status())).state]).toEqual([1, 'scheduled']);
+  });
+
+  test('can be cancelled', async () => {
+    const { world, schedule, state } = await stuckSchedule();
+    expect(await world.settle(schedule.cancel())).toMatchObject({ state: 'cancelled' });
+    expect(await world.settle(world.cluster('a').entities(Job).reminders('yearly'))).toEqual([]);
+    expect(state.bills).toBe(0);
+  });
+});
+
+test.each([
+  ['allow', 4],
+  ['skip', 2],
+] as const)(
+  'with overlap %s, four times start %i runs that each take longer than one',
+  async (overlap, count) => {
+    const [world, started] = [new World(), [] as string[]];
+    const job = workflow(Job, async (run) => {
+      await run.step('begin', () => started.push(run.id));
+      await run.sleep('long', 1_500);
+    });
+    const runs = await world.node('a', job);
+    await world.settle(runs.get('s').every({ cron: '* * * * * *', overlap }, ''));
+    await world.until(() => started.length > 0);
+    await world.pass(3_400);
+    expect(started).toHaveLength(count);
+  },
+);

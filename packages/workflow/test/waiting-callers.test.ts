@@ -1,0 +1,79 @@
+import { expect, test } from 'vitest';
+import { addReceipt, type Receipt } from '../src/history/receipts.ts';
+import { workflow } from '../src/index.ts';
+import { ids, Job, World } from './world.ts';
+
+test('each ask is taken once and answered, although the replies exceed what a run stores', async () => {
+  const [world, taken] = [new World(), [] as string[]];
+  const job = workflow(Job, async (run) => {
+    await run.step('open', () => world.sleep(1_000));
+    for (;;) {
+      const { payload, reply } = await run.until('price');
+      taken.push(payload);
+      reply(payload.repeat(40_000) as never);
+    }
+  });
+  const one = (await world.node('a', job)).get('7');
+  await world.settle(one.start(''));
+  const replies = await world.settle(Promise.all(ids(5).map((key) => one.ask.price(key, { key }))));
+  expect(replies.map((reply) => String(reply)[0])).toEqual(ids(5));
+  await expect(world.settle(one.ask.price('0', { key: '0' }))).rejects.toMatchObject({
+    code: 'WORKFLOW_DELETED',
+  });
+  expect(taken).toEqual(ids(5));
+});
+
+test('an unanswered ask is remembered however many messages follow it', () => {
+  const receipts: Receipt[] = [];
+  addReceipt(receipts, { name: 'price', key: 'open', isOpen: true });
+  for (const key of ids(1_010)) addReceipt(receipts, { name: 'note', key });
+  expect([receipts.length, receipts[0]?.key, receipts[1]?.key]).toEqual([1_001, 'open', '10']);
+});
+
+test('a repeated ask gets its reply after the run was deleted', async () => {
+  const world = new World();
+  const job = workflow(Job, async (run) => (await run.until('price')).reply(7));
+  const one = (await world.node('a', job, { keepMs: 0 })).get('7');
+  await world.settle(one.start(''));
+  expect(await world.settle(one.ask.price('', { key: 'k' }))).toBe(7);
+  await world.pass(1_000);
+  expect(await world.settle(one.ask.price('', { key: 'k' }))).toBe(7);
+});
+
+test('callers that wait for a sleeping run cause no failed asks and no dead letters', async () => {
+  const world = new World();
+  const job = workflow(Job, async (run) => {
+    await run.sleep('long', 70_000);
+    (await run.until('price')).reply(7);
+    return 'woke';
+  });
+  const one = (await world.node('a', job)).get('7');
+  const patient = { timeoutMs: Infinity };
+  const waiting = Promise.all([one.run('', patient), one.result(patient), one.ask.price('', patient)]);
+  const fromMs = world.nowMs;
+  await expect(world.settle(one.result({ timeoutMs: 3_000 }))).rejects.toMatchObject({
+    code: 'ACTOR_ASK_TIMEOUT',
+  });
+  expect(world.nowMs - fromMs).toBeCloseTo(3_000, -1);
+  expect(await world.settle(waiting)).toEqual(['woke', 'woke', 7]);
+  // An ask that has timed out is discarded as a dead letter.
+  expect(world.cluster('a').system.stats().deadLettered).toBe(0);
+  expect(world.loads).toEqual(['job/7']);
+});
+
+test('a queued job keeps its slot while its function awaits something before the step', async () => {
+  const [world, done] = [new World(), [] as string[]];
+  const job = workflow(Job, async (run, input) => {
+    await world.sleep(20);
+    await run.step('sync', () => world.sleep(11_000).then(() => done.push(input)), {
+      limit: { name: 'crm', atOnce: 1 },
+    });
+  });
+  const runs = await world.node('a', job);
+  for (const id of ids(6)) await world.settle(runs.get(id).start(id));
+  await world.until(() => done.length === 2);
+  await world.pass(1_000);
+  // Only the job whose turn has come is loaded again.
+  expect(world.loads.filter((key) => key === 'job/5')).toHaveLength(1);
+  expect(done).toEqual(ids(2));
+});
