@@ -77,3 +77,12 @@ test('a queued job keeps its slot while its function awaits something before the
   expect(world.loads.filter((key) => key === 'job/5')).toHaveLength(1);
   expect(done).toEqual(ids(2));
 });
+
+test('a message that comes just after a run was deleted is refused, not left for a later run', async () => {
+  const world = new World();
+  const job = workflow(Job, () => {});
+  const one = (await world.node('a', job, { keepMs: 0 })).get('7');
+  await world.settle(one.run(''));
+  await world.pass(1_000);
+  await expect(world.settle(one.tell.note('late'))).rejects.toMatchObject({ code: 'WORKFLOW_ENDED' });
+});

@@ -84,8 +84,9 @@ export async function send(
   const isIt = (one: { name: string; key: string } | undefined): boolean =>
     one?.key === key && one.name === name;
   const isInInbox = history.inbox.some(isIt);
-  // A tombstone has the receipts of its run.
-  const wasDeleted = history.round === undefined && receipt !== undefined && !isInInbox;
+  // A message that comes just after the deletion was meant for that run, not for a later one. A tombstone has the run's receipts.
+  const wasDeleted =
+    history.round === undefined && !isInInbox && (receipt ?? recentTombstone(runner)) !== undefined;
   if ((isOver || wasDeleted) && (receipt === undefined || (kind === 'ask' && !isAnswered)))
     throw new WorkflowError(
       'WORKFLOW_ENDED',
