@@ -26,7 +26,7 @@ import {
   type Topic,
   type Unsubscribe,
 } from '@actor/core';
-import { messageOf, pause, startOptions } from '@actor/core/plugin';
+import { messageOf, startOptions } from '@actor/core/plugin';
 import { CapacityMonitor, capacityWarnings } from './capacity.ts';
 import {
   changeCluster,
@@ -42,7 +42,7 @@ import type { ClusterConfig, NodeChanges } from './config/cluster-config.ts';
 import { type ConfigFromDefaults, plainConfig } from './config/default-config.ts';
 import { NodeConsole } from './console/node-console.ts';
 import type { ConsoleQuestions } from './console/questions.ts';
-import { type EndingNode, stepsOfFailure, stepsToLeave, stepsToStop } from './node/ending.ts';
+import { GracefulShutdown } from './node/graceful-shutdown.ts';
 import type { EntityKind } from './entities/entities.ts';
 import { entityAddress } from './entities/entity-address.ts';
 import type { EntityEvent } from './entities/entity-events.ts';
@@ -61,14 +61,7 @@ import { draining, healthOf, type Health } from './health.ts';
 import type { ClusterInspection, Inspection } from './inspection.ts';
 import type { Incarnation } from './node/incarnation.ts';
 import { LongRuns } from './node/long-runs.ts';
-import {
-  type EndOptions,
-  endOptions,
-  faultOf,
-  type NodeStopOptions,
-  shutDown,
-  type Step,
-} from './shutdown.ts';
+import type { EndOptions, NodeStopOptions } from './shutdown.ts';
 import { Incarnations } from './node/incarnations.ts';
 import { Settings } from './node/settings.ts';
 import { storesOf } from './node/stores.ts';
@@ -79,8 +72,6 @@ import type { Receptionist } from './services/receptionist.ts';
 import type { RouterOptions } from './services/router.ts';
 import type { AnyFields, IndexFields, NoFields } from './queries/query.ts';
 import { Services } from './services/services.ts';
-
-const defaultDeadlineMs = endOptions.rows.deadlineMs.default;
 
 /**
  * A node of a cluster.
@@ -117,12 +108,8 @@ export class ClusterManager<
   /** By the monotonic clock. */
   #startedMs: number | undefined;
   #starting: Promise<void> | undefined;
-  #draining: Promise<void> | undefined;
-  #leaving: Promise<void> | undefined;
-  #stopping: Promise<void> | undefined;
   #looking: Promise<ClusterInspection> | undefined;
-  /** See {@link NodeStopOptions}. */
-  #endsProcess = false;
+  readonly #shutdown: GracefulShutdown;
   readonly #endReport: Unsubscribe | undefined;
 
   /** @throws {@link ActorError} ACTOR_CONFIG_INVALID with every fault of the config in `details.faults`. */
@@ -153,6 +140,13 @@ export class ClusterManager<
       (when) => excludeEarlier(when, this.#changing),
     );
     this.#parts = new Parts(this.#config);
+    this.#shutdown = new GracefulShutdown({
+      ...{ system: this.system, incarnations: this.#incarnations, stores: this.#stores, parts: this.#parts },
+      ...{ runtime, logger },
+      status: () => this.#status,
+      onLeaving: () => this.#turn('leaving'),
+      onStopped: () => this.#stopped(),
+    });
     this.#longRuns = new LongRuns({ system: this.system, runtime, logger });
     this.#capacity = new CapacityMonitor({
       ...{ runtime, logger },
@@ -192,9 +186,9 @@ export class ClusterManager<
    * when the seeds refused this node; ACTOR_NODE_STOPPED when it has left or stopped, before or meanwhile.
    */
   start(): Promise<void> {
-    if (this.#endsProcess) return never();
+    if (this.#shutdown.endsProcess) return never();
     // What an earlier call gave says nothing about a node that has ended since.
-    if (this.#stopping !== undefined || this.#leaving !== undefined) return Promise.reject(stopped());
+    if (this.#shutdown.hasStarted) return Promise.reject(stopped());
     this.#starting ??= this.#start();
     return this.#starting;
   }
@@ -219,10 +213,7 @@ export class ClusterManager<
    * @throws {@link ActorError} ACTOR_CONFIG_INVALID when a time is negative or not finite; the node stays.
    */
   leave(options: EndOptions = {}): Promise<void> {
-    const fault = faultOf(options);
-    if (fault !== undefined) return Promise.reject(fault);
-    this.#leaving ??= this.#leave(options);
-    return this.#leaving;
+    return this.#shutdown.leave(options);
   }
 
   /**
@@ -231,11 +222,7 @@ export class ClusterManager<
    * @throws {@link ActorError} ACTOR_CONFIG_INVALID when a time is negative or not finite; the node goes on.
    */
   stop(options: NodeStopOptions = {}): Promise<void> {
-    const fault = faultOf(options);
-    if (fault !== undefined) return Promise.reject(fault);
-    this.#endsProcess ||= options.endsProcess === true;
-    this.#stopping ??= this.#stop(options);
-    return this.#stopping;
+    return this.#shutdown.stop(options);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -248,7 +235,7 @@ export class ClusterManager<
    * @throws {@link ActorError} ACTOR_NODE_STOPPED
    */
   open(part: NodePart<this>): Promise<void> {
-    return this.#endsProcess ? never() : this.#parts.open(part, this);
+    return this.#shutdown.endsProcess ? never() : this.#parts.open(part, this);
   }
 
   /**
@@ -480,7 +467,7 @@ export class ClusterManager<
 
   health(): Health {
     const { troubles = [] } = this.#incarnations.current ?? {};
-    const all = this.#draining ? [draining, ...troubles] : troubles;
+    const all = this.#shutdown.isDraining ? [draining, ...troubles] : troubles;
     const warnings = [...this.#warnings, ...capacityWarnings(this.#capacity.read())];
     return healthOf(this.#status, this.#failure, all, warnings);
   }
@@ -585,54 +572,20 @@ export class ClusterManager<
     try {
       await this.#incarnations.start();
     } catch (error) {
-      if (this.#stopping === undefined && this.#leaving === undefined) this.#fail(error);
-      if (!this.#endsProcess) throw error;
+      if (!this.#shutdown.hasStarted) this.#fail(error);
+      if (!this.#shutdown.endsProcess) throw error;
       this.#config.logger.info({ err: error }, 'the node has not started, and its process ends');
       await never();
     }
   }
 
-  /** Resolves when load balancers have looked away; until then the node serves as before. Undefined when nothing needs to wait. */
-  #drain({ drainMs = 0 }: EndOptions): Promise<void> | undefined {
-    if (this.#draining === undefined && drainMs > 0 && this.#isLiving()) {
-      const { logger, runtime } = this.#config;
-      logger.info({ drainMs }, draining);
-      this.#draining = pause(runtime, drainMs);
-      this.#parts.drain(drainMs);
-    }
-    return this.#draining;
-  }
-
-  async #leave(options: EndOptions): Promise<void> {
-    const { deadlineMs = defaultDeadlineMs } = options;
-    const drained = this.#drain(options);
-    if (drained !== undefined) await drained;
-    if (this.#isLiving()) this.#turn('leaving');
-    await this.#end(deadlineMs, stepsToLeave);
-  }
-
-  async #stop(options: NodeStopOptions): Promise<void> {
-    const { deadlineMs = defaultDeadlineMs, leave = false } = options;
-    const drained = this.#drain(options);
-    if (drained !== undefined) await drained;
-    if (this.#status !== 'failed') this.#turn('leaving');
-    const parts: Step = { name: 'parts', share: 0.2, run: (ms) => this.#parts.close(ms) };
-    const leaving =
-      leave || this.#leaving ? (ms: number): Promise<void> => this.leave({ deadlineMs: ms }) : undefined;
-    await this.#end(deadlineMs, (node) => [parts, ...stepsToStop(node, leaving)]);
+  #stopped(): void {
     this.#longRuns.stop();
     this.#capacity.stop();
     this.#endReport?.();
     this.#turn('stopped');
     this.#events.close();
     this.#services.close();
-  }
-
-  #end(deadlineMs: number, stepsOf: (node: EndingNode) => readonly Step[]): Promise<void> {
-    const { runtime, logger } = this.#config;
-    const isPresent = this.#isLiving() || this.#status === 'leaving';
-    const node = { system: this.system, incarnations: this.#incarnations, stores: this.#stores, isPresent };
-    return shutDown(stepsOf(node), { deadlineMs, runtime, logger });
   }
 
   #fail(error: unknown): void {
@@ -644,7 +597,7 @@ export class ClusterManager<
     this.#turn('failed');
     this.#longRuns.stop();
     this.#capacity.stop();
-    void this.#end(defaultDeadlineMs, stepsOfFailure);
+    void this.#shutdown.afterFailure();
   }
 
   #turn(status: ClusterStatus): void {
