@@ -7,6 +7,12 @@ import { onAbort, optionRules as rules, optionsError, OptionTable } from '@actor
 /** How a node ends. */
 export interface EndOptions extends StopOptions {
   /**
+   * The longest time that the shutdown may take, in milliseconds. Running handlers and workflow steps may use all of it but the last five
+   * seconds, or the first half if it is below ten seconds.
+   * @defaultValue 5000, extended while work is running that has a longer `stopTimeoutMs`
+   */
+  readonly deadlineMs?: number | undefined;
+  /**
    * For so long the node is not ready, but still serves everything: load balancers look away meanwhile. `deadlineMs` begins after that.
    * @defaultValue 0
    */
@@ -30,6 +36,15 @@ export interface Step {
   /** The part of the time that is left which it may take, from 0 to 1. */
   readonly share: number;
   run(deadlineMs: number): Promise<void>;
+}
+
+/** How long a node that leaves waits for the handlers and background work of its entities. */
+export interface WorkBudget {
+  readonly workMs: number;
+  /** Whether an entity type with a longer `stopTimeoutMs` extends `workMs`. */
+  readonly isExtensible: boolean;
+  /** After `workMs`, entities abandon their background work, and have this long for `onStop` and their last writes. */
+  readonly cleanupMs: number;
 }
 
 export interface Shutdown {

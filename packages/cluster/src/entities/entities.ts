@@ -34,7 +34,7 @@ import { entityAddress, readEntityAddress } from './entity-address.ts';
 import { apart } from '../apart.ts';
 import { listTurns } from '../shard-lists.ts';
 import type { Turns } from '../turns.ts';
-import { within } from '../shutdown.ts';
+import { within, type WorkBudget } from '../shutdown.ts';
 import type { Activation } from './activation.ts';
 import type { BoundedStore } from './bounded-store.ts';
 import { Deletions } from './deletions.ts';
@@ -87,11 +87,7 @@ export interface EntitiesOptions {
 const namingMax = 16;
 /** Until the others know of it too, they send to this node what is for the next owner. */
 const newsMs = 200;
-/** How much of the time to leave entities have for what they do. */
-const workShare = 0.8;
-/** Of that, for what they do beside their handlers. */
-const besideShare = 0.75;
-/** Of what is left then, for those who hold locks. */
+/** The part of the hand-over that holders of locks get. */
 const farewellShare = 0.5;
 
 export class Entities {
@@ -109,6 +105,11 @@ export class Entities {
   readonly #kept = new Map<string, KindStore>();
   /** By the store, or by its group: stores of one group are one store. */
   readonly #listTurns = new Map<BoundedStore | string, Turns>();
+  /** The `stopTimeoutMs` of the entity types that set one. */
+  readonly #stopTimeouts = new Map<string, number>();
+  /** Resolves when the entities that were told to move have ended. */
+  #closing: Promise<void> | undefined;
+  #hasFinishedWork = false;
   #isStopped = false;
 
   constructor(options: EntitiesOptions) {
@@ -163,6 +164,8 @@ export class Entities {
     const ownership = ownerships.for(isExclusive);
     this.#ownerships.add(ownership);
     this.#hosts.set(name, this.#hostOf(kind, ownership));
+    const { stopTimeoutMs } = kind.actor.definition;
+    if (stopTimeoutMs !== undefined) this.#stopTimeouts.set(name, stopTimeoutMs);
     const kept = this.#kept.get(name);
     this.#queries.host({
       ...{ name, index: kind.index, kept, ignoresUnnamedStates: kind.ignoresUnnamedStates === true },
@@ -230,29 +233,59 @@ export class Entities {
   }
 
   /**
-   * The entities that live here go on at other nodes, with what was sent to them: each shard as soon as nothing is under way in
-   * it. Resolves when all of that has left, and what was asked through this node is answered.
-   * @param deadlineMs - a handler that takes most of it is cut off, so that what waits behind it can still leave
-   * @param isAlone - nobody has to hear the news
+   * Tells all entities to move, and waits for their handlers and background work. Each shard leaves as soon as nothing runs in it.
+   * The lease is renewed meanwhile, so the other shards keep their single owner.
+   */
+  async finishWork(budget: WorkBudget): Promise<void> {
+    if (this.#hosts.size === 0 || this.#hasFinishedWork) return;
+    const { ownerships, runtime } = this.#options;
+    if (this.#closing === undefined) {
+      this.#router.leave();
+      ownerships.handOver();
+      this.#closing = this.close({ kind: 'moved' });
+    }
+    const hosts = [...this.#hosts.values()];
+    const workMs = Math.max(budget.workMs, ...(budget.isExtensible ? this.#stopTimeouts.values() : []));
+    const hasten = runtime.after(workMs, () => {
+      this.#warnOfCutOff(workMs);
+      for (const host of hosts) host.hasten();
+    });
+    await within(runtime, workMs + budget.cleanupMs, async (signal) => {
+      await this.#closing;
+      while (!signal.aborted && hosts.some(({ isDone }) => !isDone)) await pause(runtime, lookMs);
+    });
+    hasten.cancel();
+    for (const host of hosts) host.cutOff();
+    this.#hasFinishedWork = true;
+  }
+
+  #warnOfCutOff(workMs: number): void {
+    for (const [entities, stopTimeoutMs] of this.#stopTimeouts) {
+      const running =
+        this.#hosts
+          .get(entities)
+          ?.living()
+          .filter(({ isHandling }) => isHandling).length ?? 0;
+      if (running === 0 || stopTimeoutMs <= workMs) continue;
+      this.#options.logger.warn(
+        { entities, running, stopTimeoutMs, workMs: Math.round(workMs) },
+        'the deadline of the shutdown cuts off running work before its stopTimeoutMs; raise deadlineMs',
+      );
+    }
+  }
+
+  /**
+   * Gives up what this node still owns, after `finishWork` if that has not run yet. Resolves when the messages that were sent to its
+   * entities have been forwarded, and the asks that went through this node are answered.
+   * @param isAlone - there is no other node to notify
    */
   async leave(deadlineMs: number, isAlone = false): Promise<void> {
     const { ownerships, runtime } = this.#options;
     const endMs = runtime.monotonicMs() + deadlineMs;
-    const leave = (): Promise<void> => ownerships.leave((endMs - runtime.monotonicMs()) * farewellShare);
-    if (this.#hosts.size === 0) return leave();
-    this.#router.leave();
-    ownerships.handOver();
-    const hosts = [...this.#hosts.values()];
-    const hasten = runtime.after(deadlineMs * workShare * besideShare, () => {
-      for (const host of hosts) host.hasten();
-    });
-    await within(runtime, deadlineMs * workShare, async () => {
-      await this.close({ kind: 'moved' });
-      while (hosts.some(({ isDone }) => !isDone)) await pause(runtime, lookMs);
-    });
-    hasten.cancel();
-    for (const host of hosts) host.cutOff();
-    await leave();
+    if (!this.#hasFinishedWork)
+      await this.finishWork({ workMs: deadlineMs * 0.6, cleanupMs: deadlineMs * 0.2, isExtensible: false });
+    await ownerships.leave((endMs - runtime.monotonicMs()) * farewellShare);
+    if (this.#hosts.size === 0) return;
     if (!isAlone) await pause(runtime, newsMs);
     await this.#router.relayed();
   }
