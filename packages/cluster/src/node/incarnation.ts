@@ -37,7 +37,7 @@ import { Links } from './links.ts';
 import { loadRulesOf } from '../load/load-rules.ts';
 import { NodeLoad } from '../load/node-load.ts';
 import { PeerLoads } from '../load/peer-loads.ts';
-import { shutDown, within } from '../shutdown.ts';
+import { shutDown, within, type WorkBudget } from '../shutdown.ts';
 import { heartbeats } from '../membership/heartbeat-membership.ts';
 import { ObservedOwnership } from '../ownership/observed-ownership.ts';
 import { Ownerships } from '../ownership/ownerships.ts';
@@ -370,6 +370,12 @@ export class Incarnation {
         ? []
         : ['The nodes are still sharing out their votes: wait before you stop another node.']),
     ];
+  }
+
+  /** Withdraws the services of this node, and waits for the running work of its entities. */
+  async finishWork(budget: WorkBudget): Promise<void> {
+    void this.#directorySync?.withdraw();
+    await this.#entities?.finishWork(budget);
   }
 
   /** The entities of this node go on at others, with what was sent to them, and nobody looks for its services here any more. */
