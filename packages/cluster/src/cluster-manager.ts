@@ -217,8 +217,9 @@ export class ClusterManager<
   }
 
   /**
-   * Stops the actors, leaves, and closes everything, within the deadline. With its log on disk the node may keep its vote for its
-   * next start: one that does not come back leaves first, with `leave: true` or by `leave()`. A second call waits for the first.
+   * Stops the actors, leaves, and closes everything, within the deadline. Running work of entities gets its `stopTimeoutMs` first.
+   * With its log on disk the node may keep its vote for its next start: one that does not come back leaves first, with `leave: true` or
+   * by `leave()`. A second call waits for the first.
    * @throws {@link ActorError} ACTOR_CONFIG_INVALID when a time is negative or not finite; the node goes on.
    */
   stop(options: NodeStopOptions = {}): Promise<void> {

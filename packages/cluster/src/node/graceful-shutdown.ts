@@ -33,6 +33,10 @@ export interface GracefulShutdownOptions {
 }
 
 const defaultDeadlineMs = endOptions.rows.deadlineMs.default;
+/** The end of the deadline is reserved for the steps that follow the running work: half of it, and at most this long. */
+const reserveMaxMs = 5_000;
+/** The part of the reserve in which entities clean up after work that was cut off. */
+const cleanupShare = 0.1;
 
 export class GracefulShutdown {
   readonly #options: GracefulShutdownOptions;
@@ -96,23 +100,45 @@ export class GracefulShutdown {
   }
 
   async #leave(options: EndOptions): Promise<void> {
-    const { deadlineMs = defaultDeadlineMs } = options;
     const drained = this.#drain(options);
     if (drained !== undefined) await drained;
     if (this.#isActive) this.#options.onLeaving();
-    await this.#run(deadlineMs, stepsToLeave);
+    await this.#shutDown(options, stepsToLeave);
   }
 
   async #stop(options: NodeStopOptions): Promise<void> {
-    const { deadlineMs = defaultDeadlineMs, leave = false } = options;
+    const { leave = false } = options;
     const drained = this.#drain(options);
     if (drained !== undefined) await drained;
     if (this.#options.status() !== 'failed') this.#options.onLeaving();
     const parts: Step = { name: 'parts', share: 0.2, run: (ms) => this.#options.parts.close(ms) };
     const leaving =
       leave || this.#leaving ? (ms: number): Promise<void> => this.leave({ deadlineMs: ms }) : undefined;
-    await this.#run(deadlineMs, (node) => [parts, ...stepsToStop(node, leaving)]);
+    await this.#shutDown(options, (node) => stepsToStop(node, leaving), parts);
     this.#options.onStopped();
+  }
+
+  /**
+   * Runs `first`, waits for the running work of the entities, and then runs the other steps. A deadline that the caller has given is never
+   * exceeded, because the process may be killed then. Only running work extends the default one: a step that hangs, as without a quorum, doesn't.
+   */
+  async #shutDown(
+    options: EndOptions,
+    stepsOf: (node: EndingNode) => readonly Step[],
+    first?: Step,
+  ): Promise<void> {
+    const { incarnations, runtime } = this.#options;
+    const { deadlineMs = defaultDeadlineMs } = options;
+    const isExtensible = options.deadlineMs === undefined;
+    const reserveMs = Math.min(reserveMaxMs, deadlineMs / 2);
+    const endMs = runtime.monotonicMs() + deadlineMs;
+    const leftMs = (): number => endMs - runtime.monotonicMs();
+    if (first !== undefined) await this.#run(deadlineMs, () => [first]);
+    const workMs = Math.max(0, leftMs() - reserveMs);
+    const budget = { workMs, isExtensible, cleanupMs: reserveMs * cleanupShare };
+    const work: Step = { name: 'work', share: 1, run: async () => incarnations.current?.finishWork(budget) };
+    await this.#run(Infinity, () => [work]);
+    await this.#run(Math.max(leftMs(), isExtensible ? reserveMs : 0), stepsOf);
   }
 
   #run(deadlineMs: number, stepsOf: (node: EndingNode) => readonly Step[]): Promise<void> {
