@@ -7,9 +7,7 @@ import {
   actor,
   ask,
   type AskSpec,
-  formatAddress,
   type HandlerContext,
-  isActorError,
   protocol,
   type Protocol,
   resume,
@@ -18,6 +16,8 @@ import {
   type Timer,
 } from '@actor/core';
 import { Directory } from '../directory.ts';
+import { actorAt, hasNoActor } from '../peer-actor.ts';
+import { Holder, readHeld } from './holder.ts';
 import { Lender, type Terms } from './lender.ts';
 import { pageRows, type Queued } from './queue.ts';
 
@@ -44,15 +44,9 @@ export const LimitProtocol: Protocol<LimitMessages> = protocol('workflow-limit',
   queued: tell<{ readonly workflow: string; readonly turn?: string | undefined }>(),
 });
 
-/** Each node that runs workflows has an actor with this name. It answers with the turns of the places that it holds in a limit. */
-export const Holder: Protocol<{ readonly held: AskSpec<string, readonly string[]> }> = protocol(
-  'workflow-places',
-  {
-    held: ask<string, readonly string[]>(),
-  },
-);
-
 const auditMs = 2_000;
+/** An invited step that has not asked to start after this long may be waiting for `stepsMax`, so its node is audited early. */
+const lateMs = 250;
 const inviteMs = 10_000;
 /** A queue that is known is read from its start so often, for rows whose message was lost. */
 const rereadMs = 30_000;
@@ -67,7 +61,9 @@ class LimitDriver {
   #look: Timer | undefined;
   #watchesLine = false;
   #isCalling = false;
+  #hasParkedRequests = false;
   #hasAudit = false;
+  #hasLateAudit = false;
 
   constructor(cluster: ClusterManager, ctx: HandlerContext<LimitMessages, unknown, void>) {
     this.#cluster = cluster;
@@ -99,6 +95,18 @@ class LimitDriver {
     });
   }
 
+  /** The message that is being handled comes again when a parked step gets a place, or after the next audit. */
+  waitParked(): void {
+    this.#hasParkedRequests = true;
+    this.#ctx.stash();
+  }
+
+  #retryParked(): void {
+    if (!this.#hasParkedRequests || this.#ctx.stopping.aborted) return;
+    this.#hasParkedRequests = false;
+    this.#ctx.unstashAll();
+  }
+
   /** Once for all places that are given back together. */
   callLine(): void {
     if (this.#isCalling || !this.#watchesLine) return;
@@ -120,7 +128,9 @@ class LimitDriver {
         this.#look = ctx.after(Math.max(1, move.lookMs - this.nowMs), () => this.drive());
         break;
       }
-      void ('invite' in move ? this.#invite(move.invite) : this.#read(move.read)).then(() => this.drive());
+      if ('unparked' in move) this.#retryParked();
+      else
+        void ('invite' in move ? this.#invite(move.invite) : this.#read(move.read)).then(() => this.drive());
     }
     if (this.#hasAudit || lender.isIdle(this.nowMs)) return;
     this.#hasAudit = true;
@@ -134,26 +144,37 @@ class LimitDriver {
     const answers = await Promise.all([...nodes].map((node) => this.#auditOf(node)));
     lender.isSure ||= members.length > 0 && !answers.includes(false);
     this.#hasAudit = false;
+    // This drops the requests that have timed out.
+    this.#retryParked();
     this.drive();
   }
 
   /** False when the node has not said what it holds. */
   async #auditOf(node: string): Promise<boolean> {
-    const cluster = this.#cluster;
     const answer = this.lender.audit(node);
-    let held: readonly string[] = [];
+    let report: readonly string[] = [];
     try {
-      const [scheme] = cluster.address.split(':');
-      const member = cluster.members().find(({ nodeId }) => nodeId === node);
-      const holder =
-        member && cluster.ref(Holder, `${scheme}://${formatAddress(member.address)}/${Holder.name}`);
-      held = (await holder?.ask.held(this.#name, { timeoutMs: auditMs })) ?? [];
+      report =
+        (await actorAt(this.#cluster, node, Holder)?.ask.held(this.#name, { timeoutMs: auditMs })) ?? [];
     } catch (error) {
-      // A node that runs no workflows has no such actor.
-      if (!isActorError(error, 'ACTOR_NO_ROUTE') && !isActorError(error, 'ACTOR_TERMINATED')) return false;
+      if (!hasNoActor(error)) return false;
     }
-    answer(held, this.nowMs);
+    const { held, waiting } = readHeld(report);
+    answer(held, this.nowMs, waiting);
     return true;
+  }
+
+  #auditLateSoon(): void {
+    if (this.#hasLateAudit || this.#ctx.stopping.aborted) return;
+    this.#hasLateAudit = true;
+    this.#ctx.after(lateMs, () => void this.#auditLate());
+  }
+
+  async #auditLate(): Promise<void> {
+    await Promise.all([...this.lender.lateNodes].map((node) => this.#auditOf(node)));
+    this.#hasLateAudit = false;
+    if (this.lender.lateNodes.size > 0) this.#auditLateSoon();
+    this.drive();
   }
 
   async #invite({ workflow, id, turn }: Queued): Promise<void> {
@@ -161,8 +182,9 @@ class LimitDriver {
     const node = await run['workflow-turn']({ limit: this.#name, turn }, { timeoutMs: inviteMs }).catch(
       () => undefined,
     );
-    if (node === undefined) this.lender.declined(turn, this.nowMs);
-    else this.lender.answered(turn, node);
+    if (node === undefined) return this.lender.declined(turn, this.nowMs);
+    this.lender.answered(turn, node);
+    this.#auditLateSoon();
   }
 
   async #read({ workflow, from }: { readonly workflow: string; readonly from: string }): Promise<void> {
@@ -203,6 +225,7 @@ export function limitActor(cluster: ClusterManager): Actor<LimitMessages, { driv
         // A lender that begins counts those that ask too. And a step that goes to the queue must not get there long before the line.
         if (lender.lent < lent || fromMs === undefined) driver.callLine();
         if (fromMs === 'soon') driver.wait();
+        if (fromMs === 'parked') driver.waitParked();
         return typeof fromMs === 'number' ? Math.max(0, fromMs - nowMs) : undefined;
       }),
       began: handler(({ lender, nowMs }, turn: string) => lender.began(turn, nowMs)),

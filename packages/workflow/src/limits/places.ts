@@ -2,12 +2,13 @@
 // that has begun anew, or has missed a message, learns of its queue in this way.
 
 import type { ClusterManager, EntityHandle } from '@actor/cluster';
-import { actor, type ActorRef, type Logger } from '@actor/core';
+import { actor, type ActorRef, isActorError, type Logger } from '@actor/core';
 import { priorityMax } from '../history/step-options.ts';
 import { Directory } from '../directory.ts';
 import type { Limit } from '../run.ts';
 import { newToken } from '../token.ts';
-import { Holder, limitActor, type LimitProtocol } from './limit-actor.ts';
+import { Holder, writeHeld } from './holder.ts';
+import { limitActor, type LimitProtocol } from './limit-actor.ts';
 
 /** One step's claim to a place. */
 export interface Ticket {
@@ -30,13 +31,36 @@ const takeMs = 5_000;
 /** For so long after a limit has sent a step to its queue, further steps go there without asking. */
 const fullMs = 250;
 
+/** An invited step that has not asked to start after this long is reported as waiting. Short waits keep their places, and so their order. */
+const waitingMs = 200;
+
+/** An invited step that has not yet asked to start. */
+interface Invitation {
+  readonly sinceMs: number;
+  /** The limit has heard that the step waits, and may have parked it. */
+  isReported: boolean;
+}
+
 const hex = (value: number, digits: number): string => value.toString(16).padStart(digits, '0');
+
+/** The limit answers a parked step only when it has a place for it, which takes as long as the steps that hold the places. */
+async function untilAnswered<T>(ask: () => Promise<T>): Promise<T> {
+  for (;;) {
+    try {
+      return await ask();
+    } catch (error) {
+      if (!isActorError(error, 'ACTOR_ASK_TIMEOUT')) throw error;
+    }
+  }
+}
 
 export class Places {
   readonly #cluster: ClusterManager;
   readonly #limits: EntityHandle<typeof LimitProtocol>;
   /** By limit, the turns. No set is empty. */
   readonly #held = new Map<string, Set<string>>();
+  /** By turn. */
+  readonly #invitations = new Map<string, Invitation>();
   /** By workflow, the name of the limit from which the search goes on. */
   readonly #searches = new Map<string, string>();
   /** The limits that are taken to be full. */
@@ -50,7 +74,7 @@ export class Places {
     this.#token = newToken(cluster.system.runtime, 4);
     const holder = actor(Holder, {
       onStart: (ctx) => void ctx.every(searchMs, () => void this.#search(ctx.log)),
-      on: { held: (_, limit) => [...(this.#held.get(limit) ?? [])] },
+      on: { held: (_, limit) => this.#report(limit) },
     });
     cluster.registerActor(holder, { name: Holder.name });
     this.#limits = cluster.entities(limitActor(cluster), { shards: 16, passivateAfterMs: 30_000 });
@@ -85,12 +109,17 @@ export class Places {
     const hold = (): void =>
       void this.#held.set(limit, (this.#held.get(limit) ?? new Set<string>()).add(turn));
     const release = (): boolean => {
+      this.#invitations.delete(turn);
       const turns = this.#held.get(limit);
       const was = turns?.delete(turn) === true;
       if (turns?.size === 0) this.#held.delete(limit);
       return was;
     };
-    if (isInvited) hold();
+    const invitation = { sinceMs: cluster.system.runtime.monotonicMs(), isReported: false };
+    if (isInvited) {
+      hold();
+      this.#invitations.set(turn, invitation);
+    }
     const asking = new AbortController();
     return {
       limit,
@@ -98,10 +127,11 @@ export class Places {
       take: async () => {
         try {
           hold();
+          this.#invitations.delete(turn);
           const request = { turn, node: cluster.self().nodeId, terms: { atOnce, perSecond }, isInvited };
-          const waitMs = await this.#limits
-            .get(limit)
-            .ask.take(request, { timeoutMs: takeMs, signal: asking.signal });
+          const ask = (): Promise<number | undefined> =>
+            this.#limits.get(limit).ask.take(request, { timeoutMs: takeMs, signal: asking.signal });
+          const waitMs = await (invitation.isReported ? untilAnswered(ask) : ask());
           if (waitMs !== undefined) return cluster.system.runtime.monotonicMs() + waitMs;
           release();
           this.#noteFull(limit);
@@ -114,6 +144,16 @@ export class Places {
       began: () => void (perSecond !== undefined && this.#tell(limit)?.began(turn)),
       give: () => void (release() && this.#tell(limit)?.give(turn)),
     };
+  }
+
+  #report(limit: string): readonly string[] {
+    const held = [...(this.#held.get(limit) ?? [])];
+    const nowMs = this.#cluster.system.runtime.monotonicMs();
+    const waiting = held.filter((turn) => {
+      const invitation = this.#invitations.get(turn);
+      return invitation !== undefined && (invitation.isReported ||= nowMs - invitation.sinceMs >= waitingMs);
+    });
+    return writeHeld({ held, waiting });
   }
 
   /** A node that leaves would wait for its messages, for which the last node finds nobody. Audits and searches make up for them. */

@@ -8,7 +8,9 @@ export interface Queued {
 }
 
 export const pageRows = 200;
+/** For each workflow, so that the rows of one that is skipped don't crowd out the others. */
 const headMax = 1_000;
+const none: ReadonlySet<string> = new Set();
 
 export class Queue {
   /** In the order of the turns. */
@@ -28,20 +30,29 @@ export class Queue {
     if (known === undefined || turn < known) this.#unread.set(workflow, turn);
   }
 
-  /** The next run; undefined when there is none, or rows that are not read may come before it. */
-  shift(): Queued | undefined {
-    const [first] = this.#head;
+  /**
+   * Returns the next run, or undefined if there is none or unread rows may come before it.
+   * @param skipped - workflows whose runs keep their positions, and are passed by the others
+   */
+  shift(skipped: ReadonlySet<string> = none): Queued | undefined {
+    const at = this.#head.findIndex(({ workflow }) => !skipped.has(workflow));
+    const first = this.#head[at];
     const reading = this.#reading?.from;
     if (first === undefined || (reading !== undefined && reading < first.turn)) return undefined;
-    for (const turn of this.#unread.values()) if (turn < first.turn) return undefined;
-    return this.#head.shift();
+    for (const [workflow, turn] of this.#unread)
+      if (turn < first.turn && !skipped.has(workflow)) return undefined;
+    this.#head.splice(at, 1);
+    return first;
   }
 
   /** The page to read when `shift` gives nothing. One is read at a time. */
-  toRead(): { readonly workflow: string; readonly from: string } | undefined {
+  toRead(
+    skipped: ReadonlySet<string> = none,
+  ): { readonly workflow: string; readonly from: string } | undefined {
     if (this.#reading !== undefined) return undefined;
     for (const [workflow, from] of this.#unread)
-      if (this.#reading === undefined || from < this.#reading.from) this.#reading = { workflow, from };
+      if (!skipped.has(workflow) && (this.#reading === undefined || from < this.#reading.from))
+        this.#reading = { workflow, from };
     if (this.#reading !== undefined) this.#unread.delete(this.#reading.workflow);
     return this.#reading;
   }
@@ -52,7 +63,13 @@ export class Queue {
     const last = page.at(-1);
     if (last !== undefined && page.length >= pageRows) this.note(last.workflow, `${last.turn}!`);
     const byTurn = new Map([...this.#head, ...page].map((one) => [one.turn, one]));
-    this.#head = [...byTurn.values()].sort((a, b) => (a.turn < b.turn ? -1 : 1));
-    for (const { workflow, turn } of this.#head.splice(headMax)) this.note(workflow, turn);
+    const counts = new Map<string, number>();
+    this.#head = [];
+    for (const row of [...byTurn.values()].sort((a, b) => (a.turn < b.turn ? -1 : 1))) {
+      const count = (counts.get(row.workflow) ?? 0) + 1;
+      counts.set(row.workflow, count);
+      if (count <= headMax) this.#head.push(row);
+      else this.note(row.workflow, row.turn);
+    }
   }
 }

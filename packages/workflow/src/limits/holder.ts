@@ -1,0 +1,38 @@
+// The protocol with which a limit asks a node which of its slots the node holds. Nodes of all releases speak it.
+
+import { ask, type AskSpec, protocol, type Protocol } from '@actor/core';
+
+type HolderMessages = {
+  /** Takes the name of a limit, and returns what `writeHeld` writes. */
+  readonly held: AskSpec<string, readonly string[]>;
+};
+
+/** Each node that runs workflows has an actor with this name. */
+export const Holder: Protocol<HolderMessages> = protocol('workflow-places', {
+  held: ask<string, readonly string[]>(),
+});
+
+interface Held {
+  /** The turns of the steps that hold a slot, or have asked for one. */
+  readonly held: readonly string[];
+  /** Those among them that were invited, and wait for the node's `stepsMax`. */
+  readonly waiting: readonly string[];
+}
+
+/**
+ * A waiting turn is listed a second time with this prefix. A limit of an earlier release ignores that entry, or counts it as one more slot
+ * for as long as the step waits, so it never grants too many.
+ */
+const waitingPrefix = '?';
+
+export const writeHeld = ({ held, waiting }: Held): readonly string[] => [
+  ...held,
+  ...waiting.map((turn) => waitingPrefix + turn),
+];
+
+export const readHeld = (report: readonly string[]): Held => ({
+  held: report.filter((entry) => !entry.startsWith(waitingPrefix)),
+  waiting: report.flatMap((entry) =>
+    entry.startsWith(waitingPrefix) ? entry.slice(waitingPrefix.length) : [],
+  ),
+});

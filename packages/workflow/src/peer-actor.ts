@@ -1,0 +1,19 @@
+// Reaches an actor that every node with workflows has, and that is named after its protocol.
+
+import type { ClusterManager } from '@actor/cluster';
+import { type ActorRef, formatAddress, isActorError, type Protocol } from '@actor/core';
+
+/** Returns the actor at that node, or undefined if the node is not a member. */
+export function actorAt<P extends Protocol>(
+  cluster: ClusterManager,
+  node: string,
+  protocol: P,
+): ActorRef<P> | undefined {
+  const [scheme] = cluster.address.split(':');
+  const member = cluster.members().find(({ nodeId }) => nodeId === node);
+  return member && cluster.ref(protocol, `${scheme}://${formatAddress(member.address)}/${protocol.name}`);
+}
+
+/** Returns whether an ask has failed because the node runs no workflows. */
+export const hasNoActor = (error: unknown): boolean =>
+  isActorError(error, 'ACTOR_NO_ROUTE') || isActorError(error, 'ACTOR_TERMINATED');

@@ -1,0 +1,72 @@
+// Two workflows share a limit, and one of them has all its `stepsMax` in use.
+import { ask, protocol } from '@actor/core';
+import { expect, test } from 'vitest';
+import { workflow } from '../src/index.ts';
+import { Lender } from '../src/limits/lender.ts';
+import { ids, Job, World } from './world.ts';
+
+const Reset = protocol('reset', { run: ask<number, number>() });
+
+/** Starts 20 mails of the workflow `job`, and then fills its `stepsMax` with reports of that length. */
+async function busyWorker(reports: number, reportMs: number) {
+  const world = new World();
+  const limit = { name: 'smtp', atOnce: 2 };
+  const mails = { sent: [] as string[], running: 0, most: 0 };
+  const send = async (name: string, ms: number): Promise<number> => {
+    const startMs = world.nowMs;
+    mails.most = Math.max(mails.most, (mails.running += 1));
+    await world.sleep(ms);
+    mails.running -= 1;
+    mails.sent.push(name);
+    return startMs;
+  };
+  const job = workflow(Job, (run, id) =>
+    id.startsWith('report')
+      ? run.step('render', () => world.sleep(reportMs))
+      : run.step('mail', () => send(id, 1_000), { limit, priority: 1 }),
+  );
+  const jobs = await world.node('a', job, { stepsMax: 3 });
+  const reset = workflow(Reset, (run, ms) => run.step('mail', () => send('reset', ms), { limit }));
+  const resets = world.host('a', reset);
+  const start = (all: string[]) => world.settle(Promise.all(all.map((id) => jobs.get(id).start(id))));
+  await start(ids(20, 'mail'));
+  await world.pass(1_500);
+  await start(ids(reports, 'report'));
+  return { world, jobs, resets, mails };
+}
+
+test('steps that wait for stepsMax leave their slots to another workflow, and their queue in the store', async () => {
+  const { world, jobs, resets, mails } = await busyWorker(3, 20_000);
+  await world.pass(3_000);
+  const startMs = world.nowMs;
+  expect((await world.settle(resets.get('ann').run(10))) - startMs).toBeLessThan(500);
+  expect(await world.settle(jobs.count({ where: { limit: 'smtp' } }))).toBeGreaterThanOrEqual(12);
+  await world.until(() => mails.sent.length === 21, 40_000);
+  expect([new Set(mails.sent).size, mails.most]).toEqual([21, 2]);
+});
+
+test('a step that has waited for stepsMax gets the next free slot, although both stay busy', async () => {
+  const { world, resets, mails } = await busyWorker(60, 4_000);
+  await world.settle(Promise.all(ids(20).map((id) => resets.get(id).start(12_000))));
+  await world.pass(3_000);
+  const before = mails.sent.length;
+  await world.pass(37_000);
+  expect(mails.sent.slice(before).filter((name) => name !== 'reset').length).toBeGreaterThanOrEqual(4);
+  expect(mails.most).toBe(2);
+});
+
+test('a stale report that a step waits does not free the slot that it has started in', () => {
+  const lender = new Lender();
+  lender.isSure = true;
+  const take = (turn: string, isInvited: boolean) =>
+    lender.take({ turn, node: 'a', terms: { atOnce: 1 }, isInvited }, 0);
+  take('0', false);
+  lender.give('0', 0);
+  lender.queue.read([{ workflow: 'job', id: '1', turn: '1' }]);
+  lender.next(0);
+  lender.answered('1', 'a');
+  const answer = lender.audit('a');
+  expect(take('1', true)).toBe(0);
+  answer(['1'], 0, ['1']);
+  expect(take('2', false)).toBe('soon');
+});
