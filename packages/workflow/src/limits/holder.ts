@@ -5,11 +5,14 @@ import { ask, type AskSpec, protocol, type Protocol } from '@actor/core';
 type HolderMessages = {
   /** Takes the name of a limit, and returns what `writeHeld` writes. */
   readonly held: AskSpec<string, readonly string[]>;
+  /** Does nothing. A node whose release ignores pauses doesn't know this message. */
+  readonly supportsPause: AskSpec<void, void>;
 };
 
 /** Each node that runs workflows has an actor with this name. */
 export const Holder: Protocol<HolderMessages> = protocol('workflow-places', {
   held: ask<string, readonly string[]>(),
+  supportsPause: ask<void, void>(),
 });
 
 interface Held {

@@ -1,0 +1,56 @@
+// The stored list of paused limits: one entity for the whole cluster. Only the limits themselves change it, and each reads it when it starts,
+// so a pause survives a move of its limit and a restart of all nodes. Its state is a stored format.
+
+import type { ClusterManager, EntityOptions } from '@actor/cluster';
+import { actor, ActorError, type ActorRef, ask, type AskSpec, protocol, type Protocol } from '@actor/core';
+
+export type PauseStorage = Pick<EntityOptions<void>, 'store' | 'stateLoss' | 'ignoreUnnamedStates'>;
+
+interface Setting {
+  readonly name: string;
+  readonly isPaused: boolean;
+}
+
+type PausesMessages = {
+  readonly has: AskSpec<string, boolean>;
+  readonly list: AskSpec<void, readonly string[]>;
+  /** Replies when the change is stored, or with false if the list is full. */
+  readonly set: AskSpec<Setting, boolean>;
+};
+
+const Pauses: Protocol<PausesMessages> = protocol('workflow-pauses', {
+  has: ask<string, boolean>(),
+  list: ask<void, readonly string[]>(),
+  set: ask<Setting, boolean>(),
+});
+
+/** With names of 200 bytes, the list still fits into one value of every built-in store. */
+const pausedMax = 1_000;
+
+export const tooManyPauses = (name: string): ActorError =>
+  new ActorError(
+    'ACTOR_CONFIG_INVALID',
+    `The limit "${name}" can't be paused: ${pausedMax} limits are paused already. Resume one of them first.`,
+  );
+
+export function hostPauses(cluster: ClusterManager, storage: PauseStorage): void {
+  const pauses = actor(Pauses, {
+    state: () => ({ paused: [] as string[] }),
+    on: {
+      has: ({ state }, name) => state.paused.includes(name),
+      list: ({ state }) => [...state.paused],
+      async set(ctx, { name, isPaused }) {
+        const others = ctx.state.paused.filter((other) => other !== name);
+        if (isPaused && others.length >= pausedMax) return false;
+        // If the save fails, the entity restarts with the stored list.
+        ctx.state.paused = isPaused ? [...others, name].sort() : others;
+        await ctx.save();
+        return true;
+      },
+    },
+  });
+  cluster.entities(pauses, { ...storage, shards: 1 });
+}
+
+export const pausesOf = (cluster: ClusterManager): ActorRef<typeof Pauses> =>
+  cluster.entities(Pauses).get('all');
