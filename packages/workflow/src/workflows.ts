@@ -134,4 +134,5 @@ function host(cluster: ClusterManager, workflow: Workflow, options: WorkflowsOpt
     inspect: inspect && ((history) => inspect(runIndex.fields(history))),
   });
   site.places.watch(workflow.protocol.name);
+  site.places.storePauses({ store, stateLoss, ignoreUnnamedStates });
 }
