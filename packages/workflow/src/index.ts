@@ -1,6 +1,8 @@
 // The public door of @actor/workflow: exports only. What is not named here is private.
 export type { StartAllOptions } from './batches/start-all.ts';
 export { fits, type Fit, type FitsOptions } from './fits.ts';
+export type { LimitStatus } from './limits/limit-actor.ts';
+export { type LimitHandle, type Limits, limits } from './limits.ts';
 export type * from './run.ts';
 export type {
   RunHandle,

@@ -37,6 +37,8 @@ export class Lender {
   readonly line: Line = new Line();
   /** Every node has said which places it holds. */
   isSure = false;
+  /** No step gets a place, and none that has one may start. */
+  isPaused = false;
   /** By their turns. */
   readonly #places = new Map<string, Place>();
   readonly #parked = new ParkedSteps();
@@ -83,6 +85,11 @@ export class Lender {
     nowMs: number,
   ): number | 'soon' | 'parked' | undefined {
     this.#terms = terms;
+    if (this.isPaused) {
+      this.give(turn, nowMs);
+      this.line.leave(turn);
+      return undefined;
+    }
     const known = this.#places.get(turn);
     if (known?.fromMs !== undefined && isInvited) {
       this.answered(turn, node);
@@ -195,7 +202,7 @@ export class Lender {
   #nextMs(nowMs: number): number {
     if (this.#terms === undefined && this.#places.has(this.#scout)) return Infinity;
     const { atOnce = Infinity, perSecond } = this.#terms ?? {};
-    if (!this.isSure || this.#places.size >= atOnce) return Infinity;
+    if (!this.isSure || this.isPaused || this.#places.size >= atOnce) return Infinity;
     return perSecond === undefined ? nowMs : this.#pace.nextMs(perSecond, nowMs);
   }
 

@@ -19,6 +19,7 @@ import { Directory } from '../directory.ts';
 import { actorAt, hasNoActor } from '../peer-actor.ts';
 import { Holder, readHeld } from './holder.ts';
 import { Lender, type Terms } from './lender.ts';
+import { PauseSwitch } from './pause-switch.ts';
 import { pageRows, type Queued } from './queue.ts';
 
 interface Take {
@@ -28,7 +29,17 @@ interface Take {
   readonly isInvited: boolean;
 }
 
+/** The state of a limit at one moment. */
+export interface LimitStatus {
+  readonly isPaused: boolean;
+  /** The steps that hold a slot: those that are running, and those that are about to start. */
+  readonly running: number;
+}
+
 type LimitMessages = {
+  readonly pause: AskSpec<void, LimitStatus>;
+  readonly resume: AskSpec<void, LimitStatus>;
+  readonly status: AskSpec<void, LimitStatus>;
   /** In how many milliseconds the step may begin; undefined when it has to queue. */
   readonly take: AskSpec<Take, number | undefined>;
   readonly began: TellSpec<string>;
@@ -38,6 +49,9 @@ type LimitMessages = {
 };
 
 export const LimitProtocol: Protocol<LimitMessages> = protocol('workflow-limit', {
+  pause: ask<void, LimitStatus>(),
+  resume: ask<void, LimitStatus>(),
+  status: ask<void, LimitStatus>(),
   take: ask<Take, number | undefined>(),
   began: tell<string>(),
   give: tell<string>(),
@@ -56,6 +70,7 @@ class LimitDriver {
   readonly #cluster: ClusterManager;
   readonly #ctx: HandlerContext<LimitMessages, unknown, void>;
   readonly #name: string;
+  readonly #switch: PauseSwitch;
   /** By workflow, when its queue was last read from the start. */
   readonly #readMs = new Map<string, number>();
   #look: Timer | undefined;
@@ -69,10 +84,27 @@ class LimitDriver {
     this.#cluster = cluster;
     this.#ctx = ctx;
     this.#name = ctx.entityId ?? '';
+    this.#switch = new PauseSwitch(cluster, this.#name, this.lender, ctx.log);
   }
 
   get nowMs(): number {
     return this.#cluster.system.runtime.monotonicMs();
+  }
+
+  async status(): Promise<LimitStatus> {
+    await this.#switch.load();
+    return { isPaused: this.lender.isPaused, running: this.lender.lent };
+  }
+
+  async setPaused(isPaused: boolean): Promise<LimitStatus> {
+    try {
+      await this.#switch.set(isPaused);
+    } finally {
+      // Steps that wait in memory ask again, and go to the queue if the limit is paused.
+      this.#ctx.unstashAll();
+      this.drive();
+    }
+    return this.status();
   }
 
   found(workflow: string): void {
@@ -141,7 +173,10 @@ class LimitDriver {
     const { lender } = this;
     const members = this.#cluster.members().map(({ nodeId }) => nodeId);
     const nodes = new Set([...lender.nodes, ...(lender.isSure ? [] : members)]);
-    const answers = await Promise.all([...nodes].map((node) => this.#auditOf(node)));
+    const [answers] = await Promise.all([
+      Promise.all([...nodes].map((node) => this.#auditOf(node))),
+      this.#switch.loadOrWarn(),
+    ]);
     lender.isSure ||= members.length > 0 && !answers.includes(false);
     this.#hasAudit = false;
     // This drops the requests that have timed out.
@@ -218,6 +253,9 @@ export function limitActor(cluster: ClusterManager): Actor<LimitMessages, { driv
     stopTimeoutMs: auditMs,
     onStart: (ctx) => (ctx.state.driver = new LimitDriver(cluster, ctx)).audit(),
     on: {
+      pause: handler((driver, _: void) => driver.setPaused(true)),
+      resume: handler((driver, _: void) => driver.setPaused(false)),
+      status: handler((driver, _: void) => driver.status()),
       take: handler((driver, take: Take) => {
         const { lender, nowMs } = driver;
         const { lent } = lender;

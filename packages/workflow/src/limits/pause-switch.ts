@@ -1,0 +1,100 @@
+// Keeps the `isPaused` of one limit equal to the stored list. While the stored value is unknown, the limit counts as paused.
+
+import type { ClusterManager } from '@actor/cluster';
+import { ActorError, isActorError, type Logger } from '@actor/core';
+import { fromAnswer } from '../messages.ts';
+import { actorAt, hasNoActor } from '../peer-actor.ts';
+import { Holder } from './holder.ts';
+import type { Lender } from './lender.ts';
+import { pausesOf, tooManyPauses } from './pauses.ts';
+
+const askOptions = { timeoutMs: 2_000 };
+/** Loads fail for a moment while nodes start or leave. */
+const warnAfterFailures = 5;
+
+export const cannotPause = (name: string, node = 'its owner'): ActorError =>
+  new ActorError(
+    'ACTOR_PROTOCOL_MISMATCH',
+    `The limit "${name}" doesn't support pauses while ${node} runs an earlier release. Finish the upgrade first.`,
+  );
+
+export class PauseSwitch {
+  readonly #cluster: ClusterManager;
+  readonly #name: string;
+  readonly #lender: Pick<Lender, 'isPaused'>;
+  readonly #log: Logger;
+  #isKnown = false;
+  /** Increases at the start and at the end of each write, so that a load that overlaps one is ignored. */
+  #changes = 0;
+  #isWriting = false;
+  #failures = 0;
+
+  constructor(cluster: ClusterManager, name: string, lender: Pick<Lender, 'isPaused'>, log: Logger) {
+    this.#cluster = cluster;
+    this.#name = name;
+    this.#lender = lender;
+    this.#log = log;
+    lender.isPaused = true;
+  }
+
+  /** Reads the stored value, unless it is known. */
+  async load(): Promise<void> {
+    if (this.#isKnown || this.#isWriting) return;
+    const changes = this.#changes;
+    const isPaused = await unwrapped(pausesOf(this.#cluster).ask.has(this.#name, askOptions));
+    if (changes === this.#changes) this.#apply(isPaused);
+  }
+
+  /** Like `load`, but never rejects. */
+  async loadOrWarn(): Promise<void> {
+    try {
+      await this.load();
+    } catch (error) {
+      this.#failures += 1;
+      this.#log[this.#failures === warnAfterFailures ? 'warn' : 'debug'](
+        { err: error, limit: this.#name },
+        'failed to read whether a limit is paused; it starts no step until the read succeeds',
+      );
+    }
+  }
+
+  /** Resolves when the value is stored. Calls must not overlap. */
+  async set(isPaused: boolean): Promise<void> {
+    const name = this.#name;
+    if (isPaused)
+      await Promise.all(this.#cluster.members().map(({ nodeId }) => this.#requireSupport(nodeId)));
+    this.#changes += 1;
+    this.#isKnown = false;
+    this.#isWriting = true;
+    this.#lender.isPaused = true;
+    try {
+      const isStored = await unwrapped(pausesOf(this.#cluster).ask.set({ name, isPaused }, askOptions));
+      this.#apply(isPaused && isStored);
+      if (!isStored) throw tooManyPauses(name);
+      this.#log.info({ limit: name }, isPaused ? 'a limit is paused' : 'a limit is resumed');
+    } finally {
+      this.#changes += 1;
+      this.#isWriting = false;
+    }
+  }
+
+  #apply(isPaused: boolean): void {
+    this.#isKnown = true;
+    this.#failures = 0;
+    this.#lender.isPaused = isPaused;
+  }
+
+  /** The limit may move to any node with workflows, and an earlier release would start its steps. */
+  async #requireSupport(node: string): Promise<void> {
+    try {
+      await actorAt(this.#cluster, node, Holder)?.ask.supportsPause(undefined, askOptions);
+    } catch (error) {
+      if (isActorError(error, 'ACTOR_UNKNOWN_MESSAGE')) throw cannotPause(this.#name, `the node "${node}"`);
+      if (!hasNoActor(error)) throw error;
+    }
+  }
+}
+
+/** Rejects with the store's own error, which tells the caller whether to retry. */
+const unwrapped = <T>(reply: Promise<T>): Promise<T> =>
+  reply.catch((error: unknown) => Promise.reject(fromAnswer(error)));
