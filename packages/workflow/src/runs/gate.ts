@@ -9,27 +9,39 @@ export interface Pass {
 }
 
 export class Gate {
-  readonly #max: number;
+  readonly max: number;
   /** By priority, what lets each in. No set is empty. */
   readonly #queues = new Map<number, Set<() => void>>();
   #inside = 0;
   #waiting = 0;
+  #admitted = 0;
 
   constructor(max: number) {
-    this.#max = max;
+    this.max = max;
   }
 
   get waiting(): number {
     return this.#waiting;
   }
 
+  /** How many more get through at once. It is negative while some wait. */
+  get free(): number {
+    return this.max - this.#inside - this.#waiting;
+  }
+
+  /** How many have got through so far. */
+  get admitted(): number {
+    return this.#admitted;
+  }
+
   enter(priority = 0): Pass {
-    let isInside = this.#inside < this.#max;
+    let isInside = this.#inside < this.max;
     let go = (): void => {};
     const entered = isInside ? undefined : new Promise<void>((resolve) => (go = resolve));
     const admit = (): void => {
       isInside = true;
       this.#inside += 1;
+      this.#admitted += 1;
       go();
     };
     if (isInside) admit();

@@ -1,0 +1,97 @@
+// Step bodies that are still running although their try is over: it has timed out, or its run was cancelled or has moved. Each keeps its slots,
+// in `stepsMax` and in its limit, until it ends. So a body that never ends blocks other steps, and is reported in the log and as a capacity.
+
+import type { ClusterManager } from '@actor/cluster';
+import type { CapacityUsage, Logger } from '@actor/core';
+import type { Task } from '../history/course.ts';
+import type { Gate } from './gate.ts';
+
+interface StepOwner {
+  readonly host: { readonly workflow: { readonly protocol: { readonly name: string } }; readonly gate: Gate };
+  readonly log: Logger;
+}
+
+interface AbandonedStep {
+  readonly workflow: string;
+  readonly stepsMax: number;
+  readonly step: string;
+  readonly limit: string | undefined;
+  readonly log: Logger;
+  readonly sinceMs: number;
+  warnAtMs: number;
+}
+
+const warnAfterMs = 10_000;
+const warnAgainMs = 600_000;
+
+export class AbandonedSteps {
+  readonly #cluster: ClusterManager;
+  /** Bounded by the `stepsMax` of the node's workflows. */
+  readonly #steps = new Set<AbandonedStep>();
+  #isReporting = false;
+
+  constructor(cluster: ClusterManager) {
+    this.#cluster = cluster;
+  }
+
+  /** Calls `release` when `ended` resolves. The engine's own tasks hold no slot that they could exceed, and are released at once. */
+  add({ host, log }: StepOwner, { name, work }: Task, ended: Promise<void>, release: () => void): void {
+    if (work.isOwn === true) return release();
+    const sinceMs = this.#cluster.system.runtime.monotonicMs();
+    const step = {
+      ...{
+        workflow: host.workflow.protocol.name,
+        stepsMax: host.gate.max,
+        step: name,
+        limit: work.limit?.name,
+      },
+      ...{ log, sinceMs, warnAtMs: sinceMs + warnAfterMs },
+    };
+    this.#steps.add(step);
+    void ended.then(() => {
+      this.#steps.delete(step);
+      release();
+    });
+  }
+
+  /** Warns of the bodies that have run on for too long. Call it every few seconds. */
+  review(): void {
+    const nowMs = this.#cluster.system.runtime.monotonicMs();
+    for (const abandoned of this.#steps) {
+      if (nowMs < abandoned.warnAtMs) continue;
+      const { workflow, step, limit, log, sinceMs } = abandoned;
+      abandoned.warnAtMs = nowMs + warnAgainMs;
+      log.warn(
+        { workflow, step, limit, forMs: Math.round(nowMs - sinceMs) },
+        'a step ignores its aborted signal, and holds its slot until it ends; pass the signal on, or restart this node',
+      );
+      this.#startReporting();
+    }
+  }
+
+  #startReporting(): void {
+    if (this.#isReporting) return;
+    this.#isReporting = true;
+    const idle = async (): Promise<void> => {};
+    const part = {
+      name: 'abandoned workflow steps',
+      start: idle,
+      stop: idle,
+      capacity: () => this.#capacity(),
+    };
+    // It fails only if the node has stopped.
+    this.#cluster.open(part).catch(() => {});
+  }
+
+  #capacity(): readonly CapacityUsage[] {
+    const usages = new Map<string, CapacityUsage>();
+    for (const { workflow: scope, stepsMax: max } of this.#steps)
+      usages.set(scope, {
+        limit: 'workflow.abandonedSteps',
+        scope,
+        used: (usages.get(scope)?.used ?? 0) + 1,
+        max,
+      });
+    return [...usages.values()];
+  }
+}

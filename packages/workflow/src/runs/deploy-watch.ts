@@ -1,0 +1,44 @@
+// Infers from the nodes that join and leave whether a rolling deploy is in progress. Changes that are at most `gapMs` apart belong to one deploy.
+// This file is pure: all times are arguments, on the monotonic clock.
+
+interface Change {
+  readonly atMs: number;
+  readonly isDeparture: boolean;
+}
+
+const changesMax = 1_000;
+
+export class DeployWatch {
+  readonly #changes: Change[] = [];
+
+  noteArrival(atMs: number): void {
+    this.#note({ atMs, isDeparture: false });
+  }
+
+  noteDeparture(atMs: number): void {
+    this.#note({ atMs, isDeparture: true });
+  }
+
+  /** Returns when the deploy counts as over, unless another node joins or leaves before. */
+  endMs(gapMs: number): number {
+    return (this.#changes.at(-1)?.atMs ?? -Infinity) + gapMs;
+  }
+
+  /** Returns how long ago the first node of the current deploy left, or 0 if none has. */
+  ageMs(gapMs: number, nowMs: number): number {
+    let [laterMs, startMs] = [nowMs, nowMs];
+    for (const { atMs, isDeparture } of this.#changes.toReversed()) {
+      if (laterMs - atMs > gapMs) break;
+      laterMs = atMs;
+      if (isDeparture) startMs = atMs;
+    }
+    return nowMs - startMs;
+  }
+
+  #note(change: Change): void {
+    const last = this.#changes.at(-1);
+    // A node that leaves reports each of its steps.
+    if (last?.isDeparture === change.isDeparture && change.atMs - last.atMs < 1_000) return;
+    if (this.#changes.push(change) > changesMax) this.#changes.shift();
+  }
+}

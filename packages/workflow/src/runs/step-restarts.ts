@@ -1,0 +1,88 @@
+// Keeps one rolling deploy from cutting off a long step more than once. Its run moves to a node that may be the next one to stop, so a node
+// that leaves announces the steps that it cuts off. A node that the deploy has yet to replace delays their restart until the deploy is over,
+// and meanwhile the runs move on to upgraded nodes. Nothing is stored: a lost announcement only costs another restart.
+
+import type { ClusterManager } from '@actor/cluster';
+import { topic } from '@actor/core';
+import type { Task } from '../history/course.ts';
+import { DeployWatch } from './deploy-watch.ts';
+
+interface CutOff {
+  readonly step: string;
+  /** Of the node that leaves. */
+  readonly appVersion: string;
+  /** How long ago the first node of this deploy left. A node that has started since is a replacement. */
+  readonly deployAgeMs: number;
+}
+
+const cutOffs = topic<CutOff>('workflow-cut-offs');
+
+const stepsMax = 10_000;
+/** A delayed step is checked this often, because it may have moved to an upgraded node. */
+const recheckMs = 10_000;
+/** Nodes may join and leave forever, as under an autoscaler, so a step is delayed for at most this many gaps. */
+const gapsMax = 30;
+
+const idOf = ({ kind, work }: Task): string => `${kind} ${work.key}`;
+
+export class StepRestarts {
+  readonly #cluster: ClusterManager;
+  readonly #deploy = new DeployWatch();
+  /** When each step was cut off at another node, the oldest first. */
+  readonly #cutOffMs = new Map<string, number>();
+  readonly #startedMs: number;
+  #appVersion: string | undefined;
+
+  constructor(cluster: ClusterManager) {
+    this.#cluster = cluster;
+    this.#startedMs = this.#nowMs;
+    // Both feeds end when the node stops.
+    void this.#followMembers();
+    void this.#followCutOffs();
+  }
+
+  /** Call it when the body of a step is given up. If that is because this node leaves, the other workers are told. */
+  cutOff(task: Task, gapMs: number): void {
+    if (task.work.isOwn === true || this.#cluster.status() !== 'leaving') return;
+    const deployAgeMs = this.#deploy.ageMs(gapMs, this.#nowMs);
+    this.#cluster.publish(cutOffs, { step: idOf(task), appVersion: this.#ownVersion, deployAgeMs });
+  }
+
+  /** Returns how long the step has to wait before it asks again, or 0 if it may start. */
+  delayMs(task: Task, gapMs: number): number {
+    const cutOffMs = this.#cutOffMs.size === 0 ? undefined : this.#cutOffMs.get(idOf(task));
+    if (cutOffMs === undefined) return 0;
+    const leftMs = Math.min(this.#deploy.endMs(gapMs), cutOffMs + gapsMax * gapMs) - this.#nowMs;
+    if (leftMs > 0) return Math.min(leftMs, recheckMs);
+    this.#cutOffMs.delete(idOf(task));
+    return 0;
+  }
+
+  get #nowMs(): number {
+    return this.#cluster.system.runtime.monotonicMs();
+  }
+
+  get #ownVersion(): string {
+    return (this.#appVersion ??= this.#cluster.inspect().appVersion ?? '');
+  }
+
+  async #followMembers(): Promise<void> {
+    for await (const { kind } of this.#cluster.events())
+      if (kind === 'member-up') this.#deploy.noteArrival(this.#nowMs);
+      else if (kind === 'member-left') this.#deploy.noteDeparture(this.#nowMs);
+  }
+
+  async #followCutOffs(): Promise<void> {
+    for await (const { step, appVersion, deployAgeMs } of this.#cluster.subscribe(cutOffs, {
+      bufferMax: stepsMax,
+    })) {
+      const nowMs = this.#nowMs;
+      this.#deploy.noteDeparture(nowMs);
+      const isUpgraded = appVersion !== this.#ownVersion || nowMs - this.#startedMs < deployAgeMs;
+      this.#cutOffMs.delete(step);
+      if (!isUpgraded) this.#cutOffMs.set(step, nowMs);
+      const [oldest = ''] = this.#cutOffMs.keys();
+      if (this.#cutOffMs.size > stepsMax) this.#cutOffMs.delete(oldest);
+    }
+  }
+}

@@ -1,0 +1,75 @@
+// This node as one of the workers of a cluster: how many more steps it and its peers can run, and what it knows of steps that were cut off.
+
+import type { ClusterManager } from '@actor/cluster';
+import { actor, type ActorRef, ask, protocol } from '@actor/core';
+import { actorAt } from '../peer-actor.ts';
+import { AbandonedSteps } from './abandoned-steps.ts';
+import type { Gate } from './gate.ts';
+import { StepRestarts } from './step-restarts.ts';
+
+/** The load of one workflow at one node. */
+export interface WorkerLoad {
+  /** How many more steps can start at once. It is negative while steps wait. */
+  readonly free: number;
+  /** Whether the node has unfinished batches of its own. */
+  readonly hasBatches: boolean;
+}
+
+interface Hosted {
+  readonly gate: Gate;
+  readonly batches: ReadonlySet<object>;
+}
+
+const WorkerProtocol = protocol('workflow-worker', { load: ask<string, WorkerLoad | undefined>() });
+
+const loadTimeoutMs = 1_000;
+const reviewMs = 5_000;
+
+export class Worker {
+  readonly abandoned: AbandonedSteps;
+  readonly restarts: StepRestarts;
+  readonly #cluster: ClusterManager;
+  readonly #hosted = new Map<string, Hosted>();
+
+  constructor(cluster: ClusterManager) {
+    this.#cluster = cluster;
+    this.abandoned = new AbandonedSteps(cluster);
+    this.restarts = new StepRestarts(cluster);
+    const worker = actor(WorkerProtocol, {
+      onStart: (ctx) => void ctx.every(reviewMs, () => this.abandoned.review()),
+      on: { load: (_, workflow) => this.#load(workflow) },
+    });
+    cluster.registerActor(worker, { name: WorkerProtocol.name });
+  }
+
+  /** The ids of the other members. */
+  get peers(): readonly string[] {
+    const members = this.#cluster.members().map(({ nodeId }) => nodeId);
+    return members.filter((nodeId) => nodeId !== this.#cluster.self().nodeId);
+  }
+
+  add(workflow: string, hosted: Hosted): void {
+    this.#hosted.set(workflow, hosted);
+  }
+
+  /** Returns undefined if the node doesn't run the workflow, is leaving, runs an earlier release, or doesn't reply. Never rejects. */
+  async loadAt(node: string, workflow: string): Promise<WorkerLoad | undefined> {
+    try {
+      return await actorAt(this.#cluster, node, WorkerProtocol)?.ask.load(workflow, {
+        timeoutMs: loadTimeoutMs,
+      });
+    } catch {
+      return undefined;
+    }
+  }
+
+  /** Returns the node that owns the run's id, or undefined if none is known. Never rejects. */
+  ownerOf(run: Pick<ActorRef, 'address'>): Promise<string | undefined> {
+    return this.#cluster.locate(run).catch(() => undefined);
+  }
+
+  #load(workflow: string): WorkerLoad | undefined {
+    const hosted = this.#cluster.status() === 'running' ? this.#hosted.get(workflow) : undefined;
+    return hosted && { free: hosted.gate.free, hasBatches: hosted.batches.size > 0 };
+  }
+}
