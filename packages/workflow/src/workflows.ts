@@ -37,6 +37,12 @@ export interface WorkflowsOptions extends Pick<
    * @defaultValue 10_000
    */
   readonly stopTimeoutMs?: number | undefined;
+  /**
+   * The longest gap between two nodes of one rolling deploy, in milliseconds. A step that a shutdown has cut off restarts at an upgraded node,
+   * or once no node has joined or left for this long. With 0 it restarts at once, and the same deploy may cut it off again.
+   * @defaultValue 60_000
+   */
+  readonly deployGapMs?: number | undefined;
   /** Called at least once each time that a run gets stuck. When it throws, it is called again later. */
   readonly onStuck?: ((run: StuckRun) => unknown) | undefined;
   /**
@@ -57,6 +63,7 @@ export const workflowsOptions: OptionTable<
   keepMs: { rule: rules.patience, default: 86_400_000 },
   stepsMax: { rule: rules.whole(1), default: 100 },
   stopTimeoutMs: { rule: rules.duration(1), default: 10_000 },
+  deployGapMs: { rule: rules.duration(0), default: 60_000 },
   onStuck: { rule: rules.callable },
   inspect: {
     rule: rules.that((value) => value === false || typeof value === 'function', 'a function, or false'),
@@ -127,12 +134,14 @@ function host(cluster: ClusterManager, workflow: Workflow, options: WorkflowsOpt
   const { store, stateLoss, ignoreUnnamedStates, shards, where, stopTimeoutMs, inspect, ...terms } =
     workflowsOptions.read(options);
   const site = Site.of(cluster);
-  cluster.entities(runActor(site.host(workflow, terms), stopTimeoutMs), {
+  const hosted = site.host(workflow, terms);
+  cluster.entities(runActor(hosted, stopTimeoutMs), {
     ...{ store, stateLoss, ignoreUnnamedStates, shards, where, index: runIndex, passivateAfterMs: nearMs },
     args: () => ({}),
     // The history is a stored format, and nothing for programs to take apart.
     inspect: inspect && ((history) => inspect(runIndex.fields(history))),
   });
+  site.worker.add(workflow.protocol.name, hosted);
   site.places.watch(workflow.protocol.name);
   site.places.storePauses({ store, stateLoss, ignoreUnnamedStates });
 }

@@ -15,6 +15,7 @@ import { newToken } from '../token.ts';
 import { WorkflowError } from '../workflow-error.ts';
 import type { Workflow } from '../workflow.ts';
 import { Gate } from './gate.ts';
+import { Worker } from './worker.ts';
 
 /** One workflow at one node. */
 export interface Host {
@@ -29,6 +30,7 @@ export interface Host {
   /** For the runs that leave their batches. */
   readonly exit: Gate;
   readonly keepMs: number;
+  readonly deployGapMs: number;
   readonly onStuck: ((run: StuckRun) => unknown) | undefined;
 }
 
@@ -44,6 +46,7 @@ export class Site implements Stage {
   readonly runtime: Runtime;
   readonly values: Values;
   readonly places: Places;
+  readonly worker: Worker;
   /** Steps that may have ended a process run one at a time. So when it ends again, it is known whose fault that was. */
   readonly suspects: Gate = new Gate(1);
   /** Of the program's steps, while they run. */
@@ -61,6 +64,7 @@ export class Site implements Stage {
     this.inStep = this.runtime.asyncContext();
     this.values = new Values(cluster.system);
     this.places = new Places(cluster);
+    this.worker = new Worker(cluster);
   }
 
   static of(cluster: ClusterManager): Site {
@@ -71,7 +75,7 @@ export class Site implements Stage {
 
   host(
     workflow: Workflow,
-    { stepsMax, ...rest }: Pick<Host, 'keepMs' | 'onStuck'> & { readonly stepsMax: number },
+    { stepsMax, ...rest }: Pick<Host, 'keepMs' | 'deployGapMs' | 'onStuck'> & { readonly stepsMax: number },
   ): Host {
     return {
       ...rest,
