@@ -3,7 +3,7 @@
 import { describe, expect, test } from 'vitest';
 import { fits, type StuckRun, workflow, type Workflows } from '../src/index.ts';
 import { testWorkflow } from '../src/testkit/index.ts';
-import { day, ids, Job, never, World } from './world.ts';
+import { day, ids, Job, World } from './world.ts';
 
 /** Takes these steps, and ends with the note that it then waits for. */
 const taking = (ran: string[], ...names: string[]) =>
@@ -282,13 +282,13 @@ describe('queues and time', () => {
   });
 
   // dbos-inc/dbos-transact-py#805
-  test('a run that waits, is stuck, pauses or hangs does not block its queue', async () => {
+  test('a run that waits, is stuck, pauses or hangs until its timeout does not block its queue', async () => {
     const world = new World();
     const limit = { name: 'one', atOnce: 1 };
     const code = workflow(Job, async (run, does) => {
-      const body = () =>
+      const body = ({ signal }: { readonly signal: AbortSignal }) =>
         does === 'hangs'
-          ? never()
+          ? new Promise((resolve) => signal.addEventListener('abort', resolve))
           : does === 'fails' || does === 'pauses'
             ? Promise.reject(new Error())
             : does;

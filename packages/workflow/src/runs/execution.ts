@@ -97,9 +97,13 @@ export class Execution {
       // The next suspect may end the process, and would take this outcome with it.
       if (this.#alone !== undefined) await this.#owner.kept();
     } finally {
-      this.#alone?.cancel();
-      this.#ticket?.give();
-      for (const pass of this.#passes) pass.leave();
+      const release = (): void => {
+        this.#alone?.cancel();
+        this.#ticket?.give();
+        for (const pass of this.#passes) pass.leave();
+      };
+      if (this.#try?.isRunning !== true) release();
+      else this.#owner.host.site.worker.abandoned.add(this.#owner, this.#task, this.#try.ended, release);
     }
   }
 
@@ -120,6 +124,8 @@ export class Execution {
 
   /** Nobody needs its outcome. */
   drop(reason: unknown): void {
+    if (this.#try?.isRunning === true)
+      this.#owner.host.site.worker.restarts.cutOff(this.#task, this.#owner.host.deployGapMs);
     this.#isDropped = true;
     this.withdraw();
     this.#try?.giveUp(reason);
@@ -141,6 +147,8 @@ export class Execution {
     const { history } = owner.journal;
     if (gate.waiting >= waitingMax)
       return this.#putOff(pauseOf(postponeMs * (0.5 + runtime.random()), runtime.wallMs()));
+    const delayMs = site.worker.restarts.delayMs(this.#task, owner.host.deployGapMs);
+    if (delayMs > 0) return this.#putOff(pauseOf(delayMs, runtime.wallMs()));
     const isSuspect = this.#task.work.isOwn !== true && !owner.isCounted && history.lives >= suspectLives;
     await owner.kept();
     const alone = isSuspect ? this.#enter(site.suspects) : undefined;

@@ -7,6 +7,9 @@ import { WorkflowError } from '../workflow-error.ts';
 export class Try {
   /** Never rejects. */
   readonly outcome: Promise<Outcome>;
+  /** Resolves when the body has ended, which may be long after the outcome. Never rejects. */
+  readonly ended: Promise<void>;
+  isRunning = true;
   readonly #controller = new AbortController();
   readonly #runtime: Runtime;
   readonly #beganMs: number;
@@ -27,9 +30,13 @@ export class Try {
         new WorkflowError('WORKFLOW_STEP_TIMEOUT', `"${name}" has not ended within ${timeoutMs} ms.`),
       );
     if (timeoutMs < Infinity) this.#timer = runtime.after(timeoutMs, late);
-    new Promise((resolve) => resolve(body(this.#controller))).then(
-      (value) => this.#end({ value }),
-      (error: unknown) => this.#end({ error }),
+    const end = (how: { readonly value: unknown } | { readonly error: unknown }): void => {
+      this.isRunning = false;
+      this.#end(how);
+    };
+    this.ended = new Promise((resolve) => resolve(body(this.#controller))).then(
+      (value) => end({ value }),
+      (error: unknown) => end({ error }),
     );
   }
 
