@@ -57,6 +57,11 @@ export class FirstTry implements Owner {
     return this.#course.running;
   }
 
+  /** True while its step has not started, and is still to start here. */
+  get isWaiting(): boolean {
+    return !this.isWithdrawn && this.#execution?.hasStarted !== true;
+  }
+
   count(): void {}
 
   /** What has led to the step is the input, which the batch has kept. */

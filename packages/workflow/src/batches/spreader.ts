@@ -1,0 +1,116 @@
+// Gives the backlog of a node's batches to idle workers. A run can only leave its batch for the node that owns its id, so the spreader asks the
+// other workers how many steps they can start, and hands that many of their ids over. The batch keeps working through the rest.
+// A run that leaves costs a few writes, so short jobs are never spread: they are faster in their batch.
+
+import type { SeatRequest } from '../messages.ts';
+import type { Host } from '../runs/site.ts';
+import type { WorkerLoad } from '../runs/worker.ts';
+import { idAt, type Seat } from './ids.ts';
+
+/** What the spreader needs of a batch. */
+interface Backlog {
+  waitingRuns(): readonly Seat[];
+  seat(request: SeatRequest): unknown;
+}
+
+const intervalMs = 250;
+/** With this many starts in an interval, jobs are short, unless they fill `stepsMax` for longer than an interval. */
+const shortJobsMin = 50;
+/** How many waiting runs are considered in one interval. */
+const scanMax = 1_000;
+/** A worker gets at most this many times `stepsMax` in advance, because it may be slower than the others and can't give runs back. */
+const advanceMax = 8;
+/** How long a node is not asked again if it has a backlog of its own, and if it doesn't take the workflow's steps at all. */
+const [busySkipMs, absentSkipMs] = [2_000, 10_000];
+
+const spreaders = new WeakMap<Host, Spreader>();
+
+export class Spreader {
+  readonly #host: Host;
+  /** The oldest first. */
+  readonly #batches = new Set<Backlog>();
+  /** By node, on the monotonic clock. */
+  readonly #skipUntilMs = new Map<string, number>();
+  #isWatching = false;
+
+  private constructor(host: Host) {
+    this.#host = host;
+  }
+
+  static of(host: Host): Spreader {
+    const spreader = spreaders.get(host) ?? new Spreader(host);
+    spreaders.set(host, spreader);
+    return spreader;
+  }
+
+  /** Watches the batch until none of its runs waits. */
+  add(batch: Backlog): void {
+    this.#batches.add(batch);
+    if (!this.#isWatching) this.#watch();
+  }
+
+  #watch(): void {
+    const { site, gate } = this.#host;
+    this.#isWatching = this.#batches.size > 0;
+    if (!this.#isWatching) return;
+    const before = gate.admitted;
+    site.runtime.after(intervalMs, () => void this.#review(gate.admitted - before).then(() => this.#watch()));
+  }
+
+  /** @param started - how many steps this node has started in the last interval */
+  async #review(started: number): Promise<void> {
+    const { gate, site, workflow, batches } = this.#host;
+    const waiting: { readonly batch: Backlog; readonly seat: Seat }[] = [];
+    for (const batch of this.#batches) {
+      if (!batches.has(batch)) this.#batches.delete(batch);
+      if (waiting.length >= scanMax) continue;
+      const seats = batch.waitingRuns();
+      if (seats.length === 0) this.#batches.delete(batch);
+      waiting.push(...seats.map((seat) => ({ batch, seat })));
+    }
+    const areLong = started < shortJobsMin || (gate.waiting > 0 && started < gate.max);
+    if (waiting.length === 0 || !areLong) return;
+    const wanted = await this.#wanted(waiting.length, started);
+    for (const { batch, seat } of waiting) {
+      if (wanted.size === 0) return;
+      const node = (await site.worker.ownerOf(site.ref(workflow.protocol.name, idAt(seat)))) ?? '';
+      const count = wanted.get(node);
+      if (count === undefined || !batch.waitingRuns().some(({ at }) => at === seat.at)) continue;
+      batch.seat({ at: seat.at, leaves: true });
+      if (count > 1) wanted.set(node, count - 1);
+      else wanted.delete(node);
+    }
+  }
+
+  /**
+   * Returns how many runs each other worker can take, if any. One without batches of its own also gets its share of the backlog in advance.
+   * Otherwise this node would work off that worker's ids, and be left alone with its own.
+   */
+  async #wanted(backlog: number, started: number): Promise<Map<string, number>> {
+    const loads = await this.#loads();
+    const total = loads.reduce((sum, { free }) => sum + Math.max(0, -free), backlog);
+    const advance = Math.min(
+      Math.floor(total / (loads.length + 1)),
+      advanceMax * this.#host.gate.max + started,
+    );
+    const counts = loads.map(
+      ({ node, free, hasBatches }) => [node, free + (hasBatches ? 0 : advance)] as const,
+    );
+    return new Map(counts.filter(([, count]) => count > 0));
+  }
+
+  /** Returns the loads of the other workers, but for those that are busy with batches of their own. */
+  async #loads(): Promise<readonly (WorkerLoad & { readonly node: string })[]> {
+    const { site, workflow } = this.#host;
+    const nowMs = site.runtime.monotonicMs();
+    for (const [node, untilMs] of this.#skipUntilMs) if (untilMs <= nowMs) this.#skipUntilMs.delete(node);
+    const nodes = site.worker.peers.filter((node) => !this.#skipUntilMs.has(node));
+    const loads = await Promise.all(nodes.map((node) => site.worker.loadAt(node, workflow.protocol.name)));
+    return nodes.flatMap((node, at) => {
+      const load = loads[at];
+      if (load !== undefined && (load.free > 0 || !load.hasBatches)) return { ...load, node };
+      this.#skipUntilMs.set(node, nowMs + (load === undefined ? absentSkipMs : busySkipMs));
+      return [];
+    });
+  }
+}
