@@ -14,7 +14,8 @@ import { sendMs } from '../runs/site.ts';
 import type { RunStatus } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';
 import { FirstTry } from './first-try.ts';
-import { idAt } from './ids.ts';
+import { idAt, type Seat } from './ids.ts';
+import { Spreader } from './spreader.ts';
 
 /** A run leaves whose own result and that of its step are longer together, also when it is done. */
 const shortMaxBytes = 1_000;
@@ -50,7 +51,10 @@ export class Batch {
     ctx.stopping.addEventListener('abort', () => this.#stop());
     const begin = (): void => {
       this.#beginSlice();
-      if (isFirstLife && !start.isDelayed) return this.#tryNext();
+      if (isFirstLife && !start.isDelayed) {
+        Spreader.of(runner.host).add(this);
+        return this.#tryNext();
+      }
       // A step of theirs may have ended the first life.
       for (const at of this.#open) this.#handOver(at, isFirstLife ? [] : [{ is: 'life' }]);
     };
@@ -75,6 +79,14 @@ export class Batch {
     const { host, nowMs } = this.#runner;
     const history = historyOf(this.#roundOf(at), seated ?? [], nowMs);
     return statusOf(history, host.site.values, attempt?.running);
+  }
+
+  /** Returns the runs whose steps are still to start here, in their order. */
+  waitingRuns(): readonly Seat[] {
+    if (this.#isStopping) return [];
+    const isWaiting = (at: number): boolean =>
+      !this.#leaving.has(at) && (this.#tries.get(at)?.isWaiting ?? at >= this.#next);
+    return [...this.#open].filter(isWaiting).map((at) => ({ batch: this.#runner.id, at }));
   }
 
   #seated(at: number): Seated {
