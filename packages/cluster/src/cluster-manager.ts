@@ -552,7 +552,7 @@ export class ClusterManager<
   #host(kind: EntityKind): void {
     if (kind.isExclusive === true && this.#config.consensus === undefined) throw notExclusive();
     if (this.#kinds.has(kind.name)) {
-      const why = `This node runs entities of "${kind.name}" already. To send to them, give the protocol instead of the actor.`;
+      const why = `This node runs an entity type or a workflow named "${kind.name}" already. Entity types and workflows share their names: rename one of the two protocols. To only send to the existing ones, pass the protocol instead of the actor or workflow.`;
       throw new ActorError('ACTOR_NAME_TAKEN', why, { details: { kind: kind.name } });
     }
     const life = this.#isLiving() ? this.#incarnations.current : undefined;
