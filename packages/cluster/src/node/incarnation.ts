@@ -314,11 +314,6 @@ export class Incarnation {
     return this.#entities?.shards ?? [];
   }
 
-  /** What it adds to the inspection of its node. */
-  inspect(): Pick<Inspection, 'links' | 'entities' | 'shards' | 'load'> {
-    return { links: this.links, entities: this.entities, shards: this.shards, load: this.load };
-  }
-
   /** What the other members tell of themselves. */
   async inspectOthers(): Promise<Look> {
     return this.#inspector?.look() ?? { nodes: [], missing: [] };
@@ -360,13 +355,12 @@ export class Incarnation {
     const coordination = this.#coordination;
     const { trouble } = coordination?.consensus ?? {};
     const outages = [trouble, coordination?.ownership.outage, ...(this.#entities?.outages ?? [])];
-    const isSettled = coordination?.consensus.isSettled ?? true;
     return [
       ...new Set(outages.flatMap((outage) => (outage ? `${outage.code}: ${outage.message}` : []))),
       ...(coordination?.ownership.delay === undefined ? [] : [coordination.ownership.delay]),
       ...(coordination?.leaderWatch.reasons ?? []),
       ...this.#refusals,
-      ...(isSettled
+      ...((coordination?.consensus.isSettled ?? true)
         ? []
         : ['The nodes are still sharing out their votes: wait before you stop another node.']),
     ];
