@@ -32,8 +32,7 @@ test.each(['stops each node before its replacement starts', 'starts each replace
       if (order.startsWith('stops')) await start(`${name}2`);
       await world.pass(2_000);
     }
-    // The reminder of a running step is up to 30 s ahead.
-    await world.until(() => Math.min(...starts()) > 1, 30_000);
+    await world.until(() => Math.min(...starts()) > 1);
     expect(starts()).toEqual(ids(9).map(() => 2));
   },
 );

@@ -7,7 +7,6 @@ import type { Host } from '../runs/site.ts';
 import type { WorkerLoad } from '../runs/worker.ts';
 import { idAt, type Seat } from './ids.ts';
 
-/** What the spreader needs of a batch. */
 interface Backlog {
   waitingRuns(): readonly Seat[];
   seat(request: SeatRequest): unknown;
@@ -29,7 +28,7 @@ export class Spreader {
   readonly #host: Host;
   /** The oldest first. */
   readonly #batches = new Set<Backlog>();
-  /** By node, on the monotonic clock. */
+  /** When each skipped node is asked again, on the monotonic clock. */
   readonly #skipUntilMs = new Map<string, number>();
   #isWatching = false;
 

@@ -18,7 +18,7 @@ export const Holder: Protocol<HolderMessages> = protocol('workflow-places', {
 interface Held {
   /** The turns of the steps that hold a slot, or have asked for one. */
   readonly held: readonly string[];
-  /** Those among them that were invited, and wait for the node's `stepsMax`. */
+  /** The held turns whose steps were invited, and wait for the node's `stepsMax`. */
   readonly waiting: readonly string[];
 }
 

@@ -60,7 +60,7 @@ export class Places {
   readonly #limits: EntityHandle<typeof LimitProtocol>;
   /** By limit, the turns. No set is empty. */
   readonly #held = new Map<string, Set<string>>();
-  /** By turn. */
+  /** The key is the turn of the step. */
   readonly #invitations = new Map<string, Invitation>();
   /** By workflow, the name of the limit from which the search goes on. */
   readonly #searches = new Map<string, string>();

@@ -9,7 +9,7 @@ import { DeployWatch } from './deploy-watch.ts';
 
 interface CutOff {
   readonly step: string;
-  /** Of the node that leaves. */
+  /** The version of the node that leaves. */
   readonly appVersion: string;
   /** How long ago the first node of this deploy left. A node that has started since is a replacement. */
   readonly deployAgeMs: number;
