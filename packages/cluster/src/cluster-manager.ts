@@ -27,7 +27,7 @@ import {
   type Topic,
   type Unsubscribe,
 } from '@actor/core';
-import { messageOf, pause, startOptions } from '@actor/core/plugin';
+import { messageOf, startOptions } from '@actor/core/plugin';
 import { CapacityMonitor, capacityWarnings } from './capacity.ts';
 import {
   changeCluster,
@@ -43,7 +43,7 @@ import type { ClusterConfig, NodeChanges } from './config/cluster-config.ts';
 import { type ConfigFromDefaults, plainConfig } from './config/default-config.ts';
 import { NodeConsole } from './console/node-console.ts';
 import type { ConsoleQuestions } from './console/questions.ts';
-import { type EndingNode, stepsOfFailure, stepsToLeave, stepsToStop } from './node/ending.ts';
+import { GracefulShutdown } from './node/graceful-shutdown.ts';
 import type { EntityKind } from './entities/entities.ts';
 import { entityAddress } from './entities/entity-address.ts';
 import type { EntityEvent } from './entities/entity-events.ts';
@@ -62,14 +62,7 @@ import { draining, healthOf, type Health } from './health.ts';
 import type { ClusterInspection, Inspection } from './inspection.ts';
 import type { Incarnation } from './node/incarnation.ts';
 import { LongRuns } from './node/long-runs.ts';
-import {
-  type EndOptions,
-  endOptions,
-  faultOf,
-  type NodeStopOptions,
-  shutDown,
-  type Step,
-} from './shutdown.ts';
+import type { EndOptions, NodeStopOptions } from './shutdown.ts';
 import { Incarnations } from './node/incarnations.ts';
 import { Settings } from './node/settings.ts';
 import type { StoredFormat } from './node/stored-formats.ts';
@@ -81,8 +74,6 @@ import type { Receptionist } from './services/receptionist.ts';
 import type { RouterOptions } from './services/router.ts';
 import type { AnyFields, IndexFields, NoFields } from './queries/query.ts';
 import { Services } from './services/services.ts';
-
-const defaultDeadlineMs = endOptions.rows.deadlineMs.default;
 
 /**
  * A node of a cluster.
@@ -119,12 +110,8 @@ export class ClusterManager<
   /** By the monotonic clock. */
   #startedMs: number | undefined;
   #starting: Promise<void> | undefined;
-  #draining: Promise<void> | undefined;
-  #leaving: Promise<void> | undefined;
-  #stopping: Promise<void> | undefined;
   #looking: Promise<ClusterInspection> | undefined;
-  /** See {@link NodeStopOptions}. */
-  #endsProcess = false;
+  readonly #shutdown: GracefulShutdown;
   readonly #endReport: Unsubscribe | undefined;
 
   /** @throws {@link ActorError} ACTOR_CONFIG_INVALID with every fault of the config in `details.faults`. */
@@ -155,6 +142,13 @@ export class ClusterManager<
       (when) => excludeEarlier(when, this.#changing),
     );
     this.#parts = new Parts(this.#config);
+    this.#shutdown = new GracefulShutdown({
+      ...{ system: this.system, incarnations: this.#incarnations, stores: this.#stores, parts: this.#parts },
+      ...{ runtime, logger },
+      status: () => this.#status,
+      onLeaving: () => this.#turn('leaving'),
+      onStopped: () => this.#stopped(),
+    });
     this.#longRuns = new LongRuns({ system: this.system, runtime, logger });
     this.#capacity = new CapacityMonitor({
       ...{ runtime, logger },
@@ -194,9 +188,9 @@ export class ClusterManager<
    * when the seeds refused this node; ACTOR_NODE_STOPPED when it has left or stopped, before or meanwhile.
    */
   start(): Promise<void> {
-    if (this.#endsProcess) return never();
+    if (this.#shutdown.endsProcess) return never();
     // What an earlier call gave says nothing about a node that has ended since.
-    if (this.#stopping !== undefined || this.#leaving !== undefined) return Promise.reject(stopped());
+    if (this.#shutdown.hasStarted) return Promise.reject(stopped());
     this.#starting ??= this.#start();
     return this.#starting;
   }
@@ -221,23 +215,17 @@ export class ClusterManager<
    * @throws {@link ActorError} ACTOR_CONFIG_INVALID when a time is negative or not finite; the node stays.
    */
   leave(options: EndOptions = {}): Promise<void> {
-    const fault = faultOf(options);
-    if (fault !== undefined) return Promise.reject(fault);
-    this.#leaving ??= this.#leave(options);
-    return this.#leaving;
+    return this.#shutdown.leave(options);
   }
 
   /**
-   * Stops the actors, leaves, and closes everything, within the deadline. With its log on disk the node may keep its vote for its
-   * next start: one that does not come back leaves first, with `leave: true` or by `leave()`. A second call waits for the first.
+   * Stops the actors, leaves, and closes everything, within the deadline. Running work of entities gets its `stopTimeoutMs` first.
+   * With its log on disk the node may keep its vote for its next start: one that does not come back leaves first, with `leave: true` or
+   * by `leave()`. A second call waits for the first.
    * @throws {@link ActorError} ACTOR_CONFIG_INVALID when a time is negative or not finite; the node goes on.
    */
   stop(options: NodeStopOptions = {}): Promise<void> {
-    const fault = faultOf(options);
-    if (fault !== undefined) return Promise.reject(fault);
-    this.#endsProcess ||= options.endsProcess === true;
-    this.#stopping ??= this.#stop(options);
-    return this.#stopping;
+    return this.#shutdown.stop(options);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -250,7 +238,7 @@ export class ClusterManager<
    * @throws {@link ActorError} ACTOR_NODE_STOPPED
    */
   open(part: NodePart<this>): Promise<void> {
-    return this.#endsProcess ? never() : this.#parts.open(part, this);
+    return this.#shutdown.endsProcess ? never() : this.#parts.open(part, this);
   }
 
   /**
@@ -492,7 +480,7 @@ export class ClusterManager<
 
   health(): Health {
     const { troubles = [] } = this.#incarnations.current ?? {};
-    const all = this.#draining ? [draining, ...troubles] : troubles;
+    const all = this.#shutdown.isDraining ? [draining, ...troubles] : troubles;
     const warnings = [...this.#warnings, ...capacityWarnings(this.#capacity.read())];
     return healthOf(this.#status, this.#failure, all, warnings);
   }
@@ -513,7 +501,8 @@ export class ClusterManager<
       members: this.members(),
       actors: this.system.stats(),
       ...this.system.inspect(),
-      ...(current?.inspect() ?? { links: [], entities: [], shards: [] }),
+      ...{ links: current?.links ?? [], entities: current?.entities ?? [], shards: current?.shards ?? [] },
+      ...(current && { load: current.load }),
       longRuns: this.#longRuns.list(),
       trend: this.#longRuns.trend.inspect(),
       ownership: coordination?.ownership.inspect(),
@@ -576,7 +565,7 @@ export class ClusterManager<
   #host(kind: EntityKind): void {
     if (kind.isExclusive === true && this.#config.consensus === undefined) throw notExclusive();
     if (this.#kinds.has(kind.name)) {
-      const why = `This node runs entities of "${kind.name}" already. To send to them, give the protocol instead of the actor.`;
+      const why = `This node runs an entity type or a workflow named "${kind.name}" already. Entity types and workflows share their names: rename one of the two protocols. To only send to the existing ones, pass the protocol instead of the actor or workflow.`;
       throw new ActorError('ACTOR_NAME_TAKEN', why, { details: { kind: kind.name } });
     }
     const life = this.#isLiving() ? this.#incarnations.current : undefined;
@@ -597,54 +586,20 @@ export class ClusterManager<
     try {
       await this.#incarnations.start();
     } catch (error) {
-      if (this.#stopping === undefined && this.#leaving === undefined) this.#fail(error);
-      if (!this.#endsProcess) throw error;
+      if (!this.#shutdown.hasStarted) this.#fail(error);
+      if (!this.#shutdown.endsProcess) throw error;
       this.#config.logger.info({ err: error }, 'the node has not started, and its process ends');
       await never();
     }
   }
 
-  /** Resolves when load balancers have looked away; until then the node serves as before. Undefined when nothing needs to wait. */
-  #drain({ drainMs = 0 }: EndOptions): Promise<void> | undefined {
-    if (this.#draining === undefined && drainMs > 0 && this.#isLiving()) {
-      const { logger, runtime } = this.#config;
-      logger.info({ drainMs }, draining);
-      this.#draining = pause(runtime, drainMs);
-      this.#parts.drain(drainMs);
-    }
-    return this.#draining;
-  }
-
-  async #leave(options: EndOptions): Promise<void> {
-    const { deadlineMs = defaultDeadlineMs } = options;
-    const drained = this.#drain(options);
-    if (drained !== undefined) await drained;
-    if (this.#isLiving()) this.#turn('leaving');
-    await this.#end(deadlineMs, stepsToLeave);
-  }
-
-  async #stop(options: NodeStopOptions): Promise<void> {
-    const { deadlineMs = defaultDeadlineMs, leave = false } = options;
-    const drained = this.#drain(options);
-    if (drained !== undefined) await drained;
-    if (this.#status !== 'failed') this.#turn('leaving');
-    const parts: Step = { name: 'parts', share: 0.2, run: (ms) => this.#parts.close(ms) };
-    const leaving =
-      leave || this.#leaving ? (ms: number): Promise<void> => this.leave({ deadlineMs: ms }) : undefined;
-    await this.#end(deadlineMs, (node) => [parts, ...stepsToStop(node, leaving)]);
+  #stopped(): void {
     this.#longRuns.stop();
     this.#capacity.stop();
     this.#endReport?.();
     this.#turn('stopped');
     this.#events.close();
     this.#services.close();
-  }
-
-  #end(deadlineMs: number, stepsOf: (node: EndingNode) => readonly Step[]): Promise<void> {
-    const { runtime, logger } = this.#config;
-    const isPresent = this.#isLiving() || this.#status === 'leaving';
-    const node = { system: this.system, incarnations: this.#incarnations, stores: this.#stores, isPresent };
-    return shutDown(stepsOf(node), { deadlineMs, runtime, logger });
   }
 
   #fail(error: unknown): void {
@@ -656,7 +611,7 @@ export class ClusterManager<
     this.#turn('failed');
     this.#longRuns.stop();
     this.#capacity.stop();
-    void this.#end(defaultDeadlineMs, stepsOfFailure);
+    void this.#shutdown.afterFailure();
   }
 
   #turn(status: ClusterStatus): void {

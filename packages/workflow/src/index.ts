@@ -2,6 +2,8 @@
 export type { ArgsOption } from './args.ts';
 export type { StartAllOptions } from './batches/start-all.ts';
 export { fits, type Fit, type FitsOptions } from './fits.ts';
+export type { LimitStatus } from './limits/limit-actor.ts';
+export { type LimitHandle, type Limits, limits } from './limits.ts';
 export type * from './run.ts';
 export type {
   RunHandle,

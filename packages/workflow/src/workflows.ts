@@ -57,6 +57,12 @@ export interface WorkflowsOptions extends Pick<
    * @defaultValue a tenth of the store's `valueMaxBytes`, and at least 100,000
    */
   readonly resultMaxBytes?: number | undefined;
+  /**
+   * The longest gap between two nodes of one rolling deploy, in milliseconds. A step that a shutdown has cut off restarts at an upgraded node,
+   * or once no node has joined or left for this long. With 0 it restarts at once, and the same deploy may cut it off again.
+   * @defaultValue 60_000
+   */
+  readonly deployGapMs?: number | undefined;
   /** Called at least once each time that a run gets stuck. When it throws, it is called again later. */
   readonly onStuck?: ((run: StuckRun) => unknown) | undefined;
   /**
@@ -96,6 +102,7 @@ export const workflowsOptions: OptionTable<
   historyMaxBytes: { rule: rules.whole(1) },
   historyMaxSteps: { rule: rules.whole(1) },
   resultMaxBytes: { rule: rules.whole(1) },
+  deployGapMs: { rule: rules.duration(0), default: 60_000 },
   onStuck: { rule: rules.callable },
   inspect: {
     rule: rules.that((value) => value === false || typeof value === 'function', 'a function, or false'),
@@ -169,21 +176,15 @@ function host(cluster: ClusterManager, workflow: Workflow, options: HostOptions 
   const { name } = workflow.protocol;
   const bounds = boundsOf(cluster.valueMaxBytesOf(store), terms);
   const pages = pageProtocol(name);
-  cluster.entities(
-    runActor(
-      site.host(withArgs(workflow, args), { ...terms, bounds, pages: cluster.entities(pages) }),
-      stopTimeoutMs,
-    ),
-    {
-      ...{ store, stateLoss, ignoreUnnamedStates, shards, where, index: runIndex, passivateAfterMs: nearMs },
-      args: () => ({}),
-      refuseDelete: (id) =>
-        seatOf(id) &&
-        'its batch has data of this run. Call delete() on the handle from workflows(…).get(id).',
-      // The history is a stored format, and nothing for programs to take apart.
-      inspect: inspect && ((history) => inspect(runIndex.fields(history))),
-    },
-  );
+  const hosted = site.host(withArgs(workflow, args), { ...terms, bounds, pages: cluster.entities(pages) });
+  cluster.entities(runActor(hosted, stopTimeoutMs), {
+    ...{ store, stateLoss, ignoreUnnamedStates, shards, where, index: runIndex, passivateAfterMs: nearMs },
+    args: () => ({}),
+    refuseDelete: (id) =>
+      seatOf(id) && 'its batch has data of this run. Call delete() on the handle from workflows(…).get(id).',
+    // The history is a stored format, and nothing for programs to take apart.
+    inspect: inspect && ((history) => inspect(runIndex.fields(history))),
+  });
   cluster.entities(
     pageActor(pages, (id) => site.ref(name, id)),
     {
@@ -191,5 +192,7 @@ function host(cluster: ClusterManager, workflow: Workflow, options: HostOptions 
       ...{ shards: 4, passivateAfterMs: nearMs, inspect: false },
     },
   );
+  site.worker.add(workflow.protocol.name, hosted);
   site.places.watch(workflow.protocol.name);
+  site.places.storePauses({ store, stateLoss, ignoreUnnamedStates });
 }

@@ -37,7 +37,7 @@ import { Links } from './links.ts';
 import { loadRulesOf } from '../load/load-rules.ts';
 import { NodeLoad } from '../load/node-load.ts';
 import { PeerLoads } from '../load/peer-loads.ts';
-import { shutDown, within } from '../shutdown.ts';
+import { shutDown, within, type WorkBudget } from '../shutdown.ts';
 import { heartbeats } from '../membership/heartbeat-membership.ts';
 import { ObservedOwnership } from '../ownership/observed-ownership.ts';
 import { Ownerships } from '../ownership/ownerships.ts';
@@ -314,11 +314,6 @@ export class Incarnation {
     return this.#entities?.shards ?? [];
   }
 
-  /** What it adds to the inspection of its node. */
-  inspect(): Pick<Inspection, 'links' | 'entities' | 'shards' | 'load'> {
-    return { links: this.links, entities: this.entities, shards: this.shards, load: this.load };
-  }
-
   /** What the other members tell of themselves. */
   async inspectOthers(): Promise<Look> {
     return this.#inspector?.look() ?? { nodes: [], missing: [] };
@@ -360,16 +355,21 @@ export class Incarnation {
     const coordination = this.#coordination;
     const { trouble } = coordination?.consensus ?? {};
     const outages = [trouble, coordination?.ownership.outage, ...(this.#entities?.outages ?? [])];
-    const isSettled = coordination?.consensus.isSettled ?? true;
     return [
       ...new Set(outages.flatMap((outage) => (outage ? `${outage.code}: ${outage.message}` : []))),
       ...(coordination?.ownership.delay === undefined ? [] : [coordination.ownership.delay]),
       ...(coordination?.leaderWatch.reasons ?? []),
       ...this.#refusals,
-      ...(isSettled
+      ...((coordination?.consensus.isSettled ?? true)
         ? []
         : ['The nodes are still sharing out their votes: wait before you stop another node.']),
     ];
+  }
+
+  /** Withdraws the services of this node, and waits for the running work of its entities. */
+  async finishWork(budget: WorkBudget): Promise<void> {
+    void this.#directorySync?.withdraw();
+    await this.#entities?.finishWork(budget);
   }
 
   /** The entities of this node go on at others, with what was sent to them, and nobody looks for its services here any more. */

@@ -16,7 +16,8 @@ import type { RunStatus } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';
 import { recordIfRenamed } from './first-step.ts';
 import { FirstTry, isMarkerChange } from './first-try.ts';
-import { idAt } from './ids.ts';
+import { idAt, type Seat } from './ids.ts';
+import { Spreader } from './spreader.ts';
 
 /** A run leaves whose own result and that of its step are longer together, also when it is done. */
 const shortMaxBytes = 1_000;
@@ -58,7 +59,10 @@ export class Batch {
     if (isFirstLife) ctx.stopping.addEventListener('abort', () => this.#recordStarts());
     const begin = (): void => {
       this.#beginSlice();
-      if (isFirstLife && !start.isDelayed) return this.#tryNext();
+      if (isFirstLife && !start.isDelayed) {
+        Spreader.of(runner.host).add(this);
+        return this.#tryNext();
+      }
       for (const at of this.#open) this.#handOver(at);
     };
     // Steps are no part of the ask that has started the batch: they may ask whoever has sent that.
@@ -128,6 +132,14 @@ export class Batch {
       }
       await pause(runtime, againMs, signal);
     }
+  }
+
+  /** Returns the runs whose steps are still to start here, in their order. */
+  waitingRuns(): readonly Seat[] {
+    if (this.#isStopping || this.#isCancelling) return [];
+    const isWaiting = (at: number): boolean =>
+      !this.#leaving.has(at) && (this.#tries.get(at)?.isWaiting ?? at >= this.#next);
+    return [...this.#open].filter(isWaiting).map((at) => ({ batch: this.#runner.id, at }));
   }
 
   #seated(at: number): Seated {

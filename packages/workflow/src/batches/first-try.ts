@@ -91,6 +91,11 @@ export class FirstTry implements Owner {
     return [...this.#changes.filter(isMarkerChange), { is: 'wait', step: task.id, wait }];
   }
 
+  /** True while its step has not started, and is still to start here. */
+  get isWaiting(): boolean {
+    return !this.isWithdrawn && this.#execution?.hasStarted !== true;
+  }
+
   /** What has led to the step is the input, which the batch has kept. */
   async kept(): Promise<void> {}
 

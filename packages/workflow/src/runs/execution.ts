@@ -144,9 +144,13 @@ export class Execution {
       // The next suspect may end the process, and would take this outcome with it.
       if (this.#alone !== undefined) await this.#owner.kept();
     } finally {
-      this.#alone?.cancel();
-      this.#ticket?.give();
-      for (const pass of this.#passes) pass.leave();
+      const release = (): void => {
+        this.#alone?.cancel();
+        this.#ticket?.give();
+        for (const pass of this.#passes) pass.leave();
+      };
+      if (this.#try?.isRunning !== true) release();
+      else this.#owner.host.site.worker.abandoned.add(this.#owner, this.#task, this.#try.ended, release);
     }
   }
 
@@ -175,6 +179,8 @@ export class Execution {
 
   /** Nobody needs its outcome. */
   drop(reason: unknown): void {
+    if (this.#try?.isRunning === true)
+      this.#owner.host.site.worker.restarts.cutOff(this.#task, this.#owner.host.deployGapMs);
     this.#isDropped = true;
     this.withdraw();
     this.#try?.giveUp(reason);
@@ -195,6 +201,8 @@ export class Execution {
     const { runtime } = site;
     if (gate.waiting >= waitingMax)
       return this.#putOff(pauseOf(postponeMs * (0.5 + runtime.random()), runtime.wallMs()));
+    const restartMs = site.worker.restarts.delayMs(this.#task, owner.host.deployGapMs);
+    if (restartMs > 0) return this.#putOff(pauseOf(restartMs, runtime.wallMs()));
     const error = interruptionError(this.#task.name, this.#interruptions);
     if (error !== undefined) {
       this.#course.fault ??= { step: this.#task.name, error };

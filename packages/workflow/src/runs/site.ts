@@ -17,6 +17,7 @@ import { newToken } from '../token.ts';
 import { WorkflowError } from '../workflow-error.ts';
 import type { Workflow } from '../workflow.ts';
 import { Gate } from './gate.ts';
+import { Worker } from './worker.ts';
 
 /** One workflow at one node. */
 export interface Host {
@@ -35,6 +36,7 @@ export interface Host {
   /** The interceptors of the node that wrap steps. */
   readonly stepInterceptors: readonly Interceptor[];
   readonly keepMs: number;
+  readonly deployGapMs: number;
   readonly onStuck: ((run: StuckRun) => unknown) | undefined;
 }
 
@@ -50,6 +52,7 @@ export class Site implements Stage {
   readonly runtime: Runtime;
   readonly values: Values;
   readonly places: Places;
+  readonly worker: Worker;
   /** Steps that may have ended a process run one at a time. So when it ends again, it is known whose fault that was. */
   readonly suspects: Gate = new Gate(1);
   /** Of the program's steps, while they run. */
@@ -67,6 +70,7 @@ export class Site implements Stage {
     this.inStep = this.runtime.asyncContext();
     this.values = new Values(cluster.system);
     this.places = new Places(cluster);
+    this.worker = new Worker(cluster);
   }
 
   static of(cluster: ClusterManager): Site {
@@ -80,7 +84,7 @@ export class Site implements Stage {
     {
       stepsMax,
       ...rest
-    }: Pick<Host, 'bounds' | 'pages' | 'keepMs' | 'onStuck'> & { readonly stepsMax: number },
+    }: Pick<Host, 'bounds' | 'pages' | 'keepMs' | 'deployGapMs' | 'onStuck'> & { readonly stepsMax: number },
   ): Host {
     return {
       ...rest,
