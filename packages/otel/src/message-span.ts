@@ -1,7 +1,7 @@
 // The span of one message at its sender or its receiver. Names and attributes follow OpenTelemetry's conventions for remote procedure calls:
 // https://opentelemetry.io/docs/specs/semconv/rpc/rpc-spans/
 
-import { type Answer, type Intercepted, type InterceptedStep, isActorError } from '@actor/core';
+import { type Answer, type Intercepted, isActorError } from '@actor/core';
 import { errorHead, isError, stackOf } from '@actor/core/plugin';
 import {
   type Context,
@@ -18,24 +18,7 @@ export class MessageSpan {
   readonly #span: Span;
   #isOver = false;
 
-  private constructor(span: Span, parent: Context) {
-    this.#span = span;
-    this.context = trace.setSpan(parent, span);
-  }
-
-  /** The name of a step may contain ids, so it is an attribute and not the name of the span. */
-  static ofStep(tracer: Tracer, step: InterceptedStep, parent: Context): MessageSpan {
-    const { workflow, id, kind, name, attempt } = step;
-    const attributes = {
-      'workflow.name': workflow,
-      'workflow.run.id': id,
-      'workflow.step.name': name,
-      'workflow.step.attempt': attempt,
-    };
-    return new MessageSpan(tracer.startSpan(`${workflow} ${kind}`, { attributes }, parent), parent);
-  }
-
-  static of(tracer: Tracer, message: Intercepted, kind: SpanKind, parent: Context): MessageSpan {
+  constructor(tracer: Tracer, message: Intercepted, kind: SpanKind, parent: Context) {
     const { protocol, name, recipient, sender } = message;
     const method = protocol === undefined ? name : `${protocol}/${name}`;
     const attributes = {
@@ -44,7 +27,8 @@ export class MessageSpan {
       'actor.recipient': recipient,
       ...(sender !== undefined && { 'actor.sender': sender }),
     };
-    return new MessageSpan(tracer.startSpan(method, { kind, attributes }, parent), parent);
+    this.#span = tracer.startSpan(method, { kind, attributes }, parent);
+    this.context = trace.setSpan(parent, this.#span);
   }
 
   /** The first end counts: a stream that its reader has left may still give its last value. */

@@ -34,7 +34,7 @@ export function tracing(options: TracingOptions = {}): Interceptor {
     send(message, next, whenAnswered) {
       const parent = senderContext(message);
       const kind = message.kind === 'tell' ? SpanKind.PRODUCER : SpanKind.CLIENT;
-      const span = MessageSpan.of(tracer, message, kind, parent);
+      const span = new MessageSpan(tracer, message, kind, parent);
       try {
         const result = next(withContext(message.headers, span.context));
         if (message.kind === 'tell' && result !== 'accepted') span.failAs(result);
@@ -49,7 +49,7 @@ export function tracing(options: TracingOptions = {}): Interceptor {
 
     handle(message, next) {
       const kind = message.kind === 'tell' ? SpanKind.CONSUMER : SpanKind.SERVER;
-      const span = MessageSpan.of(tracer, message, kind, contextOf(message.headers));
+      const span = new MessageSpan(tracer, message, kind, contextOf(message.headers));
       const end = (answer: Answer): void => span.end(answer);
       const traced = (values: unknown): unknown =>
         new TracedStream(values as AsyncIterable<unknown>, span.context, end);
@@ -65,18 +65,6 @@ export function tracing(options: TracingOptions = {}): Interceptor {
         return result;
       } catch (error) {
         end({ error });
-        throw error;
-      }
-    },
-
-    async step(step, next) {
-      const span = MessageSpan.ofStep(tracer, step, contextOf(step.headers));
-      try {
-        const value = await context.with(span.context, next);
-        span.end({ value });
-        return value;
-      } catch (error) {
-        span.end({ error });
         throw error;
       }
     },

@@ -264,21 +264,3 @@ test('baggage that is too long for a header goes as far as it fits, and what is 
   await ask({ send: (_, next) => next({ baggage: 'a=1;ttl=5, =2,b,%zz=1, c = 3 ' }) });
   expect([headers[0], headers[2]]).toEqual(['a=x,b=y', 'a=1;ttl=5,c=3']);
 });
-
-test('an attempt of a workflow step has a span in the trace that started its run', async () => {
-  const traceId = 'a'.repeat(32);
-  const headers = { traceparent: `00-${traceId}-${'b'.repeat(16)}-01` };
-  const step = { workflow: 'order', id: '7', kind: 'step', name: 'pay', attempt: 2, headers } as const;
-  const attempt = tracing({ tracerProvider }).step?.(step, async () => {
-    database();
-    throw new RangeError('declined');
-  });
-  await expect(attempt).rejects.toThrow('declined');
-  const [query, span] = exporter.getFinishedSpans();
-  expect(span).toMatchObject({
-    name: 'order step',
-    status: { code: SpanStatusCode.ERROR },
-    attributes: { 'workflow.run.id': '7', 'workflow.step.name': 'pay', 'workflow.step.attempt': 2 },
-  });
-  expect(query?.parentSpanContext).toMatchObject({ traceId, spanId: span?.spanContext().spanId });
-});

@@ -1,4 +1,3 @@
-import type { InterceptedStep } from '@actor/core';
 import { expect, test } from 'vitest';
 import { workflow } from '../src/index.ts';
 import { Job, World } from './world.ts';
@@ -18,28 +17,4 @@ test('retry.delayMs sets the next delay, and anything but a number leaves it to 
   );
   await world.settle((await world.node('a', code)).get('1').run(''));
   expect(times.slice(1).map((ms, at) => Math.round((ms - times.at(at)!) / 1_000))).toEqual([8, 1, 0]);
-});
-
-test('an interceptor wraps each attempt, and gets only the trace headers of the start', async () => {
-  const seen: InterceptedStep[] = [];
-  const world = new World({
-    interceptors: [
-      {
-        send: (message, next) => next({ traceparent: message.name, authorization: 'secret' }),
-        step: (step, next) => (seen.push(step), next()),
-      },
-    ],
-  });
-  const code = workflow(Job, (run) =>
-    run.step('pay', ({ attempt }) => attempt > 1 || Promise.reject(new Error())),
-  );
-  expect(await world.settle((await world.node('a', code)).get('1').run(''))).toBe(true);
-  const step = {
-    workflow: 'job',
-    id: '1',
-    kind: 'step',
-    name: 'pay',
-    headers: { traceparent: 'workflow-start' },
-  };
-  expect(seen).toEqual([1, 2].map((attempt) => ({ ...step, attempt })));
 });

@@ -4,7 +4,6 @@ import { ClusterManager } from '@actor/cluster';
 import {
   ActorError,
   ask,
-  type Interceptor,
   memoryStateStore,
   protocol,
   silentLogger,
@@ -45,13 +44,11 @@ export class World {
   readonly #fabric = memoryFabric();
   readonly #store = memoryStateStore()();
   readonly #hasRaft: boolean;
-  readonly #interceptors: readonly Interceptor[];
   #jumpedMs = 0;
   #starts = 0;
 
   /** With Raft, a run has ended at one node before it begins at the next. */
-  constructor({ hasRaft = false, interceptors = [] as readonly Interceptor[] } = {}) {
-    this.#interceptors = interceptors;
+  constructor({ hasRaft = false } = {}) {
     this.#hasRaft = hasRaft;
   }
 
@@ -76,7 +73,7 @@ export class World {
     const transport = memory({ fabric: this.#fabric });
     const cluster = new ClusterManager({
       ...{ clusterName: 'test', nodeName: name, port, joinAddresses },
-      ...{ transport, runtime, logger: silentLogger, interceptors: this.#interceptors },
+      ...{ transport, runtime, logger: silentLogger },
       ...(this.#hasRaft && { consensus: raft() }),
     });
     this.#nodes.set(name, { cluster, runtime, port });

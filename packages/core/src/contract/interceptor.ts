@@ -43,22 +43,6 @@ export interface Interceptor {
    * iterable for a stream. What this returns is the answer; what it throws counts as thrown by the handler.
    */
   handle?(message: Intercepted, next: () => unknown): unknown;
-  /** Wraps each attempt of a workflow step on this node. Return what `next` returns; what this throws counts as thrown by the step. */
-  step?(step: InterceptedStep, next: () => unknown): unknown;
-}
-
-/** An attempt of a workflow step as an interceptor sees it. */
-export interface InterceptedStep {
-  readonly workflow: string;
-  /** The id of the run. */
-  readonly id: string;
-  /** `child` starts a child run. */
-  readonly kind: 'step' | 'undo' | 'child';
-  readonly name: string;
-  /** Counts from 1. */
-  readonly attempt: number;
-  /** `traceparent` and `tracestate` of the message that started the run. */
-  readonly headers: Headers | undefined;
 }
 
 /** An envelope as interceptors see it. */

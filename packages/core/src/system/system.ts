@@ -155,11 +155,6 @@ export class ActorSystem implements AsyncDisposable {
     return this.#kernel.runtime;
   }
 
-  /** For packages that call interceptors themselves, as workflows do for steps. */
-  get interceptors(): readonly Interceptor[] {
-    return this.#kernel.interceptors;
-  }
-
   /** The prefix of the addresses of this system's actors. */
   get origin(): string {
     return this.#kernel.origin;

@@ -32,8 +32,6 @@ export interface Round {
   readonly input?: Kept;
   /** The function does not run before. */
   readonly beganMs: number;
-  /** The trace headers of the message that started it. Only stored if an interceptor wraps steps. */
-  readonly headers?: Readonly<Record<string, string>> | undefined;
 }
 
 interface InboxMessage {

@@ -1,7 +1,7 @@
 // One step on its way through this node. It begins only when all that has led to it is kept, and when it has its places: among the steps
 // of the node, and in its limit. Until then it can be withdrawn, and nothing has happened.
 
-import type { InterceptedStep, Logger, Timer } from '@actor/core';
+import type { Logger, Timer } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import type { Course, Task } from '../history/course.ts';
 import type { History, Start, Wait } from '../history/history.ts';
@@ -13,14 +13,12 @@ import { WorkflowError } from '../workflow-error.ts';
 import type { Gate, Pass } from './gate.ts';
 import type { Journal } from './journal.ts';
 import type { Host, Site } from './site.ts';
-import { intercept } from './step-interceptors.ts';
 import { Try } from './try.ts';
 
 /** What a step needs of its run. */
 export interface Owner {
   readonly host: Host;
   readonly journal: Pick<Journal, 'history'>;
-  readonly id: string;
   readonly log: Logger;
   /** False while the node has no lease, so that another node may have the run. */
   readonly isOwner: boolean;
@@ -277,18 +275,11 @@ export class Execution {
   async #perform(): Promise<void> {
     const { host, journal } = this.#owner;
     const { runtime, inStep, tries } = host.site;
-    const { kind, name, work } = this.#task;
+    const { name, work } = this.#task;
     const { key, timeoutMs } = work;
     const attempt = (this.#wait?.tries ?? 0) + 1;
-    const step = (): InterceptedStep => ({
-      ...{ workflow: host.workflow.protocol.name, id: this.#owner.id, name, attempt },
-      kind: kind as InterceptedStep['kind'],
-      headers: journal.history.round?.headers,
-    });
     this.#try = new Try(runtime, { name, timeoutMs }, (controller) =>
-      inStep.run(journal.history.round?.token ?? '', () =>
-        intercept(host, step, () => work.body(new Context(key, attempt, controller))),
-      ),
+      inStep.run(journal.history.round?.token ?? '', () => work.body(new Context(key, attempt, controller))),
     );
     this.#ticket?.began();
     this.#owner.began?.(work.priority);

@@ -26,7 +26,6 @@ import { retentionOf } from './retention.ts';
 import { statusOf, unreadOf } from './run-status.ts';
 import { type Host, sendMs } from './site.ts';
 import { Stall } from './stall.ts';
-import { traceHeaders } from './step-interceptors.ts';
 import { Try } from './try.ts';
 
 /** Of a run that has not begun by itself. */
@@ -146,9 +145,7 @@ export class Runner implements Owner {
 
   beginRound(input: Kept, beganMs: number, { parent, token = this.host.site.token() }: Origin = {}): void {
     const number = (this.journal.history.round?.number ?? 0) + 1;
-    const headers = number === 1 ? traceHeaders(this.host, this.#ctx.headers) : undefined;
-    const round = { number, token, input, beganMs, ...(headers && { headers }) };
-    this.journal.change({ is: 'round', round, ...(parent && { parent }) });
+    this.journal.change({ is: 'round', round: { number, token, input, beganMs }, ...(parent && { parent }) });
     this.summarize(summaryAtStart(beganMs, this.nowMs));
   }
 

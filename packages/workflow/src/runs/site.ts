@@ -1,7 +1,7 @@
 // What all runs at one node share, whichever workflow they belong to: the places of limits, and the way to other runs.
 
 import type { ClusterManager, EntityHandle } from '@actor/cluster';
-import type { Interceptor, Runtime } from '@actor/core';
+import type { Runtime } from '@actor/core';
 import type { AsyncContext } from '@actor/core/plugin';
 import { Directory } from '../directory.ts';
 import type { Bounds } from '../history/bounds.ts';
@@ -33,8 +33,6 @@ export interface Host {
   readonly exit: Gate;
   readonly bounds: Bounds;
   readonly pages: EntityHandle<PageProtocol>;
-  /** The interceptors of the node that wrap steps. */
-  readonly stepInterceptors: readonly Interceptor[];
   readonly keepMs: number;
   readonly deployGapMs: number;
   readonly onStuck: ((run: StuckRun) => unknown) | undefined;
@@ -89,7 +87,6 @@ export class Site implements Stage {
     return {
       ...rest,
       site: this,
-      stepInterceptors: this.#cluster.system.interceptors.filter((one) => one.step !== undefined),
       workflow,
       gate: new Gate(stepsMax),
       batches: new Set(),
