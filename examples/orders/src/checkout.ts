@@ -30,6 +30,7 @@ export function checkoutIn(db: Postgres, orders: EntityHandle<typeof Order>) {
     if (cents === undefined) throw run.cancel('the order has expired');
 
     await run.step('pay', ({ key }) => commit(key, charge, run.id, cents), {
+      // This also runs if the step has failed. The statement refunds only what was booked, so it needs no check.
       undo: (_, { undoKey }) => commit(undoKey, refund, run.id),
     });
 

@@ -4,7 +4,13 @@
 import { Buffer } from 'node:buffer';
 
 import { ActorError } from '@actor/core';
-import { messageOf, optionRules as rules, OptionTable, TaggedJson } from '@actor/core/plugin';
+import {
+  messageOf,
+  optionRules as rules,
+  OptionTable,
+  rejectUndoneKey,
+  TaggedJson,
+} from '@actor/core/plugin';
 
 import type { Database } from './database.ts';
 import type { Connection } from './pool.ts';
@@ -43,6 +49,7 @@ export async function once<T>(
   options: OnceOptions | undefined,
 ): Promise<T> {
   keys.check({ key });
+  rejectUndoneKey('db.once', key);
   const { keepMs } = onceOptions.read(options);
   const table = `${quoted(schema)}.once`;
   return database.transaction('committing once', async (run, connection) => {

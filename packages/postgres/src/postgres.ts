@@ -128,7 +128,8 @@ export class Postgres {
    *
    * @example
    * await run.step('book', ({ key }) => db.once(key, (tx) => tx.query('insert into invoice (cents) values (900)').then(() => 'booked')));
-   * @param key - 1 to 500 characters; all clusters that use the schema share the keys
+   * @param key - 1 to 500 characters; all clusters that use the schema share the keys. In the `undo` of a workflow step, pass `undoKey`:
+   * the step's own `key` is rejected
    * @param body - does nothing but through `tx`, for it may run again. Its result is plain data, and comes back as a copy
    * @throws what the body throws; {@link ActorError} ACTOR_NOT_SERIALIZABLE for its result, ACTOR_CONFIG_INVALID, and as a store does.
    */

@@ -1,5 +1,6 @@
 import { ClusterManager, type EntityEvent } from '@actor/cluster';
 import { actor, ask, protocol, silentLogger } from '@actor/core';
+import { runAsUndo } from '@actor/core/plugin';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { Client } from 'pg';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
@@ -190,6 +191,16 @@ describe.skipIf(!hasPostgres)('entities with their state in PostgreSQL', () => {
         await db.once(key, async () => first);
         expect(await db.once(key, async () => 'again')).toEqual(first);
       }
+    });
+
+    test('rejects the key of a step inside its undo, and accepts other keys there', async () => {
+      const { book } = await opened();
+      await book('pay');
+      await runAsUndo('pay', async () => {
+        expect(await book('refund')).toEqual({ number: 2 });
+        await expect(book('pay')).rejects.toThrow('Pass undoKey instead of key');
+      });
+      expect(await book('pay')).toEqual({ number: 1 });
     });
 
     test('commits nothing and leaves the key free when the body throws, or its result is no data', async () => {

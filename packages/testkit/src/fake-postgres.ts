@@ -10,7 +10,13 @@ import {
   type StateStore,
   type StateStoreFactory,
 } from '@actor/core';
-import { messageOf, optionRules as rules, OptionTable, TaggedJson } from '@actor/core/plugin';
+import {
+  messageOf,
+  optionRules as rules,
+  OptionTable,
+  rejectUndoneKey,
+  TaggedJson,
+} from '@actor/core/plugin';
 
 export interface FakeStatement {
   readonly text: string;
@@ -95,6 +101,7 @@ export class FakePostgres {
 
   /** As `once` of `postgres()`, but a key is kept for ever. */
   async once<T>(key: string, body: (tx: FakeConnection) => Promise<T>): Promise<T> {
+    rejectUndoneKey('db.once', key);
     const earlier = this.#results.get(key);
     if (earlier !== undefined) return earlier.then(read<T>, () => this.once(key, body));
     const result = this.#run(body).then((done) => {

@@ -105,6 +105,7 @@ export type { AsyncContext } from '../runtime/runtime.ts';
 export type { Startable } from '../runtime/startable.ts';
 export * from '../runtime/system-datagrams.ts';
 export * from '../runtime/system-files.ts';
+export * from '../runtime/system-undo.ts';
 export * from '../runtime/threads.ts';
 export { withCopiedBytes, withSnapshot } from '../contract/snapshot.ts';
 export { keepShape } from '../shapes.ts';

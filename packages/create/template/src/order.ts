@@ -5,6 +5,7 @@
 import { ask, protocol, tell } from '@actor/core';
 import { workflow } from '@actor/workflow';
 import { z } from 'zod';
+import { payments } from './payments.ts';
 import { Item } from './protocol.ts';
 
 export const Order = protocol('order', {
@@ -16,9 +17,14 @@ const shipWithinMs = 3 * 24 * 60 * 60_000;
 
 export const order = workflow(Order, async (run, { product }) => {
   // A step that a crash interrupts runs again, with the same key: pass it on to your payment provider.
-  await run.step('pay', ({ key }) => console.log(`Charged for ${product} (${key})`), {
+  await run.step('pay', ({ key }) => payments.charge(product, key), {
     retry: { max: 5 },
-    undo: (_, { key }) => console.log(`Refunded ${product} (${key})`),
+    undo: async (result, { key, undoKey }) => {
+      // A step that failed has no result. The card was declined, or only the reply was lost: ask the provider.
+      const charge = result ?? (await payments.find(key));
+      // The refund needs its own key. With `key`, it would count as a repeat of the charge.
+      if (charge !== undefined) await payments.refund(charge, undoKey);
+    },
   });
   const shipped = await run.until('shipped', { timeoutMs: shipWithinMs });
   if (shipped === undefined) throw run.cancel('not shipped in time'); // undoes the payment

@@ -1,0 +1,36 @@
+// #if workflow
+// Stands in for your payment provider. Like a real one, it acts once for each idempotency key.
+
+export interface Charge {
+  readonly id: string;
+  readonly product: string;
+}
+
+const charges = new Map<string, Charge>();
+const refunds = new Set<string>();
+
+export const payments = {
+  async charge(product: string, key: string): Promise<Charge> {
+    if (!charges.has(key)) console.log(`Charged for ${product} (${key})`);
+    const charge = { id: `charge-${key}`, product };
+    charges.set(key, charge);
+    return charge;
+  },
+
+  /** Returns the charge that was made with this key, if there is one. */
+  async find(key: string): Promise<Charge | undefined> {
+    return charges.get(key);
+  },
+
+  async refund(charge: Charge, key: string): Promise<void> {
+    if (!refunds.has(key)) console.log(`Refunded ${charge.product} (${charge.id})`);
+    refunds.add(key);
+  },
+
+  /** For tests. */
+  reset(): void {
+    charges.clear();
+    refunds.clear();
+  },
+};
+// #end
