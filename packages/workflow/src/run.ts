@@ -26,9 +26,9 @@ export interface StepContext {
   readonly signal: AbortSignal;
 }
 
-/** `key` is that of the step that is undone. */
+/** `key` is the key of the step that is undone. Use it only to look up what the step did. */
 export interface UndoContext extends StepContext {
-  /** A key of the undoing itself, for a system that has seen `key` already: `db.once(undoKey, …)`. */
+  /** The idempotency key for the undo's own effect, such as a refund. Under `key`, the refund would count as a repeat of the charge. */
   readonly undoKey: string;
 }
 
@@ -73,7 +73,14 @@ export interface StepOptions<T> {
    * @defaultValue 600_000
    */
   readonly timeoutMs?: number | undefined;
-  /** Runs when the run is cancelled. It gets `undefined` for a step that has failed or not finished: that may have happened, or not. */
+  /**
+   * Runs when the run is cancelled. It gets `undefined` for a step that has failed or not finished, and so may or may not have had its effect.
+   * @example
+   * undo: async (result, { key, undoKey }) => {
+   *   const charge = result ?? (await payments.find(key));
+   *   if (charge !== undefined) await payments.refund(charge, undoKey);
+   * }
+   */
   readonly undo?: ((result: T | undefined, context: UndoContext) => unknown) | undefined;
   readonly limit?: Limit | undefined;
   /**

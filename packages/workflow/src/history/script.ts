@@ -2,7 +2,7 @@
 // value or an error. It runs no step itself.
 
 import { ActorError, type Protocol } from '@actor/core';
-import { isError, optionsError, shown } from '@actor/core/plugin';
+import { isError, optionsError, runAsUndo, shown } from '@actor/core/plugin';
 import type { ChildOptions, StepContext, StepOptions, UndoContext } from '../run.ts';
 import type { HistoryEntry, RunStatus } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';
@@ -218,7 +218,7 @@ export class Script {
   #undoing(step: Named, terms: Omit<Work, 'key' | 'body'>, undo: (context: UndoContext) => unknown): Work {
     const key = this.#keyOf(step);
     const body = async ({ attempt, signal }: StepContext): Promise<void> =>
-      void (await undo({ key, attempt, signal, undoKey: `undo-${key}` }));
+      void (await runAsUndo(key, () => undo({ key, attempt, signal, undoKey: `undo-${key}` })));
     return { ...terms, key, body };
   }
 
