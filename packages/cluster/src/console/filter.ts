@@ -65,4 +65,8 @@ export const errorName = (error: unknown): string =>
  * and stays there when causes are dropped on the way.
  */
 export const mayQuote = (text: string, showsAll: (kind: string) => boolean): boolean =>
-  [...text.matchAll(/entity:\/\/([^/\s]+)\//g)].every(([, kind = '']) => showsAll(kind));
+  quotedKinds(text).every((kind) => showsAll(kind));
+
+/** Returns the types of the entities whose addresses occur in the text. */
+export const quotedKinds = (text: string): readonly string[] =>
+  Array.from(text.matchAll(/entity:\/\/([^/\s]+)\//g), ([, kind = '']) => kind);

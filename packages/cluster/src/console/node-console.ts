@@ -26,6 +26,7 @@ import { historyOf } from './history.ts';
 import type { Hosted } from './hosted.ts';
 import type { Answer, Question, QuestionName, ShownError } from './questions.ts';
 import { remindersOf } from './reminder-look.ts';
+import { hideQuotedErrors, isWorkflow, type ShowsAll } from './run-errors.ts';
 
 /** What the console needs of the present life of its node. */
 interface ConsoleLife {
@@ -84,6 +85,18 @@ export class NodeConsole {
   readonly #cursors: Cursors;
   readonly #showsAll = (kind: string): boolean =>
     this.#options.kinds.has(kind) && this.#options.kinds.get(kind)?.inspect === undefined;
+  /** The steps of a workflow often call entities that only other nodes host. */
+  readonly #showsAllAnywhere: ShowsAll = async (kind) => {
+    if (this.#options.kinds.has(kind)) return this.#showsAll(kind);
+    try {
+      const life = this.#options.life();
+      const owner = life.locate(entityAddress({ kind, id: '' }));
+      if (owner === undefined) return undefined;
+      return ((await life.console.ask(owner, 'kind', { kind }, kindMs)) as Answer<'kind'>).shows === 'all';
+    } catch {
+      return undefined;
+    }
+  };
   #atOnce = 0;
 
   constructor(options: NodeConsoleOptions) {
@@ -142,7 +155,10 @@ export class NodeConsole {
       );
     this.#atOnce += 1;
     try {
-      return await route.answer(this.#hosted(kind), question as never);
+      const answer = await route.answer(this.#hosted(kind), question as never);
+      // The reply to an ask is the workflow's own data.
+      const isReply = name === 'call' && (question as Question<'call'>).message === 'workflow-send';
+      return isWorkflow(kind) && !isReply ? await hideQuotedErrors(answer, this.#showsAllAnywhere) : answer;
     } finally {
       this.#atOnce -= 1;
     }
