@@ -82,7 +82,7 @@ test.runIf(hasChromium)(
     await page.goto(url);
     await page.getByRole('link', { name: 'Stuck runs' }).click();
     await page
-      .getByRole('row', { name: /^a .* label no <b>paper/ })
+      .getByRole('row', { name: /^Select a a .* label no <b>paper/ })
       .getByRole('link')
       .click();
     const steps = page.locator('.timeline .step');

@@ -16,7 +16,7 @@ export async function find(
   { entities, filter, cursors }: Hosted,
   question: Question<'find'>,
 ): Promise<Answer<'find'>> {
-  const { orderBy, descending, after } = question;
+  const { orderBy, descending, after, limit = pageItems } = question;
   const { showsAll } = filter;
   const [lists, sample] = await Promise.all([
     entities.lists(),
@@ -27,7 +27,7 @@ export async function find(
     const where = fromJson(question.where) as never;
     const cursor = showsAll || after === undefined ? after : cursors.get(after);
     const [{ items, next }, total] = await Promise.all([
-      entities.find({ where, orderBy, descending, after: cursor, limit: pageItems }),
+      entities.find({ where, orderBy, descending, after: cursor, limit }),
       entities.count({ where }, { timeoutMs: countMs }).catch(() => undefined),
     ]);
     const each = ([name, value]: [string, unknown]): [string, unknown] => [name, shown(value, fieldMaxChars)];

@@ -29,6 +29,8 @@ export interface ConsoleQuestions {
       readonly orderBy?: string | undefined;
       readonly descending?: boolean | undefined;
       readonly after?: string | undefined;
+      /** The size of the page: 50 by default, and at most 1,000. */
+      readonly limit?: number | undefined;
     };
     readonly answer: {
       readonly lists: readonly (readonly string[])[];

@@ -5,6 +5,7 @@ import { parseArgs } from 'node:util';
 import { readChanges } from './changes.ts';
 import { unsendableToken } from '../token.ts';
 import { mistake, type Shell } from './shell.ts';
+import { allowOptions, readRunCommand, type RunCommand, workflowOptions } from './workflow-arguments.ts';
 
 const names = [
   'status',
@@ -26,15 +27,8 @@ export interface Command {
   readonly nodeId: string | undefined;
   /** Of settings. */
   readonly changes?: object | undefined;
-  /** Of a workflow: the run that something is to be done with. */
-  readonly run?:
-    | {
-        readonly action: string;
-        readonly kind: string;
-        readonly id: string;
-        readonly why?: string | undefined;
-      }
-    | undefined;
+  /** The subcommand of `workflows`. */
+  readonly run?: RunCommand | undefined;
   readonly url: URL;
   readonly token: string | undefined;
   readonly isJson: boolean;
@@ -52,6 +46,7 @@ const options = {
   'interval-ms': text,
   'drain-ms': text,
   'deadline-ms': text,
+  ...workflowOptions,
 } as const;
 
 const intervalMinMs = 500;
@@ -71,8 +66,11 @@ export function readArguments(args: readonly string[], env: Shell['env']): Comma
     throw mistake(
       `${name === undefined ? 'Name a command' : `There is no command "${name}"`}: ${names.join(', ')}, dev.`,
     );
+  const run = known === 'workflows' && rest.length > 0 ? readRunCommand(rest, values) : undefined;
+  if (run === undefined) allowOptions(values, known, []);
+  const operands = run === undefined ? operandsOf(known, rest) : { nodeId: undefined, run };
   return {
-    ...{ name: known, ...operandsOf(known, rest), isJson: values.json === true },
+    ...{ name: known, ...operands, isJson: values.json === true },
     url: readUrl(values.url ?? (env['ACTOR_OPS_URL'] || 'http://127.0.0.1:9464')),
     token: readToken(values.token ?? (env['ACTOR_OPS_TOKEN'] || undefined)),
     intervalMs: ms('interval-ms', 2_000, intervalMinMs),
@@ -81,11 +79,7 @@ export function readArguments(args: readonly string[], env: Shell['env']): Comma
   };
 }
 
-function operandsOf(
-  name: CommandName,
-  given: readonly string[],
-): Pick<Command, 'nodeId' | 'changes' | 'run'> {
-  if (name === 'workflows' && given.length > 0) return { nodeId: undefined, run: runOf(given) };
+function operandsOf(name: CommandName, given: readonly string[]): Pick<Command, 'nodeId' | 'changes'> {
   const [nodeId, rest] = name === 'leave' || name === 'set' ? [given[0], given.slice(1)] : [undefined, given];
   if (name === 'set' && (nodeId === undefined || nodeId.includes('=')))
     throw mistake('Name the node that is to change: set NODE NAME=VALUE.');
@@ -94,12 +88,6 @@ function operandsOf(
     throw mistake(`"${rest[0]}" is too much: ${name} takes ${name === 'leave' ? 'one node' : 'no name'}.`);
   if (name === 'leave' && nodeId === undefined) throw mistake('Name the node that is to leave: leave NODE.');
   return { nodeId };
-}
-
-function runOf([action = '', kind, id, why, ...rest]: readonly string[]): Command['run'] {
-  const fits = action === 'cancel' ? rest.length === 0 : action === 'retry' && why === undefined;
-  if (fits && kind !== undefined && id !== undefined) return { action, kind, id, why };
-  throw mistake('Write "workflows retry WORKFLOW ID", or "workflows cancel WORKFLOW ID [WHY]".');
 }
 
 function parse(args: readonly string[]) {

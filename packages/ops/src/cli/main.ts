@@ -31,10 +31,25 @@ const screen: Screen = {
     return () => stdout.off('resize', listener);
   },
 };
+
+function confirm(question: string): Promise<boolean> {
+  stderr.write(`${question} [y/N] `);
+  return new Promise((resolve) => {
+    // A terminal delivers one line at a time.
+    const answer = (line?: Buffer): void => {
+      stdin.off('data', answer).off('end', answer).pause();
+      resolve(/^y(es)?$/i.test(line?.toString().trim() ?? ''));
+    };
+    stdin.on('data', answer).on('end', answer).resume();
+    over.signal.addEventListener('abort', () => answer(), { once: true });
+  });
+}
+
 const shell: Shell = {
   ...{ env, signal: over.signal },
   screen: stdout.isTTY ? screen : undefined,
   print: (text) => void stdout.write(text),
   say: (text) => void stderr.write(text),
+  confirm: stdin.isTTY && stderr.isTTY ? confirm : undefined,
 };
 process.exitCode = await run(process.argv.slice(2), shell);

@@ -9,6 +9,8 @@ export interface Shell {
   print(text: string): void;
   /** For what is not the answer: mistakes, progress. */
   say(text: string): void;
+  /** Asks a yes/no question. Undefined where the input is not a terminal. */
+  readonly confirm?: ((question: string) => Promise<boolean>) | undefined;
 }
 
 export interface Screen {

@@ -47,7 +47,9 @@ export function panelLines(
   const shown = rows.length > rowsMax ? rows.slice(0, Math.max(0, rowsMax - 1)) : rows;
   const names = columns.map(({ name }) => name.toUpperCase());
   const table = [names, ...shown.map(({ cells }) => cells.map(plain))];
-  const natural = names.map((_, at) => Math.max(...table.map((cells) => (cells[at] ?? '').length)));
+  const natural = names.map((_, at) =>
+    table.reduce((max, cells) => Math.max(max, (cells[at] ?? '').length), 0),
+  );
   const leasts = natural.map((width, at) =>
     columns[at]?.isNumber === true ? width : Math.min(width, textMinChars),
   );

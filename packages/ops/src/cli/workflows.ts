@@ -1,83 +1,117 @@
-// `workflows`: how many runs are in each state, and which are stuck; or retries or cancels one run.
+// `workflows`: counts the runs in each state, lists them, and shows why one has failed.
 
-import type { CallOutcome } from '@actor/cluster';
 import { type Panel, text } from '../page/panel.ts';
+import { type ListedRun, listRuns, type RunFilter, type RunPage } from '../page/run-list.ts';
+import { isStoredRun } from '../page/timeline.ts';
+import { counted } from '../page/words.ts';
 import { statusInWords, workflowPanel } from '../page/workflows.ts';
 import type { Command } from './arguments.ts';
 import type { Endpoint } from './endpoint.ts';
 import { exitCode, Failure, type Shell } from './shell.ts';
 import { endless, panelLines, plain } from './text.ts';
+import { act } from './workflow-actions.ts';
+import type { ListCommand, ShowCommand } from './workflow-arguments.ts';
 
-export async function workflows(command: Command, endpoint: Endpoint, shell: Shell): Promise<number> {
-  if (command.run !== undefined) return act(command.run, command, endpoint, shell);
+const overviewRunsMax = 50;
+
+export function workflows({ run, isJson }: Command, endpoint: Endpoint, shell: Shell): Promise<number> {
+  if (run === undefined) return overview(isJson, endpoint, shell);
+  if (run.action === 'list') return list(run, isJson, endpoint, shell);
+  if (run.action === 'show') return show(run, isJson, endpoint, shell);
+  return act(run, isJson, endpoint, shell);
+}
+
+async function overview(isJson: boolean, endpoint: Endpoint, shell: Shell): Promise<number> {
   const snapshot = await endpoint.look();
   const { workflows: all = [] } = snapshot;
   const troubled = all.filter(({ runs }) => runs['stuck'] !== 0);
-  const stuck: Readonly<Record<string, unknown>>[] = [];
+  const stuck: Row[] = [];
   try {
     for (const { kind } of troubled) {
-      const { items } = await endpoint.askConsole('find', {
-        kind,
-        where: { state: 'stuck' },
-        orderBy: 'since',
-        descending: true,
-      });
-      for (const { id, fields } of items)
-        stuck.push({
-          workflow: kind,
-          id,
-          since: (fields['since'] as { $date?: string } | undefined)?.$date,
-          step: fields['step'],
-          error: fields['error'],
-        });
+      const { runs, next } = await pageOf(endpoint, { kind, state: 'stuck' }, { limit: overviewRunsMax });
+      stuck.push(...runs.map((run) => rowOf(kind, run)));
+      if (next !== undefined && !isJson)
+        shell.say(
+          plain(`More runs of ${kind} are stuck. List them with "workflows list ${kind} --all".`) + '\n',
+        );
     }
   } catch (error) {
     // The numbers need fewer rights.
     if (!(error instanceof Failure)) throw error;
     shell.say(`The stuck runs are not listed: ${plain(error.message)}\n`);
   }
-  const names = ['workflow', 'id', 'since', 'step', 'error'];
-  const list: Panel = {
-    ...{
-      id: 'workflows',
-      title: 'Stuck runs',
-      summary: 'the latest of each workflow',
-      columns: names.map(text),
-    },
-    rows: stuck.map((one) => ({ cells: names.map((name) => plain(one[name]) || '–') })),
-  };
-  const panels = [workflowPanel(snapshot), ...(stuck.length > 0 ? [list] : [])];
-  const lines = panels.map((panel) => panelLines(panel, shell.screen ?? endless).join('\n'));
-  shell.print(`${command.isJson ? JSON.stringify({ workflows: all, stuck }) : lines.join('\n\n')}\n`);
+  const listed = stuck.length > 0 ? [runsPanel('Stuck runs', 'the latest of each workflow', stuck)] : [];
+  const lines = [workflowPanel(snapshot), ...listed].map((panel) => textOf(panel, shell));
+  shell.print(`${isJson ? JSON.stringify({ workflows: all, stuck }) : lines.join('\n\n')}\n`);
   if (stuck.length > 0 || troubled.some(({ runs }) => runs['stuck'] !== undefined)) return exitCode.trouble;
   if (troubled.length === 0) return exitCode.fine;
   throw new Failure('The store has not counted the runs yet: ask again.', exitCode.noAnswer);
 }
 
-async function act(
-  { action, kind, id, why }: NonNullable<Command['run']>,
-  { isJson }: Command,
+async function list(
+  command: ListCommand,
+  isJson: boolean,
   endpoint: Endpoint,
   shell: Shell,
 ): Promise<number> {
-  const payload = why === undefined ? undefined : { why };
-  const outcome: CallOutcome = await endpoint.askConsole('call', {
-    kind,
-    id,
-    confirm: id,
-    message: `workflow-${action}`,
-    payload,
-  });
-  const refusal: unknown =
-    outcome.kind === 'failed' && Reflect.get(Object(outcome.details) as object, 'message');
-  if (typeof refusal === 'string') throw new Failure(plain(refusal), exitCode.mistake);
-  if (outcome.kind === 'failed')
-    throw new Failure(
-      `${outcome.why}${outcome.mayHaveRun ? ' It may have happened; it is safe to repeat.' : ''}`,
-      exitCode.noAnswer,
-    );
-  const status = (outcome.kind === 'answered' ? outcome.answer : {}) as { readonly state?: string };
-  const words = `The run ${kind}/${id} ${statusInWords(status)}.`;
-  shell.print(`${isJson ? JSON.stringify(status) : plain(words)}\n`);
-  return status.state === 'new' ? exitCode.trouble : exitCode.fine;
+  const { kind, state } = command.filter;
+  const { runs, next, why } = await pageOf(endpoint, command.filter, command);
+  if (why !== undefined) throw new Failure(why, exitCode.mistake);
+  const rows = runs.map((run) => rowOf(kind, run));
+  const panel = runsPanel(`Runs that are ${state}`, counted(rows.length, 'run'), rows);
+  shell.print(`${isJson ? JSON.stringify({ runs: rows, next }) : textOf(panel, shell)}\n`);
+  if (next !== undefined && !isJson) shell.say(`For the next page, add --after=${plain(next)}\n`);
+  return exitCode.fine;
 }
+
+/** Reads the stored state, so it does not load the run and needs only the right `read`. */
+async function show(
+  { kind, id }: ShowCommand,
+  isJson: boolean,
+  endpoint: Endpoint,
+  shell: Shell,
+): Promise<number> {
+  const { saved } = await endpoint.askConsole('entity', { kind, id, isWhole: true });
+  if ('why' in saved)
+    throw new Failure(`The run ${kind}/${id} can't be shown. ${saved.why}`, exitCode.trouble);
+  if (!isStoredRun(saved.state)) {
+    // This is what the workflow's `inspect` has returned.
+    shell.print(`${JSON.stringify(saved.state ?? null)}\n`);
+    return exitCode.fine;
+  }
+  const { summary, sinceMs, cancellation } = saved.state;
+  const { state, step, error, stack } = summary;
+  const status = { state, sinceMs, step, error, stack, cancelled: cancellation?.why };
+  const where = step === undefined ? '' : ` at "${step}"`;
+  const failure = stack ?? (error && `${error.name}: ${error.message}`);
+  const lines = [
+    `The run ${kind}/${id} ${statusInWords(status)}${where}, since ${new Date(sinceMs).toISOString()}.`,
+    ...(failure?.split('\n') ?? []),
+  ];
+  shell.print(`${isJson ? JSON.stringify(status) : lines.map(plain).join('\n')}\n`);
+  return exitCode.fine;
+}
+
+const pageOf = (
+  endpoint: Endpoint,
+  filter: RunFilter,
+  page: Parameters<typeof listRuns>[2],
+): Promise<RunPage> => listRuns((question) => endpoint.askConsole('find', question), filter, page);
+
+const columns = ['workflow', 'id', 'since', 'step', 'error'] as const;
+type Row = Readonly<Record<(typeof columns)[number], unknown>>;
+
+const rowOf = (workflow: string, { id, fields }: ListedRun): Row => ({
+  workflow,
+  id,
+  since: (fields['since'] as { $date?: string } | undefined)?.$date,
+  step: fields['step'],
+  error: fields['error'],
+});
+
+const runsPanel = (title: string, summary: string, rows: readonly Row[]): Panel => ({
+  ...{ id: 'workflows', title, summary, columns: columns.map((name) => text(name)) },
+  rows: rows.map((row) => ({ cells: columns.map((name) => plain(row[name]) || '–') })),
+});
+
+const textOf = (panel: Panel, shell: Shell): string => panelLines(panel, shell.screen ?? endless).join('\n');

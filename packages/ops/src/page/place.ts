@@ -7,6 +7,8 @@ export interface Place {
   readonly id?: string | undefined;
   /** Of the runs of a workflow. */
   readonly state?: string | undefined;
+  /** Of the runs of a workflow: the text that their error contains. */
+  readonly error?: string | undefined;
   /** Of Find: what is searched for, as JSON. Of Workflows: the page. */
   readonly query?: string | undefined;
 }
@@ -22,8 +24,10 @@ export function placeOf(hash: string): Place | undefined {
   const [, name, rest] = /^#\/(\w+)\??(.*)$/s.exec(hash) ?? [];
   const view = views.find((one) => one === name);
   const told = new URLSearchParams(rest);
-  const [kind, id, state, query] = ['kind', 'id', 'state', 'query'].map((key) => told.get(key) ?? undefined);
-  return view && { view, kind, id, state, query };
+  const [kind, id, state, error, query] = ['kind', 'id', 'state', 'error', 'query'].map(
+    (key) => told.get(key) ?? undefined,
+  );
+  return view && { view, kind, id, state, error, query };
 }
 
 /** Undefined for the address of an actor that is no entity. */

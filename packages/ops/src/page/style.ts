@@ -88,6 +88,8 @@ nav a[aria-current='page'], nav a[aria-current='true'] { background: var(--link)
 #view td .long { display: block; min-width: 12rem; white-space: normal; }
 #view td .plain { color: inherit; }
 #view td a { display: inline-block; min-width: 2rem; }
+.selectable { display: inline-flex; gap: .6rem; align-items: center; }
+.selectable input { width: 1.5rem; height: 1.5rem; min-height: 0; margin: 0; }
 h3 { margin: 0 0 .3rem; font-size: 1.05rem; }
 h4 { margin: .7rem 0 .2rem; font-size: .9rem; color: var(--muted); }
 .stack, .fields { display: grid; gap: .75rem; align-content: start; grid-template-columns: minmax(0, 1fr); }

@@ -6,6 +6,8 @@ export interface StoredRun {
     readonly state: string;
     readonly step?: string;
     readonly error?: RunError;
+    /** The stack of a stuck run's error, with its causes. */
+    readonly stack?: string;
     readonly dueMs?: number;
     readonly limit?: string;
     readonly result?: string;

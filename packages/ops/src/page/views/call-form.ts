@@ -109,7 +109,7 @@ export function callForm(operator: Operator, { messages, hasStore }: Kind): Cont
   return [form('fields', send, ...fields, submit), outcome];
 }
 
-export function outcomeOf(message: string, outcome: CallOutcome): Content {
+function outcomeOf(message: string, outcome: CallOutcome): Content {
   const said = (className: string, text: string): HTMLElement =>
     box('p', className, `${time(Date.now())}: "${message}" ${text}`);
   switch (outcome.kind) {

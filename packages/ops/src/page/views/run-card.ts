@@ -2,10 +2,10 @@
 
 import { element } from '../elements.ts';
 import { linkTo } from '../place.ts';
+import { actOnRun, resultInWords, retryWarning, type RunAction } from '../run-actions.ts';
 import { read, type StoredRun, timeline, type TimelineStep } from '../timeline.ts';
-import { statusInWords } from '../workflows.ts';
 import { counted, duration } from '../words.ts';
-import { type Operator, outcomeBox, outcomeOf } from './call-form.ts';
+import { type Operator, outcomeBox } from './call-form.ts';
 import { box, button, type Content, form, input, labelled, link, note, time } from './parts.ts';
 import { inline, messageLine } from './value.ts';
 
@@ -13,7 +13,7 @@ const signs = { done: '✓', failed: '✖', waiting: '◷', running: '▶', 'giv
 
 export function runContent(run: StoredRun): Content {
   const { summary, sinceMs, round, parent, cancellation, inbox = [] } = run;
-  const { state, step, error, result } = summary;
+  const { state, step, error, stack, result } = summary;
   const steps = timeline(run);
   const times = [
     sinceMs,
@@ -25,6 +25,7 @@ export function runContent(run: StoredRun): Content {
   return [
     box('p', state === 'stuck' ? 'caveat' : '', box('strong', '', state), `${where}, since ${time(sinceMs)}`),
     state === 'stuck' && error !== undefined && box('p', 'trouble', `${error.name}: ${error.message}`),
+    stack !== undefined && box('details', '', box('summary', '', 'Stack'), box('pre', '', stack)),
     cancellation && box('p', '', `It was cancelled: ${cancellation.why}`),
     parent &&
       box(
@@ -89,18 +90,24 @@ export function runActions(operator: Operator): {
 } {
   const outcome = outcomeBox();
   const why = input({ required: '' });
-  const send = (source: Element, message: string, payload?: object): Promise<void> =>
+  const send = (source: Element, action: RunAction): Promise<void> =>
     operator.act(source, outcome, async (entity) => {
-      const told = await operator.session.ask('call', { ...entity, message, payload });
-      if (told.kind !== 'answered') return outcomeOf(message, told);
-      return [box('p', 'fine', `The run ${statusInWords(told.answer)}.`)];
+      const result = await actOnRun((question) => operator.session.ask('call', question), entity, action);
+      if (result.is !== 'unconfirmed')
+        return [box('p', result.is === 'failed' ? 'trouble' : 'fine', resultInWords(result))];
+      const anyway = button('Retry anyway', () =>
+        send(retry, { name: 'retry', allowsStepsAfterFailure: true }),
+      );
+      return [box('div', 'confirm fields', box('p', '', `${resultInWords(result)} ${retryWarning}`), anyway)];
     });
-  const retry: HTMLElement = button('Retry what has failed', () => send(retry, 'workflow-retry'));
+  const retry: HTMLElement = button('Retry what has failed', () =>
+    send(retry, { name: 'retry', allowsStepsAfterFailure: false }),
+  );
   retry.className = 'primary';
   const submit = element('button', {}, 'Cancel the run');
   const cancel = form(
     'inline',
-    () => send(submit, 'workflow-cancel', { why: why.value }),
+    () => send(submit, { name: 'cancel', why: why.value }),
     labelled('Why it is cancelled; its steps are undone', why),
     submit,
   );

@@ -1,0 +1,111 @@
+// The operands and options of the subcommands of `workflows`.
+
+import { openStates } from '../page/workflows.ts';
+import { type RunFilter, scannedRunsMax } from '../page/run-list.ts';
+import { mistake } from './shell.ts';
+
+export const workflowOptions = {
+  all: { type: 'boolean' },
+  state: { type: 'string' },
+  error: { type: 'string' },
+  limit: { type: 'string' },
+  after: { type: 'string' },
+  reason: { type: 'string' },
+  yes: { type: 'boolean' },
+  'allow-steps-after-failure': { type: 'boolean' },
+} as const;
+
+type OptionName = keyof typeof workflowOptions;
+type Values = {
+  readonly [N in OptionName]?: (typeof workflowOptions)[N]['type'] extends 'string' ? string : boolean;
+};
+
+export interface ListCommand {
+  readonly action: 'list';
+  readonly filter: RunFilter;
+  readonly limit: number;
+  readonly after: string | undefined;
+}
+
+export interface ShowCommand {
+  readonly action: 'show';
+  readonly kind: string;
+  readonly id: string;
+}
+
+export interface ActionCommand {
+  readonly action: 'retry' | 'cancel';
+  /** The runs that `--all` acts on. */
+  readonly filter: RunFilter;
+  /** Undefined with `--all`. */
+  readonly id: string | undefined;
+  readonly why: string | undefined;
+  readonly isConfirmed: boolean;
+  readonly allowsStepsAfterFailure: boolean;
+}
+
+export type RunCommand = ListCommand | ShowCommand | ActionCommand;
+
+const states: readonly string[] = [...openStates, 'done', 'cancelled'];
+const usage =
+  'Write "workflows retry WORKFLOW ID", "workflows cancel WORKFLOW ID [WHY]", either with --all in place of ID, ' +
+  '"workflows list WORKFLOW" or "workflows show WORKFLOW ID".';
+
+/** @throws {@link Failure} */
+export function readRunCommand([action, kind, ...rest]: readonly string[], values: Values): RunCommand {
+  if (kind === undefined) throw mistake(usage);
+  if (action === 'list' && rest.length === 0) {
+    allowOptions(values, 'workflows list', ['all', 'state', 'error', 'limit', 'after']);
+    return { action, filter: filterOf(kind, values), limit: limitOf(values), after: values.after };
+  }
+  if (action === 'show' && rest.length === 1) {
+    allowOptions(values, 'workflows show', []);
+    return { action, kind, id: rest[0] ?? '' };
+  }
+  if (action !== 'retry' && action !== 'cancel') throw mistake(usage);
+  const isBulk = values.all === true;
+  // As an operand, an id that was left beside --all would pass for the reason, and cancel every run.
+  if (isBulk && rest.length > 0)
+    throw mistake(
+      `--all takes no ID, but got "${rest[0]}".${action === 'cancel' ? ' Give the reason with --reason.' : ''}`,
+    );
+  const [id, why = values.reason, ...surplus] = rest;
+  if (!isBulk && (id === undefined || surplus.length > 0 || (action === 'retry' && rest.length > 1)))
+    throw mistake(usage);
+  const own: readonly OptionName[] = action === 'retry' ? ['allow-steps-after-failure'] : ['reason'];
+  const filters: readonly OptionName[] = action === 'retry' ? ['all', 'error'] : ['all', 'error', 'state'];
+  allowOptions(values, `workflows ${action} ${isBulk ? '--all' : 'with an ID'}`, [
+    'yes',
+    ...own,
+    ...(isBulk ? filters : []),
+  ]);
+  if (values.state === 'done' || values.state === 'cancelled')
+    throw mistake(`A run that is ${values.state} has ended, and can't be cancelled.`);
+  return {
+    ...{ action, filter: filterOf(kind, values), id, why },
+    isConfirmed: values.yes === true,
+    allowsStepsAfterFailure: values['allow-steps-after-failure'] === true,
+  };
+}
+
+/** Rejects the options of `workflows` that are not allowed: an ignored filter would act on the wrong runs. @throws {@link Failure} */
+export function allowOptions(values: Values, command: string, allowed: readonly OptionName[]): void {
+  const names = Object.keys(workflowOptions) as OptionName[];
+  const wrong = names.find((name) => values[name] !== undefined && !allowed.includes(name));
+  if (wrong !== undefined) throw mistake(`--${wrong} is not an option of "${command}".`);
+}
+
+function filterOf(kind: string, { state = 'stuck', error }: Values): RunFilter {
+  if (!states.includes(state)) throw mistake(`--state must be one of ${states.join(', ')}, not "${state}".`);
+  // An unset shell variable must not select every run.
+  if (error?.trim() === '') throw mistake('--error needs the text to look for.');
+  return { kind, state, error };
+}
+
+function limitOf({ all, limit }: Values): number {
+  if (limit === undefined) return all === true ? scannedRunsMax : 50;
+  if (all === true) throw mistake('Give either --limit or --all.');
+  const value = Number(limit);
+  if (Number.isInteger(value) && value >= 1 && value <= scannedRunsMax) return value;
+  throw mistake(`--limit must be a whole number from 1 to ${scannedRunsMax}, not "${limit}".`);
+}

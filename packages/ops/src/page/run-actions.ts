@@ -1,0 +1,134 @@
+// Retries or cancels runs of a workflow, for the console and the command line. A run whose status lists steps that ran after its failure,
+// such as a refund in a `catch`, is retried only with the operator's confirmation.
+
+import type { CallOutcome, ConsoleQuestions } from '@actor/cluster';
+import { count, list } from './words.ts';
+import { statusInWords } from './workflows.ts';
+
+export type CallRun = (
+  question: ConsoleQuestions['call']['question'] & { readonly confirm: string },
+) => Promise<CallOutcome>;
+
+export type RunAction =
+  | { readonly name: 'retry'; readonly allowsStepsAfterFailure: boolean }
+  | {
+      readonly name: 'cancel';
+      readonly why: string | undefined;
+      /** Leaves a run alone that is not in this state any more. */
+      readonly onlyIfState?: string | undefined;
+    };
+
+interface Status {
+  readonly state?: string;
+  readonly stepsAfterFailure?: readonly string[];
+}
+
+export type ActionResult =
+  /** `skipped`: the run is not in the state that the action is for. */
+  | { readonly is: 'applied' | 'skipped'; readonly status: Status }
+  | { readonly is: 'unconfirmed'; readonly stepsAfterFailure: readonly string[] }
+  /** `isRefusal`: the run has rejected the request, so repeating it does not help. */
+  | { readonly is: 'failed'; readonly why: string; readonly isRefusal: boolean };
+
+/** @throws what `call` throws */
+export async function actOnRun(
+  call: CallRun,
+  { kind, id }: { readonly kind: string; readonly id: string },
+  action: RunAction,
+): Promise<ActionResult> {
+  const send = (message: string, payload?: object): Promise<CallOutcome> =>
+    call({ kind, id, confirm: id, message, payload });
+  const requiredState = action.name === 'retry' ? 'stuck' : action.onlyIfState;
+  if (requiredState !== undefined) {
+    const before = await send('workflow-status');
+    if (before.kind === 'failed') return failure({ ...before, mayHaveRun: false });
+    const status = statusIn(before);
+    if (status.state !== requiredState) return { is: 'skipped', status };
+    const { stepsAfterFailure = [] } = status;
+    if (action.name === 'retry' && !action.allowsStepsAfterFailure && stepsAfterFailure.length > 0)
+      return { is: 'unconfirmed', stepsAfterFailure };
+  }
+  const payload = action.name === 'cancel' && action.why !== undefined ? { why: action.why } : undefined;
+  const outcome = await send(`workflow-${action.name}`, payload);
+  return outcome.kind === 'failed' ? failure(outcome) : { is: 'applied', status: statusIn(outcome) };
+}
+
+const statusIn = (outcome: CallOutcome): Status =>
+  outcome.kind === 'answered' ? (Object(outcome.answer) as Status) : {};
+
+function failure({ why, details, mayHaveRun }: Extract<CallOutcome, { kind: 'failed' }>): ActionResult {
+  const refusal: unknown = Reflect.get(Object(details) as object, 'message');
+  if (typeof refusal === 'string') return { is: 'failed', why: refusal, isRefusal: true };
+  const advice = mayHaveRun ? ' It may have happened; it is safe to repeat.' : '';
+  return { is: 'failed', why: `${why}${advice}`, isRefusal: false };
+}
+
+/** The result for each run, in the order of the ids. */
+export type BulkResults = readonly (ActionResult & { readonly id: string })[];
+
+export interface BulkOptions {
+  /** Stops the action. Requests in flight finish. */
+  readonly signal: AbortSignal;
+  /** Returns the message for what `call` has thrown. */
+  readonly explain: (error: unknown) => string;
+  readonly onProgress?: (finished: number) => void;
+}
+
+/** A node answers 32 console requests at once, and a browser opens six connections to it. */
+const concurrency = 4;
+/** After so many requests in a row have thrown, the endpoint is down or the permission is missing. */
+const consecutiveErrorsMax = 20;
+
+/** Applies the action to each run, and never rejects. A run that was not reached is reported as failed. */
+export async function actOnRuns(
+  call: CallRun,
+  { kind, ids }: { readonly kind: string; readonly ids: readonly string[] },
+  action: RunAction,
+  { signal, explain, onProgress }: BulkOptions,
+): Promise<BulkResults> {
+  const results = new Map<string, ActionResult>();
+  const queue = ids.values();
+  let consecutiveErrors = 0;
+  let hasGivenUp = false;
+  const work = async (): Promise<void> => {
+    for (const id of queue) {
+      if (signal.aborted || hasGivenUp) return;
+      try {
+        results.set(id, await actOnRun(call, { kind, id }, action));
+        consecutiveErrors = 0;
+      } catch (error) {
+        results.set(id, { is: 'failed', why: explain(error), isRefusal: false });
+        consecutiveErrors += 1;
+        hasGivenUp ||= consecutiveErrors >= consecutiveErrorsMax;
+      }
+      onProgress?.(results.size);
+    }
+  };
+  await Promise.all(Array.from({ length: concurrency }, work));
+  const why = `Not attempted: ${signal.aborted ? 'the action was stopped' : `${consecutiveErrorsMax} requests in a row failed`}.`;
+  return ids.map((id) => ({ id, ...(results.get(id) ?? { is: 'failed', why, isRefusal: false }) }));
+}
+
+export const idsOf = (results: BulkResults, is: ActionResult['is']): readonly string[] =>
+  results.filter((result) => result.is === is).map(({ id }) => id);
+
+/** Returns a summary such as `118 retried, 1 failed, 1 waiting for confirmation.` */
+export function summaryOf(results: BulkResults, action: RunAction['name']): string {
+  const applied = `${count(idsOf(results, 'applied').length)} ${action === 'retry' ? 'retried' : 'cancelled'}`;
+  const words = { skipped: 'skipped', failed: 'failed', unconfirmed: 'waiting for confirmation' } as const;
+  const others = (['skipped', 'failed', 'unconfirmed'] as const).flatMap((is) => {
+    const { length } = idsOf(results, is);
+    return length === 0 ? [] : `${count(length)} ${words[is]}`;
+  });
+  return `${[applied, ...others].join(', ')}.`;
+}
+
+export function resultInWords(result: ActionResult): string {
+  if (result.is === 'failed') return result.why;
+  if (result.is !== 'unconfirmed') return `The run ${statusInWords(result.status)}.`;
+  const steps = result.stepsAfterFailure.map((step) => JSON.stringify(step));
+  return `These steps ran after the failure: ${list(steps, 10)}.`;
+}
+
+export const retryWarning =
+  'A retry does not undo such steps: an order that was refunded may still be shipped.';

@@ -1,0 +1,191 @@
+// Retries or cancels the selected runs of a list, or all that match its filter. It asks for confirmation first, and reports each run that
+// the action did not apply to.
+
+import { element } from '../elements.ts';
+import { linkTo } from '../place.ts';
+import {
+  actOnRuns,
+  type BulkResults,
+  idsOf,
+  resultInWords,
+  retryWarning,
+  type RunAction,
+  summaryOf,
+} from '../run-actions.ts';
+import { listRuns, type RunFilter, scannedRunsMax } from '../run-list.ts';
+import { count, counted } from '../words.ts';
+import { outcomeBox } from './call-form.ts';
+import { box, button, type Content, form, input, labelled, link, note, present, whyNot } from './parts.ts';
+import { Refusal, type Session } from './session.ts';
+
+export class BulkActions {
+  readonly element: HTMLElement;
+  readonly #session: Session;
+  readonly #filter: RunFilter;
+  readonly #onActed: () => void;
+  readonly #selected = new Set<string>();
+  readonly #retry = button('', () => this.#prepare('retry'));
+  readonly #cancel = button('', () => this.#prepare('cancel'));
+  readonly #outcome = outcomeBox();
+
+  constructor(session: Session, filter: RunFilter, onActed: () => void) {
+    this.#session = session;
+    this.#filter = filter;
+    this.#onActed = onActed;
+    this.#retry.hidden = filter.state !== 'stuck';
+    this.element = box('div', '', box('div', 'inline', this.#retry, this.#cancel), this.#outcome);
+    this.#label();
+  }
+
+  /** Returns a checkbox for each run of the page. The selection loses the runs that are not on it. */
+  checkboxes(ids: readonly string[]): readonly HTMLElement[] {
+    for (const id of this.#selected) if (!ids.includes(id)) this.#selected.delete(id);
+    this.#label();
+    return ids.map((id) => {
+      const checkbox = element('input', { type: 'checkbox', 'aria-label': `Select ${id}` });
+      checkbox.checked = this.#selected.has(id);
+      checkbox.addEventListener('change', () => {
+        if (checkbox.checked) this.#selected.add(id);
+        else this.#selected.delete(id);
+        this.#label();
+      });
+      return checkbox;
+    });
+  }
+
+  #label(): void {
+    const { size } = this.#selected;
+    const which = size > 0 ? `${size} selected` : this.#filter.error === undefined ? 'all' : 'all matching';
+    this.#retry.textContent = `Retry ${which}`;
+    this.#cancel.textContent = `Cancel ${which}`;
+  }
+
+  #show(isBusy: boolean, ...content: Content): void {
+    this.#retry.disabled = this.#cancel.disabled = isBusy;
+    this.#outcome.replaceChildren(...present(content));
+  }
+
+  async #prepare(name: RunAction['name']): Promise<void> {
+    const selected = [...this.#selected];
+    this.#show(true, note('Counting the runs …'));
+    try {
+      const { may, isDevelopment } = await this.#session.ask('kind', { kind: this.#filter.kind });
+      if (!may.includes('call')) throw new Refusal(`To ${name} runs, you need the right "call".`);
+      const { ids, isComplete } =
+        selected.length > 0 ? { ids: selected, isComplete: true } : await this.#matching();
+      if (ids.length === 0) return this.#show(false, note('No run matches.'));
+      this.#show(
+        false,
+        !isComplete && box('p', 'caveat', `Only the newest ${count(scannedRunsMax)} runs were read.`),
+        this.#confirmation(name, ids, isDevelopment),
+      );
+    } catch (error) {
+      this.#show(false, box('p', 'trouble', whyNot(error)));
+    }
+  }
+
+  async #matching(): Promise<{ readonly ids: readonly string[]; readonly isComplete: boolean }> {
+    const { runs, next, why } = await listRuns(
+      (question) => this.#session.ask('find', question),
+      this.#filter,
+      {
+        limit: scannedRunsMax,
+      },
+    );
+    if (why !== undefined) throw new Refusal(why);
+    return { ids: runs.map(({ id }) => id), isComplete: next === undefined };
+  }
+
+  #confirmation(name: RunAction['name'], ids: readonly string[], isDevelopment: boolean): HTMLElement {
+    const { kind, state } = this.#filter;
+    const runs = counted(ids.length, `${state} run`);
+    const [reason, typed] = [input({ required: '' }), input({ required: '' })];
+    const mismatch = box('p', 'trouble');
+    const submit = (): unknown => {
+      if (!isDevelopment && typed.value.trim() !== kind)
+        return (mismatch.textContent = `Type "${kind}" to confirm.`);
+      return this.#run(
+        ids,
+        name === 'retry'
+          ? { name, allowsStepsAfterFailure: false }
+          : { name, why: reason.value, onlyIfState: state },
+      );
+    };
+    return form(
+      'confirm fields',
+      submit,
+      box(
+        'p',
+        '',
+        name === 'retry' ? `Retry ${runs} of ${kind}?` : `Cancel ${runs} of ${kind}, and undo their steps?`,
+      ),
+      name === 'cancel' && labelled('Reason', reason),
+      !isDevelopment && labelled('Type the name of the workflow to confirm', typed),
+      mismatch,
+      box(
+        'div',
+        'inline',
+        element('button', { class: 'primary' }, 'Confirm'),
+        button('Back', () => this.#show(false)),
+      ),
+    );
+  }
+
+  /** @param earlier - the results that this action adds to */
+  async #run(ids: readonly string[], action: RunAction, earlier: BulkResults = []): Promise<void> {
+    const stop = new AbortController();
+    const progress = note(`0 of ${count(ids.length)}`);
+    this.#show(
+      true,
+      progress,
+      button('Stop', () => stop.abort()),
+    );
+    const results = await actOnRuns(
+      (question) => this.#session.ask('call', question),
+      { kind: this.#filter.kind, ids },
+      action,
+      {
+        signal: stop.signal,
+        explain: (error) =>
+          error instanceof Refusal ? error.message : 'The node did not answer. It may have happened.',
+        onProgress(finished) {
+          progress.textContent = `${count(finished)} of ${count(ids.length)}`;
+          // The operator has left the view, and could neither stop the action nor read its report.
+          if (!progress.isConnected) stop.abort();
+        },
+      },
+    );
+    this.#show(false, ...this.#report([...earlier, ...results], action));
+    this.#onActed();
+  }
+
+  #report(results: BulkResults, { name }: RunAction): Content {
+    const { kind } = this.#filter;
+    const lines = (some: BulkResults): HTMLElement => {
+      const all = box('ul', '');
+      for (const result of some) {
+        const { id } = result;
+        all.append(
+          box('li', '', link(linkTo({ view: 'entity', kind, id }), id), `: ${resultInWords(result)}`),
+        );
+      }
+      return all;
+    };
+    const held = idsOf(results, 'unconfirmed');
+    const settled = results.filter(({ is }) => is !== 'unconfirmed');
+    const retryHeld = (): Promise<void> =>
+      this.#run(held, { name: 'retry', allowsStepsAfterFailure: true }, settled);
+    return [
+      box('p', idsOf(results, 'failed').length > 0 ? 'trouble' : 'fine', summaryOf(results, name)),
+      lines(settled.filter(({ is }) => is !== 'applied')),
+      held.length > 0 &&
+        box(
+          'div',
+          'confirm fields',
+          lines(results.filter(({ is }) => is === 'unconfirmed')),
+          box('p', '', retryWarning),
+          button(`Retry ${counted(held.length, 'run')} anyway`, retryHeld),
+        ),
+    ];
+  }
+}

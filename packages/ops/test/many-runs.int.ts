@@ -1,0 +1,63 @@
+// A node with stuck runs, for the tests of actions on many runs. The console knows a run only by its messages and its index, so an entity
+// stands in for the workflow and lets a test choose each reply.
+
+import { actor, ask, memoryStateStore, protocol } from '@actor/core';
+import { authenticate, shop } from './shop.int.ts';
+
+interface Run {
+  state: string;
+  sinceMs: number;
+  error: string;
+  stepsAfterFailure?: readonly string[];
+  cancelled?: string | undefined;
+  /** The retry fails with this message. */
+  retryError?: string;
+}
+
+const Invoice = protocol('invoice', {
+  set: ask<Partial<Run>, void>(),
+  'workflow-status': ask<void, Run>(),
+  'workflow-retry': ask<void, Run>(),
+  'workflow-cancel': ask<{ why?: string } | undefined, Run>(),
+});
+
+/** The runs `0` to `count - 1` are stuck, the last one most recently. Every third has the error "Bank is down". */
+export async function manyRuns(count: number, inspect?: () => unknown) {
+  const node = await shop({ authenticate });
+  const retried: string[] = [];
+  const invoice = actor(Invoice, {
+    state: (): Run => ({ state: 'stuck', sinceMs: 0, error: '' }),
+    on: {
+      async set(ctx, fields) {
+        Object.assign(ctx.state, fields);
+        await ctx.save();
+      },
+      'workflow-status': (ctx) => ctx.state,
+      async 'workflow-retry'(ctx) {
+        if (ctx.state.retryError !== undefined) throw new Error(ctx.state.retryError);
+        retried.push(ctx.entityId ?? '');
+        ctx.state.state = 'running';
+        await ctx.save();
+        return ctx.state;
+      },
+      async 'workflow-cancel'(ctx, request) {
+        Object.assign(ctx.state, { state: 'cancelled', cancelled: request?.why });
+        await ctx.save();
+        return ctx.state;
+      },
+    },
+  });
+  const invoices = node.cluster.entities(invoice, {
+    ...{ store: memoryStateStore(), stateLoss: 'accepted', inspect },
+    index: {
+      fields: ({ state, sinceMs, error }) => ({ state, since: new Date(sinceMs), error }),
+      lists: [['state', 'since']],
+    },
+  });
+  await Promise.all(
+    Array.from({ length: count }, (_, at) =>
+      invoices.get(`${at}`).ask.set({ sinceMs: at, error: at % 3 === 0 ? 'Bank is down' : 'no paper' }),
+    ),
+  );
+  return { ...node, invoices, retried };
+}

@@ -1,0 +1,67 @@
+import { expect, test } from 'vitest';
+import { readArguments } from '../src/cli/arguments.ts';
+import { actOnRuns, type CallRun, idsOf } from '../src/page/run-actions.ts';
+
+const runs = { kind: 'order', ids: Array.from({ length: 100 }, (_, at) => `${at}`) };
+const retry = { name: 'retry', allowsStepsAfterFailure: false } as const;
+const options = { signal: new AbortController().signal, explain: String };
+const stuck = { kind: 'answered', answer: { state: 'stuck' } } as const;
+
+test('an action on many runs has four requests in flight at most', async () => {
+  let [inFlight, most] = [0, 0];
+  const call: CallRun = async () => {
+    most = Math.max(most, (inFlight += 1));
+    await Promise.resolve();
+    inFlight -= 1;
+    return stuck;
+  };
+  expect(idsOf(await actOnRuns(call, runs, retry, options), 'applied')).toEqual(runs.ids);
+  expect(most).toBe(4);
+});
+
+test('it gives up on an endpoint that keeps failing, and reports every run', async () => {
+  let calls = 0;
+  const call: CallRun = () => Promise.reject(new Error(`down ${(calls += 1)}`));
+  const results = await actOnRuns(call, runs, retry, options);
+  expect(calls).toBeLessThan(25);
+  expect(idsOf(results, 'failed')).toEqual(runs.ids);
+  expect(results.at(-1)).toMatchObject({ why: 'Not attempted: 20 requests in a row failed.' });
+});
+
+test('it starts no further run once it is stopped', async () => {
+  const stop = new AbortController();
+  const results = await actOnRuns(async () => stuck, runs, retry, {
+    ...options,
+    signal: stop.signal,
+    onProgress: () => stop.abort(),
+  });
+  expect(idsOf(results, 'applied')).toHaveLength(4);
+  expect(results.at(-1)).toMatchObject({ why: 'Not attempted: the action was stopped.' });
+});
+
+test('it does not cancel a run that has left the listed state', async () => {
+  const sent: string[] = [];
+  const call: CallRun = async ({ message }) => {
+    sent.push(message);
+    return { kind: 'answered', answer: { state: 'running' } };
+  };
+  const cancel = { name: 'cancel', why: 'late', onlyIfState: 'stuck' } as const;
+  expect(await actOnRuns(call, { kind: 'order', ids: ['7'] }, cancel, options)).toMatchObject([
+    { is: 'skipped' },
+  ]);
+  expect(sent).toEqual(['workflow-status']);
+});
+
+test.each([
+  ['workflows cancel order 7 --all', '--all takes no ID'],
+  ['workflows cancel order --all --error=', '--error needs the text'],
+  ['workflows cancel order --all --limit=5', '--limit is not an option'],
+  ['workflows cancel order --all --state=done', 'has ended'],
+  ['workflows retry order 7 --error=bank', '--error is not an option'],
+  ['workflows retry order', 'Write "workflows retry WORKFLOW ID"'],
+  ['workflows list order --state=failed', '--state must be one of stuck,'],
+  ['workflows list order --limit=0', '--limit must be a whole number'],
+  ['workflows --error=bank', '--error is not an option of "workflows"'],
+])('"%s" is refused', (line, why) => {
+  expect(() => readArguments(line.split(' '), {})).toThrow(why);
+});

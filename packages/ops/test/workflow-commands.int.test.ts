@@ -1,0 +1,130 @@
+// Paging, the filter by error, and actions on many runs, on the command line.
+
+import { expect, test } from 'vitest';
+import { run } from '../src/cli/run.ts';
+import { manyRuns } from './many-runs.int.ts';
+
+/** @param answers - those of a user at a terminal; without them the command runs in a script */
+async function command(
+  url: string,
+  line: string,
+  { as = 'ann', answers }: { as?: string; answers?: boolean[] } = {},
+) {
+  const seen = { out: '', said: '', questions: [] as string[] };
+  const code = await run(['workflows', ...line.split(' ')], {
+    env: { ACTOR_OPS_URL: url, ACTOR_OPS_TOKEN: as },
+    signal: new AbortController().signal,
+    screen: undefined,
+    print: (text) => void (seen.out += text),
+    say: (text) => void (seen.said += text),
+    confirm: answers && (async (question) => seen.questions.push(question) > 0 && answers.shift() === true),
+  });
+  return { code, ...seen };
+}
+
+async function pages(url: string, options: string): Promise<readonly (readonly number[])[]> {
+  const all: number[][] = [];
+  let after = '';
+  for (;;) {
+    const { out } = await command(url, `list invoice --json ${options}${after}`, { as: 'bob' });
+    const { runs, next } = JSON.parse(out) as { runs: { id: string }[]; next?: string };
+    all.push(runs.map(({ id }) => Number(id)));
+    if (next === undefined) return all;
+    after = ` --after=${next}`;
+  }
+}
+
+test('list pages through the runs, with or without a filter by error', async () => {
+  const { url } = await manyRuns(60);
+  const newestFirst = Array.from({ length: 60 }, (_, at) => 59 - at);
+  expect(await pages(url, '--state=stuck')).toEqual([newestFirst.slice(0, 50), newestFirst.slice(50)]);
+  expect(await pages(url, '--all')).toEqual([newestFirst]);
+  const matching = newestFirst.filter((id) => id % 3 === 0);
+  expect(await pages(url, '--error=BANK --limit=8')).toEqual([
+    matching.slice(0, 8),
+    matching.slice(8, 16),
+    matching.slice(16),
+  ]);
+  expect(await command(url, 'list invoice --limit=1')).toMatchObject({
+    out: expect.stringMatching(/invoice +59 .* no paper/),
+    said: expect.stringContaining('--after='),
+  });
+});
+
+test('the filter is refused where inspect hides the errors', async () => {
+  const { url, retried } = await manyRuns(3, () => ({}));
+  for (const line of ['list invoice --error=bank', 'retry invoice --all --yes --error=bank'])
+    expect(await command(url, line)).toMatchObject({
+      code: 2,
+      said: expect.stringContaining('hides its errors'),
+    });
+  expect(retried).toEqual([]);
+});
+
+test('retry --all needs --yes, reports each failure, and leaves out runs with steps after their failure', async () => {
+  const { url, invoices, retried } = await manyRuns(12);
+  await invoices.get('3').ask.set({ stepsAfterFailure: ['refund'] });
+  await invoices.get('6').ask.set({ retryError: 'disk full' });
+  expect(await command(url, 'retry invoice --all --error=bank')).toMatchObject({
+    code: 2,
+    said: expect.stringContaining('4 stuck runs of invoice with "bank" in the error, add --yes'),
+  });
+  expect(retried).toEqual([]);
+
+  const first = await command(url, 'retry invoice --all --error=bank --yes --json', { answers: [true] });
+  expect(first.code).toBe(1);
+  expect(JSON.parse(first.out)).toEqual({
+    applied: ['9', '0'],
+    skipped: [],
+    failed: [{ id: '6', why: expect.stringContaining('disk full') }],
+    unconfirmed: [{ id: '3', stepsAfterFailure: ['refund'] }],
+    isComplete: true,
+  });
+  expect(retried.toSorted()).toEqual(['0', '9']);
+
+  const second = await command(url, 'retry invoice --all --yes --allow-steps-after-failure');
+  expect(second.out).toMatch(/^6: .*disk full.*\n9 retried, 1 failed.\n$/);
+  expect(retried).toContain('3');
+});
+
+test('on a terminal, retry --all asks separately about runs with steps after their failure', async () => {
+  const { url, invoices, retried } = await manyRuns(3);
+  await invoices.get('1').ask.set({ stepsAfterFailure: ['refund'] });
+  await command(url, 'retry invoice --all', { answers: [false] });
+  expect(retried).toEqual([]);
+  expect(await command(url, 'retry invoice --all', { answers: [true, false] })).toMatchObject({
+    code: 1,
+    questions: ['Retry 3 stuck runs of invoice?', 'Retry 1 such run anyway?'],
+    said: expect.stringContaining('1: These steps ran after the failure: "refund".'),
+    out: '2 retried, 1 waiting for confirmation.\n',
+  });
+  expect(await command(url, 'retry invoice --all', { answers: [true, true] })).toMatchObject({
+    code: 0,
+    out: '1 retried.\n',
+  });
+});
+
+test('one run with steps after its failure is retried only after a yes, or with the flag', async () => {
+  const { url, invoices, retried } = await manyRuns(2);
+  for (const id of '01') await invoices.get(id).ask.set({ stepsAfterFailure: ['refund'] });
+  for (const answers of [undefined, [false]])
+    expect(await command(url, 'retry invoice 0', answers && { answers })).toMatchObject({
+      code: 1,
+      said: expect.stringMatching(/"refund".*--allow-steps-after-failure/s),
+    });
+  expect((await command(url, 'retry invoice 0 --yes')).code).toBe(1);
+  expect(retried).toEqual([]);
+  await command(url, 'retry invoice 0', { answers: [true] });
+  await command(url, 'retry invoice 1 --allow-steps-after-failure');
+  expect(retried).toEqual(['0', '1']);
+});
+
+test('cancel --all cancels the matching runs with the reason', async () => {
+  const { url, invoices } = await manyRuns(4);
+  expect(await command(url, 'cancel invoice --all --error=paper --reason=late --yes')).toMatchObject({
+    code: 0,
+    out: '2 cancelled.\n',
+  });
+  expect(await invoices.count({ where: { state: 'stuck' } })).toBe(2);
+  expect(await invoices.get('1').ask['workflow-status']()).toMatchObject({ cancelled: 'late' });
+});
