@@ -47,6 +47,13 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $value }} reminders of {{ $labels.entities }} have failed and are not tried again.'
+      - alert: ActorWorkflowRunsStuck
+        # One node reports all runs. The range bridges the gap while another node takes that over.
+        expr: max by (workflow) (max_over_time(actor_workflow_runs{state="stuck"}[3m])) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value }} runs of {{ $labels.workflow }} are stuck. Run "actor-ops workflows" to see why.'
       - alert: ActorEntitiesUnreadable
         expr: sum by (entities) (actor_entities_unreadable) > 0
         for: 1m

@@ -168,3 +168,28 @@ tests:
           - exp_labels: { severity: warning, entities: cart }
             exp_annotations:
               summary: 'The store of cart is not upgraded. Run "actor-ops upgrade" once you will not roll back.'
+
+  # Node a reports the stuck orders and stops; node b takes over a minute later. The stuck mail is retried after a minute.
+  - interval: 15s
+    input_series:
+      - {
+          series: 'actor_workflow_runs{instance="a", workflow="order", state="stuck"}',
+          values: '20+0x11 stale',
+        }
+      - {
+          series: 'actor_workflow_runs{instance="b", workflow="order", state="stuck"}',
+          values: '0+0x15 20+0x15 0+0x40',
+        }
+      - {
+          series: 'actor_workflow_runs{instance="b", workflow="mail", state="stuck"}',
+          values: '1+0x3 0+0x68',
+        }
+      - { series: 'actor_workflow_runs{instance="b", workflow="mail", state="sleeping"}', values: '500+0x72' }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: ActorWorkflowRunsStuck, exp_alerts: [] }
+      - eval_time: 5m30s
+        alertname: ActorWorkflowRunsStuck
+        exp_alerts:
+          - exp_labels: { severity: warning, workflow: order }
+            exp_annotations: { summary: '20 runs of order are stuck. Run "actor-ops workflows" to see why.' }
+      - { eval_time: 12m, alertname: ActorWorkflowRunsStuck, exp_alerts: [] }

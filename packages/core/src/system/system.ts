@@ -111,6 +111,7 @@ export class ActorSystem implements AsyncDisposable {
   readonly #root: Cell;
   readonly #port: Port;
   readonly #mailboxes: MailboxSurvey;
+  readonly #metrics: Metrics;
   #stopping: Promise<void> | undefined;
 
   /** @throws {@link ActorError} ACTOR_CONFIG_INVALID naming the options that are wrong. */
@@ -118,6 +119,7 @@ export class ActorSystem implements AsyncDisposable {
     const settled = systemOptions.read(options);
     const { name, askTimeoutMs, turnMs, interceptors } = settled;
     this.name = name;
+    this.#metrics = settled.metrics;
     const metrics = settled.metrics === noMetrics ? undefined : settled.metrics;
     this.#kernel = new Kernel({
       name,
@@ -153,6 +155,11 @@ export class ActorSystem implements AsyncDisposable {
   /** The clock, timers and chance of this system, for packages that build on it: in a simulation they are simulated. */
   get runtime(): Runtime {
     return this.#kernel.runtime;
+  }
+
+  /** The `metrics` option, for packages that build on this system. Without the option, its instruments do nothing. */
+  get metrics(): Metrics {
+    return this.#metrics;
   }
 
   /** The prefix of the addresses of this system's actors. */
