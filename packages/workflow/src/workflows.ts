@@ -11,6 +11,7 @@ import { runActor } from './run-actor.ts';
 import { Handle, type RunHandle } from './run-handle.ts';
 import type { InputOf, WorkflowMessages } from './run.ts';
 import { runIndex } from './runs/row.ts';
+import { reportRuns } from './runs/run-metrics.ts';
 import { Site } from './runs/site.ts';
 import type { RunFields, StuckRun } from './status.ts';
 import { requireProtocol, type Workflow } from './workflow.ts';
@@ -108,6 +109,7 @@ export function workflows(
   requireProtocol(protocol);
   if (isHosted) host(cluster, of as Workflow, options);
   const runs = Directory.of(cluster).add(protocol);
+  if (isHosted) reportRuns(cluster, protocol.name, runs);
   const { runtime } = cluster.system;
   const target = {
     protocol,

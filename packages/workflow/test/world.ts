@@ -5,6 +5,7 @@ import {
   ActorError,
   ask,
   memoryStateStore,
+  type Metrics,
   protocol,
   silentLogger,
   type StateStore,
@@ -42,11 +43,13 @@ export class World {
   readonly #fabric = memoryFabric();
   readonly #store = memoryStateStore()();
   readonly #hasRaft: boolean;
+  readonly #metrics: ((node: string) => Metrics) | undefined;
   #jumpedMs = 0;
   #starts = 0;
 
   /** With Raft, a run has ended at one node before it begins at the next. */
-  constructor({ hasRaft = false } = {}) {
+  constructor({ hasRaft = false, metrics }: { hasRaft?: boolean; metrics?: (node: string) => Metrics } = {}) {
+    this.#metrics = metrics;
     this.#hasRaft = hasRaft;
   }
 
@@ -71,7 +74,7 @@ export class World {
     const transport = memory({ fabric: this.#fabric });
     const cluster = new ClusterManager({
       ...{ clusterName: 'test', nodeName: name, port, joinAddresses },
-      ...{ transport, runtime, logger: silentLogger },
+      ...{ transport, runtime, logger: silentLogger, metrics: this.#metrics?.(name) },
       ...(this.#hasRaft && { consensus: raft() }),
     });
     this.#nodes.set(name, { cluster, runtime, port });
