@@ -10,6 +10,7 @@ import { actor, ask, memoryStateStore, protocol, silentLogger, tell } from '@act
 import { ClusterManager } from '@actor/cluster';
 import { raft } from '@actor/raft';
 import { tcp } from '@actor/transport-tcp';
+import { workflow, workflows } from '@actor/workflow';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { freePorts } from '../../../tools/program.ts';
 import { admin, prometheus } from '../src/index.ts';
@@ -97,6 +98,8 @@ describe.runIf(found.folder !== undefined)('with Prometheus', () => {
         consensus: raft(),
       });
       node.entities(cart, { store: memoryStateStore(), stateLoss: 'accepted' });
+      const job = workflow(protocol('job', { run: ask<void, void>() }), async () => {});
+      workflows(node, job, { store: memoryStateStore(), stateLoss: 'accepted' });
       const part = admin({ metrics, port: 0 });
       await node.open(part);
       targets.push(new URL(part.url ?? '').host);
