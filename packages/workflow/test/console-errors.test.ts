@@ -72,6 +72,19 @@ test.each([true, false])(
   },
 );
 
+test('the error of a run is hidden where another error quotes it behind a name in quotes', async () => {
+  const world = new World();
+  const quoted = new Error(`call "pay" failed: payment "p" is stuck: ${card}`);
+  const jobs = await world.node(
+    'a',
+    workflow(Job, () => Promise.reject(quoted)),
+  );
+  const payment = workflow(protocol('payment', { run: ask<void, void>() }), async () => {});
+  world.host('a', payment, { inspect: false });
+  await expect(world.settle(jobs.get('7').run(''))).rejects.toThrow(card);
+  for (const answer of await answersOf(world)) expect(answer).not.toContain(card);
+});
+
 test('an error that merely says that something is stuck is shown', async () => {
   const world = new World();
   const jobs = await world.node(

@@ -85,7 +85,7 @@ export class NodeConsole {
   readonly #cursors: Cursors;
   readonly #showsAll = (kind: string): boolean =>
     this.#options.kinds.has(kind) && this.#options.kinds.get(kind)?.inspect === undefined;
-  /** The steps of a workflow often call entities that only other nodes host. */
+  /** The steps of a workflow often call entities that only other nodes host. A name that no node hosts costs no request. */
   readonly #showsAllAnywhere: ShowsAll = async (kind) => {
     if (this.#options.kinds.has(kind)) return this.#showsAll(kind);
     try {

@@ -9,11 +9,9 @@ import { isPlain } from './shown.ts';
 /** Resolves whether an entity type has no `inspect` option; undefined if no node has answered for it. Never rejects. */
 export type ShowsAll = (kind: string) => Promise<boolean | undefined>;
 
-/** Each type may cost a request to another node. Further types count as unknown. */
-const lookupsMax = 16;
 const dataFields = new Set(['id', 'input', 'inputs', 'result', 'value', '$ref']);
 /** How a WORKFLOW_STUCK error quotes the error of another run: `order "7" is stuck at "pay": …`. Its quotes may be escaped as JSON. */
-const stuckRun = /(?<![^\s"])([^\s"]{1,200}) \\*".{1,1100}?" is stuck/gs;
+const stuckRun = /(?<![^\s"])([^\s"]{1,200})(?= \\*".{1,1100}?" is stuck)/gs;
 
 export const isWorkflow = ({ actor }: EntityKind): boolean => actor.protocol.methods.has('workflow-status');
 
@@ -25,7 +23,7 @@ export async function hideQuotedErrors(answer: unknown, showsAll: ShowsAll): Pro
     return undefined;
   });
   if (named.size === 0) return answer;
-  const lookups = [...named].slice(0, lookupsMax).map(async (kind) => [kind, await showsAll(kind)] as const);
+  const lookups = [...named].map(async (kind) => [kind, await showsAll(kind)] as const);
   const shows = new Map(await Promise.all(lookups));
   return mapErrorTexts(answer, (text) => {
     // Any error may say that something "is stuck", so there an unknown name hides nothing.
