@@ -16,13 +16,8 @@ export interface StoredRun {
   readonly round?: { readonly number: number; readonly input?: string; readonly beganMs: number };
   readonly parent?: { readonly workflow: string; readonly id: string };
   readonly entries: readonly Entry[];
-  /** Steps that are to be tried again or wait for a limit, by `KIND NTH NAME`. */
-  readonly waits?: Readonly<
-    Record<
-      string,
-      { readonly tries: number; readonly error?: RunError; readonly dueMs?: number; readonly limit?: string }
-    >
-  >;
+  /** Steps without an outcome, by `KIND NTH NAME`. */
+  readonly waits?: Readonly<Record<string, Wait>>;
   readonly inbox?: readonly { readonly name: string; readonly value?: string }[];
   readonly cancellation?: { readonly why: string };
 }
@@ -30,6 +25,17 @@ export interface StoredRun {
 interface RunError {
   readonly name: string;
   readonly message: string;
+}
+
+interface Wait {
+  readonly tries: number;
+  readonly error?: RunError;
+  readonly dueMs?: number;
+  readonly limit?: string;
+  /** `process` is set while an attempt runs. */
+  readonly start?: { readonly process?: string };
+  /** Why the engine could not finish the step. */
+  readonly fault?: RunError;
 }
 
 interface Entry {
@@ -78,9 +84,9 @@ const titleOf = (kind: string, nth: number, name: string): string =>
 export function timeline({ entries, waits = {}, summary }: StoredRun): readonly TimelineStep[] {
   const steps = new Map<string, TimelineStep>();
   const open = summary.state === 'done' || summary.state === 'cancelled' ? 'given up' : 'waiting';
-  // What was cut off the list has no name.
+  // What was cut off the list has no name, and a `format` entry is not a step.
   for (const { kind, name, nth = 1, is, atMs, value, dueMs, tookMs = 0, tries } of entries.filter(
-    (one) => 'name' in one,
+    (one) => 'name' in one && one.kind !== 'format',
   )) {
     const id = `${kind} ${nth} ${name}`;
     const common = { title: titleOf(kind, nth, name), fromMs: steps.get(id)?.fromMs ?? atMs - tookMs, tries };
@@ -93,13 +99,22 @@ export function timeline({ entries, waits = {}, summary }: StoredRun): readonly 
         ...(is === 'done' ? { value } : { error: read(value) as RunError }),
       });
   }
-  for (const [id, { tries, error, dueMs, limit }] of Object.entries(waits)) {
+  for (const [id, { tries, error, dueMs, limit, start, fault }] of Object.entries(waits)) {
     const [, kind = '', nth = 1, name = ''] = /^(\S+) (\d+) (.*)$/s.exec(id) ?? [];
-    steps.set(id, { title: titleOf(kind, Number(nth), name), is: open, tries, error, dueMs, limit });
+    const isRunning = summary.state === 'running' && start?.process !== undefined;
+    const is = fault !== undefined ? 'failed' : isRunning ? 'running' : open;
+    steps.set(id, {
+      title: titleOf(kind, Number(nth), name),
+      is,
+      tries,
+      error: fault ?? error,
+      dueMs,
+      limit,
+    });
   }
   const all = [...steps.values()];
-  // A step is stored when it ends.
-  return summary.state === 'running'
+  // Earlier releases store a step only when it ends.
+  return summary.state === 'running' && !all.some(({ is }) => is === 'running')
     ? [...all, { title: summary.step ?? 'the next step', is: 'running' }]
     : all;
 }

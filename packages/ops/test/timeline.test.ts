@@ -1,0 +1,28 @@
+import { expect, test } from 'vitest';
+import { type StoredRun, timeline } from '../src/page/timeline.ts';
+
+const stepsOf = (state: string, rest: Partial<StoredRun>): readonly string[] =>
+  timeline({ summary: { state }, sinceMs: 0, entries: [], ...rest }).map(
+    ({ title, is }) => `${title}: ${is}`,
+  );
+
+test('a step with a start record is shown once, as running, and a format entry is not shown', () => {
+  expect(
+    stepsOf('running', {
+      entries: [{ kind: 'format', name: 'hashed keys', is: 'done', atMs: 0 }],
+      waits: {
+        'step 1 pay': { tries: 0, start: { process: 'p' } },
+        'step 1 mail': { tries: 1, dueMs: 5, start: {} },
+      },
+    }),
+  ).toEqual(['pay: running', 'mail: waiting']);
+});
+
+test('a running run without a start record has an unnamed running step', () => {
+  expect(stepsOf('running', {})).toEqual(['the next step: running']);
+});
+
+test('a step that the engine could not finish is shown as failed', () => {
+  const fault = { name: 'WorkflowError', message: 'too large' };
+  expect(stepsOf('stuck', { waits: { 'step 1 pay': { tries: 0, fault } } })).toEqual(['pay: failed']);
+});
