@@ -19,7 +19,7 @@ export * from './contract/event.ts';
 export * from './feed.ts';
 export type { GroupOptions, GroupRouting } from './ref/group.ts';
 export type { Rating } from './ref/router.ts';
-export type { Intercepted, Interceptor, WhenAnswered } from './contract/interceptor.ts';
+export type { Intercepted, InterceptedStep, Interceptor, WhenAnswered } from './contract/interceptor.ts';
 export * from './contract/mailbox.ts';
 export type { MessageKind } from './contract/method.ts';
 export type { Migration, Migrations, MigrationsTo } from './contract/migrations.ts';

@@ -1,9 +1,10 @@
-// Spans for messages: one for each send, which ends with the answer, and one for each run of a handler.
+// Spans for messages: one for each send, which ends with the answer, and one for each run of a handler. Workflow steps have spans too.
 
 import type { Answer, Intercepted, Interceptor } from '@actor/core';
 import { optionRules as rules, OptionTable } from '@actor/core/plugin';
 import { context, type Context, propagation, SpanKind, trace, type TracerProvider } from '@opentelemetry/api';
 import { MessageSpan } from './message-span.ts';
+import { traceStep } from './step-span.ts';
 import { contextOf, withContext } from './trace-context.ts';
 import { TracedStream } from './traced-stream.ts';
 
@@ -18,7 +19,7 @@ export const tracingOptions: OptionTable<TracingOptions, 'tracerProvider'> = new
 );
 
 /**
- * Makes an interceptor that traces all messages of a node. Give one to every node of the cluster.
+ * Makes an interceptor that traces all messages and workflow steps of a node. Give one to every node of the cluster.
  * @example
  * ```ts
  * import { ActorSystem } from '@actor/core';
@@ -68,6 +69,8 @@ export function tracing(options: TracingOptions = {}): Interceptor {
         throw error;
       }
     },
+
+    step: (step, next) => traceStep(tracer, step, next),
   };
 }
 

@@ -26,6 +26,20 @@ export interface Intercepted {
  */
 export type WhenAnswered = (listener: (answer: Answer) => void) => void;
 
+/** One attempt of a workflow step, as an interceptor sees it. */
+export interface InterceptedStep {
+  /** The name of the workflow's protocol. */
+  readonly workflow: string;
+  readonly runId: string;
+  /** `step`, `undo`, or `child` for the start of a child run. */
+  readonly kind: string;
+  readonly name: string;
+  /** Counts from 1. */
+  readonly attempt: number;
+  /** The headers `traceparent` and `tracestate` of the message that started the run, if it had them. */
+  readonly headers: Headers | undefined;
+}
+
 /** Interceptors of a list nest: the first is the outermost. */
 export interface Interceptor {
   /**
@@ -43,6 +57,11 @@ export interface Interceptor {
    * iterable for a stream. What this returns is the answer; what it throws counts as thrown by the handler.
    */
   handle?(message: Intercepted, next: () => unknown): unknown;
+  /**
+   * Observes an attempt of a workflow step. Call `next` before this returns or awaits: it starts the attempt in the current async context,
+   * and resolves with its result or error, also after a timeout. The hook cannot skip or change the attempt; what it throws is logged.
+   */
+  step?(step: InterceptedStep, next: () => Promise<Answer>): void | Promise<void>;
 }
 
 /** An envelope as interceptors see it. */

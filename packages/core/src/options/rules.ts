@@ -113,7 +113,7 @@ export const interceptor: OptionRule = (value, show) => {
   const isWrong = (hook: string): boolean =>
     !['undefined', 'function'].includes(typeof Reflect.get(value as object, hook));
   const fault = object(value, show);
-  const wrong = fault === undefined ? ['send', 'handle'].find(isWrong) : undefined;
+  const wrong = fault === undefined ? ['send', 'handle', 'step'].find(isWrong) : undefined;
   return wrong === undefined ? fault : `has a ${wrong} that is no function`;
 };
 

@@ -157,6 +157,11 @@ export class ActorSystem implements AsyncDisposable {
     return this.#kernel.runtime;
   }
 
+  /** The `interceptors` option, for packages that build on this system. */
+  get interceptors(): readonly Interceptor[] {
+    return this.#kernel.interceptors;
+  }
+
   /** The `metrics` option, for packages that build on this system. Without the option, its instruments do nothing. */
   get metrics(): Metrics {
     return this.#metrics;

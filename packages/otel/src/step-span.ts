@@ -1,0 +1,33 @@
+// The span of one attempt of a workflow step. Its parent is the call that started the run.
+
+import { type Answer, type InterceptedStep, isActorError } from '@actor/core';
+import { errorHead, isError, stackOf } from '@actor/core/plugin';
+import { context, type Span, SpanStatusCode, trace, type Tracer } from '@opentelemetry/api';
+import { contextOf } from './trace-context.ts';
+
+export async function traceStep(
+  tracer: Tracer,
+  step: InterceptedStep,
+  next: () => Promise<Answer>,
+): Promise<void> {
+  const { workflow, runId, kind, name, attempt, headers } = step;
+  const attributes = {
+    'actor.workflow.name': workflow,
+    'actor.workflow.run.id': runId,
+    'actor.workflow.step.kind': kind,
+    'actor.workflow.step.name': name,
+    'actor.workflow.step.attempt': attempt,
+  };
+  const parent = contextOf(headers);
+  const span = tracer.startSpan(`${workflow}/${kind} ${name}`, { attributes }, parent);
+  const outcome = await context.with(trace.setSpan(parent, span), next);
+  if ('error' in outcome) fail(span, outcome.error);
+  span.end();
+}
+
+function fail(span: Span, error: unknown): void {
+  const head = errorHead(error);
+  span.setAttribute('error.type', isActorError(error) ? error.code : isError(error) ? head.name : '_OTHER');
+  span.setStatus({ code: SpanStatusCode.ERROR, message: head.message });
+  if (isError(error)) span.recordException({ ...head, stack: stackOf(error) });
+}
