@@ -69,7 +69,7 @@ export const serializer: OptionRule = (value) => {
 
 export const interceptor: OptionRule = (value) => {
   const isIdle = (): boolean =>
-    ['send', 'handle'].every((hook) => Reflect.get(value as object, hook) === undefined);
+    ['send', 'handle', 'step'].every((hook) => Reflect.get(value as object, hook) === undefined);
   return (
     rules.interceptor(value, shown) ??
     (isIdle() ? 'has neither send nor handle, so it does nothing' : undefined)

@@ -43,6 +43,10 @@ export class FirstTry implements Owner {
     this.#course = new Course({ workflow, id, round, history, stage, change, changed() {} });
   }
 
+  get id(): string {
+    return this.#options.id;
+  }
+
   get log(): Logger {
     return this.#options.log.child({ run: this.#options.id });
   }
