@@ -14,7 +14,9 @@ import type { RunStatus, StuckRun } from '../status.ts';
 import { newToken } from '../token.ts';
 import { WorkflowError } from '../workflow-error.ts';
 import type { Workflow } from '../workflow.ts';
+import { ErrorStacks } from './error-stacks.ts';
 import { Gate } from './gate.ts';
+import { StepTracing } from './step-tracing.ts';
 
 /** One workflow at one node. */
 export interface Host {
@@ -44,6 +46,8 @@ export class Site implements Stage {
   readonly runtime: Runtime;
   readonly values: Values;
   readonly places: Places;
+  readonly tracing: StepTracing;
+  readonly stacks: ErrorStacks = new ErrorStacks();
   /** Steps that may have ended a process run one at a time. So when it ends again, it is known whose fault that was. */
   readonly suspects: Gate = new Gate(1);
   /** Of the program's steps, while they run. */
@@ -60,6 +64,7 @@ export class Site implements Stage {
     this.#token = newToken(this.runtime, 8);
     this.inStep = this.runtime.asyncContext();
     this.values = new Values(cluster.system);
+    this.tracing = new StepTracing(cluster.system.interceptors);
     this.places = new Places(cluster);
   }
 
@@ -122,6 +127,9 @@ export class Site implements Stage {
     if (told.state === 'new' || hasEnded(told)) return told;
     const status = await repeat(this.runtime, patience, (terms) => ask['workflow-result'](undefined, terms));
     if (hasEnded(status)) return status;
-    throw new WorkflowError('WORKFLOW_STUCK', `The child "${id}" is stuck: ${status.error?.message}`);
+    throw new WorkflowError(
+      'WORKFLOW_STUCK',
+      `The child ${workflow} "${id}" is stuck: ${status.error?.message}`,
+    );
   }
 }
