@@ -56,6 +56,9 @@ test('the command counts the runs, lists the stuck ones, and retries or cancels 
   expect(await command('ann', 'cancel', 'parcel', 'k/batch-0')).toMatch(
     /^2 .*is a batch, whose runs have ids/,
   );
+  expect(await command('bob', 'show', 'parcel', 'a')).toMatch(
+    /^0 The run parcel\/a is stuck at "label", since .*\nError: no <b>paper<\/b>\n +at assertPaper /,
+  );
   printer.hasPaper = true;
   expect(await command('ann', 'retry', 'parcel', 'a')).toMatch(/^0 The run parcel\/a is/);
   expect(await parcels.get('a').result()).toBe('Ada');
@@ -92,6 +95,8 @@ test.runIf(hasChromium)(
       expect.stringMatching(/sleep dry done at/),
       expect.stringMatching(/label failed at .*Error: no <b>paper<\/b>/s),
     ]);
+    await page.getByText('Stack', { exact: true }).click();
+    await page.getByText('at assertPaper').waitFor();
     await expectReadable(page);
     printer.hasPaper = true;
     await page.getByLabel('type the id once').fill('a');

@@ -1,6 +1,7 @@
 // All that is kept of a run, and the changes that lead to it. This is a stored format: later releases read what this one writes. Only
 // `apply` changes a history, and it never changes a part that is no list or table, so that a copy is cheap.
 
+import type { Headers } from '@actor/core';
 import type { HistoryEntry, RunError, RunState } from '../status.ts';
 import { bytesOf, type Kept } from './values.ts';
 
@@ -20,6 +21,8 @@ export interface Round {
   readonly input?: Kept;
   /** The function does not run before. */
   readonly beganMs: number;
+  /** The trace context of the call that started the run. */
+  readonly trace?: Headers | undefined;
 }
 
 /** Why a step that the function has asked for doesn't run yet. */
@@ -57,6 +60,8 @@ export interface Summary {
   readonly limit?: string | undefined;
   readonly turn?: string | undefined;
   readonly result?: Kept;
+  /** The stack of a stuck run's error, for the console. */
+  readonly stack?: string | undefined;
   /** Of a stuck run: `retry` repeats the steps that have failed from this entry on. */
   readonly retryFrom?: number | undefined;
   /** Of a run that is stuck in older code than has written it: code of this version goes on with it. */
@@ -84,6 +89,7 @@ export interface BatchStart {
   readonly isDelayed: boolean;
   /** As they are kept; `''` stands for undefined. */
   readonly inputs: readonly string[];
+  readonly trace?: Headers | undefined;
 }
 
 /** What a batch has of one run: nothing yet, what its first try has led to, or that it has its own entity. */

@@ -16,6 +16,7 @@ import { Try } from './try.ts';
 
 /** What a step needs of its run. */
 export interface Owner {
+  readonly id: string;
   readonly host: Host;
   readonly journal: Pick<Journal, 'history'>;
   readonly log: Logger;
@@ -185,19 +186,31 @@ export class Execution {
 
   async #perform(): Promise<void> {
     const { host, journal } = this.#owner;
-    const { runtime, inStep, tries } = host.site;
-    const { name, work } = this.#task;
+    const { runtime, inStep, tries, tracing, stacks } = host.site;
+    const { kind, name, work } = this.#task;
     const { key, timeoutMs } = work;
     const attempt = (this.#wait?.tries ?? 0) + 1;
-    this.#try = new Try(runtime, { name, timeoutMs }, (controller) =>
-      inStep.run(journal.history.round?.token ?? '', () => work.body(new Context(key, attempt, controller))),
-    );
+    const { token = '', trace: headers } = journal.history.round ?? {};
+    const step = {
+      workflow: host.workflow.protocol.name,
+      runId: this.#owner.id,
+      kind,
+      name,
+      attempt,
+      headers,
+    };
+    const start = (): Try =>
+      new Try(runtime, { name, timeoutMs }, (controller) =>
+        inStep.run(token, () => work.body(new Context(key, attempt, controller))),
+      );
+    this.#try = tracing.run(step, this.#owner, start);
     this.#ticket?.began();
     this.#owner.began?.(work.priority);
     if (work.isOwn !== true) tries.add(this);
     const outcome = await this.#try.outcome;
     tries.delete(this);
     if (this.#isDropped) return;
+    if ('error' in outcome) stacks.remember({ token, step: name }, outcome.error);
     const retryMs = this.#course.finished(
       this.#task,
       outcome,

@@ -1,7 +1,7 @@
 // Drives one run while it is loaded, beside the handlers of its entity. In each turn the course makes its moves; then the changes are
 // written, and only after that do steps begin and callers hear of them. The function is replayed only when there is something for it to do.
 
-import { ActorError, type Logger, type Timer } from '@actor/core';
+import { ActorError, type Headers, type Logger, type Timer } from '@actor/core';
 import { Course, type Task } from '../history/course.ts';
 import {
   type Change,
@@ -22,6 +22,7 @@ import { Journal, type RunContext } from './journal.ts';
 import { statusOf } from './run-status.ts';
 import { type Host, sendMs } from './site.ts';
 import { Stall } from './stall.ts';
+import { traceOf } from './step-tracing.ts';
 import { Try } from './try.ts';
 
 /** Of a run that has not begun by itself. */
@@ -29,6 +30,7 @@ interface Origin {
   readonly parent?: Parent | undefined;
   /** The one that it has had in its batch. */
   readonly token?: string | undefined;
+  readonly trace?: Headers | undefined;
 }
 
 interface Waiter {
@@ -87,6 +89,11 @@ export class Runner implements Owner {
     return this.#hasCounted && this.journal.history.lives > 0;
   }
 
+  /** The trace context of the message that is being handled. */
+  get trace(): Headers | undefined {
+    return traceOf(this.#ctx.headers);
+  }
+
   get nowMs(): number {
     return this.host.site.nowMs;
   }
@@ -119,6 +126,10 @@ export class Runner implements Owner {
     const { history } = this.journal;
     if (isSame(summary, history.summary)) return;
     const { state } = summary;
+    const fault = state === 'stuck' ? this.#course?.fault : undefined;
+    const stack =
+      fault && this.host.site.stacks.stackOf({ token: history.round?.token, step: fault.step }, fault.error);
+    if (stack !== undefined) summary = { ...summary, stack };
     const isUntold =
       state === 'stuck' ? this.host.onStuck !== undefined : hasEnded(summary) && history.parent !== undefined;
     this.journal.change({ is: 'summary', summary, atMs: this.nowMs, ...(isUntold && { isUntold }) });
@@ -129,9 +140,17 @@ export class Runner implements Owner {
     if (state === 'stuck' || hasEnded(summary)) this.#endCourse('The run has ended.');
   }
 
-  beginRound(input: Kept, beganMs: number, { parent, token = this.host.site.token() }: Origin = {}): void {
+  beginRound(
+    input: Kept,
+    beganMs: number,
+    { parent, token = this.host.site.token(), trace = this.trace }: Origin = {},
+  ): void {
     const number = (this.journal.history.round?.number ?? 0) + 1;
-    this.journal.change({ is: 'round', round: { number, token, input, beganMs }, ...(parent && { parent }) });
+    this.journal.change({
+      is: 'round',
+      round: { number, token, input, beganMs, ...(trace && { trace }) },
+      ...(parent && { parent }),
+    });
     this.summarize(summaryAtStart(beganMs, this.nowMs));
   }
 
@@ -285,7 +304,7 @@ export class Runner implements Owner {
     const { again } = course;
     if (again !== undefined) {
       this.#endCourse('The round has ended.');
-      this.beginRound(again.input, nowMs);
+      this.beginRound(again.input, nowMs, { trace: this.journal.history.round?.trace });
       // Rounds may follow each other for ever, and a store may answer without a turn of the event loop.
       this.#hasTurn = true;
       return this.host.site.runtime.macrotask(this.#turn);
