@@ -4,6 +4,7 @@ import { ClusterManager } from '@actor/cluster';
 import {
   ActorError,
   ask,
+  type Interceptor,
   memoryStateStore,
   type Metrics,
   protocol,
@@ -44,6 +45,8 @@ export class World {
   readonly #store = memoryStateStore()();
   readonly #hasRaft: boolean;
   readonly #metrics: ((node: string) => Metrics) | undefined;
+  /** For the nodes that start from now on. */
+  interceptors: readonly Interceptor[] = [];
   #jumpedMs = 0;
   #starts = 0;
 
@@ -75,6 +78,7 @@ export class World {
     const cluster = new ClusterManager({
       ...{ clusterName: 'test', nodeName: name, port, joinAddresses },
       ...{ transport, runtime, logger: silentLogger, metrics: this.#metrics?.(name) },
+      interceptors: this.interceptors,
       ...(this.#hasRaft && { consensus: raft() }),
     });
     this.#nodes.set(name, { cluster, runtime, port });

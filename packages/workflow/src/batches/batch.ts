@@ -83,8 +83,14 @@ export class Batch {
   }
 
   #roundOf(at: number): Round {
-    const { token, inputs, beganMs } = this.#start;
-    return { number: 1, token: `${token}.${at}`, input: inputs[at] || undefined, beganMs };
+    const { token, inputs, beganMs, trace } = this.#start;
+    return {
+      number: 1,
+      token: `${token}.${at}`,
+      input: inputs[at] || undefined,
+      beganMs,
+      ...(trace && { trace }),
+    };
   }
 
   /** After its first run, whose priority is taken for that of the batch, it waits for its turn. */

@@ -43,7 +43,14 @@ export function start(runner: Runner, request: BatchRequest): BatchStart | undef
       `${protocol.name} has ${batchesMax} batches to do at this node.`,
     );
   const beganMs = beganMsOf(runner, request);
-  const batch = { token: host.site.token(), beganMs, isDelayed: beganMs > runner.nowMs, inputs };
+  const { trace } = runner;
+  const batch = {
+    token: host.site.token(),
+    beganMs,
+    isDelayed: beganMs > runner.nowMs,
+    inputs,
+    ...(trace && { trace }),
+  };
   journal.change({ is: 'batch', batch });
   runner.summarize({ state: 'running', step: `a batch of ${inputs.length}` });
   return batch;
