@@ -4,7 +4,9 @@ import { ClusterManager } from '@actor/cluster';
 import {
   ActorError,
   ask,
+  type Interceptor,
   memoryStateStore,
+  type Metrics,
   protocol,
   silentLogger,
   type StateStore,
@@ -44,11 +46,15 @@ export class World {
   readonly #fabric = memoryFabric();
   readonly #store = memoryStateStore()();
   readonly #hasRaft: boolean;
+  readonly #metrics: ((node: string) => Metrics) | undefined;
+  /** For the nodes that start from now on. */
+  interceptors: readonly Interceptor[] = [];
   #jumpedMs = 0;
   #starts = 0;
 
   /** With Raft, a run has ended at one node before it begins at the next. */
-  constructor({ hasRaft = false } = {}) {
+  constructor({ hasRaft = false, metrics }: { hasRaft?: boolean; metrics?: (node: string) => Metrics } = {}) {
+    this.#metrics = metrics;
     this.#hasRaft = hasRaft;
   }
 
@@ -73,7 +79,8 @@ export class World {
     const transport = memory({ fabric: this.#fabric });
     const cluster = new ClusterManager({
       ...{ clusterName: 'test', nodeName: name, port, joinAddresses },
-      ...{ transport, runtime, logger: silentLogger },
+      ...{ transport, runtime, logger: silentLogger, metrics: this.#metrics?.(name) },
+      interceptors: this.interceptors,
       ...(this.#hasRaft && { consensus: raft() }),
     });
     this.#nodes.set(name, { cluster, runtime, port });

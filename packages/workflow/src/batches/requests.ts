@@ -47,11 +47,13 @@ export function start(runner: Runner, request: BatchRequest): BatchStart | undef
       `${protocol.name} has ${batchesMax} batches to do at this node.`,
     );
   const beganMs = beganMsOf(runner, request);
+  const { trace } = runner;
   const batch = {
     token: host.site.token(),
     beganMs,
     isDelayed: beganMs > runner.nowMs,
     inputs,
+    ...(trace && { trace }),
     version: host.workflow.version,
   };
   const isChanged = inputs.some((input, at) => input !== request.inputs[at]);

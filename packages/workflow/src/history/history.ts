@@ -3,6 +3,7 @@
 //
 // Release 7561df54 reads this format too. It keeps unknown fields of a history, an entry, a wait and a summary, and ignores unknown changes.
 
+import type { Headers } from '@actor/core';
 import type { HistoryEntry } from '../status.ts';
 import { entryBytes, sizeOf } from './bounds.ts';
 import { addPage } from './paged.ts';
@@ -32,6 +33,8 @@ export interface Round {
   readonly input?: Kept;
   /** The function does not run before. */
   readonly beganMs: number;
+  /** The trace context of the call that started the run. */
+  readonly trace?: Headers | undefined;
 }
 
 interface InboxMessage {
@@ -75,6 +78,7 @@ export interface BatchStart {
   readonly version?: number | undefined;
   /** As they are kept; `''` stands for undefined. */
   readonly inputs: readonly string[];
+  readonly trace?: Headers | undefined;
 }
 
 /** What a batch has of one run: nothing yet, what its first try has led to, or that it has its own entity. */

@@ -42,6 +42,8 @@ export interface Summary {
   readonly limit?: string | undefined;
   readonly turn?: string | undefined;
   readonly result?: Kept;
+  /** The stack of a stuck run's error, for the console. */
+  readonly stack?: string | undefined;
   /** Of a stuck run: `retry` repeats the steps that have failed from this entry on. */
   readonly retryFrom?: number | undefined;
   /** Replaces `retryFrom` if the key marker comes later. A retry by release 7561df54 would remove the marker. */
