@@ -1,7 +1,7 @@
 // What the workers are given and what they give back: plain data. An outcome's job is all that it takes to run it again.
 import type { FaultSchedule, TimedFault } from '@actor/core/testkit';
 
-export const simulations = ['cluster', 'gossip', 'postgres', 'raft'] as const;
+export const simulations = ['cluster', 'gossip', 'ledger', 'postgres', 'raft'] as const;
 export type SimulationName = (typeof simulations)[number];
 
 export interface Job {
@@ -33,6 +33,8 @@ export interface Size {
   readonly subscriptions?: boolean;
   /** The program is workflows with a limit, children and cancellation. It needs a consensus. */
   readonly workflows?: boolean;
+  /** The features that the ledger simulation leaves out. */
+  readonly without?: readonly string[];
   /** How long faults come, in virtual milliseconds. */
   readonly faultsMs?: number;
 }
@@ -46,6 +48,8 @@ export interface Outcome {
     readonly messages: number;
     readonly faults: number;
   };
+  /** How often each kind of thing has happened. The report adds them up. */
+  readonly counts?: Readonly<Record<string, number>>;
   /** The text of the failure, command included; undefined when every promise was kept. */
   readonly failure: string | undefined;
   readonly story?: readonly string[];
@@ -62,5 +66,6 @@ export function replayCommand({ simulation, seed, size }: Job): string {
   const tickets = size?.tickets === true ? ' --tickets' : '';
   const subscriptions = size?.subscriptions === true ? ' --subscriptions' : '';
   const workflows = size?.workflows === true ? ' --workflows' : '';
-  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${renewals}${images}${tickets}${subscriptions}${workflows}`;
+  const without = size?.without === undefined ? '' : ` --without ${size.without.join(',')}`;
+  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${renewals}${images}${tickets}${subscriptions}${workflows}${without}`;
 }

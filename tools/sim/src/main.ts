@@ -6,6 +6,7 @@ import { clusterBugs } from './cluster/mutations.ts';
 import { type Job, type Outcome, simulations, type Size } from './job.ts';
 import { gossipBugs } from './gossip/mutations.ts';
 import { showFigures, showGrid } from './gossip/show.ts';
+import { features, parseFeatures } from './ledger/features.ts';
 import { runMutations } from './mutation-gate.ts';
 import { runAll } from './pool.ts';
 import { postgresBugs } from './postgres/mutations.ts';
@@ -20,6 +21,8 @@ const usage = `Usage:
   pnpm sim cluster | postgres --tickets  only entities that are found by their states and woken; else in some of the runs
   pnpm sim cluster | postgres --subscriptions   only entities that expire, under load balancing, rollbacks and a wrong clock; else in some of the runs
   pnpm sim cluster --workflows           only workflows with a limit, children and cancellation; else in some of the runs
+  pnpm sim ledger [--seeds N] [--first-seed S | --fresh] [--minutes m]   generated workflows under retries, cancels, deploys and crashes
+  pnpm sim ledger --without a,b          leaves features out: ${features.join(', ')}
   pnpm sim postgres [--seeds N] [--first-seed S | --fresh] [--nodes n] [--minutes m]   processes on a real PostgreSQL, in real time
   pnpm sim replay FILE                   what --json or --shrink has printed
   pnpm sim gossip [--nodes n] [--row links]   measures every figure beside its target
@@ -43,6 +46,7 @@ const options = {
   workflows: { type: 'boolean' },
   tickets: { type: 'boolean' },
   subscriptions: { type: 'boolean' },
+  without: { type: 'string' },
   grid: { type: 'boolean' },
   mutations: { type: 'boolean' },
   shrink: { type: 'boolean' },
@@ -76,12 +80,15 @@ async function main(): Promise<boolean> {
     throw new TypeError(`There are simulations of ${simulations.join(' and ')}.`);
   if (values.fresh === true && values['first-seed'] !== undefined)
     throw new TypeError('--fresh chooses the first seed itself.');
+  if (values.without !== undefined && simulation !== 'ledger')
+    throw new TypeError('--without applies only to "pnpm sim ledger".');
   const firstSeed = values.fresh === true ? randomInt(...freshSeeds) : number('first-seed', 1);
   // Each outcome names its seed where they are data.
   if (values.fresh === true && values.json !== true)
     console.log(`Fresh seeds: the same ones again with --first-seed ${firstSeed}`);
   const [workers, isTold] = [number('workers', 2), values.story === true];
   if (values.mutations === true && simulation !== undefined) {
+    if (simulation === 'ledger') throw new TypeError('The ledger simulation has no list of known bugs.');
     const catalogue = { cluster: clusterBugs, gossip: gossipBugs, postgres: postgresBugs, raft: raftBugs }[
       simulation
     ];
@@ -112,7 +119,10 @@ const sizeOf = (
     tickets,
     subscriptions,
     workflows,
-  }: Pick<Size, 'mode' | 'renewals' | 'images' | 'tickets' | 'subscriptions' | 'workflows'>,
+    without,
+  }: Pick<Size, 'mode' | 'renewals' | 'images' | 'tickets' | 'subscriptions' | 'workflows'> & {
+    readonly without?: string;
+  },
 ): Size => ({
   ...(nodes === undefined ? {} : { nodes }),
   ...(mode === undefined ? {} : { mode }),
@@ -121,6 +131,7 @@ const sizeOf = (
   ...(tickets === undefined ? {} : { tickets }),
   ...(subscriptions === undefined ? {} : { subscriptions }),
   ...(workflows === undefined ? {} : { workflows }),
+  ...(without === undefined ? {} : { without: parseFeatures(without) }),
 });
 
 function* jobsOf(first: Job, seeds: number, minutes = Infinity): Generator<Job> {

@@ -16,10 +16,13 @@ export async function report(
 ): Promise<boolean> {
   const startedMs = performance.now();
   const totals = { runs: 0, failures: 0, virtualMs: 0, events: 0 };
+  const counts = new Map<string, number>();
   for await (const outcome of outcomes) {
     totals.runs += 1;
     totals.virtualMs += outcome.stats.virtualMs;
     totals.events += outcome.stats.events;
+    for (const [what, count] of Object.entries(outcome.counts ?? {}))
+      counts.set(what, (counts.get(what) ?? 0) + count);
     const isFailure = outcome.failure !== undefined;
     if (isFailure) totals.failures += 1;
     const { story = [], ...told } = isFailure && isShrinking ? await shrink(outcome) : outcome;
@@ -30,6 +33,8 @@ export async function report(
   const seconds = (performance.now() - startedMs) / 1_000;
   const rate = (count: number): string => (count / seconds).toFixed(count / seconds < 10 ? 2 : 0);
   if (!isJson) {
+    for (const what of [...counts.keys()].sort())
+      console.log(`${String(counts.get(what)).padStart(8)} ${what}`);
     console.log(
       `${totals.runs} seeds, ${totals.failures} failed. ${rate(totals.runs)} seeds/s, ` +
         `${rate(totals.virtualMs / 1_000)} virtual seconds per second, ${rate(totals.events)} events/s.`,

@@ -6,6 +6,7 @@ import type { Job, Simulate, SimulationName } from './job.ts';
 const simulations: Readonly<Record<SimulationName, () => Promise<Simulate>>> = {
   cluster: async () => (await import('./cluster/simulate.ts')).simulateCluster,
   gossip: async () => (await import('./gossip/simulate.ts')).simulateGossip,
+  ledger: async () => (await import('./ledger/simulate.ts')).simulateLedger,
   postgres: async () => (await import('./postgres/simulate.ts')).simulatePostgres,
   raft: async () => (await import('./raft/simulate.ts')).simulateRaft,
 };

@@ -1,0 +1,56 @@
+// A database that all nodes share and that outlives them. Each call takes a few milliseconds in each direction, so a crash can lose the
+// request or only the response.
+import { ActorError, memoryStateStore, type Runtime, type StateStore } from '@actor/core';
+import { pause } from '@actor/core/plugin';
+
+export class Database {
+  readonly #store = memoryStateStore()();
+  readonly #afterWrite: (node: string) => 'lost' | undefined;
+
+  /** @param afterWrite - called when a write of the node is stored. `'lost'` makes that write report an unknown outcome. */
+  constructor(afterWrite: (node: string) => 'lost' | undefined) {
+    this.#afterWrite = afterWrite;
+  }
+
+  connect(node: string, runtime: Runtime): StateStore {
+    const store = this.#store;
+    const { index } = store;
+    const travel = (): Promise<void> => pause(runtime, 1 + 3 * runtime.random());
+    const remote =
+      <A extends unknown[], R>(call: (...given: A) => Promise<R>, isWrite = false) =>
+      async (...given: A): Promise<R> => {
+        await travel();
+        const response = await call(...given);
+        const isLost = isWrite && this.#afterWrite(node) === 'lost';
+        await travel();
+        if (isLost)
+          throw new ActorError('ACTOR_STORAGE_IO', 'The connection was reset.', { outcome: 'unknown' });
+        return response;
+      };
+    const close = (): Promise<void> => Promise.resolve();
+    return {
+      scope: 'cluster',
+      valueMaxBytes: store.valueMaxBytes,
+      start: () => store.start(),
+      stop: close,
+      [Symbol.asyncDispose]: close,
+      load: remote(store.load.bind(store)),
+      read: remote(store.read.bind(store)),
+      save: remote(store.save.bind(store), true),
+      append: remote(store.append.bind(store), true),
+      delete: remote(store.delete.bind(store), true),
+      index: {
+        keys: remote(index.keys.bind(index)),
+        find: remote(index.find.bind(index)),
+        count: remote(index.count.bind(index)),
+        countKeys: remote(index.countKeys.bind(index)),
+        putRow: remote(index.putRow.bind(index)),
+        putTimes: remote(index.putTimes.bind(index)),
+        due: remote(index.due.bind(index)),
+        tally: remote(index.tally.bind(index)),
+        isUpgraded: remote(index.isUpgraded.bind(index)),
+        upgrade: remote(index.upgrade.bind(index)),
+      },
+    };
+  }
+}

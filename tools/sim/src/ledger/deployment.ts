@@ -1,0 +1,179 @@
+// The simulated nodes: a gateway that never fails and only calls runs, and workers that host them. Workers crash, restart and are deployed,
+// one action at a time.
+import { ClusterManager, replicatedState } from '@actor/cluster';
+import { type Logger, silentLogger, type TransportFactory } from '@actor/core';
+import { FaultNetwork, SimulatedFiles, type SimulatedRuntime, type Simulation } from '@actor/core/testkit';
+import { fileStorage, raft } from '@actor/raft';
+import { memory, memoryFabric } from '@actor/transport-memory';
+import { type StuckRun, type Workflows, workflows } from '@actor/workflow';
+import { CallSites } from './call-sites.ts';
+import { Database } from './database.ts';
+import { type Messages, Payment, paymentWorkflow } from './interpreter.ts';
+import type { Ledger } from './ledger.ts';
+import type { Release } from './program.ts';
+import { Provider } from './provider.ts';
+import { type Action, firstRelease, type NodeAction, type Settings } from './scenario.ts';
+
+interface Process {
+  readonly cluster: ClusterManager;
+  readonly runtime: SimulatedRuntime;
+}
+
+/** Larger segments make the simulated disk slow. A quarter of one is the largest state of a run. */
+const segmentBytes = 262_144;
+/** A crash at the next write happens after this time if no write comes. */
+const writeWaitMs = 1_000;
+
+export class Deployment {
+  readonly gateway: { readonly runs: Workflows<Messages>; readonly runtime: SimulatedRuntime };
+  readonly #simulation: Simulation;
+  readonly #ledger: Ledger;
+  readonly #settings: Settings;
+  readonly #onStuck: (run: StuckRun) => void;
+  readonly #provider: Provider;
+  readonly #workers: readonly string[];
+  readonly #sites = new CallSites();
+  readonly #fabric = memoryFabric();
+  readonly #transport: TransportFactory;
+  readonly #database = new Database((node) => this.#afterWrite(node));
+  readonly #disks = new Map<string, SimulatedFiles>();
+  readonly #processes = new Map<string, Process>();
+  #release = firstRelease;
+  #newest = firstRelease;
+  #queue: Promise<unknown>;
+  #crashAtWrite: { readonly node: string; readonly crash: () => void } | undefined;
+  #losesWrite = false;
+
+  constructor(simulation: Simulation, ledger: Ledger, settings: Settings, onStuck: (run: StuckRun) => void) {
+    this.#simulation = simulation;
+    this.#ledger = ledger;
+    this.#settings = settings;
+    this.#onStuck = onStuck;
+    this.#provider = new Provider(ledger);
+    const conditions = { delayMinMs: 0.1, delayMeanMs: simulation.random('network').pick([0.2, 2, 10]) };
+    const network = new FaultNetwork({ seed: simulation.seed, conditions });
+    this.#transport = network.wrap(memory({ fabric: this.#fabric }));
+    this.#workers = settings.hasRaft ? ['worker-1', 'worker-2'] : ['worker-1'];
+    const { cluster, runtime } = this.#spawn('gateway');
+    this.gateway = { runs: workflows(cluster, Payment), runtime };
+    this.#queue = Promise.all([cluster.start(), ...this.#workers.map((node) => this.#startWorker(node))]);
+  }
+
+  /** Resolves when the nodes have started and all actions so far are over. */
+  async idle(): Promise<void> {
+    await this.#queue;
+  }
+
+  act(action: Action & NodeAction): void {
+    if (action.kind === 'lost-write') this.#losesWrite = true;
+    else this.#queue = this.#queue.then(() => this.#perform(action));
+  }
+
+  /** Ends the faults, and deploys the newest version again if it was rolled back. */
+  async heal(): Promise<void> {
+    await this.#queue;
+    this.#losesWrite = false;
+    if (this.#release.version < this.#newest.version) await this.#deploy(this.#newest, 10);
+  }
+
+  async #perform(action: Action & Exclude<NodeAction, { kind: 'lost-write' }>): Promise<void> {
+    if (action.kind === 'deploy') return this.#deploy(action.release, action.forMs);
+    const node = this.#workers[action.node % this.#workers.length] ?? '';
+    if (action.kind === 'restart') return this.#restart(node, action.forMs);
+    const recovered = await new Promise<() => void>((resolve) => {
+      const crash = (): void => {
+        timer.cancel();
+        this.#crashAtWrite = undefined;
+        this.#ledger.note(undefined, `${node} crashes`);
+        this.#ledger.count('crashes');
+        this.#kill(node);
+        resolve(this.#ledger.disrupt());
+      };
+      const timer = this.#simulation.after(action.atWrite ? writeWaitMs : 0, crash);
+      this.#crashAtWrite = { node, crash };
+    });
+    await this.#startWorker(node, action.forMs);
+    recovered();
+  }
+
+  async #deploy(release: Release, downMs: number): Promise<void> {
+    this.#ledger.note(undefined, `deploy of ${JSON.stringify(release)}`);
+    this.#ledger.count('deploys');
+    this.#release = release;
+    if (release.version >= this.#newest.version) this.#newest = release;
+    for (const node of this.#workers) await this.#restart(node, downMs);
+  }
+
+  async #restart(node: string, downMs: number): Promise<void> {
+    const recovered = this.#ledger.disrupt();
+    this.#ledger.note(undefined, `${node} begins to stop`);
+    this.#ledger.count('restarts');
+    await this.#processes.get(node)?.cluster.stop();
+    this.#ledger.note(undefined, `${node} has stopped`);
+    this.#kill(node);
+    await this.#startWorker(node, downMs);
+    recovered();
+  }
+
+  #afterWrite(node: string): 'lost' | undefined {
+    if (this.#crashAtWrite?.node === node) this.#crashAtWrite.crash();
+    if (!this.#losesWrite) return undefined;
+    this.#losesWrite = false;
+    this.#ledger.note(undefined, `${node} loses the response to a write`);
+    this.#ledger.count('lost writes');
+    this.#ledger.disrupt()();
+    return 'lost';
+  }
+
+  #kill(node: string): void {
+    this.#simulation.kill(node);
+    void this.#fabric.crash({ host: node, port: 1 });
+  }
+
+  async #startWorker(node: string, afterMs = 0): Promise<void> {
+    await new Promise<void>((resolve) => this.#simulation.after(afterMs, resolve));
+    const { cluster, runtime } = this.#spawn(node);
+    const { store, keepMs, stepsMax, stopTimeoutMs } = this.#settings;
+    const environment = {
+      ledger: this.#ledger,
+      provider: this.#provider,
+      sites: this.#sites,
+      runtime,
+      release: this.#release,
+    };
+    workflows(cluster, paymentWorkflow(environment), {
+      store: store === 'replicated' ? replicatedState() : () => this.#database.connect(node, runtime),
+      ...{ keepMs, stepsMax, stopTimeoutMs, shards: 4, onStuck: this.#onStuck },
+    });
+    await cluster.start();
+    this.#ledger.note(undefined, `${node} has started`);
+  }
+
+  #spawn(node: string): Process {
+    const simulation = this.#simulation;
+    const runtime = simulation.runtime(node);
+    const disk = this.#disks.get(node) ?? new SimulatedFiles({ simulation, node });
+    this.#disks.set(node, disk);
+    const cluster = new ClusterManager({
+      ...{ clusterName: 'ledger', nodeName: node, host: node, port: 1, runtime, files: disk.of(runtime) },
+      transport: this.#transport,
+      joinAddresses: ['gateway', ...this.#workers].map((host) => ({ host, port: 1 })),
+      logger: this.#logger({}),
+      ...(this.#settings.hasRaft && {
+        consensus: raft({ storage: fileStorage({ dir: 'data', segmentBytes }) }),
+      }),
+    });
+    this.#processes.set(node, { cluster, runtime });
+    return { cluster, runtime };
+  }
+
+  /** Returns a logger that notices when a run reports messages that it never consumed. */
+  #logger(bindings: Record<string, unknown>): Logger {
+    const warn = (_: object | string, message = ''): void => {
+      if (!/never consumed|unread/.test(message)) return;
+      const run = this.#ledger.runWithId(bindings['actor']);
+      if (run !== undefined) run.hasLoggedMessages = true;
+    };
+    return { ...silentLogger, warn, child: (more) => this.#logger({ ...bindings, ...more }) };
+  }
+}

@@ -1,0 +1,71 @@
+// The ingredients of the ledger simulation. Each seed uses a random subset, because a bug that needs two ingredients is often hidden by a
+// third. `--without` removes ingredients from every seed.
+import { RandomStream } from '@actor/core/testkit';
+
+export const features = [
+  // In the generated functions.
+  'failures',
+  'catch',
+  'loops',
+  'shared-names',
+  'helpers',
+  'parallel',
+  'races',
+  'branches',
+  'awaits',
+  'children',
+  'limits',
+  'timeouts',
+  'unstorable',
+  'foreign-cancels',
+  // What callers and the operator do.
+  'messages',
+  'asks',
+  'batches',
+  'retries',
+  'cancels',
+  'short-keep',
+  // What happens to the nodes.
+  'versions',
+  'renames',
+  'rollbacks',
+  'restarts',
+  'crashes',
+  'lost-writes',
+  'raft',
+] as const;
+
+export type Feature = (typeof features)[number];
+export type Features = ReadonlySet<Feature>;
+
+/** The features whose probability is fixed. Most of them stop runs early or make a seed slower. */
+const shares: Partial<Record<Feature, number>> = {
+  failures: 0.85,
+  retries: 0.85,
+  cancels: 0.6,
+  renames: 0.3,
+  branches: 0.4,
+  unstorable: 0.2,
+  'foreign-cancels': 0.2,
+  'short-keep': 0.4,
+  raft: 0.2,
+};
+
+/** @throws TypeError if a name in the comma-separated list is not a feature. */
+export function parseFeatures(list: string): readonly Feature[] {
+  return list.split(',').map((name) => {
+    const feature = features.find((one) => one === name.trim());
+    if (feature === undefined)
+      throw new TypeError(`There is no feature "${name}". The features are: ${features.join(', ')}.`);
+    return feature;
+  });
+}
+
+/** Returns the features of a seed. Leaving one out doesn't change whether the seed has the others. */
+export function drawFeatures(seed: number, without: readonly string[]): Features {
+  const random = new RandomStream(seed).fork('features');
+  // Some bugs need six or more features at once, which an even chance for each would seldom give.
+  const share = random.pick([0.4, 0.7, 0.9]);
+  const isDrawn = (feature: Feature): boolean => random.fork(feature).chance(shares[feature] ?? share);
+  return new Set(features.filter((feature) => isDrawn(feature) && !without.includes(feature)));
+}

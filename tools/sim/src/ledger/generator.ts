@@ -1,0 +1,191 @@
+// Generates workflow functions. Each one obeys the rule of replay and changes between releases only in ways that the engine promises to
+// handle or detect, so a wrong ledger is always the engine's fault.
+import type { RandomStream } from '@actor/core/testkit';
+import type { Feature, Features } from './features.ts';
+import type { Block, Child, Failure, MessageName, Receive, Sleep, Statement, Step } from './program.ts';
+
+interface Scope {
+  readonly depth: number;
+  /** The statement can run at the same time as another one, or as another turn of itself. */
+  readonly isConcurrent: boolean;
+}
+
+type Choice<T> = readonly [weight: number, needs: Feature | undefined, make: () => T];
+
+const depthMax = 3;
+/** A program gets no further compound statements once it has this many lines. */
+const linesMax = 10;
+const sharedNames = ['charge', 'pay', 'ship'];
+
+export const generateProgram = (random: RandomStream, features: Features): Block =>
+  new Generator(random, features).block({ depth: 0, isConcurrent: false }, 4);
+
+/** Jobs of a batch often have one step only, and then never leave their batch. */
+export function generateJob(random: RandomStream, features: Features): Block {
+  const generator = new Generator(random, features);
+  const scope = { depth: 2, isConcurrent: false };
+  return [generator.step(scope), ...(random.chance(0.4) ? [] : generator.block(scope, 2))];
+}
+
+class Generator {
+  readonly #random: RandomStream;
+  readonly #features: Features;
+  /**
+   * An await outside of steps takes no time in a replay, which changes the order of concurrent code. So a program with such awaits has
+   * them in sequential code only, and leaves no branch running behind it.
+   */
+  readonly #hasAwaits: boolean;
+  #lines = 0;
+
+  constructor(random: RandomStream, features: Features) {
+    this.#random = random;
+    this.#features = features;
+    this.#hasAwaits = random.chance(0.5) && features.has('awaits');
+  }
+
+  block(scope: Scope, lengthMax: number): Block {
+    return Array.from({ length: 1 + this.#random.below(lengthMax) }, () => this.#statement(scope));
+  }
+
+  step({ isConcurrent }: Scope): Step {
+    const random = this.#random;
+    const line = (this.#lines += 1);
+    const change = this.#choose<Step['change']>([
+      [6, undefined, () => undefined],
+      [1, 'versions', () => 'added'],
+      [2, 'versions', () => 'replaced'],
+      [1, 'renames', () => 'renamed'],
+    ]);
+    const failure = this.#choose<Failure | undefined>([
+      [12, undefined, () => undefined],
+      [2, 'failures', () => 'flaky'],
+      [4, 'failures', () => 'outage'],
+      [0.5, 'failures', () => 'declined'],
+      [1, 'foreign-cancels', () => 'foreign-cancel'],
+      [1, 'timeouts', () => 'slow'],
+      [1, 'unstorable', () => 'unstorable'],
+    ]);
+    const undo = {
+      // The timeout of a step also applies to its undo.
+      ms: random.pick([0, 20, failure === 'slow' ? 20 : 1_500]),
+      hasOutage: random.chance(0.1) && this.#features.has('failures'),
+    };
+    // No engine can tell which of two steps with one name a release has changed.
+    const sharesName = random.chance(0.7) && this.#features.has('shared-names') && change === undefined;
+    const sharedName = random.pick(sharedNames);
+    return {
+      kind: 'step',
+      line,
+      name: sharesName ? sharedName : `step ${line}`,
+      isNamedByTurn: random.chance(0.2) || (change !== undefined && isConcurrent),
+      ms: random.pick([0, 5, 50, 300, 1_000, 2_500]),
+      failure,
+      retryMs: failure === 'flaky' || random.chance(0.3) ? random.pick([10, 500, 3_000]) : undefined,
+      undo: random.chance(0.7) ? undo : undefined,
+      isLimited: random.chance(0.4) && this.#features.has('limits'),
+      usesHelper: this.#features.has('helpers'),
+      change,
+    };
+  }
+
+  #statement(scope: Scope): Statement {
+    const random = this.#random;
+    const compound = scope.depth < depthMax && this.#lines < linesMax ? 1 : 0;
+    const inner = { ...scope, depth: scope.depth + 1 };
+    const concurrent = { ...inner, isConcurrent: true };
+    const overlapping = this.#hasAwaits ? 0 : compound;
+    const loop = (form: 'plain' | 'collect' | 'parallel'): Statement => {
+      const body = this.block(form === 'parallel' ? concurrent : inner, 3);
+      return { kind: 'loop', turns: 2 + random.below(2), form, body };
+    };
+    const branches = (): Block[] => [this.block(concurrent, 2), this.block(concurrent, 2)];
+    const rival = (): Step | Sleep | Child =>
+      this.#choose<Step | Sleep | Child>([
+        [2, undefined, () => this.step(concurrent)],
+        [1, undefined, () => this.#sleep()],
+        [1, 'children', () => this.#child(inner)],
+      ]);
+    const branch = (): Statement => ({
+      kind: 'branch',
+      branch: this.block(concurrent, 2),
+      meanwhile: this.block(concurrent, 2),
+    });
+    const mayAwait = this.#hasAwaits && !scope.isConcurrent;
+    return this.#choose<Statement>([
+      [10, undefined, () => this.step(scope)],
+      [1.5, undefined, () => this.#sleep()],
+      [mayAwait ? 4 : 0, 'awaits', () => ({ kind: 'await', ms: random.pick([1, 20, 400]) })],
+      [this.#messageNames.length > 0 ? 3 : 0, undefined, () => this.#receive()],
+      [scope.depth > 0 ? 0.3 : 0, 'cancels', () => ({ kind: 'cancel' })],
+      [3 * compound, 'children', () => this.#child(inner)],
+      [
+        1.5 * overlapping,
+        'children',
+        () => ({ kind: 'loop', turns: 3, form: 'parallel', body: [this.#child(inner)] }),
+      ],
+      [4 * compound, 'catch', () => this.#try(inner)],
+      [
+        3 * compound,
+        'loops',
+        () => loop(this.#features.has('catch') && random.chance(0.6) ? 'collect' : 'plain'),
+      ],
+      [this.#features.has('loops') ? overlapping : 0, 'parallel', () => loop('parallel')],
+      [2 * compound, 'parallel', () => ({ kind: 'all', branches: branches(), isSettled: this.#hasAwaits })],
+      [2 * compound, 'races', () => ({ kind: 'race', rivals: [rival(), rival()] })],
+      [3 * overlapping, 'branches', branch],
+    ]);
+  }
+
+  get #messageNames(): readonly MessageName[] {
+    const has = (feature: Feature): boolean => this.#features.has(feature);
+    return [...(has('messages') ? ['note' as const] : []), ...(has('asks') ? ['price' as const] : [])];
+  }
+
+  #sleep(): Sleep {
+    // A run that sleeps for more than ten seconds is unloaded.
+    return {
+      kind: 'sleep',
+      line: (this.#lines += 1),
+      ms: this.#random.pick([10, 200, 1_000, 3_000, 11_000]),
+    };
+  }
+
+  #receive(): Receive {
+    const random = this.#random;
+    return {
+      kind: 'receive',
+      line: (this.#lines += 1),
+      names: random.chance(0.7) ? this.#messageNames : [random.pick(this.#messageNames)],
+      ms: random.pick([100, 1_000, 3_000]),
+      form: this.#choose<Receive['form']>([
+        [1, undefined, () => 'timeout'],
+        [1, undefined, () => 'drain'],
+        [2, 'races', () => 'race'],
+      ]),
+    };
+  }
+
+  #child({ depth }: Scope): Child {
+    const line = (this.#lines += 1);
+    const name = this.#random.chance(0.7) && this.#features.has('shared-names') ? 'part' : `part ${line}`;
+    return { kind: 'child', line, name, body: this.block({ depth, isConcurrent: false }, 3) };
+  }
+
+  #try(scope: Scope): Statement {
+    const random = this.#random;
+    const body = this.block(scope, 3);
+    const handler = random.chance(0.75)
+      ? { body: this.block(scope, 2), rethrows: random.chance(0.6) }
+      : undefined;
+    const finalizer = handler === undefined || random.chance(0.25) ? this.block(scope, 1) : undefined;
+    return { kind: 'try', body, handler, finalizer };
+  }
+
+  #choose<T>(choices: readonly Choice<T>[]): T {
+    const open = choices.filter(([, needs]) => needs === undefined || this.#features.has(needs));
+    let rest = this.#random.next() * open.reduce((sum, [weight]) => sum + weight, 0);
+    const chosen = open.find(([weight]) => (rest -= weight) < 0);
+    if (chosen === undefined) throw new Error('Each list of choices needs one that is always possible.');
+    return chosen[2]();
+  }
+}

@@ -1,0 +1,271 @@
+// The workflow function of the simulation: it interprets the program of its run, and writes what it asks for and receives to the ledger.
+// What it does depends only on the program and on what `run` gives it, as the rule of replay demands.
+import { ask, protocol, tell } from '@actor/core';
+import { errorHead, pause } from '@actor/core/plugin';
+import type { SimulatedRuntime } from '@actor/core/testkit';
+import {
+  type Run,
+  type StepContext,
+  type StepOptions,
+  type UndoContext,
+  type Workflow,
+  workflow,
+} from '@actor/workflow';
+import type { CallSites } from './call-sites.ts';
+import type { Execution, Ledger, Operation, RunRecord } from './ledger.ts';
+import { type Block, type Child, limit, type Loop, type Receive, type Release } from './program.ts';
+import { racesMax, slowTimeoutMs, type Statement, type Step, type Try } from './program.ts';
+import { injected, type Provider, receiptOf } from './provider.ts';
+
+/** The input is the path of the run in the ledger. */
+export const Payment = protocol('payment', {
+  run: ask<string, string>(),
+  note: tell<{ id: string }>(),
+  price: ask<{ id: string; replyBytes: number }, string>(),
+});
+export type Messages = (typeof Payment)['messages'];
+
+export const replyTo = (id: string, replyBytes: number): string => id.padEnd(replyBytes);
+
+export interface Environment {
+  readonly ledger: Ledger;
+  readonly provider: Provider;
+  readonly sites: CallSites;
+  readonly runtime: SimulatedRuntime;
+  readonly release: Release;
+}
+
+export const paymentWorkflow = (environment: Environment): Workflow<Messages> =>
+  workflow(Payment, (run, path) => new Interpreter(environment, run, path).execute(), {
+    version: environment.release.version,
+  });
+
+/** `turn` is the suffix that the enclosing loops add to the id of an operation, such as `.0.2`. */
+class Interpreter {
+  readonly #environment: Environment;
+  readonly #ledger: Ledger;
+  readonly #run: Run<Messages>;
+  readonly #record: RunRecord;
+  readonly #execution: Execution;
+  /** The errors that cancel the run unless the function catches them. */
+  readonly #cancellations = new Set<unknown>();
+
+  constructor(environment: Environment, run: Run<Messages>, path: string) {
+    const { ledger, release } = environment;
+    const record = ledger.runs.get(path);
+    if (record === undefined) throw new Error(`The ledger has no run ${path}.`);
+    this.#environment = environment;
+    this.#ledger = ledger;
+    this.#run = run;
+    this.#record = record;
+    this.#execution = { release, asked: new Set(), results: [], messages: [], emptyWaits: [] };
+  }
+
+  async execute(): Promise<string> {
+    const [ledger, record, execution] = [this.#ledger, this.#record, this.#execution];
+    const { runtime, release } = this.#environment;
+    if (record.executions.push(execution) > 1) ledger.count('replays');
+    ledger.note(record, `the function starts on ${runtime.node}, version ${release.version}`);
+    if ((record.id ??= this.#run.id) !== this.#run.id)
+      ledger.violate('key', record, `It runs under two ids: ${record.id} and ${this.#run.id}.`);
+    await this.#uncaught(record.program, '');
+    execution.result = `${record.path} ${execution.results.join(' ')}`;
+    ledger.note(record, 'the function returns');
+    return execution.result;
+  }
+
+  /** Runs a block whose error reaches the engine: the whole function, or a branch that nothing awaits yet. */
+  async #uncaught(block: Block, turn: string): Promise<void> {
+    try {
+      await this.#block(block, turn);
+    } catch (error) {
+      if (this.#cancellations.has(error)) this.#record.cancels.add(true);
+      this.#ledger.note(this.#record, `the function or a branch throws: ${errorHead(error).message}`);
+      throw error;
+    }
+  }
+
+  async #block(block: Block, turn: string): Promise<void> {
+    for (const statement of block) await this.#statement(statement, turn);
+  }
+
+  async #statement(statement: Statement, turn: string): Promise<unknown> {
+    if (this.#execution.hasFailure === true) this.#record.wentOnAfterFailure = true;
+    switch (statement.kind) {
+      case 'step':
+        return this.#step(statement, turn);
+      case 'child':
+        return this.#child(statement, turn);
+      case 'sleep':
+        return this.#run.sleep(`sleep ${statement.line}`, statement.ms);
+      case 'receive':
+        return this.#receive(statement, turn);
+      case 'await':
+        return pause(this.#environment.runtime, statement.ms);
+      case 'loop':
+        return this.#loop(statement, turn);
+      case 'try':
+        return this.#try(statement, turn);
+      case 'race':
+        return Promise.race(statement.rivals.map((rival) => this.#statement(rival, turn)));
+      case 'all': {
+        const branches = statement.branches.map((branch) => this.#block(branch, turn));
+        if (statement.isSettled) await Promise.allSettled(branches);
+        return Promise.all(branches);
+      }
+      case 'branch': {
+        const branch = this.#uncaught(statement.branch, turn);
+        await this.#block(statement.meanwhile, turn);
+        return branch;
+      }
+      case 'cancel':
+        throw this.#cancellation(this.#run.cancel(`${injected} the function gives up`));
+    }
+  }
+
+  async #loop({ turns, form, body }: Loop, outer: string): Promise<unknown> {
+    const all = Array.from({ length: turns }, (_, at) => `${outer}.${at}`);
+    if (form === 'parallel') return Promise.all(all.map((turn) => this.#block(body, turn)));
+    const errors: unknown[] = [];
+    for (const turn of all) {
+      try {
+        await this.#block(body, turn);
+      } catch (error) {
+        if (form === 'plain' || this.#cancellations.has(error)) throw error;
+        errors.push(error);
+      }
+    }
+    if (errors.length > 0) throw new AggregateError(errors, `${injected} some turns have failed`);
+    return undefined;
+  }
+
+  async #try({ body, handler, finalizer = [] }: Try, turn: string): Promise<void> {
+    try {
+      await this.#block(body, turn);
+    } catch (error) {
+      await this.#block(handler?.body ?? [], turn);
+      if (handler?.rethrows !== false) throw error;
+    } finally {
+      await this.#block(finalizer, turn);
+    }
+  }
+
+  /** Returns undefined if this release, or this run, doesn't have the step. */
+  #nameOf({ name, isNamedByTurn, change }: Step, turn: string): string | undefined {
+    const { version, hasRenames } = this.#environment.release;
+    const base = isNamedByTurn ? `${name} ${turn}` : name;
+    if (change === undefined) return base;
+    if (change === 'renamed') {
+      this.#record.renames.add(hasRenames);
+      return hasRenames ? `${base} renamed` : base;
+    }
+    if (version > 1 && this.#run.version > 1) return `${base} v2`;
+    return change === 'added' ? undefined : base;
+  }
+
+  async #step(step: Step, turn: string): Promise<void> {
+    const name = this.#nameOf(step, turn);
+    if (name === undefined) return;
+    const { provider, runtime, sites } = this.#environment;
+    const [run, { results }] = [this.#record, this.#execution];
+    const failure = /[1-9]/.test(turn) ? undefined : step.failure;
+    const operation = this.#ask(`L${step.line}${turn}`, step.undo !== undefined, failure);
+    const call = { run, operation, runtime };
+    const earlier = results.flatMap((id) => run.operations.get(id) ?? []);
+    const body = (context: StepContext): unknown => {
+      for (const one of earlier) one.isRecorded = true;
+      return provider.perform(call, step, context);
+    };
+    const options: StepOptions<unknown> = {
+      retry: step.retryMs === undefined ? { max: 0 } : { max: 1, minMs: step.retryMs },
+      timeoutMs: failure === 'slow' ? slowTimeoutMs : undefined,
+      limit: step.isLimited ? limit : undefined,
+      undo: step.undo && ((value, context) => provider.undo(call, step, value, context)),
+    };
+    const site = sites.of(step.line);
+    const result = step.usesHelper
+      ? site.call(() => this.#run.step(name, body, options))
+      : site.call(this.#run.step.bind(this.#run)<unknown>, name, site.wrap(body), options);
+    const { id } = operation;
+    let value: unknown;
+    try {
+      value = await result;
+    } catch (error) {
+      const { message, code } = errorHead(error);
+      const isOwn =
+        message.includes(`<${receiptOf(run, id)}>`) ||
+        (failure === 'slow' && code === 'WORKFLOW_STEP_TIMEOUT');
+      this.#ledger.note(run, `${id} throws`);
+      if (!isOwn) this.#ledger.violate('result', run, `${id} threw an error that is not its own: ${message}`);
+      if (failure === 'declined') run.wasDeclined = true;
+      this.#execution.hasFailure = true;
+      throw error;
+    }
+    if (value === receiptOf(run, id)) results.push(id);
+    else this.#ledger.violate('result', run, `${id} got the result ${JSON.stringify(value)}.`);
+  }
+
+  async #child({ line, name, body }: Child, turn: string): Promise<void> {
+    const { provider, runtime, sites } = this.#environment;
+    const [ledger, run] = [this.#ledger, this.#record];
+    const operation = this.#ask(`L${line}${turn}`, false, undefined);
+    const child = ledger.open(receiptOf(run, operation.id), run.root, body, run);
+    run.children.set(operation.id, child);
+    const accept = (result: string): void => {
+      if (result.startsWith(`${child.path} `)) child.result = result;
+      else ledger.violate('result', run, `${operation.id} got the result "${result}".`);
+    };
+    const undo = (result: string, context: UndoContext): void => {
+      provider.startUndo({ run, operation, runtime }, context);
+      accept(result);
+      operation.undo = 'finished';
+    };
+    const start = this.#run.child.bind(this.#run)<Messages>;
+    try {
+      accept(await sites.of(line).call(start, name, Payment, child.path, { undo }));
+    } catch (error) {
+      const { code, message } = errorHead(error);
+      if (code !== 'WORKFLOW_CANCELLED') ledger.violate('result', run, `${operation.id} threw: ${message}`);
+      throw this.#cancellation(error);
+    }
+  }
+
+  async #receive({ line, names, ms, form }: Receive, turn: string): Promise<void> {
+    const [ledger, run, execution] = [this.#ledger, this.#run, this.#execution];
+    const list = this.#environment.release.hasReorders ? names.toReversed() : names;
+    const { waits } = this.#record;
+    for (let count = 1; ; count += 1) {
+      const id = `L${line}${turn}#${count}`;
+      if (execution.hasFailure === true) this.#record.wentOnAfterFailure = true;
+      if (!waits.has(id)) waits.set(id, ledger.nowMs);
+      const message = await (form === 'race'
+        ? Promise.race([run.until(list), run.sleep(`sleep ${line}`, ms)])
+        : run.until(list, { timeoutMs: ms }));
+      ledger.note(this.#record, `${id} receives ${message?.payload.id ?? 'nothing'}`);
+      if (message === undefined) {
+        execution.emptyWaits.push({ id, names });
+        if (form === 'race' && count < racesMax) continue;
+        return;
+      }
+      const { payload } = message;
+      if (execution.messages.includes(payload.id))
+        ledger.violate('message', this.#record, `The function received ${payload.id} twice.`);
+      execution.messages.push(payload.id);
+      if (message.name === 'price') message.reply(replyTo(payload.id, message.payload.replyBytes));
+      if (form !== 'drain') return;
+    }
+  }
+
+  #ask(id: string, hasUndo: boolean, failure: Operation['failure']): Operation {
+    const record = this.#record;
+    const operation = record.operations.get(id) ?? { id, hasUndo, failure, askedMs: this.#ledger.nowMs };
+    record.operations.set(id, operation);
+    this.#execution.asked.add(id);
+    return operation;
+  }
+
+  #cancellation(error: unknown): unknown {
+    this.#cancellations.add(error);
+    return error;
+  }
+}

@@ -1,0 +1,213 @@
+// The callers and the operator. They use the public API from a node that never fails, and write what they are told to the ledger.
+import type { Runtime } from '@actor/core';
+import { errorHead, pause } from '@actor/core/plugin';
+import type { RandomStream } from '@actor/core/testkit';
+import type { RunHandle, RunStatus, StuckRun, Workflows } from '@actor/workflow';
+import type { Features } from './features.ts';
+import { type Messages, replyTo } from './interpreter.ts';
+import { type Ledger, mayHaveEnded, type Message, type RunRecord } from './ledger.ts';
+import type { Block } from './program.ts';
+import type { RunAction } from './scenario.ts';
+import { excuseFor, isBlocked, isUnfinished } from './verdict.ts';
+
+export interface OperatorOptions {
+  readonly ledger: Ledger;
+  readonly runs: Workflows<Messages>;
+  readonly runtime: Runtime;
+  readonly random: RandomStream;
+  readonly features: Features;
+  readonly programOf: (root: string) => Block;
+}
+
+/** The final phase gives up on runs that have not ended after this time. */
+export const finishMaxMs = 400_000;
+const pollMs = 2_000;
+/** Each retry gets a run past at least one failed step, and no program has this many. */
+const retriesMax = 20;
+const patience = { timeoutMs: Infinity };
+
+export class Operator {
+  readonly #options: OperatorOptions;
+  readonly #ledger: Ledger;
+  /** The calls that must return once their run has ended. */
+  readonly #pending = new Set<{ readonly run: RunRecord; readonly call: string }>();
+  #isFinishing = false;
+
+  constructor(options: OperatorOptions) {
+    this.#options = options;
+    this.#ledger = options.ledger;
+  }
+
+  act(action: RunAction): void {
+    if (action.kind === 'start-all') return this.#startAll(action.root, action.count);
+    if (!('pick' in action)) return this.#start(action.root, action.kind);
+    const known = [...this.#ledger.runs.values()].filter(
+      ({ root, id }) => root === action.root && id !== undefined,
+    );
+    const run = known[action.pick % known.length];
+    if (run === undefined) return;
+    if (action.kind === 'cancel') this.#cancel(run, action.undo);
+    else if (action.kind === 'retry') this.#retry(run);
+    else for (let sent = 0; sent < action.count; sent += 1) this.#send(run, action.name, action.replyBytes);
+  }
+
+  /** Checks the reason. A little later the operator retries or cancels the run, or leaves it for the final phase. */
+  onStuck({ id, error }: StuckRun): void {
+    const { ledger, runtime, features } = this.#options;
+    const run = ledger.runWithId(id);
+    if (run === undefined) return ledger.violate('progress', run, `${id} is stuck: ${error.message}`);
+    ledger.note(run, `is stuck: ${error.message}`);
+    ledger.count('times stuck');
+    if (excuseFor(run, error) === undefined)
+      ledger.violate('progress', run, `It is stuck without a reason: ${error.code} ${error.message}`);
+    const random = this.#options.random.fork(`${run.path}/${run.executions.length}`);
+    const [choice, repairs] = [random.next(), random.chance(0.7)];
+    runtime.after(random.exponential(700), () => {
+      if (this.#isFinishing) return;
+      run.isRepaired ||= repairs;
+      if (choice < 0.65 && features.has('retries')) this.#retry(run);
+      else if (choice > 0.8 && features.has('cancels')) this.#cancel(run, true);
+    });
+  }
+
+  /** Repairs the provider, retries stuck runs, cancels those that a retry doesn't cure, and waits until no run can go on. */
+  async finish(): Promise<void> {
+    const { ledger, runtime, features } = this.#options;
+    this.#isFinishing = true;
+    const retries = new Map<RunRecord, number>();
+    const cancelled = new Set<RunRecord>();
+    const isOver = (run: RunRecord): boolean => run.status !== undefined && !isUnfinished(run);
+    for (const endMs = ledger.nowMs + finishMaxMs; ledger.nowMs < endMs; await pause(runtime, pollMs)) {
+      const before = ledger.story.length;
+      const runs = [...ledger.runs.values()];
+      for (const run of runs) run.isRepaired = true;
+      const open = runs.filter((run) => run.id !== undefined && !(isOver(run) && run.end !== undefined));
+      await Promise.all(open.map((run) => this.#poll(run)));
+      for (const run of open.filter(({ status }) => status?.state === 'stuck')) {
+        const count = retries.get(run) ?? 0;
+        if (features.has('retries') && count < (isBlocked(run, true) ? 1 : retriesMax)) {
+          retries.set(run, count + 1);
+          this.#retry(run);
+        } else if (features.has('cancels') && count < retriesMax && !cancelled.has(run)) {
+          cancelled.add(run);
+          this.#cancel(run, true);
+        }
+      }
+      const isSettled = (run: RunRecord): boolean => isOver(run) || isBlocked(run, features.has('retries'));
+      const isAwaited = [...this.#pending].some(({ run }) => !isUnfinished(run));
+      if (open.every(isSettled) && !isAwaited && ledger.story.length === before) return;
+    }
+    for (const { run, call } of this.#pending)
+      if (!isUnfinished(run)) ledger.violate('progress', run, `${call} never returned.`);
+  }
+
+  async #poll(run: RunRecord): Promise<void> {
+    const status = await this.#handle(run).status({ timeoutMs: 60_000 });
+    if (status.state !== run.status?.state) this.#ledger.note(run, `status() says ${status.state}`);
+    run.status = status;
+    this.#observe(run, status);
+  }
+
+  #start(root: string, how: 'start' | 'run'): void {
+    const run = this.#ledger.open(root, root, this.#options.programOf(root));
+    run.id = root;
+    this.#call(run, `${how}()`, async (handle) => {
+      if (how === 'start') return handle.start(root, patience);
+      try {
+        this.#observe(run, { state: 'done', result: await handle.run(root, patience) });
+      } catch (error) {
+        const { code } = errorHead(error);
+        if (code === 'WORKFLOW_CANCELLED') this.#observe(run, { state: 'cancelled' });
+        else if (code !== 'WORKFLOW_STUCK') throw error;
+      }
+    });
+  }
+
+  /** A second call with the same key must start nothing, as long as none of the jobs can have been deleted. */
+  #startAll(root: string, count: number): void {
+    const { ledger, runs, programOf, features } = this.#options;
+    const isRepeat = ledger.runs.has(`${root}.0`);
+    const jobs = Array.from({ length: count }, (_, at) =>
+      ledger.open(`${root}.${at}`, root, programOf(root)),
+    );
+    const [first] = jobs;
+    if (first === undefined || (isRepeat && features.has('short-keep') && jobs.some(mayHaveEnded))) return;
+    ledger.count(isRepeat ? 'repeated batches' : 'batches');
+    this.#call(first, 'startAll()', async () => {
+      const paths = jobs.map(({ path }) => path);
+      const ids = await runs.startAll(paths, { key: root, ...patience });
+      const mayBeNew = isRepeat && features.has('short-keep') && jobs.some(mayHaveEnded);
+      for (const [at, job] of jobs.entries()) {
+        job.isReused ||= mayBeNew;
+        job.id ??= ids[at] ?? '';
+        if (job.id !== ids[at]) ledger.violate('key', job, `It has two ids: ${job.id} and ${ids[at]}.`);
+      }
+    });
+  }
+
+  #cancel(run: RunRecord, undo: boolean): void {
+    run.cancels.add(undo);
+    this.#call(run, `cancel(undo: ${undo})`, async (handle) => {
+      const status = await handle.cancel('the operator said so', { undo, ...patience });
+      this.#ledger.note(run, `cancel() says ${status.state}`);
+      this.#observe(run, status);
+    });
+  }
+
+  #retry(run: RunRecord): void {
+    run.wasRetried = true;
+    this.#ledger.count('retries');
+    this.#call(run, 'retry()', async (handle) => this.#observe(run, await handle.retry(patience)));
+  }
+
+  #send(run: RunRecord, name: Message['name'], replyBytes: number): void {
+    // A message for a deleted run waits for the next run with that id.
+    if (this.#options.features.has('short-keep') && mayHaveEnded(run)) return;
+    const id = `${name}-${run.messages.length + 1}`;
+    const message: Message = { id, name };
+    run.messages.push(message);
+    run.hasLargeReplies ||= replyBytes > 0;
+    const sentMs = this.#ledger.nowMs;
+    this.#call(run, `the sending of ${id}`, async (handle) => {
+      try {
+        if (name === 'note') await handle.tell.note({ id }, patience);
+        else if ((await handle.ask.price({ id, replyBytes }, patience)) !== replyTo(id, replyBytes))
+          this.#ledger.violate('message', run, `${id} got the reply to another ask.`);
+        message.acknowledgedMs = this.#ledger.nowMs;
+      } catch (error) {
+        const { code } = errorHead(error);
+        // A run stores only 150 kB of replies. A fault can lose the others, and their callers are told so.
+        const isDropped =
+          code === 'WORKFLOW_DELETED' &&
+          run.hasLargeReplies === true &&
+          this.#ledger.wasDisruptedSince(sentMs);
+        if (code !== 'WORKFLOW_ENDED' && !isDropped) throw error;
+        this.#ledger.note(run, `${id} is refused`);
+      }
+    });
+  }
+
+  #observe(run: RunRecord, { state, result, cancelled }: Omit<RunStatus, 'sinceMs'>): void {
+    if (cancelled !== undefined && state !== 'done') run.cancelledMs ??= this.#ledger.nowMs;
+    if (state !== 'done' && state !== 'cancelled') return;
+    if ((run.end ??= state) !== state)
+      this.#ledger.violate('done', run, `It was reported as ${run.end}, and later as ${state}.`);
+    run.result ??= result;
+  }
+
+  #call(run: RunRecord, call: string, send: (handle: RunHandle<Messages>) => Promise<unknown>): void {
+    const [ledger, pending] = [this.#ledger, { run, call }];
+    ledger.note(run, `${call} begins`);
+    this.#pending.add(pending);
+    void send(this.#handle(run))
+      .then(
+        () => ledger.note(run, `${call} returns`),
+        (error: unknown) => ledger.violate('progress', run, `${call} failed: ${errorHead(error).message}`),
+      )
+      .finally(() => this.#pending.delete(pending));
+  }
+
+  #handle({ id, path }: RunRecord): RunHandle<Messages> {
+    return this.#options.runs.get(id ?? path);
+  }
+}

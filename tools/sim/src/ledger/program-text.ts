@@ -1,0 +1,100 @@
+// Prints a generated function as pseudo-JavaScript. The label of a statement, such as `L3`, is also its name in the ledger.
+import {
+  type Block,
+  type Loop,
+  racesMax,
+  type Receive,
+  slowTimeoutMs,
+  type Statement,
+  type Step,
+} from './program.ts';
+
+export const programText = (block: Block): readonly string[] => block.flatMap(linesOf);
+
+const indented = (block: Block): readonly string[] => programText(block).map((line) => `  ${line}`);
+
+function linesOf(statement: Statement): readonly string[] {
+  switch (statement.kind) {
+    case 'step':
+      return [stepText(statement)];
+    case 'sleep':
+      return [`L${statement.line}: await sleep(${statement.ms})`];
+    case 'receive':
+      return [`L${statement.line}: ${receiveText(statement)}`];
+    case 'child':
+      return [`L${statement.line}: await child('${statement.name}', {`, ...indented(statement.body), '})'];
+    case 'await':
+      return [`await setTimeout(${statement.ms})`];
+    case 'cancel':
+      return ['throw run.cancel()'];
+    case 'loop':
+      return loopLines(statement);
+    case 'try': {
+      const { body, handler, finalizer } = statement;
+      return [
+        'try {',
+        ...indented(body),
+        ...(handler === undefined ? [] : ['} catch (error) {', ...indented(handler.body)]),
+        ...(handler?.rethrows === true ? ['  throw error'] : []),
+        ...(finalizer === undefined ? [] : ['} finally {', ...indented(finalizer)]),
+        '}',
+      ];
+    }
+    case 'all':
+      return [
+        statement.isSettled ? 'await allSettledThenThrow([{' : 'await Promise.all([{',
+        ...statement.branches.flatMap((branch, at) => [...(at > 0 ? ['}, {'] : []), ...indented(branch)]),
+        '}])',
+      ];
+    case 'race':
+      return ['await Promise.race([', ...indented(statement.rivals), '])'];
+    case 'branch':
+      return [
+        'const branch = (async () => {',
+        ...indented(statement.branch),
+        '})()',
+        ...programText(statement.meanwhile),
+        'await branch',
+      ];
+  }
+}
+
+function stepText(step: Step): string {
+  const { undo, failure, retryMs, change } = step;
+  const name = step.isNamedByTurn ? `\`${step.name} \${turn}\`` : `'${step.name}'`;
+  const facts = [
+    `takes ${step.ms} ms`,
+    failure,
+    failure === 'slow' && `timeoutMs ${slowTimeoutMs}`,
+    retryMs !== undefined && `one retry after ${retryMs} ms`,
+    step.isLimited && 'limit',
+    undo && `undo takes ${undo.ms} ms${undo.hasOutage ? ' and has an outage' : ''}`,
+  ].filter(Boolean);
+  const changes = {
+    added: ' // only in version 2: if (run.version > 1)',
+    replaced: " // in version 2: if (run.version > 1), the name ends in ' v2'",
+    renamed: " // in a release with renames, the name ends in ' renamed'",
+  };
+  return `L${step.line}: await ${step.usesHelper ? 'helper' : 'step'}(${name}, ${facts.join(', ')})${change === undefined ? '' : changes[change]}`;
+}
+
+function receiveText({ names, ms, form }: Receive): string {
+  const list = `[${names.join(', ')}]`;
+  if (form === 'race')
+    return `for (${racesMax} times) if (await Promise.race([until(${list}), sleep(${ms})])) break`;
+  const wait = `await until(${list}, { timeoutMs: ${ms} })`;
+  return form === 'drain' ? `while (${wait});` : wait;
+}
+
+function loopLines({ turns, form, body }: Loop): readonly string[] {
+  const list = `[${Array.from({ length: turns }, (_, turn) => turn).join(', ')}]`;
+  if (form === 'parallel')
+    return [`await Promise.all(${list}.map(async (turn) => {`, ...indented(body), '}))'];
+  if (form === 'plain') return [`for (const turn of ${list}) {`, ...indented(body), '}'];
+  return [
+    `for (const turn of ${list}) try {`,
+    ...indented(body),
+    '} catch (error) { errors.push(error) }',
+    'if (errors.length > 0) throw new AggregateError(errors)',
+  ];
+}

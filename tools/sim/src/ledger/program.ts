@@ -1,0 +1,114 @@
+// A workflow function as data. `generator.ts` makes programs, `interpreter.ts` runs them, and `program-text.ts` prints them.
+
+export type Block = readonly Statement[];
+
+export type Statement =
+  | Step
+  | Sleep
+  | Receive
+  | Child
+  /** Awaits a timer outside of any step. */
+  | { readonly kind: 'await'; readonly ms: number }
+  | Loop
+  | Try
+  /** `Promise.all`, or `Promise.allSettled` followed by a throw of the first error. */
+  | { readonly kind: 'all'; readonly branches: readonly Block[]; readonly isSettled: boolean }
+  | { readonly kind: 'race'; readonly rivals: readonly (Step | Sleep | Child)[] }
+  /** Starts `branch`, runs `meanwhile`, and only then awaits the branch. */
+  | { readonly kind: 'branch'; readonly branch: Block; readonly meanwhile: Block }
+  /** `throw run.cancel(…)`. */
+  | { readonly kind: 'cancel' };
+
+/**
+ * - `flaky`: the first attempt fails.
+ * - `outage`: every attempt fails until the operator repairs the provider.
+ * - `declined`: every attempt fails, forever.
+ * - `foreign-cancel`: like `outage`, with the error that `result()` of an unrelated, cancelled run throws.
+ * - `slow`: like `outage`, but the body ignores its signal and runs past its timeout.
+ * - `unstorable`: the body succeeds and returns a value that can't be stored.
+ */
+export type Failure = 'flaky' | 'outage' | 'declined' | 'foreign-cancel' | 'slow' | 'unstorable';
+
+export interface Step {
+  readonly kind: 'step';
+  /** Identifies the statement within the program and its children. */
+  readonly line: number;
+  readonly name: string;
+  /** Whether the turns of the enclosing loops are appended to the name. */
+  readonly isNamedByTurn: boolean;
+  readonly ms: number;
+  /** In a loop, the failure affects only the first turn. */
+  readonly failure: Failure | undefined;
+  readonly retryMs: number | undefined;
+  readonly undo: { readonly ms: number; readonly hasOutage: boolean } | undefined;
+  readonly isLimited: boolean;
+  /** The statement calls `run.step` through a helper function that other statements use too. */
+  readonly usesHelper: boolean;
+  /** Version 2 adds the step, or replaces it under another name. A release with `hasRenames` renames it without a version. */
+  readonly change: 'added' | 'replaced' | 'renamed' | undefined;
+}
+
+export interface Sleep {
+  readonly kind: 'sleep';
+  readonly line: number;
+  readonly ms: number;
+}
+
+export type MessageName = 'note' | 'price';
+
+export interface Receive {
+  readonly kind: 'receive';
+  readonly line: number;
+  readonly names: readonly MessageName[];
+  readonly ms: number;
+  /** Waits with `timeoutMs`, races the wait against a sleep until it wins (at most `racesMax` times), or takes messages until a wait times out. */
+  readonly form: 'timeout' | 'race' | 'drain';
+}
+
+export interface Child {
+  readonly kind: 'child';
+  readonly line: number;
+  readonly name: string;
+  readonly body: Block;
+}
+
+export interface Loop {
+  readonly kind: 'loop';
+  readonly turns: number;
+  /** `collect` catches the error of each turn and throws an `AggregateError` at the end. `parallel` runs all turns at once. */
+  readonly form: 'plain' | 'collect' | 'parallel';
+  readonly body: Block;
+}
+
+export interface Try {
+  readonly kind: 'try';
+  readonly body: Block;
+  readonly handler: { readonly body: Block; readonly rethrows: boolean } | undefined;
+  readonly finalizer: Block | undefined;
+}
+
+/** The code that a node runs. */
+export interface Release {
+  readonly version: number;
+  /** The release renames some steps, without a new version. */
+  readonly hasRenames: boolean;
+  /** The release reverses the lists of names that it passes to `run.until`. */
+  readonly hasReorders: boolean;
+}
+
+export const limit = { name: 'bank', atOnce: 2 };
+export const racesMax = 3;
+export const slowTimeoutMs = 300;
+
+function blocksOf(statement: Statement): readonly Block[] {
+  if (statement.kind === 'try')
+    return [statement.body, statement.handler?.body ?? [], statement.finalizer ?? []];
+  if (statement.kind === 'all') return statement.branches;
+  if (statement.kind === 'race') return [statement.rivals];
+  if (statement.kind === 'branch') return [statement.branch, statement.meanwhile];
+  return 'body' in statement ? [statement.body] : [];
+}
+
+/** Returns all statements of the block at any depth, including those of children. */
+export const statementsOf = (block: Block): Block =>
+  block.flatMap((statement) => [statement, ...blocksOf(statement).flatMap(statementsOf)]);

@@ -1,0 +1,126 @@
+// The payment provider that steps and undos call. It books each call in the ledger, checks the rules that a single call can break, and
+// fails as the program says. A call has its effect at once, so a step that fails or is cut off later has still happened.
+import type { SimulatedRuntime } from '@actor/core/testkit';
+import { pause } from '@actor/core/plugin';
+import { type StepContext, type UndoContext, WorkflowError } from '@actor/workflow';
+import { hasReturned, type Ledger, lineOf, mayCancel, type Operation, type RunRecord } from './ledger.ts';
+import { limit, slowTimeoutMs, type Step } from './program.ts';
+
+/** Part of the message of every error that the simulation causes on purpose. */
+export const injected = '[injected]';
+
+/** Without faults, a cancellation reaches all descendants within this time. */
+const stopTreeMs = 1_000;
+/** A cluster may need this long after a disruption until all runs have owners again. */
+const recoveryMs = 15_000;
+
+export interface Call {
+  readonly run: RunRecord;
+  readonly operation: Operation;
+  readonly runtime: SimulatedRuntime;
+}
+
+/** The result of an operation, which no other operation has. */
+export const receiptOf = ({ path }: RunRecord, id: string): string => `${path}/${id}`;
+
+export class Provider {
+  readonly #ledger: Ledger;
+  /** The receipt of the operation that has used each key. */
+  readonly #keys = new Map<string, string>();
+  /** The bodies under the limit that have not ended. */
+  readonly #limited = new Set<Call>();
+
+  constructor(ledger: Ledger) {
+    this.#ledger = ledger;
+  }
+
+  async perform(call: Call, step: Step, { key, attempt, signal }: StepContext): Promise<unknown> {
+    const { run, operation, runtime } = call;
+    const { id, failure } = operation;
+    const ledger = this.#ledger;
+    ledger.note(run, `${id} is called on ${runtime.node}, attempt ${attempt}, key ${key}`);
+    ledger.count(operation.key === undefined ? 'effects' : 'repeated calls');
+    if (operation.key === undefined) this.#checkNotCancelled(run, id);
+    if (operation.isRecorded === true)
+      ledger.violate('key', run, `${id} ran again after its result was stored.`);
+    if (operation.undo !== undefined) ledger.violate('undo', run, `${id} ran after its undo.`);
+    operation.key = this.#checkKey(run, id, operation.key, key);
+    const isDown = run.isRepaired !== true;
+    const own = { ...call };
+    if (step.isLimited) this.#enterLimit(own);
+    try {
+      if (failure === 'slow' && isDown) await pause(runtime, 4 * slowTimeoutMs);
+      else if (failure !== 'slow' && step.ms > 0) await pause(runtime, step.ms, signal);
+    } finally {
+      this.#limited.delete(own);
+    }
+    const message = `${injected} ${failure} of <${receiptOf(run, id)}>`;
+    if (failure === 'foreign-cancel' && isDown) throw new WorkflowError('WORKFLOW_CANCELLED', message);
+    if (failure === 'declined' || (failure === 'outage' && isDown) || (failure === 'flaky' && attempt === 1))
+      throw new Error(message);
+    operation.hasSucceeded = true;
+    return failure === 'unstorable' ? { refund: () => {} } : receiptOf(run, id);
+  }
+
+  async undo(call: Call, step: Step, result: unknown, context: UndoContext): Promise<void> {
+    const { run, operation, runtime } = call;
+    const { id, key } = operation;
+    const ledger = this.#ledger;
+    this.startUndo(call, context);
+    // A crash between the record of the start and the call leaves the engine in doubt.
+    if (key === undefined && !ledger.wasDisruptedSince(operation.askedMs - recoveryMs))
+      ledger.violate('undo', run, `${id} was undone, but never started.`);
+    if (key !== undefined && key !== context.key)
+      ledger.violate('key', run, `The undo of ${id} got the key ${context.key} instead of ${key}.`);
+    if (result === undefined ? operation.isRecorded === true : result !== receiptOf(run, id))
+      ledger.violate('result', run, `The undo of ${id} got the result ${JSON.stringify(result)}.`);
+    if (step.undo !== undefined && step.undo.ms > 0) await pause(runtime, step.undo.ms, context.signal);
+    if (step.undo?.hasOutage === true && run.isRepaired !== true)
+      throw new Error(`${injected} outage of the undo of <${receiptOf(run, id)}>`);
+    operation.undo = 'finished';
+  }
+
+  /** Books the call of the undo of a step or of a child. */
+  startUndo({ run, operation }: Call, { undoKey }: UndoContext): void {
+    const ledger = this.#ledger;
+    const { id } = operation;
+    ledger.note(run, `the undo of ${id} is called`);
+    if (operation.undo === undefined) ledger.count('undos');
+    operation.undo ??= 'started';
+    operation.undoKey = this.#checkKey(run, `The undo of ${id}`, operation.undoKey, undoKey);
+    if (!mayCancel(run, true))
+      ledger.violate('cancel', run, `${id} was undone, but nothing has cancelled the run with undo.`);
+  }
+
+  /** Returns the first key of the operation. */
+  #checkKey(run: RunRecord, id: string, first: string | undefined, key: string): string {
+    const [ledger, receipt] = [this.#ledger, receiptOf(run, id)];
+    if (first !== undefined && first !== key) ledger.violate('key', run, `${id} ran under two keys.`);
+    const owner = this.#keys.get(key) ?? receipt;
+    if (owner !== receipt) ledger.violate('key', run, `${id} got the key of ${owner}.`);
+    this.#keys.set(key, owner);
+    return first ?? key;
+  }
+
+  #checkNotCancelled(run: RunRecord, id: string): void {
+    const ledger = this.#ledger;
+    for (const above of lineOf(run)) {
+      const { cancelledMs = Infinity, operations, path } = above;
+      const isLate = ledger.nowMs > cancelledMs + (above === run ? 0 : stopTreeMs);
+      if (isLate && (above === run || !ledger.wasDisruptedSince(cancelledMs - recoveryMs)))
+        ledger.violate('cancel', run, `${id} started after the cancellation of ${path}.`);
+      else if ([...operations.values()].some(({ undo }) => undo !== undefined))
+        ledger.violate('cancel', run, `${id} started after ${path} had begun to undo.`);
+      // A child outlives a parent that has returned, and cancellations from further up don't reach it.
+      if (above.parent !== undefined && hasReturned(above.parent)) return;
+    }
+  }
+
+  #enterLimit(call: Call): void {
+    const running = [...this.#limited.add(call)].filter(({ runtime }) => !runtime.isDead);
+    this.#ledger.count('limited calls');
+    if (running.length <= limit.atOnce) return;
+    const names = running.map(({ run, operation }) => receiptOf(run, operation.id)).join(', ');
+    this.#ledger.violate('limit', call.run, `${names} ran at once under a limit of ${limit.atOnce}.`);
+  }
+}

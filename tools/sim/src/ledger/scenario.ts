@@ -1,0 +1,145 @@
+// Plans what happens in one seed, as plain data: which runs start, what callers and the operator do to them, and what happens to the nodes.
+// The actions are the job's schedule, so `--shrink` removes those that a failure doesn't need.
+import { RandomStream, type TimedFault } from '@actor/core/testkit';
+import type { Feature, Features } from './features.ts';
+import { generateJob, generateProgram } from './generator.ts';
+import { type Block, type MessageName, type Release, statementsOf } from './program.ts';
+
+/** `pick` chooses the target among the runs that belong to `root` at that moment: 0 is the root itself, or the first job of a batch. */
+export type RunAction = { readonly root: string } & (
+  | { readonly kind: 'start' | 'run' }
+  | { readonly kind: 'start-all'; readonly count: number }
+  | { readonly kind: 'cancel'; readonly pick: number; readonly undo: boolean }
+  | { readonly kind: 'retry'; readonly pick: number }
+  | {
+      readonly kind: 'send';
+      readonly pick: number;
+      readonly name: MessageName;
+      readonly count: number;
+      readonly replyBytes: number;
+    }
+);
+
+export type NodeAction =
+  | { readonly kind: 'deploy'; readonly release: Release }
+  | { readonly kind: 'restart'; readonly node: number }
+  /** With `atWrite`, the node crashes right after its next write is stored, before it learns of that. */
+  | { readonly kind: 'crash'; readonly node: number; readonly atWrite: boolean }
+  /** The next write is stored, but reports an unknown outcome. */
+  | { readonly kind: 'lost-write' };
+
+export type Action = TimedFault & (RunAction | NodeAction);
+
+export interface Settings {
+  /** With Raft there are two workers, and otherwise one. */
+  readonly hasRaft: boolean;
+  readonly store: 'database' | 'replicated';
+  readonly keepMs: number;
+  readonly stepsMax: number;
+  readonly stopTimeoutMs: number;
+}
+
+export const firstRelease: Release = { version: 1, hasRenames: false, hasReorders: false };
+
+/** Runs start close together, so that most of them are under way when the faults come. */
+const startsMs = 2_500;
+const faultsMs = 7_000;
+const orders = 10;
+
+export function drawSettings(seed: number, features: Features): Settings {
+  const random = new RandomStream(seed).fork('settings');
+  const keepMs = random.pick([1, 1, 20, 500, 5_000]);
+  return {
+    hasRaft: features.has('raft'),
+    store: random.chance(0.3) && features.has('raft') ? 'replicated' : 'database',
+    keepMs: features.has('short-keep') ? keepMs : 86_400_000,
+    stepsMax: random.pick([2, 100, 100]),
+    stopTimeoutMs: random.pick([1, 200, 10_000]),
+  };
+}
+
+/** Returns the function of a top-level run, or that of all jobs of a batch. */
+export function drawProgram(seed: number, features: Features, root: string): Block {
+  const random = new RandomStream(seed).fork(`program/${root}`);
+  return root.startsWith('jobs') ? generateJob(random, features) : generateProgram(random, features);
+}
+
+export function drawActions(seed: number, features: Features): readonly Action[] {
+  const roots = Array.from({ length: orders }, (_, at) => `order-${at + 1}`);
+  if (features.has('batches')) roots.push('jobs-1', 'jobs-2');
+  const actions = [
+    ...roots.flatMap((root) => runActions(seed, features, root)),
+    ...nodeActions(seed, features),
+  ];
+  return actions.toSorted((a, b) => a.atMs - b.atMs);
+}
+
+function runActions(seed: number, features: Features, root: string): readonly Action[] {
+  const random = new RandomStream(seed).fork(`actions/${root}`);
+  const startMs = random.below(startsMs);
+  const first: RunAction = root.startsWith('jobs')
+    ? { kind: 'start-all', root, count: 2 + random.below(4) }
+    : { kind: random.pick(['start', 'run'] as const), root };
+  const actions: Action[] = [{ atMs: startMs, forMs: 0, ...first }];
+  const add = (
+    feature: Feature,
+    times: number,
+    make: (own: RandomStream, pick: number) => RunAction,
+  ): void => {
+    const own = random.fork(feature);
+    for (let left = features.has(feature) ? own.below(times + 1) : 0; left > 0; left -= 1) {
+      const atMs = startMs + Math.round(own.exponential(own.pick([30, 500, 1_500, 4_000])));
+      actions.push({ atMs, forMs: 0, ...make(own, own.chance(0.6) ? 0 : own.below(8)) });
+    }
+  };
+  // The small segments of the simulated Raft log have no space for large replies.
+  const { store } = drawSettings(seed, features);
+  const send = (name: MessageName) => (own: RandomStream, pick: number) => {
+    const isBurst = own.chance(0.2);
+    const replyBytes = isBurst && name === 'price' && store === 'database' ? 40_000 : 0;
+    return { kind: 'send', root, pick, name, count: isBurst ? 5 : 1, replyBytes } as const;
+  };
+  const receives = statementsOf(drawProgram(seed, features, root)).some(({ kind }) => kind === 'receive');
+  add('messages', receives ? 4 : Number(random.chance(0.2)), send('note'));
+  add('asks', receives ? 2 : 0, send('price'));
+  add('cancels', random.pick([0, 2, 2]), (own, pick) => ({
+    kind: 'cancel',
+    root,
+    pick,
+    undo: own.chance(0.85),
+  }));
+  add('retries', 1, (_, pick) => ({ kind: 'retry', root, pick }));
+  if (first.kind === 'start-all') add('batches', 2, () => first);
+  return actions;
+}
+
+function nodeActions(seed: number, features: Features): readonly Action[] {
+  const random = new RandomStream(seed).fork('nodes');
+  const some = (feature: Feature, make: (own: RandomStream) => NodeAction): readonly Action[] => {
+    const own = random.fork(feature);
+    return Array.from({ length: features.has(feature) ? 1 + own.below(3) : 0 }, () => ({
+      atMs: own.below(faultsMs),
+      forMs: own.pick([10, 300, 1_500]),
+      ...make(own),
+    }));
+  };
+  const next: Release = {
+    version: features.has('versions') ? 2 : 1,
+    hasRenames: features.has('renames'),
+    hasReorders: features.has('renames'),
+  };
+  const releases = features.has('rollbacks')
+    ? [next, firstRelease, next].slice(0, 2 + random.below(2))
+    : [next];
+  let atMs = 0;
+  const deploys = releases.map((release): Action => {
+    atMs += 500 + random.below(faultsMs / 2);
+    return { atMs, forMs: 10, kind: 'deploy', release };
+  });
+  return [
+    ...(features.has('versions') || features.has('renames') ? deploys : []),
+    ...some('restarts', (own) => ({ kind: 'restart', node: own.below(2) })),
+    ...some('crashes', (own) => ({ kind: 'crash', node: own.below(2), atWrite: own.chance(0.6) })),
+    ...some('lost-writes', () => ({ kind: 'lost-write' })),
+  ];
+}

@@ -1,0 +1,97 @@
+// One seed of `pnpm sim ledger`: generated workflows run under an operator, deploys and crashes, and the ledger of their effects is checked.
+import { stackOf } from '@actor/core/plugin';
+import { Simulation } from '@actor/core/testkit';
+import { type Job, type Outcome, replayCommand } from '../job.ts';
+import { Deployment } from './deployment.ts';
+import { drawFeatures } from './features.ts';
+import { Ledger, violationMark } from './ledger.ts';
+import { finishMaxMs, Operator } from './operator.ts';
+import { programText } from './program-text.ts';
+import { type Action, drawActions, drawProgram, drawSettings } from './scenario.ts';
+import { judge } from './verdict.ts';
+
+/** The operator goes on for this long after the last action, before the final phase. */
+const aftermathMs = 5_000;
+const violationsMax = 20;
+const storyMax = 300;
+
+export async function simulateLedger(job: Job): Promise<Outcome> {
+  const { seed } = job;
+  const features = drawFeatures(seed, job.size?.without ?? []);
+  const settings = drawSettings(seed, features);
+  const actions = (job.schedule?.faults as readonly Action[] | undefined) ?? drawActions(seed, features);
+  const simulation = new Simulation({ seed });
+  const ledger = new Ledger(() => simulation.nowMs);
+  const deployment: Deployment = new Deployment(simulation, ledger, settings, (run) => operator.onStuck(run));
+  const operator = new Operator({
+    ...{ ...deployment.gateway, ledger, features, random: simulation.random('operator') },
+    programOf: (root) => drawProgram(seed, features, root),
+  });
+
+  // An error that reaches the process would end a real node.
+  const died = (error: unknown): void =>
+    ledger.violate('process', undefined, `An error has reached the process: ${stackOf(error)}`);
+  process.on('uncaughtException', died);
+  try {
+    await simulation.settle(deployment.idle());
+    for (const action of actions)
+      simulation.after(action.atMs, () => ('root' in action ? operator.act(action) : deployment.act(action)));
+    await simulation.advance((actions.at(-1)?.atMs ?? 0) + aftermathMs);
+    await simulation.settle(deployment.heal(), { withinMs: finishMaxMs });
+    await simulation.settle(operator.finish(), { withinMs: 2 * finishMaxMs });
+    for (const run of ledger.runs.values()) judge(ledger, run, features.has('retries'));
+  } catch (error) {
+    died(error);
+  } finally {
+    process.off('uncaughtException', died);
+  }
+
+  for (const rule of new Set(ledger.violations.map((one) => one.rule)))
+    ledger.count(`seeds that break "${rule}"`);
+  const story = ledger.story.map(({ line }) => line);
+  for (const line of story) simulation.note(line);
+  const setup = `Features: ${[...features].join(', ')}. Settings: ${JSON.stringify(settings)}`;
+  const { counts } = ledger;
+  const faults = actions.filter((action) => !('root' in action)).length;
+  return {
+    job: { ...job, schedule: { faults: actions } },
+    traceHash: simulation.traceHash(),
+    stats: { virtualMs: Math.round(simulation.nowMs), events: simulation.events, messages: 0, faults },
+    counts,
+    failure: describeFailure(job, ledger, setup),
+    ...(job.isTold === true && { story }),
+  };
+}
+
+/** Lists the violations, and shows the function and the events of the first one's top-level run. */
+function describeFailure(job: Job, { violations, story, runs }: Ledger, setup: string): string | undefined {
+  const [first] = violations;
+  if (first === undefined) return undefined;
+  const root = first.run?.root;
+  const program = [...runs.values()].find((run) => run.root === root)?.program ?? [];
+  const events = story.filter((one) => one.root === undefined || one.root === root).map(({ line }) => line);
+  const some = (lines: readonly string[], max: number): readonly string[] =>
+    lines.length > max ? [...lines.slice(0, max), `… and ${lines.length - max} more.`] : lines;
+  const found = violations.map(
+    ({ rule, run, text }) => `${rule}: ${run === undefined ? '' : `${run.path}: `}${text}`,
+  );
+  return [
+    `Seed ${job.seed} breaks ${[...new Set(violations.map(({ rule }) => rule))].join(', ')}:`,
+    ...some(found, violationsMax),
+    setup,
+    ...(root === undefined
+      ? []
+      : [`The function of ${root}:`, ...programText(program).map((line) => `  ${line}`)]),
+    'Events, with their virtual time in milliseconds:',
+    ...excerpt(events),
+    `To run it again: ${replayCommand(job)}`,
+  ].join('\n  ');
+}
+
+/** Returns the start of a long story, and the part that leads to its first violation. */
+function excerpt(events: readonly string[]): readonly string[] {
+  if (events.length <= storyMax) return events;
+  const end = Math.max(storyMax, events.findIndex((line) => line.includes(violationMark)) + 1);
+  const [head, tail] = [events.slice(0, storyMax / 2), events.slice(end - storyMax / 2, end)];
+  return [...head, ...(end > storyMax ? ['…'] : []), ...tail, '… --story prints all events.'];
+}

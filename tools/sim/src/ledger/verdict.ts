@@ -1,0 +1,149 @@
+// Judges each run at the end of the simulation: its ledger must match the way it has ended, and it may be stuck only for a reason.
+import type { RunError } from '@actor/workflow';
+import { hasReturned, type Ledger, mayCancel, mayHaveEnded, type Rule, type RunRecord } from './ledger.ts';
+import { injected } from './provider.ts';
+
+type Finding = readonly [Rule, string];
+type End = 'done' | 'cancelled';
+
+/** Returns why the run may be stuck with this error, and whether a retry after a repair has to cure that. */
+export function excuseFor(run: RunRecord, { code, message }: RunError): 'curable' | 'permanent' | undefined {
+  const { executions, renames } = run;
+  const operations = [...run.operations.values()];
+  const isSlow = code === 'WORKFLOW_STEP_TIMEOUT' && operations.some(({ failure }) => failure === 'slow');
+  if (code === 'WORKFLOW_STUCK' && run.children.size > 0 && mayCancel(run, true))
+    return [...run.children.values()].some(isUnfinished) ? 'permanent' : 'curable';
+  if (message.includes(injected) || isSlow) return run.wasDeclined === true ? 'permanent' : 'curable';
+  if (operations.some(({ failure, hasSucceeded }) => failure === 'unstorable' && hasSucceeded === true))
+    return 'permanent';
+  if (code !== 'WORKFLOW_CHANGED') return undefined;
+  if (run.wasRetried === true && run.wentOnAfterFailure === true) return 'permanent';
+  if (executions.some(({ release }) => renames.has(!release.hasRenames))) return 'permanent';
+  // Code that was rolled back may refuse the history of newer code, until the newer code is back.
+  const upgraded = executions.findIndex(({ release }) => release.version > 1);
+  return upgraded >= 0 && executions.slice(upgraded).some(({ release }) => release.version === 1)
+    ? 'curable'
+    : undefined;
+}
+
+export const isUnfinished = ({ status }: RunRecord): boolean =>
+  status !== undefined && !['new', 'done', 'cancelled'].includes(status.state);
+
+/** Whether the run is held up for good. A cancelled child waits for its turn to undo, so a blocked ancestor blocks it too. */
+export function isBlocked(run: RunRecord, hasRetries: boolean): boolean {
+  const { parent, status } = run;
+  const waitsForParent =
+    parent !== undefined && status?.state === 'waiting' && status.cancelled !== undefined;
+  return isStuckForGood(run, hasRetries) || (waitsForParent && isBlocked(parent, hasRetries));
+}
+
+/** Whether the run is stuck for a reason that the operator can't cure, or waits for a child that is. */
+function isStuckForGood(run: RunRecord, hasRetries: boolean): boolean {
+  const { state, error, cancelled } = run.status ?? {};
+  const excuse = error && excuseFor(run, error);
+  if (state === 'stuck') return hasRetries ? excuse === 'permanent' : excuse !== undefined;
+  const waitsForChildren = state === 'waiting' || cancelled !== undefined;
+  return waitsForChildren && [...run.children.values()].some((child) => isStuckForGood(child, hasRetries));
+}
+
+export function judge(ledger: Ledger, run: RunRecord, hasRetries: boolean): void {
+  // The function may have asked for a child that never started.
+  if (run.parent !== undefined && run.executions.length === 0) return;
+  if (isUnfinished(run)) {
+    if (isBlocked(run, hasRetries)) return ledger.count('runs left stuck');
+    return ledger.violate('progress', run, `It never ends: ${JSON.stringify(run.status)}`);
+  }
+  if (!mayHaveEnded(run) && run.end === undefined)
+    return ledger.violate('progress', run, 'It has vanished: its function never returned.');
+  const [end = 'done'] = [...validEnds(ledger, run), ...possibleEnds(run)];
+  ledger.count(`runs ${end}`);
+  for (const [rule, text] of findings(ledger, run, end)) ledger.violate(rule, run, text);
+  const seen = new Set(run.executions.flatMap(({ messages }) => messages));
+  for (const { id, acknowledgedMs } of run.messages)
+    if (acknowledgedMs !== undefined) ledger.count(seen.has(id) ? 'messages consumed' : 'messages left over');
+}
+
+/** A run can be deleted before any caller has seen its end. Its ledger must then match one of the ends that it can have had. */
+function possibleEnds(run: RunRecord): readonly End[] {
+  if (run.end !== undefined) return [run.end];
+  if (!hasReturned(run) || run.cancelledMs !== undefined) return ['cancelled'];
+  return mayCancel(run, true) || mayCancel(run, false) ? ['done', 'cancelled'] : ['done'];
+}
+
+const validEnds = (ledger: Ledger, run: RunRecord): readonly End[] =>
+  possibleEnds(run).filter((end) => findings(ledger, run, end).length === 0);
+
+const findings = (ledger: Ledger, run: RunRecord, end: End): readonly Finding[] => [
+  ...(end === 'done' ? doneFindings(run) : cancelledFindings(run)),
+  ...messageFindings(ledger, run, end),
+];
+
+const lastReturned = ({ executions }: RunRecord): RunRecord['executions'][number] | undefined =>
+  executions.findLast(({ result }) => result !== undefined);
+
+function* doneFindings(run: RunRecord): Generator<Finding> {
+  const last = lastReturned(run);
+  if (last === undefined) return yield ['done', 'It is done, but its function never returned.'];
+  if (run.cancelledMs !== undefined) yield ['cancel', 'It is done, although its cancellation was confirmed.'];
+  if (run.result !== undefined && run.result !== last.result)
+    yield ['done', `Its caller got ${JSON.stringify(run.result)}, but it returned "${last.result}".`];
+  for (const { id, key, undo, hasSucceeded } of run.operations.values()) {
+    const hasHappened = key !== undefined || (run.children.get(id)?.executions.length ?? 0) > 0;
+    if (hasHappened && !last.asked.has(id))
+      yield [
+        'done',
+        `It is done, but ${id} has happened on a path that the function did not take in the end.`,
+      ];
+    if (last.results.includes(id) && hasSucceeded !== true)
+      yield ['done', `It is done, but ${id} never succeeded.`];
+    if (undo !== undefined) yield ['done', `It is done, but ${id} was undone.`];
+  }
+}
+
+function* cancelledFindings(run: RunRecord): Generator<Finding> {
+  if (!mayCancel(run, true) && !mayCancel(run, false))
+    yield ['cancel', 'It is cancelled, but nothing has cancelled it.'];
+  if (mayCancel(run, false)) return;
+  for (const { id, key, undo, hasUndo } of run.operations.values()) {
+    if (hasUndo && key !== undefined && undo !== 'finished')
+      yield ['undo', `It is cancelled, but ${id} may have happened and was not undone.`];
+    const child = run.children.get(id);
+    if (child === undefined || child.executions.length === 0) continue;
+    if (isUnfinished(child)) yield ['undo', `It is cancelled, but its child ${id} has not ended.`];
+    else if (undo === 'finished' && !possibleEnds(child).includes('done'))
+      yield ['undo', `It has undone its child ${id}, which was never done.`];
+    else if (undo !== 'finished' && !wasRolledBack(child))
+      yield ['undo', `It is cancelled, but its child ${id} was not undone.`];
+  }
+}
+
+/** A child that is known to be cancelled is judged by itself. */
+function wasRolledBack(child: RunRecord): boolean {
+  const ends = possibleEnds(child);
+  return ends.includes('cancelled') && (ends.length === 1 || [...cancelledFindings(child)].length === 0);
+}
+
+function* messageFindings(ledger: Ledger, run: RunRecord, end: End): Generator<Finding> {
+  const last = lastReturned(run);
+  const executions = end === 'done' && last !== undefined ? [last] : run.executions;
+  const seen = new Set(executions.flatMap(({ messages }) => messages));
+  const left = run.messages.filter(({ id, acknowledgedMs }) => acknowledgedMs !== undefined && !seen.has(id));
+  for (const { id, name, acknowledgedMs = Infinity } of left) {
+    const missed = last?.emptyWaits.find(
+      (wait) => wait.names.includes(name) && acknowledgedMs < (run.waits.get(wait.id) ?? 0),
+    );
+    if (missed !== undefined && end === 'done')
+      yield ['message', `${missed.id} received nothing, although ${id} was waiting.`];
+    // A crash can lose the log line, and a short `keepMs` the status.
+    const isDeleted = run.status?.state === 'new';
+    const isLogged = run.hasLoggedMessages === true || ledger.wasDisruptedSince(acknowledgedMs);
+    if (!isDeleted && !isInStatus(run, id))
+      yield ['message', `${id} was acknowledged and never consumed, but the status doesn't list it.`];
+    else if (!isLogged)
+      yield ['message', `${id} was acknowledged and never consumed, but the log has nothing.`];
+  }
+}
+
+/** Whether the status lists the message, whose payload has its id. */
+const isInStatus = ({ status }: RunRecord, id: string): boolean =>
+  JSON.stringify(status ?? {}).includes(JSON.stringify(id));
