@@ -101,6 +101,7 @@ export class Deployment {
     this.#ledger.count('deploys');
     this.#release = release;
     if (release.version >= this.#newest.version) this.#newest = release;
+    this.#ledger.newestVersion = this.#newest.version;
     for (const node of this.#workers) await this.#restart(node, downMs);
   }
 

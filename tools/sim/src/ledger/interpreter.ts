@@ -64,6 +64,7 @@ class Interpreter {
   async execute(): Promise<string> {
     const [ledger, record, execution] = [this.#ledger, this.#record, this.#execution];
     const { runtime, release } = this.#environment;
+    record.hasMetOldCode ||= release.version < ledger.newestVersion;
     if (record.executions.push(execution) > 1) ledger.count('replays');
     ledger.note(record, `the function starts on ${runtime.node}, version ${release.version}`);
     if ((record.id ??= this.#run.id) !== this.#run.id)

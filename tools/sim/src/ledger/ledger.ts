@@ -94,6 +94,8 @@ export interface RunRecord {
   wentOnAfterFailure?: boolean;
   /** The function has received an error that no retry can cure. */
   wasDeclined?: boolean;
+  /** The function has run in an older version than the newest one that was deployed until then. */
+  hasMetOldCode?: boolean;
   /** The provider's outages are over for this run. */
   isRepaired?: boolean;
   /** The engine has logged that the run has ended with messages that it never consumed. */
@@ -112,6 +114,7 @@ export class Ledger {
   readonly counts: Record<string, number> = {};
   /** Lines without a root are about the nodes. */
   readonly story: { readonly root: string | undefined; readonly line: string }[] = [];
+  newestVersion = 1;
   readonly #clock: () => number;
   #disruptions = 0;
   #disruptedUntilMs = -Infinity;

@@ -19,11 +19,8 @@ export function excuseFor(run: RunRecord, { code, message }: RunError): 'curable
   if (code !== 'WORKFLOW_CHANGED') return undefined;
   if (run.wasRetried === true && run.wentOnAfterFailure === true) return 'permanent';
   if (executions.some(({ release }) => renames.has(!release.hasRenames))) return 'permanent';
-  // Code that was rolled back may refuse the history of newer code, until the newer code is back.
-  const upgraded = executions.findIndex(({ release }) => release.version > 1);
-  return upgraded >= 0 && executions.slice(upgraded).some(({ release }) => release.version === 1)
-    ? 'curable'
-    : undefined;
+  // Old code may refuse a run that newer code has had, until the newer code is back.
+  return run.hasMetOldCode === true ? 'curable' : undefined;
 }
 
 export const isUnfinished = ({ status }: RunRecord): boolean =>
