@@ -23,6 +23,7 @@ function hostOf(
   options: Pick<EntityHostOptions, 'runtime'> & Partial<EntityHostOptions>,
 ): EntityHost {
   return new EntityHost({
+    isCongested: () => false,
     ...{ kind: 'clerk', actor: actor(Clerk, { on: {} }) as unknown as Actor, args: () => undefined },
     ...{ passivateAfterMs: Infinity, logger: silentLogger },
     ...{
