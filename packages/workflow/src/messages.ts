@@ -70,7 +70,7 @@ export interface ResultRequest {
   readonly poll?: Poll | undefined;
 }
 
-export interface NeedsRequest {
+interface NeedsRequest {
   /** The id of the sender. */
   readonly id: string;
   /** The key with which the sender was started. */

@@ -5,16 +5,17 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 
 const handlers = new AsyncLocalStorage<((reason: unknown) => void) | undefined>();
-let isInstalled = false;
+/** Marks the process whose `emit` this module has wrapped. */
+const wrapped = Symbol('catchUnhandledRejections');
 
 /** Calls `body`. If a promise that it creates, now or after an `await`, is rejected and has no handler, `onUnhandled` gets the reason. */
 export function catchUnhandledRejections<R>(onUnhandled: (reason: unknown) => void, body: () => R): R {
-  if (!isInstalled) install();
+  if (!(wrapped in process)) install();
   return handlers.run(onUnhandled, body);
 }
 
 function install(): void {
-  isInstalled = true;
+  Object.defineProperty(process, wrapped, { value: true });
   const caught = new WeakSet<object>();
   // oxlint-disable-next-line typescript/unbound-method -- it is called with its receiver below
   const emit = process.emit as (this: unknown, ...event: unknown[]) => boolean;
