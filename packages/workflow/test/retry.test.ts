@@ -177,3 +177,24 @@ test('a line has the version that it had before the retry', async () => {
   await world.pass(100);
   expect(fees).toEqual(['new']);
 });
+
+test('a step does not take the key of a failed step of the next outer iteration', async () => {
+  const run = await stuckRun((step) =>
+    collecting(['!a', '!b'], (outer) => step('pay', `${outer}0`).then(() => step('pay', `${outer}1`))),
+  );
+  const nested = await stuckRun((step) =>
+    collecting(['!a', '!b'], async (outer) => {
+      for (const inner of [0, 1]) await step('pay', `${outer}${inner}`);
+    }),
+  );
+  for (const one of [run, nested])
+    expect([await one.retry(), one.effects]).toEqual(['WORKFLOW_CHANGED', ['!a0']]);
+});
+
+test('parallel branches that share their names continue after a retry', async () => {
+  const run = await stuckRun(async (step) => {
+    const branches = ['!a', 'b', 'c'].map((id) => step('pay', id).then(() => step('ship', `ship ${id}`)));
+    await Promise.allSettled(branches).then(() => Promise.all(branches));
+  });
+  expect([await run.retry(), run.effects]).toEqual(['done', ['b', 'c', 'ship b', 'ship c', '!a', 'ship !a']]);
+});

@@ -16,6 +16,9 @@ interface ReplayedPath {
   readonly script: Script;
   /** The ids of the steps that the path has finished or started. */
   readonly recorded: ReadonlySet<string>;
+  /** The ids of its failures that were retried, and the index of the first. */
+  readonly failed: ReadonlySet<string>;
+  readonly failedAt: number;
 }
 
 export interface Conflict {
@@ -57,7 +60,10 @@ export class RetriedPaths {
         onProgress() {},
         onUnhandled() {},
       });
-      return { replay, script, recorded: new Set([...entries.map(idOf), ...Object.keys(waits)]) };
+      const recorded = new Set([...entries.map(idOf), ...Object.keys(waits)]);
+      const failures = entries.filter((entry) => history.failures?.includes(entry));
+      const failedAt = entries.findIndex((entry) => entry === failures[0]);
+      return { replay, script, recorded, failed: new Set(failures.map(idOf)), failedAt };
     };
     this.#paths = history.paths?.map(start) ?? [];
   }
@@ -117,20 +123,31 @@ export class RetriedPaths {
     return this.#isUncertain(step) && !this.#hasWitness(recorded);
   }
 
-  /** Returns true if the step's name is reused and new steps have preceded it. In a loop, they may have led to another iteration. */
+  /** Returns true if a failure may have decided which iteration of a loop got this step's number. */
   #isUncertain(step: Step): boolean {
     const path = this.#pathOf(step.id);
-    if (path === undefined || step.cause?.id === path.replay.steps.get(step.id)?.cause?.id) return false;
-    return usesOf(step, path).some(({ nth }) => nth !== undefined) && !this.#isCleanup(step, path);
+    const recorded = path?.replay.steps.get(step.id);
+    if (path === undefined || recorded === undefined || step.kind === 'sleep') return false;
+    if (!this.#followsFailure(recorded, path)) return false;
+    return usesOf(step, path).some(({ nth }) => nth !== undefined) && !isCleanup(step, path);
+  }
+
+  /** A different cause on the current path means that the function had also waited for a step that has failed. */
+  #followsFailure(recorded: Step, { failed, failedAt }: ReplayedPath): boolean {
+    for (let step = recorded; step.cause !== undefined && step.askedAt > failedAt; step = step.cause) {
+      const { cause = step.cause } = this.#current.steps.get(step.id) ?? {};
+      if (failed.has(step.cause.id) || cause.id !== step.cause.id) return true;
+    }
+    return false;
   }
 
   /** Returns true if a completed step led to one with a unique name. The function's next step then shows whether it is the same iteration. */
   #hasWitness(recorded: Step): boolean {
     const path = this.#pathOf(recorded.id);
-    if (path === undefined || !this.#hasFailed(recorded.cause) || this.#hasFailed(recorded)) return false;
+    if (path === undefined || path.failed.has(recorded.id)) return false;
     const isWitness = (one: Step): boolean =>
       one.cause === recorded && hasEffect(one) && path.recorded.has(one.id) && usesOf(one, path).length === 1;
-    return recorded.settledAt !== undefined && [...path.replay.steps.values()].some(isWitness);
+    return [...path.replay.steps.values()].some(isWitness);
   }
 
   /** Returns true if an uncertain step has led to another step than it did before. */
@@ -145,28 +162,9 @@ export class RetriedPaths {
   /** A recorded step may look the same on both paths, although it is a different one. A further use of its name gives that away. */
   #shiftsCount(step: Step, path: ReplayedPath): boolean {
     if (step.nth === undefined || !hasEffect(step)) return false;
-    const isSuspect = ({ id, cause }: Step): boolean =>
-      this.#hasFailed(cause) || cause?.id !== this.#current.steps.get(id)?.cause?.id;
-    if (!usesOf(step, path).some(isSuspect)) return false;
+    if (!usesOf(step, path).some((use) => this.#followsFailure(use, path))) return false;
     // After a cleanup, the next iteration starts with a new step.
-    return !this.#isCleanup(step, path) || path.recorded.has(step.cause?.id ?? '');
-  }
-
-  /** Returns true if the path used the step's name once while the error of a step ended the function, as a `finally` does. */
-  #isCleanup(step: Step, path: ReplayedPath): boolean {
-    const { end } = path.replay;
-    const failedAt =
-      end?.is === 'threw' && path.script.isStepError(end.error) ? path.script.originOf(end.error) : undefined;
-    if (failedAt === undefined) return false;
-    const uses = usesOf(step, path);
-    return (
-      !uses.some((use) => this.#hasFailed(use)) &&
-      uses.filter(({ askedAt }) => askedAt > failedAt).length <= 1
-    );
-  }
-
-  #hasFailed(step: Step | undefined): boolean {
-    return this.#history.failures?.some((failure) => idOf(failure) === step?.id) === true;
+    return !isCleanup(step, path) || path.recorded.has(step.cause?.id ?? '');
   }
 
   /** A retry by release 7561df54 stores no path. Its spares must be asked for in their order once a retried step has finished. */
@@ -181,3 +179,12 @@ export class RetriedPaths {
 /** Returns the steps with the same name that the path has recorded. */
 const usesOf = ({ kind, name }: Named, { replay, recorded }: ReplayedPath): readonly Step[] =>
   [...replay.steps.values()].filter((one) => one.kind === kind && one.name === name && recorded.has(one.id));
+
+/** Returns true if the path used the name once while the error of another step ended the function, as a `finally` does. */
+function isCleanup(step: Named, path: ReplayedPath): boolean {
+  const { end } = path.replay;
+  if (end?.is !== 'threw' || !path.script.isStepError(end.error)) return false;
+  const uses = usesOf(step, path);
+  const later = uses.filter(({ askedAt }) => askedAt > path.failedAt);
+  return later.length <= 1 && !uses.some(({ id }) => path.failed.has(id));
+}
