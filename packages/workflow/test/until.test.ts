@@ -110,3 +110,17 @@ test('a wait ends at a date, and at once if its deadline has passed', async () =
   });
   expect(await world.settle((await world.node('a', code)).get('1').run(''))).toBe(5);
 });
+
+test('a run goes on after a crash during an await outside of steps, although a wait that lost a race is open', async () => {
+  const [world, ran] = [new World(), [] as string[]];
+  const code = workflow(Job, async (run) => {
+    await Promise.race([run.until('note'), run.sleep('a while', 1_000)]);
+    await world.sleepAt('a', 1_000);
+    await run.step('remind', () => ran.push('remind'));
+  });
+  await world.settle((await world.node('a', code)).get('1').start(''));
+  await world.pass(1_500);
+  await world.deploy(code);
+  await world.pass(20_000);
+  expect(ran).toEqual(['remind']);
+});

@@ -59,6 +59,8 @@ export interface Fault extends Pick<Summary, 'step' | 'retryFrom' | 'markedRetry
   readonly error: unknown;
 }
 
+/** How long a function may await something other than `run`. If it then hasn't asked for the next step of its history, it has changed. */
+export const lateMaxMs = 5_000;
 /** A child that waits for its turn to undo wakes this often. Release 7561df54 ignores the parent's signal, and undoes when it wakes. */
 const deferredCheckMs = 300_000;
 
@@ -80,6 +82,7 @@ export class Course {
   #progress: { readonly value: Kept } | undefined;
   #areChildrenStopped = false;
   #deferredUntilMs = 0;
+  #recheck: { readonly step: Named; readonly atMs: number } | undefined;
   #hasWaitedForFunction = false;
   #hasSeenCancellation = false;
 
@@ -300,7 +303,20 @@ export class Course {
     const waiting = this.#goesOn
       ? [...this.#replay.open.values()].filter(({ wish, promise }) => !wish.work && !promise?.hasLost)
       : [];
-    return summaryOfWaits({ isBusy, wanted, waiting, waits: this.#options.history.waits }, nowMs);
+    const summary = summaryOfWaits({ isBusy, wanted, waiting, waits: this.#options.history.waits }, nowMs);
+    const recheckMs = summary.state === 'running' ? undefined : this.#recheckMs(nowMs);
+    return recheckMs === undefined ? summary : { ...summary, recheckMs };
+  }
+
+  /**
+   * A function that asks for nothing after an outcome may only wait for its other branches, or may be in an `await` outside of steps. If its
+   * node crashed during that, nothing but those other waits would wake the run.
+   */
+  #recheckMs(nowMs: number): number | undefined {
+    const step = this.#goesOn ? this.#replay.unanswered : undefined;
+    if (step === undefined) return undefined;
+    if (this.#recheck?.step !== step) this.#recheck = { step, atMs: nowMs + lateMaxMs };
+    return this.#recheck.atMs > nowMs ? this.#recheck.atMs : undefined;
   }
 
   /** A replay that has not caught up with its history. */

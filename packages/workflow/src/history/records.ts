@@ -39,6 +39,8 @@ export interface Summary {
   readonly step?: string | undefined;
   readonly error?: RunError | undefined;
   readonly dueMs?: number | undefined;
+  /** When to replay the function even if no wait has ended, because it may be awaiting something other than `run`. */
+  readonly recheckMs?: number | undefined;
   readonly limit?: string | undefined;
   readonly turn?: string | undefined;
   readonly result?: Kept;

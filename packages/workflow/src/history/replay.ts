@@ -115,6 +115,12 @@ export class Replay {
     return this.cursor < this.#history.entries.length || this.#expected.size > 0;
   }
 
+  /** The step whose outcome the function has received last, if it has asked for nothing since. */
+  get unanswered(): Step | undefined {
+    const { settledAt = -1 } = this.#lastSettled ?? {};
+    return settledAt >= this.askedAt ? this.#lastSettled : undefined;
+  }
+
   /** True while the function awaits something other than `run`. */
   get isIdle(): boolean {
     return this.end === undefined && this.open.size === 0;

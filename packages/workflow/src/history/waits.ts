@@ -67,10 +67,15 @@ export const endsOfPauses = ({ waits }: History, nowMs: number): readonly Change
     .filter(([, { setMs = nowMs }]) => setMs - nowMs > apartMs)
     .map(([step, wait]) => ({ is: 'wait', step, wait: { ...wait, ...pauseOf(0, nowMs) } }));
 
+/** Returns when the run must next be replayed, or Infinity. */
+export const nextMsOf = ({ dueMs = Infinity, recheckMs = Infinity }: Summary): number =>
+  Math.min(dueMs, recheckMs);
+
 export const isSame = (a: Summary, b: Summary): boolean =>
   a.state === b.state &&
   a.step === b.step &&
   a.dueMs === b.dueMs &&
+  a.recheckMs === b.recheckMs &&
   a.turn === b.turn &&
   a.limit === b.limit &&
   a.error?.message === b.error?.message;
@@ -81,7 +86,8 @@ export const isSame = (a: Summary, b: Summary): boolean =>
  */
 export function wakeMsOf(history: History, nowMs: number, isLeaving: boolean): number | undefined {
   const { summary, isUntold, wakeMs, wakes = 0 } = history;
-  const { state, dueMs = Infinity, needsVersion } = summary;
+  const { state, needsVersion } = summary;
+  const dueMs = nextMsOf(summary);
   if (isLeaving && (state === 'running' || dueMs - nowMs <= nearMs))
     return state === 'running' ? Math.min(wakeMs ?? nowMs, nowMs) : dueMs;
   const isAwaited = isUntold === true || needsVersion !== undefined;

@@ -2,7 +2,7 @@
 // written, and only after that do steps begin and callers hear of them. The function is replayed only when there is something for it to do.
 
 import type { Headers, Logger, Timer } from '@actor/core';
-import { Course, type Task } from '../history/course.ts';
+import { Course, lateMaxMs, type Task } from '../history/course.ts';
 import {
   type Change,
   childEnd,
@@ -14,7 +14,7 @@ import {
 import { markerVersion } from '../history/keys.ts';
 import type { ChildEnd } from '../history/script.ts';
 import { type Kept, runError } from '../history/values.ts';
-import { endsOfPauses, isSame, nearMs, wakeMsOf } from '../history/waits.ts';
+import { endsOfPauses, isSame, nearMs, nextMsOf, wakeMsOf } from '../history/waits.ts';
 import { repeat } from '../repeat.ts';
 import type { RunStatus } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';
@@ -42,8 +42,6 @@ interface Waiter {
   readonly reject: (error: unknown) => void;
 }
 
-/** A function that has not asked for the next step of its history by then has changed. Before, it may await something else. */
-const lateMaxMs = 5_000;
 /** A cancelled run starts its undo after this time, even if a step of a descendant is still running. */
 const stopChildrenMaxMs = 600_000;
 
@@ -310,7 +308,7 @@ export class Runner implements Owner {
     if (this.#course !== undefined || round === undefined || this.#isWriting) return false;
     if (summary.state === 'stuck' || hasEnded(summary)) return false;
     const isDelayed = summary.state === 'sleeping' && summary.step === undefined;
-    const isDue = summary.state === 'running' || (summary.dueMs ?? Infinity) <= nowMs;
+    const isDue = summary.state === 'running' || nextMsOf(summary) <= nowMs;
     if (!isDue && (isDelayed || !this.#isRoused)) return false;
     if (!this.pages.isLoaded) {
       this.summarize({ state: 'running' });
@@ -414,7 +412,7 @@ export class Runner implements Owner {
     if (wakeMs !== history.wakeMs || deleteMs !== history.deleteMs)
       journal.change({ is: 'times', wakeMs, deleteMs });
     const course = this.#course;
-    const { dueMs = Infinity } = history.summary;
+    const dueMs = nextMsOf(history.summary);
     const lateAt = course?.lateAt;
     const key = lateAt ?? (dueMs - nowMs <= nearMs ? dueMs : undefined);
     if (key === this.#timer?.key && !this.#isStopping) return;
