@@ -151,6 +151,8 @@ test('a step of an inner loop does not take the result of the next outer iterati
 
 test('a line has the version that it had before the retry', async () => {
   const [world, fees] = [new World(), [] as string[]];
+  const nameOf = (run: { version: number }, version: number, name: string) =>
+    version > 1 && run.version > 1 ? `new ${name}` : name;
   let isDown = true;
   const code = (version: number) =>
     workflow(
@@ -158,11 +160,12 @@ test('a line has the version that it had before the retry', async () => {
       async (run) => {
         try {
           await run.step('ship', () => isDown && Promise.reject(new Error('down')), { retry: { max: 0 } });
+          await run.step(nameOf(run, version, 'mail'), () => {});
         } catch (error) {
           await run.sleep('a while', 3_000);
           throw error;
         } finally {
-          const name = version > 1 && run.version > 1 ? 'new' : 'old';
+          const name = nameOf(run, version, 'fee');
           await run.step(name, () => fees.push(name));
         }
       },
@@ -175,7 +178,7 @@ test('a line has the version that it had before the retry', async () => {
   isDown = false;
   await world.settle(one.retry());
   await world.pass(100);
-  expect(fees).toEqual(['new']);
+  expect(fees).toEqual(['new fee']);
 });
 
 test('a step does not take the key of a failed step of the next outer iteration', async () => {
@@ -197,4 +200,16 @@ test('parallel branches that share their names continue after a retry', async ()
     await Promise.allSettled(branches).then(() => Promise.all(branches));
   });
   expect([await run.retry(), run.effects]).toEqual(['done', ['b', 'c', 'ship b', 'ship c', '!a', 'ship !a']]);
+});
+
+test('a wait does not take the deadline of another wait that followed the failure', async () => {
+  const run = await stuckRun(async (step, own) => {
+    try {
+      await step('!ship');
+      await own.until('note', { timeoutMs: 10 });
+    } finally {
+      await Promise.race([own.until('note'), own.sleep('a while', 10)]);
+    }
+  });
+  expect(await run.retry()).toBe('WORKFLOW_CHANGED');
 });

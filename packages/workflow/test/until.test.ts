@@ -124,3 +124,20 @@ test('a run goes on after a crash during an await outside of steps, although a w
   await world.pass(20_000);
   expect(ran).toEqual(['remind']);
 });
+
+test('parallel waits keep their own messages when their list is reordered', async () => {
+  const world = new World();
+  const code = (names: ('note' | 'price')[]) =>
+    workflow(Job, async (run) => {
+      const [first, second] = [run.until(names), run.until(names)];
+      // The second wait is awaited first, so it gets the first message.
+      const payloads = [(await second).payload, (await first).payload];
+      await run.sleep('unload', 1_000);
+      return payloads;
+    });
+  const before = (await world.node('a', code(['note', 'price']))).get('1');
+  for (const text of ['a', 'b']) await world.settle(before.tell.note(text));
+  await world.settle(before.start(''));
+  const after = (await world.deploy(code(['price', 'note']))).get('1');
+  expect(await world.settle(after.result())).toEqual(['a', 'b']);
+});

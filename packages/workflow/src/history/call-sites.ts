@@ -29,6 +29,10 @@ export function areDifferentCalls(
   return false;
 }
 
+/** Returns a string that is equal for identical stacks. */
+export const signatureOf = (sites: readonly NodeJS.CallSite[]): string =>
+  sites.filter(isInFile).map(positionOf).join('\n');
+
 const isInFile = (site: NodeJS.CallSite): boolean => site.getFileName()?.startsWith('node:') === false;
 
 const positionOf = (site: NodeJS.CallSite): string =>

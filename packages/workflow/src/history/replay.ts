@@ -283,6 +283,10 @@ export class Replay {
       began === undefined &&
       (recorded.every((name) => names.includes(name)) || names.every((name) => recorded.includes(name))) &&
       (entry.message === undefined || names.includes(entry.message.name));
-    return waits.find(({ began }) => began !== undefined && idOf(began) === id) ?? waits.find(fits);
+    return (
+      waits.find(({ began }) => began !== undefined && idOf(began) === id) ??
+      waits.find((step) => step.nth === entry.nth && fits(step)) ??
+      waits.find(fits)
+    );
   }
 }

@@ -15,6 +15,7 @@ import type { Replay, Step, Wish, Work } from './replay.ts';
 import type { Named } from './step-id.ts';
 import { childOptions, stepOptions, timeMaxMs, untilOptions } from './step-options.ts';
 import { beginningOf, type Kept, type Values } from './values.ts';
+import type { VersionReader } from './version-reads.ts';
 
 export interface Child {
   readonly workflow: string;
@@ -54,7 +55,7 @@ export interface ScriptOptions {
   /** Called when a branch of the function has failed and nothing awaits it. */
   readonly onUnhandled: (error: unknown) => void;
   /** Only given if the round has retried paths. Steps then record their call stack, which is slow. */
-  readonly readVersion?: ((site: NodeJS.CallSite | undefined, own: number) => number) | undefined;
+  readonly readVersion?: VersionReader | undefined;
 }
 
 /** How a child has ended, as its parent keeps it. */
@@ -109,7 +110,7 @@ export class Script {
 
   get version(): number {
     const { replay, readVersion } = this.#options;
-    return readVersion?.(callSites(1)[0], replay.version) ?? replay.version;
+    return readVersion?.(callSites(framesMax), replay.version) ?? replay.version;
   }
 
   get usage(): number {
@@ -266,14 +267,11 @@ export class Script {
         }
       });
     };
-    if (wish.kind !== 'until') {
-      const answer = watched(new Promise(ask));
-      if (step !== undefined && this.#options.readVersion !== undefined)
-        step.calledFrom = callSites(framesMax);
-      return { answer, step };
-    }
-    const answer = new MessagePromise(ask, () => replay.subscribed());
-    if (step !== undefined) step.promise = answer;
+    const promise = wish.kind === 'until' ? new MessagePromise(ask, () => replay.subscribed()) : undefined;
+    const answer = promise ?? watched(new Promise(ask));
+    if (step === undefined) return { answer, step };
+    step.promise = promise;
+    if (this.#options.readVersion !== undefined) step.calledFrom = callSites(framesMax);
     return { answer, step };
   }
 
