@@ -6,16 +6,24 @@ import { firstRelease } from '../src/ledger/scenario.ts';
 import { judge } from '../src/ledger/verdict.ts';
 import { sim } from './command.int.ts';
 
-const without =
-  'unstorable,foreign-cancels,messages,asks,retries,cancels,short-keep,versions,renames,branches,timeouts';
 const ledgerSim = (...args: readonly string[]): ReturnType<typeof sim> =>
-  sim('ledger', '--workers', '1', '--without', without, ...args);
+  sim('ledger', '--workers', '1', ...args);
 
-describe('pnpm sim ledger', { tags: 'long' }, () => {
+describe('pnpm sim ledger', { tags: 'long', timeout: 300_000 }, () => {
   test('passes, and counts what has happened', () => {
-    const { status, stdout } = ledgerSim('--seeds', '4');
-    expect(stdout).toMatch(/^4 seeds, 0 failed\./m);
-    for (const what of ['effects', 'replays', 'runs done', 'crashes', 'restarts'])
+    const { status, stdout } = ledgerSim('--seeds', '8');
+    expect(stdout).toMatch(/^8 seeds, 0 failed\./m);
+    for (const what of [
+      'effects',
+      'undos',
+      'retries',
+      'runs done',
+      'runs cancelled',
+      'messages consumed',
+      'batches',
+      'deploys',
+      'crashes',
+    ])
       expect(stdout).toMatch(new RegExp(`^ +[1-9]\\d* ${what}$`, 'm'));
     expect(status).toBe(0);
   });
