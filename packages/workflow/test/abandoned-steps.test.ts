@@ -66,3 +66,13 @@ test('a body that never ends shows in the health of its node', async () => {
   await world.pass(17_000);
   expect(world.cluster('a').health().warnings).toEqual([expect.stringContaining('workflow.abandonedSteps')]);
 });
+
+test('a body that never ends and blocks its limit shows in the health of its node', async () => {
+  const world = new World();
+  const job = workflow(Job, (run) => run.step('hang', never, { timeoutMs: 1_000, limit }));
+  await world.settle((await world.node('a', job)).get('1').start('1'));
+  await world.pass(17_000);
+  expect(world.cluster('a').health().warnings).toEqual([
+    expect.stringContaining('workflow.abandonedSlots of "job"'),
+  ]);
+});

@@ -4,6 +4,7 @@
 import type { ClusterManager } from '@actor/cluster';
 import type { CapacityUsage, Logger } from '@actor/core';
 import type { Task } from '../history/course.ts';
+import type { Limit } from '../run.ts';
 import type { Gate } from './gate.ts';
 
 interface StepOwner {
@@ -15,7 +16,7 @@ interface AbandonedStep {
   readonly workflow: string;
   readonly stepsMax: number;
   readonly step: string;
-  readonly limit: string | undefined;
+  readonly limit: Limit | undefined;
   readonly log: Logger;
   readonly sinceMs: number;
   warnAtMs: number;
@@ -43,7 +44,7 @@ export class AbandonedSteps {
         workflow: host.workflow.protocol.name,
         stepsMax: host.gate.max,
         step: name,
-        limit: work.limit?.name,
+        limit: work.limit,
       },
       ...{ log, sinceMs, warnAtMs: sinceMs + warnAfterMs },
     };
@@ -62,7 +63,7 @@ export class AbandonedSteps {
       const { workflow, step, limit, log, sinceMs } = abandoned;
       abandoned.warnAtMs = nowMs + warnAgainMs;
       log.warn(
-        { workflow, step, limit, forMs: Math.round(nowMs - sinceMs) },
+        { workflow, step, limit: limit?.name, forMs: Math.round(nowMs - sinceMs) },
         'a step ignores its aborted signal, and holds its slot until it ends; pass the signal on, or restart this node',
       );
       this.#startReporting();
@@ -92,6 +93,18 @@ export class AbandonedSteps {
         used: (usages.get(scope)?.used ?? 0) + 1,
         max,
       });
-    return [...usages.values()];
+    return [...usages.values(), ...this.#slotUsages()];
+  }
+
+  /** The scope is the workflow, because the name of a limit may contain the id of a user. Of a workflow's limits, the fullest counts. */
+  #slotUsages(): readonly CapacityUsage[] {
+    const counts = new Map<string, number>();
+    const untilMs = this.#cluster.system.runtime.monotonicMs() - warnAfterMs;
+    return [...this.#steps].flatMap(({ workflow: scope, limit, sinceMs }) => {
+      if (limit?.atOnce === undefined || sinceMs > untilMs) return [];
+      const used = (counts.get(limit.name) ?? 0) + 1;
+      counts.set(limit.name, used);
+      return { limit: 'workflow.abandonedSlots', scope, used, max: limit.atOnce };
+    });
   }
 }
