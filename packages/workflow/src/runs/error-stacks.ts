@@ -59,7 +59,7 @@ function describeChain(error: unknown, causesLeft: number = causesMax): readonly
   return cause === undefined ? [described] : [described, ...describeChain(cause, causesLeft - 1)];
 }
 
-function causeOf(error: unknown): Error | undefined {
+export function causeOf(error: unknown): Error | undefined {
   try {
     const cause = isError(error) ? error.cause : undefined;
     return isError(cause) ? cause : undefined;

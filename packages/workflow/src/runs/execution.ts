@@ -301,7 +301,7 @@ export class Execution {
     if (this.#isDropped) return;
     if ('error' in outcome) stacks.remember({ token, step: name }, outcome.error);
     const retryMs = this.#course.finished(
-      this.#task,
+      host.site.worker.restarts.excuse(this.#task, outcome, attempt),
       outcome,
       Math.floor(runtime.wallMs()),
       runtime.random(),

@@ -3,9 +3,10 @@
 // and meanwhile the runs move on to upgraded nodes. Nothing is stored: a lost announcement only costs another restart.
 
 import type { ClusterManager } from '@actor/cluster';
-import { topic } from '@actor/core';
-import type { Task } from '../history/course.ts';
+import { isActorError, topic } from '@actor/core';
+import type { Outcome, Task } from '../history/course.ts';
 import { DeployWatch } from './deploy-watch.ts';
+import { causeOf } from './error-stacks.ts';
 
 interface CutOff {
   readonly step: string;
@@ -24,6 +25,8 @@ const recheckMs = 10_000;
 const gapsMax = 30;
 
 const idOf = ({ kind, work }: Task): string => `${kind} ${work.key}`;
+
+const isTransient = (error: unknown): boolean => isActorError(error) && error.retryable;
 
 export class StepRestarts {
   readonly #cluster: ClusterManager;
@@ -46,6 +49,18 @@ export class StepRestarts {
     if (task.work.isOwn === true || this.#cluster.status() !== 'leaving') return;
     const deployAgeMs = this.#deploy.ageMs(gapMs, this.#nowMs);
     this.#cluster.publish(cutOffs, { step: idOf(task), appVersion: this.#ownVersion, deployAgeMs });
+  }
+
+  /**
+   * Returns the task with one more attempt if this node's shutdown may have caused its failure. Entities close before the running steps end,
+   * so a step that asks one may get no reply. Like a step that is cut off, it must run again instead of failing its run.
+   */
+  excuse(task: Task, outcome: Outcome, attempt: number): Task {
+    if (!('error' in outcome) || this.#cluster.status() !== 'leaving') return task;
+    const { error } = outcome;
+    if (!isTransient(error) && !isTransient(causeOf(error))) return task;
+    const retry = { ...task.work.retry, max: attempt, when: () => true };
+    return { ...task, work: { ...task.work, retry } };
   }
 
   /** Returns how long the step has to wait before it asks again, or 0 if it may start. */
