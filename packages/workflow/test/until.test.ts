@@ -31,6 +31,52 @@ describe('each message reaches the function once', () => {
       },
     ],
     [
+      'if the wait that has lost a race was mapped with then()',
+      async (run, world) => {
+        await Promise.race([
+          run.until('note').then(() => 'note'),
+          run.sleep('a while', 1_000).then(() => 'timeout'),
+        ]);
+        await run.step('remind', () => world.sleep(1_000));
+        return (await run.until('note')).payload;
+      },
+    ],
+    [
+      'if a mapped wait loses one race and wins the next',
+      async (run, world) => {
+        const note = run.until('note').then(({ payload }) => payload);
+        await Promise.race([note, run.step('quick', () => world.sleep(1_000))]);
+        await run.sleep('a while', 1_000);
+        return Promise.race([note, run.sleep('long', 60_000)]);
+      },
+    ],
+    [
+      'if only a callback waits for it',
+      async (run) => {
+        let note: unknown;
+        void run.until('note').then(({ payload }) => (note = payload));
+        await run.sleep('a while', 2_000);
+        return note;
+      },
+    ],
+    [
+      'if a wait is never awaited',
+      async (run) => {
+        void run.until('note');
+        await run.sleep('a while', 2_000);
+        return (await run.until('note')).payload;
+      },
+    ],
+    [
+      'if it came in time for a wait that is awaited again after its deadline',
+      async (run) => {
+        const note = run.until('note', { timeoutMs: 2_000 });
+        await Promise.race([note, run.sleep('a while', 1_000)]);
+        await run.sleep('longer', 2_000);
+        return (await note)?.payload;
+      },
+    ],
+    [
       'if a wait wins its race',
       async (run) => (await Promise.any([run.until('note'), run.sleep('long', 60_000)]))?.payload,
     ],

@@ -301,7 +301,7 @@ export class Course {
       return { state: 'waiting', step: 'the undo of its parent', dueMs: this.#deferredUntilMs };
     }
     const waiting = this.#goesOn
-      ? [...this.#replay.open.values()].filter(({ wish, promise }) => !wish.work && !promise?.hasLost)
+      ? [...this.#replay.open.values()].filter(({ wish, promise }) => !wish.work && !promise?.isIdle)
       : [];
     const summary = summaryOfWaits({ isBusy, wanted, waiting, waits: this.#options.history.waits }, nowMs);
     const recheckMs = summary.state === 'running' ? undefined : this.#recheckMs(nowMs);

@@ -1,42 +1,64 @@
-// The promise that `run.until` returns. It knows whether the function still waits for it, so that a wait that lost a race consumes no message.
+// The promise that `run.until` returns. It knows whether the function waits for it, so that a wait that lost a race consumes no message.
 //
 // `Promise.race` never tells the losers. But it passes the race's own `resolve` function to their `then`, and a `resolve` function reads the
-// `then` of its argument only if its promise is still undecided. That is the test which `claim` uses.
+// `then` of its argument only if its promise is still undecided. That is the test which `claim` uses. The test also decides the race, so it
+// doesn't suit the result of `then`, whose callback may take long. That only knows of races which another promise of the run has won.
 
 import { callSites } from './call-sites.ts';
+import { noting, wasCalled } from './run-promise.ts';
 
+type Executor = ConstructorParameters<typeof Promise<unknown>>[0];
 type Resolve = (value: unknown) => unknown;
+
+interface Race {
+  readonly resolve: Resolve;
+  readonly reject: Resolve | null | undefined;
+}
 
 export class MessagePromise extends Promise<unknown> {
   /** When the function last subscribed, as a position in the replay; -1 if it never has. */
   awaitedAt = -1;
   readonly #onSubscribe: () => number;
-  /** The `resolve` functions of the races that may be undecided; undefined if the promise was never in a race. */
-  #races: Resolve[] | undefined;
+  /** The races that may be undecided. */
+  #races: Race[] = [];
+  /** What `then` has returned to callers other than races. */
+  readonly #derived: MessagePromise[] = [];
   #otherSubscribers = 0;
-  #isInThen = false;
+  /** While `then` runs, the constructor of its result. */
+  #species: unknown;
 
   static {
     // `await` and `Promise.race` read `constructor`. If it is `Promise`, they subscribe to this promise itself instead of a wrapper.
     void Object.defineProperty(this.prototype, 'constructor', {
       get(this: object) {
-        if (#races in this && !this.#isInThen) this.#subscribed();
+        if (!(#races in this)) return Promise;
+        if (this.#species !== undefined) return { [Symbol.species]: this.#species };
+        this.#otherSubscribers += 1;
+        this.#subscribed();
         return Promise;
       },
     });
   }
 
-  /** @param onSubscribe - returns the current position of the replay */
-  constructor(executor: ConstructorParameters<typeof Promise<unknown>>[0], onSubscribe: () => number) {
+  private constructor(executor: Executor, onSubscribe: () => number) {
     super(executor);
     this.#onSubscribe = onSubscribe;
-    // The function may await it later, or never.
-    void this.#then(undefined, () => {});
   }
 
-  /** True if each subscriber is a race that another promise has won. */
-  get hasLost(): boolean {
-    return this.#races?.length === 0 && this.#otherSubscribers <= 0;
+  /** @param onSubscribe - returns the current position of the replay */
+  static of(executor: Executor, onSubscribe: () => number): MessagePromise {
+    const promise = new MessagePromise(executor, onSubscribe);
+    // The function may await it later, or never.
+    void promise.#then(Promise, undefined, () => {});
+    return promise;
+  }
+
+  /** True if the function has not subscribed yet, or only through races that another promise has won. */
+  get isIdle(): boolean {
+    this.#races = this.#races.filter(({ resolve, reject }) => !wasCalled(resolve) && !wasCalled(reject));
+    if (this.#races.length > 0 || this.#otherSubscribers > 0) return false;
+    // A callback whose result nobody awaits is there for its own effect.
+    return this.#derived.every((one) => one.awaitedAt >= 0 && one.isIdle);
   }
 
   // oxlint-disable-next-line unicorn/no-thenable -- this is a promise
@@ -47,16 +69,23 @@ export class MessagePromise extends Promise<unknown> {
     if (typeof onValue === 'function' && isCalledByRace()) {
       // The race has just read `constructor`, which counted as a subscriber.
       this.#otherSubscribers -= 1;
-      (this.#races ??= []).push(onValue);
-    } else this.#subscribed();
-    return this.#then(onValue, onError);
+      this.#races.push({ resolve: onValue, reject: onError });
+      return this.#then(Promise, noting(onValue), noting(onError));
+    }
+    const onSubscribe = (): number => this.#subscribed();
+    const species = function (executor: Executor): MessagePromise {
+      return new MessagePromise(executor, onSubscribe);
+    };
+    const derived = this.#then(species, onValue, onError);
+    this.#derived.push(derived as MessagePromise);
+    this.#subscribed();
+    return derived;
   }
 
   /** Returns true if a message would reach the function. The caller must then settle this promise, because it has won its races. */
   claim(): boolean {
-    if (this.#races === undefined) return true;
-    const follow = (onValue: Resolve, onError: Resolve): unknown => this.#then(onValue, onError);
-    this.#races = this.#races.filter((resolve) => {
+    const follow = (onValue: Resolve, onError: Resolve): unknown => this.#then(Promise, onValue, onError);
+    this.#races = this.#races.filter(({ resolve }) => {
       let isUndecided = false;
       resolve({
         // oxlint-disable-next-line unicorn/no-thenable -- see the top of the file
@@ -67,21 +96,21 @@ export class MessagePromise extends Promise<unknown> {
       });
       return isUndecided;
     });
-    return !this.hasLost;
+    return !this.isIdle;
   }
 
-  #subscribed(): void {
-    this.#otherSubscribers += 1;
-    this.awaitedAt = this.#onSubscribe();
+  #subscribed(): number {
+    return (this.awaitedAt = this.#onSubscribe());
   }
 
   #then<A, B>(
+    species: unknown,
     onValue?: ((value: unknown) => A | PromiseLike<A>) | null,
     onError?: ((reason: unknown) => B | PromiseLike<B>) | null,
   ): Promise<A | B> {
-    this.#isInThen = true;
+    this.#species = species;
     const derived = super.then(onValue, onError);
-    this.#isInThen = false;
+    this.#species = undefined;
     return derived;
   }
 }

@@ -35,8 +35,10 @@ function earliestEnd(waiting: readonly Step[], inbox: History['inbox'], nowMs: n
   let best: WaitEnd | undefined;
   for (const step of waiting) {
     const dueMs = step.began?.dueMs ?? Infinity;
-    const takes = step.promise?.hasLost === true ? undefined : step.wish.takes;
+    const { takes } = step.wish;
     const message = takes && inbox.find(({ name, key, atMs }) => atMs <= dueMs && takes(name, key));
+    // The message came in time, so the wait gets it if the function awaits that later.
+    if (message !== undefined && step.promise?.isIdle === true) continue;
     const atMs = message?.atMs ?? (dueMs <= nowMs ? dueMs : Infinity);
     const isPreferred =
       message !== undefined &&

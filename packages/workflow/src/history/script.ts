@@ -12,6 +12,7 @@ import { callSites } from './call-sites.ts';
 import { childEnd, type Parent, type Receipt, type Round } from './history.ts';
 import { MessagePromise } from './message-promise.ts';
 import type { Replay, Step, Wish, Work } from './replay.ts';
+import { RunPromise } from './run-promise.ts';
 import type { Named } from './step-id.ts';
 import { childOptions, stepOptions, timeMaxMs, untilOptions } from './step-options.ts';
 import { beginningOf, type Kept, type Values } from './values.ts';
@@ -215,7 +216,7 @@ export class Script {
       if (end.cancelled === undefined) return end.result;
       throw this.cancel(`The child "${name}" was cancelled: ${end.cancelled}`);
     };
-    return watched(answer.then(() => this.#ask({ kind: 'result', name, takes }, result).answer));
+    return RunPromise.watched(answer.then(() => this.#ask({ kind: 'result', name, takes }, result).answer));
   }
 
   again(input: unknown): Promise<never> {
@@ -267,8 +268,8 @@ export class Script {
         }
       });
     };
-    const promise = wish.kind === 'until' ? new MessagePromise(ask, () => replay.subscribed()) : undefined;
-    const answer = promise ?? watched(new Promise(ask));
+    const promise = wish.kind === 'until' ? MessagePromise.of(ask, () => replay.subscribed()) : undefined;
+    const answer = promise ?? RunPromise.watched(new RunPromise(ask));
     if (step === undefined) return { answer, step };
     step.promise = promise;
     if (this.#options.readVersion !== undefined) step.calledFrom = callSites(framesMax);
@@ -307,12 +308,6 @@ function dueMsOf(time: number | Date): (nowMs: number) => number {
   const ms = typeof time === 'object' && time !== null ? Number(time) : time;
   if (typeof ms !== 'number' || !(ms <= timeMaxMs)) throw wrong('time', 'milliseconds, or a date', time);
   return (nowMs) => Math.max(nowMs, typeof time === 'number' ? nowMs + ms : ms);
-}
-
-/** A function may await it later, or never: that must not end the process. */
-function watched<T>(promise: Promise<T>): Promise<T> {
-  promise.catch(() => {});
-  return promise;
 }
 
 const wrong = (path: string, what: string, value: unknown): ActorError =>
