@@ -194,6 +194,30 @@ describe('after a rollback', () => {
     },
   );
 
+  test('a retried run whose steps could be mistaken for each other waits for the next upgrade', async () => {
+    const app = await started(today, { failing: ['ann'] }, async (step) => {
+      const errors: unknown[] = [];
+      for (const name of ['ann', 'bob'])
+        await step(name)
+          .then(() => step('pay', `pay ${name}`))
+          .catch((error: unknown) => errors.push(error));
+      if (errors.length > 0) throw new AggregateError(errors);
+    });
+    app.hanging = ['ann'];
+    await app.settle(app.runs.get('1').retry());
+    app.hanging = [];
+    await app.deploy(earlier);
+    await app.state();
+    expect([await app.state(), app.keysPerEffect]).toEqual([
+      'WORKFLOW_CHANGED',
+      { ann: 1, bob: 1, 'pay bob': 1 },
+    ]);
+    await app.deploy(today);
+    await app.state();
+    await app.settle(app.runs.get('1').cancel());
+    expect([await app.state(), app.undone]).toEqual(['cancelled', ['ann', 'pay bob', 'bob']]);
+  });
+
   test('a retry does not switch a run back to long keys', async () => {
     const app = await started(today, { failing: ['pay'] }, async (step) => {
       try {

@@ -17,7 +17,7 @@ import {
   type Summary,
   type Wait,
 } from './history.ts';
-import { isKeyMarker, keyMarker, keyOf, needsHash } from './keys.ts';
+import { isKeyMarker, isMarker, keyMarker, keyOf, needsHash, retryMarker } from './keys.ts';
 import { nextEntry } from './next-entry.ts';
 import { hasPageable, inlineBytesOf } from './paged.ts';
 import { Replay, type Work } from './replay.ts';
@@ -85,6 +85,7 @@ export class Course {
   #recheck: { readonly step: Named; readonly atMs: number } | undefined;
   #hasWaitedForFunction = false;
   #hasSeenCancellation = false;
+  #hasCheckedRetry = false;
 
   /** The function begins to run. */
   constructor(options: CourseOptions) {
@@ -144,6 +145,7 @@ export class Course {
       if (lagging.end !== undefined) this.giveUp();
       return false;
     }
+    if (this.#markRetry()) return true;
     if (!this.#isCancelled) this.fault ??= this.#paths.findConflict() ?? this.#findNewerVersion();
     if (this.#judgeEnd()) return true;
     if (this.needsPage) return false;
@@ -396,6 +398,16 @@ export class Course {
     if ([...this.#tasks.values(), ...logOf(history)].some(needsHash)) return false;
     if (Object.entries(waits).some(hasStarted) || !mayHashKeys()) return false;
     change({ is: 'entry', entry: keyMarker(this.#replay.lastMs ?? round.beganMs) });
+    return this.#replay.play();
+  }
+
+  /** Records the retry marker if the round needs it. Returns true if it has. */
+  #markRetry(): boolean {
+    if (this.#hasCheckedRetry || this.#isCancelled) return false;
+    this.#hasCheckedRetry = true;
+    const { history, round, change } = this.#options;
+    if (!this.#paths.hasStepAfterFailure || history.entries.some(isMarker)) return false;
+    change({ is: 'entry', entry: retryMarker(this.#replay.lastMs ?? round.beganMs) });
     return this.#replay.play();
   }
 

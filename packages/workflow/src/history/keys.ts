@@ -12,12 +12,14 @@ import type { Named } from './step-id.ts';
 export const markerVersion = 1e9;
 
 const markerKind = 'format' as StepKind;
+const keysName = 'hashed keys, which need a newer @actor/workflow';
+const retryName = 'a retry, which needs a newer @actor/workflow';
 const pagesName = 'paged results, which need a newer @actor/workflow';
 
 /** Release 7561df54 quotes the name in its error message. */
 export const keyMarker = (atMs: number): HistoryEntry => ({
   kind: markerKind,
-  name: 'hashed keys, which need a newer @actor/workflow',
+  name: keysName,
   is: 'done',
   atMs,
   version: markerVersion,
@@ -26,9 +28,12 @@ export const keyMarker = (atMs: number): HistoryEntry => ({
 /** Release 7561df54 would replay without the results that are in pages. */
 export const pageMarker = (atMs: number): HistoryEntry => ({ ...keyMarker(atMs), name: pagesName });
 
+/** Release 7561df54 would give the results of a retried path to other steps, or forget to undo them. */
+export const retryMarker = (atMs: number): HistoryEntry => ({ ...keyMarker(atMs), name: retryName });
+
 export const isPageMarker = (entry: HistoryEntry): boolean => isMarker(entry) && entry.name === pagesName;
 
-export const isKeyMarker = (entry: HistoryEntry): boolean => isMarker(entry) && entry.name !== pagesName;
+export const isKeyMarker = (entry: HistoryEntry): boolean => isMarker(entry) && entry.name === keysName;
 
 export const isMarker = (entry: HistoryEntry | undefined): boolean => entry?.kind === markerKind;
 

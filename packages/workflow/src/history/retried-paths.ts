@@ -72,6 +72,15 @@ export class RetriedPaths {
     return this.#paths.map(({ replay }) => replay);
   }
 
+  /** True if a path has a step that the function only asked for after the failure. Valid once the replays have caught up. */
+  get hasStepAfterFailure(): boolean {
+    return this.#paths.some(({ replay, recorded, failedAt }) =>
+      [...replay.steps.values()].some(
+        (one) => one.askedAt > failedAt && hasEffect(one) && recorded.has(one.id),
+      ),
+    );
+  }
+
   /** Returns the step that was recorded under this id, or undefined if no path reaches it. */
   recordedStep(id: string): Step | undefined {
     const current = this.#current.steps.get(id);
