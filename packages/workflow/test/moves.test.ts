@@ -91,3 +91,25 @@ test.each(['start', 'startAll'])(
     expect(started).not.toContain('c');
   },
 );
+
+test('a node that leaves starts no further step of a run whose move is postponed', async () => {
+  const [world, started] = [new World({ hasRaft: true }), [] as string[]];
+  const code = (node: string) =>
+    workflow(Job, async (run) => {
+      const renew = async (): Promise<void> => {
+        for (const name of ids(20))
+          await run.step(name, () => {
+            started.push(node);
+            return world.sleep(2_000);
+          });
+      };
+      await Promise.all([run.step('convert', () => world.sleep(90_000)), renew()]);
+    });
+  const runs = await world.node('a', code('a'));
+  await world.settle(Promise.all(ids(4).map((id) => runs.get(id).start(id))));
+  await world.node('b', code('b'));
+  await world.pass(16_000);
+  started.length = 0;
+  await world.stop('a');
+  expect(started).not.toContain('a');
+});

@@ -204,7 +204,7 @@ export class Runner implements Owner {
     if (wakeMs !== undefined) this.journal.woke();
     this.#mayTell = true;
     // This reminder was meant for the next owner. It comes here only if the move is postponed.
-    if (this.#isStopping && this.#executions.size > 0) {
+    if (this.#isStopping && this.#executions.size > 0 && !this.host.site.isLeaving) {
       this.#postponing = new Set(this.#executions);
       this.#isStopping = false;
       this.#isRoused = true;
@@ -282,6 +282,11 @@ export class Runner implements Owner {
     // Not at the end of the write: a handler may have found no answer just before, and have yet to stash its request.
     if (this.#hasAnswers) this.#ctx.unstashAll();
     this.#hasAnswers = false;
+    // The entity has been told to stop once already, so it doesn't hear of the shutdown.
+    if (this.#postponing.size > 0 && this.host.site.isLeaving) {
+      this.#postponing.clear();
+      this.#stop();
+    }
     const { nowMs } = this;
     const { history } = this.journal;
     if (history.summary.dueMs !== undefined) for (const end of endsOfPauses(history, nowMs)) this.take(end);

@@ -104,6 +104,10 @@ export class Site implements Stage {
     return Math.floor(this.runtime.wallMs());
   }
 
+  get isLeaving(): boolean {
+    return this.#cluster.status() === 'leaving';
+  }
+
   /** Calls `body` when the functions of the runs have done all that they can at once. */
   afterFunctions(body: () => void): void {
     if (this.runtime.afterReactions === undefined) this.runtime.macrotask(body);
