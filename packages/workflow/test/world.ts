@@ -5,6 +5,7 @@ import {
   ActorError,
   ask,
   type Interceptor,
+  type Logger,
   memoryStateStore,
   type Metrics,
   protocol,
@@ -49,6 +50,7 @@ export class World {
   readonly #metrics: ((node: string) => Metrics) | undefined;
   /** For the nodes that start from now on. */
   interceptors: readonly Interceptor[] = [];
+  logger: Logger = silentLogger;
   #jumpedMs = 0;
   #starts = 0;
 
@@ -79,7 +81,7 @@ export class World {
     const transport = memory({ fabric: this.#fabric });
     const cluster = new ClusterManager({
       ...{ clusterName: 'test', nodeName: name, port, joinAddresses },
-      ...{ transport, runtime, logger: silentLogger, metrics: this.#metrics?.(name) },
+      ...{ transport, runtime, logger: this.logger, metrics: this.#metrics?.(name) },
       interceptors: this.interceptors,
       ...(this.#hasRaft && { consensus: raft() }),
     });

@@ -61,6 +61,7 @@ export class FirstTry implements Owner {
       change,
       mayHashKeys,
       changed() {},
+      onUnhandled: (err) => this.log.warn({ err }, 'the function of a run has an unhandled rejection'),
     });
   }
 

@@ -40,6 +40,8 @@ export interface CourseOptions {
   /** Returns false while a member of the cluster couldn't continue a run with hashed keys. */
   readonly mayHashKeys: () => boolean;
   readonly change: (change: Change) => void;
+  /** Called for each unhandled rejection of the function, also one that comes too late to fail the run. */
+  readonly onUnhandled: (error: unknown) => void;
   /** The function has done something, so there may be more to decide. */
   readonly changed: () => void;
 }
@@ -98,7 +100,10 @@ export class Course {
       onProgress: (value) => void (this.#progress = { value }),
       endOf: (key) => endOfChild(history, key),
       keyOf: (step) => keyOf(round.token, step, history.entries),
-      onUnhandled: (error) => replay.finish({ is: 'threw', error }),
+      onUnhandled: (error) => {
+        options.onUnhandled(error);
+        replay.finish({ is: 'threw', error });
+      },
       answer: (receipt) => {
         if (receiptOf(history, receipt.name, receipt.key)?.answer !== undefined) return;
         change({ is: 'answer', receipt });

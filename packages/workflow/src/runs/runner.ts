@@ -336,6 +336,7 @@ export class Runner implements Owner {
       change,
       mayHashKeys: () => stage.mayHashKeys(),
       changed: () => this.#turnSoon(),
+      onUnhandled: (err) => this.log.warn({ err }, 'the function of a run has an unhandled rejection'),
     });
     return true;
   }

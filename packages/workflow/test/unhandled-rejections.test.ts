@@ -1,0 +1,30 @@
+// An unhandled rejection of a workflow's function never ends the process, and never goes unnoticed.
+
+import { silentLogger } from '@actor/core';
+import { expect, test, vi } from 'vitest';
+import { type Run, workflow } from '../src/index.ts';
+import { Job, World } from './world.ts';
+
+async function outcomeOf(body: (run: Run<typeof Job.messages>, fail: () => void) => Promise<unknown>) {
+  const [world, error, warn] = [new World(), new Error('down'), vi.fn<(...line: unknown[]) => void>()];
+  world.logger = { ...silentLogger, warn, child: () => world.logger };
+  const fail = (): void => void world.sleep(1_000).then(() => Promise.reject(error));
+  const code = workflow(Job, (run) => body(run, fail));
+  const one = (await world.node('a', code)).get('1');
+  await world.settle(one.start(''));
+  await world.pass(2_000);
+  expect(warn).toHaveBeenCalledWith({ err: error }, 'the function of a run has an unhandled rejection');
+  return (await world.settle(one.status())).state;
+}
+
+test('it leaves a waiting run stuck', async () => {
+  const state = await outcomeOf((run, fail) => {
+    fail();
+    return run.until('note');
+  });
+  expect(state).toBe('stuck');
+});
+
+test('it is logged if the run has already ended', async () => {
+  expect(await outcomeOf(async (_, fail) => fail())).toBe('done');
+});
