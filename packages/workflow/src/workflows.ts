@@ -7,6 +7,7 @@ import { type ArgsOption, withArgs } from './args.ts';
 import { seatOf } from './batches/ids.ts';
 import { startAll, type StartAllOptions } from './batches/start-all.ts';
 import { Directory } from './directory.ts';
+import { withoutTombstones } from './finder.ts';
 import { boundsOf, type BoundsOptions } from './history/bounds.ts';
 import { Values } from './history/values.ts';
 import { nearMs } from './history/waits.ts';
@@ -166,8 +167,7 @@ export function workflows(
   return {
     startAll: (inputs, terms) => startAll(target, inputs, terms),
     get: (id) => new Handle(id, runs.get(id), protocol, runtime),
-    find: (query, terms) => runs.find(query, terms),
-    count: (query, terms) => runs.count(query, terms),
+    ...withoutTombstones(runs),
   };
 }
 

@@ -39,6 +39,9 @@ export interface Starts {
   readonly isDrained?: boolean | undefined;
 }
 
+/** The `step` of an id that holds only tombstones. Its state is `new`, which is all that a node of the first release understands. */
+export const deletedStep = 'deleted';
+
 /** Covers a request that is still in flight, and the difference between two clocks. */
 export const graceMs = 60_000;
 /** A call stops retrying its start after this time, whatever its `timeoutMs`. That bounds the lifetime of a tombstone. */

@@ -45,7 +45,8 @@ export const beganMsOf = ({ nowMs }: Runner, { afterMs = 0, atMs = nowMs + after
 
 export async function status(runner: Runner): Promise<RunStatus> {
   await runner.kept();
-  return runner.status();
+  const current = runner.status();
+  return current.state === 'new' ? { ...current, step: undefined } : current;
 }
 
 /** Returns the status once the run has ended or is stuck. A run that was deleted a moment ago still has its outcome. */
@@ -111,6 +112,7 @@ export async function send(
         'ACTOR_MAILBOX_FULL',
         `${nameOf(runner)} has too many messages that it has not taken.`,
       );
+    if (history.summary.state === 'new') runner.summarize({ state: 'new' });
     const message = { name, key, value, atMs: runner.nowMs };
     runner.take({ is: 'message', message, isKeyed, ...(kind === 'ask' && { isAsk: true }) });
   }

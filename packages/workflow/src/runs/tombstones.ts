@@ -3,6 +3,7 @@
 
 import { hasEnded, type History } from '../history/history.ts';
 import {
+  deletedStep,
   digestOf,
   erased,
   graceMs,
@@ -65,6 +66,8 @@ export function reset({ journal }: Runner, retained: Partial<History>): void {
   journal.change({ is: 'reset', retained: { ...retained, wakeMs, deleteMs } });
 }
 
+const deleted = { state: 'new', step: deletedStep } as const;
+
 /** Whether the run's end is stored, and its parent knows of it. */
 export const isSettled = ({ journal: { history, kept } }: Runner): boolean =>
   hasEnded(history.summary) && hasEnded(kept.summary) && history.isUntold !== true;
@@ -74,7 +77,7 @@ export function expire(runner: Runner): void {
   const { round, sinceMs, deleteMs, receipts } = runner.journal.history;
   if (round === undefined || deleteMs !== undefined || !isSettled(runner)) return;
   if (sinceMs + runner.host.keepMs > runner.nowMs) return;
-  reset(runner, { starts: entombed(runner), receipts });
+  reset(runner, { summary: deleted, starts: entombed(runner), receipts });
   runner.kept().catch(() => {});
 }
 
@@ -84,6 +87,7 @@ export function erase(runner: Runner): void {
   if (summary.state === 'new' && inbox.length === 0 && before === undefined) return;
   const starts = entombed(runner);
   reset(runner, {
+    summary: deleted,
     starts: { ...starts, tombstones: starts.tombstones?.map(erased) },
     receipts: receipts.map(({ name, key }) => ({ name, key })),
   });

@@ -1,0 +1,43 @@
+// `find` and `count` for runs. A tombstone has a row in the index like any stored state, so it is left out here.
+
+import type { EntityFinder, FoundEntity } from '@actor/cluster';
+import { deletedStep } from './history/starts.ts';
+import type { RunFields } from './status.ts';
+
+type Finder = Pick<EntityFinder<RunFields>, 'find' | 'count'>;
+
+const isTombstone = ({ state, step }: FoundEntity<RunFields>): boolean =>
+  state === 'new' && step === deletedStep;
+
+export function withoutTombstones(rows: Finder): Finder {
+  return {
+    async find(query, options) {
+      let page = await rows.find(query, options);
+      if (!page.items.some(isTombstone)) return page;
+      const size = page.items.length;
+      const items = page.items.filter((item) => !isTombstone(item));
+      const incomplete = [...(page.incomplete ?? [])];
+      while (items.length < size && page.next !== undefined) {
+        page = await rows.find({ ...query, limit: size - items.length, after: page.next }, options);
+        items.push(...page.items.filter((item) => !isTombstone(item)));
+        incomplete.push(...(page.incomplete ?? []));
+      }
+      return { items, next: page.next, ...(incomplete.length > 0 && { incomplete }) };
+    },
+    async count(query, options) {
+      let count = await rows.count(query, options);
+      const where = query?.where ?? {};
+      const isAnyState = Object.entries(where).every(([name, value]) => name !== 'state' && (value ?? null) === null);
+      if (!isAnyState && where.state !== 'new') return count;
+      const unstarted = { ...query, where: isAnyState ? { state: 'new' as const } : where, limit: 1_000 };
+      let after: string | undefined;
+      do {
+        const page = await rows.find({ ...unstarted, after }, options);
+        count -= page.items.filter(isTombstone).length;
+        after = page.next;
+      } while (after !== undefined);
+      // The two queries are no snapshot.
+      return Math.max(0, count);
+    },
+  };
+}
