@@ -82,6 +82,10 @@ export interface SendRequest {
   readonly key: string;
   readonly payload?: unknown;
   readonly poll?: Poll | undefined;
+  /** When the call began, by the caller's clock. */
+  readonly sentMs?: number | undefined;
+  /** The application chose the key, so it may use it again for a later run of the id. */
+  readonly isKeyReusable?: boolean | undefined;
 }
 
 export interface CancelRequest {
@@ -214,7 +218,7 @@ export const runMessages: RunMessages = {
   'workflow-status': ask<void, RunStatus>(),
   'workflow-result': ask<ResultRequest | undefined, RunStatus>(having({ token: maybe(rules.string), poll })),
   'workflow-history': ask<void, RunHistory>(),
-  'workflow-send': ask<SendRequest, unknown>(having({ name: rules.text(), key: rules.text(256), poll })),
+  'workflow-send': ask<SendRequest, unknown>(having({ name: rules.text(), key: rules.text(256), poll, sentMs: maybe(time) })),
   'workflow-retry': ask<void, RunStatus>(),
   'workflow-cancel': ask<CancelRequest | undefined, RunStatus>(
     having({ why: maybe(rules.string), undo: maybe(rules.flag), parentKey: maybe(rules.string) }),

@@ -282,11 +282,15 @@ export class Handle {
       (one) => one.kind === kind && one.name !== 'run',
     );
     const sender = (name: string) => async (payload?: unknown, options?: SendOptions) => {
-      const { key = newToken(this.#runtime), ...patience } = sendOptions.read(options);
+      const { key, ...patience } = sendOptions.read(options);
+      const request = {
+        ...{ name, payload, sentMs: this.#runtime.wallMs() },
+        ...{ key: key ?? newToken(this.#runtime), isKeyReusable: key !== undefined },
+      };
       const answer = await (kind === 'tell'
-        ? this.#call(patience, (ask, terms) => ask['workflow-send']({ name, key, payload }, terms))
+        ? this.#call(patience, (ask, terms) => ask['workflow-send'](request, terms))
         : waitFor(this.#runtime, patience, (poll, terms) =>
-            this.#ref.ask['workflow-send']({ name, key, payload, poll }, terms),
+            this.#ref.ask['workflow-send']({ ...request, poll }, terms),
           ));
       return this.#checked(name, answer);
     };

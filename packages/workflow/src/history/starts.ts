@@ -22,6 +22,8 @@ export interface Tombstone extends Start {
   readonly token: string;
   /** When the run was deleted. */
   readonly atMs: number;
+  /** When its `keepMs` was over, if that was earlier. */
+  readonly expiredMs?: number | undefined;
   readonly state: 'done' | 'cancelled';
   readonly result?: Kept;
   readonly cancelled?: string | undefined;

@@ -80,14 +80,14 @@ export async function send(
   // An end that is not kept may not be one.
   if (isOver || isUnwanted) await runner.kept();
   if (isUnwanted) return undefined;
-  const receipt = receiptOf(history, name, key);
-  const isAnswered = receipt?.answer !== undefined || receipt?.isAnswerDropped === true;
   const isIt = (one: { name: string; key: string } | undefined): boolean =>
     one?.key === key && one.name === name;
   const isInInbox = history.inbox.some(isIt);
-  // A message that comes just after the deletion was meant for that run, not for a later one. A tombstone has the run's receipts.
-  const wasDeleted =
-    history.round === undefined && !isInInbox && (receipt ?? recentTombstone(runner)) !== undefined;
+  const isEarly = history.round === undefined && !isInInbox;
+  const known = receiptOf(history, name, key);
+  const wasDeleted = isEarly && isForDeletedRun(runner, request, known !== undefined);
+  const receipt = isEarly && !wasDeleted ? undefined : known;
+  const isAnswered = receipt?.answer !== undefined || receipt?.isAnswerDropped === true;
   if ((isOver || wasDeleted) && (receipt === undefined || (kind === 'ask' && !isAnswered)))
     throw new WorkflowError(
       'WORKFLOW_ENDED',
@@ -118,6 +118,18 @@ export async function send(
   }
   await runner.kept();
   return kind === 'ask' ? replyTo(runner, { ...request, key }) : undefined;
+}
+
+/**
+ * Whether a message for an id without a run was meant for its last run, and not for its next one.
+ * @param hasReceipt - the last run has taken a message with this key
+ */
+function isForDeletedRun(runner: Runner, request: Omit<SendRequest, 'key'>, hasReceipt: boolean): boolean {
+  const { expiredMs, isErased = false } = tombstonesOf(runner).at(-1) ?? {};
+  // The sender has had no time to learn that the run has ended.
+  if (isErased || runner.host.keepMs === 0) return hasReceipt || recentTombstone(runner) !== undefined;
+  if (hasReceipt && request.isKeyReusable !== true) return true;
+  return (request.sentMs ?? Infinity) < (expiredMs ?? -Infinity);
 }
 
 async function replyTo(runner: Runner, request: SendRequest): Promise<unknown> {

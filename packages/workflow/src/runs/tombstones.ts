@@ -47,13 +47,14 @@ export function outcomeOfTombstone(runner: Runner, tombstone: Tombstone | undefi
 }
 
 /** Returns the id's record of starts, with a tombstone in place of the current run. A run that has not ended counts as replaced. */
-export function entombed({ journal: { history }, nowMs }: Runner): Starts {
+export function entombed({ journal: { history }, nowMs }: Runner, expiredMs?: number): Starts {
   const { starts, summary, cancellation, parent } = history;
   const first = history.first ?? history.round;
   if (first === undefined) return starts ?? {};
   const { key = parent?.key, untilMs = 0, digest = digestOf([first.input]), holder } = starts?.current ?? {};
   return withTombstone(starts, {
     ...{ key, digest, holder, token: first.token, atMs: nowMs, untilMs: Math.max(untilMs, nowMs + graceMs) },
+    expiredMs,
     ...(summary.state === 'done'
       ? { state: 'done', result: summary.result }
       : { state: 'cancelled', cancelled: cancellation?.why ?? 'a later start has replaced it' }),
@@ -76,8 +77,9 @@ export const isSettled = ({ journal: { history, kept } }: Runner): boolean =>
 export function expire(runner: Runner): void {
   const { round, sinceMs, deleteMs, receipts } = runner.journal.history;
   if (round === undefined || deleteMs !== undefined || !isSettled(runner)) return;
-  if (sinceMs + runner.host.keepMs > runner.nowMs) return;
-  reset(runner, { summary: deleted, starts: entombed(runner), receipts });
+  const expiredMs = sinceMs + runner.host.keepMs;
+  if (expiredMs > runner.nowMs) return;
+  reset(runner, { summary: deleted, starts: entombed(runner, expiredMs), receipts });
   runner.kept().catch(() => {});
 }
 
