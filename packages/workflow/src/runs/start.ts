@@ -45,7 +45,8 @@ export function start(runner: Runner, request: StartRequest): Reply {
 /** Starts a run in place of one that has ended or has not begun. Returns `later` while a step runs, since the run may be about to end. */
 export function replace(runner: Runner, request: StartRequest): Reply {
   const { round, summary } = runner.journal.history;
-  const earlier = replyToRetry(runner, request);
+  // Unlike a start, an earlier attempt never joins another call's run. So only its key counts, and not its age.
+  const earlier = replyToRetry(runner, { ...request, ageMs: undefined });
   if (earlier !== undefined) return earlier;
   const input = keptPayload(runner, 'run', request.input);
   if (round === undefined || isSettled(runner)) return begin(runner, request, input);
