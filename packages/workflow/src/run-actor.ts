@@ -18,6 +18,7 @@ import { checkDrained, eraseFromBatch, mayHandOver } from './batches/lifetime.ts
 import { type Awaiting, meet, recheck } from './batches/outsiders.ts';
 import * as batches from './batches/requests.ts';
 import { apply, type Change, emptyHistory, hasEnded, type History } from './history/history.ts';
+import { retryEndMs } from './history/starts.ts';
 import {
   asRefusal,
   type CancelRequest,
@@ -34,7 +35,7 @@ import { Runner } from './runs/runner.ts';
 import { isBehindSchedule, mayStart, schedule, tick } from './runs/schedule.ts';
 import type { Host } from './runs/site.ts';
 import { replace, start } from './runs/start.ts';
-import { cleanUp, erase, expire, isSettled, nameOf } from './runs/tombstones.ts';
+import { cleanUp, erase, expire, isSettled, nameOf, recentTombstone } from './runs/tombstones.ts';
 import { WorkflowError } from './workflow-error.ts';
 
 /** What one life of the entity has beside its state. */
@@ -43,6 +44,8 @@ export interface Life extends Awaiting {
   /** Where the entity is one. */
   batch?: Batch;
   polls?: Polls;
+  /** The token of the last run whose result a plain `run` has got. */
+  answered?: string | undefined;
 }
 
 type Context = HandlerContext<Messages, History, Life>;
@@ -100,9 +103,21 @@ const own: {
   'workflow-tick': tick,
 };
 
-async function run(runner: Runner, input: unknown): Promise<unknown> {
-  const status = await start(runner, { input, waits: true });
-  return status === requests.later ? status : resultOf(nameOf(runner), status);
+/** A plain `run` has no key. It looks the same when it returns from the stash, so the id records when none is waiting any more. */
+async function run(runner: Runner, input: unknown, ctx: Context): Promise<unknown> {
+  const { journal, host } = runner;
+  const answered = journal.history.starts?.answered;
+  const isNewCall = answered !== undefined && answered === recentTombstone(runner)?.token;
+  const status = await start(runner, { input, waits: true, key: isNewCall ? host.site.token() : undefined });
+  if (status === requests.later) return status;
+  // The timer's turn comes after the messages from the stash. A run with a longer keepMs leaves no tombstone for a plain start.
+  if (hasEnded(status) && host.keepMs <= retryEndMs(0) && ctx.args.answered !== status.token) {
+    ctx.args.answered = status.token;
+    ctx.after(0, () => {
+      runner.take({ is: 'starts', starts: { ...journal.history.starts, answered: status.token } });
+    });
+  }
+  return resultOf(nameOf(runner), status);
 }
 
 async function replaceRun(runner: Runner, request: StartRequest, ctx: Context): Promise<unknown> {

@@ -37,6 +37,8 @@ export interface Starts {
   readonly tombstones?: readonly Tombstone[] | undefined;
   /** The `atMs` of the newest tombstone that was dropped for lack of space. */
   readonly droppedMs?: number | undefined;
+  /** The token of the last run whose plain `run` messages were all answered. A later one is a new call. */
+  readonly answered?: string | undefined;
   /** The id is a batch, and none of the runs that left it exists any more. */
   readonly isDrained?: boolean | undefined;
 }
@@ -64,7 +66,7 @@ export const liveTombstones = (starts: Starts | undefined, nowMs: number): reado
 export function withTombstone(starts: Starts | undefined, tombstone: Tombstone): Starts {
   const tombstones = [...liveTombstones(starts, tombstone.atMs), tombstone];
   const dropped = tombstones.splice(0, Math.max(0, tombstones.length - tombstonesMax));
-  return { tombstones, droppedMs: dropped.at(-1)?.atMs ?? starts?.droppedMs };
+  return { tombstones, droppedMs: dropped.at(-1)?.atMs ?? starts?.droppedMs, answered: starts?.answered };
 }
 
 /** Returns the record for a new run of the id. Large results of earlier runs make way for its history. */
