@@ -146,8 +146,9 @@ async function deleteRun(runner: Runner, ctx: Context): Promise<unknown> {
 function cancel(runner: Runner, request: CancelRequest = {}, { args: { batch } }: Context): unknown {
   if (batch === undefined) return requests.cancel(runner, request);
   const { summary, seats } = runner.journal.history;
-  const hasRuns =
-    summary.state === 'running' || (summary.state === 'done' && seats?.includes('left') === true);
+  // The runs of a cancelled batch may still be undoing, or be stuck at it.
+  const isDue = summary.state === 'done' || (request.undo === false && !batch.hasSkippedUndo);
+  const hasRuns = summary.state === 'running' || (isDue && seats?.includes('left') === true);
   if (!hasRuns || request.parentKey !== undefined) return requests.status(runner);
   batch.cancel(request);
   return requests.later;

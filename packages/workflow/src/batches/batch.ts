@@ -28,6 +28,8 @@ const sliceMs = 10;
 const againMs = 5_000;
 
 export class Batch {
+  /** Each run has stored a cancellation with `undo: false`. */
+  hasSkippedUndo = false;
   readonly #runner: Runner;
   readonly #ctx: RunContext;
   readonly #start: BatchStart;
@@ -109,6 +111,8 @@ export class Batch {
       .then(() => Promise.all(seats.map((at) => this.#cancelRun(at, request))))
       .then(() => {
         if (this.#isStopping) return;
+        this.#isCancelling = false;
+        this.hasSkippedUndo ||= request.undo === false;
         this.#runner.cancel(reasonOf(request), false);
         this.#ctx.unstashAll();
       });
