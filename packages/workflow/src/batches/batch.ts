@@ -39,6 +39,8 @@ export class Batch {
   readonly #leaving = new Map<number, Pass>();
   /** The runs that have neither ended nor left. */
   readonly #open: Set<number>;
+  /** The runs whose outcomes were too large to store here. */
+  readonly #unkept = new Set<number>();
   readonly #life = new AbortController();
   #turn: Pass | undefined;
   #hasMarked = false;
@@ -210,7 +212,8 @@ export class Batch {
     const bytes = resultBytes(changes);
     const isShort = bytes <= shortMaxBytes;
     const isKept = isShort || this.#hasRoom(bytes);
-    if (isKept && changes.length > 0) this.#keep(at, changes);
+    if (!isKept) this.#unkept.add(at);
+    else if (changes.length > 0) this.#keep(at, changes);
     if (!isShort || this.#open.has(at) || attempt.isWithdrawn) this.#handOver(at, isKept ? [] : changes);
     if (attempt.isWithdrawn) this.#leaving.get(at)?.leave();
     if (!hasBegun) this.#goOn(0);
@@ -312,7 +315,7 @@ export class Batch {
     for (const at of this.#open) {
       const record = this.#tries.get(at)?.startRecord();
       if (record !== undefined) this.#keep(at, record);
-      else if (at >= this.#next || this.#tries.has(at)) seats.push(at);
+      else if (!this.#unkept.has(at)) seats.push(at);
     }
     this.#runner.take({ is: 'untried', seats });
   }
