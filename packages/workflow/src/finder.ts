@@ -27,7 +27,9 @@ export function withoutTombstones(rows: Finder): Finder {
     async count(query, options) {
       let count = await rows.count(query, options);
       const where = query?.where ?? {};
-      const isAnyState = Object.entries(where).every(([name, value]) => name !== 'state' && (value ?? null) === null);
+      const isAnyState = Object.entries(where).every(
+        ([name, value]) => name !== 'state' && (value ?? null) === null,
+      );
       if (!isAnyState && where.state !== 'new') return count;
       const unstarted = { ...query, where: isAnyState ? { state: 'new' as const } : where, limit: 1_000 };
       let after: string | undefined;

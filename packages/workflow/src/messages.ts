@@ -39,6 +39,8 @@ export interface StartRequest extends Beginning {
   readonly holder?: string | undefined;
   /** The caller asks for the result next, so the run stays in memory after its end. */
   readonly isAwaited?: boolean | undefined;
+  /** If this call starts the run, the reply waits that long for its end. That saves the ask for the result of a short run. */
+  readonly poll?: Poll | undefined;
 }
 
 /** A node of the first release replies with the status alone. */
@@ -208,6 +210,7 @@ const start = ask<StartRequest, StartReply>(
   having({
     ...{ afterMs: maybe(time), atMs: maybe(time), parent: maybe(parent), waits: maybe(rules.flag) },
     ...{ key: maybe(rules.text(256)), retryMs: duration, ageMs: duration, holder: maybe(rules.string) },
+    poll,
   }),
 );
 
@@ -218,7 +221,9 @@ export const runMessages: RunMessages = {
   'workflow-status': ask<void, RunStatus>(),
   'workflow-result': ask<ResultRequest | undefined, RunStatus>(having({ token: maybe(rules.string), poll })),
   'workflow-history': ask<void, RunHistory>(),
-  'workflow-send': ask<SendRequest, unknown>(having({ name: rules.text(), key: rules.text(256), poll, sentMs: maybe(time) })),
+  'workflow-send': ask<SendRequest, unknown>(
+    having({ name: rules.text(), key: rules.text(256), poll, sentMs: maybe(time) }),
+  ),
   'workflow-retry': ask<void, RunStatus>(),
   'workflow-cancel': ask<CancelRequest | undefined, RunStatus>(
     having({ why: maybe(rules.string), undo: maybe(rules.flag), parentKey: maybe(rules.string) }),

@@ -54,7 +54,7 @@ type Request<P> = (runner: Runner, payload: P, ctx: Context) => unknown;
 const own: {
   readonly [K in keyof RunMessages]: Request<Parameters<Handlers<RunMessages, History, Life>[K]>[1]>;
 } = {
-  'workflow-start': start,
+  'workflow-start': startRun,
   'workflow-replace': replaceRun,
   'workflow-delete': (runner, _, ctx) => deleteRun(runner, ctx),
   'workflow-status': (runner) => (runner.stall.isOn ? runner.status() : requests.status(runner)),
@@ -102,6 +102,17 @@ const own: {
   },
   'workflow-tick': tick,
 };
+
+async function startRun(runner: Runner, request: StartRequest, ctx: Context): Promise<unknown> {
+  const { poll } = request;
+  const reply = await start(runner, request);
+  if (poll === undefined || reply === requests.later) return reply;
+  // A call that has only joined the run has left no key, so it could start another run when it returns from the stash.
+  if (reply.started === true && reply.state === 'running')
+    return (ctx.args.polls ??= new Polls(ctx)).hold(poll, runner.host.site.runtime.monotonicMs()) && reply;
+  ctx.args.polls?.end(poll);
+  return reply;
+}
 
 /** A plain `run` has no key. It looks the same when it returns from the stash, so the id records when none is waiting any more. */
 async function run(runner: Runner, input: unknown, ctx: Context): Promise<unknown> {

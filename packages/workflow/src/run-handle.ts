@@ -180,6 +180,9 @@ const scheduleOptions = new OptionTable<Schedule, 'timezone'>(
   { called: 'schedule' },
 );
 
+/** The result of a run that ends within this time comes with the reply to its start. */
+const shortRunMs = 1_000;
+
 type Senders = Readonly<Record<string, (payload?: unknown, options?: SendOptions) => Promise<unknown>>>;
 
 export class Handle {
@@ -252,10 +255,13 @@ export class Handle {
     const runtime = this.#runtime;
     const { ask } = this.#ref;
     const retryMs = Math.min(options.timeoutMs, retryMaxMs);
-    const first = { input, key: newToken(runtime), retryMs, isAwaited, ...beginningAt(options) };
+    const key = newToken(runtime);
+    const poll = isAwaited && retryMs > 2 * shortRunMs ? { id: key, waitMs: shortRunMs } : undefined;
+    const first = { input, key, retryMs, isAwaited, poll, ...beginningAt(options) };
     let sentMs: number | undefined;
     return repeat(runtime, { timeoutMs: retryMs, signal: options.signal }, (terms) => {
-      const request = sentMs === undefined ? first : { ...first, ageMs: runtime.monotonicMs() - sentMs };
+      const request =
+        sentMs === undefined ? first : { ...first, poll: undefined, ageMs: runtime.monotonicMs() - sentMs };
       sentMs ??= runtime.monotonicMs();
       return options.replace === true
         ? untilUpgraded(ask['workflow-replace'](request, terms))

@@ -86,3 +86,15 @@ test('a message that comes just after a run was deleted is refused, not left for
   await world.pass(1_000);
   await expect(world.settle(one.tell.note('late'))).rejects.toMatchObject({ code: 'WORKFLOW_ENDED' });
 });
+
+test.each([
+  [10, ['workflow-start']],
+  [3_000, ['workflow-start', 'workflow-result']],
+])('run() of a run that takes %i ms sends %j', async (stepMs, expected) => {
+  const [world, sent] = [new World(), new Set<string>()];
+  world.interceptors = [{ handle: ({ name }, next) => (sent.add(name), next()) }];
+  const job = workflow(Job, (run) => run.step('work', () => world.sleep(stepMs).then(() => 'done')));
+  const runs = await world.node('a', job);
+  expect(await world.settle(runs.get('7').run(''))).toBe('done');
+  expect([...sent].filter((name) => name.startsWith('workflow-'))).toEqual(expected);
+});

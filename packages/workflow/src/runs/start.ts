@@ -114,7 +114,7 @@ function reply(runner: Runner, { waits = false }: StartRequest, started: boolean
     const status = waits ? outcome(runner) : runner.status();
     return status === later ? later : { ...status, started, token };
   };
-  const isStored = !started && runner.journal.kept.summary.state !== 'new';
+  const isStored = tokenOf(runner.journal.kept) === token;
   return isStored ? answer() : runner.kept().then(answer);
 }
 
