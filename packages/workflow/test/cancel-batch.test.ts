@@ -42,3 +42,44 @@ test('cancelling a delayed batch starts none of its runs, although the batch cra
   await world.jump(1.1 * day);
   expect(log).toEqual([]);
 });
+
+test('cancelling a batch again with undo: false ends the runs whose undo is stuck', async () => {
+  const world = new World();
+  const undo = () => Promise.reject(new Error('down'));
+  const job = workflow(Job, async (run) => {
+    await run.step('pay', () => {}, { undo, retry: { max: 0 } });
+    await run.sleep('long', day);
+  });
+  const runs = await world.node('a', job);
+  await world.settle(runs.startAll(ids(2), { key: 'k' }));
+  const stuckAfter = async (options = {}) => {
+    await world.pass(1_000);
+    await world.settle(runs.get('k/batch-0').cancel('wrong file', options));
+    await world.pass(1_000);
+    return world.settle(runs.count({ where: { state: 'stuck' } }));
+  };
+  expect([await stuckAfter(), await stuckAfter({ undo: false })]).toEqual([2, 0]);
+});
+
+test('a graceful stop while jobs leave their batch undoes no step that never started', async () => {
+  const [world, started, undone] = [new World(), [] as string[], [] as string[]];
+  const job = workflow(Job, (run, input) =>
+    run.step('pay', () => (started.push(input), world.sleep(1_000)), { undo: () => undone.push(input) }),
+  );
+  const runs = await world.node('a', job, { stepsMax: 1 });
+  await world.settle(runs.startAll(ids(4), { key: 'k' }));
+  await world.pass(500);
+  world.losesWrite = (key) => key.startsWith('job/k/batch-0/');
+  runs
+    .get('k/batch-0')
+    .cancel('wrong file', { timeoutMs: 100 })
+    .catch(() => {});
+  await world.pass(100);
+  await world.stop('a');
+  world.losesWrite = () => false;
+  const next = await world.node('a', job, { stepsMax: 1 });
+  await world.settle(next.get('k/batch-0').cancel('wrong file'));
+  await world.pass(10_000);
+  expect(undone.filter((input) => !started.includes(input))).toEqual([]);
+  expect(undone).toContain('0');
+});
