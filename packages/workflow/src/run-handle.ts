@@ -82,9 +82,10 @@ export interface RunHandle<M extends WorkflowMessages = WorkflowMessages> {
   readonly id: string;
   /**
    * Resolves when the start is kept. A run starts once for its id: the same input again does nothing, and `started` is false.
+   * The type includes `void`, so that a function with the type `Promise<void>` can return this promise.
    * @throws WORKFLOW_ID_TAKEN when it was started with another input; WORKFLOW_TOO_LARGE; ACTOR_PAYLOAD_INVALID
    */
-  start(...input: Arguments<InputOf<M>, StartOptions>): Promise<StartResult<ResultOf<M>>>;
+  start(...input: Arguments<InputOf<M>, StartOptions>): Promise<StartResult<ResultOf<M>> & void>;
   /** Starts the run as `start` does, and then waits for the result of that run. */
   run(...input: Arguments<InputOf<M>, StartOptions>): Promise<ResultOf<M>>;
   /**
@@ -206,9 +207,9 @@ export class Handle {
     return this.#senders('ask');
   }
 
-  async start(input?: unknown, options?: StartOptions): Promise<StartResult> {
+  async start(input?: unknown, options?: StartOptions): Promise<StartResult & void> {
     const { token: _, started, ...status } = await this.#start(input, startOptions.read(options), false);
-    return { ...status, started };
+    return { ...status, started } as StartResult & void;
   }
 
   async run(input?: unknown, options?: StartOptions): Promise<unknown> {

@@ -228,3 +228,12 @@ describe('start() with replace', () => {
     expect(ran).toEqual(['late']);
   });
 });
+
+test('a function of the type Promise<void> can return the promise of start()', async () => {
+  const world = new World();
+  const one = (await world.node('a', counted(world).job)).get('7');
+  const enqueue = (): Promise<void> => one.start('x');
+  await world.settle(enqueue());
+  const { started } = await world.settle(one.start('x'));
+  expect(started satisfies boolean | undefined).toBe(false);
+});
