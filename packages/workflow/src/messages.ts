@@ -39,6 +39,8 @@ export interface StartRequest extends Beginning {
   readonly holder?: string | undefined;
   /** The caller asks for the result next, so the run stays in memory after its end. */
   readonly isAwaited?: boolean | undefined;
+  /** If this call starts the run, the reply waits that long for its end. That saves the ask for the result of a short run. */
+  readonly poll?: Poll | undefined;
 }
 
 /** A node of the first release replies with the status alone. */
@@ -82,6 +84,10 @@ export interface SendRequest {
   readonly key: string;
   readonly payload?: unknown;
   readonly poll?: Poll | undefined;
+  /** When the call began, by the caller's clock. */
+  readonly sentMs?: number | undefined;
+  /** The application chose the key, so it may use it again for a later run of the id. */
+  readonly isKeyReusable?: boolean | undefined;
 }
 
 export interface CancelRequest {
@@ -204,6 +210,7 @@ const start = ask<StartRequest, StartReply>(
   having({
     ...{ afterMs: maybe(time), atMs: maybe(time), parent: maybe(parent), waits: maybe(rules.flag) },
     ...{ key: maybe(rules.text(256)), retryMs: duration, ageMs: duration, holder: maybe(rules.string) },
+    poll,
   }),
 );
 
@@ -214,7 +221,9 @@ export const runMessages: RunMessages = {
   'workflow-status': ask<void, RunStatus>(),
   'workflow-result': ask<ResultRequest | undefined, RunStatus>(having({ token: maybe(rules.string), poll })),
   'workflow-history': ask<void, RunHistory>(),
-  'workflow-send': ask<SendRequest, unknown>(having({ name: rules.text(), key: rules.text(256), poll })),
+  'workflow-send': ask<SendRequest, unknown>(
+    having({ name: rules.text(), key: rules.text(256), poll, sentMs: maybe(time) }),
+  ),
   'workflow-retry': ask<void, RunStatus>(),
   'workflow-cancel': ask<CancelRequest | undefined, RunStatus>(
     having({ why: maybe(rules.string), undo: maybe(rules.flag), parentKey: maybe(rules.string) }),

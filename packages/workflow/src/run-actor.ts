@@ -18,6 +18,7 @@ import { checkDrained, eraseFromBatch, mayHandOver } from './batches/lifetime.ts
 import { type Awaiting, meet, recheck } from './batches/outsiders.ts';
 import * as batches from './batches/requests.ts';
 import { apply, type Change, emptyHistory, hasEnded, type History } from './history/history.ts';
+import { retryEndMs } from './history/starts.ts';
 import {
   asRefusal,
   type CancelRequest,
@@ -34,7 +35,7 @@ import { Runner } from './runs/runner.ts';
 import { isBehindSchedule, mayStart, schedule, tick } from './runs/schedule.ts';
 import type { Host } from './runs/site.ts';
 import { replace, start } from './runs/start.ts';
-import { cleanUp, erase, expire, isSettled, nameOf } from './runs/tombstones.ts';
+import { cleanUp, erase, expire, isSettled, nameOf, recentTombstone } from './runs/tombstones.ts';
 import { WorkflowError } from './workflow-error.ts';
 
 /** What one life of the entity has beside its state. */
@@ -43,6 +44,8 @@ export interface Life extends Awaiting {
   /** Where the entity is one. */
   batch?: Batch;
   polls?: Polls;
+  /** The token of the last run whose result a plain `run` has got. */
+  answered?: string | undefined;
 }
 
 type Context = HandlerContext<Messages, History, Life>;
@@ -51,7 +54,7 @@ type Request<P> = (runner: Runner, payload: P, ctx: Context) => unknown;
 const own: {
   readonly [K in keyof RunMessages]: Request<Parameters<Handlers<RunMessages, History, Life>[K]>[1]>;
 } = {
-  'workflow-start': start,
+  'workflow-start': startRun,
   'workflow-replace': replaceRun,
   'workflow-delete': (runner, _, ctx) => deleteRun(runner, ctx),
   'workflow-status': (runner) => (runner.stall.isOn ? runner.status() : requests.status(runner)),
@@ -100,9 +103,32 @@ const own: {
   'workflow-tick': tick,
 };
 
-async function run(runner: Runner, input: unknown): Promise<unknown> {
-  const status = await start(runner, { input, waits: true });
-  return status === requests.later ? status : resultOf(nameOf(runner), status);
+async function startRun(runner: Runner, request: StartRequest, ctx: Context): Promise<unknown> {
+  const { poll } = request;
+  const reply = await start(runner, request);
+  if (poll === undefined || reply === requests.later) return reply;
+  // A call that has only joined the run has left no key, so it could start another run when it returns from the stash.
+  if (reply.started === true && reply.state === 'running')
+    return (ctx.args.polls ??= new Polls(ctx)).hold(poll, runner.host.site.runtime.monotonicMs()) && reply;
+  ctx.args.polls?.end(poll);
+  return reply;
+}
+
+/** A plain `run` has no key. It looks the same when it returns from the stash, so the id records when none is waiting any more. */
+async function run(runner: Runner, input: unknown, ctx: Context): Promise<unknown> {
+  const { journal, host } = runner;
+  const answered = journal.history.starts?.answered;
+  const isNewCall = answered !== undefined && answered === recentTombstone(runner)?.token;
+  const status = await start(runner, { input, waits: true, key: isNewCall ? host.site.token() : undefined });
+  if (status === requests.later) return status;
+  // The timer's turn comes after the messages from the stash. A run with a longer keepMs leaves no tombstone for a plain start.
+  if (hasEnded(status) && host.keepMs <= retryEndMs(0) && ctx.args.answered !== status.token) {
+    ctx.args.answered = status.token;
+    ctx.after(0, () => {
+      runner.take({ is: 'starts', starts: { ...journal.history.starts, answered: status.token } });
+    });
+  }
+  return resultOf(nameOf(runner), status);
 }
 
 async function replaceRun(runner: Runner, request: StartRequest, ctx: Context): Promise<unknown> {
@@ -131,8 +157,9 @@ async function deleteRun(runner: Runner, ctx: Context): Promise<unknown> {
 function cancel(runner: Runner, request: CancelRequest = {}, { args: { batch } }: Context): unknown {
   if (batch === undefined) return requests.cancel(runner, request);
   const { summary, seats } = runner.journal.history;
-  const hasRuns =
-    summary.state === 'running' || (summary.state === 'done' && seats?.includes('left') === true);
+  // The runs of a cancelled batch may still be undoing, or be stuck at it.
+  const isDue = summary.state === 'done' || (request.undo === false && !batch.hasSkippedUndo);
+  const hasRuns = summary.state === 'running' || (isDue && seats?.includes('left') === true);
   if (!hasRuns || request.parentKey !== undefined) return requests.status(runner);
   batch.cancel(request);
   return requests.later;

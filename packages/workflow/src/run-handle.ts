@@ -82,9 +82,10 @@ export interface RunHandle<M extends WorkflowMessages = WorkflowMessages> {
   readonly id: string;
   /**
    * Resolves when the start is kept. A run starts once for its id: the same input again does nothing, and `started` is false.
+   * The type includes `void`, so that a function with the type `Promise<void>` can return this promise.
    * @throws WORKFLOW_ID_TAKEN when it was started with another input; WORKFLOW_TOO_LARGE; ACTOR_PAYLOAD_INVALID
    */
-  start(...input: Arguments<InputOf<M>, StartOptions>): Promise<StartResult<ResultOf<M>>>;
+  start(...input: Arguments<InputOf<M>, StartOptions>): Promise<StartResult<ResultOf<M>> & void>;
   /** Starts the run as `start` does, and then waits for the result of that run. */
   run(...input: Arguments<InputOf<M>, StartOptions>): Promise<ResultOf<M>>;
   /**
@@ -180,6 +181,9 @@ const scheduleOptions = new OptionTable<Schedule, 'timezone'>(
   { called: 'schedule' },
 );
 
+/** The result of a run that ends within this time comes with the reply to its start. */
+const shortRunMs = 1_000;
+
 type Senders = Readonly<Record<string, (payload?: unknown, options?: SendOptions) => Promise<unknown>>>;
 
 export class Handle {
@@ -203,9 +207,9 @@ export class Handle {
     return this.#senders('ask');
   }
 
-  async start(input?: unknown, options?: StartOptions): Promise<StartResult> {
+  async start(input?: unknown, options?: StartOptions): Promise<StartResult & void> {
     const { token: _, started, ...status } = await this.#start(input, startOptions.read(options), false);
-    return { ...status, started };
+    return { ...status, started } as StartResult & void;
   }
 
   async run(input?: unknown, options?: StartOptions): Promise<unknown> {
@@ -252,10 +256,13 @@ export class Handle {
     const runtime = this.#runtime;
     const { ask } = this.#ref;
     const retryMs = Math.min(options.timeoutMs, retryMaxMs);
-    const first = { input, key: newToken(runtime), retryMs, isAwaited, ...beginningAt(options) };
+    const key = newToken(runtime);
+    const poll = isAwaited && retryMs > 2 * shortRunMs ? { id: key, waitMs: shortRunMs } : undefined;
+    const first = { input, key, retryMs, isAwaited, poll, ...beginningAt(options) };
     let sentMs: number | undefined;
     return repeat(runtime, { timeoutMs: retryMs, signal: options.signal }, (terms) => {
-      const request = sentMs === undefined ? first : { ...first, ageMs: runtime.monotonicMs() - sentMs };
+      const request =
+        sentMs === undefined ? first : { ...first, poll: undefined, ageMs: runtime.monotonicMs() - sentMs };
       sentMs ??= runtime.monotonicMs();
       return options.replace === true
         ? untilUpgraded(ask['workflow-replace'](request, terms))
@@ -282,11 +289,15 @@ export class Handle {
       (one) => one.kind === kind && one.name !== 'run',
     );
     const sender = (name: string) => async (payload?: unknown, options?: SendOptions) => {
-      const { key = newToken(this.#runtime), ...patience } = sendOptions.read(options);
+      const { key, ...patience } = sendOptions.read(options);
+      const request = {
+        ...{ name, payload, sentMs: this.#runtime.wallMs() },
+        ...{ key: key ?? newToken(this.#runtime), isKeyReusable: key !== undefined },
+      };
       const answer = await (kind === 'tell'
-        ? this.#call(patience, (ask, terms) => ask['workflow-send']({ name, key, payload }, terms))
+        ? this.#call(patience, (ask, terms) => ask['workflow-send'](request, terms))
         : waitFor(this.#runtime, patience, (poll, terms) =>
-            this.#ref.ask['workflow-send']({ name, key, payload, poll }, terms),
+            this.#ref.ask['workflow-send']({ ...request, poll }, terms),
           ));
       return this.#checked(name, answer);
     };

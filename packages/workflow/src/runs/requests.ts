@@ -45,7 +45,8 @@ export const beganMsOf = ({ nowMs }: Runner, { afterMs = 0, atMs = nowMs + after
 
 export async function status(runner: Runner): Promise<RunStatus> {
   await runner.kept();
-  return runner.status();
+  const current = runner.status();
+  return current.state === 'new' ? { ...current, step: undefined } : current;
 }
 
 /** Returns the status once the run has ended or is stuck. A run that was deleted a moment ago still has its outcome. */
@@ -79,14 +80,14 @@ export async function send(
   // An end that is not kept may not be one.
   if (isOver || isUnwanted) await runner.kept();
   if (isUnwanted) return undefined;
-  const receipt = receiptOf(history, name, key);
-  const isAnswered = receipt?.answer !== undefined || receipt?.isAnswerDropped === true;
   const isIt = (one: { name: string; key: string } | undefined): boolean =>
     one?.key === key && one.name === name;
   const isInInbox = history.inbox.some(isIt);
-  // A message that comes just after the deletion was meant for that run, not for a later one. A tombstone has the run's receipts.
-  const wasDeleted =
-    history.round === undefined && !isInInbox && (receipt ?? recentTombstone(runner)) !== undefined;
+  const isEarly = history.round === undefined && !isInInbox;
+  const known = receiptOf(history, name, key);
+  const wasDeleted = isEarly && isForDeletedRun(runner, request, known !== undefined);
+  const receipt = isEarly && !wasDeleted ? undefined : known;
+  const isAnswered = receipt?.answer !== undefined || receipt?.isAnswerDropped === true;
   if ((isOver || wasDeleted) && (receipt === undefined || (kind === 'ask' && !isAnswered)))
     throw new WorkflowError(
       'WORKFLOW_ENDED',
@@ -111,11 +112,24 @@ export async function send(
         'ACTOR_MAILBOX_FULL',
         `${nameOf(runner)} has too many messages that it has not taken.`,
       );
+    if (history.summary.state === 'new') runner.summarize({ state: 'new' });
     const message = { name, key, value, atMs: runner.nowMs };
     runner.take({ is: 'message', message, isKeyed, ...(kind === 'ask' && { isAsk: true }) });
   }
   await runner.kept();
   return kind === 'ask' ? replyTo(runner, { ...request, key }) : undefined;
+}
+
+/**
+ * Whether a message for an id without a run was meant for its last run, and not for its next one.
+ * @param hasReceipt - the last run has taken a message with this key
+ */
+function isForDeletedRun(runner: Runner, request: Omit<SendRequest, 'key'>, hasReceipt: boolean): boolean {
+  const { expiredMs, isErased = false } = tombstonesOf(runner).at(-1) ?? {};
+  // The sender has had no time to learn that the run has ended.
+  if (isErased || runner.host.keepMs === 0) return hasReceipt || recentTombstone(runner) !== undefined;
+  if (hasReceipt && request.isKeyReusable !== true) return true;
+  return (request.sentMs ?? Infinity) < (expiredMs ?? -Infinity);
 }
 
 async function replyTo(runner: Runner, request: SendRequest): Promise<unknown> {
