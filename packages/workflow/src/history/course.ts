@@ -95,8 +95,14 @@ export class Course {
     this.#options = options;
     if (history.lives !== null) change({ is: 'track' });
     const replay = (this.#replay = new Replay(history, workflow.version, bounds, changed));
+    // No spread: V8 is slow to add properties after one, and this runs for each job.
     const script: ScriptOptions = {
-      ...{ workflow, id, round, stage, replay, bounds },
+      workflow,
+      id,
+      round,
+      stage,
+      replay,
+      bounds,
       onProgress: (value) => void (this.#progress = { value }),
       endOf: (key) => endOfChild(history, key),
       keyOf: (step) => keyOf(round.token, step, history.entries),
@@ -111,7 +117,8 @@ export class Course {
       },
     };
     this.#paths = new RetriedPaths(history, script, changed);
-    this.#script = Script.begin({ ...script, readVersion: this.#paths.readVersion });
+    const { readVersion } = this.#paths;
+    this.#script = Script.begin(readVersion === undefined ? script : { ...script, readVersion });
     this.#replays = [...this.#paths.replays, replay];
     for (const [step, { fault }] of Object.entries(history.waits))
       if (fault !== undefined && !this.#isCancelled)
@@ -252,7 +259,13 @@ export class Course {
     const start = this.startOf(task);
     const end = (is: 'done' | 'failed', value: Kept, cancels = false): undefined =>
       void this.#outcomes.push({
-        ...{ kind, name, nth, is, atMs: nowMs, value, tookMs: outcome.tookMs },
+        kind,
+        name,
+        nth,
+        is,
+        atMs: nowMs,
+        value,
+        tookMs: outcome.tookMs,
         tries: tries > 1 ? tries : undefined,
         ...(start.child && { child: start.child }),
         ...(cancels && { cancels }),

@@ -250,8 +250,8 @@ export class Execution {
     this.#isRecorded = true;
     const process = processOf(this.#owner.host.site);
     this.#course.recordStart(this.#task, {
-      ...this.#course.startOf(this.#task),
       process,
+      ...this.#course.startOf(this.#task),
       ...this.#interruptions,
     });
     return true;

@@ -99,7 +99,8 @@ function begin(runner: Runner, request: StartRequest, input: Kept): Reply {
   const hasSchema = host.workflow.protocol.methods.get('run')?.payload !== undefined;
   const given = hasSchema ? givenInput(runner, request) : input;
   const current = {
-    ...{ key, untilMs: retryEndMs(nowMs, retryMs) },
+    key,
+    untilMs: retryEndMs(nowMs, retryMs),
     ...(given !== input && { digest: digestOf([given]) }),
     ...(holder !== undefined && { holder }),
   };
