@@ -187,6 +187,7 @@ function host(cluster: ClusterManager, workflow: Workflow, options: HostOptions 
     // The history is a stored format, and nothing for programs to take apart.
     inspect: inspect && ((history) => inspect(runIndex.fields(history))),
   });
+  // The cluster knows this type by its name and its number of shards, and leaves it out of the node's metadata.
   cluster.entities(
     pageActor(pages, (id) => site.ref(name, id)),
     {

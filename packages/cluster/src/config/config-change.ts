@@ -3,6 +3,7 @@
 
 import type { AgreedSettings, OptionIssue } from '@actor/core';
 import { withoutGaps } from '@actor/core/plugin';
+import { impliedMarker } from '../implied-kinds.ts';
 import type { ClusterConfig, Reconfiguration } from './cluster-config.ts';
 import { configOptions, limitOptions } from './config-check.ts';
 import { type CompleteConfig, defaultsOf } from './config.ts';
@@ -19,7 +20,7 @@ export function withoutOwnList(
   const { entities, ...metadata } = changes.metadata ?? {};
   const isHosted = (entry: string): boolean => {
     const [name = '', shards] = entry.split('/');
-    return kinds.get(name)?.shards === Number(shards);
+    return entry === impliedMarker || kinds.get(name)?.shards === Number(shards);
   };
   return typeof entities === 'string' && entities.split(' ').every(isHosted)
     ? { ...changes, metadata }

@@ -3,6 +3,7 @@
 // adds that version, and the shards that have them: `cart/256/1/2/4001`. The first release reads the first two parts.
 
 import type { Metadata } from '@actor/core';
+import { impliedBy, impliedMarker, isImplied } from '../implied-kinds.ts';
 
 export interface Hosting {
   readonly shards: number;
@@ -35,17 +36,23 @@ export function neededFor(shard: number, hostings: readonly Hosting[]): number {
   return Math.max(1, ...needed);
 }
 
+const hasMarker = (text: string): boolean => ` ${text} `.includes(` ${impliedMarker} `);
+
 /** @param before - what was written of other kinds */
 export function writeHostings(
   hostings: readonly (readonly [string, Hosting])[],
   before: Metadata = {},
 ): Metadata {
   const kinds = hostings.map(([name, { shards, stateVersion, neededVersion, outgrown }]) => {
+    if (stateVersion === 1 && outgrown === 0n && isImplied(name, shards)) return impliedMarker;
     const version = stateVersion > 1 || outgrown > 0n ? `/${stateVersion}` : '';
     const needed = outgrown > 0n ? `/${neededVersion}/${outgrown.toString(16)}` : '';
     return `${name}/${shards}${version}${needed}`;
   });
-  const words = key in before ? [before[key], ...kinds] : kinds;
+  const text = before[key];
+  const isMarked = typeof text === 'string' && hasMarker(text);
+  const added = [...new Set(kinds)].filter((word) => word !== impliedMarker || !isMarked);
+  const words = text === undefined ? added : [text, ...added];
   return words.length === 0 ? {} : { [key]: words.join(' ') };
 }
 
@@ -65,10 +72,15 @@ export class ToldHostings {
     this.#text = text;
     if (text === before) return this.#kinds;
     const known = this.#kinds;
-    const hasGrown = text.startsWith(`${before} `);
+    const isMarked = hasMarker(text);
+    // A new marker also applies to the words before it.
+    const hasGrown = text.startsWith(`${before} `) && isMarked === hasMarker(before);
     if (!hasGrown) this.#kinds = new Map();
     const words = text === '' ? [] : text.slice(hasGrown ? before.length + 1 : 0).split(' ');
-    for (const [name, hosting] of words.map(readHosting)) {
+    const listed = words.filter((word) => word !== impliedMarker).map(readHosting);
+    const implied = isMarked ? listed.map(([name]) => impliedHosting(name)) : [];
+    // A type that is listed overrides an implied one.
+    for (const [name, hosting] of [...implied.filter(([name]) => !this.#kinds.has(name)), ...listed]) {
       if (!isSameHosting(hosting, known.get(name))) this.#changed(name);
       this.#kinds.set(name, hosting);
     }
@@ -84,6 +96,11 @@ function isSameHosting(one: Hosting, other: Hosting | undefined): boolean {
     one.neededVersion === other.neededVersion &&
     one.outgrown === other.outgrown
   );
+}
+
+function impliedHosting(listed: string): readonly [name: string, hosting: Hosting] {
+  const { name, shards } = impliedBy(listed);
+  return [name, { shards, stateVersion: 1, neededVersion: 1, outgrown: 0n }];
 }
 
 function readHosting(word: string): readonly [name: string, hosting: Hosting] {

@@ -49,6 +49,7 @@ export function hostPauses(cluster: ClusterManager, storage: PauseStorage): void
       },
     },
   });
+  // The cluster knows this type by its name and its number of shards, and leaves it out of the node's metadata.
   cluster.entities(pauses, { ...storage, shards: 1 });
 }
 

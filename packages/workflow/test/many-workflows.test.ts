@@ -1,0 +1,50 @@
+// Without a consensus, the entity types of a node have to fit its metadata.
+
+import { ask, protocol } from '@actor/core';
+import { expect, test } from 'vitest';
+import { limits, workflow } from '../src/index.ts';
+import { ids, Job, World } from './world.ts';
+
+const job = workflow(Job, async (run) => {
+  const results = [];
+  for (const id of ids(14)) results.push(await run.step('tool', () => id.padEnd(90_000, id)));
+  await run.until('note');
+  return results.join('').length;
+});
+
+test('a node is ready with as many workflows as their own names leave room for', async () => {
+  const world = new World();
+  await world.node('a', job);
+  const cluster = world.cluster('a');
+  // Release 7561df54 announces these in 4,094 of its 4,096 bytes.
+  const names = [...ids(159, 'customer-onboarding-'), 'x'.repeat(31)];
+  for (const name of names) {
+    const another = workflow(protocol(name, { run: ask<string, string>() }), async (_, input) => input);
+    world.host('a', another, { shards: 1 });
+  }
+  await world.pass(3_000);
+  expect(cluster.health()).toMatchObject({ ready: true });
+  expect(await world.settle(limits(cluster).get('smtp').pause())).toMatchObject({ isPaused: true });
+});
+
+test('pages move with their nodes, although the metadata does not list them', async () => {
+  const world = new World();
+  const first = await world.node('a', job);
+  await world.settle(first.get('1').start(''));
+  await world.pass(1_000);
+  const runs = await world.node('b', job);
+  const { metadata } = world.cluster('b').self();
+  expect(String(metadata['entities']).split(' ').sort()).toEqual(['+', 'job/6', 'workflow-limit/16']);
+  await world.stop('a');
+  await world.settle(runs.get('1').tell.note(''));
+  expect(await world.settle(runs.get('1').result())).toBe(14 * 90_000);
+});
+
+test('a node accepts its own metadata in reconfigure()', async () => {
+  const world = new World();
+  await world.node('a', job);
+  await world.pass(100);
+  const cluster = world.cluster('a');
+  cluster.reconfigure({ metadata: { ...cluster.self().metadata, zone: 'x' } });
+  expect(cluster.self().metadata['zone']).toBe('x');
+});
