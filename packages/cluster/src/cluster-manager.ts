@@ -442,6 +442,11 @@ export class ClusterManager<
     return this.#stores.valueMaxBytesOf(store);
   }
 
+  /** Returns where this store keeps states: in the memory of this process, on the disk of this node, or where all nodes find them. */
+  durabilityOf(store: StateStoreFactory): 'memory' | 'node' | 'cluster' {
+    return this.#stores.durabilityOf(store);
+  }
+
   /** For `@actor/workflow`: returns false if a member runs a release that can't read this stored format. */
   allMembersSupport(format: StoredFormat): boolean {
     return this.#incarnations.current?.versions.allMembersSupport(format) === true;

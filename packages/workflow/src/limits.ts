@@ -15,7 +15,7 @@ export interface LimitHandle {
    * Stops the limit from starting steps, until `resume()`. Running steps finish, and the others wait in the queue. Resolves when the pause is
    * stored. A limit can be paused before any step has used it.
    * @throws {@link ActorError} ACTOR_PROTOCOL_MISMATCH while a node with workflows runs an earlier release; ACTOR_CONFIG_INVALID if 1,000
-   * limits are paused already.
+   * limits are paused already, or if the first workflow of a node, whose store gets the pause, has a less durable store than another.
    */
   pause(options?: WaitOptions): Promise<LimitStatus>;
   /** Lets the queued steps start, in their order. Has no effect on a limit that is not paused. */

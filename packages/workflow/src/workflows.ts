@@ -197,5 +197,5 @@ function host(cluster: ClusterManager, workflow: Workflow, options: HostOptions 
   );
   site.worker.add(workflow.protocol.name, hosted);
   site.places.watch(workflow.protocol.name);
-  site.places.storePauses({ store, stateLoss, ignoreUnnamedStates });
+  site.places.addStorage(name, { store, stateLoss, ignoreUnnamedStates });
 }

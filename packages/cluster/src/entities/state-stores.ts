@@ -55,6 +55,11 @@ export class StateStores {
     return this.open(factory, true).valueMaxBytes;
   }
 
+  durabilityOf(factory: StateStoreFactory): 'memory' | 'node' | 'cluster' {
+    const { scope, backends } = this.open(factory, true);
+    return scope === 'node' && backends.some(({ durable }) => durable === false) ? 'memory' : scope;
+  }
+
   /** This node takes part in a group that keeps states of the cluster, so that a majority of all does. */
   keep(group: string): void {
     if (this.#isStopped || this.#groups.has(group)) return;

@@ -41,6 +41,7 @@ function newTable(): StateTable {
 
 export class MemoryStateStore implements StateStore {
   readonly scope = 'node';
+  readonly durable = false;
   readonly valueMaxBytes: number;
   readonly #limits: StateLimits;
   readonly #life = new StorageLife({

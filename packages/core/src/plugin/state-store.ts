@@ -48,6 +48,11 @@ export interface StateStore extends Startable, CapacitySource {
   /** Who finds what was written: only this node, or each node of the cluster, also once this one is lost. */
   readonly scope: 'node' | 'cluster';
   /**
+   * False for a store with the scope `node` whose states end with the process.
+   * @defaultValue true
+   */
+  readonly durable?: boolean | undefined;
+  /**
    * The most that a value, or a value with the events after it, may have, in bytes; each event counts
    * {@link eventHeadBytes} more than its own. Saving a value makes room for events.
    */

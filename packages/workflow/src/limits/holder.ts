@@ -1,18 +1,19 @@
 // The protocol with which a limit asks a node which of its slots the node holds. Nodes of all releases speak it.
 
 import { ask, type AskSpec, protocol, type Protocol } from '@actor/core';
+import type { WorkflowStore } from './pause-durability.ts';
 
 type HolderMessages = {
   /** Takes the name of a limit, and returns what `writeHeld` writes. */
   readonly held: AskSpec<string, readonly string[]>;
-  /** Does nothing. A node whose release ignores pauses doesn't know this message. */
-  readonly supportsPause: AskSpec<void, void>;
+  /** Returns the stores of the node's workflows, oldest first. A node whose release ignores pauses doesn't know this message. */
+  readonly stores: AskSpec<void, readonly WorkflowStore[]>;
 };
 
 /** Each node that runs workflows has an actor with this name. */
 export const Holder: Protocol<HolderMessages> = protocol('workflow-places', {
   held: ask<string, readonly string[]>(),
-  supportsPause: ask<void, void>(),
+  stores: ask<void, readonly WorkflowStore[]>(),
 });
 
 interface Held {

@@ -6,6 +6,7 @@ import { fromAnswer } from '../messages.ts';
 import { actorAt, hasNoActor } from '../peer-actor.ts';
 import { Holder } from './holder.ts';
 import type { Lender } from './lender.ts';
+import { requireDurablePause, type WorkflowStore } from './pause-durability.ts';
 import { pausesOf, tooManyPauses } from './pauses.ts';
 
 const askOptions = { timeoutMs: 2_000 };
@@ -61,8 +62,12 @@ export class PauseSwitch {
   /** Resolves when the value is stored. Calls must not overlap. */
   async set(isPaused: boolean): Promise<void> {
     const name = this.#name;
-    if (isPaused)
-      await Promise.all(this.#cluster.members().map(({ nodeId }) => this.#requireSupport(nodeId)));
+    if (isPaused) {
+      const nodes = this.#cluster
+        .members()
+        .map(async ({ nodeId: node }) => ({ node, stores: await this.#storesAt(node) }));
+      requireDurablePause(name, await Promise.all(nodes));
+    }
     this.#changes += 1;
     this.#isKnown = false;
     this.#isWriting = true;
@@ -84,13 +89,14 @@ export class PauseSwitch {
     this.#lender.isPaused = isPaused;
   }
 
-  /** The limit may move to any node with workflows, and an earlier release would start its steps. */
-  async #requireSupport(node: string): Promise<void> {
+  /** Rejects for a node of an earlier release: the limit may move there, and it would start the limit's steps. */
+  async #storesAt(node: string): Promise<readonly WorkflowStore[]> {
     try {
-      await actorAt(this.#cluster, node, Holder)?.ask.supportsPause(undefined, askOptions);
+      return (await actorAt(this.#cluster, node, Holder)?.ask.stores(undefined, askOptions)) ?? [];
     } catch (error) {
       if (isActorError(error, 'ACTOR_UNKNOWN_MESSAGE')) throw cannotPause(this.#name, `the node "${node}"`);
       if (!hasNoActor(error)) throw error;
+      return [];
     }
   }
 }

@@ -2,9 +2,20 @@
 // so a pause survives a move of its limit and a restart of all nodes. Its state is a stored format.
 
 import type { ClusterManager, EntityOptions } from '@actor/cluster';
-import { actor, ActorError, type ActorRef, ask, type AskSpec, protocol, type Protocol } from '@actor/core';
+import {
+  actor,
+  ActorError,
+  type ActorRef,
+  ask,
+  type AskSpec,
+  protocol,
+  type Protocol,
+  type StateStoreFactory,
+} from '@actor/core';
 
-export type PauseStorage = Pick<EntityOptions<void>, 'store' | 'stateLoss' | 'ignoreUnnamedStates'>;
+export interface PauseStorage extends Pick<EntityOptions<void>, 'stateLoss' | 'ignoreUnnamedStates'> {
+  readonly store: StateStoreFactory;
+}
 
 interface Setting {
   readonly name: string;

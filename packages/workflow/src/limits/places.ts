@@ -9,6 +9,7 @@ import type { Limit } from '../run.ts';
 import { newToken } from '../token.ts';
 import { Holder, writeHeld } from './holder.ts';
 import { limitActor, type LimitProtocol } from './limit-actor.ts';
+import type { WorkflowStore } from './pause-durability.ts';
 import { hostPauses, type PauseStorage } from './pauses.ts';
 
 /** One step's claim to a place. */
@@ -66,26 +67,26 @@ export class Places {
   readonly #searches = new Map<string, string>();
   /** The limits that are taken to be full. */
   readonly #full = new Set<string>();
+  readonly #stores: WorkflowStore[] = [];
   readonly #token: string;
   #turns = 0;
   #isSearching = false;
-  #storesPauses = false;
 
   constructor(cluster: ClusterManager) {
     this.#cluster = cluster;
     this.#token = newToken(cluster.system.runtime, 4);
     const holder = actor(Holder, {
       onStart: (ctx) => void ctx.every(searchMs, () => void this.#search(ctx.log)),
-      on: { held: (_, limit) => this.#report(limit), supportsPause: () => {} },
+      on: { held: (_, limit) => this.#report(limit), stores: () => [...this.#stores] },
     });
     cluster.registerActor(holder, { name: Holder.name });
     this.#limits = cluster.entities(limitActor(cluster), { shards: 16, passivateAfterMs: 30_000 });
   }
 
-  /** Hosts the list of paused limits in that storage, unless this node hosts it already. */
-  storePauses(storage: PauseStorage): void {
-    if (!this.#storesPauses) hostPauses(this.#cluster, storage);
-    this.#storesPauses = true;
+  /** Records the storage of a workflow. That of the first workflow also gets the list of paused limits. */
+  addStorage(workflow: string, storage: PauseStorage): void {
+    if (this.#stores.length === 0) hostPauses(this.#cluster, storage);
+    this.#stores.push({ workflow, durability: this.#cluster.durabilityOf(storage.store) });
   }
 
   /** The runs of that workflow may queue. */

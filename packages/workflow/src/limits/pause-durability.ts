@@ -1,0 +1,34 @@
+// Decides whether a pause would last as long as the runs that it holds back. Each node keeps the paused limits in the store of its first
+// workflow, and they may move to any node with workflows.
+
+import type { ClusterManager } from '@actor/cluster';
+import { ActorError } from '@actor/core';
+
+type Durability = ReturnType<ClusterManager['durabilityOf']>;
+
+export interface WorkflowStore {
+  readonly workflow: string;
+  readonly durability: Durability;
+}
+
+interface NodeStores {
+  readonly node: string;
+  /** In the order in which the node has added its workflows. */
+  readonly stores: readonly WorkflowStore[];
+}
+
+const ranks: Record<Durability, number> = { memory: 0, node: 1, cluster: 2 };
+
+/** @throws {@link ActorError} ACTOR_CONFIG_INVALID if a node keeps pauses in a store that is less durable than that of some workflow. */
+export function requireDurablePause(limit: string, nodes: readonly NodeStores[]): void {
+  const all = nodes.flatMap(({ stores }) => stores);
+  for (const { node, stores } of nodes) {
+    const [first] = stores;
+    const outlasting = first && all.find(({ durability }) => ranks[durability] > ranks[first.durability]);
+    if (first === undefined || outlasting === undefined) continue;
+    throw new ActorError(
+      'ACTOR_CONFIG_INVALID',
+      `The limit "${limit}" can't be paused: the node "${node}" keeps pauses in the store of its first workflow, "${first.workflow}", which may lose them while the runs of "${outlasting.workflow}" survive. At each node, call workflows() first for a workflow with the most durable store.`,
+    );
+  }
+}

@@ -1,0 +1,47 @@
+// The paused limits are kept in the store of each node's first workflow, which may be less durable than the stores of the others.
+
+import { ask, memoryStateStore, protocol } from '@actor/core';
+import { expect, test } from 'vitest';
+import { limits, workflow } from '../src/index.ts';
+import { Job, World } from './world.ts';
+
+const job = workflow(Job, async (_, input) => input);
+const scratch = workflow(protocol('scratch', { run: ask<string, string>() }), async (_, input) => input);
+const inMemory = () => ({ store: memoryStateStore(), stateLoss: 'accepted' as const });
+const pause = (world: World) => world.settle(limits(world.cluster('a')).get('smtp').pause());
+const refusal = (node: string) => ({
+  code: 'ACTOR_CONFIG_INVALID',
+  message: expect.stringMatching(`"${node}.*"scratch".*"job"`) as unknown,
+});
+
+test('pause() is rejected if the first workflow is in memory and another one is durable', async () => {
+  const world = new World();
+  await world.node('a', scratch, inMemory());
+  world.host('a', job);
+  await expect(pause(world)).rejects.toMatchObject(refusal('a'));
+  const status = limits(world.cluster('a')).get('smtp').status();
+  expect(await world.settle(status)).toMatchObject({ isPaused: false });
+});
+
+test('pause() is rejected if the pauses may move to a node that keeps them in memory', async () => {
+  const world = new World();
+  await world.node('a', job);
+  await world.node('b', scratch, inMemory());
+  await expect(pause(world)).rejects.toMatchObject(refusal('b'));
+});
+
+test('a pause survives a restart if the durable workflow comes first', async () => {
+  const world = new World();
+  await world.node('a', job);
+  world.host('a', scratch, inMemory());
+  await pause(world);
+  await world.deploy(job);
+  expect(await world.settle(limits(world.cluster('a')).paused())).toEqual(['smtp']);
+});
+
+test('pause() works if all workflows are in memory', async () => {
+  const world = new World();
+  await world.node('a', scratch, inMemory());
+  world.host('a', job, inMemory());
+  expect(await pause(world)).toMatchObject({ isPaused: true });
+});
