@@ -2,9 +2,9 @@
 // can't do that: the application's own listeners would still see the event, and other rejections would no longer end the process. So this
 // module wraps `process.emit`, and passes on each event that doesn't come from such code.
 
-import { AsyncLocalStorage } from 'node:async_hooks';
+import { SystemContext } from './system-context.ts';
 
-const handlers = new AsyncLocalStorage<((reason: unknown) => void) | undefined>();
+const handlers = new SystemContext<((reason: unknown) => void) | undefined>();
 /** Marks the process whose `emit` this module has wrapped. */
 const wrapped = Symbol('catchUnhandledRejections');
 
@@ -22,10 +22,10 @@ function install(): void {
   process.emit = function (this: unknown, ...event: unknown[]): boolean {
     if (event[0] === 'rejectionHandled' && caught.has(event[1] as object)) return true;
     // Node emits the event in the async context of the promise.
-    const handler = event[0] === 'unhandledRejection' ? handlers.getStore() : undefined;
+    const handler = event[0] === 'unhandledRejection' ? handlers.get() : undefined;
     if (handler === undefined) return emit.apply(this, event);
     caught.add(Object(event[2]) as object);
-    handlers.run(undefined, handler, event[1]);
+    handlers.run(undefined, () => handler(event[1]));
     return true;
   } as typeof process.emit;
 }

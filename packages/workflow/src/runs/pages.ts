@@ -22,7 +22,9 @@ const retryMs = 5_000;
 export class Pages {
   readonly #run: Run;
   readonly #changed: () => void;
-  readonly #life = new AbortController();
+  /** Created on first use: most runs have no pages, and aborting a signal is slow. */
+  #life: AbortController | undefined;
+  #isClosed = false;
   #loading: Promise<void> | undefined;
   #hasLoaded = false;
   #isWriting = false;
@@ -91,11 +93,13 @@ export class Pages {
   }
 
   close(): void {
-    this.#life.abort();
+    this.#isClosed = true;
+    this.#life?.abort();
   }
 
   async #retry(what: string, body: (signal: AbortSignal) => Promise<void>): Promise<void> {
-    const { signal } = this.#life;
+    if (this.#isClosed) return;
+    const { signal } = (this.#life ??= new AbortController());
     while (!signal.aborted) {
       try {
         await body(signal);
