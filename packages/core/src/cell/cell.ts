@@ -94,6 +94,14 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
     return !this.isStopped && (this.busy || this.extras?.works?.isUnderWay === true);
   }
 
+  get hasBackgroundWork(): boolean {
+    return !this.isStopped && this.extras?.works?.hasBackground === true;
+  }
+
+  announceStop(): void {
+    if (!this.isStopped) this.announceEnd();
+  }
+
   stop(reason: StopReason, hasDeadline = true): void {
     this.order({ kind: 'stop', reason, hasDeadline });
   }

@@ -79,6 +79,8 @@ export interface Tenant extends Pick<Recipient, 'send' | 'watch' | 'unwatch'> {
   readonly isWorking: boolean;
   /** A handler, a hook or background work is running. Streams and waiting messages don't count. */
   readonly isHandling?: boolean;
+  /** A promise of `ctx.work` is pending. */
+  readonly hasBackgroundWork?: boolean;
   /** One of its timers needs it to be there: it doesn't rest before, but it may move. */
   readonly isKeptAlive?: boolean;
   /** Its `onStart` is running. */
@@ -94,6 +96,8 @@ export interface Tenant extends Pick<Recipient, 'send' | 'watch' | 'unwatch'> {
    * ended, without a deadline, and handles messages until then.
    */
   retire?(reason: StopReason): boolean;
+  /** Aborts `ctx.stopping`. The entity handles messages until it is stopped. */
+  announceStop?(): void;
   /** A paused entity starts no message. Its timers, streams and background work go on, and it can be stopped. */
   setPaused?(isPaused: boolean): void;
   /** At once, whatever it does: that message is a dead letter, and its outcome unknown. */
