@@ -38,6 +38,7 @@ import { within, type WorkBudget } from '../shutdown.ts';
 import type { Activation } from './activation.ts';
 import type { BoundedStore } from './bounded-store.ts';
 import { Deletions } from './deletions.ts';
+import { Departure } from './departure.ts';
 import type { EntitiesInspection, ShardsInspection } from './entities-inspection.ts';
 import { type EntityEvent, entityEvents, type EntityEventsOptions } from './entity-events.ts';
 import { EntityHost, lookMs } from './entity-host.ts';
@@ -108,6 +109,7 @@ export class Entities {
   readonly #listTurns = new Map<BoundedStore | string, Turns>();
   /** The `stopTimeoutMs` of the entity types that set one. */
   readonly #stopTimeouts = new Map<string, number>();
+  readonly #departure: Departure;
   /** Resolves when the entities that were told to move have ended. */
   #closing: Promise<void> | undefined;
   #hasFinishedWork = false;
@@ -117,6 +119,12 @@ export class Entities {
     const { ownerships, runtime, localSystem, isReached } = options;
     this.#options = options;
     this.#starts = new StoreStarts(options);
+    this.#departure = new Departure({
+      ownerships,
+      runtime,
+      hosts: this.#hosts,
+      stopTimeouts: this.#stopTimeouts,
+    });
     this.#queries = new EntityQueries(options);
     this.#router = new EntityRouter({
       ...{ ownerships, runtime, isReached, discard: localSystem.discard },
@@ -235,27 +243,29 @@ export class Entities {
 
   /**
    * Tells all entities to move, and waits for their handlers and background work. Each shard leaves as soon as nothing runs in it.
-   * The lease is renewed meanwhile, so the other shards keep their single owner.
+   * The lease is renewed meanwhile, so the other shards keep their single owner. For a cluster without a consensus, see {@link Departure}.
    */
   async finishWork(budget: WorkBudget): Promise<void> {
     if (this.#hosts.size === 0 || this.#hasFinishedWork) return;
-    const { ownerships, runtime } = this.#options;
+    const { members, runtime } = this.#options;
     if (this.#closing === undefined) {
       this.#router.leave();
-      ownerships.handOver();
-      this.#closing = this.close({ kind: 'moved' });
+      this.#closing = this.#departure.start(members().length <= 1);
     }
     const hosts = [...this.#hosts.values()];
     const workMs = Math.max(budget.workMs, ...(budget.isExtensible ? this.#stopTimeouts.values() : []));
     const hasten = runtime.after(workMs, () => {
       this.#warnOfCutOff(workMs);
+      this.#departure.force();
       for (const host of hosts) host.hasten();
     });
     await within(runtime, workMs + budget.cleanupMs, async (signal) => {
       await this.#closing;
-      while (!signal.aborted && hosts.some(({ isDone }) => !isDone)) await pause(runtime, lookMs);
+      const isBusy = (): boolean => this.#departure.isPending || hosts.some(({ isDone }) => !isDone);
+      while (!signal.aborted && isBusy()) await pause(runtime, lookMs);
     });
     hasten.cancel();
+    this.#departure.force();
     for (const host of hosts) host.cutOff();
     this.#hasFinishedWork = true;
   }
@@ -300,6 +310,7 @@ export class Entities {
     this.#isStopped = true;
     this.#clocks.stop();
     this.#handovers.stop();
+    this.#departure.stop();
     this.#starts.stop();
     this.#queries.stop();
     this.#unsubscribe();
@@ -369,6 +380,7 @@ export class Entities {
       kept &&
       remindersOf({
         ...{ kind: name, protocol: actor.protocol, store: kept, turns, ownership, runtime, logger, refOf },
+        isRetained: () => this.#departure.retains(name),
         expiry: {
           kind: name,
           clocks,

@@ -99,6 +99,7 @@ export class EntityHost implements LocalEntities, Home {
   #look: Timer | undefined;
   /** Nothing begins here by itself any more. */
   #isOver = false;
+  #isStopAnnounced = false;
 
   constructor(options: EntityHostOptions) {
     const { living: open, turns, runtime, logger } = options;
@@ -252,6 +253,12 @@ export class EntityHost implements LocalEntities, Home {
       this.#options.reminders?.review(shard);
     }
     this.#raise();
+  }
+
+  /** Aborts `ctx.stopping` of all entities, also of those that start later. They go on handling messages. */
+  announceStop(): void {
+    this.#isStopAnnounced = true;
+    for (const { present } of this.living()) present?.announceStop?.();
   }
 
   /** Ends all of them. Resolves when that is done. */
@@ -420,6 +427,7 @@ export class EntityHost implements LocalEntities, Home {
       this.#drop(activation, this.#refuser(activation.entityId, error));
       return;
     }
+    if (this.#isStopAnnounced) tenant.announceStop?.();
     activation.begin(tenant);
   }
 

@@ -17,6 +17,8 @@ export interface EntityRemindersOptions {
   readonly store: KindStore;
   readonly expiry: ExpiryContext;
   readonly turns: Turns | undefined;
+  /** Returns true while the node is about to hand the entity type over. Due reminders are then left to the next owner. */
+  readonly isRetained: () => boolean;
   readonly refOf: (id: string) => ActorRef;
   readonly deliver: (inbound: Inbound) => void;
   readonly runtime: Runtime;
@@ -31,7 +33,7 @@ export function remindersOf(options: EntityRemindersOptions): Reminders {
   };
   return new Reminders({
     ...{ runtime, logger: logger.child({ entities: kind }), protocol, ownerOf, turns },
-    mayBegin: (shard) => ownerOf(shard)?.isLeaving === false,
+    mayBegin: (shard) => ownerOf(shard)?.isLeaving === false && !options.isRetained(),
     shards: () => ownership.shardsOf(kind) ?? 1,
     copy: (value) => store.payloads.copy(value),
     open: (shard, epoch) => store.reminders(shard, epoch),

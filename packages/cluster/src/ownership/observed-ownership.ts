@@ -194,8 +194,8 @@ export class ObservedOwnership implements Ownership {
     return () => this.#listeners.delete(listener);
   }
 
-  handOver(): void {
-    this.#kinds.clear();
+  handOver(retained?: ReadonlySet<string>): void {
+    for (const kind of this.#kinds.keys()) if (retained?.has(kind) !== true) this.#kinds.delete(kind);
     this.#announce();
   }
 

@@ -64,8 +64,11 @@ export interface Ownership {
   surpass(kind: string, shard: number, epoch: number, seen: number): Promise<void>;
   /** Called whenever an answer may have changed, with the kinds that it is about. `isHeld` is about all. */
   onChange(listener: (kinds?: ChangedKinds) => void): Unsubscribe;
-  /** The node is to leave: it gets nothing any more, and whatever it has is for others. */
-  handOver(): void;
+  /**
+   * The node is to leave: it gets nothing any more, and whatever it has is for others.
+   * @param retained - entity types without agreed owners that the node keeps until a later call
+   */
+  handOver(retained?: ReadonlySet<string>): void;
   /** The node leaves, and its entities have ended. @param deadlineMs - for whatever else is done under its lease */
   leave(deadlineMs: number): Promise<void>;
   stop(): void;

@@ -39,8 +39,14 @@ export class Ownerships {
     };
   }
 
-  handOver(): void {
-    for (const ownership of this.#all) ownership.handOver();
+  /** Returns whether the nodes agree on the owners of that entity type. */
+  isAgreed(kind: string): boolean {
+    return this.of(kind) === this.#agreed;
+  }
+
+  /** See {@link Ownership.handOver}. */
+  handOver(retained: ReadonlySet<string>): void {
+    for (const ownership of this.#all) ownership.handOver(retained);
   }
 
   async leave(deadlineMs: number): Promise<void> {
