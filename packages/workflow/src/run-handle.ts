@@ -209,7 +209,7 @@ export class Handle {
 
   async start(input?: unknown, options?: StartOptions): Promise<StartResult & void> {
     const { token: _, started, ...status } = await this.#start(input, startOptions.read(options), false);
-    return { ...status, started } as StartResult & void;
+    return { started, ...status } as StartResult & void;
   }
 
   async run(input?: unknown, options?: StartOptions): Promise<unknown> {

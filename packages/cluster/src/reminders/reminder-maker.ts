@@ -73,7 +73,7 @@ export class ReminderMaker {
     // What is not there takes no room.
     const given = Object.entries(all).filter(([, value]) => value !== undefined);
     const change = this.#copy({ id, name, set: Object.fromEntries(given) as unknown as KeptReminder });
-    return { ...change, setting: { nowMs: tried.askedMs, isStarting } };
+    return { setting: { nowMs: tried.askedMs, isStarting }, ...change };
   }
 
   /** Those that a write of the state is given. @throws {@link ActorError} naming what is wrong. */

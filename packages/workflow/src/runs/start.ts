@@ -113,7 +113,7 @@ function reply(runner: Runner, { waits = false }: StartRequest, started: boolean
   const token = tokenOf(runner.journal.history);
   const answer = (): StartReply | Later => {
     const status = waits ? outcome(runner) : runner.status();
-    return status === later ? later : { ...status, started, token };
+    return status === later ? later : { started, token, ...status };
   };
   const isStored = tokenOf(runner.journal.kept) === token;
   return isStored ? answer() : runner.kept().then(answer);
