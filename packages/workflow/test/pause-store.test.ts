@@ -39,7 +39,7 @@ test('a pause survives a restart if the durable workflow comes first', async () 
   expect(await world.settle(limits(world.cluster('a')).paused())).toEqual(['smtp']);
 });
 
-test('pause() works if all workflows are in memory', async () => {
+test('a limit can be paused if all workflows are in memory', async () => {
   const world = new World();
   await world.node('a', scratch, inMemory());
   world.host('a', job, inMemory());
