@@ -166,6 +166,9 @@ describe.runIf(found.folder !== undefined)('with Prometheus', () => {
     const before = new Set(await series());
     for (let from = 500; from < 10_500; from += 500) await add(from, 500);
     await scraped();
-    expect((await series()).filter((one) => !before.has(one))).toEqual([]);
+    const added = (await series()).filter((one) => !before.has(one));
+    // A move or an error adds a series for its reason or code when it first happens, which depends on the load of the machine.
+    expect(added.filter((one) => !/"(reason|kind)":|"code":"ACTOR_/.test(one))).toEqual([]);
+    expect(added.filter((one) => one.includes('cart-'))).toEqual([]);
   });
 });

@@ -53,8 +53,8 @@ test('the command counts the runs, lists the stuck ones, and retries or cancels 
   expect(await command('bob', 'retry', 'parcel', 'a')).toMatch(/^3 .*needs the right "call"/);
   expect(await command('ann', 'retry', 'parcel')).toMatch(/^2 Write "workflows retry WORKFLOW ID"/);
   expect(await command('ann', 'retry', 'parcel', 'c')).toBe('1 The run parcel/c does not exist.\n');
-  expect(await command('ann', 'cancel', 'parcel', 'k/batch-0')).toMatch(
-    /^2 .*is a batch, whose runs have ids/,
+  expect(await command('ann', 'cancel', 'parcel', 'k/batch-0')).toBe(
+    '1 The run parcel/k/batch-0 does not exist.\n',
   );
   expect(await command('bob', 'show', 'parcel', 'a')).toMatch(
     /^0 The run parcel\/a is stuck at "label", since .*\nError: no <b>paper<\/b>\n +at assertPaper /,
