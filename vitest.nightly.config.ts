@@ -1,4 +1,4 @@
-// What `pnpm test:nightly` runs: the benchmarks, and the seeds that `npm test` leaves out. They keep both cores of a small machine busy
+// What `pnpm test:nightly` runs: the benchmarks, a load test, and the seeds that `npm test` leaves out. They keep both cores of a small machine busy
 // for minutes, which the time limit of `.ci/run` has no room for.
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';

@@ -39,6 +39,7 @@ export const withGossip = {
 
 /** The `*.long.int.test.ts` files that `pnpm test:nightly` runs instead of `pnpm test:long`. */
 export const nightlyFiles = [
+  'packages/postgres/test/reminders.long.int.test.ts',
   'tools/bench/test/bench.long.int.test.ts',
   'tools/sim/test/seeds.long.int.test.ts',
 ];
