@@ -33,8 +33,13 @@ export function withOneWrongClock({ faults }: FaultSchedule, seed: number, nodes
 
 function clockChanges({ faults }: FaultSchedule): readonly ClockChange[] {
   return faults.flatMap((fault) => {
-    if (fault.kind === 'clock-drift') return { node: fault.node, byMs: (fault.rate - 1) * fault.forMs };
-    return fault.kind === 'clock-jump' ? fault : [];
+    if (fault.kind !== 'clock-drift') return fault.kind === 'clock-jump' ? fault : [];
+    // A clock has one rate, so a drift lasts until any drift of its node starts or ends.
+    const changesMs = faults
+      .filter((other) => other.kind === 'clock-drift' && other.node === fault.node)
+      .flatMap(({ atMs, forMs }) => [atMs, atMs + forMs]);
+    const endMs = Math.min(fault.atMs + fault.forMs, ...changesMs.filter((ms) => ms > fault.atMs));
+    return { node: fault.node, byMs: (fault.rate - 1) * (endMs - fault.atMs) };
   });
 }
 
