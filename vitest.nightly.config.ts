@@ -9,7 +9,7 @@ export default defineConfig({
   test: {
     maxWorkers: availableParallelism(),
     projects: [
-      integration('nightly', { include: nightlyFiles }),
+      integration('nightly', { include: nightlyFiles, exclude: [] }),
       built('seeds', {
         include: [
           'packages/testkit/test/{cluster,consensus,services,sizes}.sim.test.ts',
