@@ -3,7 +3,7 @@
 import { availableParallelism } from 'node:os';
 import { defineProject, type Plugin, type TestUserConfig } from 'vitest/config';
 import { read, written } from './tools/workspace.ts';
-import { ours, withGossip } from './vitest.shared.ts';
+import { excluding, ours, withGossip } from './vitest.shared.ts';
 
 type Project = ReturnType<typeof defineProject>;
 type Options = Pick<
@@ -26,7 +26,13 @@ const sourceToBuild: Plugin = {
 export const built = (name: string, options: Options): Project =>
   defineProject({
     plugins: [sourceToBuild],
-    test: { name, ...ours, server: { deps: { external: [/\/packages\/[^/]+\/dist\//] } }, ...options },
+    test: {
+      name,
+      ...ours,
+      server: { deps: { external: [/\/packages\/[^/]+\/dist\//] } },
+      ...options,
+      exclude: excluding(options.exclude),
+    },
   });
 
 /** Simulated clusters run a lot of code briefly: inlining costs the compiler more time than it saves. */

@@ -15,6 +15,13 @@ export const ours = {
   tags: [{ name: 'long', description: 'Runs in `pnpm test:long` instead of `npm test`.' }],
 };
 
+/** A project's `exclude` replaces Vitest's default. Without these patterns, the search for test files follows every link between packages. */
+export const excluding = (patterns: readonly string[] = []): string[] => [
+  '**/node_modules/**',
+  '**/dist/**',
+  ...patterns,
+];
+
 interface Changes {
   readonly include?: string[];
   readonly exclude?: string[];
@@ -25,9 +32,10 @@ export const unit = (name: string, changes: Changes = {}): ReturnType<typeof def
   defineProject({
     ...fromSource,
     test: {
-      ...{ name, include: ['test/**/*.test.ts'], exclude: ['**/*.int.test.ts'] },
+      ...{ name, include: ['test/**/*.test.ts'] },
       ...ours,
       ...changes,
+      exclude: excluding(changes.exclude ?? ['**/*.int.test.ts']),
     },
   });
 
@@ -51,8 +59,9 @@ export const integration = (name: string, changes: Changes = {}): ReturnType<typ
   defineProject({
     ...(!threaded.has(name) && fromSource),
     test: {
-      ...{ name: `${name}:int`, include: ['test/**/*.int.test.ts'], exclude: ['**/*.long.int.test.ts'] },
+      ...{ name: `${name}:int`, include: ['test/**/*.int.test.ts'] },
       ...ours,
       ...changes,
+      exclude: excluding(changes.exclude ?? ['**/*.long.int.test.ts']),
     },
   });
