@@ -60,11 +60,8 @@ export async function runMutations(
   let areFound = true;
   try {
     for (const mutation of mutations.filter(isAsked)) {
-      const mutant = mutate(
-        mutation,
-        mutation.built ?? built,
-        `${mutation.row}-${mutations.indexOf(mutation)}`,
-      );
+      const mutant = join(copies, `${mutation.row}-${mutations.indexOf(mutation)}`);
+      writeMutant(mutation, mutation.built ?? built, mutant);
       const { schedule } = mutation;
       const given = { size: mutation.size ?? size, ...(schedule && { schedule }) };
       const first = { simulation, seed: firstSeed, mutant, ...given };
@@ -82,20 +79,22 @@ export async function runMutations(
   return areFound;
 }
 
-/** @returns The folder of a copy with the bug in it. */
-function mutate({ row, file, text, replacement }: Mutation, built: string, name: string): string {
-  const folder = join(copies, name);
+/** Copies the built package to `folder`, with the bug in it. */
+function writeMutant(mutation: Mutation, built: string, folder: string): void {
   mkdirSync(folder, { recursive: true });
   cpSync(built, folder, { recursive: true });
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
-  const path = join(folder, file);
-  const [before, after, ...others] = readFileSync(path, 'utf8').split(text);
+  writeFileSync(join(folder, mutation.file), mutatedFile(mutation, built));
+}
+
+/** Returns the content of the mutation's file with the bug in it. Throws unless the text to replace occurs exactly once. */
+export function mutatedFile({ row, file, text, replacement }: Mutation, built: string): string {
+  const [before, after, ...others] = readFileSync(join(built, file), 'utf8').split(text);
   if (after === undefined || others.length > 0)
     throw new TypeError(
       `${row}: ${file} has the text ${others.length === 0 ? 'nowhere' : 'more than once'}: ${text}`,
     );
-  writeFileSync(path, `${before}${replacement}${after}`);
-  return folder;
+  return `${before}${replacement}${after}`;
 }
 
 function* jobs(first: Job, seeds: number): Generator<Job> {

@@ -17,13 +17,14 @@ export async function* runAll(jobs: Iterator<Job>, workers: number): AsyncGenera
   };
   const work = async (): Promise<void> => {
     working += 1;
-    let worker = start();
+    let worker: Worker | undefined;
     for (let next = jobs.next(); next.done !== true; next = jobs.next()) {
+      worker ??= start();
       const outcome = await run(worker, next.value);
-      if (outcome.failure?.startsWith(uncaught) === true) worker = start();
+      if (outcome.failure?.startsWith(uncaught) === true) worker = undefined;
       give(outcome);
     }
-    await worker.terminate();
+    await worker?.terminate();
     working -= 1;
     wake();
   };

@@ -47,15 +47,10 @@ describe('pnpm sim cluster', () => {
     }
   });
 
-  test.each([
-    ['cluster', 'C1'],
-    ['raft', 'R1'],
-    ['gossip', 'S1'],
-    ['postgres', 'P1'],
-  ])('knows for each known bug of %s where in the code it goes', (simulation, row) => {
-    const { status, stdout, stderr } = sim(simulation, '--mutations', '--seeds', '0');
+  test('exits with 1 when no seed finds a known bug', () => {
+    const { status, stdout, stderr } = sim('raft', '--mutations', '--row', 'R1', '--seeds', '0');
     expect(stderr).toBe('');
-    expect(stdout).toMatch(new RegExp(`^${row} .*\\n +NOT FOUND by 0 seeds`));
+    expect(stdout).toMatch(/^R1 .*\n +NOT FOUND by 0 seeds/);
     expect(status).toBe(1);
   });
 

@@ -1,0 +1,16 @@
+// The known bugs that `pnpm sim --mutations` injects are text replacements in the built packages, which a change to the code can outdate.
+import { expect, test } from 'vitest';
+import { clusterBugs } from '../src/cluster/mutations.ts';
+import { gossipBugs } from '../src/gossip/mutations.ts';
+import { mutatedFile } from '../src/mutation-gate.ts';
+import { postgresBugs } from '../src/postgres/mutations.ts';
+import { raftBugs } from '../src/raft/mutations.ts';
+
+test.each([clusterBugs, gossipBugs, postgresBugs, raftBugs])(
+  'every known bug of $simulation can be injected into the built code',
+  ({ built, mutations }) => {
+    expect(mutations).not.toEqual([]);
+    for (const mutation of mutations)
+      expect(mutatedFile(mutation, mutation.built ?? built)).toContain(mutation.replacement);
+  },
+);
