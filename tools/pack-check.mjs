@@ -1,43 +1,43 @@
-// Packs every package as it would be published and has the result judged: publint for the manifest and its files, attw
-// for what a user's compiler finds. attw can pack by itself, but with npm, which knows nothing of `publishConfig.exports`.
-import { execFile } from 'node:child_process';
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { availableParallelism, tmpdir } from 'node:os';
+// Packs every package as it would be published and checks the tarballs: publint for the manifest and its files, attw for the types
+// that a user's compiler finds. Both run in this process, because starting them for each package takes longer than the checks.
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { checkPackage, createPackageFromTarballData } from '@arethetypeswrong/core';
+import { problemKindInfo } from '@arethetypeswrong/core/problems';
+import { publint } from 'publint';
+import { formatMessage } from 'publint/utils';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
-const bin = (name) => join(root, 'node_modules', '.bin', name);
+/** The packages are ECMAScript modules only. This is attw's profile `esm-only`. */
+const unsupportedResolutions = new Set(['node10', 'node16-cjs']);
 
-/** Runs quietly; what a failing tool said is printed. */
-function passes(cwd, command, ...args) {
-  return new Promise((resolve) => {
-    execFile(command, args, { cwd }, (error, stdout, stderr) => {
-      if (error) console.error(`${stdout}${stderr}`);
-      resolve(!error);
-    });
-  });
+async function manifestProblems(bytes) {
+  const { messages, pkg } = await publint({ pack: { tarball: bytes.buffer }, strict: true });
+  return messages.filter(({ type }) => type === 'error').map((message) => formatMessage(message, pkg));
 }
 
-async function judge(short) {
-  const tarballs = mkdtempSync(join(tmpdir(), 'actor-pack-'));
-  const folder = join(root, 'packages', short);
-  try {
-    if (!(await passes(folder, bin('pnpm'), 'pack', '--pack-destination', tarballs))) return false;
-    const [tarball = ''] = readdirSync(tarballs).map((name) => join(tarballs, name));
-    const isPublishable = await passes(folder, bin('publint'), '--strict', tarball);
-    return (await passes(folder, bin('attw'), tarball, '--profile', 'esm-only')) && isPublishable;
-  } finally {
-    rmSync(tarballs, { recursive: true, force: true });
+async function typeProblems(bytes) {
+  const analysis = await checkPackage(createPackageFromTarballData(bytes));
+  if (!analysis.types) return ['The package has no types.'];
+  return analysis.problems
+    .filter(({ resolutionKind }) => !unsupportedResolutions.has(resolutionKind))
+    .map((problem) => `${problemKindInfo[problem.kind].title}: ${JSON.stringify(problem)}`);
+}
+
+const folder = mkdtempSync(join(tmpdir(), 'actor-pack-'));
+try {
+  // Only pnpm applies `publishConfig.exports`.
+  const pack = ['-r', '--filter', './packages/*', 'pack', '--pack-destination', folder];
+  execFileSync(join(root, 'node_modules', '.bin', 'pnpm'), pack, { cwd: root, encoding: 'utf8' });
+  for (const name of readdirSync(folder)) {
+    const bytes = new Uint8Array(readFileSync(join(folder, name)));
+    const problems = [...(await manifestProblems(bytes)), ...(await typeProblems(bytes))];
+    console.log([`${problems.length === 0 ? 'good' : 'BAD '}  ${name}`, ...problems].join('\n      '));
+    if (problems.length > 0) process.exitCode = 1;
   }
+} finally {
+  rmSync(folder, { recursive: true, force: true });
 }
-
-const waiting = readdirSync(join(root, 'packages')).values();
-async function judgeWaiting() {
-  for (const short of waiting) {
-    const isGood = await judge(short);
-    console.log(`${isGood ? 'good' : 'BAD '}  ${short}`);
-    if (!isGood) process.exitCode = 1;
-  }
-}
-await Promise.all(Array.from({ length: availableParallelism() }, judgeWaiting));
