@@ -8,7 +8,15 @@ import { excluding, ours, withGossip } from './vitest.shared.ts';
 type Project = ReturnType<typeof defineProject>;
 type Options = Pick<
   TestUserConfig,
-  'include' | 'exclude' | 'env' | 'execArgv' | 'maxWorkers' | 'sequence' | 'tagsFilter'
+  | 'include'
+  | 'exclude'
+  | 'env'
+  | 'execArgv'
+  | 'maxWorkers'
+  | 'sequence'
+  | 'tagsFilter'
+  | 'testTimeout'
+  | 'hookTimeout'
 >;
 
 /** Redirects imports of `packages/NAME/src/FILE.ts` to `packages/NAME/dist/FILE.js`. */
@@ -46,6 +54,9 @@ export const simulationFlags = [
 export const mostlyWaiting = {
   maxWorkers: Math.max(4, availableParallelism()),
   sequence: { groupOrder: 1 },
+  // A test that does compute gets only a share of a core then, and only one that hangs may time out.
+  testTimeout: 180_000,
+  hookTimeout: 180_000,
 };
 
 type TagExpression = 'long' | '!long';
