@@ -23,7 +23,7 @@ function runDemo(): Promise<Run> {
 let demo: Run;
 beforeAll(async () => {
   demo = await runDemo();
-}, 60_000);
+});
 
 const counted = String.raw`total (\d+), by (node-\d) in epoch (\d+)`;
 

@@ -38,7 +38,7 @@ beforeAll(async () => {
   ports = await freePorts(6);
   nodes = [0, 1, 2].map(start);
   await Promise.all(nodes.map((node) => node.says('leads')));
-}, 60_000);
+});
 afterAll(() => {
   for (const node of nodes) node.process.kill('SIGKILL');
   rmSync(data, { recursive: true, force: true });

@@ -19,8 +19,8 @@ let world: EntityWorld;
 beforeAll(async () => {
   world = await EntityWorld.open();
   await world.begin();
-}, 60_000);
-afterAll(() => world.close(), 60_000);
+});
+afterAll(() => world.close());
 
 interface Fault {
   readonly begin: (nodes: readonly number[]) => void;

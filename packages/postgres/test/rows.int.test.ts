@@ -358,5 +358,5 @@ describe.skipIf(!hasPostgres)('rows and times in PostgreSQL', () => {
       await client.query('rollback');
       expect(after - before, statistics).toBeLessThan(10);
     }
-  }, 60_000);
+  });
 });

@@ -23,8 +23,8 @@ describe.each(releases())('a cluster of release %s', (release) => {
     writeFileSync(previous, released(release, 'node.mjs.br'));
     world = await EntityWorld.open();
     await world.begin([previous, present, previous, present, previous]);
-  }, 60_000);
-  afterAll(() => world.close(), 60_000);
+  });
+  afterAll(() => world.close());
 
   const renew = async (program: string, appVersion: string, nodes: readonly number[]): Promise<void> => {
     let isOver = false;
