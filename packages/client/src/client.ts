@@ -1,6 +1,7 @@
 // The client as its program sees it. Refs are made of names alone, and typed by a contract that need not be in the bundle.
 
 import {
+  type ActorError,
   type Asks,
   isActorError,
   type Protocol,
@@ -51,6 +52,8 @@ export interface SubscribeOptions {
 
 export interface Client {
   readonly status: ClientStatus;
+  /** Why the last connection was lost, failed or was refused. Undefined while the status is `open`. */
+  readonly lastError?: ActorError | undefined;
   /** @param key - what `to` of the gateway gets, such as the id of an entity */
   ref<P extends Protocol>(name: string, key?: string): ClientRef<P>;
   /**
@@ -81,6 +84,9 @@ export function connect(options: ClientOptions): Client {
   return {
     get status() {
       return session.status;
+    },
+    get lastError() {
+      return session.lastError;
     },
     ref<P extends Protocol>(to: string, key?: string) {
       const table = <O>(

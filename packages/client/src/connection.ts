@@ -1,8 +1,9 @@
 // Keeps a WebSocket to the gateway open: dials, notices silence, and dials again. At most one socket counts at a time.
 
-import type { Timer } from '@actor/core';
+import { ActorError, type Timer } from '@actor/core';
+import { messageOf } from '@actor/core/plugin';
 import { type Settings, targetOf } from './options.ts';
-import { type ClientSocket, onWaking } from './platform.ts';
+import { type ClientSocket, onPageEvent } from './platform.ts';
 import { cutCode, subprotocol } from './wire/frames.ts';
 
 export interface ConnectionListener {
@@ -12,15 +13,27 @@ export interface ConnectionListener {
   lost(code: number | undefined): void;
 }
 
+/** A `close` event has a code. An `error` event has a message with the package `ws`, and nothing in a browser. */
+interface SocketEnd {
+  readonly code?: number;
+  readonly message?: string;
+}
+
 /** So long the gateway may be silent when it owes a frame. */
 export const answerMs = 5_000;
 /** The waits between tries double up to this. Each is a random part of that, so that clients don't come back in step. */
 const retryMaxMs = 5_000;
 const patienceMax = 8;
+/** The pauses before these retries add up to less than 4 s, so an ask with the default timeout still gets the gateway's error. */
+const tokenRetriesMax = 4;
+/** One or two failed attempts are normal during a deploy. */
+const failedDialsToReport = 3;
 /** The package `ws` would wait 30 s for a dead peer, and keep a script running. */
 const closeMs = 500;
 
 export class Connection {
+  /** Why the last connection or attempt failed. Undefined once the gateway has welcomed the client. */
+  error: ActorError | undefined;
   readonly #settings: Settings;
   readonly #listener: ConnectionListener;
   #socket: ClientSocket | undefined;
@@ -31,6 +44,10 @@ export class Connection {
   /** Grows with each try that ends, so that what belongs to it is passed over. */
   #attempt = 0;
   #failures = 0;
+  #failedDials = 0;
+  #tokenRetries = 0;
+  /** The rejection that the next call of `token` receives. */
+  #rejection: ActorError | undefined;
   /** A large frame on a slow line looks like silence. So after silence has ended a connection, the next one waits longer for its first frame. */
   #patience = 1;
   /** 0 until the gateway has welcomed this socket. */
@@ -44,13 +61,14 @@ export class Connection {
   /** @throws {@link ActorError} ACTOR_CONFIG_INVALID when there is no `WebSocket`, or the URL is none. */
   start(): void {
     targetOf(this.#settings);
-    onWaking('addEventListener', this.#wake);
+    onPageEvent('addEventListener', this.#onPageEvent);
+    this.#tokenRetries = 0;
     void this.#dial();
   }
 
   /** Ends the session too. */
   stop(): void {
-    onWaking('removeEventListener', this.#wake);
+    onPageEvent('removeEventListener', this.#onPageEvent);
     this.#drop(1_000);
   }
 
@@ -60,11 +78,24 @@ export class Connection {
 
   async token(): Promise<string | undefined> {
     const { token } = this.#settings;
-    return (typeof token === 'function' ? await token() : token) ?? undefined;
+    const rejection = this.#rejection;
+    const value = typeof token === 'function' ? await token(rejection) : token;
+    // If `token` threw, it has refreshed nothing, and gets the rejection again.
+    if (rejection === this.#rejection) this.#rejection = undefined;
+    return value ?? undefined;
+  }
+
+  /** Records that the gateway rejected the token. Returns true if another attempt may bring a fresh one. */
+  rejectToken(): boolean {
+    this.#rejection = this.error;
+    // The gateway is reachable, so the backoff of an earlier outage doesn't apply.
+    this.#failures = this.#tokenRetries;
+    return typeof this.#settings.token === 'function' && this.#tokenRetries++ < tokenRetriesMax;
   }
 
   welcomed(beatMs: number): void {
-    this.#failures = 0;
+    this.#failures = this.#failedDials = this.#tokenRetries = 0;
+    this.error = undefined;
     this.#beatMs = beatMs;
     this.#heard();
   }
@@ -77,8 +108,20 @@ export class Connection {
     this.#dueMs = dueMs;
     this.#after(waitMs, () => {
       if (this.#beatMs > 0) this.#patience = Math.min(2 * this.#patience, patienceMax);
-      this.redial();
+      this.fail('timed out');
     });
+  }
+
+  /** Records why the socket is unusable, and dials again. An outage is reported to `onError` once. */
+  fail(why: string, closeCode?: number): void {
+    const { url, onError } = this.#settings;
+    const hint =
+      this.#beatMs > 0
+        ? ''
+        : " Check the URL, that proxies forward WebSocket upgrades, and the gateway's origins option.";
+    this.error = new ActorError('ACTOR_NO_ROUTE', `The connection to ${String(url)} failed (${why}).${hint}`);
+    if (hint && ++this.#failedDials === failedDialsToReport) onError(this.error);
+    this.redial(cutCode, closeCode);
   }
 
   /** Closes the socket and dials again: after 1000 the session is over, and there is no reason to wait. */
@@ -90,11 +133,17 @@ export class Connection {
   }
 
   /** Timers of a hidden page are late, and its network may be another one. */
-  readonly #wake = (): void => {
-    if (this.#dueMs === undefined) void this.#dial();
-    else if (this.#beatMs > 0) {
+  readonly #onPageEvent = ({ type }: { readonly type: string }): void => {
+    if (this.#beatMs > 0) {
+      // The client keeps dialling while offline: a gateway on the same machine or behind a VPN may still be reachable.
+      if (type === 'offline') return this.fail('the device is offline');
       this.send('{"beat":1}');
       this.expect(answerMs / 2);
+    } else if (type === 'online' || this.#dueMs === undefined) {
+      // An attempt that started without a network may hang until its timeout.
+      this.#drop(cutCode);
+      this.#failures = 0;
+      void this.#dial();
     }
   };
 
@@ -120,15 +169,19 @@ export class Connection {
         this.#listener.received(data as string);
       };
       const opened = (): void => this.#listener.opened(token);
-      const closed = ({ code }: { readonly code?: number } = {}): void => this.redial(cutCode, code);
+      const closed = ({ code, message }: SocketEnd = {}): void =>
+        this.fail(message || `close code ${code ?? 1_006}`, code);
       socket.addEventListener('open', current(opened));
       socket.addEventListener('message', current(received));
       socket.addEventListener('close', current(closed));
       // Not every platform tells of `close` after a refused handshake.
       socket.addEventListener('error', current(closed));
-    } catch (error) {
-      current(() => this.redial())();
-      this.#settings.onError(error);
+    } catch (cause) {
+      current(() => {
+        this.error = new ActorError('ACTOR_NO_ROUTE', `Can't connect: ${messageOf(cause)}`, { cause });
+        this.redial();
+      })();
+      this.#settings.onError(cause);
     }
   }
 

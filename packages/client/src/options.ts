@@ -9,8 +9,24 @@ export type MaybeToken = string | null | undefined;
 export interface ClientOptions {
   /** The path of the gateway, as `/actors`; outside a page, the whole URL. */
   readonly url: string | URL;
-  /** What `authenticate` of the gateway gets. A function is called for each connection, and before a token expires. */
-  readonly token?: string | null | (() => MaybeToken | PromiseLike<MaybeToken>) | undefined;
+  /**
+   * What `authenticate` of the gateway gets. A function is called for each connection, and before a token expires. If the gateway rejected the
+   * previous token, the function receives that error and should bypass its cache. The client retries four times, and open calls wait.
+   * @example
+   * token: (rejection) => auth.getToken({ forceRefresh: rejection !== undefined })
+   */
+  readonly token?:
+    | string
+    | null
+    // This form accepts a library's function whose optional parameter has another type.
+    | (() => MaybeToken | PromiseLike<MaybeToken>)
+    | ((rejection?: ActorError) => MaybeToken | PromiseLike<MaybeToken>)
+    | undefined;
+  /**
+   * The subject of the user that the page was rendered for. The gateway refuses any other user, even on the first connection.
+   * @defaultValue the user of the first connection
+   */
+  readonly subject?: string | undefined;
   /**
    * How long an ask waits for its answer, in milliseconds.
    * @defaultValue 5000
@@ -18,7 +34,7 @@ export interface ClientOptions {
   readonly askTimeoutMs?: number | undefined;
   /**
    * Hears of errors that no call can get: a tell that was refused or may be lost, a subscription that has ended, a `token` that threw, a
-   * gateway that has no room.
+   * gateway that has no room, or three failed connection attempts in a row.
    * @defaultValue `console.warn`
    */
   readonly onError?: ((error: unknown) => void) | undefined;
@@ -34,7 +50,7 @@ export interface ClientOptions {
   readonly runtime?: ClientRuntime | undefined;
 }
 
-export interface Settings extends Pick<ClientOptions, 'url' | 'token' | 'WebSocket'> {
+export interface Settings extends Pick<ClientOptions, 'url' | 'token' | 'subject' | 'WebSocket'> {
   readonly askTimeoutMs: number;
   readonly onError: (error: unknown) => void;
   readonly runtime: ClientRuntime;
@@ -45,7 +61,7 @@ export const wrongOption = (why: string): ActorError => new ActorError('ACTOR_CO
 export function settingsOf(options: ClientOptions): Settings {
   if (!options?.url) throw wrongOption('url is missing: write connect({ url }).');
   for (const name in options) {
-    if (!/^(url|token|askTimeoutMs|onError|WebSocket|runtime)$/.test(name))
+    if (!/^(url|token|subject|askTimeoutMs|onError|WebSocket|runtime)$/.test(name))
       throw wrongOption(`${name} is not an option.`);
   }
   // oxlint-disable-next-line no-console -- a page has no other log

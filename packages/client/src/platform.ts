@@ -37,9 +37,12 @@ export const platformRuntime: ClientRuntime = {
   random: () => Math.random(),
 };
 
-/** Adds or removes a listener that hears when the page is shown or hidden, or the network returns. */
-export function onWaking(how: 'addEventListener' | 'removeEventListener', listener: () => void): void {
-  for (const type of ['online', 'visibilitychange', 'pageshow']) page[how]?.(type, listener);
+/** Adds or removes a listener that hears when the page is shown or hidden, and when the network is lost or returns. */
+export function onPageEvent(
+  how: 'addEventListener' | 'removeEventListener',
+  listener: (event: { readonly type: string }) => void,
+): void {
+  for (const type of ['online', 'offline', 'visibilitychange', 'pageshow']) page[how]?.(type, listener);
 }
 
 /** Runs code of the program. What it throws is an unhandled rejection there, and leaves the client as it was. */

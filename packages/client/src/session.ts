@@ -6,12 +6,12 @@ import { answerMs, Connection } from './connection.ts';
 import type { Settings } from './options.ts';
 import { Outbox } from './outbox.ts';
 import { guarded } from './platform.ts';
-import { counts, type Failure, kindOf, type Welcome, weightOf } from './wire/frames.ts';
+import { counts, type Failure, kindOf, type RefusalReason, type Welcome, weightOf } from './wire/frames.ts';
 import { fromWire } from './wire/values.ts';
 
 /**
- * `idle`: nothing has needed a connection yet. `connecting`: also after a cut; calls wait. `refused`: the gateway has not accepted the token,
- * and the next call tries again. `closed`: for good.
+ * `idle`: nothing has needed a connection yet. `connecting`: also after a cut; calls wait. `refused`: the gateway has not accepted the token or
+ * the user, and the next call tries again. `closed`: for good.
  */
 export type ClientStatus = 'idle' | 'connecting' | 'open' | 'refused' | 'closed';
 
@@ -21,6 +21,14 @@ type Frame = Welcome & Failure & Readonly<{ news: string; n: number; p: unknown 
 
 /** The gateway is told of what has arrived when it weighs so much, and with each beat. */
 const unseenMaxBytes = 16_384;
+
+/** No gateway accepts a longer hello. One that is far longer may break the socket before the close code arrives. */
+const helloMaxLength = 16_384;
+
+const tokenTooLarge = (outcome: Outcome): ActorError =>
+  new ActorError('ACTOR_FRAME_TOO_LARGE', "The token is larger than 16 KiB or the gateway's frameMaxBytes.", {
+    outcome,
+  });
 
 const lost = (outcome: Outcome): ActorError =>
   new ActorError('ACTOR_LINK_LOST', 'The session with the gateway was lost.', { outcome });
@@ -38,6 +46,11 @@ export class Session {
   id: string | undefined;
   closing: Promise<void> | undefined;
   readonly #connection: Connection;
+  /** The user that this client belongs to, for its whole life. */
+  #identity: string | undefined;
+  /** The refusal that reported another user, until a gateway confirms that the client's own user is back. */
+  #userChange: Frame | undefined;
+  #hasHadToken = false;
   #received = 0;
   #unseenBytes = 0;
   /** A counted frame has left, and nothing has arrived since. */
@@ -51,13 +64,16 @@ export class Session {
     const onError = (error: unknown): void => void Promise.resolve(error).then(settings.onError);
     this.settings = { ...settings, onError };
     this.#connection = new Connection(this.settings, {
-      opened: (token) => this.#say({ hello: 1, token, session: this.id, seen: this.#received }),
+      opened: (token) => this.#hello(token),
       received: (text) => this.#receive(text),
       lost: (code) => {
         this.#isAwaiting = false;
         this.outbox.connected();
-        // A frame that this gateway finds too large would be sent again and again.
-        if (code === 1_009) this.#end(lost);
+        // A frame that this gateway finds too large would be sent again and again. Before the welcome, that frame is the hello.
+        if (code === 1_009) {
+          if (this.status !== 'open') return this.#stop('refused', tokenTooLarge);
+          this.#end(lost);
+        }
         this.#turn('connecting');
       },
     });
@@ -66,6 +82,10 @@ export class Session {
       this.#connection.send(text);
       this.#connection.expect(answerMs);
     });
+  }
+
+  get lastError(): ActorError | undefined {
+    return this.#connection.error;
   }
 
   /** @throws {@link ActorError} when the client is closed, or its options lead nowhere. */
@@ -98,13 +118,26 @@ export class Session {
     return this.closing;
   }
 
+  #hello(token: string | undefined): void {
+    if (token && token.length > helloMaxLength) return this.#stop('refused', tokenTooLarge);
+    this.#hasHadToken ||= !!token;
+    this.#say({
+      hello: 1,
+      token,
+      session: this.id,
+      seen: this.#received,
+      identity: this.#identity,
+      subject: this.settings.subject,
+    });
+  }
+
   #receive(text: string): void {
     this.#isAwaiting = false;
     let frame: Frame, kind: string;
     try {
       kind = kindOf((frame = JSON.parse(text) as Frame));
     } catch {
-      return this.#connection.redial();
+      return this.#connection.fail('a frame is not JSON');
     }
     if (counts(kind)) {
       this.#received += 1;
@@ -149,9 +182,7 @@ export class Session {
       case 'welcome':
         return this.#welcome(frame);
       case 'refused':
-        if (!frame.retryable) return this.#stop('refused', (outcome) => errorOf({ ...frame, outcome }));
-        this.settings.onError(errorOf(frame));
-        return this.#connection.redial();
+        return this.#refused(frame);
       case 'renew':
         return void this.#renew().catch(this.settings.onError);
       case 'moving':
@@ -160,7 +191,26 @@ export class Session {
     }
   }
 
+  #refused(frame: Frame): void {
+    const connection = this.#connection;
+    const error = (outcome: Outcome): ActorError => errorOf({ ...frame, outcome }, frame.details);
+    const reason = (frame.details as { readonly reason?: RefusalReason } | undefined)?.reason;
+    connection.error = error('none');
+    if (reason === 'user-changed') this.#userChange = frame;
+    if (frame.retryable) this.settings.onError(connection.error);
+    // A client that has had neither a token nor a user is not signed in, and has nothing to refresh.
+    else if (
+      !(reason === 'token-rejected' && connection.rejectToken() && (this.#hasHadToken || this.#identity))
+    )
+      return this.#stop('refused', error);
+    connection.redial();
+  }
+
   #welcome(welcome: Welcome): void {
+    // An older gateway doesn't check the identity, so its welcome doesn't show that the client's own user is back.
+    if (this.#userChange && !welcome.identity) return this.#refused(this.#userChange);
+    this.#userChange = undefined;
+    this.#identity ??= welcome.identity;
     if (welcome.welcome !== this.id) this.#end(lost);
     this.id = welcome.welcome;
     this.#connection.welcomed(welcome.beatMs);
@@ -188,6 +238,7 @@ export class Session {
 
   #stop(status: ClientStatus, error: (outcome: Outcome) => ActorError): void {
     this.#connection.stop();
+    if (status === 'refused') this.#connection.error = error('none');
     this.#end(error, true);
     this.#turn(status);
   }

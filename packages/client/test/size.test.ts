@@ -10,7 +10,7 @@ const alias = {
   '@actor/core': source('core/src/contract/index.ts'),
 };
 
-test('the client and what it needs of core take 6 KB compressed, and nothing of Node.js', async () => {
+test('the client and what it needs of core take 7 KiB compressed, and nothing of Node.js', async () => {
   const bundle = await rolldown({
     input: source('client/src/index.ts'),
     platform: 'browser',
@@ -18,5 +18,5 @@ test('the client and what it needs of core take 6 KB compressed, and nothing of 
   });
   const [{ code }] = (await bundle.generate({ format: 'esm', minify: true })).output;
   expect(code).not.toMatch(/\bimport\b|\brequire\b|node:/);
-  expect(gzipSync(code).length).toBeLessThan(6 * 1_024);
+  expect(gzipSync(code).length).toBeLessThan(7 * 1_024);
 });

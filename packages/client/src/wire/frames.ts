@@ -14,7 +14,18 @@ export interface Hello {
   readonly token?: string | undefined;
   readonly session?: string | undefined;
   readonly seen?: number | undefined;
+  /** The `identity` of the first welcome that had one. The gateway refuses any other user. */
+  readonly identity?: string | undefined;
+  /** The subject that the application expects. The gateway refuses any other user. */
+  readonly subject?: string | undefined;
 }
+
+/**
+ * The `details.reason` of a `refused` frame with the code ACTOR_UNAUTHENTICATED. After `token-rejected`, the session can be resumed with
+ * another token.
+ * @experimental
+ */
+export type RefusalReason = 'token-rejected' | 'user-changed';
 
 /**
  * The answer to {@link Hello}. `welcome` is the id of the session: where it is another one than the client named, that one is lost.
@@ -28,6 +39,8 @@ export interface Welcome {
   /** The client sends a counted frame only while those that are not yet `seen` weigh less. */
   readonly windowBytes: number;
   readonly beatMs: number;
+  /** An opaque id of the user. Older gateways send none, and don't check the one in a hello. */
+  readonly identity?: string | undefined;
 }
 
 /**

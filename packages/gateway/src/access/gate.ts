@@ -1,15 +1,21 @@
 // Who gets in: pages by their origin, users by `authenticate`. Nobody gets in whose subject was ended while `authenticate` ran.
 
-import type { Counter, Credentials, User } from '@actor/core';
+import type { RefusalReason } from '@actor/client/wire';
+import type { ActorError, Counter, Credentials, User } from '@actor/core';
 import { authenticated, credentialsOf, isOwnOrigin } from '@actor/core/plugin';
 import type { Context } from '../context.ts';
 import { originOf } from '../options.ts';
-import { publicError, unauthenticated } from './failures.ts';
+import { publicError } from './failures.ts';
 
 export type RequestHeaders = Credentials['headers'];
 
 /** The log names so many origins that were refused, each once. */
 const namedOriginsMax = 100;
+
+const tokenRejected: RefusalReason = 'token-rejected';
+
+/** Returns true if `authenticate` refused the credentials, so that the client may try again with fresh ones. */
+export const isTokenRejected = (error: ActorError): boolean => error.details['reason'] === tokenRejected;
 
 export class Gate {
   readonly #context: Context;
@@ -69,7 +75,10 @@ export class Gate {
     }
     if (user !== undefined && !ended.has(user.subject)) return admit(user);
     this.refused('credentials');
-    throw unauthenticated('The token or the cookies were not accepted.');
+    throw publicError('ACTOR_UNAUTHENTICATED', 'The token or the cookies were not accepted.', {
+      // A new token must not undo `end(subject)`.
+      details: user === undefined ? { reason: tokenRejected } : {},
+    });
   }
 
   end(subject: string): void {

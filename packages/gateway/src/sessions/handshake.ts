@@ -3,10 +3,11 @@
 import { cutCode } from '@actor/client/wire';
 import { type ActorError, isActorError, type Timer } from '@actor/core';
 import type { AccessContext } from '../access/access.ts';
-import { badFrame, failureOf, tooManyHandshakes, unavailable } from '../access/failures.ts';
+import { badFrame, tooManyHandshakes, unavailable } from '../access/failures.ts';
 import type { RequestHeaders } from '../access/gate.ts';
 import { closeCodes, type Connection, type ConnectionListener } from '../connection.ts';
 import { readFrame } from './frame.ts';
+import { refusedFrame, requireExpectedUser } from './identity.ts';
 import { homeOf, type Resume, type Sessions } from './sessions.ts';
 
 export interface HandshakeContext extends AccessContext {
@@ -73,7 +74,7 @@ export class Handshake implements ConnectionListener {
     if (this.#isOver) return;
     this.closed();
     if (error.code === 'ACTOR_BAD_FRAME') this.#context.gate.refused('protocol');
-    this.#connection.send(JSON.stringify({ refused: 1, ...failureOf(error) }));
+    this.#connection.send(JSON.stringify(refusedFrame(error)));
     this.#connection.close(error.retryable ? cutCode : closeCodes.policy);
   }
 
@@ -97,6 +98,7 @@ export class Handshake implements ConnectionListener {
     }
     await gate.authenticate(gate.credentials(headers, token), (user) => {
       if (this.#isOver) return;
+      requireExpectedUser(fields, user);
       sessions.join(connection, user, headers, resume);
       this.#isOver = true;
     });

@@ -12,6 +12,8 @@ export class Login {
   readonly headers: RequestHeaders | undefined;
   /** A token that nobody has asked for is passed over, so that a client can't keep `authenticate` busy. */
   isAsked = false;
+  /** The client's new token was rejected. The login counts as expired, and the session waits for a resume with a valid token. */
+  isRejected = false;
   #renewAtMs = Infinity;
 
   constructor(user: User, headers: RequestHeaders, wallMs: number) {
@@ -21,7 +23,7 @@ export class Login {
   }
 
   isExpired(wallMs: number): boolean {
-    return wallMs >= (this.user.expiresAtMs ?? Infinity);
+    return this.isRejected || wallMs >= (this.user.expiresAtMs ?? Infinity);
   }
 
   /** True each time that the client is to be asked. */

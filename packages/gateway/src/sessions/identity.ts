@@ -1,0 +1,37 @@
+// Binds a client to one user. The welcome frame identifies the user, the client presents that identity in each later hello, and the gateway
+// refuses the connection if `authenticate` returns another user. The check needs no state, so it also holds on a node that has just started.
+
+import { createHash } from 'node:crypto';
+import type { RefusalReason } from '@actor/client/wire';
+import type { ActorError, User } from '@actor/core';
+import { failureOf, publicError } from '../access/failures.ts';
+import type { Frame } from './frame.ts';
+
+/**
+ * Returns a digest of the subject, which may be an internal id that the page should not see. Clients keep it across deploys, so the formula
+ * must never change. It is not a credential: presenting it can only get a client refused.
+ */
+export const identityOf = (subject: string): string =>
+  // UTF-8 would map all unpaired surrogates to the same bytes.
+  createHash('sha256').update(`actor.v1 ${subject}`, 'utf16le').digest().toString('base64url', 0, 16);
+
+const refusal = (reason: RefusalReason, message: string): ActorError =>
+  publicError('ACTOR_UNAUTHENTICATED', message, { details: { reason } });
+
+export const userChanged = (): ActorError =>
+  refusal(
+    'user-changed',
+    'The signed-in user has changed, and this client belongs to the previous one. Reload the page, or create a new client.',
+  );
+
+/** @throws {@link ActorError} ACTOR_UNAUTHENTICATED if the hello frame expects another user. */
+export function requireExpectedUser({ identity, subject }: Frame['fields'], user: User): void {
+  if (identity !== undefined && identity !== identityOf(user.subject)) throw userChanged();
+  if (subject !== undefined && subject !== user.subject) throw userChanged();
+}
+
+/** Returns the `refused` frame for an error. Of the error's details, only the reason of an authentication failure is sent. */
+export function refusedFrame(error: ActorError): object {
+  const reason = error.code === 'ACTOR_UNAUTHENTICATED' ? error.details['reason'] : undefined;
+  return { refused: 1, ...failureOf(error), ...(reason !== undefined && { details: { reason } }) };
+}
