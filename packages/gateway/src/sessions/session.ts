@@ -3,11 +3,13 @@
 
 import { counts, cutCode, type Welcome, weightOf } from '@actor/client/wire';
 import { type ActorError, isActorError, type User } from '@actor/core';
-import { badFrame, failureOf, unauthenticated, unavailable } from '../access/failures.ts';
+import { badFrame, unavailable } from '../access/failures.ts';
+import { isTokenRejected } from '../access/gate.ts';
 import { closeCodes, type Connection, type ConnectionListener } from '../connection.ts';
 import { TokenBucket } from '../token-bucket.ts';
 import { type Caller, Calls, type CallsContext } from './calls.ts';
 import { type CallFrame, type Frame, isCall, isCount, readFrame } from './frame.ts';
+import { identityOf, refusedFrame, userChanged } from './identity.ts';
 import { Inbox, type InboxReader, type Waiting, windowBytes } from './inbox.ts';
 import { Login } from './login.ts';
 import { Outbox } from './outbox.ts';
@@ -85,6 +87,7 @@ export class Session implements ConnectionListener, InboxReader, Caller {
       frameMaxBytes,
       windowBytes,
       beatMs,
+      identity: identityOf(login.user.subject),
     };
     this.outbox.say(welcome);
     this.outbox.repeat();
@@ -121,7 +124,7 @@ export class Session implements ConnectionListener, InboxReader, Caller {
 
   /** @param error - what the client is told; without one it has left, or will find out */
   end(error?: ActorError): void {
-    if (error !== undefined) this.outbox.say({ refused: 1, ...failureOf(error) });
+    if (error !== undefined) this.outbox.say(refusedFrame(error));
     this.outbox.connection?.close(error?.retryable === false ? closeCodes.policy : closeCodes.restart);
     if (this.#state === 'ended') return;
     this.#close('ended');
@@ -237,13 +240,15 @@ export class Session implements ConnectionListener, InboxReader, Caller {
     login.isAsked = false;
     const isCurrent = (): boolean => this.#login === login && this.isOpen;
     const admit = (user: User): void => {
-      if (user.subject !== login.user.subject)
-        throw unauthenticated('The new token is that of another user.');
+      if (user.subject !== login.user.subject) throw userChanged();
       if (isCurrent()) this.#logIn(new Login(user, headers, runtime.wallMs()));
     };
     // Where nothing was decided, the token before still holds.
     gate.authenticate(gate.credentials(headers, token), admit).catch((error: ActorError) => {
-      if (isCurrent() && !error.retryable) this.end(error);
+      if (!isCurrent() || error.retryable) return;
+      if (!isTokenRejected(error)) return this.end(error);
+      login.isRejected = true;
+      this.outbox.say(refusedFrame(error));
     });
   }
 
