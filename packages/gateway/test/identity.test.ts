@@ -1,0 +1,92 @@
+import { reliable } from '@actor/client';
+import { describe, expect, test } from 'vitest';
+import { identityOf } from '../src/sessions/identity.ts';
+import { reading, World } from './world.ts';
+
+const userChanged = { code: 'ACTOR_UNAUTHENTICATED', retryable: false, details: { reason: 'user-changed' } };
+const resume = (): { after: number } => ({ after: 0 });
+
+/** Ada's tab, with a session on node b. Another tab can replace its cookie. */
+async function adasTab() {
+  const world = await World.of('ab');
+  const cookies = { token: 'ada' };
+  const headers = () => ({ origin: 'http://shop.test', host: 'shop.test', cookie: `token=${cookies.token}` });
+  const tab = world.client({ token: undefined }, headers);
+  world.internet.only = 'b';
+  await world.settle(tab.lobby.ask.me());
+  world.internet.only = 'a';
+  return { world, cookies, ...tab };
+}
+
+describe('when another user signs in', () => {
+  test.each<[string, (world: World) => void]>([
+    ['a lost node', (world) => world.crash('b')],
+    ['a drain', (world) => world.service('b').drain(0)],
+    ['a resume through a relay', (world) => world.wire.cut()],
+  ])('nothing runs as that user after %s', async (_, interrupt) => {
+    const { world, cookies, client, lobby } = await adasTab();
+    const lines = reading(lobby.stream.lines({ after: 0 }, { resume }));
+    await world.pass(100);
+    cookies.token = 'bob';
+    interrupt(world);
+    await world.simulation.runUntil(() => client.status === 'connecting');
+    lobby.tell.post('diary');
+    expect(await world.failure(reliable(lobby).tell.post('pay'))).toMatchObject({
+      ...userChanged,
+      outcome: 'none',
+    });
+    await world.pass(5_000);
+    expect([lines.error, client.lastError, ...world.errors]).toMatchObject(Array(3).fill(userChanged));
+    expect([client.status, world.texts]).toEqual(['refused', []]);
+  });
+
+  test('later calls fail until the first user is back', async () => {
+    const { world, cookies, client, lobby } = await adasTab();
+    cookies.token = 'bob';
+    world.crash('b');
+    await world.simulation.runUntil(() => client.status === 'refused');
+    expect(await world.failure(lobby.ask.me())).toMatchObject(userChanged);
+    cookies.token = 'ada';
+    expect(await world.settle(lobby.ask.me())).toEqual({ name: 'ada' });
+    expect(client.lastError).toBeUndefined();
+  });
+
+  test('a renewed token of that user starts no new session', async () => {
+    const world = await World.of();
+    let subject = 'ada';
+    const tab = world.client({ token: (): string => `${subject}:${tab.runtime.wallMs() + 10_000}` });
+    const lines = reading(tab.lobby.stream.lines({ after: 0 }, { resume }));
+    await world.pass(100);
+    subject = 'bob';
+    await world.pass(10_000);
+    expect([lines.error, await world.failure(tab.lobby.ask.me())]).toMatchObject([userChanged, userChanged]);
+  });
+
+  test('the option `subject` protects the calls before the first welcome', async () => {
+    const world = await World.of();
+    const [stale, current] = ['ada', 'bob'].map((subject) => world.client({ subject, token: 'bob' }).lobby);
+    expect(await world.failure(stale!.ask.say('pay'))).toMatchObject(userChanged);
+    expect(await world.settle(current!.ask.say('hi'))).toBe(1);
+  });
+
+  test('a client that knows of the change sends nothing to a gateway that ignores identities', async () => {
+    const { world, cookies, client, lobby } = await adasTab();
+    cookies.token = 'bob';
+    world.crash('b');
+    await world.simulation.runUntil(() => client.status === 'refused');
+    const service = world.service('a');
+    service.accept = (connection) =>
+      connection.send('{"welcome":"old","seen":0,"frameMaxBytes":65536,"windowBytes":65536,"beatMs":25000}');
+    expect(await world.failure(lobby.ask.say('pay'))).toMatchObject({ ...userChanged, outcome: 'none' });
+    expect(world.wire.up.join()).not.toContain('pay');
+  });
+});
+
+test('the welcome identifies the user without containing the subject', async () => {
+  const world = await World.of();
+  const { wire, frames } = await world.raw({ hello: 1, token: 'ada@shop.test' });
+  // Open pages present this value to the next release.
+  expect(frames('welcome')).toMatchObject([{ identity: '6mh5ka-BX_Jd2LKXAmxS0w' }]);
+  expect(wire.down.join()).not.toContain('ada');
+  expect(identityOf('\ud800')).not.toBe(identityOf('\ud801'));
+});
