@@ -2,7 +2,7 @@
 // only where the program has named one, in time and in a form that can't be misread.
 
 import { shown } from '../bound.ts';
-import { ActorError } from '../errors.ts';
+import { ActorError, isActorError } from '../errors.ts';
 import type { Runtime, Timer } from '../runtime/runtime.ts';
 import { messageOf } from '../thrown.ts';
 
@@ -25,8 +25,8 @@ export interface User {
 }
 
 /**
- * Says who sends a request; `undefined`, `null` and `false` refuse it. Where it throws or takes more than five seconds, nobody is let
- * in, and the log has the cause.
+ * Returns the user who sends a request. To refuse it (HTTP 401), return `undefined`, `null` or `false`, or throw an `ActorError` with the
+ * code ACTOR_UNAUTHENTICATED. Any other error, or taking more than five seconds, counts as an outage (HTTP 503) and is logged.
  */
 export type Authenticate<U extends User = User> = (
   credentials: Credentials,
@@ -54,13 +54,18 @@ export function credentialsOf(
 }
 
 /**
- * Whether a page of this very server has sent the request: host and port of `Origin` are those of `Host`. False without `Origin`, and for
- * the origin `null`.
+ * Whether a page of this very server has sent the request: host and port of `Origin` are those of `Host`. False without `Origin`, for
+ * the origin `null`, and for an `http://` page if the request was made over HTTPS.
+ * @param options - `isHttps` says that the request was made over HTTPS. The headers of a proxy can say so too.
  * @experimental
  */
-export function isOwnOrigin(headers: Credentials['headers']): boolean {
+export function isOwnOrigin(
+  headers: Credentials['headers'],
+  options?: { readonly isHttps: boolean },
+): boolean {
   const [, scheme = '', host] = /^(https?):\/\/(.+)$/.exec(textOf(headers['origin']).toLowerCase()) ?? [];
   if (host === undefined) return false;
+  if (scheme === 'http' && (options?.isHttps === true || isForwardedHttps(headers))) return false;
   const defaultPort = scheme === 'https' ? /:443$/ : /:80$/;
   const own = textOf(headers['host'] ?? headers[':authority']).toLowerCase();
   return own !== '' && own.replace(defaultPort, '') === host.replace(defaultPort, '');
@@ -83,7 +88,9 @@ export async function authenticated<U extends User>(
       reject(new ActorError('ACTOR_UNAUTHENTICATED', `authenticate() ${why}`, options));
     timer = runtime.after(authenticateMs, () => fail(`did not answer within ${authenticateMs} ms.`));
     (async () => authenticate(credentials))().then(resolve, (cause: unknown) =>
-      fail(`threw: ${messageOf(cause)}`, { cause }),
+      isActorError(cause, 'ACTOR_UNAUTHENTICATED') && !cause.retryable
+        ? resolve(undefined)
+        : fail(`threw: ${messageOf(cause)}`, { cause }),
     );
   }).finally(() => timer?.cancel());
   if (user === undefined || user === null || user === false) return undefined;
@@ -93,6 +100,15 @@ export async function authenticated<U extends User>(
       details: { path: 'authenticate' },
     });
   return (user.expiresAtMs ?? Infinity) > runtime.wallMs() ? user : undefined;
+}
+
+/** These headers need no trusted proxy, because they can only get a request refused. The first entry of a list is the browser's hop. */
+function isForwardedHttps(headers: Credentials['headers']): boolean {
+  const firstOf = (name: string): string => String(headers[name] ?? '').split(',', 1)[0] ?? '';
+  return (
+    ['x-forwarded-proto', ':scheme'].some((name) => /^\s*(https|wss)\s*$/i.test(firstOf(name))) ||
+    /(^|;)\s*proto="?(https|wss)\b/i.test(firstOf('forwarded'))
+  );
 }
 
 function faultOf(user: { readonly subject: unknown; readonly expiresAtMs?: unknown }): string | undefined {

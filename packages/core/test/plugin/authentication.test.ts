@@ -45,6 +45,19 @@ test.each([
   expect(isOwnOrigin({ origin, host })).toBe(isOwn);
 });
 
+test.each([
+  [{ 'x-forwarded-proto': 'https' }, false],
+  [{ 'x-forwarded-proto': 'HTTPS, http' }, false],
+  [{ 'x-forwarded-proto': 'wss' }, false],
+  [{ forwarded: 'for=192.0.2.1;proto="https", for=192.0.2.2;proto=http' }, false],
+  [{ ':scheme': 'https' }, false],
+  [{ 'x-forwarded-proto': 'http, https' }, true],
+  [{ forwarded: 'proto=http, proto=https' }, true],
+])('with the headers %j, an http:// page is of the own origin: %s', (headers, isOwn) => {
+  expect(isOwnOrigin({ ...headers, origin: 'http://shop.example', host: 'shop.example' })).toBe(isOwn);
+  expect(isOwnOrigin({ ...headers, origin: 'https://shop.example', host: 'shop.example' })).toBe(true);
+});
+
 describe('authenticated()', () => {
   const nowMs = 1_800_000_000_000;
   const timers = new Map<() => void, number>();
