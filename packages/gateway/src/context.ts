@@ -6,7 +6,10 @@ import type { Settings } from './options.ts';
 import { TokenBucket } from './token-bucket.ts';
 
 /** What a gateway needs of its node. */
-export type GatewayNode = Pick<ClusterManager, 'system' | 'receptionist' | 'subscribe' | 'status' | 'events'>;
+export type GatewayNode = Pick<
+  ClusterManager,
+  'system' | 'receptionist' | 'subscribe' | 'status' | 'health' | 'events'
+>;
 
 export interface Context extends PartContext {
   readonly node: GatewayNode;

@@ -74,10 +74,15 @@ export class Sessions {
     known.connect(connection, login);
   }
 
-  /** Each client is told to move, at a random time within `spreadMs`. */
+  /** Moves all clients, and starts no more sessions. */
   drain(spreadMs: number): void {
-    const { runtime } = this.#context;
     this.#isDraining = true;
+    this.move(spreadMs);
+  }
+
+  /** Each client is told to move, at a random time within `spreadMs`. */
+  move(spreadMs: number): void {
+    const { runtime } = this.#context;
     for (const session of this.#byId.values())
       session.move(runtime.monotonicMs() + runtime.random() * spreadMs);
     this.#tick();
