@@ -85,6 +85,10 @@ export class Requests {
     for (const { controller } of this.#quotas.visits(subject)) controller.abort(error);
   }
 
+  endStreams(error: ActorError): void {
+    for (const { isStream, controller } of this.#quotas.visits()) if (isStream) controller.abort(error);
+  }
+
   stop(): void {
     this.#state = 'stopped';
     this.end(stopping('unknown'));
