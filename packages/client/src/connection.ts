@@ -118,7 +118,7 @@ export class Connection {
     const hint =
       this.#beatMs > 0
         ? ''
-        : " Check the URL, that proxies forward WebSocket upgrades, and the gateway's origins option.";
+        : " Check the URL, that the node is ready, that proxies forward WebSocket upgrades, and the gateway's origins option.";
     this.error = new ActorError('ACTOR_NO_ROUTE', `The connection to ${String(url)} failed (${why}).${hint}`);
     if (hint && ++this.#failedDials === failedDialsToReport) onError(this.error);
     this.redial(cutCode, closeCode);

@@ -7,7 +7,13 @@ export interface GatewayOptions<U extends User = User> {
   /** Says who a client is, for each connection, each new token and each HTTP request. */
   readonly authenticate: Authenticate<U>;
   /**
-   * The origins of pages that may call, as `https://shop.example`. A page of the same host and port always may.
+   * Gateways with the same name are copies of each other: they relay each other's sessions, and `end` reaches all of them. Gateways that
+   * authenticate differently need different names.
+   * @defaultValue the `path`
+   */
+  readonly name?: string | undefined;
+  /**
+   * The origins of pages that may call, as `https://shop.example`. A page of the gateway's own origin always may.
    * @defaultValue none
    */
   readonly origins?: readonly string[] | undefined;
@@ -110,6 +116,10 @@ const interval = rules.whole(10, 3_600_000);
 export const gatewayOptions: OptionTable<GatewayOptions> = new OptionTable(
   {
     authenticate: { rule: rules.callable, required: true },
+    name: {
+      rule: rules.matching(/^\S(.{0,254}\S)?$/, "a name of 1 to 256 characters, as 'staff'"),
+      default: '',
+    },
     origins: { rule: rules.listOf(origin), default: [] },
     path: {
       rule: rules.matching(/^(\/[\w.~-]+)+\/?$/, "a path that begins with '/', as '/actors'"),

@@ -10,6 +10,7 @@ import { Guard } from './access/guard.ts';
 import type { Connection } from './connection.ts';
 import type { Context } from './context.ts';
 import { Requests } from './http/requests.ts';
+import { ReadinessWatch } from './readiness.ts';
 import { Relay } from './relay/relay.ts';
 import { Handshake, type HandshakeContext } from './sessions/handshake.ts';
 import { Sessions } from './sessions/sessions.ts';
@@ -20,10 +21,13 @@ const spreadShare = 0.7;
 const patienceShare = 0.45;
 const lookMs = 20;
 
+const notReady = (outcome?: 'unknown'): ActorError => unavailable('This node is not ready.', outcome);
+
 export class Service {
   readonly requests: Requests;
   readonly #context: HandshakeContext;
   readonly #relay: Relay;
+  readonly #readiness: ReadinessWatch;
   readonly #watch = new AbortController();
   readonly #endReport: Unsubscribe | undefined;
   #isDraining = false;
@@ -46,15 +50,24 @@ export class Service {
       gauge.set(all - cut, { path: base.settings.path, state: 'connected' });
       gauge.set(cut, { path: base.settings.path, state: 'cut' });
     });
+    this.#readiness = new ReadinessWatch(base, {
+      move: (spreadMs, reasons) => this.#moveClients(spreadMs, reasons),
+      disconnect: () => {
+        sessions.end();
+        this.#relay.move(0);
+        this.requests.endStreams(notReady('unknown'));
+      },
+    });
     void this.#followNode();
   }
 
   /** Why a new connection is not taken; undefined when it is. */
-  refusal(headers: RequestHeaders): ActorError | undefined {
+  refusal(headers: RequestHeaders, socket?: object): ActorError | undefined {
     const { gate, node, handshakes, settings } = this.#context;
-    if (!gate.allowsOrigin(headers)) return foreignOrigin();
+    if (!gate.allowsOrigin(headers, socket)) return foreignOrigin();
     if (this.#isDraining) return stopping();
     if (node.status() !== 'running') return unavailable(`This node is not running, but ${node.status()}.`);
+    if (this.#readiness.refusesClients) return notReady();
     if (handshakes.size < settings.handshakesMax) return undefined;
     gate.refused('limit');
     return tooManyHandshakes();
@@ -72,6 +85,8 @@ export class Service {
   drain(drainMs: number): void {
     const spreadMs = spreadShare * drainMs;
     this.#isDraining = true;
+    // A node that drains is not ready, but still serves its clients for all of `drainMs`.
+    this.#readiness.stop();
     this.#context.sessions.drain(spreadMs);
     this.#relay.drain(spreadMs);
     this.requests.drain(spreadMs);
@@ -112,6 +127,15 @@ export class Service {
       handshakes: handshakes.size,
       requests: this.requests.open,
     };
+  }
+
+  #moveClients(spreadMs: number, reasons: readonly string[]): void {
+    const { sessions, logger } = this.#context;
+    const clients = sessions.size + this.#relay.relayed;
+    if (clients > 0)
+      logger.warn({ clients, reasons }, 'this node is not ready, so its gateway sends its clients elsewhere');
+    sessions.move(spreadMs);
+    this.#relay.move(spreadMs);
   }
 
   #end(subject: string): void {

@@ -12,6 +12,9 @@ export type RequestHeaders = Credentials['headers'];
 /** The log names so many origins that were refused, each once. */
 const namedOriginsMax = 100;
 
+const refusalHint =
+  "If the token is invalid, return undefined from authenticate(), or throw new ActorError('ACTOR_UNAUTHENTICATED', message).";
+
 const tokenRejected: RefusalReason = 'token-rejected';
 
 /** Returns true if `authenticate` refused the credentials, so that the client may try again with fresh ones. */
@@ -34,10 +37,18 @@ export class Gate {
     );
   }
 
-  /** A request without `Origin` comes from no page. */
-  allowsOrigin(headers: RequestHeaders): boolean {
+  /**
+   * A request without `Origin` comes from no page.
+   * @param socket - the request's socket, which shows whether this server uses TLS
+   */
+  allowsOrigin(headers: RequestHeaders, socket?: object): boolean {
     const { origin, host } = headers;
-    if (origin === undefined || this.#origins.has(origin) || isOwnOrigin(headers)) return true;
+    if (origin === undefined || this.#origins.has(origin)) return true;
+    // A proxy may end TLS without saying so. Then `origins` can show that the site uses HTTPS.
+    const isHttps =
+      (socket !== undefined && 'encrypted' in socket) ||
+      this.#origins.has(String(origin).replace(/^http:/, 'https:'));
+    if (isOwnOrigin(headers, { isHttps })) return true;
     this.refused('origin');
     const name = String(origin).slice(0, 200);
     if (this.#named.has(name) || this.#named.size >= namedOriginsMax) return false;
@@ -66,7 +77,7 @@ export class Gate {
       user = await authenticated(settings.authenticate, credentials, runtime);
     } catch (error) {
       this.refused('error');
-      clientLog.error({ err: error }, 'a client could not be authenticated');
+      clientLog.error({ err: error, hint: refusalHint }, 'a client could not be authenticated');
       throw publicError('ACTOR_UNAUTHENTICATED', 'authenticate() failed at the gateway.', {
         retryable: true,
       });

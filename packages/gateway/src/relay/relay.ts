@@ -1,4 +1,4 @@
-// How gateways reach each other: each has an actor that the receptionist lists. A client that comes back at another node gets a tunnel to the node
+// How the copies of a gateway reach each other: each has an actor that the receptionist lists. A client that comes back at another node gets a tunnel to the node
 // of its session, which treats the tunnel as any new connection: it checks the origin, and authenticates.
 
 import { cutCode } from '@actor/client/wire';
@@ -18,6 +18,7 @@ import { closeCodes, type Connection } from '../connection.ts';
 import { type Context, randomText } from '../context.ts';
 import type { Join } from '../sessions/handshake.ts';
 import { homeOf } from '../sessions/sessions.ts';
+import { Peers } from './peers.ts';
 import { type Cargo, Tunnel } from './tunnel.ts';
 
 interface TunnelEnd {
@@ -26,8 +27,15 @@ interface TunnelEnd {
   readonly from: string;
 }
 
+interface Opening extends TunnelEnd {
+  readonly session: string;
+  readonly headers: RequestHeaders;
+  /** The name of the gateway that relays. Older releases send none. */
+  readonly name?: string | undefined;
+}
+
 type RelayProtocol = Protocol<{
-  open: AskSpec<TunnelEnd & { readonly session: string; readonly headers: RequestHeaders }, boolean>;
+  open: AskSpec<Opening, boolean>;
   carry: TellSpec<TunnelEnd & Cargo>;
   end: AskSpec<string, void>;
 }>;
@@ -46,7 +54,6 @@ const Relaying: RelayProtocol = protocol('cluster-gateway', {
   carry: tell(),
   end: ask(),
 }) as never;
-const service = '$gateway';
 const nameOf = (home: string): string => `gateway-${home}`;
 
 /** A node that takes longer to say that it has a session counts as lost. */
@@ -58,6 +65,7 @@ const upstreamMaxBytes = 1_048_576;
 export class Relay {
   readonly #context: Context;
   readonly #self: ActorRef<RelayProtocol>;
+  readonly #peers: Peers<RelayProtocol>;
   readonly #tunnels = new Map<string, Tunnel>();
   /** The clients of this node whose sessions are elsewhere, each with what cuts it. */
   readonly #relayed = new Set<() => void>();
@@ -65,12 +73,12 @@ export class Relay {
 
   constructor(context: Context, host: RelayHost) {
     this.#context = context;
-    const { system, receptionist } = context.node;
+    const { system } = context.node;
     const relay = actor(Relaying, {
       mailbox: bounded(mailboxMax),
       on: {
-        open: (_, { tunnel, from, session, headers }) => {
-          if (!host.has(session, headers)) return false;
+        open: (_, { tunnel, from, session, headers, name = this.name }) => {
+          if (name !== this.name || !host.has(session, headers)) return false;
           const made = this.#tunnel(tunnel, system.ref(Relaying, from));
           if (made !== undefined) host.accept(made, headers);
           return made !== undefined;
@@ -80,7 +88,11 @@ export class Relay {
       },
     });
     this.#self = system.spawn(relay, { name: nameOf(host.home) });
-    receptionist.register(service, this.#self);
+    this.#peers = new Peers(context, Relaying, this.#self);
+  }
+
+  get name(): string {
+    return this.#peers.name;
   }
 
   get relayed(): number {
@@ -89,12 +101,18 @@ export class Relay {
 
   /** See {@link HandshakeContext.find}. The id of a session is only compared with what members have registered. */
   async find(session: string, headers: RequestHeaders): Promise<Join | undefined> {
-    const name = nameOf(homeOf(session));
-    const home = this.#others().find(({ path }) => path === name);
+    const homePath = nameOf(homeOf(session));
+    const home = this.#peers.list().find(({ path }) => path === homePath);
     const id = randomText(this.#context.runtime, 12);
     const tunnel = home && this.#tunnel(id, home);
     if (home === undefined || tunnel === undefined) return undefined;
-    const opening = { tunnel: id, from: this.#self.address, session, headers: { ...headers } };
+    const opening = {
+      tunnel: id,
+      from: this.#self.address,
+      session,
+      headers: { ...headers },
+      name: this.name,
+    };
     const isThere = await home.ask.open(opening, { timeoutMs: openMs }).catch(() => false);
     if (!isThere) tunnel.close(cutCode);
     if (!this.#tunnels.has(id)) return undefined;
@@ -105,28 +123,27 @@ export class Relay {
     };
   }
 
-  /** Asks all other gateways to end the sessions of a subject. Rejects when one of them has not answered. */
+  /** Asks all other copies of this gateway to end the sessions of a subject. Rejects when one of them has not answered. */
   async end(subject: string): Promise<void> {
-    await Promise.all(this.#others().map((other) => other.ask.end(subject)));
+    await Promise.all(this.#peers.list().map((other) => other.ask.end(subject)));
+  }
+
+  drain(spreadMs: number): void {
+    this.#isDraining = true;
+    this.move(spreadMs);
   }
 
   /** Relayed clients lose nothing by a cut, so each is cut at a random time within `spreadMs`. */
-  drain(spreadMs: number): void {
+  move(spreadMs: number): void {
     const { runtime } = this.#context;
-    this.#isDraining = true;
     for (const cut of this.#relayed) runtime.after(runtime.random() * spreadMs, cut);
   }
 
   async stop(): Promise<void> {
     for (const cut of this.#relayed) cut();
     for (const tunnel of this.#tunnels.values()) tunnel.close(closeCodes.restart);
+    this.#peers.stop();
     await this.#context.node.system.stopActor(this.#self);
-  }
-
-  #others(): readonly ActorRef<RelayProtocol>[] {
-    return this.#context.node.receptionist
-      .find(service, Relaying)
-      .filter(({ path }) => path !== this.#self.path);
   }
 
   /** Undefined when the other actor is gone already. */

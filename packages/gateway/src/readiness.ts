@@ -1,0 +1,66 @@
+// Sends clients away from a node that is not ready. A load balancer only redirects new connections, so open ones would stay on a node that
+// can't serve them. The node has no event for readiness, so this polls `health()`.
+
+import type { Timer } from '@actor/core';
+import type { Context } from './context.ts';
+
+export interface ReadinessListener {
+  /** Asks the clients to move, each at a random time within `spreadMs`. Called once for each outage. */
+  move(spreadMs: number, reasons: readonly string[]): void;
+  /** Disconnects the clients that have not moved, because they wait for replies that this node can't give. Called repeatedly. */
+  disconnect(): void;
+}
+
+const pollMs = 1_000;
+/** Moving ends a session, so the gateway sits out a shorter outage, such as an election. */
+const graceMs = 3_000;
+const spreadMs = 2_000;
+const moveTimeoutMs = 5_000;
+
+export class ReadinessWatch {
+  readonly #context: Context;
+  readonly #listener: ReadinessListener;
+  #timer: Timer;
+  #unreadySinceMs: number | undefined;
+  #movingSinceMs: number | undefined;
+
+  constructor(context: Context, listener: ReadinessListener) {
+    this.#context = context;
+    this.#listener = listener;
+    this.#timer = this.#pollLater();
+  }
+
+  /** True from the end of the grace period until the node is ready again. */
+  get refusesClients(): boolean {
+    // A node that has just become ready gets connections before the next poll.
+    if (this.#movingSinceMs !== undefined && this.#context.node.health().ready) this.#reset();
+    return this.#movingSinceMs !== undefined;
+  }
+
+  stop(): void {
+    this.#timer.cancel();
+  }
+
+  #pollLater(): Timer {
+    return this.#context.runtime.after(pollMs, () => {
+      this.#timer = this.#pollLater();
+      this.#poll();
+    });
+  }
+
+  #poll(): void {
+    const { ready, reasons } = this.#context.node.health();
+    if (ready) return this.#reset();
+    const nowMs = this.#context.runtime.monotonicMs();
+    this.#unreadySinceMs ??= nowMs;
+    if (nowMs - this.#unreadySinceMs < graceMs) return;
+    if (this.#movingSinceMs === undefined) {
+      this.#movingSinceMs = nowMs;
+      this.#listener.move(spreadMs, reasons);
+    } else if (nowMs - this.#movingSinceMs >= moveTimeoutMs) this.#listener.disconnect();
+  }
+
+  #reset(): void {
+    this.#unreadySinceMs = this.#movingSinceMs = undefined;
+  }
+}

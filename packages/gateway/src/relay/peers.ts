@@ -1,0 +1,67 @@
+// Finds the other copies of a gateway: those with the same name. Gateways of older releases have no name, and look up all gateways under one
+// service. They count as copies of every gateway, so that sessions resume and `end(subject)` reaches them during a rolling deploy.
+
+import { createHash } from 'node:crypto';
+import type { ActorRef, Protocol } from '@actor/core';
+import type { Context } from '../context.ts';
+
+/** Every gateway registers as this service. */
+const allService = '$gateway';
+/** Every gateway that has a name also registers as this one. */
+const namedService = '$gateway:named';
+
+/** A default name is as long as its path, and the name of a service has a limit. */
+const serviceOf = (name: string): string =>
+  `$gateway/${createHash('sha256').update(name).digest('base64url')}`;
+
+/** The default names that the open gateways of each node use. */
+const defaultNames = new WeakMap<object, Set<string>>();
+
+export class Peers<P extends Protocol> {
+  readonly name: string;
+  readonly #context: Context;
+  readonly #protocol: P;
+  readonly #self: ActorRef<P>;
+  readonly #service: string;
+
+  /** Registers `self` until that actor stops. */
+  constructor(context: Context, protocol: P, self: ActorRef<P>) {
+    this.#context = context;
+    this.#protocol = protocol;
+    this.#self = self;
+    this.name = context.settings.name || takeDefaultName(context);
+    this.#service = serviceOf(this.name);
+    // In this order, other nodes never take this gateway for one without a name.
+    for (const service of [this.#service, namedService, allService])
+      context.node.receptionist.register(service, self);
+  }
+
+  list(): readonly ActorRef<P>[] {
+    const find = (service: string): readonly ActorRef<P>[] =>
+      this.#context.node.receptionist.find(service, this.#protocol);
+    // The path of a gateway's actor contains its random id, so it is unique in the cluster.
+    const named = new Set(find(namedService).map(({ path }) => path));
+    const unnamed = find(allService).filter(({ path }) => !named.has(path));
+    return [...find(this.#service), ...unnamed].filter(({ path }) => path !== this.#self.path);
+  }
+
+  /** Frees the default name, so that a gateway that is opened again gets the same one. */
+  stop(): void {
+    const { node, settings } = this.#context;
+    if (settings.name === '') defaultNames.get(node.system)?.delete(this.name);
+  }
+}
+
+/** Returns the gateway's path. Further gateways of the node with that path, as on other ports, are numbered in the order in which they open. */
+function takeDefaultName({ node, settings: { path }, logger }: Context): string {
+  const taken = defaultNames.get(node.system) ?? new Set();
+  let name = path;
+  for (let number = 2; taken.has(name); number += 1) name = `${path}#${number}`;
+  defaultNames.set(node.system, taken.add(name));
+  if (name !== path)
+    logger.warn(
+      { path, name },
+      'two gateways of this node have the same path and no name, so they are told apart by the order in which they open: give each a name',
+    );
+  return name;
+}

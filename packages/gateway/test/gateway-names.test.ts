@@ -1,0 +1,71 @@
+import { actor, ask, protocol } from '@actor/core';
+import { expect, test } from 'vitest';
+import type { GatewayOptions } from '../src/index.ts';
+import { SimulatedGateway } from './internet.ts';
+import { World } from './world.ts';
+
+/** Opens another gateway on a node, which the load balancer knows as `id`. */
+async function open(world: World, node: string, id: string, options: Partial<GatewayOptions>): Promise<void> {
+  const web = new SimulatedGateway(node, { authenticate: world.authenticate, ...options });
+  world.internet.gateways.set(id, web);
+  await world.settle(world.node(node).open(web));
+  await world.pass(500);
+}
+
+function helloAt(world: World, id: string, session?: string) {
+  world.internet.only = id;
+  return world.raw({ hello: 1, token: 'eve', session, seen: 0 });
+}
+
+test.each([{ name: 'staff' }, { path: '/staff' }, {}])(
+  'a second gateway with the options %j relays and ends sessions only among its own copies',
+  async (options) => {
+    const world = await World.of('ab');
+    for (const node of 'ab') await open(world, node, `staff-${node}`, options);
+    const { session } = await helloAt(world, 'staff-a');
+    for (const id of 'ab') expect((await helloAt(world, id, session)).session).not.toBe(session);
+    expect((await helloAt(world, 'staff-b', session)).session).toBe(session);
+    await world.settle(world.service('b').end('eve'));
+    expect(['a', 'staff-a'].map((id) => world.service(id).inspect()['sessions'])).toEqual([0, 1]);
+    await world.settle(world.service('staff-b').end('eve'));
+    expect(world.service('staff-a').inspect()['sessions']).toBe(0);
+    const warnings = world.log.filter((line) => line.includes('give each a name'));
+    expect(warnings).toHaveLength(Object.keys(options).length === 0 ? 2 : 0);
+  },
+);
+
+test('gateways with the same name are copies, also under different paths', async () => {
+  const world = await World.of('a', { name: 'shop' });
+  await open(world, 'a', 'v2', { name: 'shop', path: '/v2' });
+  const { session } = await helloAt(world, 'a');
+  expect((await helloAt(world, 'v2', session)).session).toBe(session);
+});
+
+test('a gateway of an older release, which has no name, counts as a copy in both directions', async () => {
+  const world = await World.of('ab', { name: 'shop' });
+  const Relaying = protocol('cluster-gateway', { open: ask<object, boolean>(), end: ask<string, void>() });
+  const { system, receptionist } = world.node('b');
+  const asked: unknown[] = [];
+  const older = system.spawn(
+    actor(Relaying, {
+      on: {
+        open: (_, opening) => (asked.push(opening), false),
+        end: (_, subject) => void asked.push(subject),
+      },
+    }),
+    { name: 'gateway-older' },
+  );
+  receptionist.register('$gateway', older);
+  await world.pass(500);
+  await helloAt(world, 'a', 'older.1');
+  await world.settle(world.service('a').end('ada'));
+  expect(asked).toMatchObject([{ session: 'older.1' }, 'ada']);
+
+  const { session } = await helloAt(world, 'a');
+  const home = receptionist
+    .find('$gateway', Relaying)
+    .find(({ path }) => path.endsWith(session.slice(0, 12)))!;
+  const opening = { tunnel: '1', from: older.address, session, headers: {} };
+  expect(await world.settle(home.ask.open({ ...opening, name: 'staff' }))).toBe(false);
+  expect(await world.settle(home.ask.open(opening))).toBe(true);
+});

@@ -1,0 +1,72 @@
+import { expect, test, vi } from 'vitest';
+import { reading, World } from './world.ts';
+
+/** A client that listens at node b, while new connections go to node a. */
+async function clientAtB() {
+  const world = await World.of('ab');
+  world.internet.only = 'b';
+  const page = world.client();
+  const lines = reading(page.lobby.stream.lines({ after: 0 }, { resume: () => ({ after: 0 }) }));
+  await world.pass(500);
+  world.internet.only = 'a';
+  const fail = (node = 'b') =>
+    vi
+      .spyOn(world.node(node), 'health')
+      .mockReturnValue({ live: true, ready: false, reasons: ['no quorum'] });
+  return { world, lines, fail, ...page };
+}
+
+test('a node that is not ready sends its clients elsewhere, and accepts clients once it is ready', async () => {
+  const { world, lines, fail, lobby } = await clientAtB();
+  const outage = fail();
+  await world.pass(7_500);
+  expect(world.wire.gateway?.nodeId).toBe('a');
+  await world.settle(lobby.ask.say('hi'));
+  await world.pass(500);
+  expect([lines.values.length, world.errors]).toEqual([1, []]);
+  expect(world.log).toEqual([expect.stringContaining('not ready')]);
+  expect(world.service('b').refusal({})).toMatchObject({ retryable: true });
+  outage.mockRestore();
+  world.internet.only = 'b';
+  await world.settle(world.client().lobby.ask.me());
+  expect(world.internet.wires).toHaveLength(3);
+});
+
+test('a client that waits for a reply is disconnected in the end', async () => {
+  const { world, fail, lobby } = await clientAtB();
+  const stuck = world.failure(lobby.ask.wait(100_000, { timeoutMs: 30_000 }));
+  fail();
+  expect(await stuck).toMatchObject({ code: 'ACTOR_LINK_LOST', outcome: 'unknown' });
+  expect(world.wire.gateway?.nodeId).toBe('a');
+});
+
+test('a client that is relayed through the node keeps its session', async () => {
+  const { world, fail } = await clientAtB();
+  world.wire.cut();
+  await world.pass(1_000);
+  expect(world.service('a').inspect()['relayed']).toBe(1);
+  world.internet.only = 'b';
+  fail('a');
+  await world.pass(7_500);
+  expect([world.wire.gateway?.nodeId, world.stage.signals.length]).toEqual(['b', 1]);
+});
+
+test('short outages move no client', async () => {
+  const { world, fail } = await clientAtB();
+  for (let outages = 0; outages < 3; outages += 1) {
+    const outage = fail();
+    await world.pass(2_500);
+    outage.mockRestore();
+    await world.pass(1_500);
+  }
+  expect(world.internet.wires).toHaveLength(1);
+});
+
+test('a drain keeps serving a slow ask, though the node is not ready', async () => {
+  const { world, lobby } = await clientAtB();
+  const slow = lobby.ask.wait(12_000, { timeoutMs: 30_000 });
+  await world.pass(100);
+  const stopping = world.node('b').stop({ drainMs: 14_000 });
+  expect(await world.settle(slow)).toBe(12_000);
+  await world.settle(stopping);
+});
