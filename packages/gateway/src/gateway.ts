@@ -81,7 +81,7 @@ export class Gateway<U extends User = User> implements NodePart<GatewayNode> {
     if (this.#routeOf(request) === undefined) return false;
     const { headers } = request;
     const { service, sockets } = this.#running ?? {};
-    const refusal = service === undefined ? unavailable(notOpen) : service.refusal(headers);
+    const refusal = service === undefined ? unavailable(notOpen) : service.refusal(headers, socket);
     if (refusal === undefined)
       sockets?.upgrade(request, socket, head, (one) => service?.accept(one, headers));
     else
@@ -90,7 +90,7 @@ export class Gateway<U extends User = User> implements NodePart<GatewayNode> {
   }
 
   /**
-   * Ends all sessions and requests of a subject, on every node. Revoke its token first, or its clients come back with their next call.
+   * Ends all sessions and requests of a subject, at every gateway with this one's name. Revoke its token first, or its clients come back with their next call.
    * @throws {@link ActorError} that of an ask, when the gateway of a member has not answered; ACTOR_NODE_NOT_STARTED while this one is not open.
    */
   async end(subject: string): Promise<void> {

@@ -98,7 +98,7 @@ export class Requests {
   #answerAtOnce({ method, headers }: IncomingMessage, response: ServerResponse, { path }: Route): boolean {
     const { gate } = this.#context;
     response.appendHeader('vary', 'origin');
-    if (!gate.allowsOrigin(headers)) throw foreignOrigin();
+    if (!gate.allowsOrigin(headers, response.req.socket)) throw foreignOrigin();
     if (headers.origin !== undefined) {
       response.setHeader('access-control-allow-origin', headers.origin);
       response.setHeader('access-control-allow-credentials', 'true');
