@@ -32,7 +32,10 @@ export function request(
     };
     const expire = (): void =>
       reject(
-        new ActorError('ACTOR_ASK_TIMEOUT', 'No answer in time.', { outcome: session.cancel(id, true) }),
+        new ActorError('ACTOR_ASK_TIMEOUT', 'No answer in time.', {
+          cause: session.lastError,
+          outcome: session.cancel(id, true),
+        }),
       );
     const timer = timeoutMs < Infinity ? session.settings.runtime.after(timeoutMs, expire) : undefined;
     signal?.addEventListener('abort', abort);
@@ -50,11 +53,25 @@ export type Retry = (error: unknown) => Promise<void>;
 const waitMaxMs = 2_000;
 
 /** For tries that may fail one after the other until `untilMs`. */
-export function retrying({ settings: { runtime } }: Session, untilMs: number, signal?: AbortSignal): Retry {
+export function retrying(
+  { settings: { runtime }, statusListeners }: Session,
+  untilMs: number,
+  signal?: AbortSignal,
+): Retry {
   let tries = 0;
   return async (error) => {
     const waitMs = Math.min(waitMaxMs, 50 * 2 ** tries++) * (1 - runtime.random() / 2);
     if (!isActorError(error) || !error.retryable || runtime.monotonicMs() + waitMs >= untilMs) throw error;
-    if (!signal?.aborted) await new Promise<void>((resolve) => runtime.after(waitMs, resolve));
+    if (signal?.aborted) return;
+    await new Promise<void>((resolve) => {
+      const wake = (status = 'closed'): void => {
+        if (status !== 'closed') return;
+        timer.cancel();
+        statusListeners.delete(wake);
+        resolve();
+      };
+      const timer = runtime.after(waitMs, wake);
+      statusListeners.add(wake);
+    });
   };
 }
