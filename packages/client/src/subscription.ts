@@ -11,6 +11,8 @@ export function subscribe(
   listener: (value: unknown, missed: number) => void,
   onError: (error: unknown) => void,
 ): () => void {
+  // `close()` ends a subscription silently, but subscribing afterwards is a mistake.
+  const wasClosed = session.closing;
   const over = new AbortController();
   const { signal } = over;
   let last = Infinity;
@@ -39,7 +41,7 @@ export function subscribe(
   session.newsListeners.add(hear);
   void follow().catch((error: unknown) => {
     session.newsListeners.delete(hear);
-    if (!signal.aborted && !session.closing) onError(error);
+    if (!signal.aborted && (wasClosed || !session.closing)) onError(error);
   });
   return () => over.abort();
 }
