@@ -2,6 +2,7 @@
 
 import type { ClusterManager, PartContext } from '@actor/cluster';
 import type { Logger, Runtime } from '@actor/core';
+import { Limits } from './limits.ts';
 import type { Settings } from './options.ts';
 import { TokenBucket } from './token-bucket.ts';
 
@@ -13,6 +14,7 @@ export interface Context extends PartContext {
   readonly settings: Settings;
   /** For what a client can cause again and again. */
   readonly clientLog: Pick<Logger, 'warn' | 'error'>;
+  readonly limits: Limits;
 }
 
 const clientLinesPerSecond = 10;
@@ -24,7 +26,8 @@ export function contextOf(node: GatewayNode, part: PartContext, settings: Settin
     ((fields: object, text: string) => {
       if (lines.take(runtime.monotonicMs()) === 0) logger[level](fields, text);
     }) as Logger['warn'];
-  return { ...part, node, settings, clientLog: { warn: limited('warn'), error: limited('error') } };
+  const clientLog = { warn: limited('warn'), error: limited('error') };
+  return { ...part, node, settings, clientLog, limits: new Limits(part, settings) };
 }
 
 /** A text that nobody can guess, for ids. */
