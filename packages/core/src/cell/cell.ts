@@ -20,6 +20,7 @@ import {
 } from '../contract/failure.ts';
 import { intercepted } from '../contract/interceptor.ts';
 import { type Method, methodFor } from '../contract/method.ts';
+import { ParsedMethod } from '../contract/parsed-method.ts';
 import type { Protocol } from '../contract/protocol.ts';
 import type { ReplySink, StreamSink } from '../contract/reply.ts';
 import { conform } from '../contract/standard-schema.ts';
@@ -147,7 +148,10 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
     let { payload } = mail;
     if (duty.method.payload !== undefined) {
       // The message itself stays as it was sent: it may be put aside or go on to another node, and is checked again then.
-      const checked = conform(duty.method.payload, payload);
+      const checked: ReturnType<typeof conform> =
+        method instanceof ParsedMethod && method.covers(duty.method.payload, payload)
+          ? { value: method.output }
+          : conform(duty.method.payload, payload);
       if (checked.why !== undefined) {
         this.refusePayload(mail.letGo(), checked.why);
         return;

@@ -78,8 +78,12 @@ export class Handle<P extends Protocol> implements ActorRef<P> {
   }
 
   static headed<P extends Protocol>(ref: ActorRef<P>, headers: Headers): ActorRef<P> {
+    return Handle.through(ref, new HeadedRecipient(Handle.wayOf(ref), headers));
+  }
+
+  /** Returns a copy of the ref that hands its messages to `way`. */
+  static through<P extends Protocol>(ref: ActorRef<P>, way: Recipient): ActorRef<P> {
     const handle = Handle.#of(ref);
-    const way = new HeadedRecipient(handle.#recipient, headers);
     return new Handle(handle.#kernel, way, handle.#protocol as P | string | undefined);
   }
 

@@ -8,18 +8,26 @@ const depthMax = 32;
 /** Of what a schema says: it may repeat the payload, and list thousands of issues. */
 const whyMaxChars = 1_000;
 
+/** A payload that has passed the schema of its message. */
+export interface Payload {
+  /** The value as the client sent it. */
+  readonly input: unknown;
+  /** What the schema made of it. */
+  readonly output: unknown;
+}
+
 /**
- * What the schema of the message makes of parsed JSON.
+ * Validates parsed JSON with the schema of the message.
  * @param isTagged - dates, maps and the like are written as in stored states
  * @throws {@link ActorError} ACTOR_PAYLOAD_INVALID, which says what is wrong.
  */
-export function payloadOf({ name, payload: schema }: Method, json: unknown, isTagged: boolean): unknown {
+export function payloadOf({ name, payload: schema }: Method, json: unknown, isTagged: boolean): Payload {
   const refuse = (why: string): never => {
     throw invalid(`The payload of "${name}" is wrong: ${why.slice(0, whyMaxChars)}`);
   };
   if (schema === undefined)
     return json === undefined || json === null
-      ? undefined
+      ? { input: undefined, output: undefined }
       : refuse('the message has no schema, so it takes none.');
   let value = json;
   try {
@@ -28,8 +36,10 @@ export function payloadOf({ name, payload: schema }: Method, json: unknown, isTa
   } catch (error) {
     refuse(`it has ${messageOf(error)}.`);
   }
+  // A transform may change its argument in place.
+  const input = typeof value === 'object' ? structuredClone(value) : value;
   const checked = conform(schema, value);
-  return checked.why === undefined ? checked.value : refuse(checked.why);
+  return checked.why === undefined ? { input, output: checked.value } : refuse(checked.why);
 }
 
 /** Code that merges a payload into another object would change a prototype by these keys. */

@@ -3,16 +3,15 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import {
   ActorError,
-  type ActorRef,
   type AskOptions,
   reliable,
   type ReliableOptions,
   type SendResult,
   type Timer,
   type User,
-  withHeaders,
 } from '@actor/core';
 import type { AccessContext } from '../access/access.ts';
+import { deliveryOf } from '../access/delivery.ts';
 import type { ExposedMessage } from '../access/exposures.ts';
 import { invalid, notTaken, publicError } from '../access/failures.ts';
 import { receiptKeyOf, textOf } from '../access/guard.ts';
@@ -44,11 +43,11 @@ export async function serveCall(context: AccessContext, call: HttpCall): Promise
   if (once !== undefined && method.kind !== 'tell')
     throw invalid(`Only a tell runs once for each Idempotency-Key, and "${method.name}" is none.`);
   const receipt = once === undefined ? undefined : receiptKeyOf(user, once);
-  const payload = payloadOf(method, await uploaded(context, call), false);
+  const parsed = payloadOf(method, await uploaded(context, call), false);
   const reached = await guard.actor(exposed, user, key);
   signal.throwIfAborted();
   if ((user.expiresAtMs ?? Infinity) <= context.runtime.wallMs()) throw expired('none');
-  const ref: ActorRef = withHeaders(reached.as(protocol), { subject: user.subject });
+  const { ref, payload } = deliveryOf(reached.as(protocol), method, parsed, user);
   const send = <R>(table: object, options?: AskOptions & ReliableOptions): R =>
     (Reflect.get(table, method.name) as Send<R>).call(table, payload, options);
   // Where there is a schema, the ref has checked the value.

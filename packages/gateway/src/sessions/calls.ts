@@ -1,7 +1,7 @@
 // The open asks and streams of one session, and the line by which they answer its client.
 
 import { toWire, weightOf } from '@actor/client/wire';
-import { ActorError, type ActorRef, type User, withHeaders } from '@actor/core';
+import { ActorError, type ActorRef, type User } from '@actor/core';
 import {
   type AnsweredRequest,
   type Deadlines,
@@ -13,6 +13,7 @@ import {
   type ServingLine,
 } from '@actor/core/plugin';
 import type { AccessContext } from '../access/access.ts';
+import { deliveryOf } from '../access/delivery.ts';
 import type { ExposedMessage } from '../access/exposures.ts';
 import { failureOf, notTaken, publicError } from '../access/failures.ts';
 import { receiptKeyOf, textOf } from '../access/guard.ts';
@@ -86,10 +87,8 @@ export class Calls implements ServingLine {
       const ref = await guard.actor(exposed, user, key);
       if (call.isVoid) return;
       const sink = id === null ? undefined : this.#add(id, call, { exposed, key, ref }, once);
-      this.#send(
-        withHeaders(ref, { subject: user.subject }),
-        new Envelope(exposed.method, payload, undefined, sink),
-      );
+      const delivery = deliveryOf(ref, exposed.method, payload, user);
+      this.#send(delivery.ref, new Envelope(exposed.method, delivery.payload, undefined, sink));
     } catch (error) {
       if (!call.isVoid) this.#fail(id, error, exposed);
     }
