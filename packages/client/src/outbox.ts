@@ -14,12 +14,17 @@ export interface Sink {
   readonly resolve?: (value: unknown) => void;
   readonly reject: (error: unknown) => void;
   readonly next?: ((value: unknown) => void) | undefined;
+  /** Returns the time until the call's deadline. */
+  readonly leftMs?: () => number;
   /** An earlier session had the call, so it may have run, whatever this one says. */
   wasRepeated?: boolean;
 }
 
 interface Entry {
+  /** Sets the entry's weight. What is sent may be shorter, but the gateway may still hold a longer copy. */
   readonly text: string;
+  /** The timeout that is written in `text`. */
+  readonly ms?: number | undefined;
   /** Undefined for credit and cancel, which mean nothing to another session. */
   readonly sink?: Sink;
   /** Null for a plain tell. */
@@ -64,7 +69,11 @@ export class Outbox {
    * @throws {@link ActorError} ACTOR_SEND_QUEUE_FULL, ACTOR_NOT_SERIALIZABLE, ACTOR_FRAME_TOO_LARGE
    */
   add([kind, fields]: Head, payload: unknown, sink: Sink): number | null {
-    if (this.#bytes >= queueMaxBytes) throw new ActorError('ACTOR_SEND_QUEUE_FULL', 'Too much waits.');
+    if (this.#bytes >= queueMaxBytes)
+      throw new ActorError(
+        'ACTOR_SEND_QUEUE_FULL',
+        "The client's send queue is full. Wait for earlier calls, then retry.",
+      );
     const id = sink.resolve ? ++this.#lastId : null;
     let text: string;
     try {
@@ -75,7 +84,8 @@ export class Outbox {
       });
     }
     this.#checkSize(text);
-    const entry = { text, sink, id, repeats: kind === 'subscribe' || 'once' in fields };
+    const { ms } = fields as Pick<Entry, 'ms'>;
+    const entry = { text, sink, id, ms, repeats: kind === 'subscribe' || 'once' in fields };
     if (id) this.#open.set(id, entry);
     this.#push(entry);
     return id;
@@ -154,12 +164,21 @@ export class Outbox {
           continue;
         }
         entry.sent = true;
-        entry.outcome = 'unknown';
         this.#sent += 1;
-        this.#send(entry.text);
+        this.#transmit(entry);
       }
       room -= weightOf(entry.text);
     }
+  }
+
+  /** Sends a call with its remaining time. A cancel replaces a call that is over, because both sides count frames by their position. */
+  #transmit(entry: Entry): void {
+    const { text, id, ms, sink } = entry;
+    const leftMs = sink?.leftMs?.() ?? Infinity;
+    if (id && (leftMs <= 0 || !this.#open.has(id))) return this.#send(`{"cancel":${id}}`);
+    entry.outcome = 'unknown';
+    // The fields come before the payload, so the first match is the timeout.
+    this.#send(ms && leftMs < ms ? text.replace(`,"ms":${ms}`, `,"ms":${leftMs}`) : text);
   }
 
   /** Sent, such a frame would break each new connection. */

@@ -21,9 +21,12 @@ export function request(
     if (signal?.aborted) throw signal.reason;
     if (!(timeoutMs > 0)) throw wrongOption('timeoutMs must be above 0.');
     session.start();
+    const { runtime } = session.settings;
+    const untilMs = runtime.monotonicMs() + timeoutMs;
     const id = session.outbox.add(head, payload, {
       resolve,
       reject,
+      leftMs: () => Math.ceil(untilMs - runtime.monotonicMs()),
       next: next && ((value) => next(value, id)),
     });
     const abort = (): void => {
@@ -34,7 +37,7 @@ export function request(
       reject(
         new ActorError('ACTOR_ASK_TIMEOUT', 'No answer in time.', { outcome: session.cancel(id, true) }),
       );
-    const timer = timeoutMs < Infinity ? session.settings.runtime.after(timeoutMs, expire) : undefined;
+    const timer = timeoutMs < Infinity ? runtime.after(timeoutMs, expire) : undefined;
     signal?.addEventListener('abort', abort);
     finish = () => {
       timer?.cancel();

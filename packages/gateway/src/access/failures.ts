@@ -40,6 +40,9 @@ export const stopping = (outcome?: 'none' | 'unknown'): ActorError =>
 export const tooManyHandshakes = (): ActorError =>
   unavailable('Too many connections wait to be authenticated.');
 
+export const timedOut = (outcome: 'none' | 'unknown'): ActorError =>
+  publicError('ACTOR_ASK_TIMEOUT', 'The actor has not answered in time.', { outcome });
+
 /** Of a plain tell. */
 export const notTaken = (message: string, result: SendResult): ActorError =>
   publicError(

@@ -13,7 +13,7 @@ import {
 import type { AccessContext } from '../access/access.ts';
 import { deliveryOf } from '../access/delivery.ts';
 import type { ExposedMessage } from '../access/exposures.ts';
-import { invalid, notTaken, publicError } from '../access/failures.ts';
+import { invalid, notTaken, publicError, timedOut } from '../access/failures.ts';
 import { receiptKeyOf, textOf } from '../access/guard.ts';
 import { payloadOf } from '../access/payload.ts';
 import { defaultAskMs } from '../options.ts';
@@ -38,15 +38,18 @@ export async function serveCall(context: AccessContext, call: HttpCall): Promise
   const { signal } = call.controller;
   const { protocol, method } = exposed;
   const key = keyOf(call);
-  const timeoutMs = Math.min(timeoutOf(request), settings.askMaxMs);
+  const allowedMs = Math.min(timeoutOf(request), settings.askMaxMs);
   const once = request.headers['idempotency-key'];
   if (once !== undefined && method.kind !== 'tell')
     throw invalid(`Only a tell runs once for each Idempotency-Key, and "${method.name}" is none.`);
   const receipt = once === undefined ? undefined : receiptKeyOf(user, once);
   const parsed = payloadOf(method, await uploaded(context, call), false);
+  const deadlineMs = context.runtime.monotonicMs() + allowedMs;
   const reached = await guard.actor(exposed, user, key);
   signal.throwIfAborted();
   if ((user.expiresAtMs ?? Infinity) <= context.runtime.wallMs()) throw expired('none');
+  const timeoutMs = Math.ceil(deadlineMs - context.runtime.monotonicMs());
+  if (timeoutMs <= 0 && (method.kind === 'ask' || receipt !== undefined)) throw timedOut('none');
   const { ref, payload } = deliveryOf(reached.as(protocol), method, parsed, user);
   const send = <R>(table: object, options?: AskOptions & ReliableOptions): R =>
     (Reflect.get(table, method.name) as Send<R>).call(table, payload, options);

@@ -15,7 +15,7 @@ import {
 import type { AccessContext } from '../access/access.ts';
 import { deliveryOf } from '../access/delivery.ts';
 import type { ExposedMessage } from '../access/exposures.ts';
-import { failureOf, notTaken, publicError } from '../access/failures.ts';
+import { failureOf, notTaken, publicError, timedOut } from '../access/failures.ts';
 import { receiptKeyOf, textOf } from '../access/guard.ts';
 import { payloadOf } from '../access/payload.ts';
 import { defaultAskMs } from '../options.ts';
@@ -84,8 +84,10 @@ export class Calls implements ServingLine {
           'ACTOR_STREAMS_FULL',
           `This client has ${settings.openCallsMax} streams open already.`,
         );
+      this.#requireTime(call);
       const ref = await guard.actor(exposed, user, key);
       if (call.isVoid) return;
+      this.#requireTime(call);
       const sink = id === null ? undefined : this.#add(id, call, { exposed, key, ref }, once);
       const delivery = deliveryOf(ref, exposed.method, payload, user);
       this.#send(delivery.ref, new Envelope(exposed.method, delivery.payload, undefined, sink));
@@ -150,13 +152,21 @@ export class Calls implements ServingLine {
   /** A client takes each call that has left it for one that may have run. */
   started(): void {}
 
+  /** The timeout starts when the call arrives, so it includes the wait in the inbox. */
+  #deadlineOf({ frame: { kind, head, fields }, arrivedMs }: Waiting): number {
+    if (kind === 'stream' || head === null) return Infinity;
+    const { ms } = fields;
+    return arrivedMs + Math.min(typeof ms === 'number' ? ms : defaultAskMs, this.#context.settings.askMaxMs);
+  }
+
+  #requireTime(call: Waiting): void {
+    if (this.#deadlineOf(call) <= this.#context.runtime.monotonicMs()) throw timedOut('none');
+  }
+
   #add(id: number, call: Waiting, what: Omit<Open, 'sink'>, once: string | undefined): Open['sink'] {
-    const { runtime, settings } = this.#context;
     const { kind, fields } = call.frame;
-    const { ms, credit } = fields;
-    const askMs = Math.min(typeof ms === 'number' ? ms : defaultAskMs, settings.askMaxMs);
-    const deadlineMs = kind === 'stream' ? Infinity : call.arrivedMs + askMs;
-    if (deadlineMs <= runtime.monotonicMs()) throw timedOut('none');
+    const { credit } = fields;
+    const deadlineMs = this.#deadlineOf(call);
     const head = { id, method: what.exposed.method.name, cause: undefined, deadlineMs };
     const sink =
       kind === 'stream'
@@ -185,6 +195,3 @@ export class Calls implements ServingLine {
     this.#caller.outbox.write(JSON.stringify({ error: id, ...failureOf(error, exposed?.protocol.name) }));
   }
 }
-
-const timedOut = (outcome: 'none' | 'unknown'): ActorError =>
-  publicError('ACTOR_ASK_TIMEOUT', 'The actor has not answered in time.', { outcome });
