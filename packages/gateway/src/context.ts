@@ -4,6 +4,7 @@ import type { ClusterManager, PartContext } from '@actor/cluster';
 import type { Logger, Runtime } from '@actor/core';
 import { Limits } from './limits.ts';
 import type { Settings } from './options.ts';
+import { Subjects } from './subjects.ts';
 import { TokenBucket } from './token-bucket.ts';
 
 /** What a gateway needs of its node. */
@@ -15,6 +16,7 @@ export interface Context extends PartContext {
   /** For what a client can cause again and again. */
   readonly clientLog: Pick<Logger, 'warn' | 'error'>;
   readonly limits: Limits;
+  readonly subjects: Subjects;
 }
 
 const clientLinesPerSecond = 10;
@@ -27,7 +29,9 @@ export function contextOf(node: GatewayNode, part: PartContext, settings: Settin
       if (lines.take(runtime.monotonicMs()) === 0) logger[level](fields, text);
     }) as Logger['warn'];
   const clientLog = { warn: limited('warn'), error: limited('error') };
-  return { ...part, node, settings, clientLog, limits: new Limits(part, settings) };
+  const limits = new Limits(part, settings);
+  const subjects = new Subjects(settings.subjectMaxBytes, limits);
+  return { ...part, node, settings, clientLog, limits, subjects };
 }
 
 /** A text that nobody can guess, for ids. */

@@ -1,7 +1,7 @@
 // Reports that a limit of the gateway was hit. Every hit is counted in one metric, and each limit is logged at most once a minute.
 
 import type { PartContext } from '@actor/cluster';
-import type { Counter } from '@actor/core';
+import { type Counter, isActorError } from '@actor/core';
 import type { Settings } from './options.ts';
 
 /** What happens at each limit. A limit is named after its option, if it has one. */
@@ -39,9 +39,19 @@ const effects = {
 
 export type Limit = keyof typeof effects;
 
+export const limitNames = Object.keys(effects) as readonly Limit[];
+
 /** Clients lose their network all the time, so these are no reason for a warning. */
 const routine: ReadonlySet<Limit> = new Set(['resumeMs', 'beatMs', 'helloMs']);
 const logIntervalMs = 60_000;
+
+const causes = new WeakMap<object, Limit>();
+
+/** Marks an error as caused by a limit, in code that has no context. The code that catches the error passes it to `Limits.hitBy`. */
+export function causedBy<E extends Error>(limit: Limit, error: E): E {
+  causes.set(error, limit);
+  return error;
+}
 
 export class Limits {
   readonly #part: PartContext;
@@ -73,5 +83,17 @@ export class Limits {
       { path, limit, max, hits: last.hitsSince, ...fields },
       `the limit ${limit} was hit: ${effects[limit]}`,
     );
+  }
+
+  /** Reports the limit that caused an error, if one did. */
+  hitBy(error: unknown, fields?: object): void {
+    if (!isActorError(error)) return;
+    const marked = causes.get(error);
+    if (marked !== undefined) return this.hit(marked, fields);
+    if (error.code !== 'ACTOR_STREAMS_FULL') return;
+    for (const limit of ['streamsMax', 'subjectStreamsMax'] as const) {
+      const max = error.details?.[limit];
+      if (max !== undefined) this.hit(limit, { max, actor: error.details?.['actor'], ...fields });
+    }
   }
 }

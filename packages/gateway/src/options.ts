@@ -27,7 +27,7 @@ export interface GatewayOptions<U extends User = User> {
    */
   readonly callsPerSecond?: number | undefined;
   /**
-   * So many asks and streams of a session are open at once.
+   * How many asks a session may have open, and separately how many streams.
    * @defaultValue 32
    */
   readonly openCallsMax?: number | undefined;
@@ -47,7 +47,8 @@ export interface GatewayOptions<U extends User = User> {
    */
   readonly sessionMaxBytes?: number | undefined;
   /**
-   * The same for all sessions of a subject on this node. Beyond it, cut sessions end, and then answers are given up.
+   * The memory budget of a user on this node: unconfirmed output, and calls that wait or run. Calls may take half of it. Beyond it,
+   * disconnected sessions end, and then calls and replies fail with ACTOR_SEND_QUEUE_FULL.
    * @defaultValue 16,777,216
    */
   readonly subjectMaxBytes?: number | undefined;

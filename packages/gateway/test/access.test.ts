@@ -102,10 +102,10 @@ describe('what is not exposed', () => {
   });
 
   test.each([
-    ['throws', () => Promise.reject(new Error('secret'))],
-    ['never answers', () => new Promise(() => {})],
-    ['returns a text', () => 'no'],
-  ])('an `allow` that %s lets nobody in, and the log has it', async (_, allows) => {
+    ['throws', () => Promise.reject(new Error('secret')), []],
+    ['never answers', () => new Promise(() => {}), [expect.stringContaining('decisionMs')]],
+    ['returns a text', () => 'no', []],
+  ])('an `allow` that %s lets nobody in, and the log has it', async (_, allows, limitLines) => {
     const world = await World.of();
     world.allows = allows;
     const eve = await world.raw();
@@ -113,7 +113,7 @@ describe('what is not exposed', () => {
     await world.pass(5_000);
     expect(eve.frames('error')).toMatchObject([{ code: 'ACTOR_REMOTE', outcome: 'none', retryable: true }]);
     expect([world.log, eve.wire.down.join().includes('secret')]).toEqual([
-      ['allow() of "prices" failed'],
+      [...limitLines, 'allow() of "prices" failed'],
       false,
     ]);
   });

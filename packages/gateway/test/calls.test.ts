@@ -62,7 +62,7 @@ describe('calls', () => {
     expect(await world.settle(all)).toHaveLength(20);
   });
 
-  test('behind as many streams as may be open, a call is refused and does not wait', async () => {
+  test('behind as many streams as may be open, a stream is refused and does not wait', async () => {
     const world = await World.of('a', { openCallsMax: 2 });
     const { lobby } = world.client();
     const streams = [0, 1, 2].map(() => reading(lobby.stream.lines({ after: 0 })));

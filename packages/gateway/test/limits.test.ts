@@ -72,7 +72,7 @@ describe('limits', () => {
     await world.pass(3_000);
     expect(eve.frames('item').length).toBeGreaterThanOrEqual(100);
     expect(eve.frames('item').length).toBeLessThanOrEqual(116);
-    expect(world.log).toEqual([]);
+    expect(world.log).toEqual([expect.stringContaining('sessionMaxBytes')]);
   });
 
   test('a session, and a node, have no more subscriptions than their limits', async () => {
@@ -87,8 +87,10 @@ describe('limits', () => {
 
   test('the log says so when an actor has no room for more streams', async () => {
     const world = await World.of('a', { openCallsMax: 2_000, callsPerSecond: 2_000 });
-    const { lobby } = world.client();
-    for (const _ of numbers(1_001)) reading(lobby.stream.lines({ after: 0 }));
+    for (const token of ['ada', 'bob', 'eve']) {
+      const { lobby } = world.client({ token });
+      for (const _ of numbers(334)) reading(lobby.stream.lines({ after: 0 }));
+    }
     await world.pass(1_000);
     expect(world.log).toEqual([expect.stringContaining('streamsMax')]);
   });

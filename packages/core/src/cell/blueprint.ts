@@ -47,6 +47,7 @@ export class Blueprint {
   declare readonly supervise: Supervision;
   declare readonly stashMax: number;
   declare readonly streamsMax: number;
+  declare readonly subjectStreamsMax: number;
   declare readonly timersMax: number;
   declare readonly stopTimeoutMs: number;
   /** Around each handler, outermost first; undefined when there are none, which is checked once per message. */
@@ -70,6 +71,7 @@ export class Blueprint {
     this.supervise = definition.supervise ?? rows.supervise.default;
     this.stashMax = definition.stashMax ?? rows.stashMax.default;
     this.streamsMax = definition.streamsMax ?? rows.streamsMax.default;
+    this.subjectStreamsMax = definition.subjectStreamsMax ?? Math.ceil(this.streamsMax / 2);
     this.timersMax = definition.timersMax ?? rows.timersMax.default;
     this.stopTimeoutMs = definition.stopTimeoutMs ?? rows.stopTimeoutMs.default;
     this.interceptors = around.length === 0 ? undefined : around;

@@ -334,13 +334,9 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
     payload: unknown,
     home: CellContext,
   ): void {
-    const streams = (this.extra().streams ??= new Streams(
-      this,
-      this.blueprint.streamsMax,
-      (error, isTold, message) => {
-        if (!this.isAnswer(error)) this.failBeside(error, { isTold, message });
-      },
-    ));
+    const streams = (this.extra().streams ??= new Streams(this, this.blueprint, (error, isTold, message) => {
+      if (!this.isAnswer(error)) this.failBeside(error, { isTold, message });
+    }));
     streams.serve(envelope, { sink, counts }, (run) =>
       this.wrapped(envelope, handler, payload, home.of(run)),
     );

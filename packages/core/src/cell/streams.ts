@@ -2,8 +2,9 @@
 
 import type { Envelope } from '../contract/envelope.ts';
 import type { StopReason } from '../contract/event.ts';
-import { streamEnded, streamsFull, toldOf } from '../contract/failure.ts';
+import { streamEnded, streamsFull, subjectStreamsFull, toldOf } from '../contract/failure.ts';
 import type { StreamSink } from '../contract/reply.ts';
+import type { ActorError } from '../errors.ts';
 import { type MessageCounts, outcomeOf } from '../kernel/counts.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { Speaker } from '../kernel/run.ts';
@@ -14,20 +15,27 @@ interface Server extends Pick<Speaker, 'self' | 'ownership'> {
   readonly address: string;
 }
 
+interface StreamLimits {
+  readonly streamsMax: number;
+  readonly subjectStreamsMax: number;
+}
+
 export class Streams {
   readonly #server: Server;
-  readonly #max: number;
+  readonly #limits: StreamLimits;
   readonly #onFailure: (error: unknown, isTold: boolean, message: string) => void;
   readonly #running = new Set<StreamRun>();
+  /** The number of running streams of each user. */
+  readonly #bySubject = new Map<string, number>();
 
   /** @param onFailure - told whether somebody who waited has learnt of the failure */
   constructor(
     server: Server,
-    max: number,
+    limits: StreamLimits,
     onFailure: (error: unknown, isTold: boolean, message: string) => void,
   ) {
     this.#server = server;
-    this.#max = max;
+    this.#limits = limits;
     this.#onFailure = onFailure;
   }
 
@@ -42,13 +50,15 @@ export class Streams {
     handlerOf: (run: StreamRun) => () => unknown,
   ): void {
     const { kernel, address, self, ownership } = this.#server;
-    if (this.#running.size >= this.#max) {
+    const subject = envelope.headers?.['subject'];
+    const refusal = this.#refusalFor(subject);
+    if (refusal !== undefined) {
       kernel.discard(envelope, address, 'streams-full');
-      sink.reject(streamsFull(address, this.#max));
+      sink.reject(refusal);
       return;
     }
     const run: StreamRun = new StreamRun(kernel, { self, ownership, envelope, sink }, (failure) => {
-      this.#running.delete(run);
+      if (this.#running.delete(run)) this.#count(subject, -1);
       counts[failure === undefined ? 'ok' : outcomeOf(failure.error)] += 1;
       if (failure === undefined) return;
       const isTold = !sink.closed;
@@ -56,6 +66,7 @@ export class Streams {
       this.#onFailure(failure.error, isTold, envelope.method.name);
     });
     this.#running.add(run);
+    this.#count(subject, 1);
     run.start(handlerOf(run));
   }
 
@@ -63,5 +74,19 @@ export class Streams {
     if (this.isEmpty) return;
     const error = streamEnded(this.#server.address, reason);
     for (const run of [...this.#running]) run.stop(error);
+  }
+
+  #refusalFor(subject: string | undefined): ActorError | undefined {
+    const { streamsMax, subjectStreamsMax } = this.#limits;
+    if (this.#running.size >= streamsMax) return streamsFull(this.#server.address, streamsMax);
+    if (subject === undefined || (this.#bySubject.get(subject) ?? 0) < subjectStreamsMax) return undefined;
+    return subjectStreamsFull(this.#server.address, subjectStreamsMax);
+  }
+
+  #count(subject: string | undefined, added: number): void {
+    if (subject === undefined) return;
+    const count = (this.#bySubject.get(subject) ?? 0) + added;
+    if (count > 0) this.#bySubject.set(subject, count);
+    else this.#bySubject.delete(subject);
   }
 }

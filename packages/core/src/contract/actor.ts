@@ -284,6 +284,11 @@ export interface ActorDefinition<M extends Messages, S, A, L = unknown> {
    */
   readonly streamsMax?: number | undefined;
   /**
+   * How many of those streams one user may have, over all gateways. The user is the header `subject`; streams without it are not limited.
+   * @defaultValue half of `streamsMax`, rounded up
+   */
+  readonly subjectStreamsMax?: number | undefined;
+  /**
    * How many timers it may have set at once; to set more throws ACTOR_TIMERS_FULL.
    * @defaultValue 1000
    */
@@ -334,7 +339,7 @@ export type SpawnArguments<A> = [A] extends [void]
     : [options: SpawnOptions & { readonly args: A }];
 
 type Hook = 'onStart' | 'onStop' | 'onTerminated';
-type Unset = 'module' | 'state' | 'local' | 'apply' | 'stored' | 'migrate' | Hook;
+type Unset = 'module' | 'state' | 'local' | 'apply' | 'stored' | 'migrate' | 'subjectStreamsMax' | Hook;
 
 /** @internal */
 export const actorOptions: OptionTable<ActorDefinition<Messages, unknown, unknown>, Unset> = new OptionTable({
@@ -350,6 +355,7 @@ export const actorOptions: OptionTable<ActorDefinition<Messages, unknown, unknow
   stashMax: { rule: rules.whole(1), default: 1_000 },
   receiptsMax: { rule: rules.whole(1), default: 1_000 },
   streamsMax: { rule: rules.whole(1), default: 100 },
+  subjectStreamsMax: { rule: rules.whole(1) },
   timersMax: { rule: rules.whole(1), default: 1_000 },
   stopTimeoutMs: { rule: rules.duration(1), default: 5_000 },
   interceptors: { rule: rules.listOf(rules.interceptor), default: [] },

@@ -113,6 +113,11 @@ export function timersFull(actor: string, timersMax: number): ActorError {
   });
 }
 
+export function subjectStreamsFull(actor: string, subjectStreamsMax: number): ActorError {
+  const why = `${actor} already serves ${subjectStreamsMax} streams of this user. Close one, or raise subjectStreamsMax.`;
+  return new ActorError('ACTOR_STREAMS_FULL', why, { details: { actor, subjectStreamsMax } });
+}
+
 export function streamsFull(actor: string, streamsMax: number): ActorError {
   return new ActorError('ACTOR_STREAMS_FULL', `${actor} serves ${streamsMax} streams already.`, {
     details: { actor, streamsMax },

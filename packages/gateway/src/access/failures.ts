@@ -40,6 +40,13 @@ export const stopping = (outcome?: 'none' | 'unknown'): ActorError =>
 export const tooManyHandshakes = (): ActorError =>
   unavailable('Too many connections wait to be authenticated.');
 
+export const overBudget = (): ActorError =>
+  publicError(
+    'ACTOR_SEND_QUEUE_FULL',
+    'The open calls of this user take too much memory at the gateway (subjectMaxBytes). Wait for them to finish, then retry.',
+    { outcome: 'none' },
+  );
+
 export const timedOut = (outcome: 'none' | 'unknown'): ActorError =>
   publicError('ACTOR_ASK_TIMEOUT', 'The actor has not answered in time.', { outcome });
 

@@ -5,6 +5,7 @@ import { createHash } from 'node:crypto';
 import { ActorError, type ActorRef, type Counter, isActorError, isActorRef, type User } from '@actor/core';
 import { conform, type Method } from '@actor/core/plugin';
 import type { Context } from '../context.ts';
+import { causedBy } from '../limits.ts';
 import type { ExposedMessage, ExposedTopic } from './exposures.ts';
 import { forbidden, invalid, publicError, unavailable } from './failures.ts';
 
@@ -17,7 +18,8 @@ const textMaxChars = 256;
  */
 export function textOf(what: string, value: unknown): string {
   if (typeof value === 'string' && value.length <= textMaxChars && value.isWellFormed()) return value;
-  throw invalid(`The ${what} must be a text of at most ${textMaxChars} characters.`);
+  const error = invalid(`The ${what} must be a text of at most ${textMaxChars} characters.`);
+  throw typeof value === 'string' && value.length > textMaxChars ? causedBy('nameMaxChars', error) : error;
 }
 
 /** The key of a reliable tell as the actor gets it: keys of two users never meet, and none is that of a reminder. */
@@ -101,9 +103,12 @@ export class Guard {
   }
 
   async #decide<T>(who: string, decide: () => Promise<T>): Promise<T> {
-    const { runtime, clientLog } = this.#context;
+    const { runtime, clientLog, limits } = this.#context;
     let giveUp: (error: Error) => void;
-    const timer = runtime.after(decisionMs, () => giveUp(new Error(`It took more than ${decisionMs} ms.`)));
+    const timer = runtime.after(decisionMs, () => {
+      limits.hit('decisionMs', { max: decisionMs, function: who });
+      giveUp(new Error(`It took more than ${decisionMs} ms.`));
+    });
     try {
       const result = await new Promise<T>(
         (resolve, reject) => void decide().then(resolve, (giveUp = reject)),

@@ -4,7 +4,8 @@ import type { IncomingMessage } from 'node:http';
 import { type Tag, toWire } from '@actor/client/wire';
 import { ActorError } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
-import { invalid, publicError } from '../access/failures.ts';
+import { invalid, overBudget, publicError } from '../access/failures.ts';
+import { causedBy } from '../limits.ts';
 
 /** A date is its ISO text, bytes are Base64, a bigint is its digits, a set is a list, and a map a list of pairs. */
 export const plainly: Tag = (name, content) => (name === '$undefined' || name === '$number' ? null : content);
@@ -20,7 +21,10 @@ export function plainJson(value: unknown): string {
 }
 
 const tooLarge = (maxBytes: number): ActorError =>
-  publicError('ACTOR_FRAME_TOO_LARGE', `The body has more than ${maxBytes} bytes.`);
+  causedBy(
+    'frameMaxBytes',
+    publicError('ACTOR_FRAME_TOO_LARGE', `The body has more than ${maxBytes} bytes.`),
+  );
 
 /** The body of a request, and what a framework has made of it, where one has read it. */
 export interface Upload {
@@ -28,15 +32,24 @@ export interface Upload {
   readonly parsed: unknown;
 }
 
+export interface BodyLimits {
+  readonly maxBytes: number;
+  /** Counts a part of the body towards its user's budget. Returns false if it does not fit. */
+  readonly admit: (bytes: number) => boolean;
+}
+
 /**
  * Undefined for an empty body. Its content type is not asked for, since `curl -d` names a wrong one.
- * @throws {@link ActorError} ACTOR_PAYLOAD_INVALID, ACTOR_FRAME_TOO_LARGE; the reason of the signal.
+ * @throws {@link ActorError} ACTOR_PAYLOAD_INVALID, ACTOR_FRAME_TOO_LARGE, ACTOR_SEND_QUEUE_FULL; the reason of the signal.
  */
-export async function jsonOf(upload: Upload, maxBytes: number, signal: AbortSignal): Promise<unknown> {
+export async function jsonOf(upload: Upload, limits: BodyLimits, signal: AbortSignal): Promise<unknown> {
+  const { maxBytes, admit } = limits;
   const { request } = upload;
   if (Number(request.headers['content-length']) > maxBytes) throw tooLarge(maxBytes);
-  const bytes = request.readableEnded ? keptBody(upload) : await bodyOf(request, maxBytes, signal);
+  const wasRead = request.readableEnded;
+  const bytes = wasRead ? keptBody(upload) : await bodyOf(request, limits, signal);
   if (bytes.length > maxBytes) throw tooLarge(maxBytes);
+  if (wasRead && !admit(bytes.length)) throw overBudget();
   try {
     const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes);
     return text.trim() === '' ? undefined : JSON.parse(text);
@@ -69,17 +82,29 @@ function keptBody({ request, parsed }: Upload): Uint8Array {
   }
 }
 
-function bodyOf(request: IncomingMessage, maxBytes: number, signal: AbortSignal): Promise<Uint8Array> {
+function bodyOf(
+  request: IncomingMessage,
+  { maxBytes, admit }: BodyLimits,
+  signal: AbortSignal,
+): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
     let bytes = 0;
     signal.throwIfAborted();
-    signal.addEventListener('abort', () => reject(signal.reason as Error));
-    request.on('data', (chunk: Buffer) => {
+    const fail = (error: Error): void => {
+      // The request keeps flowing, and the rest of its body is discarded.
+      request.off('data', take);
+      chunks.length = 0;
+      reject(error);
+    };
+    const take = (chunk: Buffer): void => {
       bytes += chunk.length;
-      if (bytes <= maxBytes) chunks.push(chunk);
-      else reject(tooLarge(maxBytes));
-    });
+      if (bytes > maxBytes) fail(tooLarge(maxBytes));
+      else if (admit(chunk.length)) chunks.push(chunk);
+      else fail(overBudget());
+    };
+    signal.addEventListener('abort', () => fail(signal.reason as Error));
+    request.on('data', take);
     request.once('end', () => resolve(Buffer.concat(chunks))).resume();
   });
 }

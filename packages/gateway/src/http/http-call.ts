@@ -4,6 +4,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import {
   ActorError,
   type AskOptions,
+  isActorError,
   reliable,
   type ReliableOptions,
   type SendResult,
@@ -16,8 +17,10 @@ import type { ExposedMessage } from '../access/exposures.ts';
 import { invalid, notTaken, publicError, timedOut } from '../access/failures.ts';
 import { receiptKeyOf, textOf } from '../access/guard.ts';
 import { payloadOf } from '../access/payload.ts';
+import { causedBy } from '../limits.ts';
 import { defaultAskMs } from '../options.ts';
 import { answer, beginEvents, endEvents, sendBeat, sendEvent } from './answers.ts';
+import { BodyBudget } from './body-budget.ts';
 import { jsonOf, plainJson, type Upload } from './body.ts';
 
 export interface HttpCall extends Upload {
@@ -33,6 +36,23 @@ type Send<R> = (payload: unknown, options?: AskOptions & ReliableOptions) => R;
 
 /** @throws what the client is to be told. */
 export async function serveCall(context: AccessContext, call: HttpCall): Promise<void> {
+  const { limits, settings, subjects } = context;
+  const { subject } = call.user;
+  const budget = new BodyBudget(subjects, subject);
+  try {
+    await perform(context, call, budget);
+  } catch (error) {
+    const fields = { subject, message: call.exposed.method.name };
+    if (isActorError(error, 'ACTOR_ASK_TIMEOUT') && timeoutOf(call.request) > settings.askMaxMs)
+      limits.hit('askMaxMs', fields);
+    else limits.hitBy(error, fields);
+    throw error;
+  } finally {
+    budget.release();
+  }
+}
+
+async function perform(context: AccessContext, call: HttpCall, budget: BodyBudget): Promise<void> {
   const { guard, settings } = context;
   const { request, response, user, exposed } = call;
   const { signal } = call.controller;
@@ -43,7 +63,7 @@ export async function serveCall(context: AccessContext, call: HttpCall): Promise
   if (once !== undefined && method.kind !== 'tell')
     throw invalid(`Only a tell runs once for each Idempotency-Key, and "${method.name}" is none.`);
   const receipt = once === undefined ? undefined : receiptKeyOf(user, once);
-  const parsed = payloadOf(method, await uploaded(context, call), false);
+  const parsed = payloadOf(method, await uploaded(context, call, budget), false);
   const deadlineMs = context.runtime.monotonicMs() + allowedMs;
   const reached = await guard.actor(exposed, user, key);
   signal.throwIfAborted();
@@ -58,7 +78,7 @@ export async function serveCall(context: AccessContext, call: HttpCall): Promise
     const text = plainJson(method.reply === undefined ? guard.unchecked(method, value) : value);
     if (text.length <= settings.sessionMaxBytes) return text;
     const why = `"${method.name}" gave more than sessionMaxBytes.`;
-    throw new ActorError('ACTOR_FRAME_TOO_LARGE', why, { outcome: 'unknown' });
+    throw causedBy('sessionMaxBytes', new ActorError('ACTOR_FRAME_TOO_LARGE', why, { outcome: 'unknown' }));
   };
   if (method.kind === 'ask') {
     const value = await send<Promise<unknown>>(ref.ask, { timeoutMs, signal });
@@ -71,6 +91,8 @@ export async function serveCall(context: AccessContext, call: HttpCall): Promise
     if (result !== 'accepted') throw notTaken(method.name, result);
     return answer(response, 204);
   }
+  // A stream may never end, so its payload must not take the budget that asks need.
+  budget.release();
   const unwatch = watchStream(context, call, () => guard.recheck(exposed, user, key, reached));
   try {
     beginEvents(response);
@@ -83,14 +105,19 @@ export async function serveCall(context: AccessContext, call: HttpCall): Promise
 }
 
 /** Not every server limits the time that a request may take to arrive. */
-function uploaded({ runtime, settings }: AccessContext, call: HttpCall): Promise<unknown> {
+function uploaded(
+  { runtime, settings }: AccessContext,
+  call: HttpCall,
+  budget: BodyBudget,
+): Promise<unknown> {
   const { askMaxMs, frameMaxBytes } = settings;
   const { controller } = call;
   const late = runtime.after(askMaxMs, () => {
     call.response.shouldKeepAlive = false;
-    controller.abort(invalid(`The body has not arrived within ${askMaxMs} ms.`));
+    controller.abort(causedBy('askMaxMs', invalid(`The body has not arrived within ${askMaxMs} ms.`)));
   });
-  return jsonOf(call, frameMaxBytes, controller.signal).finally(() => late.cancel());
+  const limits = { maxBytes: frameMaxBytes, admit: (bytes: number) => budget.admit(bytes) };
+  return jsonOf(call, limits, controller.signal).finally(() => late.cancel());
 }
 
 const expired = (outcome: 'none' | 'unknown'): ActorError =>
@@ -129,11 +156,13 @@ function keyOf({ request, query }: HttpCall): string {
   if (typeof header !== 'string') return textOf('key', query.get('key') ?? '');
   // Node reads a header as Latin-1, and curl sends what was typed, in UTF-8.
   const text = new TextDecoder('utf-8', { fatal: true });
+  let key: string;
   try {
-    return textOf('key', decodeURIComponent(text.decode(Buffer.from(header, 'latin1'))));
+    key = decodeURIComponent(text.decode(Buffer.from(header, 'latin1')));
   } catch {
     throw invalid('The header actor-key must be at most 256 characters, percent-encoded as in a URL.');
   }
+  return textOf('key in the header actor-key', key);
 }
 
 function timeoutOf({ headers }: IncomingMessage): number {

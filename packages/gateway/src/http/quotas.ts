@@ -1,9 +1,10 @@
-// The HTTP requests that are open, by subject. Those of one subject have the limits of one session.
+// The HTTP requests that are open, by subject. Those of one subject have the limits of one session, so streams are counted apart from other requests.
 
 import type { ServerResponse } from 'node:http';
 import type { ActorError } from '@actor/core';
 import { publicError } from '../access/failures.ts';
 import type { Context } from '../context.ts';
+import type { Limit } from '../limits.ts';
 import { TokenBucket } from '../token-bucket.ts';
 
 export interface Visit {
@@ -15,6 +16,7 @@ export interface Visit {
 interface Quota {
   readonly rate: TokenBucket;
   readonly open: Set<Visit>;
+  readonly counts: { streams: number; requests: number };
   usedMs: number;
 }
 
@@ -45,17 +47,25 @@ export class Quotas {
     const quota = this.#bySubject.get(subject) ?? {
       rate: new TokenBucket(callsPerSecond),
       open: new Set(),
+      counts: { streams: 0, requests: 0 },
       usedMs: 0,
     };
     this.#bySubject.set(subject, quota);
     quota.usedMs = nowMs;
-    if (quota.open.size >= openCallsMax) throw this.#refuse(`has ${openCallsMax} requests open already`);
-    if (quota.rate.take(nowMs) > 0) throw this.#refuse(`sends more than ${callsPerSecond} requests a second`);
+    const kind = visit.isStream ? 'streams' : 'requests';
+    if (quota.counts[kind] >= openCallsMax)
+      throw this.#refuse('openCallsMax', subject, `has ${openCallsMax} ${kind} open already`);
+    if (quota.rate.take(nowMs) > 0)
+      throw this.#refuse('callsPerSecond', subject, `sends more than ${callsPerSecond} requests a second`);
     quota.open.add(visit);
-    return () => void quota.open.delete(visit);
+    quota.counts[kind] += 1;
+    return () => {
+      if (quota.open.delete(visit)) quota.counts[kind] -= 1;
+    };
   }
 
-  #refuse(why: string): ActorError {
+  #refuse(limit: Limit, subject: string, why: string): ActorError {
+    this.#context.limits.hit(limit, { subject });
     return publicError('ACTOR_SEND_QUEUE_FULL', `This user ${why}.`);
   }
 

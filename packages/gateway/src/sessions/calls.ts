@@ -18,6 +18,7 @@ import type { ExposedMessage } from '../access/exposures.ts';
 import { failureOf, notTaken, publicError, timedOut } from '../access/failures.ts';
 import { receiptKeyOf, textOf } from '../access/guard.ts';
 import { payloadOf } from '../access/payload.ts';
+import { causedBy, type Limit } from '../limits.ts';
 import { defaultAskMs } from '../options.ts';
 import { ClientStream } from './client-stream.ts';
 import { isCount } from './frame.ts';
@@ -45,6 +46,7 @@ interface Open {
 }
 
 const defaultCredit = 16;
+const limitCodes: readonly string[] = ['ACTOR_FRAME_TOO_LARGE', 'ACTOR_SEND_QUEUE_FULL'];
 
 export class Calls implements ServingLine {
   readonly serving: Serving;
@@ -56,7 +58,12 @@ export class Calls implements ServingLine {
   constructor(context: CallsContext, caller: Caller) {
     this.#context = context;
     this.#caller = caller;
-    const { deadlines, clientLog: logger, settings } = context;
+    const { deadlines, clientLog, settings } = context;
+    // Values that are lost to a limit are reported as hits of that limit.
+    const warn = (fields: { readonly code: string }, text: string): void => {
+      if (!limitCodes.includes(fields.code)) clientLog.warn(fields, text);
+    };
+    const logger = { warn } as typeof clientLog;
     this.serving = new Serving(this, { deadlines, logger, windowMaxBytes: settings.sessionMaxBytes });
   }
 
@@ -64,9 +71,14 @@ export class Calls implements ServingLine {
     return this.#open.size;
   }
 
-  /** All places are taken, and an ask will free one. Streams may never, so behind them a call is refused instead. */
-  get isBusy(): boolean {
-    return this.#open.size >= this.#context.settings.openCallsMax && this.#asks > 0;
+  /** Further asks wait, because each open one ends by its deadline. */
+  get areAsksFull(): boolean {
+    return this.#asks >= this.#context.settings.openCallsMax;
+  }
+
+  /** Further streams are rejected, because the open ones may never end. */
+  get areStreamsFull(): boolean {
+    return this.#open.size - this.#asks >= this.#context.settings.openCallsMax;
   }
 
   async begin(call: Waiting): Promise<void> {
@@ -76,14 +88,13 @@ export class Calls implements ServingLine {
     let exposed: ExposedMessage | undefined;
     try {
       exposed = exposures.message(textOf('name', fields['to']), textOf('message', fields['m']), [kind]);
+      if (kind === 'stream' && this.areStreamsFull) {
+        const why = `This client has ${settings.openCallsMax} streams open already (openCallsMax).`;
+        throw causedBy('openCallsMax', publicError('ACTOR_STREAMS_FULL', why));
+      }
       const key = textOf('key', fields['key'] ?? '');
       const once = kind === 'tell' && id !== null ? receiptKeyOf(user, fields['once']) : undefined;
       const payload = payloadOf(exposed.method, fields['p'], true);
-      if (id !== null && this.#open.size >= settings.openCallsMax)
-        throw publicError(
-          'ACTOR_STREAMS_FULL',
-          `This client has ${settings.openCallsMax} streams open already.`,
-        );
       this.#requireTime(call);
       const ref = await guard.actor(exposed, user, key);
       if (call.isVoid) return;
@@ -125,14 +136,17 @@ export class Calls implements ServingLine {
       const why = `"${method.name}" can't send a client this: ${messageOf(cause)}.`;
       throw new ActorError('ACTOR_NOT_SERIALIZABLE', why, { cause });
     }
-    if (text.length > settings.sessionMaxBytes)
+    if (text.length > settings.sessionMaxBytes) {
+      this.#hit('sessionMaxBytes', { message: method.name, bytes: text.length });
       throw new ActorError('ACTOR_FRAME_TOO_LARGE', `"${method.name}" gave more than sessionMaxBytes.`);
+    }
     if (!this.#caller.makeRoom(weightOf(text)))
       throw new ActorError(
         'ACTOR_SEND_QUEUE_FULL',
         'More than subjectMaxBytes wait for the clients of one user.',
       );
     this.#caller.outbox.write(text);
+    if (this.#caller.outbox.bytes > settings.sessionMaxBytes) this.#hit('sessionMaxBytes');
   }
 
   end(id: number): void {
@@ -140,12 +154,6 @@ export class Calls implements ServingLine {
   }
 
   reject(id: number, error: ActorError): undefined {
-    // A client with `resume` tries again in silence, so this is where anybody learns of it.
-    if (error.code === 'ACTOR_STREAMS_FULL')
-      this.#context.clientLog.warn(
-        { err: error },
-        'an actor has no room for the stream of a client: raise its streamsMax',
-      );
     this.#fail(id, error, this.#open.get(id)?.exposed);
   }
 
@@ -160,7 +168,14 @@ export class Calls implements ServingLine {
   }
 
   #requireTime(call: Waiting): void {
-    if (this.#deadlineOf(call) <= this.#context.runtime.monotonicMs()) throw timedOut('none');
+    if (this.#deadlineOf(call) > this.#context.runtime.monotonicMs()) return;
+    if (this.#isShortened(call)) this.#hit('askMaxMs');
+    throw timedOut('none');
+  }
+
+  #isShortened({ frame: { fields } }: Waiting): boolean {
+    const { ms } = fields;
+    return (typeof ms === 'number' ? ms : defaultAskMs) > this.#context.settings.askMaxMs;
   }
 
   #add(id: number, call: Waiting, what: Omit<Open, 'sink'>, once: string | undefined): Open['sink'] {
@@ -173,9 +188,16 @@ export class Calls implements ServingLine {
         ? new ClientStream(this.serving, head, isCount(credit) && credit > 0 ? credit : defaultCredit)
         : new ServedAsk(this.serving, head, once);
     sink.stage = 'queued';
+    const { subject } = this.#caller.outbox;
+    // A stream may never end, so its payload must not take the budget that asks need.
+    const heldBytes = sink.kind === 'ask' ? call.bytes : 0;
+    const isShortened = this.#isShortened(call);
+    subject.hold(heldBytes);
     const closed = (): void => {
       this.#open.delete(id);
+      subject.release(heldBytes);
       if (sink.kind === 'ask') this.#asks -= 1;
+      if (sink.withdrawn === 'expired' && isShortened) this.#hit('askMaxMs', { message: sink.method });
       if (sink.withdrawn === 'expired') this.#fail(id, timedOut('unknown'), undefined);
       this.#caller.proceed();
     };
@@ -192,6 +214,11 @@ export class Calls implements ServingLine {
   }
 
   #fail(id: number | null, error: unknown, exposed: ExposedMessage | undefined): void {
+    this.#context.limits.hitBy(error, { subject: this.#caller.user.subject });
     this.#caller.outbox.write(JSON.stringify({ error: id, ...failureOf(error, exposed?.protocol.name) }));
+  }
+
+  #hit(limit: Limit, fields?: object): void {
+    this.#context.limits.hit(limit, { subject: this.#caller.user.subject, ...fields });
   }
 }

@@ -4,35 +4,35 @@
 import type { Timer } from '@actor/core';
 import { badFrame } from '../access/failures.ts';
 import type { Context } from '../context.ts';
+import { causedBy, type Limit } from '../limits.ts';
+import { type Subject, windowBytes } from '../subjects.ts';
 import { TokenBucket } from '../token-bucket.ts';
 import type { CallFrame } from './frame.ts';
+import { Waiting } from './waiting.ts';
 
-export interface Waiting {
-  readonly frame: CallFrame;
-  readonly arrivedMs: number;
-  /** How many counted frames came before it. */
-  readonly count: number;
-  readonly bytes: number;
-  /** Its client has cancelled it, or is gone. */
-  isVoid: boolean;
-}
+export type { Waiting };
 
 export interface InboxReader {
-  /** False while the call has to wait. `wake` looks again. */
-  canBegin(frame: CallFrame): boolean;
+  /** Returns the limit that the call has to wait for, or `other` if it waits for something else. `wake` checks again. */
+  blockerOf(call: Waiting): Limit | 'other' | undefined;
+  /** Returns true for a stream that `begin` will reject at once, because too many are open. */
+  isExcess(call: Waiting): boolean;
   /** Never rejects. */
   begin(call: Waiting): Promise<void>;
   /** `seen` has grown. */
   progressed(): void;
 }
 
-export const windowBytes = 131_072;
+/** Rejected streams have a rate of their own, so that a client's retries don't use up the rate of its asks. */
+const excessPerSecond = 1_000;
 
 export class Inbox {
   readonly #context: Context;
   readonly #reader: InboxReader;
+  readonly #subject: Subject;
   readonly #waiting: Waiting[] = [];
   #rate: TokenBucket | undefined;
+  #excessRate: TokenBucket | undefined;
   #timer: Timer | undefined;
   #received = 0;
   /** So many frames of the present connection have come before. */
@@ -40,7 +40,8 @@ export class Inbox {
   #bytes = 0;
   #isBusy = false;
 
-  constructor(context: Context, reader: InboxReader) {
+  constructor(context: Context, subject: Subject, reader: InboxReader) {
+    this.#subject = subject;
     this.#context = context;
     this.#reader = reader;
   }
@@ -68,16 +69,20 @@ export class Inbox {
   }
 
   /** The frame that was counted last. @throws {@link ActorError} ACTOR_BAD_FRAME */
-  add(frame: CallFrame, bytes: number): void {
-    if (this.#bytes >= windowBytes) throw badFrame('The client has sent more than its window.');
-    const arrivedMs = this.#context.runtime.monotonicMs();
-    this.#waiting.push({ frame, arrivedMs, count: this.#received - 1, bytes, isVoid: false });
-    this.#bytes += bytes;
+  add(frame: CallFrame, text: string): void {
+    if (this.#bytes >= windowBytes)
+      throw causedBy('windowBytes', badFrame('The client has sent more than its window.'));
+    const call = new Waiting(text, frame, this.#context.runtime.monotonicMs(), this.#received - 1);
+    if (!this.#subject.admit(call.bytes)) call.shed();
+    this.#waiting.push(call);
+    this.#bytes += call.bytes;
     this.wake();
+    const hasStarted = this.#isBusy && this.#waiting[0] === call;
+    if (!hasStarted) call.compact();
   }
 
   cancel(id: number): void {
-    for (const call of this.#waiting) if (call.frame.head === id) call.isVoid = true;
+    for (const call of this.#waiting) if (call.id === id) call.isVoid = true;
     this.wake();
   }
 
@@ -85,7 +90,7 @@ export class Inbox {
   end(keepsTells: boolean): void {
     this.#timer?.cancel();
     this.#timer = undefined;
-    for (const call of this.#waiting) call.isVoid ||= !(keepsTells && call.frame.head === null);
+    for (const call of this.#waiting) call.isVoid ||= !(keepsTells && call.id === null);
     this.wake();
   }
 
@@ -102,6 +107,7 @@ export class Inbox {
       }
       this.#waiting.shift();
       this.#bytes -= call.bytes;
+      if (!call.isShed) this.#subject.release(call.bytes);
       this.#reader.progressed();
     }
     // This gives the list's memory back, which `shift` does not.
@@ -109,15 +115,30 @@ export class Inbox {
     this.#isBusy = false;
   }
 
-  #hasTurn({ frame }: Waiting): boolean {
-    if (!this.#reader.canBegin(frame)) return false;
+  #hasTurn(call: Waiting): boolean {
+    const blocker = this.#reader.blockerOf(call);
+    if (blocker !== undefined) {
+      if (blocker !== 'other') this.#report(call, blocker);
+      return false;
+    }
     const { runtime, settings } = this.#context;
-    const waitMs = (this.#rate ??= new TokenBucket(settings.callsPerSecond)).take(runtime.monotonicMs());
+    const isExcess = this.#reader.isExcess(call);
+    const rate = isExcess
+      ? (this.#excessRate ??= new TokenBucket(excessPerSecond))
+      : (this.#rate ??= new TokenBucket(settings.callsPerSecond));
+    const waitMs = rate.take(runtime.monotonicMs());
     if (waitMs === 0) return true;
+    if (!isExcess) this.#report(call, 'callsPerSecond');
     this.#timer = runtime.after(waitMs, () => {
       this.#timer = undefined;
       this.wake();
     });
     return false;
+  }
+
+  /** Reports a delayed call once, however often the inbox is woken. */
+  #report(call: Waiting, limit: Limit): void {
+    if (call.delayedBy !== limit) this.#context.limits.hit(limit, { subject: this.#subject.name });
+    call.delayedBy = limit;
   }
 }

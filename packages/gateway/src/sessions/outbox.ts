@@ -2,7 +2,7 @@
 
 import { weightOf } from '@actor/client/wire';
 import type { Connection } from '../connection.ts';
-import type { Subject } from './subject.ts';
+import type { Subject } from '../subjects.ts';
 
 export class Outbox {
   /** Undefined while the session is cut. */
@@ -62,6 +62,6 @@ export class Outbox {
 
   #weigh(bytes: number): void {
     this.bytes += bytes;
-    this.subject.bytes += bytes;
+    this.subject.outgoingBytes += bytes;
   }
 }

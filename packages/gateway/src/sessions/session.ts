@@ -1,17 +1,18 @@
 // The gateway's side of a session: one client's calls and subscriptions, over one connection after the other. It ends when the client leaves, stays
 // away for too long, or breaks the protocol.
 
-import { counts, cutCode, type Welcome, weightOf } from '@actor/client/wire';
+import { counts, cutCode, type Welcome } from '@actor/client/wire';
 import { type ActorError, isActorError, type User } from '@actor/core';
-import { badFrame, failureOf, unauthenticated, unavailable } from '../access/failures.ts';
+import { badFrame, failureOf, overBudget, unauthenticated, unavailable } from '../access/failures.ts';
 import { closeCodes, type Connection, type ConnectionListener } from '../connection.ts';
+import type { Limit } from '../limits.ts';
+import { type Subject, windowBytes } from '../subjects.ts';
 import { TokenBucket } from '../token-bucket.ts';
 import { type Caller, Calls, type CallsContext } from './calls.ts';
-import { type CallFrame, type Frame, isCall, isCount, readFrame } from './frame.ts';
-import { Inbox, type InboxReader, type Waiting, windowBytes } from './inbox.ts';
+import { type Frame, isCall, isCount, readFrame } from './frame.ts';
+import { Inbox, type InboxReader, type Waiting } from './inbox.ts';
 import { Login } from './login.ts';
 import { Outbox } from './outbox.ts';
-import type { Subject } from './subject.ts';
 import { Subscriptions, type SubscriptionsContext } from './subscriptions.ts';
 
 export interface SessionContext extends CallsContext, SubscriptionsContext {
@@ -49,7 +50,7 @@ export class Session implements ConnectionListener, InboxReader, Caller {
     this.#context = context;
     this.id = id;
     this.outbox = new Outbox(subject);
-    this.#inbox = new Inbox(context, this);
+    this.#inbox = new Inbox(context, subject, this);
     this.#login = login;
     this.#recheckAtMs = context.runtime.monotonicMs() + context.settings.recheckMs;
   }
@@ -103,7 +104,11 @@ export class Session implements ConnectionListener, InboxReader, Caller {
   tick(nowMs: number, wallMs: number): void {
     const { outbox } = this;
     if (nowMs >= this.#recheckAtMs) this.#recheck();
-    if (outbox.connection === undefined) return nowMs >= this.#dueMs ? this.end() : undefined;
+    if (outbox.connection === undefined) {
+      if (nowMs < this.#dueMs) return;
+      this.#hit('resumeMs');
+      return this.end();
+    }
     if (this.#login.isExpired(wallMs)) return this.#cut();
     if (this.#login.isDue(wallMs)) outbox.say({ renew: 1 });
     if (nowMs >= this.#dueMs) {
@@ -136,12 +141,15 @@ export class Session implements ConnectionListener, InboxReader, Caller {
       const isCounted = counts(frame.kind);
       if (isCounted) this.progressed();
       if (isCounted && !this.#inbox.count()) return;
-      if (isCall(frame)) return this.#inbox.add(frame, weightOf(text));
+      if (isCall(frame)) return this.#inbox.add(frame, text);
       // Before any cut: a frame that is counted does not come again.
       this.#control(frame);
-      if (this.#isFlooded()) this.#cut();
+      if (!this.#isFlooded()) return;
+      this.#hit('controlFramesPerSecond');
+      this.#cut();
     } catch (error) {
       if (!isActorError(error)) throw error;
+      this.#context.limits.hitBy(error, { subject: this.user.subject });
       this.#context.gate.refused('protocol');
       this.end(error);
     }
@@ -164,17 +172,23 @@ export class Session implements ConnectionListener, InboxReader, Caller {
 
   // What the inbox and the calls ask for.
 
-  canBegin({ kind, head }: CallFrame): boolean {
+  blockerOf({ kind, id }: Waiting): Limit | 'other' | undefined {
     const { runtime, settings } = this.#context;
-    if (this.#login.isExpired(runtime.wallMs()) || this.outbox.bytes >= settings.sessionMaxBytes)
-      return false;
-    return head === null || kind === 'subscribe' || this.#calls?.isBusy !== true;
+    if (this.#login.isExpired(runtime.wallMs())) return 'other';
+    if (this.outbox.bytes >= settings.sessionMaxBytes) return 'sessionMaxBytes';
+    const isAnswered = kind === 'ask' || (kind === 'tell' && id !== null);
+    return isAnswered && this.#calls?.areAsksFull === true ? 'openCallsMax' : undefined;
+  }
+
+  isExcess({ kind }: Waiting): boolean {
+    return kind === 'stream' && this.#calls?.areStreamsFull === true;
   }
 
   async begin(call: Waiting): Promise<void> {
-    const { kind, head } = call.frame;
+    const { kind, id: head } = call;
     if (head !== null && (this.#calls?.serving.has(head) === true || this.#subscriptions?.has(head) === true))
       return this.end(badFrame(`The call ${head} is open already.`));
+    if (call.isShed) return this.outbox.write(JSON.stringify({ error: head, ...failureOf(overBudget()) }));
     if (kind === 'subscribe')
       return (this.#subscriptions ??= new Subscriptions(this.#context, this)).begin(call);
     return (this.#calls ??= new Calls(this.#context, this)).begin(call);
@@ -196,8 +210,11 @@ export class Session implements ConnectionListener, InboxReader, Caller {
   }
 
   makeRoom(bytes: number): boolean {
-    const { subject } = this.outbox;
-    return subject.makeRoom(() => subject.bytes + bytes <= this.#context.settings.subjectMaxBytes, this);
+    return this.outbox.subject.makeRoomToSend(bytes, this);
+  }
+
+  #hit(limit: Limit): void {
+    this.#context.limits.hit(limit, { subject: this.user.subject });
   }
 
   #control({ kind, head, fields }: Frame): void {

@@ -10,7 +10,6 @@ import { randomText } from '../context.ts';
 import { Broadcasts } from './broadcasts.ts';
 import { Login } from './login.ts';
 import { Session, type SessionContext } from './session.ts';
-import { Subject } from './subject.ts';
 
 /** What a client that resumes says. */
 export interface Resume {
@@ -30,7 +29,6 @@ export class Sessions {
   readonly home: string;
   readonly #context: SessionContext;
   readonly #byId = new Map<string, Session>();
-  readonly #subjects = new Map<string, Subject>();
   #timer: Timer | undefined;
   #isDraining = false;
 
@@ -85,36 +83,34 @@ export class Sessions {
 
   /** Those of a subject, or all. */
   end(error?: ActorError, subject?: string): void {
-    const sessions = subject === undefined ? this.#byId.values() : this.#subjects.get(subject)?.sessions;
-    for (const session of [...(sessions ?? [])]) session.end(error);
+    const sessions =
+      subject === undefined ? this.#byId.values() : this.#context.subjects.get(subject).sessions;
+    for (const session of [...sessions]) session.end(error);
   }
 
   #add(login: Login): Session {
-    const { settings, runtime, gate } = this.#context;
+    const { settings, runtime, gate, subjects, limits } = this.#context;
     const { subjectSessionsMax, sessionsMax } = settings;
     if (this.#isDraining) throw stopping();
-    const subject = this.#subjects.get(login.user.subject) ?? new Subject();
+    const subject = subjects.get(login.user.subject);
     const hasRoom = (): boolean =>
       subject.sessions.length < subjectSessionsMax && this.#byId.size < sessionsMax;
+    const limit = this.#byId.size < sessionsMax ? 'subjectSessionsMax' : 'sessionsMax';
+    if (!hasRoom()) limits.hit(limit, { subject: subject.name });
     if (!subject.makeRoom(hasRoom)) {
       gate.refused('limit');
-      const limit = this.#byId.size < sessionsMax ? 'subjectSessionsMax' : 'sessionsMax';
-      this.#context.clientLog.warn({ [limit]: settings[limit] }, `a client was refused: ${limit} is reached`);
       throw publicError('ACTOR_STREAMS_FULL', `The gateway has too many sessions (${limit}).`);
     }
     const session = new Session(this.#context, `${this.home}.${randomText(runtime, 16)}`, subject, login);
-    subject.sessions = subject.sessions.concat(session);
-    this.#subjects.set(login.user.subject, subject);
+    subject.addSession(session);
     this.#byId.set(session.id, session);
     if (this.#timer === undefined) this.#arm();
     return session;
   }
 
   #remove(session: Session): void {
-    const { subject } = session.outbox;
     this.#byId.delete(session.id);
-    subject.sessions = subject.sessions.filter((one) => one !== session);
-    if (subject.sessions.length === 0) this.#subjects.delete(session.user.subject);
+    session.outbox.subject.removeSession(session);
     if (this.#byId.size === 0) this.#arm();
   }
 

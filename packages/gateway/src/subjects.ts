@@ -1,0 +1,117 @@
+// What each user holds on this node: sessions, and bytes in both directions. When a limit is reached, disconnected sessions are ended first,
+// the oldest first.
+
+import type { ActorError } from '@actor/core';
+import type { Limits } from './limits.ts';
+
+interface Member {
+  readonly isCut: boolean;
+  end(error?: ActorError): void;
+}
+
+interface Shared {
+  readonly maxBytes: number;
+  readonly limits: Limits;
+  /** The subjects that have a session or incoming bytes. */
+  readonly inUse: Map<string, Subject>;
+}
+
+/** A client sends calls only while those that have not started weigh less than this. */
+export const windowBytes = 131_072;
+
+export class Subjects {
+  readonly #shared: Shared;
+
+  constructor(maxBytes: number, limits: Limits) {
+    this.#shared = { maxBytes, limits, inUse: new Map() };
+  }
+
+  /** The result is shared only once it has a session or incoming bytes, so add them before the next `await`. */
+  get(name: string): Subject {
+    return this.#shared.inUse.get(name) ?? new Subject(name, this.#shared);
+  }
+}
+
+export class Subject {
+  readonly name: string;
+  /** The weight of the frames that the clients have not confirmed. */
+  outgoingBytes = 0;
+  readonly #shared: Shared;
+  #sessions: readonly Member[] = [];
+  /** The size of the calls that wait or are being answered. */
+  #incomingBytes = 0;
+
+  constructor(name: string, shared: Shared) {
+    this.name = name;
+    this.#shared = shared;
+  }
+
+  get sessions(): readonly Member[] {
+    return this.#sessions;
+  }
+
+  addSession(session: Member): void {
+    this.#sessions = this.#sessions.concat(session);
+    this.#register();
+  }
+
+  removeSession(session: Member): void {
+    this.#sessions = this.#sessions.filter((one) => one !== session);
+    this.#register();
+  }
+
+  /**
+   * Counts incoming bytes, or returns false if they don't fit. Calls may take half of the budget, so that their replies still have room.
+   * One window is always accepted, so that a small budget does not reject every large call.
+   * @param ownBytes - what was admitted for the same call before
+   */
+  admit(bytes: number, ownBytes = 0): boolean {
+    const fits = (): boolean => this.#incomingBytes + bytes <= this.#shared.maxBytes / 2 && this.#fits(bytes);
+    if (this.#incomingBytes - ownBytes >= windowBytes && !this.#makeRoomForBytes(fits)) return false;
+    this.hold(bytes);
+    return true;
+  }
+
+  /** Counts incoming bytes without a check. */
+  hold(bytes: number): void {
+    const wasIdle = this.#incomingBytes === 0;
+    this.#incomingBytes += bytes;
+    if (this.#sessions.length === 0 && (wasIdle || this.#incomingBytes === 0)) this.#register();
+  }
+
+  release(bytes: number): void {
+    if (bytes > 0) this.hold(-bytes);
+  }
+
+  /** Returns false if a frame of this size does not fit. */
+  makeRoomToSend(bytes: number, sender: Member): boolean {
+    return this.#makeRoomForBytes(() => this.#fits(bytes), sender);
+  }
+
+  /** Ends disconnected sessions until `hasRoom`. Returns false if that is not enough. */
+  makeRoom(hasRoom: () => boolean, except?: Member): boolean {
+    for (const session of this.#sessions) {
+      if (hasRoom()) return true;
+      if (session.isCut && session !== except) session.end();
+    }
+    return hasRoom();
+  }
+
+  #fits(bytes: number): boolean {
+    // The first window is accepted without a check, so it must not cost a reply its room.
+    const incomingBytes = Math.min(this.#incomingBytes, this.#shared.maxBytes / 2);
+    return incomingBytes + this.outgoingBytes + bytes <= this.#shared.maxBytes;
+  }
+
+  #makeRoomForBytes(hasRoom: () => boolean, except?: Member): boolean {
+    if (hasRoom()) return true;
+    this.#shared.limits.hit('subjectMaxBytes', { subject: this.name });
+    return this.makeRoom(hasRoom, except);
+  }
+
+  #register(): void {
+    const { inUse } = this.#shared;
+    if (this.#sessions.length > 0 || this.#incomingBytes > 0) inUse.set(this.name, this);
+    else inUse.delete(this.name);
+  }
+}
