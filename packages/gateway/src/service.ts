@@ -57,6 +57,7 @@ export class Service {
     if (node.status() !== 'running') return unavailable(`This node is not running, but ${node.status()}.`);
     if (handshakes.size < settings.handshakesMax) return undefined;
     gate.refused('limit');
+    this.#context.limits.hit('handshakesMax');
     return tooManyHandshakes();
   }
 

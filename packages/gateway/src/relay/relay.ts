@@ -8,6 +8,7 @@ import {
   ask,
   type AskSpec,
   bounded,
+  isActorError,
   protocol,
   type Protocol,
   tell,
@@ -95,7 +96,10 @@ export class Relay {
     const tunnel = home && this.#tunnel(id, home);
     if (home === undefined || tunnel === undefined) return undefined;
     const opening = { tunnel: id, from: this.#self.address, session, headers: { ...headers } };
-    const isThere = await home.ask.open(opening, { timeoutMs: openMs }).catch(() => false);
+    const isThere = await home.ask.open(opening, { timeoutMs: openMs }).catch((error: unknown) => {
+      if (isActorError(error, 'ACTOR_ASK_TIMEOUT')) this.#context.limits.hit('relayOpenMs', { max: openMs });
+      return false;
+    });
     if (!isThere) tunnel.close(cutCode);
     if (!this.#tunnels.has(id)) return undefined;
     return (client) => {
@@ -173,7 +177,11 @@ export class Relay {
     const cut = (): void => close(cutCode);
     const queuedMaxBytes = upstreamMaxBytes + this.#context.settings.frameMaxBytes;
     client.listener = {
-      received: (text) => (tunnel.queuedBytes > queuedMaxBytes ? cut() : tunnel.send(text)),
+      received: (text) => {
+        if (tunnel.queuedBytes <= queuedMaxBytes) return tunnel.send(text);
+        this.#context.limits.hit('relayQueueMaxBytes', { max: queuedMaxBytes });
+        cut();
+      },
       drained: () => tunnel.hold(false),
       closed: close,
     };

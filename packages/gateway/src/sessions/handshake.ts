@@ -6,6 +6,7 @@ import type { AccessContext } from '../access/access.ts';
 import { badFrame, failureOf, tooManyHandshakes, unavailable } from '../access/failures.ts';
 import type { RequestHeaders } from '../access/gate.ts';
 import { closeCodes, type Connection, type ConnectionListener } from '../connection.ts';
+import { causedBy } from '../limits.ts';
 import { readFrame } from './frame.ts';
 import { homeOf, type Resume, type Sessions } from './sessions.ts';
 
@@ -44,7 +45,7 @@ export class Handshake implements ConnectionListener {
     // After a blocked event loop timers come first, and the hello may be there, unread.
     this.#timer = runtime.after(helloMs, () =>
       runtime.macrotask(() => {
-        if (!this.#hasHello) this.refuse(unavailable(`No hello within ${helloMs} ms.`));
+        if (!this.#hasHello) this.refuse(causedBy('helloMs', unavailable(`No hello within ${helloMs} ms.`)));
       }),
     );
   }
@@ -72,6 +73,7 @@ export class Handshake implements ConnectionListener {
   refuse(error: ActorError): void {
     if (this.#isOver) return;
     this.closed();
+    this.#context.limits.hitBy(error);
     if (error.code === 'ACTOR_BAD_FRAME') this.#context.gate.refused('protocol');
     this.#connection.send(JSON.stringify({ refused: 1, ...failureOf(error) }));
     this.#connection.close(error.retryable ? cutCode : closeCodes.policy);
@@ -81,9 +83,12 @@ export class Handshake implements ConnectionListener {
     const { gate, sessions, find, handshakes, settings } = this.#context;
     const [connection, headers] = [this.#connection, this.#headers];
     if (Buffer.byteLength(hello) > helloMaxBytes)
-      throw badFrame(`A hello, with its token, has at most ${helloMaxBytes} bytes.`);
+      throw causedBy(
+        'helloMaxBytes',
+        badFrame(`A hello, with its token, has at most ${helloMaxBytes} bytes.`),
+      );
     // A socket is refused before its upgrade, but a tunnel is taken: its client would else think that the session is lost.
-    if (handshakes.size > settings.handshakesMax) throw tooManyHandshakes();
+    if (handshakes.size > settings.handshakesMax) throw causedBy('handshakesMax', tooManyHandshakes());
     const { kind, fields } = readFrame(hello);
     if (kind !== 'hello') throw badFrame('The first frame is a hello.');
     const { token, session, seen } = fields;
