@@ -42,11 +42,13 @@ export class Broadcasts {
     let broadcast = this.#open.get(name);
     if (broadcast === undefined) {
       const { nodeTopicsMax } = this.#context.settings;
-      if (this.#open.size >= nodeTopicsMax)
+      if (this.#open.size >= nodeTopicsMax) {
+        this.#context.limits.hit('nodeTopicsMax');
         throw publicError(
           'ACTOR_STREAMS_FULL',
           `The clients of this node follow ${nodeTopicsMax} topics already.`,
         );
+      }
       const feed = this.#context.node.subscribe(topic(name, exposed.schema));
       broadcast = { name, feed, readers: new Set(), count: 0, last: undefined };
       this.#open.set(name, broadcast);
@@ -71,8 +73,10 @@ export class Broadcasts {
       const n = (broadcast.count = taken + feed.missed);
       try {
         const text = JSON.stringify({ news: name, n, p: toWire(guard.outgoing(exposed, value)) });
-        if (text.length > settings.sessionMaxBytes)
+        if (text.length > settings.sessionMaxBytes) {
+          this.#context.limits.hit('sessionMaxBytes', { topic: exposed.name, bytes: text.length });
           throw new RangeError('It is larger than sessionMaxBytes.');
+        }
         broadcast.last = { text, bytes: Buffer.from(text), n };
       } catch (error) {
         clientLog.warn({ err: error, topic: exposed.name }, "a value of a topic can't be sent to clients");

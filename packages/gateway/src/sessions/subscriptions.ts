@@ -50,6 +50,7 @@ export class Subscriptions implements Reader {
       const name = textOf('name of a topic', call.frame.fields['to']);
       const { exposed, key } = exposures.topic(name);
       if (this.#open.length >= settings.topicsMax) {
+        this.#context.limits.hit('topicsMax', { subject: this.#subscriber.user.subject });
         const why = `This client has ${settings.topicsMax} subscriptions already.`;
         throw publicError('ACTOR_STREAMS_FULL', why, { retryable: false });
       }
@@ -108,6 +109,7 @@ export class Subscriptions implements Reader {
   }
 
   #fail(id: number, error: unknown): void {
+    this.#context.limits.hitBy(error, { subject: this.#subscriber.user.subject });
     this.#subscriber.outbox.write(JSON.stringify({ error: id, ...failureOf(error) }));
   }
 }
