@@ -66,7 +66,10 @@ export class Requests {
         this.#context.clientLog.warn({ err: error, name, message }, 'a call over HTTP has failed');
       answerFailure(response, failure);
       // No quota counts this request any more.
-      const unread = this.#context.runtime.after(failureReadMs, () => response.destroy());
+      const unread = this.#context.runtime.after(failureReadMs, () => {
+        this.#context.limits.hit('errorReadMs', { max: failureReadMs });
+        response.destroy();
+      });
       response.once('close', () => unread.cancel());
     }
   }
@@ -132,6 +135,7 @@ export class Requests {
     const { gate, exposures, settings } = this.#context;
     if (this.#unknown >= settings.handshakesMax) {
       gate.refused('limit');
+      this.#context.limits.hit('handshakesMax');
       throw unavailable('Too many requests wait to be authenticated.');
     }
     const controller = new AbortController();

@@ -126,7 +126,7 @@ export class Sockets {
         .on('ping', onPing)
         .on('pong', onPong)
         .on('close', onClose)
-        .on('error', onError);
+        .on('error', this.#onError);
       this.#open.add(connection);
       this.#timer ??= this.#pingLater();
       accept(connection);
@@ -138,6 +138,10 @@ export class Sockets {
     for (const { socket } of this.#open) socket.terminate();
   }
 
+  readonly #onError = ({ code }: NodeJS.ErrnoException): void => {
+    if (code === 'WS_ERR_UNSUPPORTED_MESSAGE_LENGTH') this.#context.limits.hit('frameMaxBytes');
+  };
+
   #pingLater(): Timer {
     const { runtime, settings } = this.#context;
     // Pongs that have waited for a blocked event loop are read first.
@@ -146,6 +150,8 @@ export class Sockets {
 
   #ping(): void {
     for (const connection of this.#open) {
+      if (!connection.isAlive && connection.socket.readyState === WebSocket.OPEN)
+        this.#context.limits.hit('beatMs');
       if (!connection.isAlive) connection.socket.terminate();
       else if (connection.socket.readyState === WebSocket.OPEN) connection.socket.ping();
       connection.isAlive = false;
