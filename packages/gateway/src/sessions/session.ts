@@ -267,7 +267,7 @@ export class Session implements ConnectionListener, InboxReader, Caller {
   #logIn(login: Login): void {
     this.#login = login;
     // With the next tick: a client that resumes again and again must not keep `to` and `allow` busy.
-    this.#recheckAtMs = 0;
+    if (this.#calls !== undefined || this.#subscriptions !== undefined) this.#recheckAtMs = 0;
     this.proceed();
   }
 
