@@ -70,6 +70,7 @@ export class Service {
     if (this.#readiness.refusesClients) return notReady();
     if (handshakes.size < settings.handshakesMax) return undefined;
     gate.refused('limit');
+    this.#context.limits.hit('handshakesMax');
     return tooManyHandshakes();
   }
 

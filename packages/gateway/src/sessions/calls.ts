@@ -1,7 +1,7 @@
 // The open asks and streams of one session, and the line by which they answer its client.
 
 import { toWire, weightOf } from '@actor/client/wire';
-import { ActorError, type ActorRef, type User, withHeaders } from '@actor/core';
+import { ActorError, type ActorRef, type User } from '@actor/core';
 import {
   type AnsweredRequest,
   type Deadlines,
@@ -13,10 +13,12 @@ import {
   type ServingLine,
 } from '@actor/core/plugin';
 import type { AccessContext } from '../access/access.ts';
+import { deliveryOf } from '../access/delivery.ts';
 import type { ExposedMessage } from '../access/exposures.ts';
-import { failureOf, notTaken, publicError } from '../access/failures.ts';
+import { failureOf, notTaken, publicError, timedOut } from '../access/failures.ts';
 import { receiptKeyOf, textOf } from '../access/guard.ts';
 import { payloadOf } from '../access/payload.ts';
+import { causedBy, type Limit } from '../limits.ts';
 import { defaultAskMs } from '../options.ts';
 import { ClientStream } from './client-stream.ts';
 import { isCount } from './frame.ts';
@@ -44,6 +46,7 @@ interface Open {
 }
 
 const defaultCredit = 16;
+const limitCodes: readonly string[] = ['ACTOR_FRAME_TOO_LARGE', 'ACTOR_SEND_QUEUE_FULL'];
 
 export class Calls implements ServingLine {
   readonly serving: Serving;
@@ -55,7 +58,12 @@ export class Calls implements ServingLine {
   constructor(context: CallsContext, caller: Caller) {
     this.#context = context;
     this.#caller = caller;
-    const { deadlines, clientLog: logger, settings } = context;
+    const { deadlines, clientLog, settings } = context;
+    // Values that are lost to a limit are reported as hits of that limit.
+    const warn = (fields: { readonly code: string }, text: string): void => {
+      if (!limitCodes.includes(fields.code)) clientLog.warn(fields, text);
+    };
+    const logger = { warn } as typeof clientLog;
     this.serving = new Serving(this, { deadlines, logger, windowMaxBytes: settings.sessionMaxBytes });
   }
 
@@ -63,9 +71,14 @@ export class Calls implements ServingLine {
     return this.#open.size;
   }
 
-  /** All places are taken, and an ask will free one. Streams may never, so behind them a call is refused instead. */
-  get isBusy(): boolean {
-    return this.#open.size >= this.#context.settings.openCallsMax && this.#asks > 0;
+  /** Further asks wait, because each open one ends by its deadline. */
+  get areAsksFull(): boolean {
+    return this.#asks >= this.#context.settings.openCallsMax;
+  }
+
+  /** Further streams are rejected, because the open ones may never end. */
+  get areStreamsFull(): boolean {
+    return this.#open.size - this.#asks >= this.#context.settings.openCallsMax;
   }
 
   async begin(call: Waiting): Promise<void> {
@@ -75,21 +88,20 @@ export class Calls implements ServingLine {
     let exposed: ExposedMessage | undefined;
     try {
       exposed = exposures.message(textOf('name', fields['to']), textOf('message', fields['m']), [kind]);
+      if (kind === 'stream' && this.areStreamsFull) {
+        const why = `This client has ${settings.openCallsMax} streams open already (openCallsMax).`;
+        throw causedBy('openCallsMax', publicError('ACTOR_STREAMS_FULL', why));
+      }
       const key = textOf('key', fields['key'] ?? '');
       const once = kind === 'tell' && id !== null ? receiptKeyOf(user, fields['once']) : undefined;
       const payload = payloadOf(exposed.method, fields['p'], true);
-      if (id !== null && this.#open.size >= settings.openCallsMax)
-        throw publicError(
-          'ACTOR_STREAMS_FULL',
-          `This client has ${settings.openCallsMax} streams open already.`,
-        );
+      this.#requireTime(call);
       const ref = await guard.actor(exposed, user, key);
       if (call.isVoid) return;
+      this.#requireTime(call);
       const sink = id === null ? undefined : this.#add(id, call, { exposed, key, ref }, once);
-      this.#send(
-        withHeaders(ref, { subject: user.subject }),
-        new Envelope(exposed.method, payload, undefined, sink),
-      );
+      const delivery = deliveryOf(ref, exposed.method, payload, user);
+      this.#send(delivery.ref, new Envelope(exposed.method, delivery.payload, undefined, sink));
     } catch (error) {
       if (!call.isVoid) this.#fail(id, error, exposed);
     }
@@ -124,14 +136,17 @@ export class Calls implements ServingLine {
       const why = `"${method.name}" can't send a client this: ${messageOf(cause)}.`;
       throw new ActorError('ACTOR_NOT_SERIALIZABLE', why, { cause });
     }
-    if (text.length > settings.sessionMaxBytes)
+    if (text.length > settings.sessionMaxBytes) {
+      this.#hit('sessionMaxBytes', { message: method.name, bytes: text.length });
       throw new ActorError('ACTOR_FRAME_TOO_LARGE', `"${method.name}" gave more than sessionMaxBytes.`);
+    }
     if (!this.#caller.makeRoom(weightOf(text)))
       throw new ActorError(
         'ACTOR_SEND_QUEUE_FULL',
         'More than subjectMaxBytes wait for the clients of one user.',
       );
     this.#caller.outbox.write(text);
+    if (this.#caller.outbox.bytes > settings.sessionMaxBytes) this.#hit('sessionMaxBytes');
   }
 
   end(id: number): void {
@@ -139,34 +154,50 @@ export class Calls implements ServingLine {
   }
 
   reject(id: number, error: ActorError): undefined {
-    // A client with `resume` tries again in silence, so this is where anybody learns of it.
-    if (error.code === 'ACTOR_STREAMS_FULL')
-      this.#context.clientLog.warn(
-        { err: error },
-        'an actor has no room for the stream of a client: raise its streamsMax',
-      );
     this.#fail(id, error, this.#open.get(id)?.exposed);
   }
 
   /** A client takes each call that has left it for one that may have run. */
   started(): void {}
 
+  /** The timeout starts when the call arrives, so it includes the wait in the inbox. */
+  #deadlineOf({ frame: { kind, head, fields }, arrivedMs }: Waiting): number {
+    if (kind === 'stream' || head === null) return Infinity;
+    const { ms } = fields;
+    return arrivedMs + Math.min(typeof ms === 'number' ? ms : defaultAskMs, this.#context.settings.askMaxMs);
+  }
+
+  #requireTime(call: Waiting): void {
+    if (this.#deadlineOf(call) > this.#context.runtime.monotonicMs()) return;
+    if (this.#isShortened(call)) this.#hit('askMaxMs');
+    throw timedOut('none');
+  }
+
+  #isShortened({ frame: { fields } }: Waiting): boolean {
+    const { ms } = fields;
+    return (typeof ms === 'number' ? ms : defaultAskMs) > this.#context.settings.askMaxMs;
+  }
+
   #add(id: number, call: Waiting, what: Omit<Open, 'sink'>, once: string | undefined): Open['sink'] {
-    const { runtime, settings } = this.#context;
     const { kind, fields } = call.frame;
-    const { ms, credit } = fields;
-    const askMs = Math.min(typeof ms === 'number' ? ms : defaultAskMs, settings.askMaxMs);
-    const deadlineMs = kind === 'stream' ? Infinity : call.arrivedMs + askMs;
-    if (deadlineMs <= runtime.monotonicMs()) throw timedOut('none');
+    const { credit } = fields;
+    const deadlineMs = this.#deadlineOf(call);
     const head = { id, method: what.exposed.method.name, cause: undefined, deadlineMs };
     const sink =
       kind === 'stream'
         ? new ClientStream(this.serving, head, isCount(credit) && credit > 0 ? credit : defaultCredit)
         : new ServedAsk(this.serving, head, once);
     sink.stage = 'queued';
+    const { subject } = this.#caller.outbox;
+    // A stream may never end, so its payload must not take the budget that asks need.
+    const heldBytes = sink.kind === 'ask' ? call.bytes : 0;
+    const isShortened = this.#isShortened(call);
+    subject.hold(heldBytes);
     const closed = (): void => {
       this.#open.delete(id);
+      subject.release(heldBytes);
       if (sink.kind === 'ask') this.#asks -= 1;
+      if (sink.withdrawn === 'expired' && isShortened) this.#hit('askMaxMs', { message: sink.method });
       if (sink.withdrawn === 'expired') this.#fail(id, timedOut('unknown'), undefined);
       this.#caller.proceed();
     };
@@ -183,9 +214,11 @@ export class Calls implements ServingLine {
   }
 
   #fail(id: number | null, error: unknown, exposed: ExposedMessage | undefined): void {
+    this.#context.limits.hitBy(error, { subject: this.#caller.user.subject });
     this.#caller.outbox.write(JSON.stringify({ error: id, ...failureOf(error, exposed?.protocol.name) }));
   }
-}
 
-const timedOut = (outcome: 'none' | 'unknown'): ActorError =>
-  publicError('ACTOR_ASK_TIMEOUT', 'The actor has not answered in time.', { outcome });
+  #hit(limit: Limit, fields?: object): void {
+    this.#context.limits.hit(limit, { subject: this.#caller.user.subject, ...fields });
+  }
+}
