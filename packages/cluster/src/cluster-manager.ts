@@ -24,6 +24,8 @@ import {
   type SpawnArguments,
   type StateMachine,
   type StateStoreFactory,
+  type Subscription,
+  type SubscriptionOptions,
   type Topic,
   type Unsubscribe,
 } from '@actor/core';
@@ -119,7 +121,7 @@ export class ClusterManager<
     this.#settings = new Settings(plainConfig(config));
     const { nodeName, runtime, logger, askTimeoutMs, interceptors, metrics } = this.#config;
     this.system = new ActorSystem({ name: nodeName, runtime, logger, askTimeoutMs, interceptors, metrics });
-    this.#services = new Services({ system: this.system, nodeId: this.#config.nodeId, runtime });
+    this.#services = new Services({ system: this.system, nodeId: this.#config.nodeId, runtime, logger });
     this.#incarnations = new Incarnations({
       system: this.system,
       config: () => this.#config,
@@ -361,10 +363,15 @@ export class ClusterManager<
   }
 
   /**
-   * What is published from now on, at any node; other nodes know of this subscription a moment later.
-   * @throws {@link ActorError} ACTOR_CONFIG_INVALID when `bufferMax` is not a whole number of at least 1; ACTOR_NODE_STOPPED.
+   * Subscribes to the values that any node publishes. A value that is published after `ready` is delivered, or `onGap` is called.
+   * @example
+   * const feed = cluster.subscribe(prices, { onGap: reload });
+   * await feed.ready;
+   * await reload();
+   * for await (const price of feed) apply(price);
+   * @throws {@link ActorError} ACTOR_CONFIG_INVALID for an invalid option; ACTOR_NODE_STOPPED.
    */
-  subscribe<T>(topic: Topic<T>, options: FeedOptions = {}): Feed<T> {
+  subscribe<T>(topic: Topic<T>, options: SubscriptionOptions = {}): Subscription<T> {
     return this.#services.topics.subscribe(topic, options);
   }
 

@@ -17,6 +17,7 @@ export type { Overrides } from './options/gaps.ts';
 export type { OptionIssue } from './options/issue.ts';
 export * from './contract/event.ts';
 export * from './feed.ts';
+export type * from './subscription.ts';
 export type { GroupOptions, GroupRouting } from './ref/group.ts';
 export type { Rating } from './ref/router.ts';
 export type { Intercepted, InterceptedStep, Interceptor, WhenAnswered } from './contract/interceptor.ts';

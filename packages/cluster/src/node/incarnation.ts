@@ -368,7 +368,7 @@ export class Incarnation {
 
   /** Withdraws the services of this node, and waits for the running work of its entities. */
   async finishWork(budget: WorkBudget): Promise<void> {
-    void this.#directorySync?.withdraw();
+    this.#directorySync?.withdrawActors();
     await this.#entities?.finishWork(budget);
   }
 

@@ -11,12 +11,16 @@ export interface Announcement {
   /** Counted from 1 between the same two lives of two nodes. */
   readonly number: number;
   readonly changes: readonly OfferChange[];
+  /** Topics of which the sender may have failed to deliver a value to the receiver, or {@link allTopics}. */
+  readonly lostTopics?: readonly string[];
 }
 
 /** An announcement has arrived. */
 export interface Receipt {
   readonly type: 'receipt';
   readonly number: number;
+  /** Whether the sender has ever published on a topic. Earlier releases don't say, and don't report lost values either. */
+  readonly hasPublished?: boolean;
 }
 
 export interface OfferChange {
@@ -28,11 +32,17 @@ export interface OfferChange {
 
 /** So many changes fit into one announcement; what is more goes with the next. */
 export const changesMax = 256;
+/** Stands for every topic. No topic has an empty name. */
+export const allTopics = '';
 const version = 1;
 
 export function encodeAnnouncement(message: Announcement | Receipt): Uint8Array {
   const out = new ByteWriter().byte(version);
-  if (message.type === 'receipt') return out.byte(1).whole(message.number).finish();
+  if (message.type === 'receipt') {
+    out.byte(1).whole(message.number);
+    if (message.hasPublished !== undefined) out.byte(Number(message.hasPublished));
+    return out.finish();
+  }
   out.byte(0).whole(message.number);
   out.list(message.changes, ({ number, offer }) => {
     out.whole(number).byte(offer === undefined ? 0 : 1);
@@ -42,6 +52,7 @@ export function encodeAnnouncement(message: Announcement | Receipt): Uint8Array 
         .text(offer.path)
         .whole(offer.uid === undefined ? 0 : offer.uid + 1);
   });
+  if (message.lostTopics !== undefined) out.list(message.lostTopics, (name) => void out.text(name));
   return out.finish();
 }
 
@@ -51,9 +62,13 @@ export function decodeAnnouncement(bytes: Uint8Array): Announcement | Receipt {
   if (input.byte() < version) throw bad('its version is unknown');
   const type = input.byte();
   const number = input.whole();
-  if (type === 1) return { type: 'receipt', number };
+  if (type === 1)
+    return { type: 'receipt', number, ...(!input.isDone && { hasPublished: input.byte() !== 0 }) };
   if (type !== 0) throw bad('its type is unknown');
-  return { type: 'announcement', number, changes: input.list(changesMax, () => readChange(input)) };
+  const changes = input.list(changesMax, () => readChange(input));
+  if (input.isDone) return { type: 'announcement', number, changes };
+  const lostTopics = input.list(changesMax, () => input.text(textMaxBytes));
+  return { type: 'announcement', number, changes, lostTopics };
 }
 
 function readChange(input: ByteReader): OfferChange {

@@ -1,13 +1,17 @@
 // What this node and one life of another one tell each other of their registered actors. The next announcement leaves when the
 // last one has arrived: whatever a link loses is said again, and what changes meanwhile is said once. Pure.
 
-import { type Announcement, changesMax, type OfferChange } from './announcement.ts';
+import { allTopics, type Announcement, changesMax, type OfferChange } from './announcement.ts';
 import type { Change } from './directory.ts';
 import type { Offer } from './offer.ts';
 import { registrationsMax } from './registrations.ts';
 
+type Heard = Change & Pick<Announcement, 'lostTopics'>;
+
 /** An announcement is closed once it has grown to about this size, so that it fits a frame of any transport. */
 const announcementMaxBytes = 16 * 1024;
+/** More topics with lost values than this are reported as all topics, which bounds the size of an announcement. */
+const lostTopicsMax = 8;
 
 export class Correspondence {
   /** What the other side has offered, by its numbers. */
@@ -15,6 +19,8 @@ export class Correspondence {
   /** What it has not been told yet. */
   readonly #owed: Map<number, OfferChange>;
   readonly #offerOf: (offer: NonNullable<OfferChange['offer']>) => Offer;
+  readonly #lostTopics = new Set<string>();
+  #isProbeOwed = false;
   #announcement: Announcement | undefined;
   #said = 0;
   #heard = 0;
@@ -34,18 +40,39 @@ export class Correspondence {
 
   /** The other side knows all that there is to tell. */
   get isDone(): boolean {
-    return this.#announcement === undefined && this.#owed.size === 0;
+    return this.#announcement === undefined && !this.#owesAnything;
   }
 
   owe(change: OfferChange): void {
     this.#owed.set(change.number, change);
   }
 
+  /** The announcement that has no receipt yet. */
+  get unconfirmed(): Announcement | undefined {
+    return this.#announcement;
+  }
+
+  /** Queues the notice that a value of the topic may not have reached the other side. */
+  oweLoss(topic: string): void {
+    this.#lostTopics.add(topic);
+    if (this.#lostTopics.size <= lostTopicsMax) return;
+    this.#lostTopics.clear();
+    this.#lostTopics.add(allTopics);
+  }
+
+  /** Makes sure that an announcement is outstanding, even an empty one, so that the other side has to answer. */
+  oweProbe(): void {
+    this.#isProbeOwed = this.#announcement === undefined;
+  }
+
   /** What has to be said now: the same until there is a receipt for it; undefined when the other side knows all. */
   next(): Announcement | undefined {
-    if (this.#announcement === undefined && this.#owed.size > 0) {
+    if (this.#announcement === undefined && this.#owesAnything) {
       this.#said += 1;
-      this.#announcement = { type: 'announcement', number: this.#said, changes: this.#take() };
+      const losses = this.#lostTopics.size > 0 && { lostTopics: [...this.#lostTopics] };
+      this.#announcement = { type: 'announcement', number: this.#said, changes: this.#take(), ...losses };
+      this.#lostTopics.clear();
+      this.#isProbeOwed = false;
     }
     return this.#announcement;
   }
@@ -58,7 +85,7 @@ export class Correspondence {
   }
 
   /** What is new in it; undefined when it can't follow on what was heard before. */
-  hear({ number, changes }: Announcement): Change | undefined {
+  hear({ number, changes, lostTopics = [] }: Announcement): Heard | undefined {
     if (number <= this.#heard) return {};
     if (number > this.#heard + 1) return undefined;
     const gone: Offer[] = [];
@@ -74,7 +101,11 @@ export class Correspondence {
       come.push(offer);
     }
     this.#heard = number;
-    return { gone, come };
+    return { gone, come, lostTopics };
+  }
+
+  get #owesAnything(): boolean {
+    return this.#owed.size > 0 || this.#lostTopics.size > 0 || this.#isProbeOwed;
   }
 
   #take(): readonly OfferChange[] {

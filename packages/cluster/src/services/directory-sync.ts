@@ -13,11 +13,30 @@ import {
   type Unsubscribe,
 } from '@actor/core';
 import type { Channel, Membership, PeerIdentity } from '@actor/core/plugin';
-import { type Announcement, decodeAnnouncement, encodeAnnouncement, type Receipt } from './announcement.ts';
+import {
+  allTopics,
+  type Announcement,
+  decodeAnnouncement,
+  encodeAnnouncement,
+  type Receipt,
+} from './announcement.ts';
 import { Correspondence } from './correspondence.ts';
 import type { Directory } from './directory.ts';
 import type { Offer } from './offer.ts';
 import type { Registrations } from './registrations.ts';
+
+/** What topics need to know in order to tell their subscribers when they are ready, and when they may have missed values. */
+export interface TopicObserver {
+  readonly hasPublished: boolean;
+  readonly hasSubscribers: boolean;
+  /** Whether the key of a registration is that of a subscription. */
+  isTopic(key: string): boolean;
+  /** The member knows of a registration. If it has published before, it may have done so without knowing. */
+  confirmed(nodeId: NodeId, key: string, number: number, hasPublished: boolean): void;
+  peerGone(nodeId: NodeId): void;
+  /** Values of the topic, or of {@link allTopics}, may not have reached this node. */
+  lost(topic: string): void;
+}
 
 export interface DirectorySyncOptions {
   readonly nodeId: NodeId;
@@ -27,6 +46,7 @@ export interface DirectorySyncOptions {
   readonly membership: Pick<Membership, 'members'>;
   readonly directory: Directory;
   readonly registrations: Registrations;
+  readonly topics: TopicObserver;
   readonly runtime: Runtime;
   readonly logger: Logger;
 }
@@ -37,11 +57,17 @@ interface Peer {
   /** Until what was said is said again. */
   timer: Timer | undefined;
   waitMs: number;
+  /** How often the outstanding announcement has been repeated after a timeout. */
+  repeats: number;
+  /** The link has been down since the last receipt. */
+  wasDisconnected: boolean;
 }
 
 /** How long to wait for a receipt, at first and at most; it doubles. */
 const repeatMinMs = 200;
 const repeatMaxMs = 5_000;
+/** After this many repeats, which take three seconds, subscribers are told that they may be missing the member's values. */
+const unreachableRepeats = 4;
 
 export class DirectorySync {
   readonly #options: DirectorySyncOptions;
@@ -58,6 +84,7 @@ export class DirectorySync {
     this.#options = options;
     this.#subscriptions = [
       channel.receive((from, bytes) => this.#receive(from, bytes)),
+      channel.onLink((peer, isUp) => this.#linkChanged(peer, isUp)),
       registrations.onChange((number, offer) => this.#owe(number, offer)),
     ];
   }
@@ -77,9 +104,29 @@ export class DirectorySync {
     directory.doubt(new Set(members.flatMap((one) => (one.status === 'suspect' ? [one.nodeId] : []))));
   }
 
+  /** Returns the ids of the other members. */
+  peers(): readonly NodeId[] {
+    this.changed();
+    return [...this.#peers.keys()];
+  }
+
+  /** Tells a member that a value of the topic may not have reached it. The notice is repeated until it is confirmed. */
+  reportLoss(nodeId: NodeId, topic: string): void {
+    this.#peers.get(nodeId)?.correspondence.oweLoss(topic);
+    this.#schedule();
+  }
+
+  /** Withdraws the registered actors but not the subscriptions, which running work and connected clients still need. */
+  withdrawActors(): void {
+    const { registrations, topics } = this.#options;
+    for (const { number, offer } of registrations)
+      if (!topics.isTopic(offer.key)) this.#owe(number, undefined);
+  }
+
   /** Nobody else is to find the actors of this node any more, which is about to go. Resolves when all members know. */
   withdraw(): Promise<void> {
     for (const { number } of this.#options.registrations) this.#owe(number, undefined);
+    if (this.#peers.size > 0) this.#options.topics.lost(allTopics);
     return new Promise((resolve) => {
       this.#allTold = resolve;
       this.#review();
@@ -100,7 +147,14 @@ export class DirectorySync {
     const correspondence = new Correspondence(this.#options.registrations, (offer) => {
       return { ...offer, nodeId, address: `${origin}/${offer.path}` };
     });
-    const peer = { member, correspondence, timer: undefined, waitMs: repeatMinMs };
+    const peer = {
+      member,
+      correspondence,
+      timer: undefined,
+      waitMs: repeatMinMs,
+      repeats: 0,
+      wasDisconnected: false,
+    };
     this.#peers.set(nodeId, peer);
     this.#say(peer);
   }
@@ -109,10 +163,30 @@ export class DirectorySync {
     peer.timer?.cancel();
     this.#peers.delete(peer.member.nodeId);
     this.#options.directory.change({ gone: peer.correspondence.offers });
+    this.#options.topics.peerGone(peer.member.nodeId);
+  }
+
+  #linkChanged({ nodeId, incarnation }: PeerIdentity, isUp: boolean): void {
+    const peer = this.#peers.get(nodeId);
+    if (peer?.member.incarnation !== incarnation) return;
+    if (isUp) {
+      // Without waiting for the backoff, which may have grown to seconds.
+      const { unconfirmed } = peer.correspondence;
+      if (unconfirmed !== undefined) this.#send(nodeId, unconfirmed);
+    } else if (this.#options.topics.hasSubscribers) {
+      // With gossip, a member that this node can't reach may stay a member indefinitely.
+      peer.wasDisconnected = true;
+      peer.correspondence.oweProbe();
+      this.#schedule();
+    }
   }
 
   #owe(number: number, offer: Offer | undefined): void {
     for (const { correspondence } of this.#peers.values()) correspondence.owe({ number, offer });
+    this.#schedule();
+  }
+
+  #schedule(): void {
     if (this.#isDue) return;
     this.#isDue = true;
     // A program that registers one actor after the other makes one announcement of them.
@@ -128,8 +202,14 @@ export class DirectorySync {
     peer.timer = undefined;
     if (announcement === undefined) return this.#review();
     this.#send(peer.member.nodeId, announcement);
-    peer.timer = this.#options.runtime.after(peer.waitMs, () => this.#say(peer));
+    peer.timer = this.#options.runtime.after(peer.waitMs, () => this.#repeat(peer));
     peer.waitMs = Math.min(2 * peer.waitMs, repeatMaxMs);
+  }
+
+  #repeat(peer: Peer): void {
+    peer.repeats += 1;
+    if (peer.repeats === unreachableRepeats) this.#options.topics.lost(allTopics);
+    this.#say(peer);
   }
 
   #review(): void {
@@ -150,17 +230,33 @@ export class DirectorySync {
     if (peer?.member.incarnation !== from.incarnation) return;
     const message = this.#read(from, bytes);
     if (message?.type === 'announcement') this.#hear(peer, message);
-    if (message?.type !== 'receipt' || !peer.correspondence.received(message.number)) return;
+    if (message?.type === 'receipt') this.#confirm(peer, message);
+  }
+
+  #confirm(peer: Peer, { number, hasPublished }: Receipt): void {
+    const { topics } = this.#options;
+    const changes = peer.correspondence.unconfirmed?.changes ?? [];
+    if (!peer.correspondence.received(number)) return;
+    // An earlier release doesn't report the values that it dropped while the link was down.
+    if (peer.wasDisconnected && hasPublished === undefined) topics.lost(allTopics);
+    for (const change of changes)
+      if (change.offer !== undefined)
+        topics.confirmed(peer.member.nodeId, change.offer.key, change.number, hasPublished ?? true);
     peer.timer?.cancel();
     peer.waitMs = repeatMinMs;
+    peer.repeats = 0;
+    peer.wasDisconnected = false;
     this.#say(peer);
   }
 
   #hear(peer: Peer, announcement: Announcement): void {
     const change = peer.correspondence.hear(announcement);
     if (change === undefined) return;
-    this.#send(peer.member.nodeId, { type: 'receipt', number: announcement.number });
-    this.#options.directory.change(change);
+    const { directory, topics } = this.#options;
+    const { hasPublished } = topics;
+    this.#send(peer.member.nodeId, { type: 'receipt', number: announcement.number, hasPublished });
+    directory.change(change);
+    for (const topic of change.lostTopics ?? []) topics.lost(topic);
   }
 
   #read({ nodeId }: PeerIdentity, bytes: Uint8Array): Announcement | Receipt | undefined {

@@ -52,21 +52,27 @@ export class Registrations {
     return [{ limit: 'services.registrations', used: this.#registered.size, max }];
   }
 
-  /** Doing it again changes nothing. @throws {@link ActorError} ACTOR_CONFIG_INVALID */
-  add(service: string, ref: ActorRef): void {
+  /**
+   * Doing it again changes nothing.
+   * @returns the number of the registration, or undefined if the actor has stopped
+   * @throws {@link ActorError} ACTOR_CONFIG_INVALID
+   */
+  add(service: string, ref: ActorRef): number | undefined {
     const { system, directory, nodeId, max = registrationsMax } = this.#options;
     const key = this.#keyOf(service, ref);
     const { path, uid } = ref;
     const name = nameOf(key, ref);
-    if (this.#registered.has(name)) return;
+    const known = this.#registered.get(name);
+    if (known !== undefined) return known.number;
     if (this.#registered.size >= max) throw invalid('ref', `this node has ${max} actors registered already`);
-    if (!this.#isAlive(ref)) return;
+    if (!this.#isAlive(ref)) return undefined;
     const unwatch = system.watch(ref, () => this.#remove(name));
-    this.#last += 1;
+    const number = (this.#last += 1);
     const offer = { key, nodeId, path, uid, address: path };
-    this.#registered.set(name, { number: this.#last, offer, unwatch });
+    this.#registered.set(name, { number, offer, unwatch });
     directory.change({ come: [offer] });
-    this.#tell(this.#last, offer);
+    this.#tell(number, offer);
+    return number;
   }
 
   remove(service: string, ref: ActorRef): void {

@@ -1,6 +1,6 @@
 // What actors of a cluster find each other by, together. It outlives the lives of the node, as the actors do.
 
-import type { ActorRef, ActorSystem, CapacityUsage, NodeId, Protocol, Runtime } from '@actor/core';
+import type { ActorRef, ActorSystem, CapacityUsage, Logger, NodeId, Protocol, Runtime } from '@actor/core';
 import type { PeerLoads } from '../load/peer-loads.ts';
 import { Directory } from './directory.ts';
 import { DirectorySync, type DirectorySyncOptions } from './directory-sync.ts';
@@ -13,6 +13,7 @@ export interface ServicesOptions {
   readonly system: ActorSystem;
   readonly nodeId: NodeId;
   readonly runtime: Runtime;
+  readonly logger: Logger;
 }
 
 export class Services {
@@ -24,15 +25,16 @@ export class Services {
   readonly #nodeId: NodeId;
   readonly #directory: Directory;
   readonly #registrations: Registrations;
+  #sync: DirectorySync | undefined;
 
-  constructor({ system, nodeId, runtime }: ServicesOptions) {
+  constructor({ system, nodeId, runtime, logger }: ServicesOptions) {
     this.#system = system;
     this.#nodeId = nodeId;
     this.#directory = new Directory(system);
     this.#registrations = new Registrations({ system, nodeId, directory: this.#directory });
     const [directory, registrations] = [this.#directory, this.#registrations];
     this.receptionist = new Receptionist(directory, registrations, runtime);
-    this.topics = new Topics({ system, directory, registrations });
+    this.topics = new Topics({ system, runtime, logger, directory, registrations, sync: () => this.#sync });
   }
 
   router<P extends Protocol>(protocol: P, options: RouterOptions): ActorRef<P> {
@@ -44,9 +46,12 @@ export class Services {
   }
 
   /** For a life of the node that begins. */
-  sync(options: Omit<DirectorySyncOptions, 'nodeId' | 'directory' | 'registrations'>): DirectorySync {
+  sync(
+    options: Omit<DirectorySyncOptions, 'nodeId' | 'directory' | 'registrations' | 'topics'>,
+  ): DirectorySync {
     const [nodeId, directory, registrations] = [this.#nodeId, this.#directory, this.#registrations];
-    return new DirectorySync({ ...options, nodeId, directory, registrations });
+    this.#sync = new DirectorySync({ ...options, nodeId, directory, registrations, topics: this.topics });
+    return this.#sync;
   }
 
   capacity(): readonly CapacityUsage[] {

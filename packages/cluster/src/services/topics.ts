@@ -1,49 +1,70 @@
-// Values for whoever has subscribed to their topic. A node with subscribers registers one actor for them, which takes each value
-// once and hands it to all of them; so what is published is a message like any other, in order and accounted for.
+// Publish and subscribe. A node with subscribers registers one actor, the desk, which receives each value once and hands it to all
+// of them. A published value is therefore an ordinary message: it arrives in order, or becomes a dead letter on one of the two
+// nodes. Subscribers learn of losses from those dead letters and from membership changes, so values need no sequence numbers.
 
 import {
   actor,
   type ActorRef,
   type ActorSystem,
   bounded,
-  type Feed,
-  type FeedOptions,
-  FeedSource,
+  type DeadLetter,
+  type Logger,
+  type NodeId,
   protocol,
   type Protocol,
+  type Runtime,
   type SchemaResult,
   type SendResult,
   type StandardSchema,
+  type Subscription,
+  type SubscriptionOptions,
   tell,
   type TellSpec,
   type Topic,
 } from '@actor/core';
 import { validate } from '@actor/core/plugin';
+import { allTopics } from './announcement.ts';
 import type { Directory } from './directory.ts';
+import type { DirectorySync, TopicObserver } from './directory-sync.ts';
+import { keyOf } from './offer.ts';
 import type { Registrations } from './registrations.ts';
+import { type Original, SubscribedTopic } from './subscribed-topic.ts';
+import { TopicSubscription } from './topic-subscription.ts';
 
 interface Publication {
   readonly topic: string;
   readonly value: unknown;
+  /** Set on the receiving node if `value` is the output of a schema. */
+  readonly original?: Original;
 }
 
-interface Subscribed {
-  readonly schema: StandardSchema | undefined;
-  readonly source: FeedSource<unknown>;
+interface RegisteredTopic {
+  readonly topic: SubscribedTopic;
+  /** The number of the registration, which members confirm. */
+  readonly number: number | undefined;
 }
 
 export interface TopicsOptions {
-  readonly system: Pick<ActorSystem, 'spawn'>;
+  readonly system: Pick<ActorSystem, 'spawn' | 'deadLetters'>;
+  readonly runtime: Runtime;
+  readonly logger: Logger;
   readonly directory: Directory;
   readonly registrations: Registrations;
+  /** Returns the sync of the current incarnation, if the node has started. */
+  readonly sync: () => Pick<DirectorySync, 'peers' | 'reportLoss'> | undefined;
 }
 
+const protocolName = 'cluster-topics';
+const keyPrefix = keyOf('', protocolName);
 /** So many values, of all topics, wait to be handed out at a node. */
 const deskMax = 10_000;
+/** More dead letters than this in one turn of the event loop count as a gap in every topic. */
+const deadLettersMax = 16_384;
 
-export class Topics {
+export class Topics implements TopicObserver {
+  hasPublished = false;
   readonly #options: TopicsOptions;
-  readonly #subscribed = new Map<string, Subscribed>();
+  readonly #subscribed = new Map<string, RegisteredTopic>();
   readonly #contract: Protocol<{ publish: TellSpec<Publication> }>;
   /** The actor for the subscribers of this node; made for the first of them. */
   #desk: ActorRef | undefined;
@@ -55,51 +76,117 @@ export class Topics {
     const schema: StandardSchema<Publication> = {
       '~standard': { version: 1, vendor: 'actor', validate: (value) => this.#check(value as Publication) },
     };
-    this.#contract = protocol('cluster-topics', { publish: tell(schema) });
+    this.#contract = protocol(protocolName, { publish: tell(schema) });
+    void this.#followDeadLetters();
+  }
+
+  get hasSubscribers(): boolean {
+    return this.#subscribed.size > 0;
   }
 
   /** See {@link ClusterManager.publish}. */
   publish<T>({ name }: Topic<T>, value: T): SendResult {
+    this.hasPublished = true;
     const desks = this.#options.directory.find(name, this.#contract);
     const results = desks.map((desk) => desk.tell.publish({ topic: name, value }));
     return results.find((result) => result !== 'accepted') ?? results[0] ?? 'no-route';
   }
 
   /** See {@link ClusterManager.subscribe}. */
-  subscribe<T>({ name, schema }: Topic<T>, options: FeedOptions = {}): Feed<T> {
-    const known = this.#subscribed.get(name);
-    const source = known?.source ?? new FeedSource<unknown>(() => this.#desert(name));
-    const feed = source.open(options) as Feed<T>;
-    if (this.#isClosed) source.close();
-    if (known !== undefined || source.readers === 0) return feed;
-    this.#desk ??= this.#options.system.spawn(
-      actor(this.#contract, {
-        // As the feeds do that it fills: of a price, the last one counts.
-        mailbox: bounded(deskMax, 'drop-oldest'),
-        on: { publish: (_ctx, { topic, value }) => this.#subscribed.get(topic)?.source.publish(value) },
-      }),
-    );
-    this.#options.registrations.add(name, this.#desk);
-    this.#subscribed.set(name, { schema, source });
-    return feed;
+  subscribe<T>(topic: Topic<T>, options: SubscriptionOptions = {}): Subscription<T> {
+    const { runtime, logger } = this.#options;
+    const subscription = new TopicSubscription(topic, options, { runtime, logger, onEnd: this.#remove });
+    if (this.#isClosed) subscription.close();
+    if (subscription.isOpen) (this.#find(topic.name) ?? this.#register(topic)).add(subscription);
+    return subscription as Subscription<T>;
   }
 
   /** Ends all subscriptions; the node has stopped. */
   close(): void {
     this.#isClosed = true;
-    for (const { source } of [...this.#subscribed.values()]) source.close();
+    for (const { topic } of [...this.#subscribed.values()])
+      for (const subscription of [...topic.subscriptions]) subscription.close();
   }
 
-  /** The last subscriber of this node has gone. */
-  #desert(name: string): void {
-    if (this.#subscribed.delete(name) && this.#desk !== undefined)
-      this.#options.registrations.remove(name, this.#desk);
+  isTopic(key: string): boolean {
+    return key.startsWith(keyPrefix);
   }
+
+  confirmed(nodeId: NodeId, key: string, number: number, hasPublished: boolean): void {
+    const known = this.isTopic(key) ? this.#subscribed.get(key.slice(keyPrefix.length)) : undefined;
+    // The receipt may be for an earlier registration of the same topic.
+    if (known?.number === number) known.topic.settle(nodeId, hasPublished);
+  }
+
+  peerGone(nodeId: NodeId): void {
+    for (const { topic } of this.#subscribed.values()) topic.settle(nodeId, true);
+  }
+
+  lost(name: string): void {
+    if (name !== allTopics) this.#find(name)?.reportGap();
+    else for (const { topic } of this.#subscribed.values()) topic.reportGap();
+  }
+
+  #find(name: string): SubscribedTopic | undefined {
+    return this.#subscribed.get(name)?.topic;
+  }
+
+  #register({ name, schema }: Topic<unknown>): SubscribedTopic {
+    const { system, registrations, runtime, sync } = this.#options;
+    this.#desk ??= system.spawn(
+      actor(this.#contract, {
+        // As the feeds do that it fills: of a price, the last one counts.
+        mailbox: bounded(deskMax, 'drop-oldest'),
+        on: { publish: (_ctx, { topic, value, original }) => this.#find(topic)?.deliver(value, original) },
+      }),
+    );
+    const number = registrations.add(name, this.#desk);
+    const topic = new SubscribedTopic(schema, sync()?.peers() ?? [], runtime);
+    this.#subscribed.set(name, { topic, number });
+    return topic;
+  }
+
+  readonly #remove = (subscription: TopicSubscription): void => {
+    const { name } = subscription;
+    const topic = this.#find(name);
+    if (topic?.subscriptions.delete(subscription) !== true || topic.subscriptions.size > 0) return;
+    topic.stop();
+    this.#subscribed.delete(name);
+    if (this.#desk !== undefined) this.#options.registrations.remove(name, this.#desk);
+  };
 
   #check({ topic, value }: Publication): SchemaResult<Publication> {
-    const schema = this.#subscribed.get(topic)?.schema;
+    const schema = this.#find(topic)?.schema;
     if (schema === undefined) return { value: { topic, value } };
     const result = validate(schema, value);
-    return result.issues === undefined ? { value: { topic, value: result.value } } : result;
+    if (result.issues !== undefined) return result;
+    return { value: { topic, value: result.value, original: { value, schema } } };
+  }
+
+  async #followDeadLetters(): Promise<void> {
+    const letters = this.#options.system.deadLetters({ bufferMax: deadLettersMax });
+    let missed = 0;
+    for await (const letter of letters) {
+      if (letter.message.name === 'publish') this.#accountFor(letter);
+      if (letters.missed === missed) continue;
+      missed = letters.missed;
+      this.lost(allTopics);
+      const sync = this.hasPublished ? this.#options.sync() : undefined;
+      for (const nodeId of sync?.peers() ?? []) sync?.reportLoss(nodeId, allTopics);
+    }
+  }
+
+  /** Tells the subscribers that a dead letter was meant for, if there are any. */
+  #accountFor({ recipient, message }: DeadLetter): void {
+    const { directory, sync } = this.#options;
+    const name = (message.payload as Partial<Publication> | null | undefined)?.topic;
+    if (recipient === this.#desk?.address) {
+      // A payload that could not be decoded names no topic.
+      if (typeof name !== 'string') return this.lost(allTopics);
+      for (const subscription of this.#find(name)?.subscriptions ?? []) subscription.countMissed();
+    } else if (typeof name === 'string') {
+      const desk = directory.find(name, this.#contract).find(({ address }) => address === recipient);
+      if (desk !== undefined) sync()?.reportLoss(directory.nodeOf(desk), name);
+    }
   }
 }

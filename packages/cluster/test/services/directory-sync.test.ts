@@ -45,13 +45,18 @@ beforeEach(() => {
       const { type, number } = decodeAnnouncement(bytes);
       return sent.push({ atMs: Math.round(simulation.nowMs), to, type, number }) > 0;
     },
+    onLink: () => () => {},
     receive(listener) {
       receive = listener;
       return () => {};
     },
   };
+  const topics = {
+    ...{ hasPublished: false, hasSubscribers: false, isTopic: () => false },
+    ...{ confirmed() {}, peerGone() {}, lost() {} },
+  };
   sync = new DirectorySync({
-    ...{ nodeId: 'a', scheme: 'tcp', channel: channel as Channel, directory, registrations },
+    ...{ nodeId: 'a', scheme: 'tcp', channel: channel as Channel, directory, registrations, topics },
     ...{ membership: { members: () => members }, runtime: simulation.runtime('a'), logger: silentLogger },
   });
 });

@@ -1,0 +1,79 @@
+// A topic that has subscribers on this node, and the members that have yet to confirm its registration.
+
+import type { NodeId, Runtime, StandardSchema, Timer } from '@actor/core';
+import { conform } from '@actor/core/plugin';
+import type { TopicSubscription } from './topic-subscription.ts';
+
+/** A value as it was published, and the schema that has been applied to it. */
+export interface Original {
+  readonly value: unknown;
+  readonly schema: StandardSchema;
+}
+
+/** How long `ready` waits for a member that doesn't confirm. */
+const readyTimeoutMs = 2_000;
+
+export class SubscribedTopic {
+  readonly subscriptions: Set<TopicSubscription> = new Set();
+  /** The first subscriber's schema. A value that it refuses is a dead letter. */
+  readonly schema: StandardSchema | undefined;
+  /** Empty once the topic is ready. */
+  readonly #unconfirmed: Set<NodeId>;
+  readonly #timer: Timer | undefined;
+
+  constructor(schema: StandardSchema | undefined, peers: Iterable<NodeId>, runtime: Runtime) {
+    this.schema = schema;
+    this.#unconfirmed = new Set(peers);
+    this.#timer = this.#isReady ? undefined : runtime.after(readyTimeoutMs, () => this.#becomeReady());
+  }
+
+  add(subscription: TopicSubscription): void {
+    this.subscriptions.add(subscription);
+    if (this.#isReady) subscription.markReady();
+  }
+
+  /**
+   * Stops waiting for a member, because it has confirmed the registration or is gone.
+   * @param mayHaveLost - whether the member may have published values that it didn't deliver
+   */
+  settle(nodeId: NodeId, mayHaveLost: boolean): void {
+    if (mayHaveLost) this.reportGap();
+    if (this.#unconfirmed.delete(nodeId) && this.#isReady) this.#becomeReady();
+  }
+
+  /** Does nothing before the topic is ready, because no value is promised until then. */
+  reportGap(): void {
+    if (this.#isReady) for (const subscription of this.subscriptions) subscription.countGap();
+  }
+
+  /** Gives each subscriber the output of its own schema. Each schema runs once. */
+  deliver(value: unknown, original: Original | undefined): void {
+    const published = original === undefined ? value : original.value;
+    let results: Map<StandardSchema, ReturnType<typeof conform>> | undefined;
+    for (const subscription of this.subscriptions) {
+      const { schema } = subscription;
+      if (schema === original?.schema) subscription.push(value);
+      else if (schema === undefined) subscription.push(published);
+      else {
+        const result = results?.get(schema) ?? conform(schema, published);
+        (results ??= new Map()).set(schema, result);
+        if (result.why === undefined) subscription.push(result.value);
+        else subscription.countMissed();
+      }
+    }
+  }
+
+  stop(): void {
+    this.#timer?.cancel();
+  }
+
+  get #isReady(): boolean {
+    return this.#unconfirmed.size === 0;
+  }
+
+  #becomeReady(): void {
+    this.#timer?.cancel();
+    this.#unconfirmed.clear();
+    for (const subscription of this.subscriptions) subscription.markReady();
+  }
+}

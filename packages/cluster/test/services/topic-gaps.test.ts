@@ -1,0 +1,219 @@
+// A value that is published after `ready` is delivered, counted in `missed`, or followed by a gap.
+
+import { type StandardSchema, topic, type Topic } from '@actor/core';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import type { ClusterManager } from '../../src/index.ts';
+import { LogBook, World } from '../world.ts';
+
+let world: World;
+beforeEach(() => (world = new World()));
+afterEach(() => world.stop());
+
+const prices = topic<unknown>('prices');
+const pass = (ms = 100): Promise<void> => world.simulation.advance(ms);
+const publish = (node: string, value: unknown) => world.node(node).publish(prices, value);
+
+function follow(cluster: ClusterManager, of: Topic<unknown> = prices) {
+  const seen = { values: [] as unknown[], reports: 0, isReady: false };
+  const feed = cluster.subscribe(of, { onGap: () => (seen.reports += 1) });
+  void feed.ready.then(() => (seen.isReady = true));
+  void (async () => {
+    for await (const value of feed) seen.values.push(value);
+  })();
+  return Object.assign(seen, { feed });
+}
+
+async function ready(node: string, of?: Topic<unknown>) {
+  const seen = follow(world.node(node), of);
+  await world.simulation.settle(seen.feed.ready);
+  return seen;
+}
+
+const schemaOf = (transform: (value: number) => number): StandardSchema<unknown> => ({
+  '~standard': {
+    version: 1,
+    vendor: 'test',
+    validate: (value) =>
+      typeof value === 'number' ? { value: transform(value) } : { issues: [{ message: 'not a number' }] },
+  },
+});
+
+describe('ready', () => {
+  test('resolves when every member delivers to the subscription, also after resubscribing', async () => {
+    await world.of('abc');
+    for (const round of [1, 2, 3]) {
+      const abandoned = world.node('a').subscribe(prices);
+      await pass(0);
+      await abandoned.return?.();
+      const seen = await ready('a');
+      expect([publish('b', round), publish('c', round)]).toEqual(['accepted', 'accepted']);
+      await pass();
+      expect(seen).toMatchObject({ values: [round, round], reports: 0 });
+      await seen.feed.return?.();
+    }
+  });
+
+  test('stops waiting for an unreachable member, whose late confirmation is a gap', async () => {
+    await world.of('ab');
+    const mend = world.network.oneWay(['a'], ['b']);
+    const seen = follow(world.node('a'));
+    await pass(1_900);
+    expect(seen.isReady).toBe(false);
+    await pass(200);
+    expect(seen).toMatchObject({ isReady: true, reports: 0 });
+    expect(publish('b', 1)).toBe('no-route');
+    mend();
+    await world.simulation.runUntil(() => publish('b', 2) === 'accepted', { what: 'b knows' });
+    const { gaps } = seen.feed;
+    await pass();
+    expect(seen.feed.gaps).toBe(gaps + 1);
+  });
+
+  test('resolves when the subscription ends first', async () => {
+    await world.of('ab');
+    world.network.partition(['a'], ['b']);
+    const seen = follow(world.node('a'));
+    await seen.feed.return?.();
+    await pass(1);
+    expect(seen.isReady).toBe(true);
+    world.network.heal();
+  });
+});
+
+describe('without a later value, a gap is reported', () => {
+  test('when a member is lost', async () => {
+    await world.of('ab');
+    const seen = await ready('a');
+    publish('b', 1);
+    world.crash('b');
+    await world.sees('a', 'dead b');
+    await pass(1_000);
+    expect(seen.reports).toBeGreaterThan(0);
+  });
+
+  test.each(['a', 'b'])('to node %s during a partition, and again when it has healed', async (node) => {
+    await world.of('ab');
+    const other = node === 'a' ? 'b' : 'a';
+    const seen = await ready(node);
+    const mend = world.network.partition(['a'], ['b']);
+    await world.sees('a', 'dead b');
+    await world.sees('b', 'dead a');
+    await pass(2_000);
+    expect(seen.reports).toBeGreaterThan(0);
+    mend();
+    let reportsAtLastLoss = 0;
+    const isDelivered = (): boolean => {
+      if (publish(other, 1) === 'accepted') return true;
+      reportsAtLastLoss = seen.reports;
+      return false;
+    };
+    await world.simulation.runUntil(isDelivered, { what: 'the subscription is known', withinMs: 120_000 });
+    await pass(1_100);
+    expect(seen.reports).toBeGreaterThan(reportsAtLastLoss);
+  });
+
+  test('when a member joins that has published, but not for one that has not', async () => {
+    await world.start('a');
+    const seen = await ready('a');
+    await world.start('b');
+    await pass(2_000);
+    expect(seen.reports).toBe(0);
+    world.make('c');
+    expect(publish('c', 1)).toBe('no-route');
+    await world.simulation.settle(world.node('c').start());
+    await pass(2_000);
+    expect(seen.reports).toBe(1);
+  });
+
+  test('when the send queue of the publisher is full, for that topic only', async () => {
+    await world.of('ab', { remoting: { windowMaxBytes: 65_536 } });
+    const [seen, other] = [await ready('a'), await ready('a', topic('other'))];
+    while (publish('b', 'x'.repeat(10_000)) === 'accepted');
+    await pass();
+    expect([seen.reports, seen.feed.gaps, other.reports]).toEqual([1, 1, 0]);
+  });
+
+  test('when a value cannot be serialized, even if the first notice is lost', async () => {
+    await world.of('ab');
+    const seen = await ready('a');
+    const mend = world.network.oneWay(['b'], ['a']);
+    publish('b', () => {});
+    await pass();
+    world.network.reset('a', 'b');
+    mend();
+    await pass(1_000);
+    expect(seen.reports).toBe(1);
+  });
+
+  test('when many topics lose values at once', async () => {
+    await world.of('ab');
+    const topics = Array.from({ length: 20 }, (_, at) => topic<unknown>(`topic-${at}`));
+    const all = topics.map((one) => follow(world.node('a'), one));
+    await pass();
+    for (const one of topics) world.node('b').publish(one, () => {});
+    await pass();
+    expect(all.filter(({ reports }) => reports === 0)).toEqual([]);
+  });
+});
+
+test('a connection that drops and comes back loses nothing and is no gap', async () => {
+  await world.of('ab');
+  const seen = await ready('a');
+  publish('b', 1);
+  world.network.reset('a', 'b');
+  publish('b', 2);
+  await pass(10_000);
+  expect(seen).toMatchObject({ values: [1, 2], reports: 0 });
+});
+
+describe('missed counts, and onGap reports,', () => {
+  test('values that overflow the node or the buffer', async () => {
+    const a = await world.start('a');
+    let reports = 0;
+    const feed = a.subscribe(prices, { bufferMax: 1, onGap: () => (reports += 1) });
+    for (let price = 1; price <= 10_050; price += 1) publish('a', price);
+    await pass();
+    expect([feed.missed, feed.gaps, reports]).toEqual([10_049, 0, 1]);
+  });
+
+  test('a value from another node that the schema refuses', async () => {
+    await world.of('ab');
+    const seen = await ready('a', topic('prices', schemaOf(Math.abs)));
+    publish('b', 'free');
+    await pass();
+    expect([seen.feed.missed, seen.reports]).toEqual([1, 1]);
+  });
+});
+
+describe('onGap', () => {
+  test('is called at most once per second, and after the last loss', async () => {
+    await world.start('a');
+    const seen = await ready('a', topic('prices', schemaOf(Math.abs)));
+    for (let count = 0; count < 5; count += 1) {
+      publish('a', 'free');
+      await pass();
+    }
+    expect(seen.reports).toBe(1);
+    await pass(5_000);
+    expect(seen.reports).toBe(2);
+  });
+
+  test('must be a function, and its failure is logged', async () => {
+    const log = new LogBook();
+    const a = await world.start('a', { logger: log.logger });
+    expect(() => a.subscribe(prices, { onGap: 1 as never })).toThrow('onGap must be a function');
+    a.subscribe(prices, { bufferMax: 1, onGap: () => Promise.reject(new Error('failed')) });
+    for (const price of [1, 2]) publish('a', price);
+    await pass();
+    expect(log.at('error')).toEqual(['onGap of a subscription failed']);
+  });
+});
+
+test('each subscriber of a node gets the output of its own schema', async () => {
+  const a = await world.start('a');
+  const schemas = [schemaOf((value) => value * 2), schemaOf((value) => value * 3), undefined];
+  const all = schemas.map((schema) => follow(a, topic('prices', schema)));
+  publish('a', 1);
+  await pass();
+  expect(all.map(({ values }) => values)).toEqual([[2], [3], [1]]);
+});
