@@ -47,6 +47,22 @@ export interface SubscribeOptions {
    * @defaultValue `onError` of the client
    */
   readonly onError?: ((error: unknown) => void) | undefined;
+  /**
+   * Called when values have been skipped or may have been lost since `ready`, without waiting for another value. Reload the state that
+   * the topic updates.
+   * @defaultValue a loss that `missed` can't count goes to `onError` of the client, as ACTOR_LINK_LOST
+   */
+  readonly onGap?: (() => void) | undefined;
+}
+
+/** Call it to unsubscribe. */
+export interface ClientSubscription {
+  (): void;
+  /**
+   * Resolves when all nodes know of the subscription, or when you unsubscribe. A value that is published afterwards is delivered, or
+   * `onGap` is called. It rejects if the subscription fails first, for example with ACTOR_FORBIDDEN, or the client is closed.
+   */
+  readonly ready: Promise<void>;
 }
 
 export interface Client {
@@ -57,12 +73,16 @@ export interface Client {
    * Hears what is published from now on. A slow or cut reader skips to the last value: `missed` says how many it has skipped, and is
    * `Infinity` where nobody knows.
    * @param name - that of a topic, or `<topic>/<key>`
+   * @example
+   * const subscription = client.subscribe<typeof status>('status/7', show, { onGap: reload });
+   * await subscription.ready;
+   * await reload();
    */
   subscribe<T extends Topic<unknown>>(
     name: string,
     listener: (value: TopicValue<T>, missed: number) => void,
     options?: SubscribeOptions,
-  ): Unsubscribe;
+  ): ClientSubscription;
   /** Hears each change of `status`. */
   onStatus(listener: (status: ClientStatus) => void): Unsubscribe;
   /** Waits up to five seconds for what was sent, ends the session, and lets a script end. Open streams fail with ACTOR_NODE_STOPPED. */
@@ -103,7 +123,7 @@ export function connect(options: ClientOptions): Client {
       } as ClientRef<P>;
     },
     subscribe: (name, listener, options) =>
-      subscribe(session, name, listener as () => void, options?.onError ?? session.settings.onError),
+      subscribe(session, name, listener as () => void, options?.onError, options?.onGap),
     onStatus(listener) {
       const own = (status: ClientStatus): void => listener(status);
       session.statusListeners.add(own);

@@ -1,6 +1,8 @@
-// A subscription to a topic. Its stream carries one number for each session that takes it: that of the last value before. News come beside
-// the stream, and their numbers say what was missed.
+// A subscription to a topic. Its stream carries signals: where the values start in each session, and when some may be lost. The values
+// come beside the stream as `news` frames, whose numbers show how many were skipped.
 
+import { ActorError } from '@actor/core';
+import { guarded } from './platform.ts';
 import { request, retrying } from './request.ts';
 import type { NewsListener, Session } from './session.ts';
 import { fromWire } from './wire/values.ts';
@@ -9,37 +11,73 @@ export function subscribe(
   session: Session,
   topic: string,
   listener: (value: unknown, missed: number) => void,
-  onError: (error: unknown) => void,
-): () => void {
+  onError: ((error: unknown) => void) | undefined,
+  onGap: (() => void) | undefined,
+): (() => void) & { readonly ready: Promise<void> } {
   const over = new AbortController();
   const { signal } = over;
-  let last = Infinity;
+  let last = 0;
   let takenBy: string | undefined;
+  /** Added to `missed` of the next value. */
   let gap = 0;
+  let isReady = false;
+  let hasStarted = false;
   let retry = retrying(session, Infinity, signal);
-  const begin = (n: unknown): void => {
-    // Nobody knows what was published between two sessions.
-    if (last < Infinity) gap = Infinity;
-    last = n as number;
-    takenBy = session.id;
-    retry = retrying(session, Infinity, signal);
+  const reportGap = (): void => {
+    if (onGap) guarded(onGap);
   };
   const hear: NewsListener = (name, n, json) => {
     if (name !== topic || takenBy !== session.id || n <= last || signal.aborted) return;
-    const missed = gap + n - last - 1;
+    const skipped = n - last - 1;
+    const missed = gap + skipped;
     [last, gap] = [n, 0];
-    listener(fromWire(json), missed);
+    guarded(() => listener(fromWire(json), missed));
+    if (skipped && !signal.aborted) reportGap();
   };
-  const follow = async (): Promise<void> => {
-    for (;;)
-      await request(session, ['subscribe', { to: topic }], undefined, { signal }, begin).catch((error) =>
-        retry(error),
-      );
-  };
-  session.newsListeners.add(hear);
-  void follow().catch((error: unknown) => {
-    session.newsListeners.delete(hear);
-    if (!signal.aborted && !session.closing) onError(error);
+  const ready = new Promise<void>((resolve, reject) => {
+    const take = (item: unknown): void => {
+      if (item === 'skipped') return reportGap();
+      if (!hasStarted || takenBy !== session.id) {
+        // The values that were published between two sessions can't be counted.
+        if (takenBy) gap = Infinity;
+        hasStarted = true;
+        last = (item as { after?: number }).after ?? (item as number);
+        takenBy = session.id;
+        retry = retrying(session, Infinity, signal);
+      }
+      // A number means that delivery is complete from here on. So each number but the first follows a gap.
+      if (typeof item !== 'number') return;
+      if (isReady) {
+        gap = Infinity;
+        reportGap();
+        if (!onGap) session.settings.onError(gapError(topic));
+      }
+      isReady = true;
+      resolve();
+    };
+    const follow = async (): Promise<void> => {
+      for (;;) {
+        await request(session, ['subscribe', { to: topic, signals: 1 }], undefined, { signal }, take).catch(
+          (error) => retry(error),
+        );
+        hasStarted = false;
+      }
+    };
+    session.newsListeners.add(hear);
+    void follow().catch((error: unknown) => {
+      session.newsListeners.delete(hear);
+      if (signal.aborted) return resolve();
+      reject(error);
+      if (!session.closing) (onError ?? session.settings.onError)(error);
+    });
   });
-  return () => over.abort();
+  // `onError` gets the error too, so an application need not await `ready`.
+  ready.catch(() => {});
+  return Object.assign(() => over.abort(), { ready });
 }
+
+const gapError = (topic: string): ActorError =>
+  new ActorError(
+    'ACTOR_LINK_LOST',
+    `The subscription to "${topic}" may have missed values. Pass onGap to handle this.`,
+  );

@@ -1,7 +1,7 @@
 // The topics that clients of this node follow. The node subscribes once to each, and each value is encoded once for all readers.
 
 import { toWire } from '@actor/client/wire';
-import { type Feed, topic, type Topic } from '@actor/core';
+import { type Subscription, topic, type Topic } from '@actor/core';
 import type { AccessContext } from '../access/access.ts';
 import { publicError } from '../access/failures.ts';
 
@@ -14,12 +14,20 @@ interface News {
 export interface Reader {
   /** `last` of the broadcast is new. */
   hear(broadcast: Broadcast): void;
+  /** The broadcast has become ready, or has lost values. */
+  signal(broadcast: Broadcast): void;
 }
 
 export interface Broadcast {
   readonly name: string;
   readonly readers: Set<Reader>;
-  readonly feed: Feed<unknown>;
+  readonly feed: Subscription<unknown>;
+  /** All members know of the feed. */
+  isReady: boolean;
+  /** How often an unknown number of values may have been lost. */
+  gaps: number;
+  /** How often values have been lost that `count` includes. */
+  skips: number;
   /** How many values this node has had, also those that no client could get. */
   count: number;
   last: News | undefined;
@@ -47,10 +55,8 @@ export class Broadcasts {
           'ACTOR_STREAMS_FULL',
           `The clients of this node follow ${nodeTopicsMax} topics already.`,
         );
-      const feed = this.#context.node.subscribe(topic(name, exposed.schema));
-      broadcast = { name, feed, readers: new Set(), count: 0, last: undefined };
+      broadcast = this.#subscribe(name, exposed);
       this.#open.set(name, broadcast);
-      void this.#follow(broadcast, exposed);
     }
     broadcast.readers.add(reader);
     return broadcast;
@@ -62,6 +68,25 @@ export class Broadcasts {
     void feed.return?.();
   }
 
+  #subscribe(name: string, exposed: Topic<unknown>): Broadcast {
+    const onGap = (): void => {
+      if (feed.gaps === broadcast.gaps) broadcast.skips += 1;
+      broadcast.gaps = feed.gaps;
+      signal(broadcast);
+    };
+    const feed = this.#context.node.subscribe(topic(name, exposed.schema), { onGap });
+    const broadcast: Broadcast = {
+      ...{ name, feed, readers: new Set(), last: undefined },
+      ...{ isReady: false, count: 0, gaps: 0, skips: 0 },
+    };
+    void feed.ready.then(() => {
+      broadcast.isReady = true;
+      return signal(broadcast);
+    });
+    void this.#follow(broadcast, exposed);
+    return broadcast;
+  }
+
   async #follow(broadcast: Broadcast, exposed: Topic<unknown>): Promise<void> {
     const { guard, settings, clientLog } = this.#context;
     const { name, feed, readers } = broadcast;
@@ -70,15 +95,23 @@ export class Broadcasts {
       taken += 1;
       const n = (broadcast.count = taken + feed.missed);
       try {
-        const text = JSON.stringify({ news: name, n, p: toWire(guard.outgoing(exposed, value)) });
+        // The feed has applied the schema, and a transform must not run twice.
+        const checked = exposed.schema === undefined ? guard.unchecked(exposed, value) : value;
+        const text = JSON.stringify({ news: name, n, p: toWire(checked) });
         if (text.length > settings.sessionMaxBytes)
           throw new RangeError('It is larger than sessionMaxBytes.');
         broadcast.last = { text, bytes: Buffer.from(text), n };
       } catch (error) {
         clientLog.warn({ err: error, topic: exposed.name }, "a value of a topic can't be sent to clients");
+        broadcast.skips += 1;
+        signal(broadcast);
         continue;
       }
       for (const reader of readers) reader.hear(broadcast);
     }
   }
+}
+
+function signal(broadcast: Broadcast): void {
+  for (const reader of broadcast.readers) reader.signal(broadcast);
 }

@@ -1,6 +1,7 @@
-// The topics of one session. Nothing waits here: a reader that is behind gets the last value of each topic when it has room again.
+// The topics of one session. Nothing waits here: a reader that is behind gets the last value of each topic when it has room again, and
+// one signal for all the losses in the meantime.
 
-import type { User } from '@actor/core';
+import type { Timer, User } from '@actor/core';
 import type { AccessContext } from '../access/access.ts';
 import type { ExposedTopic } from '../access/exposures.ts';
 import { failureOf, publicError } from '../access/failures.ts';
@@ -16,6 +17,8 @@ export interface SubscriptionsContext extends AccessContext {
 interface Subscriber {
   readonly user: User;
   readonly outbox: Outbox;
+  /** Lets the calls begin that {@link Subscriptions.holdsCalls} has held. */
+  proceed(): void;
 }
 
 interface Subscription {
@@ -25,7 +28,16 @@ interface Subscription {
   readonly broadcast: Broadcast;
   /** Values up to this number came before it. */
   readonly since: number;
+  /** The client has asked for signals. Clients of earlier releases understand only numbers. */
+  readonly takesSignals: boolean;
+  /** The state of the broadcast as the client was last told it. */
+  isReady: boolean;
+  gaps: number;
+  skips: number;
 }
+
+/** The longest time that calls wait for earlier subscriptions, so that an unreachable member doesn't make them time out. */
+const holdMaxMs = 500;
 
 export class Subscriptions implements Reader {
   readonly #context: SubscriptionsContext;
@@ -33,10 +45,17 @@ export class Subscriptions implements Reader {
   // A list of exact length: most sessions have one or two, and a map would double what an idle client costs.
   #open: readonly Subscription[] = [];
   #behind: Set<Broadcast> | undefined;
+  #owesSignals = false;
+  #hold: Timer | undefined;
 
   constructor(context: SubscriptionsContext, subscriber: Subscriber) {
     this.#context = context;
     this.#subscriber = subscriber;
+  }
+
+  /** Later calls wait for a subscription that isn't ready, so that the client receives the values that they publish. */
+  get holdsCalls(): boolean {
+    return this.#hold !== undefined;
   }
 
   has(id: number): boolean {
@@ -44,7 +63,7 @@ export class Subscriptions implements Reader {
   }
 
   async begin(call: Waiting): Promise<void> {
-    const { exposures, guard, broadcasts, settings } = this.#context;
+    const { exposures, guard, broadcasts, settings, runtime } = this.#context;
     const id = call.frame.head as number;
     try {
       const name = textOf('name of a topic', call.frame.fields['to']);
@@ -56,8 +75,22 @@ export class Subscriptions implements Reader {
       await guard.topic(exposed, this.#subscriber.user, key);
       if (call.isVoid) return;
       const broadcast = broadcasts.join(name, exposed.topic, this);
-      this.#open = this.#open.concat({ id, exposed, key, broadcast, since: broadcast.count });
-      this.#subscriber.outbox.write(`{"item":${id},"p":${broadcast.count}}`);
+      const { count: since, gaps, skips } = broadcast;
+      const takesSignals = call.frame.fields['signals'] === 1;
+      const isReady = broadcast.isReady || !takesSignals;
+      this.#open = this.#open.concat({
+        id,
+        exposed,
+        key,
+        broadcast,
+        since,
+        takesSignals,
+        isReady,
+        gaps,
+        skips,
+      });
+      this.#writeItem(id, isReady ? since : { after: since });
+      if (!broadcast.isReady) this.#hold ??= runtime.after(holdMaxMs, () => this.#release());
     } catch (error) {
       if (!call.isVoid) this.#fail(id, error);
     }
@@ -70,10 +103,18 @@ export class Subscriptions implements Reader {
     else if (last !== undefined) connection.send(last.text, last.bytes);
   }
 
+  signal(broadcast: Broadcast): void {
+    for (const one of this.#open) if (one.broadcast === broadcast) this.#sendSignals(one);
+    this.#releaseIfReady();
+  }
+
   catchUp(): void {
     const behind = this.#behind;
     this.#behind = undefined;
     for (const broadcast of behind ?? []) this.hear(broadcast);
+    if (!this.#owesSignals) return;
+    this.#owesSignals = false;
+    for (const subscription of this.#open) this.#sendSignals(subscription);
   }
 
   /** News are not counted, so nobody knows which of them the last connection has lost. */
@@ -98,6 +139,7 @@ export class Subscriptions implements Reader {
     const broadcast = this.#open.find((one) => one.id === id)?.broadcast;
     if (broadcast === undefined) return;
     this.#open = this.#open.filter((one) => one.id !== id);
+    this.#releaseIfReady();
     if (this.#open.some((one) => one.broadcast === broadcast)) return;
     this.#behind?.delete(broadcast);
     this.#context.broadcasts.leave(broadcast, this);
@@ -105,6 +147,37 @@ export class Subscriptions implements Reader {
 
   end(): void {
     for (const { id } of this.#open) this.cancel(id);
+  }
+
+  #sendSignals(subscription: Subscription): void {
+    const { outbox } = this.#subscriber;
+    // Signals are counted frames, which must not pile up for a client that doesn't acknowledge them.
+    if (outbox.isFull || outbox.bytes >= this.#context.settings.sessionMaxBytes) {
+      this.#owesSignals = true;
+      return;
+    }
+    const { id, broadcast, takesSignals } = subscription;
+    const { isReady, count, gaps, skips } = broadcast;
+    if (subscription.isReady ? gaps > subscription.gaps : isReady) this.#writeItem(id, count);
+    else if (takesSignals && subscription.isReady && skips > subscription.skips)
+      this.#writeItem(id, 'skipped');
+    subscription.isReady ||= isReady;
+    subscription.gaps = gaps;
+    subscription.skips = skips;
+  }
+
+  #writeItem(id: number, p: number | 'skipped' | { readonly after: number }): void {
+    this.#subscriber.outbox.write(JSON.stringify({ item: id, p }));
+  }
+
+  #releaseIfReady(): void {
+    if (this.holdsCalls && this.#open.every(({ broadcast }) => broadcast.isReady)) this.#release();
+  }
+
+  #release(): void {
+    this.#hold?.cancel();
+    this.#hold = undefined;
+    this.#subscriber.proceed();
   }
 
   #fail(id: number, error: unknown): void {

@@ -1,0 +1,154 @@
+// A client's subscription says when it is ready, and when it may have missed values.
+import { subtopic, topic } from '@actor/core';
+import { describe, expect, test } from 'vitest';
+import { z } from 'zod';
+import { prices } from './room.ts';
+import { numbers, World } from './world.ts';
+
+function follow(world: World, name = 'prices', { client } = world.client()) {
+  const seen = { values: [] as [cents: number, missed: number][], gaps: 0, isReady: false };
+  const subscription = client.subscribe<typeof prices>(
+    name,
+    ({ cents }, missed) => seen.values.push([cents, missed]),
+    { onGap: () => (seen.gaps += 1) },
+  );
+  subscription.ready.then(
+    () => (seen.isReady = true),
+    () => {},
+  );
+  return Object.assign(seen, { subscription, client });
+}
+
+async function twoNodes(gateway = 'a'): Promise<World> {
+  const world = await World.of('ab');
+  world.internet.only = gateway;
+  return world;
+}
+
+describe('ready', () => {
+  test('waits for all members, also for a second client that shares the subscription', async () => {
+    const world = await twoNodes();
+    world.network.set({ delayMinMs: 200, delayMeanMs: 200 });
+    const first = follow(world);
+    await world.pass(100);
+    const second = follow(world);
+    await world.pass(100);
+    expect([first.isReady, second.isReady]).toEqual([false, false]);
+    await world.settle(second.subscription.ready);
+    world.node('b').publish(prices, { cents: 1 });
+    await world.pass(1_000);
+    for (const seen of [first, second]) expect(seen).toMatchObject({ values: [[1, 0]], gaps: 0 });
+  });
+
+  test('rejects when the subscription is refused, and resolves when it is cancelled', async () => {
+    const world = await World.of();
+    const refused = follow(world, 'prices/private');
+    expect(await world.failure(refused.subscription.ready)).toMatchObject({ code: 'ACTOR_FORBIDDEN' });
+    const { subscription } = follow(world);
+    subscription();
+    await world.settle(subscription.ready);
+  });
+
+  test('with an unreachable member delays calls only briefly, and values not at all', async () => {
+    const world = await twoNodes();
+    world.network.oneWay(['a'], ['b']);
+    const page = world.client();
+    const all = numbers(5).map((key) => follow(world, `prices/${key}`, page));
+    await world.settle(page.lobby.ask.me(undefined, { timeoutMs: 700 }));
+    world.node('a').publish(subtopic(prices, '4'), { cents: 1 });
+    await world.pass(100);
+    expect(all[4]).toMatchObject({ isReady: false, values: [[1, 0]] });
+    await world.pass(2_000);
+    expect(all[4]).toMatchObject({ isReady: true, gaps: 0 });
+  });
+});
+
+describe('without a later value, a gap is reported', () => {
+  test('after a new session: to onGap, or else to onError of the client', async () => {
+    const world = await twoNodes('b');
+    const seen = follow(world);
+    const calls: unknown[] = [];
+    const note = (what: unknown): void => void calls.push(what);
+    seen.client.subscribe('prices', note, { onError: note });
+    await world.pass(500);
+    world.internet.only = 'a';
+    await world.settle(world.node('b').stop());
+    await world.pass(3_000);
+    expect(seen.gaps).toBeGreaterThan(0);
+    expect(world.errors[0]).toMatchObject({
+      code: 'ACTOR_LINK_LOST',
+      message: expect.stringContaining('"prices"'),
+    });
+    expect([seen.values, calls]).toEqual([[], []]);
+  });
+
+  test('after a loss in the cluster while the connection was cut, but not to a later subscriber', async () => {
+    const world = await twoNodes();
+    const seen = follow(world);
+    await world.pass(500);
+    world.wire.cut();
+    await world.pass(2);
+    world.node('b').publish(prices, (() => {}) as never);
+    await world.pass(2_000);
+    const later = follow(world);
+    await world.pass(2_000);
+    expect([seen.gaps, later.gaps]).toEqual([1, 0]);
+    world.node('b').publish(prices, { cents: 1 });
+    await world.pass(100);
+    expect([seen.values, later.values]).toEqual([[[1, Infinity]], [[1, 0]]]);
+  });
+
+  test.each([
+    ['its schema refuses', { cents: 'free' }],
+    ['is too large for a client', { cents: 1, pad: 'x'.repeat(1_100_000) }],
+  ])('for a value that %s, which the next value counts', async (_, value) => {
+    const world = await World.of();
+    const seen = follow(world);
+    await world.pass(500);
+    world.node('a').publish(prices, value as never);
+    await world.pass(100);
+    expect(seen.gaps).toBe(1);
+    world.node('a').publish(prices, { cents: 2 });
+    await world.pass(100);
+    expect(seen.values).toEqual([[2, 1]]);
+  });
+});
+
+test('onGap reports values that a cut has skipped, and is silent after a cut that lost nothing', async () => {
+  const world = await World.of();
+  const seen = follow(world);
+  await world.pass(500);
+  world.wire.cut();
+  await world.pass(2_000);
+  expect(seen.gaps).toBe(0);
+  world.wire.cut();
+  for (const cents of [1, 2]) world.node('a').publish(prices, { cents });
+  await world.pass(2_000);
+  expect(seen).toMatchObject({ values: [[2, 1]], gaps: 1 });
+});
+
+test('a client that has not asked for signals gets only numbers: at once, and after a gap', async () => {
+  const world = await twoNodes();
+  const old = await world.raw();
+  await old.say({ subscribe: 1, to: 'prices' });
+  for (const value of [{ cents: 'free' }, () => {}]) {
+    world.node('b').publish(prices, value as never);
+    await world.pass(1_500);
+  }
+  expect(old.frames('item').map(({ p }) => p)).toEqual([0, 0]);
+});
+
+test("a topic's transform runs once", async () => {
+  const world = await World.of();
+  const euros = topic(
+    'euros',
+    z.number().transform((cents) => cents / 100),
+  );
+  world.internet.gateways.get('a')?.exposures.add(euros, { allow: () => true });
+  world.node('a').subscribe(topic('euros'));
+  const values: unknown[] = [];
+  await world.settle(world.client().client.subscribe('euros', (value) => values.push(value)).ready);
+  world.node('a').publish(euros, 10_000);
+  await world.pass(100);
+  expect(values).toEqual([100]);
+});
