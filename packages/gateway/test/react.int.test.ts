@@ -160,6 +160,21 @@ test('a topic gives its last value, tells the latest listener of each once, and 
   await shows('c failed undefined closed');
 });
 
+test('useTopic says when it is ready and counts gaps, for each topic separately', async () => {
+  const { render, shows, client, cluster, shown, renders } = await page();
+  const Price = ({ name }: { name: string }) => {
+    const { isReady, gaps } = useTopic<typeof prices>(client, name);
+    return shown(`${name} ${isReady} ${gaps}`);
+  };
+  render(h(Price, { name: 'prices' }));
+  await shows('prices true 0');
+  cluster.publish(prices, { cents: 'free' } as never);
+  await shows('prices true 1');
+  render(h(Price, { name: 'prices/pens' }));
+  await shows('prices/pens true 0');
+  expect(renders).toContain('prices/pens false 0');
+});
+
 test('a server opens no socket, and hydration matches though the client is connected by then', async () => {
   const { shows, client, Lines, room, element, sockets } = await page();
   const Rest = () => ` ${useTopic(client, 'prices').status} ${useStatus(client)}`;

@@ -55,32 +55,56 @@ export function useStream(
       );
       return () => void values.return?.().catch(() => {});
     };
-  return useLive(open ? reading(open) : undefined, reducer?.initial, deps);
+  return useLive(open ? reading(open) : undefined, reducer?.initial, deps, {});
+}
+
+/** What a component knows of a topic. */
+export interface LiveTopic<V> extends Live<V> {
+  /** All nodes know of the subscription. Load the state that the topic updates only once this is true. */
+  readonly isReady: boolean;
+  /** How often values have been skipped or may have been lost. Reload the state when it changes: `value` may be stale. */
+  readonly gaps: number;
 }
 
 /**
  * The last value that was published since the component was mounted.
  * @param name - that of a topic, or `<topic>/<key>`. Anything falsy subscribes to none.
  * @param listener - hears each value, also where React renders several at once; `missed` is that of `client.subscribe`
+ * @example
+ * const { isReady, gaps } = useTopic<typeof orders>(client, `orders/${id}`, keepNewer);
+ * useEffect(() => {
+ *   if (isReady) client.ref<typeof Order>('order', id).ask.get().then(keepNewer, showError);
+ * }, [id, isReady, gaps]);
  */
 export function useTopic<T extends Topic<unknown>>(
   client: Client,
   name: string | undefined | null | false,
   listener?: (value: TopicValue<T>, missed: number) => void,
-): Live<TopicValue<T> | undefined> {
+): LiveTopic<TopicValue<T> | undefined> {
   const latest = useLatest(listener);
   const hearing =
-    (topic: string): Source<TopicValue<T> | undefined> =>
-    (report) =>
-      client.subscribe<T>(
+    (topic: string): Source<TopicValue<T> | undefined, { isReady: boolean; gaps: number }> =>
+    (report) => {
+      let gaps = 0;
+      const subscription = client.subscribe<T>(
         topic,
         (value, missed) => {
           report({ status: 'live', value });
           latest.current?.(value, missed);
         },
-        { onError: (error) => report({ status: 'failed', error }) },
+        {
+          onError: (error) => report({ status: 'failed', error }),
+          onGap: () => report({ gaps: (gaps += 1) }),
+        },
       );
-  return useLive(name ? hearing(name) : undefined, undefined, [client, name]);
+      // A failure reaches `onError`.
+      subscription.ready.then(
+        () => report({ isReady: true }),
+        () => {},
+      );
+      return subscription;
+    };
+  return useLive(name ? hearing(name) : undefined, undefined, [client, name], { isReady: false, gaps: 0 });
 }
 
 /** The status of the client; `idle` on a server and during hydration. It opens no connection. */

@@ -18,20 +18,35 @@ export interface Live<V> {
 }
 
 /** Starts to report changes, and returns what stops that. */
-export type Source<V> = (report: (change: Partial<Live<V>>) => void) => () => void;
+export type Source<V, Extra = object> = (
+  report: (change: Partial<Live<V>> | Partial<Extra>) => void,
+) => () => void;
 
-export function useLive<V>(source: Source<V> | undefined, initial: V, deps: DependencyList): Live<V> {
+/** @param extra - the initial values of the fields that the source reports beside those of {@link Live} */
+export function useLive<V, Extra extends object>(
+  source: Source<V, Extra> | undefined,
+  initial: V,
+  deps: DependencyList,
+  extra: Extra,
+): Live<V> & Extra {
+  type State = Live<V> & Extra;
   const [restarts, restart] = useReducer((count: number) => count + 1, 0);
   const first = useMemo(
-    (): Live<V> => ({ value: initial, status: source ? 'pending' : 'idle', error: undefined, restart }),
+    (): State => ({
+      ...extra,
+      value: initial,
+      status: source ? 'pending' : 'idle',
+      error: undefined,
+      restart,
+    }),
     [!source, restarts, ...deps],
   );
-  const [state, setState] = useState<{ readonly first: Live<V>; readonly last: Live<V> }>();
+  const [state, setState] = useState<{ readonly first: State; readonly last: State }>();
   useEffect(() => {
     let last = first;
     let isOver = false;
     let stop: (() => void) | undefined;
-    const report = (change: Partial<Live<V>>): void => {
+    const report = (change: Partial<Live<V>> | Partial<Extra>): void => {
       if (!isOver) setState({ first, last: (last = { ...last, ...change }) });
     };
     // StrictMode ends an effect at once and runs it again. The actor is to see one reader, not one who comes, leaves and comes.
