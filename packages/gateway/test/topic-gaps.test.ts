@@ -1,5 +1,5 @@
 // A client's subscription says when it is ready, and when it may have missed values.
-import { subtopic, topic } from '@actor/core';
+import { actor, ask, protocol, subtopic, topic } from '@actor/core';
 import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { prices } from './room.ts';
@@ -47,6 +47,21 @@ describe('ready', () => {
     const { subscription } = follow(world);
     subscription();
     await world.settle(subscription.ready);
+  });
+
+  test('need not be awaited to receive what a later call publishes on another node', async () => {
+    const world = await twoNodes();
+    const Echo = protocol('echo', { say: ask(z.string()) });
+    const b = world.node('b');
+    const say = (_: unknown, key: string): void => void b.publish(subtopic(prices, key), { cents: 1 });
+    b.registerActor(actor(Echo, { on: { say } }), { name: 'echo' });
+    const to = () => world.node('a').ref(Echo, 'memory://b.test:1/echo');
+    world.internet.gateways.get('a')?.exposures.add(Echo, { messages: ['say'], to });
+    const page = world.client();
+    const all = numbers(3).map((key) => follow(world, `prices/${key}`, page));
+    await world.settle(page.client.ref<typeof Echo>('echo').ask.say('2'));
+    await world.pass(100);
+    expect(all[2]?.values).toEqual([[1, 0]]);
   });
 
   test('with an unreachable member delays calls only briefly, and values not at all', async () => {

@@ -168,6 +168,7 @@ export class Session implements ConnectionListener, InboxReader, Caller {
     const { runtime, settings } = this.#context;
     if (this.#login.isExpired(runtime.wallMs()) || this.outbox.bytes >= settings.sessionMaxBytes)
       return false;
+    if (kind !== 'subscribe' && this.#subscriptions?.holdsCalls === true) return false;
     return head === null || kind === 'subscribe' || this.#calls?.isBusy !== true;
   }
 
