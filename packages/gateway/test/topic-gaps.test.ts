@@ -167,3 +167,36 @@ test("a topic's transform runs once", async () => {
   await world.pass(100);
   expect(values).toEqual([100]);
 });
+
+describe('relayed readers', () => {
+  async function relayed(count: number) {
+    const world = await twoNodes();
+    const all = numbers(count).map(() => follow(world));
+    await world.pass(500);
+    world.internet.only = 'b';
+    for (const wire of world.internet.open) wire.cut();
+    await world.pass(2_000);
+    const burst = (): void => {
+      for (let cents = 1; cents <= 50; cents += 1)
+        world.node('a').publish(prices, { cents, pad: 'x'.repeat(10_000) });
+    };
+    return { world, all, burst };
+  }
+
+  test('get every value of repeated bursts', async () => {
+    const { world, all, burst } = await relayed(1);
+    for (const _ of numbers(10)) {
+      burst();
+      await world.pass(500);
+    }
+    expect([all[0]?.values.length, all[0]?.gaps]).toEqual([500, 0]);
+  });
+
+  test('skip values before their bursts fill the queue between the nodes', async () => {
+    const { world, all, burst } = await relayed(20);
+    burst();
+    await world.pass(1_000);
+    expect(all.map(({ values }) => values.at(-1)?.[0])).toEqual(all.map(() => 50));
+    expect(world.node('a').system.stats().deadLettered).toBe(0);
+  });
+});

@@ -61,6 +61,7 @@ export class Relay {
   readonly #tunnels = new Map<string, Tunnel>();
   /** The clients of this node whose sessions are elsewhere, each with what cuts it. */
   readonly #relayed = new Set<() => void>();
+  readonly #traffic = { bytes: 0 };
   #isDraining = false;
 
   constructor(context: Context, host: RelayHost) {
@@ -135,6 +136,7 @@ export class Relay {
     let unwatch: (() => void) | undefined = undefined;
     const tunnel = new Tunnel({
       runtime,
+      traffic: this.#traffic,
       carry: (cargo) => other.tell.carry({ tunnel: id, from: this.#self.address, ...cargo }) === 'accepted',
       ended: () => {
         this.#tunnels.delete(id);
