@@ -177,7 +177,7 @@ export class Topics implements TopicObserver {
   }
 
   /** Tells the subscribers that a dead letter was meant for, if there are any. */
-  #accountFor({ recipient, message }: DeadLetter): void {
+  #accountFor({ recipient, message, reason }: DeadLetter): void {
     const { directory, sync } = this.#options;
     const name = (message.payload as Partial<Publication> | null | undefined)?.topic;
     if (recipient === this.#desk?.address) {
@@ -186,7 +186,9 @@ export class Topics implements TopicObserver {
       for (const subscription of this.#find(name)?.subscriptions ?? []) subscription.countMissed();
     } else if (typeof name === 'string') {
       const desk = directory.find(name, this.#contract).find(({ address }) => address === recipient);
-      if (desk !== undefined) sync()?.reportLoss(directory.nodeOf(desk), name);
+      // A session that ends also drops the values that the receiver has acknowledged but holds behind a large one.
+      const hasSessionEnded = reason === 'link-lost' || reason === 'no-route';
+      if (desk !== undefined) sync()?.reportLoss(directory.nodeOf(desk), hasSessionEnded ? allTopics : name);
     }
   }
 }
