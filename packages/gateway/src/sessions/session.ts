@@ -179,6 +179,7 @@ export class Session implements ConnectionListener, InboxReader, Caller {
     const { runtime, settings } = this.#context;
     if (this.#login.isExpired(runtime.wallMs())) return 'other';
     if (this.outbox.bytes >= settings.sessionMaxBytes) return 'sessionMaxBytes';
+    if (kind !== 'subscribe' && this.#subscriptions?.holdsCalls === true) return 'other';
     const isAnswered = kind === 'ask' || (kind === 'tell' && id !== null);
     return isAnswered && this.#calls?.areAsksFull === true ? 'openCallsMax' : undefined;
   }
