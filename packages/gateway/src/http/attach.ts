@@ -1,5 +1,6 @@
 // Puts a gateway in front of the listeners of an HTTP server. What is not the gateway's reaches them as it did before.
 
+import { EventEmitter } from 'node:events';
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { refuseUpgrade } from './sockets.ts';
@@ -14,6 +15,10 @@ export interface Attached {
 
 type Upgrade = Parameters<Attached['upgrade']>;
 
+interface Emitter {
+  readonly emit: (this: unknown, event: string, ...args: unknown[]) => boolean;
+}
+
 export function attach(server: AttachableServer, gateway: Attached): void {
   // Java's HttpClient and `curl --http2` offer an upgrade to HTTP/2 with an ordinary request. Node would give it to the listener below.
   const isOrdinary = (request: IncomingMessage): boolean =>
@@ -24,19 +29,33 @@ export function attach(server: AttachableServer, gateway: Attached): void {
   if (chosen !== undefined)
     choosing.shouldUpgradeCallback = (request) => !isOrdinary(request) && chosen(request);
 
-  const emit = server.emit.bind(server) as (event: string, ...args: unknown[]) => boolean;
+  // Tracing libraries wrap the prototype's `emit`, possibly after this call, so it is looked up for each event.
+  const prototype = Object.getPrototypeOf(server) as Emitter;
+  const next = Object.hasOwn(server, 'emit') ? { emit: (server as Emitter).emit } : prototype;
+  const gatewayOnly = withoutListeners(server)
+    .on('request', (request: IncomingMessage, response: ServerResponse) => gateway.handle(request, response))
+    .on('upgrade', (...upgrade: Upgrade) => gateway.upgrade(...upgrade));
   // A listener would not do: all others would get the request too, and a framework would answer it with 404.
   const take = (event: string, ...args: unknown[]): boolean => {
     const request = args[0] as IncomingMessage;
-    if (event === 'upgrade' && isOrdinary(request)) readAgain(server, ...(args as Upgrade));
-    else if (event === 'upgrade' && gateway.owns(request)) gateway.upgrade(...(args as Upgrade));
-    else if (event === 'request' && gateway.owns(request)) gateway.handle(request, args[1] as ServerResponse);
-    else return emit(event, ...args);
-    return true;
+    if (event === 'upgrade' && isOrdinary(request)) {
+      readAgain(server, ...(args as Upgrade));
+      return true;
+    }
+    return (event === 'request' || event === 'upgrade') && gateway.owns(request)
+      ? prototype.emit.call(gatewayOnly, event, ...args)
+      : next.emit.call(server, event, ...args);
   };
   server.emit = take as Server['emit'];
   // Without a listener, Node treats an upgrade as a request. All gateways of a server share one.
   server.off('upgrade', refuseUntaken).on('upgrade', refuseUntaken);
+}
+
+/** Returns an object that inherits everything from the server except its listeners. */
+function withoutListeners(server: AttachableServer): EventEmitter {
+  const view = Object.create(server) as EventEmitter;
+  Reflect.apply(EventEmitter, view, []);
+  return view;
 }
 
 function refuseUntaken(this: AttachableServer, _: IncomingMessage, socket: Duplex): void {
