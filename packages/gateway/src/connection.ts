@@ -6,6 +6,8 @@ export interface ConnectionListener {
   drained(): void;
   /** The other side has closed it, or it broke. Not called after `close`. */
   closed(code: number): void;
+  /** Asks the client to move to another node from this time on. A listener without this method loses nothing when its connection is cut. */
+  move?(atMs: number): void;
 }
 
 export interface Connection {

@@ -6,11 +6,12 @@ import type { NodePart, PartContext } from '@actor/cluster';
 import { ActorError, type CapacityUsage, type Protocol, type Topic, type User } from '@actor/core';
 import { requireText } from '@actor/core/plugin';
 import { type ActorExposure, Exposures, type TopicExposure } from './access/exposures.ts';
-import { failureOf, unavailable } from './access/failures.ts';
+import { failureOf, stopping, unavailable } from './access/failures.ts';
 import { contextOf, type GatewayNode } from './context.ts';
 import { answerFailure } from './http/answers.ts';
 import { attach } from './http/attach.ts';
 import type { Route } from './http/requests.ts';
+import { isServerClosing, onServerClose, serverOf } from './http/server-close.ts';
 import { refuseUpgrade, Sockets } from './http/sockets.ts';
 import { type GatewayOptions, gatewayOptions, type Settings } from './options.ts';
 import { Service } from './service.ts';
@@ -54,8 +55,12 @@ export class Gateway<U extends User = User> implements NodePart<GatewayNode> {
     return this;
   }
 
-  /** Takes the WebSockets and requests under the gateway's path, before any listener of the server gets them. */
+  /**
+   * Takes the WebSockets and requests under the gateway's path, before any listener of the server gets them. When the server is closed, its
+   * clients are sent to another node.
+   */
   attach(server: Pick<Server, 'emit' | 'on' | 'off' | 'listenerCount'>): this {
+    onServerClose(server, this.#leaveClosingServers);
     attach(server, {
       owns: (request) => this.#routeOf(request) !== undefined,
       handle: (request, response) => this.handle(request, response),
@@ -71,6 +76,7 @@ export class Gateway<U extends User = User> implements NodePart<GatewayNode> {
   async handle(request: IncomingMessage, response: ServerResponse, body?: unknown): Promise<boolean> {
     const route = this.#routeOf(request);
     if (route === undefined) return false;
+    onServerClose(serverOf(request.socket), this.#leaveClosingServers);
     if (this.#running === undefined) answerFailure(response, failureOf(unavailable(notOpen)));
     else await this.#running.service.requests.serve({ request, parsed: body }, response, route);
     return true;
@@ -79,9 +85,11 @@ export class Gateway<U extends User = User> implements NodePart<GatewayNode> {
   /** Instead of `attach`, for a listener of the server's event `upgrade`. False for another path. */
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): boolean {
     if (this.#routeOf(request) === undefined) return false;
+    onServerClose(serverOf(socket), this.#leaveClosingServers);
     const { headers } = request;
     const { service, sockets } = this.#running ?? {};
-    const refusal = service === undefined ? unavailable(notOpen) : service.refusal(headers);
+    let refusal = service === undefined ? unavailable(notOpen) : service.refusal(headers);
+    if (isServerClosing(socket)) refusal ??= stopping();
     if (refusal === undefined)
       sockets?.upgrade(request, socket, head, (one) => service?.accept(one, headers));
     else
@@ -113,6 +121,7 @@ export class Gateway<U extends User = User> implements NodePart<GatewayNode> {
   }
 
   async stop({ deadlineMs }: { readonly deadlineMs: number }): Promise<void> {
+    this.#running?.sockets.beginStop();
     await this.#running?.service.stop(deadlineMs);
     this.#running?.sockets.stop();
     this.#running = undefined;
@@ -125,6 +134,11 @@ export class Gateway<U extends User = User> implements NodePart<GatewayNode> {
   inspect(): Readonly<Record<string, string | number>> {
     return { path: this.#settings.path, ...this.#running?.service.inspect() };
   }
+
+  readonly #leaveClosingServers = (): void => {
+    this.#running?.sockets.leaveClosingServers();
+    this.#running?.service.requests.leaveClosingServers();
+  };
 
   #routeOf(request: IncomingMessage): Route | undefined {
     // Express takes the path that a middleware is mounted at out of `url`.

@@ -17,6 +17,7 @@ import { plainly, type Upload } from './body.ts';
 import { serveCall } from './http-call.ts';
 import { openApi } from './openapi.ts';
 import { Quotas } from './quotas.ts';
+import { closeWhenIdle, isServerClosing } from './server-close.ts';
 
 /** What follows the path of the gateway. */
 export interface Route {
@@ -52,8 +53,9 @@ export class Requests {
     // Its client has gone while a middleware ran, and no event will tell of that.
     if (request.socket.destroyed) return;
     const [, verb, name = '', message = ''] = callPath.exec(route.path) ?? [];
+    closeWhenIdle(request.socket, response);
     try {
-      if (this.#state !== 'serving') response.shouldKeepAlive = false;
+      if (this.#isLeaving(request)) response.shouldKeepAlive = false;
       if (this.#answerAtOnce(request, response, route)) return;
       if (verb === undefined) throw publicError('ACTOR_UNKNOWN_MESSAGE', `This gateway has ${routes}.`);
       if (request.method !== 'POST') throw badFrame('A call is a POST.');
@@ -81,6 +83,15 @@ export class Requests {
     }
   }
 
+  /** Ends the streams on closing servers. Their other calls are still answered. */
+  leaveClosingServers(): void {
+    for (const { isStream, response, controller } of this.#quotas.visits()) {
+      if (!isServerClosing(response.req.socket)) continue;
+      response.shouldKeepAlive = false;
+      if (isStream) controller.abort(stopping('unknown'));
+    }
+  }
+
   end(error: ActorError, subject?: string): void {
     for (const { controller } of this.#quotas.visits(subject)) controller.abort(error);
   }
@@ -88,6 +99,10 @@ export class Requests {
   stop(): void {
     this.#state = 'stopped';
     this.end(stopping('unknown'));
+  }
+
+  #isLeaving(request: IncomingMessage): boolean {
+    return this.#state !== 'serving' || isServerClosing(request.socket);
   }
 
   /** What needs no user: a foreign origin, the question of a browser before a call, and the description. */
@@ -138,8 +153,9 @@ export class Requests {
     response.once('close', () => response.writableEnded || controller.abort());
     this.#unknown += 1;
     const entering = gate.authenticate(gate.credentials(upload.request.headers), (user) => {
-      if (this.#state === 'stopped' || (isStream && this.#state === 'draining')) throw stopping('none');
-      if (this.#state === 'draining') response.shouldKeepAlive = false;
+      const isLeaving = this.#isLeaving(upload.request);
+      if (this.#state === 'stopped' || (isStream && isLeaving)) throw stopping('none');
+      if (isLeaving) response.shouldKeepAlive = false;
       return { user, leave: this.#quotas.enter(user.subject, { isStream, response, controller }) };
     });
     const { user, leave } = await entering.finally(() => (this.#unknown -= 1));

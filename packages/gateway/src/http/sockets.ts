@@ -2,14 +2,17 @@
 
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
-import { subprotocol } from '@actor/client/wire';
+import { cutCode, subprotocol } from '@actor/client/wire';
 import type { Timer } from '@actor/core';
 import { type RawData, WebSocket, WebSocketServer } from 'ws';
 import { closeCodes, type Connection, type ConnectionListener, fullBytes } from '../connection.ts';
 import type { Context } from '../context.ts';
+import { isServerClosing } from './server-close.ts';
 
 /** So long a socket that this side has closed waits for the other side's answer. */
 const closeTimeout = 2_000;
+/** How long the clients of a closed server have to get their replies and move, before they are disconnected. */
+const moveMs = 5_000;
 const asText = { binary: false };
 const unsupportedData = 1_003;
 
@@ -56,6 +59,16 @@ class SocketConnection implements Connection {
     this.socket.close(code);
   }
 
+  get isServerClosing(): boolean {
+    return isServerClosing(this.#stream);
+  }
+
+  /** Closes the socket in such a way that its client reconnects. */
+  cut(): void {
+    this.lost(cutCode);
+    this.socket.close(cutCode);
+  }
+
   lost(code: number): void {
     const { listener } = this;
     this.listener = undefined;
@@ -97,6 +110,8 @@ export class Sockets {
   readonly #server: WebSocketServer;
   readonly #open = new Set<SocketConnection>();
   #timer: Timer | undefined;
+  #moveTimer: Timer | undefined;
+  #isStopping = false;
 
   constructor(context: Context) {
     this.#context = context;
@@ -131,6 +146,26 @@ export class Sockets {
       this.#timer ??= this.#pingLater();
       accept(connection);
     });
+  }
+
+  /** Asks the clients of closing servers to move, and disconnects those that are still there after `moveMs`. */
+  leaveClosingServers(): void {
+    const { runtime } = this.#context;
+    const leaving = (): SocketConnection[] => [...this.#open].filter((one) => one.isServerClosing);
+    const connections = leaving();
+    if (this.#isStopping || connections.length === 0) return;
+    for (const connection of connections) {
+      if (connection.listener?.move === undefined) connection.cut();
+      else connection.listener.move(runtime.monotonicMs());
+    }
+    this.#moveTimer?.cancel();
+    this.#moveTimer = runtime.after(moveMs, () => leaving().forEach((one) => one.cut()));
+  }
+
+  /** From here on, the node's deadline decides how long clients have to move. */
+  beginStop(): void {
+    this.#isStopping = true;
+    this.#moveTimer?.cancel();
   }
 
   stop(): void {

@@ -1,0 +1,49 @@
+// Detects that an HTTP server is closing. `server.close()` waits for open WebSockets and event streams, but the server emits no event until
+// they have ended, so the method is wrapped.
+
+import type { Server, ServerResponse } from 'node:http';
+import type { Duplex } from 'node:stream';
+
+interface Watch {
+  isClosing: boolean;
+  readonly listeners: Set<() => void>;
+}
+
+type ClosableServer = Pick<Server, 'on'> & Partial<Pick<Server, 'close' | 'closeIdleConnections'>>;
+
+const watches = new WeakMap<object, Watch>();
+
+/** Returns the server that accepted the connection. The socket of a mock request has none. */
+export const serverOf = (socket: Duplex): ClosableServer | undefined =>
+  (socket as { readonly server?: ClosableServer | null }).server ?? undefined;
+
+/** Calls the listener after each call of `server.close()`. Adding the same listener again has no effect. */
+export function onServerClose(server: ClosableServer | undefined, listener: () => void): void {
+  if (server !== undefined) (watches.get(server) ?? startWatch(server)).listeners.add(listener);
+}
+
+/** Returns true if the connection's server has been closed and is not listening again. */
+export function isServerClosing(socket: Duplex): boolean {
+  const server = serverOf(socket);
+  return server !== undefined && watches.get(server)?.isClosing === true;
+}
+
+/** `server.close()` only closes the connections that are idle at that moment. This closes one that becomes idle later. */
+export function closeWhenIdle(socket: Duplex, response: ServerResponse): void {
+  response.once('close', () => isServerClosing(socket) && serverOf(socket)?.closeIdleConnections?.());
+}
+
+function startWatch(server: ClosableServer): Watch {
+  const watch: Watch = { isClosing: false, listeners: new Set() };
+  watches.set(server, watch);
+  const close = server.close?.bind(server);
+  if (close === undefined) return watch;
+  server.close = (callback) => {
+    const result = close(callback);
+    watch.isClosing = true;
+    for (const listener of watch.listeners) listener();
+    return result;
+  };
+  server.on('listening', () => (watch.isClosing = false));
+  return watch;
+}
