@@ -7,6 +7,7 @@ import { ActorError, type CapacityUsage, type Protocol, type Topic, type User } 
 import { requireText } from '@actor/core/plugin';
 import { type ActorExposure, Exposures, type TopicExposure } from './access/exposures.ts';
 import { failureOf, stopping, unavailable } from './access/failures.ts';
+import { TrustedProxies } from './access/remote-address.ts';
 import { contextOf, type GatewayNode } from './context.ts';
 import { answerFailure } from './http/answers.ts';
 import { attach } from './http/attach.ts';
@@ -36,12 +37,14 @@ export class Gateway<U extends User = User> implements NodePart<GatewayNode> {
   readonly name = 'gateway';
   readonly #settings: Settings;
   readonly #exposures = new Exposures();
+  readonly #proxies: TrustedProxies;
   #running: { readonly service: Service; readonly sockets: Sockets } | undefined;
 
   /** See {@link gateway}. */
   constructor(options: GatewayOptions<U>) {
     const settings = gatewayOptions.read(options);
     this.#settings = { ...settings, path: settings.path.replace(/\/$/, '') };
+    this.#proxies = new TrustedProxies(settings.trustedProxies);
   }
 
   /**
@@ -86,7 +89,7 @@ export class Gateway<U extends User = User> implements NodePart<GatewayNode> {
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): boolean {
     if (this.#routeOf(request) === undefined) return false;
     onServerClose(serverOf(socket), this.#leaveClosingServers);
-    const { headers } = request;
+    const headers = this.#proxies.withRemoteAddress(request.headers, request.socket.remoteAddress);
     const { service, sockets } = this.#running ?? {};
     let refusal = service === undefined ? unavailable(notOpen) : service.refusal(headers);
     if (isServerClosing(socket)) refusal ??= stopping();

@@ -2,6 +2,7 @@
 
 import type { Authenticate, User } from '@actor/core';
 import { optionRules as rules, OptionTable, type SettledOptions } from '@actor/core/plugin';
+import { subnetOf } from './access/remote-address.ts';
 
 export interface GatewayOptions<U extends User = User> {
   /** Says who a client is, for each connection, each new token and each HTTP request. */
@@ -11,6 +12,12 @@ export interface GatewayOptions<U extends User = User> {
    * @defaultValue none
    */
   readonly origins?: readonly string[] | undefined;
+  /**
+   * The IP addresses or CIDR ranges of your proxies, such as `10.0.0.0/8`. Only their `X-Forwarded-For` is used for the `remoteAddress` that
+   * `authenticate` gets.
+   * @defaultValue none
+   */
+  readonly trustedProxies?: readonly string[] | undefined;
   /**
    * Where the gateway is on its server.
    * @defaultValue '/actors'
@@ -105,12 +112,17 @@ const origin = rules.that(
   (value) => originOf(value) !== undefined,
   "an origin with its scheme, and without a path or '*', as 'https://shop.example'",
 );
+const subnet = rules.that(
+  (value) => subnetOf(value) !== undefined,
+  "an IP address or a CIDR range, such as '10.0.0.0/8'",
+);
 const interval = rules.whole(10, 3_600_000);
 
 export const gatewayOptions: OptionTable<GatewayOptions> = new OptionTable(
   {
     authenticate: { rule: rules.callable, required: true },
     origins: { rule: rules.listOf(origin), default: [] },
+    trustedProxies: { rule: rules.listOf(subnet), default: [] },
     path: {
       rule: rules.matching(/^(\/[\w.~-]+)+\/?$/, "a path that begins with '/', as '/actors'"),
       default: '/actors',

@@ -14,6 +14,11 @@ export interface Credentials {
   readonly cookies: Readonly<Record<string, string>>;
   /** With names in lower case. `cookie` is left out where `cookies` are. */
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
+  /**
+   * The IP address of a gateway's client. It is the socket's address, unless the gateway lists that one in `trustedProxies`. Undefined if
+   * it is unknown, as on a Unix socket, and at the admin endpoint.
+   */
+  readonly remoteAddress?: string | undefined;
 }
 
 /** Whoever has proved who they are. A program adds what it needs, such as rights. */

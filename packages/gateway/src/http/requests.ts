@@ -12,6 +12,7 @@ import {
   unavailable,
 } from '../access/failures.ts';
 import { textOf } from '../access/guard.ts';
+import { TrustedProxies } from '../access/remote-address.ts';
 import { answer, answerFailure, sent, statusOf } from './answers.ts';
 import { plainly, type Upload } from './body.ts';
 import { serveCall } from './http-call.ts';
@@ -33,6 +34,7 @@ const routes =
 export class Requests {
   readonly #context: AccessContext;
   readonly #quotas: Quotas;
+  readonly #proxies: TrustedProxies;
   #unknown = 0;
   /** Anybody may ask for it, so it is made once for so many exposed messages. */
   #description = { messages: -1, json: '' };
@@ -41,6 +43,7 @@ export class Requests {
   constructor(context: AccessContext) {
     this.#context = context;
     this.#quotas = new Quotas(context);
+    this.#proxies = new TrustedProxies(context.settings.trustedProxies);
   }
 
   get open(): number {
@@ -152,7 +155,11 @@ export class Requests {
     const controller = new AbortController();
     response.once('close', () => response.writableEnded || controller.abort());
     this.#unknown += 1;
-    const entering = gate.authenticate(gate.credentials(upload.request.headers), (user) => {
+    const headers = this.#proxies.withRemoteAddress(
+      upload.request.headers,
+      upload.request.socket.remoteAddress,
+    );
+    const entering = gate.authenticate(gate.credentials(headers), (user) => {
       const isLeaving = this.#isLeaving(upload.request);
       if (this.#state === 'stopped' || (isStream && isLeaving)) throw stopping('none');
       if (isLeaving) response.shouldKeepAlive = false;

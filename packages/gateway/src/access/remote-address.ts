@@ -1,0 +1,63 @@
+// Determines the IP address of a client for `authenticate`. It is the address of the socket, unless that belongs to a trusted proxy.
+
+import { BlockList, isIP } from 'node:net';
+import type { Credentials } from '@actor/core';
+
+type Headers = Credentials['headers'];
+
+/**
+ * The address travels with the headers, which sessions store and the relay forwards. Node converts the names of incoming headers to lower
+ * case, so no client can set this one, even through an older gateway. It is a valid header name, because an older gateway passes it to
+ * `authenticate`.
+ */
+const addressHeader = 'Actor-Remote-Address';
+
+const familyOf = (address: string): 'ipv4' | 'ipv6' => (isIP(address) === 4 ? 'ipv4' : 'ipv6');
+
+/** Parses an IP address or a CIDR range. Returns undefined for anything else. */
+export function subnetOf(text: unknown): { readonly address: string; readonly prefix: number } | undefined {
+  const [, address = '', bits] =
+    /^([^/%]+)(?:\/(\d{1,3}))?$/.exec(typeof text === 'string' ? text.trim() : '') ?? [];
+  const bitsMax = isIP(address) === 4 ? 32 : 128;
+  const prefix = Number(bits ?? bitsMax);
+  return isIP(address) === 0 || prefix > bitsMax ? undefined : { address, prefix };
+}
+
+export class TrustedProxies {
+  readonly #subnets: BlockList | undefined;
+
+  constructor(subnets: readonly string[]) {
+    for (const { address, prefix } of subnets.flatMap((one) => subnetOf(one) ?? []))
+      (this.#subnets ??= new BlockList()).addSubnet(address, prefix, familyOf(address));
+  }
+
+  /** Returns the headers together with the client's address, which {@link splitRemoteAddress} takes out again. */
+  withRemoteAddress(headers: Headers, socketAddress: string | undefined): Headers {
+    const address = this.#clientAddress(headers, socketAddress);
+    return address === undefined ? headers : { ...headers, [addressHeader]: address };
+  }
+
+  /** Each proxy appends the address of its own peer, so the list is only reliable from its end up to the first untrusted entry. */
+  #clientAddress(headers: Headers, socketAddress: string | undefined): string | undefined {
+    let address = normalized(socketAddress ?? '');
+    if (this.#subnets === undefined) return address;
+    const hops = [headers['x-forwarded-for'] ?? []].flat().flatMap((line) => line.split(','));
+    for (const hop of hops.reverse()) {
+      if (address === undefined || !this.#subnets.check(address, familyOf(address))) break;
+      address = normalized(hop.trim());
+    }
+    return address;
+  }
+}
+
+export function splitRemoteAddress(all: Headers): Pick<Credentials, 'headers' | 'remoteAddress'> {
+  const { [addressHeader]: address, ...headers } = all;
+  return { headers, remoteAddress: typeof address === 'string' ? address : undefined };
+}
+
+/** Removes the port that some proxies add, and the IPv6 prefix that a dual-stack socket gives to an IPv4 address. */
+function normalized(text: string): string | undefined {
+  const [, bracketed, withPort] = /^\[(.+)\](?::\d+)?$|^([\d.]+):\d+$/.exec(text) ?? [];
+  const address = (bracketed ?? withPort ?? text).replace(/^::ffff:(?=\d+\.)/i, '');
+  return isIP(address) === 0 ? undefined : address;
+}

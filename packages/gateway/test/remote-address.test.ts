@@ -1,0 +1,30 @@
+import { expect, test } from 'vitest';
+import { splitRemoteAddress, TrustedProxies } from '../src/access/remote-address.ts';
+import { gateway } from '../src/index.ts';
+
+const proxies = ['10.0.0.0/8', ' 2001:db8::1 '];
+
+test.each([
+  [[], '192.0.2.1', '198.51.100.7', '192.0.2.1'],
+  [[], '::ffff:192.0.2.1', undefined, '192.0.2.1'],
+  [proxies, '192.0.2.1', '198.51.100.7', '192.0.2.1'],
+  [proxies, '10.0.0.1', undefined, '10.0.0.1'],
+  [proxies, '::ffff:10.0.0.1', '203.0.113.9, 198.51.100.7, 10.2.3.4', '198.51.100.7'],
+  [proxies, '10.0.0.1', '10.9.9.9, 198.51.100.7:5678', '198.51.100.7'],
+  [proxies, '2001:db8::1', '[2001:db8::7]:443', '2001:db8::7'],
+  [proxies, '10.0.0.1', '198.51.100.7, unknown', undefined],
+  [proxies, undefined, '198.51.100.7', undefined],
+])(
+  'trusting %j, a request from %s for %s has the address %s',
+  (trusted, socket, forwarded, remoteAddress) => {
+    const headers = { 'x-forwarded-for': forwarded };
+    const carried = new TrustedProxies(trusted).withRemoteAddress(headers, socket);
+    expect(splitRemoteAddress(carried)).toEqual({ headers, remoteAddress });
+  },
+);
+
+test.each(['localhost', '10.0.0.0/33', '10.0.0.1:80', '*', ''])('trustedProxies rejects "%s"', (entry) => {
+  expect(() => gateway({ authenticate: () => undefined, trustedProxies: [entry] })).toThrow(
+    /trustedProxies\[0\].*an IP address or a CIDR range/,
+  );
+});
