@@ -5,6 +5,7 @@ import { authenticated, credentialsOf, isOwnOrigin } from '@actor/core/plugin';
 import type { Context } from '../context.ts';
 import { originOf } from '../options.ts';
 import { publicError, unauthenticated } from './failures.ts';
+import { splitRemoteAddress } from './remote-address.ts';
 
 export type RequestHeaders = Credentials['headers'];
 
@@ -42,9 +43,10 @@ export class Gate {
   }
 
   /** Of a request whose origin is allowed. Without `Origin`, nobody knows which page made a browser send its cookies. */
-  credentials(headers: RequestHeaders, token?: string): Credentials {
+  credentials(carried: RequestHeaders, token?: string): Credentials {
+    const { headers, remoteAddress } = splitRemoteAddress(carried);
     const credentials = credentialsOf(headers, { withCookies: headers['origin'] !== undefined });
-    return token === undefined ? credentials : { ...credentials, token };
+    return { ...credentials, token: token ?? credentials.token, remoteAddress };
   }
 
   /**
