@@ -1,5 +1,6 @@
 // Contracts as values. A protocol names the messages of an actor and carries their types; clients import it alone.
 
+import { requireText } from '../bound.ts';
 import { ActorError } from '../errors.ts';
 import { Method, type MessageKind } from './method.ts';
 import type { StandardSchema } from './standard-schema.ts';
@@ -14,20 +15,30 @@ export type Refusals<F> = { readonly [K in keyof F]: object | void };
 /** A message that declares no refusals. */
 export type NoRefusals = Record<never, never>;
 
+/** The schema of each refusal's details, by the refusal's name. `undefined` declares a refusal without details. */
+export type RefusalSchemas = Readonly<Record<string, StandardSchema | undefined>>;
+
 /** The part of a message that carries the types of its refusals. */
 export interface Refusing<F> {
   readonly [refusalsType]?: F;
+  /** Present if the refusals were declared with schemas. */
+  readonly refusals?: RefusalSchemas | undefined;
+}
+
+/** A message or a protocol with documentation, which a gateway puts into its OpenAPI document. */
+export interface Described {
+  readonly description?: string | undefined;
 }
 
 /** A message without an answer. */
-export interface TellSpec<P, F = NoRefusals> extends Refusing<F> {
+export interface TellSpec<P, F = NoRefusals> extends Refusing<F>, Described {
   readonly kind: 'tell';
   readonly payload: StandardSchema | undefined;
   readonly [payloadType]?: P;
 }
 
 /** A message with one answer. */
-export interface AskSpec<P, R, F = NoRefusals> extends Refusing<F> {
+export interface AskSpec<P, R, F = NoRefusals> extends Refusing<F>, Described {
   readonly kind: 'ask';
   readonly payload: StandardSchema | undefined;
   readonly reply: StandardSchema | undefined;
@@ -36,7 +47,7 @@ export interface AskSpec<P, R, F = NoRefusals> extends Refusing<F> {
 }
 
 /** A message that is answered by any number of values. */
-export interface StreamSpec<P, T, F = NoRefusals> extends Refusing<F> {
+export interface StreamSpec<P, T, F = NoRefusals> extends Refusing<F>, Described {
   readonly kind: 'stream';
   readonly payload: StandardSchema | undefined;
   readonly reply: StandardSchema | undefined;
@@ -58,7 +69,7 @@ export type PayloadOf<S> =
         : never;
 
 /** A contract. `M` is the record that was given to {@link protocol}. */
-export interface Protocol<M extends Messages = Messages> {
+export interface Protocol<M extends Messages = Messages> extends Described {
   readonly name: string;
   readonly messages: M;
   /** The messages at run time, by name. */
@@ -70,8 +81,28 @@ export interface Protocol<M extends Messages = Messages> {
  * @example
  * ask(amountSchema, amountSchema, refusals<{ tooLow: { atLeast: number } }>())
  */
-export function refusals<F extends Refusals<F>>(): Refusing<F> {
-  return {};
+export function refusals<F extends Refusals<F>>(): Refusing<F>;
+/**
+ * Declares refusals with a schema for their details. `refuse` applies the schema, and a gateway puts it into its OpenAPI document.
+ * @example
+ * ask(amountSchema, amountSchema, refusals({ tooLow: z.object({ atLeast: z.number() }), closed: undefined }))
+ */
+export function refusals<S extends Readonly<Record<keyof S, StandardSchema<object> | undefined>>>(
+  schemas: S,
+): Refusing<{ [K in keyof S]: S[K] extends StandardSchema<infer D extends object> ? D : void }>;
+export function refusals(schemas?: RefusalSchemas): Refusing<unknown> {
+  return schemas === undefined ? {} : { refusals: schemas };
+}
+
+/**
+ * Returns a copy of a message or a protocol with a description in Markdown. In an OpenAPI document, the first line of a message's
+ * description is the operation's summary.
+ * @example
+ * protocol('room', { say: withDescription('Posts a line.', ask(textSchema, idSchema)) })
+ */
+export function withDescription<T extends MessageSpec | Protocol>(description: string, described: T): T {
+  requireText('description', description, 65_536);
+  return Object.freeze<T>({ ...described, description });
 }
 
 // The first overload of each keeps `tell()` from taking its type from where it stands, which would be `unknown`.
@@ -87,8 +118,8 @@ export function tell<P, F extends Refusals<F>>(
   refused: Refusing<F>,
 ): TellSpec<P, F>;
 export function tell<P, F extends Refusals<F> = NoRefusals>(payload?: StandardSchema<P>): TellSpec<P, F>;
-export function tell(payload?: StandardSchema): TellSpec<unknown> {
-  return { kind: 'tell', payload };
+export function tell(payload?: StandardSchema, refused?: Refusing<unknown>): TellSpec<unknown, unknown> {
+  return { ...refused, kind: 'tell', payload };
 }
 
 /**
@@ -102,8 +133,12 @@ export function ask<P, R = void, F extends Refusals<F> = NoRefusals>(
   reply?: StandardSchema<R>,
   refused?: Refusing<F>,
 ): AskSpec<P, R, F>;
-export function ask(payload?: StandardSchema, reply?: StandardSchema): AskSpec<unknown, unknown> {
-  return { kind: 'ask', payload, reply };
+export function ask(
+  payload?: StandardSchema,
+  reply?: StandardSchema,
+  refused?: Refusing<unknown>,
+): AskSpec<unknown, unknown, unknown> {
+  return { ...refused, kind: 'ask', payload, reply };
 }
 
 /**
@@ -116,8 +151,12 @@ export function stream<P, T = void, F extends Refusals<F> = NoRefusals>(
   value?: StandardSchema<T>,
   refused?: Refusing<F>,
 ): StreamSpec<P, T, F>;
-export function stream(payload?: StandardSchema, value?: StandardSchema): StreamSpec<unknown, unknown> {
-  return { kind: 'stream', payload, reply: value };
+export function stream(
+  payload?: StandardSchema,
+  value?: StandardSchema,
+  refused?: Refusing<unknown>,
+): StreamSpec<unknown, unknown, unknown> {
+  return { ...refused, kind: 'stream', payload, reply: value };
 }
 
 const kinds: readonly MessageKind[] = ['tell', 'ask', 'stream'];
@@ -137,7 +176,23 @@ const identifier = /^[A-Za-z][A-Za-z0-9_-]*$/;
 export function protocol<const M extends Messages>(name: string, messages: M): Protocol<M> {
   requireName(name, 'name');
   for (const key of Object.keys(messages)) requireName(key, `messages.${key}`);
-  return makeProtocol(name, messages);
+  const made = makeProtocol(name, messages);
+  requireOneSchemaPerRefusal(messages);
+  return made;
+}
+
+/** `refuse` and `isRefusal` know a refusal by its name, whichever message declares it. */
+function requireOneSchemaPerRefusal(messages: Messages): void {
+  const schemas = new Map<string, unknown>();
+  for (const [key, spec] of Object.entries(messages))
+    for (const [name, schema] of Object.entries(spec.refusals ?? {})) {
+      const path = `messages.${key}`;
+      if (schemas.has(name) && schemas.get(name) !== schema) {
+        const why = `${path}: another message declares the refusal "${name}" with a different schema. Share one schema.`;
+        throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path } });
+      }
+      schemas.set(name, schema);
+    }
 }
 
 /** @internal Takes any names. */

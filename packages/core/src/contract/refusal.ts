@@ -4,6 +4,7 @@
 import { requireText } from '../bound.ts';
 import { ActorError, isActorError } from '../errors.ts';
 import type { Messages, Protocol, Refusing } from './protocol.ts';
+import { conform } from './standard-schema.ts';
 
 /** The refusals of each message of a contract. */
 type RefusalsOf<M extends Messages> = {
@@ -34,7 +35,7 @@ type Told<D> = [D] extends [void]
 /**
  * Makes the error by which a handler says no. It is an answer and no failure: the actor goes on, and whoever asked gets
  * ACTOR_REFUSED with these details. Throw it before you change the state, as changes stay.
- * @throws {@link ActorError} ACTOR_CONFIG_INVALID when the name is no text, or the details are no object.
+ * @throws {@link ActorError} ACTOR_CONFIG_INVALID when the name is no text, or the details are no object or fail their schema.
  * @example
  * ```ts
  * import { actor, ask, protocol, refuse } from '@actor/core';
@@ -57,7 +58,7 @@ export function refuse<M extends Messages, const N extends RefusalNames<M>>(
   ...told: Told<RefusalDetails<M, N>>
 ): Refusal<RefusalDetails<M, N>> {
   requireText('name', name);
-  const details: unknown = told[0] ?? {};
+  const details = parsedDetails(protocol, name, told[0] ?? {});
   if (typeof details !== 'object' || details === null || Array.isArray(details)) {
     throw new ActorError('ACTOR_CONFIG_INVALID', `The details of the refusal "${name}" must be an object.`, {
       details: { path: 'details' },
@@ -67,6 +68,22 @@ export function refuse<M extends Messages, const N extends RefusalNames<M>>(
     details: details as ActorError['details'],
     refusal: { protocol: protocol.name, name },
   }) as Refusal<RefusalDetails<M, N>>;
+}
+
+/** Applies the refusal's schema, if it has one, so that fields which the schema doesn't name don't reach a client. */
+function parsedDetails({ messages }: Protocol, name: string, details: unknown): unknown {
+  const declaring = Object.values(messages).find(({ refusals = {} }) => Object.hasOwn(refusals, name));
+  const schema = declaring?.refusals?.[name];
+  if (schema === undefined) return details;
+  const parsed = conform(schema, details);
+  if (parsed.why === undefined) return parsed.value;
+  throw new ActorError(
+    'ACTOR_CONFIG_INVALID',
+    `The details of the refusal "${name}" are invalid: ${parsed.why}`,
+    {
+      details: { path: 'details' },
+    },
+  );
 }
 
 /**
