@@ -2,4 +2,4 @@
 export type { Access, ActorExposure, Reached, TopicExposure } from './access/exposures.ts';
 export type { GatewayNode } from './context.ts';
 export * from './gateway.ts';
-export type { GatewayOptions } from './options.ts';
+export type { GatewayOptions, OpenApiInfo } from './options.ts';

@@ -4,6 +4,19 @@ import type { Authenticate, User } from '@actor/core';
 import { optionRules as rules, OptionTable, type SettledOptions } from '@actor/core/plugin';
 import { subnetOf } from './access/remote-address.ts';
 
+/** The `info` object of an OpenAPI document. */
+export interface OpenApiInfo {
+  /** @defaultValue 'Actors' */
+  readonly title?: string | undefined;
+  /** @defaultValue '1' */
+  readonly version?: string | undefined;
+  readonly description?: string | undefined;
+  /** The license of your API, with its SPDX `identifier` or its `url`. */
+  readonly license?:
+    | { readonly name: string; readonly identifier?: string; readonly url?: string }
+    | undefined;
+}
+
 export interface GatewayOptions<U extends User = User> {
   /** Says who a client is, for each connection, each new token and each HTTP request. */
   readonly authenticate: Authenticate<U>;
@@ -23,6 +36,11 @@ export interface GatewayOptions<U extends User = User> {
    * @defaultValue '/actors'
    */
   readonly path?: string | undefined;
+  /**
+   * The title, version, description and license in the OpenAPI document.
+   * @defaultValue the title 'Actors' and the version '1'
+   */
+  readonly openApi?: OpenApiInfo | undefined;
   /**
    * The largest frame or HTTP body that a client may send, in bytes.
    * @defaultValue 65,536
@@ -118,6 +136,26 @@ const subnet = rules.that(
 );
 const interval = rules.whole(10, 3_600_000);
 
+const license = new OptionTable<NonNullable<OpenApiInfo['license']>, 'identifier' | 'url'>(
+  {
+    name: { rule: rules.text(), required: true },
+    identifier: { rule: rules.text() },
+    url: { rule: rules.text() },
+  },
+  {
+    together: ({ identifier, url }) => ({
+      url: identifier !== undefined && url !== undefined && "can't be combined with identifier",
+    }),
+  },
+);
+
+export const openApiOptions: OptionTable<OpenApiInfo, 'description' | 'license'> = new OptionTable({
+  title: { rule: rules.text(), default: 'Actors' },
+  version: { rule: rules.text(), default: '1' },
+  description: { rule: rules.text() },
+  license: { rule: license.rule },
+});
+
 export const gatewayOptions: OptionTable<GatewayOptions> = new OptionTable(
   {
     authenticate: { rule: rules.callable, required: true },
@@ -127,6 +165,7 @@ export const gatewayOptions: OptionTable<GatewayOptions> = new OptionTable(
       rule: rules.matching(/^(\/[\w.~-]+)+\/?$/, "a path that begins with '/', as '/actors'"),
       default: '/actors',
     },
+    openApi: { rule: openApiOptions.rule, default: {} },
     frameMaxBytes: { rule: rules.whole(1_024, 4_194_304), default: 65_536 },
     callsPerSecond: { rule: rules.whole(1), default: 100 },
     openCallsMax: { rule: rules.whole(1, 65_536), default: 32 },

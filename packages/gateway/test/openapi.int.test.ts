@@ -55,7 +55,14 @@ test('the document is valid OpenAPI, each reference leads somewhere, and it name
   const messages = Object.keys(before['paths']).map((path) => path.split('/').at(-1));
   expect(messages).toEqual(exposed);
   expect(api['paths']['/stream/zod/people'].post.requestBody.required).toBe(false);
-  expect(Object.keys(api['paths']['/call/room/post'].post.responses)).toEqual(['204', 'default']);
+  expect(Object.keys(api['paths']['/call/room/post'].post.responses)).toEqual([
+    '204',
+    '400',
+    '401',
+    '403',
+    '429',
+    'default',
+  ]);
 });
 
 test('schemas of Zod may be recursive, be shared, have dates, and have the same name', async () => {

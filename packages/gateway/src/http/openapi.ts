@@ -1,8 +1,9 @@
 // The HTTP calls of a gateway as an OpenAPI 3.1 document.
 
-import type { StandardSchema } from '@actor/core';
+import type { RefusalSchemas, StandardSchema } from '@actor/core';
 import { conform } from '@actor/core/plugin';
 import type { ExposedMessage } from '../access/exposures.ts';
+import { openApiOptions, type Settings } from '../options.ts';
 import { type Json, named, Schemas } from './schemas.ts';
 
 const failure = {
@@ -37,38 +38,108 @@ const parameters = { ask: [...keys, timeout], tell: [...keys, timeout, once], st
 
 const content = (schema: Json, type = 'application/json'): Json => ({ content: { [type]: { schema } } });
 
-export function openApi(messages: readonly ExposedMessage[], path: string): Json {
+const failureResponse = (description: string): Json => ({ description, ...content(named('Failure')) });
+
+const failureResponses = {
+  400: failureResponse('The payload, the key or a header is invalid.'),
+  401: failureResponse('The credentials are missing, rejected or expired.'),
+  403: failureResponse('The user may not send this message with this key.'),
+  429: failureResponse('The user sends too many requests. Nothing has run.'),
+  default: failureResponse(
+    'Another error. A refusal has the status 422. After 503 nothing has run; after 502 and 504 the call may have run.',
+  ),
+};
+
+const events =
+  'Server-sent events: `data` is a value as JSON. The last event is `end`, or `error` with a Failure or a refusal.';
+
+export function openApi(
+  messages: readonly ExposedMessage[],
+  settings: Pick<Settings, 'path' | 'openApi'>,
+): Json {
   const schemas = new Schemas({ Failure: failure });
-  const paths = messages.map(({ protocol, method }) => {
-    const { name, kind, payload, reply } = method;
-    const id = `${protocol.name}.${name}`;
-    const request = payload && schemas.add(payload, 'input', `${id}.payload`);
-    const value = (reply && schemas.add(reply, 'output', `${id}.answer`)) ?? {};
-    const events =
-      'Server-sent events: `data` is a value as JSON. The last event is `end`, or `error` with a Failure.';
-    const responses = {
-      ...(kind === 'ask' && { 200: { description: 'The answer.', ...content(value) } }),
-      ...(kind === 'stream' && { 200: { description: events, ...content(value, 'text/event-stream') } }),
-      ...(kind !== 'stream' &&
-        (reply === undefined || takesNothing(reply)) && { 204: { description: 'Done.' } }),
-      default: {
-        description:
-          'An error. A refusal has the status 422. After 429 and 503 nothing has run; after 502 and 504 it may have.',
-        ...content(named('Failure')),
-      },
-    };
-    const post = {
-      ...{ operationId: id, tags: [protocol.name], parameters: parameters[kind] },
-      ...(request && { requestBody: { required: !takesNothing(payload), ...content(request) } }),
-      responses,
-    };
-    return [`/${kind === 'stream' ? 'stream' : 'call'}/${protocol.name}/${name}`, { post }] as const;
+  const paths = messages.map((message) => {
+    const { protocol, method } = message;
+    const path = `/${method.kind === 'stream' ? 'stream' : 'call'}/${protocol.name}/${method.name}`;
+    return [path, { post: operation(message, schemas) }] as const;
   });
+  const tags = [...new Set(messages.map(({ protocol }) => protocol))].map(({ name, description }) => ({
+    name,
+    description: description ?? `The messages of the protocol \`${name}\`.`,
+  }));
   return {
-    ...{ openapi: '3.1.0', info: { title: 'Actors', version: '1' }, servers: [{ url: path }] },
+    openapi: '3.1.0',
+    info: openApiOptions.read(settings.openApi),
+    servers: [{ url: settings.path }],
     security: [{ token: [] }],
+    tags,
     paths: Object.fromEntries(paths),
-    components: { schemas: schemas.all, securitySchemes: { token: { type: 'http', scheme: 'bearer' } } },
+    components: {
+      ...(messages.length > 0 && { schemas: schemas.all }),
+      securitySchemes: { token: { type: 'http', scheme: 'bearer' } },
+    },
+  };
+}
+
+function operation({ protocol, method }: ExposedMessage, schemas: Schemas): Json {
+  const { name, kind, payload, reply } = method;
+  const id = `${protocol.name}.${name}`;
+  const { description, refusals = {} } = protocol.messages[name] ?? {};
+  const [summary, ...rest] = (description ?? `${name} (${kind})`).trim().split('\n');
+  const request = payload && schemas.add(payload, 'input', `${id}.payload`);
+  const value = (reply && schemas.add(reply, 'output', `${id}.answer`)) ?? {};
+  const about = schemas.descriptionOf(value);
+  const responses = {
+    ...(kind === 'ask' && { 200: { description: about ?? 'The answer.', ...content(value) } }),
+    ...(kind === 'stream' && {
+      200: { description: about ? `${about}\n\n${events}` : events, ...content(value, 'text/event-stream') },
+    }),
+    ...(kind !== 'stream' && takesNothing(reply) && { 204: { description: 'Done.' } }),
+    ...(Object.keys(refusals).length > 0 && { 422: refusalResponse(protocol.name, refusals, schemas) }),
+    ...failureResponses,
+  };
+  return {
+    operationId: id,
+    summary: summary?.trim(),
+    description: rest.join('\n').trim() || undefined,
+    tags: [protocol.name],
+    parameters: parameters[kind],
+    requestBody: request && {
+      description: schemas.descriptionOf(request),
+      required: !takesNothing(payload),
+      ...content(request),
+    },
+    responses,
+  };
+}
+
+/** One schema for each refusal, which generated clients tell apart by the field `refusal`. */
+function refusalResponse(protocol: string, refusals: RefusalSchemas, schemas: Schemas): Json {
+  const variants = Object.entries(refusals).map(([name, schema]) => {
+    // A refusal's name may be any string, and the name of a component may not.
+    const id = `${protocol}.refusals.${name.replace(/[^\w]/g, (char) => `-${char.charCodeAt(0)}-`)}`;
+    const details = schema ? schemas.add(schema, 'output', `${id}.details`) : { type: 'object' };
+    const variant = schemas.define(id, {
+      type: 'object',
+      description: schemas.descriptionOf(details),
+      required: [...failure.required, 'refusal', 'details'],
+      properties: {
+        ...failure.properties,
+        code: { type: 'string', const: 'ACTOR_REFUSED' },
+        refusal: { type: 'string', const: name },
+        details,
+      },
+    });
+    return [name, variant] as const;
+  });
+  const oneOf = variants.map(([, variant]) => variant);
+  const mapping = Object.fromEntries(variants.map(([name, { $ref }]) => [name, $ref]));
+  const [only] = oneOf;
+  return {
+    description: 'The actor refused the call.',
+    ...content(
+      only && oneOf.length === 1 ? only : { oneOf, discriminator: { propertyName: 'refusal', mapping } },
+    ),
   };
 }
 

@@ -131,7 +131,7 @@ export class Requests {
   #describe(): string {
     const { messages } = this.#context.exposures;
     if (this.#description.messages !== messages.length) {
-      const json = JSON.stringify(openApi(messages, this.#context.settings.path));
+      const json = JSON.stringify(openApi(messages, this.#context.settings));
       this.#description = { messages: messages.length, json };
     }
     return this.#description.json;

@@ -27,6 +27,19 @@ export class Schemas {
     return Object.fromEntries([...this.#texts].map(([name, text]) => [name, JSON.parse(text)]));
   }
 
+  /** Adds a JSON Schema of the gateway's own, and returns a reference to it. */
+  define(name: string, schema: Json): Json {
+    this.#texts.set(name, JSON.stringify(schema));
+    return named(name);
+  }
+
+  /** Returns the description of the schema that a reference from `add` points to, as given by Zod's `describe`. */
+  descriptionOf(reference: Json | undefined): string | undefined {
+    const name = String(reference?.['$ref']).slice(home.length);
+    const { description } = JSON.parse(this.#texts.get(name) ?? '{}') as Json;
+    return typeof description === 'string' ? description : undefined;
+  }
+
   /** Adds the schema and its definitions, and returns a reference to it. Messages share a definition whose name and content are the same. */
   add(schema: StandardSchema, side: Side, name: string): Json {
     const described = jsonSchemaOf(schema, side, (type) =>
