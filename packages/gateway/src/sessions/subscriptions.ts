@@ -83,15 +83,16 @@ export class Subscriptions implements Reader {
   }
 
   /** Ends those that the user may not have any more. */
-  recheck(): void {
-    for (const subscription of this.#open) {
+  async recheck(): Promise<void> {
+    const checks = this.#open.map((subscription) => {
       const { id, exposed, key } = subscription;
-      this.#context.guard.topic(exposed, this.#subscriber.user, key).catch((error: unknown) => {
+      return this.#context.guard.topic(exposed, this.#subscriber.user, key).catch((error: unknown) => {
         if (!this.#open.includes(subscription)) return;
         this.cancel(id);
         this.#fail(id, error);
       });
-    }
+    });
+    await Promise.all(checks);
   }
 
   cancel(id: number): void {
