@@ -7,6 +7,7 @@ import { conform, type Method } from '@actor/core/plugin';
 import type { Context } from '../context.ts';
 import type { ExposedMessage, ExposedTopic } from './exposures.ts';
 import { forbidden, invalid, publicError, unavailable } from './failures.ts';
+import { PendingDecisions } from './pending-decisions.ts';
 
 const decisionMs = 5_000;
 const textMaxChars = 256;
@@ -31,6 +32,7 @@ export function receiptKeyOf({ subject }: User, given: unknown): string {
 }
 
 export class Guard {
+  readonly pending: PendingDecisions;
   readonly #context: Context;
   readonly #decisions: Counter;
   /** Messages and topics of which the log has said that they have no schema. */
@@ -38,6 +40,7 @@ export class Guard {
 
   constructor(context: Context) {
     this.#context = context;
+    this.pending = new PendingDecisions(context.runtime);
     this.#decisions = context.metrics.counter(
       'actor_gateway_decisions_total',
       'Runs of to and allow, by their result.',
@@ -47,11 +50,12 @@ export class Guard {
   /** @throws {@link ActorError} ACTOR_FORBIDDEN, a refusal that `to` threw, or a retryable error where nothing was decided. */
   async actor({ protocol, method, to }: ExposedMessage, user: User, key: string): Promise<ActorRef> {
     const { name } = protocol;
-    const ref = await this.#decide(`to() of "${name}"`, async () => {
+    const decision = this.#decide(`to() of "${name}"`, async () => {
       const reached: unknown = await to({ user, key, message: method.name });
       if (!reached || isActorRef(reached)) return reached || undefined;
       throw new TypeError(`It returned a ${typeof reached}: return a ref, or undefined to refuse.`);
     });
+    const ref = await this.pending.track(user.subject, decision);
     if (ref === undefined) throw forbidden(name);
     return ref as ActorRef;
   }
@@ -68,11 +72,12 @@ export class Guard {
 
   /** @throws as {@link actor}. */
   async topic({ topic, allow }: ExposedTopic, user: User, key: string): Promise<void> {
-    const isAllowed = await this.#decide(`allow() of "${topic.name}"`, async () => {
+    const decision = this.#decide(`allow() of "${topic.name}"`, async () => {
       const verdict: unknown = await allow({ user, key });
       if (!verdict || verdict === true) return verdict || undefined;
       throw new TypeError(`It returned a ${typeof verdict}: return true or false.`);
     });
+    const isAllowed = await this.pending.track(user.subject, decision);
     if (isAllowed === undefined) throw forbidden(topic.name);
   }
 

@@ -28,6 +28,8 @@ export interface HttpCall extends Upload {
   readonly exposed: ExposedMessage;
   /** Ends the call, with the error that its client gets. */
   readonly controller: AbortController;
+  /** Called when a stream opens, with a function that rejects if its user may no longer read it. */
+  readonly onStream: (checkPermission: () => Promise<void>) => void;
 }
 
 type Send<R> = (payload: unknown, options?: AskOptions & ReliableOptions) => R;
@@ -101,6 +103,7 @@ function watchStream(
   checkRight: () => Promise<void>,
 ): () => void {
   const { user, controller, request, response } = call;
+  call.onStream(checkRight);
   const timers: Timer[] = [];
   const every = (ms: () => number, body: () => void, at = timers.length): void => {
     timers[at] = runtime.after(ms(), () => {

@@ -35,6 +35,8 @@ export class Requests {
   readonly #context: AccessContext;
   readonly #quotas: Quotas;
   readonly #proxies: TrustedProxies;
+  /** The permission check of each open stream. */
+  readonly #checks = new WeakMap<AbortController, () => Promise<void>>();
   #unknown = 0;
   /** Anybody may ask for it, so it is made once for so many exposed messages. */
   #description = { messages: -1, json: '' };
@@ -93,6 +95,15 @@ export class Requests {
       response.shouldKeepAlive = false;
       if (isStream) controller.abort(stopping('unknown'));
     }
+  }
+
+  /** Resolves when the streams that the subject may no longer read have ended. */
+  async recheck(subject: string): Promise<void> {
+    const checks = this.#quotas.visits(subject).map(async ({ controller }) => {
+      const check = this.#checks.get(controller);
+      await check?.().catch((error: unknown) => controller.abort(error));
+    });
+    await Promise.all(checks);
   }
 
   end(error: ActorError, subject?: string): void {
@@ -170,7 +181,8 @@ export class Requests {
       const kinds = isStream ? ['stream'] : ['ask', 'tell'];
       const exposed = exposures.message(textOf('name', name), textOf('message', message), kinds);
       const query = new URLSearchParams(route.query);
-      await serveCall(this.#context, { ...upload, response, query, user, exposed, controller });
+      const onStream = (check: () => Promise<void>): void => void this.#checks.set(controller, check);
+      await serveCall(this.#context, { ...upload, response, query, user, exposed, controller, onStream });
       // Until then the answer takes memory, so it counts as an open request.
       await sent(response, controller.signal);
     } finally {

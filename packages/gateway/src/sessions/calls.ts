@@ -96,13 +96,14 @@ export class Calls implements ServingLine {
   }
 
   /** Ends the streams that the user may not read any more. */
-  recheck(): void {
-    for (const { sink, exposed, key, ref } of this.#open.values()) {
-      if (sink.kind !== 'stream') continue;
-      this.#context.guard.recheck(exposed, this.#caller.user, key, ref).catch((error: ActorError) => {
+  async recheck(): Promise<void> {
+    const checks = [...this.#open.values()].map(async ({ sink, exposed, key, ref }) => {
+      if (sink.kind !== 'stream') return;
+      await this.#context.guard.recheck(exposed, this.#caller.user, key, ref).catch((error: ActorError) => {
         if (!sink.closed) sink.breakOff(error);
       });
-    }
+    });
+    await Promise.all(checks);
   }
 
   // The line.

@@ -102,7 +102,7 @@ export class Session implements ConnectionListener, InboxReader, Caller {
   /** What is due by the clock. */
   tick(nowMs: number, wallMs: number): void {
     const { outbox } = this;
-    if (nowMs >= this.#recheckAtMs) this.#recheck();
+    if (nowMs >= this.#recheckAtMs) void this.recheck();
     if (outbox.connection === undefined) return nowMs >= this.#dueMs ? this.end() : undefined;
     if (this.#login.isExpired(wallMs)) return this.#cut();
     if (this.#login.isDue(wallMs)) outbox.say({ renew: 1 });
@@ -254,11 +254,11 @@ export class Session implements ConnectionListener, InboxReader, Caller {
     this.proceed();
   }
 
-  #recheck(): void {
+  /** Resolves when the streams and subscriptions that the user may no longer read have ended. */
+  async recheck(): Promise<void> {
     const { runtime, settings } = this.#context;
     this.#recheckAtMs = runtime.monotonicMs() + settings.recheckMs;
-    this.#calls?.recheck();
-    this.#subscriptions?.recheck();
+    await Promise.all([this.#calls?.recheck(), this.#subscriptions?.recheck()]);
   }
 
   #cut(): void {

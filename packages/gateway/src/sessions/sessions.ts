@@ -83,6 +83,10 @@ export class Sessions {
     this.#tick();
   }
 
+  async recheck(subject: string): Promise<void> {
+    await Promise.all(this.#subjects.get(subject)?.sessions.map((session) => session.recheck()) ?? []);
+  }
+
   /** Those of a subject, or all. */
   end(error?: ActorError, subject?: string): void {
     const sessions = subject === undefined ? this.#byId.values() : this.#subjects.get(subject)?.sessions;

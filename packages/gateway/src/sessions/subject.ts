@@ -5,6 +5,7 @@ import type { ActorError } from '@actor/core';
 interface Member {
   readonly isCut: boolean;
   end(error?: ActorError): void;
+  recheck(): Promise<void>;
 }
 
 export class Subject {
