@@ -37,6 +37,7 @@ export class Service {
       has: (session, headers) => sessions.has(session) && access.gate.allowsOrigin(headers),
       accept: (connection, headers) => this.accept(connection, headers),
       end: (subject) => this.#end(subject),
+      recheck: (subject) => this.#recheck(subject),
     });
     const find: HandshakeContext['find'] = (session, headers) => this.#relay.find(session, headers);
     this.#context = { ...access, sessions, handshakes: new Set(), find };
@@ -67,6 +68,11 @@ export class Service {
   async end(subject: string): Promise<void> {
     this.#end(subject);
     await this.#relay.end(subject);
+  }
+
+  async recheck(subject: string): Promise<void> {
+    const local = this.#recheck(subject);
+    await this.#relay.recheck(subject).finally(() => local);
   }
 
   drain(drainMs: number): void {
@@ -122,6 +128,13 @@ export class Service {
     gate.end(subject);
     sessions.end(error, subject);
     this.requests.end(error, subject);
+  }
+
+  #recheck(subject: string): Promise<void> {
+    const { guard, sessions } = this.#context;
+    return guard.pending.recheck(subject, () =>
+      Promise.all([sessions.recheck(subject), this.requests.recheck(subject)]),
+    );
   }
 
   /** A node that has left its cluster, or has failed, may go on for long, and can serve nobody. */

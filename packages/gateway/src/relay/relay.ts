@@ -10,6 +10,7 @@ import {
   bounded,
   protocol,
   type Protocol,
+  stream,
   tell,
   type TellSpec,
 } from '@actor/core';
@@ -18,6 +19,7 @@ import { closeCodes, type Connection } from '../connection.ts';
 import { type Context, randomText } from '../context.ts';
 import type { Join } from '../sessions/handshake.ts';
 import { homeOf } from '../sessions/sessions.ts';
+import { recheckAt, type RecheckSpec } from './remote-recheck.ts';
 import { type Cargo, Tunnel } from './tunnel.ts';
 
 interface TunnelEnd {
@@ -30,6 +32,7 @@ type RelayProtocol = Protocol<{
   open: AskSpec<TunnelEnd & { readonly session: string; readonly headers: RequestHeaders }, boolean>;
   carry: TellSpec<TunnelEnd & Cargo>;
   end: AskSpec<string, void>;
+  recheck: RecheckSpec;
 }>;
 
 export interface RelayHost {
@@ -39,12 +42,14 @@ export interface RelayHost {
   has(session: string, headers: RequestHeaders): boolean;
   accept(connection: Connection, headers: RequestHeaders): void;
   end(subject: string): void;
+  recheck(subject: string): Promise<void>;
 }
 
 const Relaying: RelayProtocol = protocol('cluster-gateway', {
   open: ask(),
   carry: tell(),
   end: ask(),
+  recheck: stream(),
 }) as never;
 const service = '$gateway';
 const nameOf = (home: string): string => `gateway-${home}`;
@@ -68,6 +73,7 @@ export class Relay {
     const { system, receptionist } = context.node;
     const relay = actor(Relaying, {
       mailbox: bounded(mailboxMax),
+      streamsMax: mailboxMax,
       on: {
         open: (_, { tunnel, from, session, headers }) => {
           if (!host.has(session, headers)) return false;
@@ -77,6 +83,9 @@ export class Relay {
         },
         carry: (_, cargo) => this.#receive(cargo),
         end: (_, subject) => host.end(subject),
+        async *recheck(_, subject) {
+          yield await host.recheck(subject);
+        },
       },
     });
     this.#self = system.spawn(relay, { name: nameOf(host.home) });
@@ -108,6 +117,10 @@ export class Relay {
   /** Asks all other gateways to end the sessions of a subject. Rejects when one of them has not answered. */
   async end(subject: string): Promise<void> {
     await Promise.all(this.#others().map((other) => other.ask.end(subject)));
+  }
+
+  recheck(subject: string): Promise<void> {
+    return recheckAt(this.#others(), subject);
   }
 
   /** Relayed clients lose nothing by a cut, so each is cut at a random time within `spreadMs`. */
