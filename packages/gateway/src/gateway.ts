@@ -110,6 +110,21 @@ export class Gateway<U extends User = User> implements NodePart<GatewayNode> {
     await this.#running.service.end(subject);
   }
 
+  /**
+   * Runs `to` and `allow` again for the open streams and subscriptions of one user, at every gateway with this one's name, and ends those
+   * that are refused. When it resolves, they receive no further values. The user's sessions and other calls are not affected.
+   * @example
+   * await db.removeMember('lobby', 'ada');
+   * await web.recheck('ada');
+   * @throws {@link ActorError} if a gateway has not confirmed within 15 seconds, or runs a release without this method. The others have
+   * finished by then, and it is safe to call again. ACTOR_NODE_NOT_STARTED while this gateway is not open.
+   */
+  async recheck(subject: string): Promise<void> {
+    requireText('subject', subject, 65_536);
+    if (this.#running === undefined) throw new ActorError('ACTOR_NODE_NOT_STARTED', notOpen);
+    await this.#running.service.recheck(subject);
+  }
+
   // For the node.
 
   async start(node: GatewayNode, part: PartContext): Promise<void> {

@@ -1,0 +1,120 @@
+// Rechecking the permissions of one user on demand, across nodes.
+import { actor, ask, protocol, subtopic } from '@actor/core';
+import { expect, test } from 'vitest';
+import type { Access } from '../src/index.ts';
+import { prices, type Room } from './room.ts';
+import { reading, World } from './world.ts';
+
+const forbidden = { code: 'ACTOR_FORBIDDEN' };
+
+/** Returns the set of `<subject>/<key>` that are not allowed. Each decision reads it first, and then takes `delayMs`. */
+function bans(world: World, delayMs = 0): Set<string> {
+  const banned = new Set<string>();
+  world.allows = async ({ user, key }: Access) => {
+    const isAllowed = !banned.has(`${user.subject}/${key}`);
+    await world.stage.pause(delayMs);
+    return isAllowed;
+  };
+  return banned;
+}
+
+/** Opens a stream and a subscription with the key. */
+function follow(client: ReturnType<World['client']>['client'], key: string) {
+  const topic: { values: number[]; error?: unknown } = { values: [] };
+  client.subscribe<typeof prices>(`prices/${key}`, ({ cents }) => topic.values.push(cents), {
+    onError: (error) => (topic.error = error),
+  });
+  return { topic, stream: reading(client.ref<typeof Room>('room', key).stream.lines({ after: 0 })) };
+}
+
+async function publish(world: World): Promise<void> {
+  world.stage.lines.push({ id: 1, by: 'ben', text: 'later' });
+  world.stage.changes.publish();
+  for (const key of ['red', 'blue']) world.node('a').publish(subtopic(prices, key), { cents: 1 });
+  await world.pass(500);
+}
+
+const ended = { topic: { values: [], error: forbidden }, stream: { values: [], error: forbidden } };
+const open = { topic: { values: [1] }, stream: { values: [{ text: 'later' }], isOver: false } };
+
+test('recheck ends what a user has lost on every node before it resolves, and nothing else', async () => {
+  const world = await World.of('abc');
+  const banned = bans(world, 200);
+  const followers = [];
+  for (const [node, token] of [
+    ['a', 'ada'],
+    ['b', 'ada'],
+    ['b', 'eve'],
+  ]) {
+    world.internet.only = node;
+    const { client } = world.client({ token });
+    followers.push({ red: follow(client, 'red'), blue: follow(client, 'blue') });
+    await world.pass(2_000);
+  }
+  // Eve's ban shows that only Ada is rechecked.
+  banned.add('ada/red').add('eve/red');
+  await world.settle(world.service('a').recheck('ada'));
+  await publish(world);
+  expect(followers).toMatchObject([
+    { red: ended, blue: open },
+    { red: ended, blue: open },
+    { red: open, blue: open },
+  ]);
+  expect(world.internet.wires).toHaveLength(3);
+});
+
+test('recheck ends a subscription that a slow, earlier decision opens', async () => {
+  const world = await World.of('ab');
+  const banned = bans(world, 1_000);
+  world.internet.only = 'b';
+  const red = follow(world.client().client, 'red');
+  await world.pass(500);
+  banned.add('ada/red');
+  await world.settle(world.service('a').recheck('ada'));
+  await publish(world);
+  expect(red).toMatchObject(ended);
+});
+
+test('a slow recheck does not hold up the other messages between gateways', async () => {
+  const world = await World.of('ab');
+  world.internet.only = 'b';
+  follow(world.client().client, 'red');
+  await world.pass(500);
+  bans(world, 4_000);
+  let isDone = false;
+  const rechecked = world.service('a').recheck('ada');
+  void rechecked.then(() => (isDone = true));
+  await world.pass(100);
+  await world.settle(world.service('a').end('eve'));
+  expect(isDone).toBe(false);
+  await world.settle(rechecked);
+});
+
+test('recheck names a gateway of an older release, after it has finished at the others', async () => {
+  const world = await World.of('ab');
+  const banned = bans(world, 200);
+  const { system, receptionist } = world.node('b');
+  const Older = protocol('cluster-gateway', { end: ask<string, void>() });
+  receptionist.register(
+    '$gateway',
+    system.spawn(actor(Older, { on: { end() {} } }), { name: 'gateway-older' }),
+  );
+  const reds = [];
+  for (const node of 'ab') {
+    world.internet.only = node;
+    reds.push(follow(world.client().client, 'red'));
+    await world.pass(2_000);
+  }
+  banned.add('ada/red');
+  expect(await world.failure(world.service('a').recheck('ada'))).toMatchObject({
+    message: expect.stringMatching(/gateway-older.* runs an older release/),
+  });
+  await publish(world);
+  expect(reds).toMatchObject([ended, ended]);
+});
+
+test('recheck rejects when a node does not answer', async () => {
+  const world = await World.of('ab');
+  world.simulation.kill('b');
+  expect(await world.failure(world.service('a').recheck('ada'))).toMatchObject({ retryable: true });
+});
