@@ -6,11 +6,13 @@ import type { NodePart, PartContext } from '@actor/cluster';
 import { ActorError, type CapacityUsage, type Protocol, type Topic, type User } from '@actor/core';
 import { requireText } from '@actor/core/plugin';
 import { type ActorExposure, Exposures, type TopicExposure } from './access/exposures.ts';
-import { failureOf, unavailable } from './access/failures.ts';
+import { failureOf, stopping, unavailable } from './access/failures.ts';
+import { TrustedProxies } from './access/remote-address.ts';
 import { contextOf, type GatewayNode } from './context.ts';
 import { answerFailure } from './http/answers.ts';
 import { attach } from './http/attach.ts';
 import type { Route } from './http/requests.ts';
+import { isServerClosing, onServerClose, serverOf } from './http/server-close.ts';
 import { refuseUpgrade, Sockets } from './http/sockets.ts';
 import { type GatewayOptions, gatewayOptions, type Settings } from './options.ts';
 import { Service } from './service.ts';
@@ -35,12 +37,14 @@ export class Gateway<U extends User = User> implements NodePart<GatewayNode> {
   readonly name = 'gateway';
   readonly #settings: Settings;
   readonly #exposures = new Exposures();
+  readonly #proxies: TrustedProxies;
   #running: { readonly service: Service; readonly sockets: Sockets } | undefined;
 
   /** See {@link gateway}. */
   constructor(options: GatewayOptions<U>) {
     const settings = gatewayOptions.read(options);
     this.#settings = { ...settings, path: settings.path.replace(/\/$/, '') };
+    this.#proxies = new TrustedProxies(settings.trustedProxies);
   }
 
   /**
@@ -54,8 +58,12 @@ export class Gateway<U extends User = User> implements NodePart<GatewayNode> {
     return this;
   }
 
-  /** Takes the WebSockets and requests under the gateway's path, before any listener of the server gets them. */
+  /**
+   * Takes the WebSockets and requests under the gateway's path, before any listener of the server gets them. When the server is closed, its
+   * clients are sent to another node.
+   */
   attach(server: Pick<Server, 'emit' | 'on' | 'off' | 'listenerCount'>): this {
+    onServerClose(server, this.#leaveClosingServers);
     attach(server, {
       owns: (request) => this.#routeOf(request) !== undefined,
       handle: (request, response) => this.handle(request, response),
@@ -71,6 +79,7 @@ export class Gateway<U extends User = User> implements NodePart<GatewayNode> {
   async handle(request: IncomingMessage, response: ServerResponse, body?: unknown): Promise<boolean> {
     const route = this.#routeOf(request);
     if (route === undefined) return false;
+    onServerClose(serverOf(request.socket), this.#leaveClosingServers);
     if (this.#running === undefined) answerFailure(response, failureOf(unavailable(notOpen)));
     else await this.#running.service.requests.serve({ request, parsed: body }, response, route);
     return true;
@@ -79,9 +88,11 @@ export class Gateway<U extends User = User> implements NodePart<GatewayNode> {
   /** Instead of `attach`, for a listener of the server's event `upgrade`. False for another path. */
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): boolean {
     if (this.#routeOf(request) === undefined) return false;
-    const { headers } = request;
+    onServerClose(serverOf(socket), this.#leaveClosingServers);
+    const headers = this.#proxies.withRemoteAddress(request.headers, request.socket.remoteAddress);
     const { service, sockets } = this.#running ?? {};
-    const refusal = service === undefined ? unavailable(notOpen) : service.refusal(headers, socket);
+    let refusal = service === undefined ? unavailable(notOpen) : service.refusal(headers, socket);
+    if (isServerClosing(socket)) refusal ??= stopping();
     if (refusal === undefined)
       sockets?.upgrade(request, socket, head, (one) => service?.accept(one, headers));
     else
@@ -99,6 +110,21 @@ export class Gateway<U extends User = User> implements NodePart<GatewayNode> {
     await this.#running.service.end(subject);
   }
 
+  /**
+   * Runs `to` and `allow` again for the open streams and subscriptions of one user, at every gateway with this one's name, and ends those
+   * that are refused. When it resolves, they receive no further values. The user's sessions and other calls are not affected.
+   * @example
+   * await db.removeMember('lobby', 'ada');
+   * await web.recheck('ada');
+   * @throws {@link ActorError} if a gateway has not confirmed within 15 seconds, or runs a release without this method. The others have
+   * finished by then, and it is safe to call again. ACTOR_NODE_NOT_STARTED while this gateway is not open.
+   */
+  async recheck(subject: string): Promise<void> {
+    requireText('subject', subject, 65_536);
+    if (this.#running === undefined) throw new ActorError('ACTOR_NODE_NOT_STARTED', notOpen);
+    await this.#running.service.recheck(subject);
+  }
+
   // For the node.
 
   async start(node: GatewayNode, part: PartContext): Promise<void> {
@@ -113,6 +139,7 @@ export class Gateway<U extends User = User> implements NodePart<GatewayNode> {
   }
 
   async stop({ deadlineMs }: { readonly deadlineMs: number }): Promise<void> {
+    this.#running?.sockets.beginStop();
     await this.#running?.service.stop(deadlineMs);
     this.#running?.sockets.stop();
     this.#running = undefined;
@@ -125,6 +152,11 @@ export class Gateway<U extends User = User> implements NodePart<GatewayNode> {
   inspect(): Readonly<Record<string, string | number>> {
     return { path: this.#settings.path, ...this.#running?.service.inspect() };
   }
+
+  readonly #leaveClosingServers = (): void => {
+    this.#running?.sockets.leaveClosingServers();
+    this.#running?.service.requests.leaveClosingServers();
+  };
 
   #routeOf(request: IncomingMessage): Route | undefined {
     // Express takes the path that a middleware is mounted at out of `url`.

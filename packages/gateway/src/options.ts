@@ -2,6 +2,20 @@
 
 import type { Authenticate, User } from '@actor/core';
 import { optionRules as rules, OptionTable, type SettledOptions } from '@actor/core/plugin';
+import { subnetOf } from './access/remote-address.ts';
+
+/** The `info` object of an OpenAPI document. */
+export interface OpenApiInfo {
+  /** @defaultValue 'Actors' */
+  readonly title?: string | undefined;
+  /** @defaultValue '1' */
+  readonly version?: string | undefined;
+  readonly description?: string | undefined;
+  /** The license of your API, with its SPDX `identifier` or its `url`. */
+  readonly license?:
+    | { readonly name: string; readonly identifier?: string; readonly url?: string }
+    | undefined;
+}
 
 export interface GatewayOptions<U extends User = User> {
   /** Says who a client is, for each connection, each new token and each HTTP request. */
@@ -18,10 +32,21 @@ export interface GatewayOptions<U extends User = User> {
    */
   readonly origins?: readonly string[] | undefined;
   /**
+   * The IP addresses or CIDR ranges of your proxies, such as `10.0.0.0/8`. Only their `X-Forwarded-For` is used for the `remoteAddress` that
+   * `authenticate` gets.
+   * @defaultValue none
+   */
+  readonly trustedProxies?: readonly string[] | undefined;
+  /**
    * Where the gateway is on its server.
    * @defaultValue '/actors'
    */
   readonly path?: string | undefined;
+  /**
+   * The title, version, description and license in the OpenAPI document.
+   * @defaultValue the title 'Actors' and the version '1'
+   */
+  readonly openApi?: OpenApiInfo | undefined;
   /**
    * The largest frame or HTTP body that a client may send, in bytes.
    * @defaultValue 65,536
@@ -112,7 +137,31 @@ const origin = rules.that(
   (value) => originOf(value) !== undefined,
   "an origin with its scheme, and without a path or '*', as 'https://shop.example'",
 );
+const subnet = rules.that(
+  (value) => subnetOf(value) !== undefined,
+  "an IP address or a CIDR range, such as '10.0.0.0/8'",
+);
 const interval = rules.whole(10, 3_600_000);
+
+const license = new OptionTable<NonNullable<OpenApiInfo['license']>, 'identifier' | 'url'>(
+  {
+    name: { rule: rules.text(), required: true },
+    identifier: { rule: rules.text() },
+    url: { rule: rules.text() },
+  },
+  {
+    together: ({ identifier, url }) => ({
+      url: identifier !== undefined && url !== undefined && "can't be combined with identifier",
+    }),
+  },
+);
+
+export const openApiOptions: OptionTable<OpenApiInfo, 'description' | 'license'> = new OptionTable({
+  title: { rule: rules.text(), default: 'Actors' },
+  version: { rule: rules.text(), default: '1' },
+  description: { rule: rules.text() },
+  license: { rule: license.rule },
+});
 
 export const gatewayOptions: OptionTable<GatewayOptions> = new OptionTable(
   {
@@ -122,10 +171,12 @@ export const gatewayOptions: OptionTable<GatewayOptions> = new OptionTable(
       default: '',
     },
     origins: { rule: rules.listOf(origin), default: [] },
+    trustedProxies: { rule: rules.listOf(subnet), default: [] },
     path: {
       rule: rules.matching(/^(\/[\w.~-]+)+\/?$/, "a path that begins with '/', as '/actors'"),
       default: '/actors',
     },
+    openApi: { rule: openApiOptions.rule, default: {} },
     frameMaxBytes: { rule: rules.whole(1_024, 4_194_304), default: 65_536 },
     callsPerSecond: { rule: rules.whole(1), default: 100 },
     openCallsMax: { rule: rules.whole(1, 65_536), default: 32 },

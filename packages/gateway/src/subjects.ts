@@ -7,6 +7,7 @@ import type { Limits } from './limits.ts';
 interface Member {
   readonly isCut: boolean;
   end(error?: ActorError): void;
+  recheck(): Promise<void>;
 }
 
 interface Shared {

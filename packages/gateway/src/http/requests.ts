@@ -12,11 +12,13 @@ import {
   unavailable,
 } from '../access/failures.ts';
 import { textOf } from '../access/guard.ts';
+import { TrustedProxies } from '../access/remote-address.ts';
 import { answer, answerFailure, sent, statusOf } from './answers.ts';
 import { plainly, type Upload } from './body.ts';
 import { serveCall } from './http-call.ts';
 import { openApi } from './openapi.ts';
 import { Quotas } from './quotas.ts';
+import { closeWhenIdle, isServerClosing } from './server-close.ts';
 
 /** What follows the path of the gateway. */
 export interface Route {
@@ -32,6 +34,9 @@ const routes =
 export class Requests {
   readonly #context: AccessContext;
   readonly #quotas: Quotas;
+  readonly #proxies: TrustedProxies;
+  /** The permission check of each open stream. */
+  readonly #checks = new WeakMap<AbortController, () => Promise<void>>();
   #unknown = 0;
   /** Anybody may ask for it, so it is made once for so many exposed messages. */
   #description = { messages: -1, json: '' };
@@ -40,6 +45,7 @@ export class Requests {
   constructor(context: AccessContext) {
     this.#context = context;
     this.#quotas = new Quotas(context);
+    this.#proxies = new TrustedProxies(context.settings.trustedProxies);
   }
 
   get open(): number {
@@ -52,8 +58,9 @@ export class Requests {
     // Its client has gone while a middleware ran, and no event will tell of that.
     if (request.socket.destroyed) return;
     const [, verb, name = '', message = ''] = callPath.exec(route.path) ?? [];
+    closeWhenIdle(request.socket, response);
     try {
-      if (this.#state !== 'serving') response.shouldKeepAlive = false;
+      if (this.#isLeaving(request)) response.shouldKeepAlive = false;
       if (this.#answerAtOnce(request, response, route)) return;
       if (verb === undefined) throw publicError('ACTOR_UNKNOWN_MESSAGE', `This gateway has ${routes}.`);
       if (request.method !== 'POST') throw badFrame('A call is a POST.');
@@ -84,6 +91,24 @@ export class Requests {
     }
   }
 
+  /** Ends the streams on closing servers. Their other calls are still answered. */
+  leaveClosingServers(): void {
+    for (const { isStream, response, controller } of this.#quotas.visits()) {
+      if (!isServerClosing(response.req.socket)) continue;
+      response.shouldKeepAlive = false;
+      if (isStream) controller.abort(stopping('unknown'));
+    }
+  }
+
+  /** Resolves when the streams that the subject may no longer read have ended. */
+  async recheck(subject: string): Promise<void> {
+    const checks = this.#quotas.visits(subject).map(async ({ controller }) => {
+      const check = this.#checks.get(controller);
+      await check?.().catch((error: unknown) => controller.abort(error));
+    });
+    await Promise.all(checks);
+  }
+
   end(error: ActorError, subject?: string): void {
     for (const { controller } of this.#quotas.visits(subject)) controller.abort(error);
   }
@@ -95,6 +120,10 @@ export class Requests {
   stop(): void {
     this.#state = 'stopped';
     this.end(stopping('unknown'));
+  }
+
+  #isLeaving(request: IncomingMessage): boolean {
+    return this.#state !== 'serving' || isServerClosing(request.socket);
   }
 
   /** What needs no user: a foreign origin, the question of a browser before a call, and the description. */
@@ -120,7 +149,7 @@ export class Requests {
   #describe(): string {
     const { messages } = this.#context.exposures;
     if (this.#description.messages !== messages.length) {
-      const json = JSON.stringify(openApi(messages, this.#context.settings.path));
+      const json = JSON.stringify(openApi(messages, this.#context.settings));
       this.#description = { messages: messages.length, json };
     }
     return this.#description.json;
@@ -145,9 +174,14 @@ export class Requests {
     const controller = new AbortController();
     response.once('close', () => response.writableEnded || controller.abort());
     this.#unknown += 1;
-    const entering = gate.authenticate(gate.credentials(upload.request.headers), (user) => {
-      if (this.#state === 'stopped' || (isStream && this.#state === 'draining')) throw stopping('none');
-      if (this.#state === 'draining') response.shouldKeepAlive = false;
+    const headers = this.#proxies.withRemoteAddress(
+      upload.request.headers,
+      upload.request.socket.remoteAddress,
+    );
+    const entering = gate.authenticate(gate.credentials(headers), (user) => {
+      const isLeaving = this.#isLeaving(upload.request);
+      if (this.#state === 'stopped' || (isStream && isLeaving)) throw stopping('none');
+      if (isLeaving) response.shouldKeepAlive = false;
       return { user, leave: this.#quotas.enter(user.subject, { isStream, response, controller }) };
     });
     const { user, leave } = await entering.finally(() => (this.#unknown -= 1));
@@ -155,7 +189,8 @@ export class Requests {
       const kinds = isStream ? ['stream'] : ['ask', 'tell'];
       const exposed = exposures.message(textOf('name', name), textOf('message', message), kinds);
       const query = new URLSearchParams(route.query);
-      await serveCall(this.#context, { ...upload, response, query, user, exposed, controller });
+      const onStream = (check: () => Promise<void>): void => void this.#checks.set(controller, check);
+      await serveCall(this.#context, { ...upload, response, query, user, exposed, controller, onStream });
       // Until then the answer takes memory, so it counts as an open request.
       await sent(response, controller.signal);
     } finally {

@@ -11,6 +11,7 @@ import {
   isActorError,
   protocol,
   type Protocol,
+  stream,
   tell,
   type TellSpec,
 } from '@actor/core';
@@ -20,6 +21,7 @@ import { type Context, randomText } from '../context.ts';
 import type { Join } from '../sessions/handshake.ts';
 import { homeOf } from '../sessions/sessions.ts';
 import { Peers } from './peers.ts';
+import { recheckAt, type RecheckSpec } from './remote-recheck.ts';
 import { type Cargo, Tunnel } from './tunnel.ts';
 
 interface TunnelEnd {
@@ -39,6 +41,7 @@ type RelayProtocol = Protocol<{
   open: AskSpec<Opening, boolean>;
   carry: TellSpec<TunnelEnd & Cargo>;
   end: AskSpec<string, void>;
+  recheck: RecheckSpec;
 }>;
 
 export interface RelayHost {
@@ -48,12 +51,14 @@ export interface RelayHost {
   has(session: string, headers: RequestHeaders): boolean;
   accept(connection: Connection, headers: RequestHeaders): void;
   end(subject: string): void;
+  recheck(subject: string): Promise<void>;
 }
 
 const Relaying: RelayProtocol = protocol('cluster-gateway', {
   open: ask(),
   carry: tell(),
   end: ask(),
+  recheck: stream(),
 }) as never;
 const nameOf = (home: string): string => `gateway-${home}`;
 
@@ -78,6 +83,7 @@ export class Relay {
     const { system } = context.node;
     const relay = actor(Relaying, {
       mailbox: bounded(mailboxMax),
+      streamsMax: mailboxMax,
       on: {
         open: (_, { tunnel, from, session, headers, name = this.name }) => {
           if (name !== this.name || !host.has(session, headers)) return false;
@@ -87,6 +93,9 @@ export class Relay {
         },
         carry: (_, cargo) => this.#receive(cargo),
         end: (_, subject) => host.end(subject),
+        async *recheck(_, subject) {
+          yield await host.recheck(subject);
+        },
       },
     });
     this.#self = system.spawn(relay, { name: nameOf(host.home) });
@@ -136,6 +145,10 @@ export class Relay {
   drain(spreadMs: number): void {
     this.#isDraining = true;
     this.move(spreadMs);
+  }
+
+  recheck(subject: string): Promise<void> {
+    return recheckAt(this.#peers.list(), subject);
   }
 
   /** Relayed clients lose nothing by a cut, so each is cut at a random time within `spreadMs`. */

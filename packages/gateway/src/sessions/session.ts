@@ -106,7 +106,7 @@ export class Session implements ConnectionListener, InboxReader, Caller {
   /** What is due by the clock. */
   tick(nowMs: number, wallMs: number): void {
     const { outbox } = this;
-    if (nowMs >= this.#recheckAtMs) this.#recheck();
+    if (nowMs >= this.#recheckAtMs) void this.recheck();
     if (outbox.connection === undefined) {
       if (nowMs < this.#dueMs) return;
       this.#hit('resumeMs');
@@ -277,11 +277,11 @@ export class Session implements ConnectionListener, InboxReader, Caller {
     this.proceed();
   }
 
-  #recheck(): void {
+  /** Resolves when the streams and subscriptions that the user may no longer read have ended. */
+  async recheck(): Promise<void> {
     const { runtime, settings } = this.#context;
     this.#recheckAtMs = runtime.monotonicMs() + settings.recheckMs;
-    this.#calls?.recheck();
-    this.#subscriptions?.recheck();
+    await Promise.all([this.#calls?.recheck(), this.#subscriptions?.recheck()]);
   }
 
   #cut(): void {

@@ -86,6 +86,10 @@ export class Sessions {
     this.#tick();
   }
 
+  async recheck(subject: string): Promise<void> {
+    await Promise.all(this.#context.subjects.get(subject).sessions.map((session) => session.recheck()));
+  }
+
   /** Those of a subject, or all. */
   end(error?: ActorError, subject?: string): void {
     const sessions =
