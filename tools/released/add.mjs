@@ -35,8 +35,8 @@ async function node(program, external = []) {
     input: join(root, program),
     platform: 'node',
     resolve: { conditionNames: ['@actor/source', 'node'] },
-    // The first two only make msgpackr and pg faster, where they are installed. lmdb is a native module.
-    external: ['msgpackr-extract', 'pg-native', 'lmdb', ...external],
+    // lmdb is a native module. The others only make msgpackr, pg and ws faster, where they are installed.
+    external: ['lmdb', 'msgpackr-extract', 'pg-native', 'bufferutil', 'utf-8-validate', ...external],
     plugins: [silent],
   });
   const { output } = await bundle.generate({ format: 'esm', minify: true, codeSplitting: false });
@@ -84,6 +84,7 @@ for (const [file, program] of [
   ['gossip-node.mjs.br', 'packages/gossip/test/child-node.mjs'],
   ['store-node.mjs.br', 'tools/released/store-node.mjs'],
   ['lmdb-store.mjs.br', 'tools/released/lmdb-store.mjs'],
+  ['gateway.mjs.br', 'tools/released/gateway.mjs'],
 ])
   writeFileSync(join(folder, file), brotliCompressSync(await node(program)));
 // The workflow engine runs on later packages, so that a simulation can move runs between releases. It must be built.
