@@ -1,3 +1,5 @@
+import { mkdir, writeFile } from 'node:fs/promises';
+import { pool } from '@actor/core';
 import { expect, test } from 'vitest';
 import { call, eventsOf, post } from './http.int.ts';
 import { served } from './served.int.ts';
@@ -19,4 +21,25 @@ test('schemas run once for each kind of call over HTTP', async () => {
   expect(await call(`${url}/call/till/tip`, '"five"')).toMatchObject([400, {}]);
   expect(await call(`${url}/call/till/received`)).toEqual([200, [100, 200, 300, 400]]);
   expect(runs).toEqual({ payload: [1, 2, 3, 4], reply: [100, 400] });
+});
+
+/** A thread loads its module without the test runner, so it has to be JavaScript. */
+const workerSource = `
+import { actor, ask, protocol } from '@actor/core';
+import { z } from 'zod';
+
+const Till = protocol('till', { pay: ask(z.number().transform((euros) => euros * 100), z.number()) });
+export const worker = actor(Till, { module: import.meta.url, on: { pay: (_, cents) => cents } });
+`;
+
+test('a schema applies once for an actor in a thread', async () => {
+  const file = new URL('../.cache/till-worker.js', import.meta.url);
+  await mkdir(new URL('.', file), { recursive: true });
+  await writeFile(file, workerSource);
+  const { worker } = (await import(file.href)) as { worker: typeof till };
+  const { cluster, web, url, client } = await served();
+  const workers = cluster.system.spawn(pool(worker, { threads: 1, policy: 'round-robin' }));
+  web.expose(worker.protocol, { messages: ['pay'], to: () => workers });
+  expect(await call(`${url}/call/till/pay`, '1', { 'actor-timeout-ms': '120000' })).toEqual([200, 100]);
+  expect(await client().ref<typeof Till>('till').ask.pay(2)).toBe(200);
 });
