@@ -18,6 +18,14 @@ const steps = [
   'stall',
 ] as const;
 
+const withoutTimeout = (text: string): string => text.replace(/,"ms":\d+/, '');
+
+/** A client resends a call with its remaining time, or sends a cancel in its place once the call is over. */
+function resentFormsOf(text: string): readonly string[] {
+  const [, id] = /^\{"(?:ask|tell|stream|subscribe)":(\d+)/.exec(text) ?? [];
+  return [withoutTimeout(text), ...(id === undefined ? [] : [`{"cancel":${id}}`])];
+}
+
 /**
  * The counted frames of one direction, each at the place that the other side's count gives it. A frame that is sent again must land on itself.
  * @param countOf - where the counted frames of a connection begin
@@ -31,7 +39,11 @@ function placed(
   for (const wire of wires) {
     const counted = wire[side].filter((text) => counts(kindOf(JSON.parse(text))));
     expect(countOf(wire)).toBeLessThanOrEqual(all.length);
-    for (const [at, text] of counted.entries()) expect((all[countOf(wire) + at] ??= text)).toBe(text);
+    for (const [at, text] of counted.entries()) {
+      const first = (all[countOf(wire) + at] ??= text);
+      if (side === 'down') expect(text).toBe(first);
+      else expect(resentFormsOf(first)).toContain(withoutTimeout(text));
+    }
   }
   return all;
 }
