@@ -84,11 +84,11 @@ export class Guard {
   }
 
   /**
-   * What the schema makes of an answer, a value of a stream or news: fields that it does not name stay inside.
+   * What the schema makes of a reply or a stream item: fields that it does not name stay inside.
    * @throws {@link ActorError} ACTOR_PAYLOAD_INVALID, whose message is for the log.
    */
-  outgoing(of: Method | ExposedTopic['topic'], value: unknown): unknown {
-    const schema = 'reply' in of ? of.reply : of.schema;
+  outgoing(of: Method, value: unknown): unknown {
+    const schema = of.reply;
     if (schema === undefined) return this.unchecked(of, value);
     const checked = conform(schema, value);
     if (checked.why === undefined) return checked.value;
