@@ -26,8 +26,9 @@ const retryMaxMs = 5_000;
 const patienceMax = 8;
 /** The pauses before these retries add up to less than 4 s, so an ask with the default timeout still gets the gateway's error. */
 const tokenRetriesMax = 4;
-/** One or two failed attempts are normal during a deploy. */
-const failedDialsToReport = 3;
+/** A few failed attempts are normal during a deploy. A client that has been connected has the right URL, so it waits for more of them. */
+const firstDialsToReport = 3;
+const redialsToReport = 6;
 /** The package `ws` would wait 30 s for a dead peer, and keep a script running. */
 const closeMs = 500;
 
@@ -44,7 +45,7 @@ export class Connection {
   /** Grows with each try that ends, so that what belongs to it is passed over. */
   #attempt = 0;
   #failures = 0;
-  #failedDials = 0;
+  #dialsUntilReport = firstDialsToReport;
   #tokenRetries = 0;
   /** The rejection that the next call of `token` receives. */
   #rejection: ActorError | undefined;
@@ -94,7 +95,8 @@ export class Connection {
   }
 
   welcomed(beatMs: number): void {
-    this.#failures = this.#failedDials = this.#tokenRetries = 0;
+    this.#failures = this.#tokenRetries = 0;
+    this.#dialsUntilReport = redialsToReport;
     this.error = undefined;
     this.#beatMs = beatMs;
     this.#heard();
@@ -120,7 +122,7 @@ export class Connection {
         ? ''
         : " Check the URL, that the node is ready, that proxies forward WebSocket upgrades, and the gateway's origins option.";
     this.error = new ActorError('ACTOR_NO_ROUTE', `The connection to ${String(url)} failed (${why}).${hint}`);
-    if (hint && ++this.#failedDials === failedDialsToReport) onError(this.error);
+    if (hint && --this.#dialsUntilReport === 0) onError(this.error);
     this.redial(cutCode, closeCode);
   }
 

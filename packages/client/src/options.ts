@@ -34,7 +34,7 @@ export interface ClientOptions {
   readonly askTimeoutMs?: number | undefined;
   /**
    * Hears of errors that no call can get: a tell that was refused or may be lost, a subscription that has ended, a `token` that threw, a
-   * gateway that has no room, or three failed connection attempts in a row.
+   * gateway that has no room, or several failed connection attempts in a row.
    * @defaultValue `console.warn`
    */
   readonly onError?: ((error: unknown) => void) | undefined;

@@ -16,7 +16,7 @@ test('each outage is reported once, and is the cause of an ask that times out', 
       code: 'ACTOR_ASK_TIMEOUT',
       cause: unreachable,
     });
-    await world.pass(10_000);
+    await world.pass(20_000);
     expect(world.errors).toMatchObject(Array(outages).fill(unreachable));
     expect(client.lastError).toMatchObject(unreachable);
     world.internet.only = 'a';
