@@ -120,7 +120,7 @@ export interface GatewayOptions<U extends User = User> {
   readonly recheckMs?: number | undefined;
 }
 
-export type Settings = SettledOptions<GatewayOptions>;
+export type Settings = SettledOptions<GatewayOptions, 'name'>;
 
 /** How long an ask may take whose client does not say. */
 export const defaultAskMs = 5_000;
@@ -163,12 +163,11 @@ export const openApiOptions: OptionTable<OpenApiInfo, 'description' | 'license'>
   license: { rule: license.rule },
 });
 
-export const gatewayOptions: OptionTable<GatewayOptions> = new OptionTable(
+export const gatewayOptions: OptionTable<GatewayOptions, 'name'> = new OptionTable(
   {
     authenticate: { rule: rules.callable, required: true },
     name: {
       rule: rules.matching(/^\S(.{0,254}\S)?$/, "a name of 1 to 256 characters, as 'staff'"),
-      default: '',
     },
     origins: { rule: rules.listOf(origin), default: [] },
     trustedProxies: { rule: rules.listOf(subnet), default: [] },

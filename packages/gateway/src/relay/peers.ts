@@ -29,7 +29,7 @@ export class Peers<P extends Protocol> {
     this.#context = context;
     this.#protocol = protocol;
     this.#self = self;
-    this.name = context.settings.name || takeDefaultName(context);
+    this.name = context.settings.name ?? takeDefaultName(context);
     this.#service = serviceOf(this.name);
     // In this order, other nodes never take this gateway for one without a name.
     for (const service of [this.#service, namedService, allService])
@@ -48,7 +48,7 @@ export class Peers<P extends Protocol> {
   /** Frees the default name, so that a gateway that is opened again gets the same one. */
   stop(): void {
     const { node, settings } = this.#context;
-    if (settings.name === '') defaultNames.get(node.system)?.delete(this.name);
+    if (settings.name === undefined) defaultNames.get(node.system)?.delete(this.name);
   }
 }
 
