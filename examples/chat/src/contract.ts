@@ -31,7 +31,7 @@ export const Room = protocol('room', {
   /** The text of a line from that character on, as the bot writes it. */
   answer: stream(z.object({ id: count, from: count }), z.object({ text: z.string(), status })),
   stop: tell(z.object({ id: count })),
-  /** The name of the node that the room runs on. The stream stays open, so `resume` brings the next name. */
+  /** The name of the node that the room runs on, repeated as a heartbeat. After a move, `resume` brings the next name. */
   home: stream(undefined, z.string()),
 });
 

@@ -14,3 +14,6 @@ export const typingMs = 4_000;
 
 export const bot = 'Bot';
 export const asksBot = (text: string): boolean => /(^|\s)@bot\b/i.test(text);
+
+/** How often a room tells its pages that it is running. */
+export const homeBeatMs = 1_000;

@@ -118,9 +118,12 @@ describe.skipIf(!hasChromium)('the chat in Chromium', { timeout: 400_000 }, () =
       const before = sessions();
       const home = await ann.page.textContent('.node.home b');
       for (const name of new Set([home, 'node-1', 'node-2', 'node-3'])) {
+        const known = (await ann.seen()).statuses.length;
         await press(`[aria-label="Kill ${name}"]`);
         expect((await fetch(`${address}/demo/deploy`, { method: 'POST' })).status).toBe(409);
         await settled();
+        await ann.page.waitForSelector('#status[data-status="open"]');
+        if (name === home) expect((await ann.seen()).statuses.slice(known)).toContain('moving');
         if (sessions() > before) return;
       }
       expect.unreachable('No kill has ended a session.');

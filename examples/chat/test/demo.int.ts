@@ -53,15 +53,16 @@ function isRunning(pid: number): boolean {
   }
 }
 
-/** Notes each list of people that the page shows, and how often it has taken lines away. */
+/** Notes each list of people and each status that the page shows, and how often it has taken lines away. */
 const witness = `
-  window.seen = { people: [], removed: 0 };
+  window.seen = { people: [], statuses: [], removed: 0 };
   new MutationObserver((records) => {
     for (const { target, addedNodes, removedNodes } of records) {
       if (target.id === 'people') seen.people.push(addedNodes.length);
+      if (target.id === 'status') seen.statuses.push(target.dataset.status);
       if (target.id === 'lines') seen.removed += removedNodes.length;
     }
-  }).observe(document, { childList: true, subtree: true });`;
+  }).observe(document, { childList: true, attributeFilter: ['data-status'], subtree: true });`;
 
 export type Tab = Awaited<ReturnType<typeof openTab>>;
 
@@ -84,7 +85,7 @@ export async function openTab(browser: Browser, address: string, width: number) 
   const read = <T>(expression: string) => page.evaluate<T>(expression);
   return {
     ...{ page, proxy, errors, sessions },
-    seen: () => read<{ people: number[]; removed: number }>('seen'),
+    seen: () => read<{ people: number[]; statuses: string[]; removed: number }>('seen'),
     lines: () =>
       read<{ id: number; text: string; status: string; isBot: boolean }[]>(`
         [...document.querySelectorAll('#lines li')].map((li) => ({

@@ -1,9 +1,11 @@
 // The three nodes, with the buttons that kill and deploy. It asks the demo, not the cluster, which can't report its own death.
 
 import type { FleetStatus } from '../demo/status.ts';
+import { homeBeatMs } from '../rules.ts';
 import { button, byId, element } from './dom.ts';
 import type { RoomRef } from './line.ts';
 import { forever } from './session.ts';
+import { showRoomState } from './status.ts';
 
 const pollMs = 500;
 const cards = new Map<string, HTMLElement>();
@@ -18,10 +20,22 @@ export function showFleet(): void {
   void poll();
 }
 
-/** Marks the node that the open room runs on. */
+/**
+ * Marks the node that the open room runs on. A stream from a dead node stays open until the cluster has noticed the loss, so the room
+ * repeats its node's name as a heartbeat.
+ */
 export async function showHome(room: RoomRef, signal: AbortSignal): Promise<void> {
-  for await (home of room.stream.home(undefined, { ...forever, signal }))
+  let late: ReturnType<typeof setTimeout> | undefined;
+  const heard = (node: string | undefined): void => {
+    home = node;
     for (const [name, card] of cards) card.classList.toggle('home', name === home);
+    showRoomState('open');
+    clearTimeout(late);
+    late = setTimeout(() => signal.aborted || showRoomState('silent'), 2.5 * homeBeatMs);
+  };
+  const resume = (): undefined => void showRoomState('moving');
+  heard(undefined);
+  for await (const node of room.stream.home(undefined, { ...forever, resume, signal })) heard(node);
 }
 
 async function call(method: string, path: string): Promise<void> {
@@ -37,6 +51,7 @@ function show({ nodes, isBusy }: FleetStatus): void {
   for (const { name, state, version } of nodes) {
     const card = cards.get(name) ?? addCard(name);
     card.dataset['state'] = state;
+    if (name === home && state === 'killed') showRoomState('moving');
     card.querySelector('.state')?.replaceChildren(`${state} · v${version}`);
   }
   for (const one of byId('fleet').querySelectorAll('button')) one.disabled = isBusy;

@@ -11,8 +11,6 @@ import { showPeople } from './people.ts';
 import { RoomList } from './room-list.ts';
 import { client, me } from './session.ts';
 
-client.onStatus((status) => (byId('status').dataset['status'] = status));
-
 const input = byId<HTMLInputElement>('text');
 const outbox = new Outbox();
 const rooms = new RoomList();

@@ -21,11 +21,9 @@ export class RoomList {
   constructor() {
     for (const name of roomNames) {
       this.#links.set(name, Object.assign(element('a', '', name), { href: `#${name}` }));
-      client.subscribe<typeof latest>(`latest/${name}`, (id) => this.heard(name, id));
+      this.#followLatest(name);
     }
     byId('rooms').append(...this.#links.values());
-    // A topic has no history, so ask for what was published while this page was not connected.
-    client.onStatus((status) => status === 'open' && roomNames.forEach((name) => this.#catchUp(name)));
     document.addEventListener('visibilitychange', () => this.#show());
     void this.#keepMarking();
     this.#followMarks().catch(report);
@@ -39,6 +37,17 @@ export class RoomList {
   heard(name: RoomName, id: number): void {
     this.#last[name] = Math.max(id, this.#last[name] ?? 0);
     this.#show();
+  }
+
+  /** A topic has no history, so this asks the room once the subscription is ready, and again whenever values may have been lost. */
+  #followLatest(name: RoomName): void {
+    const catchUp = (): void => this.#catchUp(name);
+    client
+      .subscribe<typeof latest>(`latest/${name}`, (id) => this.heard(name, id), {
+        onGap: catchUp,
+        onError: report,
+      })
+      .ready.then(catchUp, () => {}); // `onError` has the failure
   }
 
   #catchUp(name: RoomName): void {

@@ -2,7 +2,7 @@
 
 import { actor, FeedSource, type HandlerContext, refuse } from '@actor/core';
 import { type Line, Room } from '../contract.ts';
-import { asksBot, bot, pageLines } from '../rules.ts';
+import { asksBot, bot, homeBeatMs, pageLines } from '../rules.ts';
 import { nowAndOnChange } from './changes.ts';
 import type { Model } from './model.ts';
 import { applied, lineOf, type RoomEvent } from './transcript.ts';
@@ -70,7 +70,7 @@ export const room = actor(Room, {
     stop: (ctx, { id }) => end(ctx, id, 'stopped'),
     async *home(ctx) {
       yield ctx.args.node;
-      for await (const _ of ctx.every(60_000));
+      for await (const _ of ctx.every(homeBeatMs)) yield ctx.args.node;
     },
   },
 });
