@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { splitRemoteAddress, TrustedProxies } from '../src/access/remote-address.ts';
 import { gateway } from '../src/index.ts';
+import { World } from './world.ts';
 
 const proxies = ['10.0.0.0/8', ' 2001:db8::1 '];
 
@@ -27,4 +28,22 @@ test.each(['localhost', '10.0.0.0/33', '10.0.0.1:80', '*', ''])('trustedProxies 
   expect(() => gateway({ authenticate: () => undefined, trustedProxies: [entry] })).toThrow(
     /trustedProxies\[0\].*an IP address or a CIDR range/,
   );
+});
+
+test('authenticate gets the address of a relayed client, also for a renewed token', async () => {
+  const world = await World.of('ab');
+  const seen: unknown[] = [];
+  world.authenticate = ({ remoteAddress }) => {
+    seen.push(remoteAddress);
+    return { subject: 'ada', expiresAtMs: world.internet.gateways.get('a')!.runtime.wallMs() + 40_000 };
+  };
+  let address = '192.0.2.1';
+  const headers = () => new TrustedProxies([]).withRemoteAddress({}, address) as Record<string, string>;
+  world.internet.only = 'a';
+  await world.settle(world.client({}, headers).lobby.ask.me());
+  [world.internet.only, address] = ['b', '192.0.2.2'];
+  world.wire.cut();
+  await world.pass(25_000);
+  expect(world.service('b').inspect()).toMatchObject({ relayed: 1 });
+  expect(seen).toEqual(['192.0.2.1', '192.0.2.2', '192.0.2.2']);
 });
