@@ -86,7 +86,11 @@ export class Service {
 
   async recheck(subject: string): Promise<void> {
     const local = this.#recheck(subject);
-    await this.#relay.recheck(subject).finally(() => local);
+    try {
+      await this.#relay.recheck(subject);
+    } finally {
+      await local;
+    }
   }
 
   drain(drainMs: number): void {

@@ -42,7 +42,8 @@ async function behindNginx() {
   };
   const errors: unknown[] = [];
   const lobby = () =>
-    nodes[0]!
+    nodes
+      .at(0)!
       .client({ url: `${origin}/actors`, WebSocket: Socket, onError: (error) => errors.push(error) })
       .ref<typeof Room>('room', 'lobby');
   return { nodes, logins, origin, post, lobby, Socket, errors };
@@ -54,7 +55,7 @@ test.runIf(canRun)('WebSockets, events, the origin and the client address pass t
   expect(await text(await post('/call/room/me'))).toBe('{"name":"ada"}');
 
   const events = await post('/stream/room/lines?key=lobby', '{"after":1}');
-  const { stage } = nodes[logins.at(-1)!.node]!;
+  const { stage } = nodes.at(logins.at(-1)!.node)!;
   stage.lines.push(...[1, 2].map((id) => ({ id, by: 'ben', text: 'unbuffered' })));
   stage.changes.publish();
   expect(String((await once(events, 'data'))[0])).toContain('unbuffered');
@@ -69,8 +70,8 @@ test.runIf(canRun)('nginx connects clients to the next node when one has stopped
   const { nodes, logins, origin, lobby, Socket, errors } = await behindNginx();
   const room = lobby();
   await room.ask.me();
-  const { node: first } = logins[0]!;
-  const { cluster } = nodes[first]!;
+  const { node: first } = logins.at(0)!;
+  const { cluster } = nodes.at(first)!;
 
   // Its server still answers, with 503. Of two connections in a row, one tries it first.
   await cluster.stop();
@@ -80,13 +81,13 @@ test.runIf(canRun)('nginx connects clients to the next node when one has stopped
     socket.terminate();
   }
   expect(await room.ask.say('moved')).toBe(1);
-  expect(nodes[1 - first]!.stage.lines).toMatchObject([{ text: 'moved' }]);
+  expect(nodes.at(1 - first)!.stage.lines).toMatchObject([{ text: 'moved' }]);
   expect(errors).toEqual([]);
 });
 
 test.runIf(canRun)('nginx sends a call to the next node when one is down', async () => {
   const { nodes, logins, post } = await behindNginx();
-  await once(nodes[0]!.server.close(), 'close');
+  await once(nodes.at(0)!.server.close(), 'close');
   for (let count = 0; count < 2; count += 1)
     expect((await post('/call/room/me')).resume().statusCode).toBe(200);
   expect(logins.map(({ node }) => node)).toEqual([1, 1]);

@@ -33,7 +33,9 @@ export async function showHome(room: RoomRef, signal: AbortSignal): Promise<void
     clearTimeout(late);
     late = setTimeout(() => signal.aborted || showRoomState('silent'), 2.5 * homeBeatMs);
   };
-  const resume = (): undefined => void showRoomState('moving');
+  const resume = (): undefined => {
+    showRoomState('moving');
+  };
   heard(undefined);
   for await (const node of room.stream.home(undefined, { ...forever, resume, signal })) heard(node);
 }
