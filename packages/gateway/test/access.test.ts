@@ -218,7 +218,7 @@ describe('users', () => {
       const world = await World.of('ab');
       const { sent } = world.node('a').system.stats();
       const eve = await world.raw({ hello: 1, token: 'eve', session, seen: 0 });
-      expect(eve.session).toMatch(/^[\w-]{12}\.[\w-]{22}$/);
+      expect(eve.session).toMatch(/^[\w-]{12}\.[\w-]{22}\.[\w-]{22}$/);
       expect(world.node('a').system.stats().sent).toBe(sent);
     },
   );

@@ -69,6 +69,21 @@ describe('when another user signs in', () => {
     expect(await world.settle(current.ask.say('hi'))).toBe(1);
   });
 
+  test('an older client, which presents only the id of its lost session, is refused', async () => {
+    const world = await World.of('ab');
+    world.internet.only = 'b';
+    const { session } = await world.raw({ hello: 1, token: 'ada' });
+    world.crash('b');
+    world.internet.only = 'a';
+    const [bob, ada] = [
+      await world.raw({ hello: 1, token: 'bob', session, seen: 0 }),
+      await world.raw({ hello: 1, token: 'ada', session, seen: 0 }),
+    ];
+    await world.pass(3_000);
+    expect(bob.frames()).toMatchObject([userChanged]);
+    expect(ada.frames('welcome')).toHaveLength(1);
+  });
+
   test('a client that knows of the change sends nothing to a gateway that ignores identities', async () => {
     const { world, cookies, client, lobby } = await adasTab();
     cookies.token = 'bob';

@@ -8,6 +8,7 @@ import type { RequestHeaders } from '../access/gate.ts';
 import type { Connection } from '../connection.ts';
 import { randomText } from '../context.ts';
 import { Broadcasts } from './broadcasts.ts';
+import { identityOf } from './identity.ts';
 import { Login } from './login.ts';
 import { Session, type SessionContext } from './session.ts';
 
@@ -110,7 +111,8 @@ export class Sessions {
       gate.refused('limit');
       throw publicError('ACTOR_STREAMS_FULL', `The gateway has too many sessions (${limit}).`);
     }
-    const session = new Session(this.#context, `${this.home}.${randomText(runtime, 16)}`, subject, login);
+    const id = `${this.home}.${randomText(runtime, 16)}.${identityOf(subject.name)}`;
+    const session = new Session(this.#context, id, subject, login);
     subject.addSession(session);
     this.#byId.set(session.id, session);
     if (this.#timer === undefined) this.#arm();
