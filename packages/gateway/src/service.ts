@@ -38,6 +38,7 @@ export class Service {
     this.requests = new Requests(access);
     this.#relay = new Relay(base, {
       home: sessions.home,
+      exposed: () => exposures.names,
       has: (session, headers) => sessions.has(session) && access.gate.allowsOrigin(headers),
       accept: (connection, headers) => this.accept(connection, headers),
       end: (subject) => this.#end(subject),

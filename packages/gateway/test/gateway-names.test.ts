@@ -34,6 +34,29 @@ test.each([{ name: 'staff' }, { path: '/staff' }, {}])(
   },
 );
 
+/** Node a's gateway also exposes an office. Both gateways have the same path. */
+async function withOffice(options: Partial<GatewayOptions>): Promise<World> {
+  const world = await World.of('ab', options);
+  const Office = protocol('office', { refund: ask() });
+  world.internet.gateways.get('a')!.exposures.add(Office, { messages: ['refund'], to: () => undefined });
+  return world;
+}
+
+test('a gateway without a name does not relay to one on another node that exposes more', async () => {
+  const world = await withOffice({});
+  const staff = await helloAt(world, 'a');
+  expect((await helloAt(world, 'b', staff.session)).session).not.toBe(staff.session);
+  expect(world.log).toEqual([expect.stringContaining('set the option name')]);
+  const customer = await helloAt(world, 'b');
+  expect((await helloAt(world, 'a', customer.session)).session).toBe(customer.session);
+});
+
+test('gateways that were given the same name relay to each other, whatever they expose', async () => {
+  const world = await withOffice({ name: 'shop' });
+  const { session } = await helloAt(world, 'a');
+  expect((await helloAt(world, 'b', session)).session).toBe(session);
+});
+
 test('gateways with the same name are copies, also under different paths', async () => {
   const world = await World.of('a', { name: 'shop' });
   await open(world, 'a', 'v2', { name: 'shop', path: '/v2' });

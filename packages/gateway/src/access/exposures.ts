@@ -62,6 +62,12 @@ export class Exposures {
     return [...this.#actors.values()].flatMap((messages) => [...messages.values()]);
   }
 
+  /** Everything that clients can reach: `<protocol>.<message>` for each message, and the name of each topic. */
+  get names(): readonly string[] {
+    const messages = this.messages.map(({ protocol, method }) => `${protocol.name}.${method.name}`);
+    return [...messages, ...this.#topics.keys()];
+  }
+
   /** @throws {@link ActorError} ACTOR_CONFIG_INVALID, ACTOR_NAME_TAKEN */
   add(what: Protocol | Topic<unknown>, how: unknown): void {
     if (typeof what !== 'object' || what === null || !('methods' in what || 'schema' in what)) {

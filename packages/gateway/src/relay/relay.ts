@@ -35,6 +35,8 @@ interface Opening extends TunnelEnd {
   readonly headers: RequestHeaders;
   /** The name of the gateway that relays. Older releases send none. */
   readonly name?: string | undefined;
+  /** The messages and topics that the relaying gateway exposes. It sends them only if it has the default name. */
+  readonly exposed?: readonly string[] | undefined;
 }
 
 type RelayProtocol = Protocol<{
@@ -47,6 +49,8 @@ type RelayProtocol = Protocol<{
 export interface RelayHost {
   /** The id of this gateway. */
   readonly home: string;
+  /** The names of the messages and topics that this gateway exposes. */
+  exposed(): readonly string[];
   /** Whether a client may come to this session, with these headers. */
   has(session: string, headers: RequestHeaders): boolean;
   accept(connection: Connection, headers: RequestHeaders): void;
@@ -70,6 +74,7 @@ const upstreamMaxBytes = 1_048_576;
 
 export class Relay {
   readonly #context: Context;
+  readonly #host: RelayHost;
   readonly #self: ActorRef<RelayProtocol>;
   readonly #peers: Peers<RelayProtocol>;
   readonly #tunnels = new Map<string, Tunnel>();
@@ -80,13 +85,15 @@ export class Relay {
 
   constructor(context: Context, host: RelayHost) {
     this.#context = context;
+    this.#host = host;
     const { system } = context.node;
     const relay = actor(Relaying, {
       mailbox: bounded(mailboxMax),
       streamsMax: mailboxMax,
       on: {
-        open: (_, { tunnel, from, session, headers, name = this.name }) => {
+        open: (_, { tunnel, from, session, headers, name = this.name, exposed }) => {
           if (name !== this.name || !host.has(session, headers)) return false;
+          if (exposed !== undefined && !this.#isCoveredBy(exposed, from)) return false;
           const made = this.#tunnel(tunnel, system.ref(Relaying, from));
           if (made !== undefined) host.accept(made, headers);
           return made !== undefined;
@@ -123,6 +130,7 @@ export class Relay {
       session,
       headers: { ...headers },
       name: this.name,
+      ...(this.#context.settings.name === undefined && { exposed: this.#host.exposed() }),
     };
     const isThere = await home.ask.open(opening, { timeoutMs: openMs }).catch((error: unknown) => {
       if (isActorError(error, 'ACTOR_ASK_TIMEOUT')) this.#context.limits.hit('relayOpenMs', { max: openMs });
@@ -162,6 +170,18 @@ export class Relay {
     for (const tunnel of this.#tunnels.values()) tunnel.close(closeCodes.restart);
     this.#peers.stop();
     await this.#context.node.system.stopActor(this.#self);
+  }
+
+  /** Unrelated gateways on different nodes can have the same default name. A client must not reach more through one than it exposes. */
+  #isCoveredBy(exposed: readonly string[], other: string): boolean {
+    const theirs = new Set(exposed);
+    const missing = this.#host.exposed().find((name) => !theirs.has(name));
+    if (missing === undefined) return true;
+    this.#context.clientLog.warn(
+      { other, missing },
+      'a session was not resumed through a gateway that has the same path but exposes less: set the option name, to the same value if they are copies',
+    );
+    return false;
   }
 
   /** Undefined when the other actor is gone already. */
