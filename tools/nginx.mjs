@@ -7,7 +7,8 @@ import { findPrograms, missing } from './debian-packages.mjs';
 
 function runs(folder, libraries = '') {
   const env = { ...process.env, LD_LIBRARY_PATH: libraries };
-  return spawnSync(join(folder, 'nginx'), ['-v'], { env }).status === 0;
+  // The tests need `-e`, which versions before 1.19.5 lack.
+  return spawnSync(join(folder, 'nginx'), ['-e', 'stderr', '-v'], { env }).status === 0;
 }
 
 /** Returns the folder that has nginx, or a sentence saying why there is none. */

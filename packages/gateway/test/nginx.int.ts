@@ -31,7 +31,9 @@ function configuration(port: number, nodePorts: readonly number[]): string {
   const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
     (use) => `${use}_temp_path ${use};`,
   );
-  return `daemon off; master_process off; pid nginx.pid; events {}
+  // Started as root, nginx would give its folders to `nobody`, which some containers don't allow.
+  const user = process.getuid?.() === 0 ? 'user root;' : '';
+  return `${user} daemon off; master_process off; pid nginx.pid; events {}
     http { access_log off; ${temporary.join(' ')}\n${text}}`;
 }
 
