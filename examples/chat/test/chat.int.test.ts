@@ -163,6 +163,17 @@ describe.skipIf(!hasChromium)('the chat in Chromium', { timeout: 400_000 }, () =
     expect(words).toEqual(words.map((_, at) => String(at + 1)));
   });
 
+  test('a page shows why it cannot connect, until it is connected again', async () => {
+    const mend = ben.proxy.down();
+    await until(async () => {
+      // The event makes the client skip the pause before its next attempt.
+      await ben.page.evaluate("dispatchEvent(new Event('pageshow'))");
+      expect(await ben.page.isVisible('#connection-error')).toBe(true);
+    }).finally(mend);
+    expect(await ben.page.textContent('#connection-error')).toContain('The connection to /actors failed');
+    await ben.page.waitForSelector('#connection-error', { state: 'hidden' });
+  });
+
   test('scrolling up brings the history, down to the first line', async () => {
     expect((await ben.lines())[0]?.id).toBeGreaterThan(1);
     await until(async () => {

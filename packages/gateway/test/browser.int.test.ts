@@ -137,6 +137,21 @@ describe.skipIf(!hasChromium)('in Chromium', { timeout: 120_000 }, () => {
     expect([await bySocket('/actors'), await byFetch('/actors')]).toEqual([ada, ada]);
   });
 
+  test('a page that goes offline is not `open`, and reconnects when it is online', async () => {
+    const script = `
+      window.client = connect({ url: '/actors', askTimeoutMs: 50000 });
+      window.seen = '';
+      client.onStatus((status) => (seen += status + ': ' + client.lastError?.message + '\\n'));`;
+    const { origin } = await served({}, siteWith(script));
+    const { page } = await visit(origin);
+    const me = () => page.evaluate("client.ref('room', 'lobby').ask.me()");
+    await me();
+    await page.context().setOffline(true);
+    await until(async () => expect(await page.evaluate('seen')).toMatch(/connecting: .*device is offline/));
+    await page.context().setOffline(false);
+    expect(await me()).toEqual(ada);
+  });
+
   test('a frozen tab keeps its session; when its token expires meanwhile, it wakes and reads on', async () => {
     // The page says all that happens to it, and each line of Ada's that it reads.
     const script = `

@@ -138,6 +138,15 @@ describe.for(releases().filter((release) => !withoutGateway.includes(release)))(
     });
   });
 
+  test('recheck names the released gateway that cannot do it, which keeps working', async () => {
+    const user = newUser();
+    await expect(world.nodes.current.web.recheck(user)).rejects.toMatchObject({
+      code: 'ACTOR_UNKNOWN_MESSAGE',
+      message: expect.stringContaining('older release'),
+    });
+    await world.nodes.current.web.end(user);
+  });
+
   test.for(versions)('cluster.subscribe on the %s node gets the values of both nodes', async (node) => {
     const { cluster, prices } = world.nodes[node];
     await using feed = cluster.subscribe(prices);
