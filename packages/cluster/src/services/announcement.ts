@@ -5,8 +5,16 @@ import { bad, ByteReader, ByteWriter } from '@actor/core/membership';
 import { textMaxBytes } from '../remoting/wire.ts';
 import type { Offer } from './offer.ts';
 
+interface Addressed {
+  /**
+   * The incarnation of the receiver that the message is for. A channel addresses only a node id, so a queued message can reach the next
+   * incarnation, which counts from 1 again. Earlier releases don't send it.
+   */
+  readonly incarnation?: number;
+}
+
 /** What has come or gone since the announcement before. */
-export interface Announcement {
+export interface Announcement extends Addressed {
   readonly type: 'announcement';
   /** Counted from 1 between the same two lives of two nodes. */
   readonly number: number;
@@ -16,7 +24,7 @@ export interface Announcement {
 }
 
 /** An announcement has arrived. */
-export interface Receipt {
+export interface Receipt extends Addressed {
   readonly type: 'receipt';
   readonly number: number;
   /** Whether the sender has ever published on a topic. Earlier releases don't say, and don't report lost values either. */
@@ -40,7 +48,9 @@ export function encodeAnnouncement(message: Announcement | Receipt): Uint8Array 
   const out = new ByteWriter().byte(version);
   if (message.type === 'receipt') {
     out.byte(1).whole(message.number);
-    if (message.hasPublished !== undefined) out.byte(Number(message.hasPublished));
+    if (message.hasPublished === undefined) return out.finish();
+    out.byte(Number(message.hasPublished));
+    if (message.incarnation !== undefined) out.whole(message.incarnation);
     return out.finish();
   }
   out.byte(0).whole(message.number);
@@ -52,7 +62,9 @@ export function encodeAnnouncement(message: Announcement | Receipt): Uint8Array 
         .text(offer.path)
         .whole(offer.uid === undefined ? 0 : offer.uid + 1);
   });
-  if (message.lostTopics !== undefined) out.list(message.lostTopics, (name) => void out.text(name));
+  if (message.lostTopics !== undefined || message.incarnation !== undefined)
+    out.list(message.lostTopics ?? [], (name) => void out.text(name));
+  if (message.incarnation !== undefined) out.whole(message.incarnation);
   return out.finish();
 }
 
@@ -62,14 +74,18 @@ export function decodeAnnouncement(bytes: Uint8Array): Announcement | Receipt {
   if (input.byte() < version) throw bad('its version is unknown');
   const type = input.byte();
   const number = input.whole();
-  if (type === 1)
-    return { type: 'receipt', number, ...(!input.isDone && { hasPublished: input.byte() !== 0 }) };
+  if (type === 1) {
+    if (input.isDone) return { type: 'receipt', number };
+    return { type: 'receipt', number, hasPublished: input.byte() !== 0, ...readAddress(input) };
+  }
   if (type !== 0) throw bad('its type is unknown');
   const changes = input.list(changesMax, () => readChange(input));
   if (input.isDone) return { type: 'announcement', number, changes };
   const lostTopics = input.list(changesMax, () => input.text(textMaxBytes));
-  return { type: 'announcement', number, changes, lostTopics };
+  return { type: 'announcement', number, changes, lostTopics, ...readAddress(input) };
 }
+
+const readAddress = (input: ByteReader): Addressed => (input.isDone ? {} : { incarnation: input.whole() });
 
 function readChange(input: ByteReader): OfferChange {
   const number = input.whole();

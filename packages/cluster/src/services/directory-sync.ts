@@ -172,7 +172,7 @@ export class DirectorySync {
     if (isUp) {
       // Without waiting for the backoff, which may have grown to seconds.
       const { unconfirmed } = peer.correspondence;
-      if (unconfirmed !== undefined) this.#send(nodeId, unconfirmed);
+      if (unconfirmed !== undefined) this.#send(peer, unconfirmed);
     } else if (this.#options.topics.hasSubscribers) {
       // With gossip, a member that this node can't reach may stay a member indefinitely.
       peer.wasDisconnected = true;
@@ -201,7 +201,7 @@ export class DirectorySync {
     const announcement = peer.correspondence.next();
     peer.timer = undefined;
     if (announcement === undefined) return this.#review();
-    this.#send(peer.member.nodeId, announcement);
+    this.#send(peer, announcement);
     peer.timer = this.#options.runtime.after(peer.waitMs, () => this.#repeat(peer));
     peer.waitMs = Math.min(2 * peer.waitMs, repeatMaxMs);
   }
@@ -217,9 +217,9 @@ export class DirectorySync {
     if ([...this.#peers.values()].every(({ correspondence }) => correspondence.isDone)) this.#allTold();
   }
 
-  #send(to: NodeId, message: Announcement | Receipt): void {
+  #send({ member: { nodeId, incarnation } }: Peer, message: Announcement | Receipt): void {
     // What is not taken is lost as what a link loses, and said again.
-    this.#options.channel.send(to, encodeAnnouncement(message));
+    this.#options.channel.send(nodeId, encodeAnnouncement({ ...message, incarnation }));
   }
 
   #receive(from: PeerIdentity, bytes: Uint8Array): void {
@@ -229,6 +229,8 @@ export class DirectorySync {
     // Not a member here yet, or no more: it will say it again if it is one.
     if (peer?.member.incarnation !== from.incarnation) return;
     const message = this.#read(from, bytes);
+    const self = this.#members.find(({ nodeId }) => nodeId === this.#options.nodeId);
+    if (message?.incarnation !== undefined && message.incarnation !== self?.incarnation) return;
     if (message?.type === 'announcement') this.#hear(peer, message);
     if (message?.type === 'receipt') this.#confirm(peer, message);
   }
@@ -254,7 +256,7 @@ export class DirectorySync {
     if (change === undefined) return;
     const { directory, topics } = this.#options;
     const { hasPublished } = topics;
-    this.#send(peer.member.nodeId, { type: 'receipt', number: announcement.number, hasPublished });
+    this.#send(peer, { type: 'receipt', number: announcement.number, hasPublished });
     directory.change(change);
     for (const topic of change.lostTopics ?? []) topics.lost(topic);
   }

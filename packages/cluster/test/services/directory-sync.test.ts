@@ -112,6 +112,17 @@ describe('what is heard', () => {
     expect(sent).toEqual([]);
   });
 
+  test('for an earlier incarnation of this node does not take the place of the first announcement', () => {
+    members = [member('a', 2), member('b')];
+    receive(
+      member('b'),
+      encodeAnnouncement({ type: 'announcement', number: 1, changes: [], incarnation: 1 }),
+    );
+    expect(sent).toEqual([]);
+    receive(member('b'), encodeAnnouncement({ ...decodeAnnouncement(carts), incarnation: 2 }));
+    expect(found()).toEqual(['tcp://b:1/one']);
+  });
+
   test('ends with the life that it was heard in', () => {
     receive(member('b'), carts);
     register('two');
