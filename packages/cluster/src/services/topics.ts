@@ -12,6 +12,7 @@ import {
   type NodeId,
   protocol,
   type Protocol,
+  resume,
   type Runtime,
   type SchemaResult,
   type SendResult,
@@ -137,6 +138,11 @@ export class Topics implements TopicObserver {
       actor(this.#contract, {
         // As the feeds do that it fills: of a price, the last one counts.
         mailbox: bounded(deskMax, 'drop-oldest'),
+        // An interceptor can fail the handler, which leaves no dead letter. Restarts would end by stopping the desk permanently.
+        supervise: () => {
+          this.lost(allTopics);
+          return resume();
+        },
         on: { publish: (_ctx, { topic, value, original }) => this.#find(topic)?.deliver(value, original) },
       }),
     );

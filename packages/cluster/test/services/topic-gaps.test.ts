@@ -166,6 +166,25 @@ test('a connection that drops and comes back loses nothing and is no gap', async
   expect(seen).toMatchObject({ values: [1, 2], reports: 0 });
 });
 
+test('an interceptor that throws causes a gap, and never ends the subscriptions of the node', async () => {
+  let isRefusing = true;
+  const handle = (_: unknown, next: () => unknown): unknown => {
+    if (isRefusing) throw new Error('not signed in');
+    return next();
+  };
+  await world.start('a', { interceptors: [{ handle }] });
+  const seen = await ready('a');
+  publish('a', 0);
+  await pass();
+  expect.soft(seen.reports).toBe(1);
+  for (let price = 1; price <= 20; price += 1) publish('a', price);
+  await pass(60_000);
+  isRefusing = false;
+  publish('a', 21);
+  await pass();
+  expect(seen.values).toEqual([21]);
+});
+
 describe('missed counts, and onGap reports,', () => {
   test('values that overflow the node or the buffer', async () => {
     const a = await world.start('a');
