@@ -46,7 +46,9 @@ export class Subscriptions implements Reader {
   #open: readonly Subscription[] = [];
   #behind: Set<Broadcast> | undefined;
   #owesSignals = false;
-  #hold: Timer | undefined;
+  #hold: { readonly timer: Timer; readonly untilMs: number } | undefined;
+  /** When the last hold ended, and how much of its time was left. */
+  #released: { readonly atMs: number; readonly leftMs: number } | undefined;
 
   constructor(context: SubscriptionsContext, subscriber: Subscriber) {
     this.#context = context;
@@ -63,7 +65,7 @@ export class Subscriptions implements Reader {
   }
 
   async begin(call: Waiting): Promise<void> {
-    const { exposures, guard, broadcasts, settings, runtime } = this.#context;
+    const { exposures, guard, broadcasts, settings } = this.#context;
     const id = call.frame.head as number;
     try {
       const name = textOf('name of a topic', call.frame.fields['to']);
@@ -91,7 +93,7 @@ export class Subscriptions implements Reader {
         skips,
       });
       this.#writeItem(id, isReady ? since : { after: since });
-      if (!broadcast.isReady) this.#hold ??= runtime.after(holdMaxMs, () => this.#release());
+      if (!broadcast.isReady) this.#holdCalls(call);
     } catch (error) {
       if (!call.isVoid) this.#fail(id, error);
     }
@@ -172,12 +174,24 @@ export class Subscriptions implements Reader {
     this.#subscriber.outbox.write(JSON.stringify({ item: id, p }));
   }
 
+  #holdCalls({ arrivedMs }: Waiting): void {
+    const { runtime } = this.#context;
+    const last = this.#released;
+    // Subscriptions that have queued behind a hold share its time. Otherwise the delays would add up for the calls between them.
+    const ms = last !== undefined && arrivedMs < last.atMs ? last.leftMs : holdMaxMs;
+    if (this.holdsCalls || ms <= 0) return;
+    this.#hold = { timer: runtime.after(ms, () => this.#release()), untilMs: runtime.monotonicMs() + ms };
+  }
+
   #releaseIfReady(): void {
     if (this.holdsCalls && this.#open.every(({ broadcast }) => broadcast.isReady)) this.#release();
   }
 
   #release(): void {
-    this.#hold?.cancel();
+    if (this.#hold === undefined) return;
+    const atMs = this.#context.runtime.monotonicMs();
+    this.#released = { atMs, leftMs: this.#hold.untilMs - atMs };
+    this.#hold.timer.cancel();
     this.#hold = undefined;
     this.#subscriber.proceed();
   }
