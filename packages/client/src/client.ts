@@ -50,7 +50,7 @@ export interface SubscribeOptions {
   readonly onError?: ((error: unknown) => void) | undefined;
   /**
    * Called when values have been skipped or may have been lost since `ready`, without waiting for another value. Reload the state that
-   * the topic updates.
+   * the topic updates. Losses in quick succession are reported at once, and then once per second.
    * @defaultValue a loss that `missed` can't count goes to `onError` of the client, as ACTOR_LINK_LOST
    */
   readonly onGap?: (() => void) | undefined;

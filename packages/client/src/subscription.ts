@@ -7,6 +7,9 @@ import { request, retrying } from './request.ts';
 import type { NewsListener, Session } from './session.ts';
 import { fromWire } from './wire/values.ts';
 
+/** `onGap` usually reloads state, which would slow a reader down further if it ran for each skip. */
+const gapIntervalMs = 1_000;
+
 export function subscribe(
   session: Session,
   topic: string,
@@ -25,8 +28,17 @@ export function subscribe(
   let isReady = false;
   let hasStarted = false;
   let retry = retrying(session, Infinity, signal);
+  const { runtime } = session.settings;
+  let isReportDue = false;
+  let nextReportMs = 0;
   const reportGap = (): void => {
-    if (onGap) guarded(onGap);
+    if (!onGap || isReportDue) return;
+    isReportDue = true;
+    runtime.after(Math.max(0, nextReportMs - runtime.monotonicMs()), () => {
+      isReportDue = false;
+      nextReportMs = runtime.monotonicMs() + gapIntervalMs;
+      if (!signal.aborted && !session.closing) guarded(onGap);
+    });
   };
   const hear: NewsListener = (name, n, json) => {
     if (name !== topic || takenBy !== session.id || n <= last || signal.aborted) return;
@@ -34,7 +46,7 @@ export function subscribe(
     const missed = gap + skipped;
     [last, gap] = [n, 0];
     guarded(() => listener(fromWire(json), missed));
-    if (skipped && !signal.aborted) reportGap();
+    if (skipped) reportGap();
   };
   const ready = new Promise<void>((resolve, reject) => {
     const take = (item: unknown): void => {

@@ -76,6 +76,17 @@ describe('ready', () => {
     await world.pass(2_000);
     expect(all[4]).toMatchObject({ isReady: true, gaps: 0 });
   });
+
+  test('with an unreachable member delays a page that alternates subscriptions and asks only once', async () => {
+    const world = await twoNodes();
+    world.network.oneWay(['a'], ['b']);
+    const page = world.client();
+    const answers = numbers(20).map((key) => {
+      follow(world, `prices/${key}`, page);
+      return page.lobby.ask.me(undefined, { timeoutMs: 700 });
+    });
+    expect(await world.settle(Promise.all(answers))).toHaveLength(20);
+  });
 });
 
 describe('without a later value, a gap is reported', () => {
@@ -140,6 +151,22 @@ test('onGap reports values that a cut has skipped, and is silent after a cut tha
   for (const cents of [1, 2]) world.node('a').publish(prices, { cents });
   await world.pass(2_000);
   expect(seen).toMatchObject({ values: [[2, 1]], gaps: 1 });
+});
+
+test('onGap of a reader that keeps falling behind is called once per second, and after the last loss', async () => {
+  const world = await World.of();
+  const seen = follow(world);
+  await world.pass(500);
+  for (const _ of numbers(10)) {
+    world.wire.stall();
+    for (const __ of numbers(20)) world.node('a').publish(prices, { cents: 1, pad: 'x'.repeat(10_000) });
+    await world.pass(20);
+    world.wire.flow();
+    await world.pass(20);
+  }
+  expect(seen.gaps).toBe(1);
+  await world.pass(5_000);
+  expect(seen.gaps).toBe(2);
 });
 
 test('a client that has not asked for signals gets only numbers: at once, and after a gap', async () => {
