@@ -160,6 +160,20 @@ test('a topic gives its last value, tells the latest listener of each once, and 
   await shows('c failed undefined closed');
 });
 
+test('useTopic works with a test double whose subscribe returns a plain function', async () => {
+  const { render, shows, shown } = await page();
+  const unsubscribe = vi.fn<() => void>();
+  const double = { subscribe: () => unsubscribe } as never;
+  const Price = () => {
+    const { status, isReady } = useTopic(double, 'prices');
+    return shown(`${status} ${isReady}`);
+  };
+  render(h(Price));
+  await shows('pending true');
+  render('gone');
+  await vi.waitFor(() => expect(unsubscribe).toHaveBeenCalledOnce(), patiently);
+});
+
 test('useTopic says when it is ready and counts gaps, for each topic separately', async () => {
   const { render, shows, client, cluster, shown, renders } = await page();
   const Price = ({ name }: { name: string }) => {

@@ -97,8 +97,8 @@ export function useTopic<T extends Topic<unknown>>(
           onGap: () => report({ gaps: (gaps += 1) }),
         },
       );
-      // A failure reaches `onError`.
-      subscription.ready.then(
+      // A failure reaches `onError`. A test double that was written for an earlier release has no `ready`.
+      Promise.resolve(subscription.ready).then(
         () => report({ isReady: true }),
         () => {},
       );
