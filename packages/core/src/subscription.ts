@@ -13,8 +13,8 @@ export interface SubscriptionOptions extends FeedOptions {
 /** The values of a topic. A value that is published after `ready` is delivered, counted in `missed`, or followed by a gap. */
 export interface Subscription<T> extends Feed<T> {
   /**
-   * Resolves when all members know of the subscription, or when it ends. It waits at most two seconds: a member that confirms
-   * later causes a gap. It never rejects.
+   * Resolves when all members know of the subscription, or when it ends. If a member has not confirmed after two seconds, it
+   * resolves and a gap is reported. It never rejects.
    */
   readonly ready: Promise<void>;
   /** The number of values that reached this node but not this reader, because a buffer was full or the schema refused them. */

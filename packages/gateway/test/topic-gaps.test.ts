@@ -74,7 +74,7 @@ describe('ready', () => {
     await world.pass(100);
     expect(all[4]).toMatchObject({ isReady: false, values: [[1, 0]] });
     await world.pass(2_000);
-    expect(all[4]).toMatchObject({ isReady: true, gaps: 0 });
+    expect(all[4]).toMatchObject({ isReady: true, gaps: 1 });
   });
 
   test('with an unreachable member delays a page that alternates subscriptions and asks only once', async () => {

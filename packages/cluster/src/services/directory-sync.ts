@@ -68,6 +68,8 @@ const repeatMinMs = 200;
 const repeatMaxMs = 5_000;
 /** After this many repeats, which take three seconds, subscribers are told that they may be missing the member's values. */
 const unreachableRepeats = 4;
+/** They are told again after each such number of repeats, which take about 30 seconds, because the member may go on publishing. */
+const reminderRepeats = 6;
 
 export class DirectorySync {
   readonly #options: DirectorySyncOptions;
@@ -208,7 +210,7 @@ export class DirectorySync {
 
   #repeat(peer: Peer): void {
     peer.repeats += 1;
-    if (peer.repeats === unreachableRepeats) this.#options.topics.lost(allTopics);
+    if (peer.repeats % reminderRepeats === unreachableRepeats) this.#options.topics.lost(allTopics);
     this.#say(peer);
   }
 

@@ -24,7 +24,7 @@ export class SubscribedTopic {
   constructor(schema: StandardSchema | undefined, peers: Iterable<NodeId>, runtime: Runtime) {
     this.schema = schema;
     this.#unconfirmed = new Set(peers);
-    this.#timer = this.#isReady ? undefined : runtime.after(readyTimeoutMs, () => this.#becomeReady());
+    this.#timer = this.#isReady ? undefined : runtime.after(readyTimeoutMs, () => this.#stopWaiting());
   }
 
   add(subscription: TopicSubscription): void {
@@ -69,6 +69,12 @@ export class SubscribedTopic {
 
   get #isReady(): boolean {
     return this.#unconfirmed.size === 0;
+  }
+
+  /** A member doesn't know of the subscription, so its values are lost from the start. */
+  #stopWaiting(): void {
+    this.#becomeReady();
+    this.reportGap();
   }
 
   #becomeReady(): void {

@@ -1,6 +1,7 @@
 // A value that is published after `ready` is delivered, counted in `missed`, or followed by a gap.
 
 import { type StandardSchema, topic, type Topic } from '@actor/core';
+import { gossip } from '@actor/gossip';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { ClusterManager } from '../../src/index.ts';
 import { LogBook, World } from '../world.ts';
@@ -53,14 +54,14 @@ describe('ready', () => {
     }
   });
 
-  test('stops waiting for an unreachable member, whose late confirmation is a gap', async () => {
+  test('stops waiting for an unreachable member, which is a gap, and so is its late confirmation', async () => {
     await world.of('ab');
     const mend = world.network.oneWay(['a'], ['b']);
     const seen = follow(world.node('a'));
     await pass(1_900);
     expect(seen.isReady).toBe(false);
     await pass(200);
-    expect(seen).toMatchObject({ isReady: true, reports: 0 });
+    expect(seen).toMatchObject({ isReady: true, reports: 1 });
     expect(publish('b', 1)).toBe('no-route');
     mend();
     await world.simulation.runUntil(() => publish('b', 2) === 'accepted', { what: 'b knows' });
@@ -112,6 +113,18 @@ describe('without a later value, a gap is reported', () => {
     expect(seen.reports).toBeGreaterThan(reportsAtLastLoss);
   });
 
+  test('repeatedly while an unreachable node stays a member, also to a later subscriber', async () => {
+    await world.of('abc', { gossip: gossip() });
+    await ready('a');
+    world.network.partition(['a'], ['b']);
+    await pass(10_000);
+    const later = await ready('a');
+    publish('b', 1);
+    await pass(30_000);
+    expect([world.view('a'), later.values, later.reports]).toEqual(['abc', [], 1]);
+    world.network.heal();
+  });
+
   test('when a member joins that has published, but not for one that has not', async () => {
     await world.start('a');
     const seen = await ready('a');
@@ -143,6 +156,14 @@ describe('without a later value, a gap is reported', () => {
     mend();
     await pass(1_000);
     expect(seen.reports).toBe(1);
+  });
+
+  test('when the receiving node cannot decode a value', async () => {
+    await world.of('ab', {}, { a: { remoting: { depthMax: 4 } } });
+    const seen = await ready('a');
+    expect(publish('b', [[[[[[1]]]]]])).toBe('accepted');
+    await pass();
+    expect(seen).toMatchObject({ values: [], reports: 1 });
   });
 
   test('when many topics lose values at once', async () => {
