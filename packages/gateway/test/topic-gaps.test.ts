@@ -169,7 +169,7 @@ test('onGap of a reader that keeps falling behind is called once per second, and
   expect(seen.gaps).toBe(2);
 });
 
-test('a client that has not asked for signals gets only numbers: at once, and after a gap', async () => {
+test('a client that has not asked for signals gets one number, at once', async () => {
   const world = await twoNodes();
   const old = await world.raw();
   await old.say({ subscribe: 1, to: 'prices' });
@@ -177,7 +177,23 @@ test('a client that has not asked for signals gets only numbers: at once, and af
     world.node('b').publish(prices, value as never);
     await world.pass(1_500);
   }
-  expect(old.frames('item').map(({ p }) => p)).toEqual([0, 0]);
+  expect(old.frames('item').map(({ p }) => p)).toEqual([0]);
+});
+
+test('a client without signals gets the last value after a cut that also swallowed a gap', async () => {
+  const world = await twoNodes();
+  const old = await world.raw();
+  await old.say({ subscribe: 1, to: 'prices' });
+  old.wire.stall();
+  for (const value of [{ cents: 1 }, () => {}]) {
+    world.node('b').publish(prices, value as never);
+    await world.pass(100);
+  }
+  old.wire.cut();
+  const resumed = await world.raw({ hello: 1, token: 'eve', session: old.session, seen: 1 });
+  // Such a client ignores the values up to the number in the last item.
+  const last = Math.max(0, ...resumed.frames('item').map(({ p }) => p as number));
+  expect(resumed.frames('news').filter(({ n }) => (n as number) > last)).toHaveLength(1);
 });
 
 test("a topic's transform runs once", async () => {

@@ -28,7 +28,7 @@ interface Subscription {
   readonly broadcast: Broadcast;
   /** Values up to this number came before it. */
   readonly since: number;
-  /** The client has asked for signals. Clients of earlier releases understand only numbers. */
+  /** The client has asked for signals. A client of an earlier release takes each item for a new start, and would skip the values before it. */
   readonly takesSignals: boolean;
   /** The state of the broadcast as the client was last told it. */
   isReady: boolean;
@@ -154,17 +154,17 @@ export class Subscriptions implements Reader {
   }
 
   #sendSignals(subscription: Subscription): void {
+    if (!subscription.takesSignals) return;
     const { outbox } = this.#subscriber;
     // Signals are counted frames, which must not pile up for a client that doesn't acknowledge them.
     if (outbox.isFull || outbox.bytes >= this.#context.settings.sessionMaxBytes) {
       this.#owesSignals = true;
       return;
     }
-    const { id, broadcast, takesSignals } = subscription;
+    const { id, broadcast } = subscription;
     const { isReady, count, gaps, skips } = broadcast;
     if (subscription.isReady ? gaps > subscription.gaps : isReady) this.#writeItem(id, count);
-    else if (takesSignals && subscription.isReady && skips > subscription.skips)
-      this.#writeItem(id, 'skipped');
+    else if (subscription.isReady && skips > subscription.skips) this.#writeItem(id, 'skipped');
     subscription.isReady ||= isReady;
     subscription.gaps = gaps;
     subscription.skips = skips;
