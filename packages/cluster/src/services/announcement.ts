@@ -21,6 +21,8 @@ export interface Announcement extends Addressed {
   readonly changes: readonly OfferChange[];
   /** Topics of which the sender may have failed to deliver a value to the receiver, or {@link allTopics}. */
   readonly lostTopics?: readonly string[];
+  /** The sender is about to leave, and each value that it has published has arrived or been reported as lost. The next announcement may revoke this. */
+  readonly isFlushed?: boolean;
 }
 
 /** An announcement has arrived. */
@@ -64,7 +66,9 @@ export function encodeAnnouncement(message: Announcement | Receipt): Uint8Array 
   });
   if (message.lostTopics !== undefined || message.incarnation !== undefined)
     out.list(message.lostTopics ?? [], (name) => void out.text(name));
-  if (message.incarnation !== undefined) out.whole(message.incarnation);
+  if (message.incarnation === undefined) return out.finish();
+  out.whole(message.incarnation);
+  if (message.isFlushed !== undefined) out.byte(Number(message.isFlushed));
   return out.finish();
 }
 
@@ -82,7 +86,8 @@ export function decodeAnnouncement(bytes: Uint8Array): Announcement | Receipt {
   const changes = input.list(changesMax, () => readChange(input));
   if (input.isDone) return { type: 'announcement', number, changes };
   const lostTopics = input.list(changesMax, () => input.text(textMaxBytes));
-  return { type: 'announcement', number, changes, lostTopics, ...readAddress(input) };
+  const announcement = { type: 'announcement', number, changes, lostTopics, ...readAddress(input) } as const;
+  return input.isDone ? announcement : { ...announcement, isFlushed: input.byte() !== 0 };
 }
 
 const readAddress = (input: ByteReader): Addressed => (input.isDone ? {} : { incarnation: input.whole() });

@@ -20,7 +20,10 @@ export class Correspondence {
   readonly #owed: Map<number, OfferChange>;
   readonly #offerOf: (offer: NonNullable<OfferChange['offer']>) => Offer;
   readonly #lostTopics = new Set<string>();
+  /** An announcement is due, even an empty one. */
   #isProbeOwed = false;
+  #isFlushed = false;
+  #isPeerFlushed = false;
   #announcement: Announcement | undefined;
   #said = 0;
   #heard = 0;
@@ -52,6 +55,22 @@ export class Correspondence {
     return this.#announcement;
   }
 
+  /** The changes that the other side has not confirmed, whether or not they have been sent. */
+  get pendingChanges(): readonly OfferChange[] {
+    return [...(this.#announcement?.changes ?? []), ...this.#owed.values()];
+  }
+
+  /** What the other side last said in {@link Announcement.isFlushed}. */
+  get isPeerFlushed(): boolean {
+    return this.#isPeerFlushed;
+  }
+
+  /** Sets {@link Announcement.isFlushed} for all later announcements, and makes one due if that is a change. */
+  setFlushed(isFlushed: boolean): void {
+    this.#isProbeOwed ||= isFlushed !== this.#isFlushed;
+    this.#isFlushed = isFlushed;
+  }
+
   /** Queues the notice that a value of the topic may not have reached the other side. */
   oweLoss(topic: string): void {
     this.#lostTopics.add(topic);
@@ -62,7 +81,7 @@ export class Correspondence {
 
   /** Makes sure that an announcement is outstanding, even an empty one, so that the other side has to answer. */
   oweProbe(): void {
-    this.#isProbeOwed = this.#announcement === undefined;
+    this.#isProbeOwed ||= this.#announcement === undefined;
   }
 
   /** What has to be said now: the same until there is a receipt for it; undefined when the other side knows all. */
@@ -70,7 +89,13 @@ export class Correspondence {
     if (this.#announcement === undefined && this.#owesAnything) {
       this.#said += 1;
       const losses = this.#lostTopics.size > 0 && { lostTopics: [...this.#lostTopics] };
-      this.#announcement = { type: 'announcement', number: this.#said, changes: this.#take(), ...losses };
+      this.#announcement = {
+        type: 'announcement',
+        number: this.#said,
+        changes: this.#take(),
+        ...losses,
+        ...(this.#isFlushed && { isFlushed: true }),
+      };
       this.#lostTopics.clear();
       this.#isProbeOwed = false;
     }
@@ -85,7 +110,7 @@ export class Correspondence {
   }
 
   /** What is new in it; undefined when it can't follow on what was heard before. */
-  hear({ number, changes, lostTopics = [] }: Announcement): Heard | undefined {
+  hear({ number, changes, lostTopics = [], isFlushed = false }: Announcement): Heard | undefined {
     if (number <= this.#heard) return {};
     if (number > this.#heard + 1) return undefined;
     const gone: Offer[] = [];
@@ -101,6 +126,7 @@ export class Correspondence {
       come.push(offer);
     }
     this.#heard = number;
+    this.#isPeerFlushed = isFlushed;
     return { gone, come, lostTopics };
   }
 

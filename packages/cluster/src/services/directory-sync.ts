@@ -18,6 +18,7 @@ import {
   type Announcement,
   decodeAnnouncement,
   encodeAnnouncement,
+  type OfferChange,
   type Receipt,
 } from './announcement.ts';
 import { Correspondence } from './correspondence.ts';
@@ -31,9 +32,9 @@ export interface TopicObserver {
   readonly hasSubscribers: boolean;
   /** Whether the key of a registration is that of a subscription. */
   isTopic(key: string): boolean;
-  /** The member knows of a registration. If it has published before, it may have done so without knowing. */
-  confirmed(nodeId: NodeId, key: string, number: number, hasPublished: boolean): void;
-  peerGone(nodeId: NodeId): void;
+  /** The member has confirmed a registration, or never will. Values that it published without knowing of it are lost. */
+  settle(nodeId: NodeId, key: string, number: number, mayHaveLost: boolean): void;
+  peerGone(nodeId: NodeId, mayHaveLost: boolean): void;
   /** Values of the topic, or of {@link allTopics}, may not have reached this node. */
   lost(topic: string): void;
 }
@@ -78,6 +79,8 @@ export class DirectorySync {
   #members: readonly Member[] = [];
   #isDue = false;
   #isOver = false;
+  /** The node is leaving, and has published nothing since it began to flush its messages. */
+  #isQuiet = false;
   /** Somebody waits until all members know everything. */
   #allTold: (() => void) | undefined;
 
@@ -129,10 +132,34 @@ export class DirectorySync {
   withdraw(): Promise<void> {
     for (const { number } of this.#options.registrations) this.#owe(number, undefined);
     if (this.#peers.size > 0) this.#options.topics.lost(allTopics);
-    return new Promise((resolve) => {
-      this.#allTold = resolve;
-      this.#review();
-    });
+    return this.#untilAllTold();
+  }
+
+  /** Called before a leaving node waits for its messages to be acknowledged. */
+  beginFlush(): void {
+    this.#isQuiet = true;
+  }
+
+  /**
+   * Called when those messages are acknowledged. Tells the members with subscribers that they have all values of this node, so that its
+   * departure is no gap. Resolves when they know.
+   */
+  async announceFlushed(): Promise<void> {
+    if (!this.#isQuiet) return;
+    for (const { correspondence } of this.#peers.values())
+      correspondence.setFlushed(
+        [...correspondence.offers].some(({ key }) => this.#options.topics.isTopic(key)),
+      );
+    this.#schedule();
+    await this.#untilAllTold();
+  }
+
+  /** A value has been published, which revokes {@link DirectorySync.announceFlushed}. */
+  published(): void {
+    if (!this.#isQuiet) return;
+    this.#isQuiet = false;
+    for (const { correspondence } of this.#peers.values()) correspondence.setFlushed(false);
+    this.#schedule();
   }
 
   /** What others have registered is out of reach from now on. */
@@ -162,10 +189,14 @@ export class DirectorySync {
   }
 
   #end(peer: Peer): void {
+    const { directory, topics } = this.#options;
+    const { member, correspondence } = peer;
     peer.timer?.cancel();
-    this.#peers.delete(peer.member.nodeId);
-    this.#options.directory.change({ gone: peer.correspondence.offers });
-    this.#options.topics.peerGone(peer.member.nodeId);
+    this.#peers.delete(member.nodeId);
+    directory.change({ gone: correspondence.offers });
+    // The member has flushed only the values of the subscriptions that it knew.
+    if (correspondence.isPeerFlushed) this.#settle(peer, correspondence.pendingChanges, true);
+    topics.peerGone(member.nodeId, !correspondence.isPeerFlushed);
   }
 
   #linkChanged({ nodeId, incarnation }: PeerIdentity, isUp: boolean): void {
@@ -214,6 +245,13 @@ export class DirectorySync {
     this.#say(peer);
   }
 
+  #untilAllTold(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#allTold = resolve;
+      this.#review();
+    });
+  }
+
   #review(): void {
     if (this.#allTold === undefined) return;
     if ([...this.#peers.values()].every(({ correspondence }) => correspondence.isDone)) this.#allTold();
@@ -243,14 +281,17 @@ export class DirectorySync {
     if (!peer.correspondence.received(number)) return;
     // An earlier release doesn't report the values that it dropped while the link was down.
     if (peer.wasDisconnected && hasPublished === undefined) topics.lost(allTopics);
-    for (const change of changes)
-      if (change.offer !== undefined)
-        topics.confirmed(peer.member.nodeId, change.offer.key, change.number, hasPublished ?? true);
+    this.#settle(peer, changes, hasPublished ?? true);
     peer.timer?.cancel();
     peer.waitMs = repeatMinMs;
     peer.repeats = 0;
     peer.wasDisconnected = false;
     this.#say(peer);
+  }
+
+  #settle({ member }: Peer, changes: readonly OfferChange[], mayHaveLost: boolean): void {
+    for (const { offer, number } of changes)
+      if (offer !== undefined) this.#options.topics.settle(member.nodeId, offer.key, number, mayHaveLost);
   }
 
   #hear(peer: Peer, announcement: Announcement): void {

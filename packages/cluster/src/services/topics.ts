@@ -52,7 +52,7 @@ export interface TopicsOptions {
   readonly directory: Directory;
   readonly registrations: Registrations;
   /** Returns the sync of the current incarnation, if the node has started. */
-  readonly sync: () => Pick<DirectorySync, 'peers' | 'reportLoss'> | undefined;
+  readonly sync: () => Pick<DirectorySync, 'peers' | 'published' | 'reportLoss'> | undefined;
 }
 
 const protocolName = 'cluster-topics';
@@ -88,6 +88,7 @@ export class Topics implements TopicObserver {
   /** See {@link ClusterManager.publish}. */
   publish<T>({ name }: Topic<T>, value: T): SendResult {
     this.hasPublished = true;
+    this.#options.sync()?.published();
     const desks = this.#options.directory.find(name, this.#contract);
     const results = desks.map((desk) => desk.tell.publish({ topic: name, value }));
     return results.find((result) => result !== 'accepted') ?? results[0] ?? 'no-route';
@@ -113,14 +114,14 @@ export class Topics implements TopicObserver {
     return key.startsWith(keyPrefix);
   }
 
-  confirmed(nodeId: NodeId, key: string, number: number, hasPublished: boolean): void {
+  settle(nodeId: NodeId, key: string, number: number, mayHaveLost: boolean): void {
     const known = this.isTopic(key) ? this.#subscribed.get(key.slice(keyPrefix.length)) : undefined;
     // The receipt may be for an earlier registration of the same topic.
-    if (known?.number === number) known.topic.settle(nodeId, hasPublished);
+    if (known?.number === number) known.topic.settle(nodeId, mayHaveLost);
   }
 
-  peerGone(nodeId: NodeId): void {
-    for (const { topic } of this.#subscribed.values()) topic.settle(nodeId, true);
+  peerGone(nodeId: NodeId, mayHaveLost: boolean): void {
+    for (const { topic } of this.#subscribed.values()) topic.settle(nodeId, mayHaveLost);
   }
 
   lost(name: string): void {

@@ -53,7 +53,7 @@ beforeEach(() => {
   };
   const topics = {
     ...{ hasPublished: false, hasSubscribers: false, isTopic: () => false },
-    ...{ confirmed() {}, peerGone() {}, lost() {} },
+    ...{ settle() {}, peerGone() {}, lost() {} },
   };
   sync = new DirectorySync({
     ...{ nodeId: 'a', scheme: 'tcp', channel: channel as Channel, directory, registrations, topics },

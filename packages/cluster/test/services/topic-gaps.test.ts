@@ -187,6 +187,72 @@ test('a connection that drops and comes back loses nothing and is no gap', async
   expect(seen).toMatchObject({ values: [1, 2], reports: 0 });
 });
 
+describe('a member that stops gracefully', () => {
+  const stop = (node: string) => world.simulation.settle(world.node(node).stop());
+
+  test.each([
+    ['heartbeats', {}],
+    ['gossip', { gossip: gossip() }],
+  ])('is no gap if its values have arrived, with %s', async (_, config) => {
+    await world.of('abc', config);
+    const seen = await ready('a');
+    publish('b', 1);
+    await stop('b');
+    await stop('c');
+    await world.agree('a');
+    await pass(5_000);
+    expect(seen).toMatchObject({ values: [1], reports: 0 });
+  });
+
+  test('is a gap if a value is still on its way', async () => {
+    await world.of('abc');
+    const seen = await ready('a');
+    world.network.oneWay(['b'], ['a']);
+    publish('b', 1);
+    await stop('b');
+    await world.agree('ac');
+    await pass(1_000);
+    expect([seen.values, seen.reports > 0]).toEqual([[], true]);
+  });
+
+  test('is a gap if it has no acknowledgement for a value', async () => {
+    await world.of('ab');
+    const seen = await ready('a');
+    world.network.oneWay(['a'], ['b']);
+    publish('b', 1);
+    void world.node('b').stop({ deadlineMs: 1_000 });
+    await world.sees('a', 'left b');
+    await pass(1);
+    expect(seen.reports).toBe(1);
+  });
+
+  test('is a gap if it publishes after it has announced that its values have arrived', async () => {
+    await world.of('ab');
+    const seen = await ready('a');
+    world.network.set({ delayMinMs: 50, delayMeanMs: 50 });
+    const stopped = world.node('b').stop();
+    await pass(20);
+    expect(publish('b', 1)).toBe('accepted');
+    await world.simulation.settle(stopped);
+    await pass(1_000);
+    expect(seen.reports).toBe(1);
+  });
+
+  test('is a gap for a subscription that it has not confirmed', async () => {
+    await world.of('ab');
+    await ready('a', topic('other'));
+    world.network.oneWay(['a'], ['b']);
+    const seen = await ready('a');
+    await pass(1);
+    const { gaps } = seen.feed;
+    expect(publish('b', 1)).toBe('no-route');
+    void world.node('b').stop();
+    await world.sees('a', 'left b');
+    await pass(1);
+    expect(seen.feed.gaps).toBe(gaps + 1);
+  });
+});
+
 test('an interceptor that throws causes a gap, and never ends the subscriptions of the node', async () => {
   let isRefusing = true;
   const handle = (_: unknown, next: () => unknown): unknown => {
