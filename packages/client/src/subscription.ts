@@ -28,18 +28,7 @@ export function subscribe(
   let isReady = false;
   let hasStarted = false;
   let retry = retrying(session, Infinity, signal);
-  const { runtime } = session.settings;
-  let isReportDue = false;
-  let nextReportMs = 0;
-  const reportGap = (): void => {
-    if (!onGap || isReportDue) return;
-    isReportDue = true;
-    runtime.after(Math.max(0, nextReportMs - runtime.monotonicMs()), () => {
-      isReportDue = false;
-      nextReportMs = runtime.monotonicMs() + gapIntervalMs;
-      if (!signal.aborted && !session.closing) guarded(onGap);
-    });
-  };
+  const reportGap = throttled(session, signal, onGap);
   const hear: NewsListener = (name, n, json) => {
     if (name !== topic || takenBy !== session.id || n <= last || signal.aborted) return;
     const skipped = n - last - 1;
@@ -88,6 +77,22 @@ export function subscribe(
   // `onError` gets the error too, so an application need not await `ready`.
   ready.catch(() => {});
   return Object.assign(() => over.abort(), { ready });
+}
+
+/** Returns a function that schedules `onGap`: for now, or for one interval after its last call. */
+function throttled(session: Session, signal: AbortSignal, onGap: (() => void) | undefined): () => void {
+  const { runtime } = session.settings;
+  let isDue = false;
+  let nextMs = 0;
+  return () => {
+    if (!onGap || isDue) return;
+    isDue = true;
+    runtime.after(Math.max(0, nextMs - runtime.monotonicMs()), () => {
+      isDue = false;
+      nextMs = runtime.monotonicMs() + gapIntervalMs;
+      if (!signal.aborted && !session.closing) guarded(onGap);
+    });
+  };
 }
 
 const gapError = (topic: string): ActorError =>
