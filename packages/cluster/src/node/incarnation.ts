@@ -30,6 +30,7 @@ import { Entities, type EntityKind } from '../entities/entities.ts';
 import { entityWarnings } from '../entities/entity-health.ts';
 import type { Inspection } from '../inspection.ts';
 import { Inspector, type Look } from './inspector.ts';
+import { leavingSteps } from './leaving.ts';
 import { SettingsVersions } from './settings-versions.ts';
 import { StoreUpgrades } from './store-upgrades.ts';
 import { LegacyLeases } from './legacy-leases.ts';
@@ -89,8 +90,6 @@ const eventsMax = 1_000_000;
 const missedMs = 60_000;
 /** How much of the time to hand over goes at most into telling the others: one of them may not listen any more. */
 const newsShare = 0.4;
-/** How long a leaving node waits for members to confirm that its topics are flushed. A member that misses this only reports a gap. */
-const announceMaxMs = 250;
 
 export class Incarnation {
   /** Resolves when the others count this life as over. */
@@ -386,27 +385,9 @@ export class Incarnation {
   /** Goes with a word: what was sent has arrived, and the others see `member-left`. */
   async leave(deadlineMs: number): Promise<void> {
     const { runtime, logger, nodeId } = this.#options.config;
-    let isFlushed = false;
-    const flush = async (ms: number): Promise<void> => {
-      this.#directorySync?.beginFlush();
-      isFlushed = await within(
-        runtime,
-        ms,
-        (signal) => this.#remoting?.flushed({ signal }) ?? Promise.resolve(),
-      );
-    };
-    const announce = async (ms: number): Promise<void> => {
-      if (isFlushed)
-        await within(runtime, Math.min(ms, announceMaxMs), async () =>
-          this.#directorySync?.announceFlushed(),
-        );
-    };
-    const steps = [
-      { name: 'deregister', share: 0.2, run: () => this.discovery?.deregister(nodeId) ?? Promise.resolve() },
-      { name: 'flush', share: 0.5, run: flush },
-      { name: 'announce', share: 0.3, run: announce },
-      { name: 'leave', share: 0.9, run: () => this.#membership?.leave() ?? Promise.resolve() },
-    ];
+    const [remoting, directorySync, membership] = [this.#remoting, this.#directorySync, this.#membership];
+    const { discovery } = this;
+    const steps = leavingSteps({ nodeId, runtime, discovery, remoting, directorySync, membership });
     await shutDown(steps, { deadlineMs, runtime, logger });
   }
 

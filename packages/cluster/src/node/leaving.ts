@@ -1,0 +1,40 @@
+// The steps by which an incarnation leaves the cluster gracefully: it stops being discoverable, delivers what it has sent, and then
+// tells the members.
+
+import type { NodeId, Runtime } from '@actor/core';
+import type { Membership } from '@actor/core/plugin';
+import type { Remoting } from '../remoting/remoting.ts';
+import type { DirectorySync } from '../services/directory-sync.ts';
+import { type Step, within } from '../shutdown.ts';
+
+/** A component is undefined if it isn't configured or has not started. */
+interface LeavingNode {
+  readonly nodeId: NodeId;
+  readonly runtime: Runtime;
+  readonly discovery: { deregister(nodeId: NodeId): Promise<void> } | undefined;
+  readonly remoting: Remoting | undefined;
+  readonly directorySync: DirectorySync | undefined;
+  readonly membership: Membership | undefined;
+}
+
+/** How long to wait for members to confirm that this node's topics are flushed. A member that misses this only reports a gap. */
+const announceMaxMs = 250;
+
+export function leavingSteps(node: LeavingNode): readonly Step[] {
+  const { nodeId, runtime, discovery, remoting, directorySync, membership } = node;
+  let isFlushed = false;
+  const flush = async (ms: number): Promise<void> => {
+    directorySync?.beginFlush();
+    isFlushed = await within(runtime, ms, async (signal) => remoting?.flushed({ signal }));
+  };
+  const announce = async (ms: number): Promise<void> => {
+    if (isFlushed)
+      await within(runtime, Math.min(ms, announceMaxMs), async () => directorySync?.announceFlushed());
+  };
+  return [
+    { name: 'deregister', share: 0.2, run: async () => discovery?.deregister(nodeId) },
+    { name: 'flush', share: 0.5, run: flush },
+    { name: 'announce', share: 0.3, run: announce },
+    { name: 'leave', share: 0.9, run: async () => membership?.leave() },
+  ];
+}
