@@ -29,6 +29,8 @@ import { actor, ask, protocol } from '@actor/core';
 import { z } from 'zod';
 
 const Till = protocol('till', { pay: ask(z.number().transform((euros) => euros * 100), z.number()) });
+const Plain = protocol('plain', { pay: ask() });
+export const plainWorker = actor(Plain, { module: import.meta.url, on: { pay: (_, cents) => cents } });
 export const worker = actor(Till, { module: import.meta.url, on: { pay: (_, cents) => cents } });
 `;
 
@@ -36,10 +38,14 @@ test('a schema applies once for an actor in a thread', async () => {
   const file = new URL('../.cache/till-worker.js', import.meta.url);
   await mkdir(new URL('.', file), { recursive: true });
   await writeFile(file, workerSource);
-  const { worker } = (await import(file.href)) as { worker: typeof till };
+  const { worker, plainWorker } = (await import(file.href)) as Record<'worker' | 'plainWorker', typeof till>;
   const { cluster, web, url, client } = await served();
   const workers = cluster.system.spawn(pool(worker, { threads: 1, policy: 'round-robin' }));
-  web.expose(worker.protocol, { messages: ['pay'], to: () => workers });
+  const plain = cluster.system.spawn(pool(plainWorker, { threads: 1, policy: 'round-robin' }));
+  web.expose(worker.protocol, { messages: ['pay'], to: ({ key }) => (key === 'plain' ? plain : workers) });
+  expect(await call(`${url}/call/till/pay?key=plain`, '3', { 'actor-timeout-ms': '120000' })).toEqual([
+    200, 300,
+  ]);
   expect(await call(`${url}/call/till/pay`, '1', { 'actor-timeout-ms': '120000' })).toEqual([200, 100]);
   expect(await client().ref<typeof Till>('till').ask.pay(2)).toBe(200);
 });

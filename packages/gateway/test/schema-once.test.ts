@@ -2,8 +2,9 @@ import { reliable } from '@actor/client';
 import { actor, type ActorRef, ask, protocol, type Protocol } from '@actor/core';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { z } from 'zod';
+import type { Access } from '../src/index.ts';
 import { runs, Till, till } from './till.ts';
-import { reading, World } from './world.ts';
+import { numbers, reading, World } from './world.ts';
 
 beforeEach(() => void Object.assign(runs, { payload: [], reply: [] }));
 
@@ -23,7 +24,8 @@ const spawnTill = (world: World) => world.node('a').system.spawn(till) as ActorR
 
 describe.each([
   { where: 'the same node', gateway: 'a', payloadRuns: [1, 2, 3, 4] },
-  { where: 'another node', gateway: 'b', payloadRuns: [1, 1, 2, 2, 3, 3, 4, 4] },
+  // The gateway tries the schema on its output, and discards the result.
+  { where: 'another node', gateway: 'b', payloadRuns: [1, 2, 3, 4, 100, 200, 300, 400] },
 ])('with the actor on $where', ({ gateway, payloadRuns }) => {
   test.each(['directly', 'resent through a relay'])('schemas apply once to calls sent %s', async (way) => {
     const { world, client } = await exposing(Till, spawnTill, gateway);
@@ -54,8 +56,13 @@ describe.each([
   });
 
   /** Returns what a handler receives when the exposed protocol has one schema and the actor's has another. */
-  async function received(exposedSchema: z.ZodType, actorSchema: z.ZodType | undefined, payload: unknown) {
-    const Inner = protocol('inner', { echo: ask(actorSchema as z.ZodType) });
+  async function received(
+    exposedSchema: z.ZodType,
+    actorSchema: z.ZodType | undefined,
+    payload: unknown,
+    actorProtocol = actorSchema === exposedSchema ? 'outer' : 'inner',
+  ) {
+    const Inner = protocol(actorProtocol, { echo: ask(actorSchema as z.ZodType) });
     const Outer = protocol('outer', { echo: ask(exposedSchema, z.unknown()) });
     const echo = actor(Inner, { on: { echo: (_, value) => value as never } });
     const { world, client } = await exposing(
@@ -70,6 +77,48 @@ describe.each([
     const schema = z.object({ users: z.array(z.object({ name: z.string() })) });
     const payload = { users: [{ name: 'eve', isAdmin: true }], isAdmin: true };
     expect(await received(schema, undefined, payload)).toEqual({ users: [{ name: 'eve' }] });
+  });
+
+  test('an actor without a schema gets transformed values and generated defaults, and no unknown field', async () => {
+    let ids = 0;
+    const schema = z
+      .object({ euros: z.number(), id: z.number().default(() => (ids += 1)) })
+      .transform(({ euros, id }) => ({ cents: euros * 100, id }));
+    expect(await received(schema, undefined, { euros: 1, isAdmin: true })).toEqual({ cents: 100, id: 1 });
+  });
+
+  test("an actor of another protocol applies its own schema to the exposed schema's output", async () => {
+    const times = (factor: number) => z.number().transform((value) => value * factor);
+    expect(await received(times(100), times(2), 1)).toBe(200);
+  });
+
+  test('a wider schema under the same protocol name gets no field that the exposed one strips', async () => {
+    const exposed = z.object({ name: z.string().trim() });
+    const own = z.object({ name: z.string(), isAdmin: z.boolean().default(false) });
+    const payload = { name: ' eve ', isAdmin: true };
+    expect(await received(exposed, own, payload, 'outer')).toEqual({ name: 'eve', isAdmin: false });
+  });
+
+  test("interceptors see the schema's output, and a handler's own messages are parsed", async () => {
+    const Shop = protocol('shop', {
+      pay: ask(
+        z.number().transform((euros) => euros * 100),
+        z.unknown(),
+      ),
+    });
+    const seen: unknown[] = [];
+    const last = actor(Shop, { on: { pay: (_, cents) => cents } });
+    const first = actor(Shop, {
+      interceptors: [{ handle: ({ payload, headers }, next) => (seen.push(payload, headers), next()) }],
+      on: { pay: async (ctx, cents) => [cents, await ctx.spawn(last).ask.pay(2)] },
+    });
+    const { world, client } = await exposing(
+      Shop,
+      (of) => of.node('a').system.spawn(first) as ActorRef,
+      gateway,
+    );
+    expect(await world.settle(client.ref<typeof Shop>('shop').ask.pay(1))).toEqual([100, 200]);
+    expect(seen).toEqual([100, { subject: 'ada' }]);
   });
 
   test("the actor's own schema still validates", async () => {
@@ -88,5 +137,50 @@ describe.each([
   test('a transform may change its argument in place', async () => {
     const schema = z.any().transform((order: { amount: number }) => ((order.amount *= 100), order));
     expect(await received(schema, schema, { amount: 1 })).toEqual({ amount: 100 });
+  });
+});
+
+describe('entities, with the gateway on node b', () => {
+  /** Returns the different results that eight entities, spread over the hosts, make of one payload. */
+  async function received(
+    hosts: string,
+    [exposed, own = exposed]: readonly [z.ZodType, z.ZodType?],
+    payload: unknown,
+    read: (value: never) => unknown = JSON.stringify,
+  ) {
+    const Echo = protocol('echo', { echo: ask(exposed, z.unknown()) });
+    const echo = actor(protocol('echo', { echo: ask(own, z.unknown()) }), {
+      on: { echo: (_, value) => read(value as never) },
+    });
+    const world = await World.of('ab');
+    for (const name of hosts) world.node(name).entities(echo);
+    await world.pass(5_000);
+    const echoes = world.node('b').entities(Echo);
+    const to = ({ key }: Access): unknown => echoes.get(key);
+    world.internet.gateways.get('b')?.exposures.add(Echo, { messages: ['echo'], to });
+    world.internet.only = 'b';
+    const { client } = world.client();
+    const all = numbers(8).map((key) => client.ref<typeof Echo>('echo', key).ask.echo(payload));
+    return [...new Set(await world.settle(Promise.all(all)))];
+  }
+
+  const cents = z.object({ amount: z.number().transform((euros) => euros * 100) });
+
+  test.each(['ab', 'a'])('get a payload that is transformed once, if hosted on %s', async (hosts) => {
+    expect(await received(hosts, [cents], { amount: 1, isAdmin: true })).toEqual(['{"amount":100}']);
+  });
+
+  test('apply a different schema of their own to the output', async () => {
+    const own = z.object({ amount: z.number(), isAdmin: z.boolean().default(false) });
+    expect(await received('ab', [cents, own], { amount: 1, isAdmin: true })).toEqual([
+      '{"amount":100,"isAdmin":false}',
+    ]);
+  });
+
+  test('get the instance of a class that a transform makes', async () => {
+    const schema = z.string().transform((text) => new URL(text));
+    expect(await received('ab', [schema], 'https://shop.test/', (url: URL) => url.hostname)).toEqual([
+      'shop.test',
+    ]);
   });
 });

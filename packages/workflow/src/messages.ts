@@ -26,6 +26,8 @@ export interface Beginning {
 
 export interface StartRequest extends Beginning {
   readonly input?: unknown;
+  /** The input is already the output of its schema. */
+  readonly isChecked?: boolean | undefined;
   readonly parent?: Parent | undefined;
   /** The answer comes when the run has ended or is stuck. */
   readonly waits?: boolean | undefined;

@@ -114,12 +114,27 @@ async function startRun(runner: Runner, request: StartRequest, ctx: Context): Pr
   return reply;
 }
 
+/** The input of `run` before its schema is applied. An input that a gateway has parsed arrives without this wrapper. */
+class GivenInput {
+  readonly value: unknown;
+
+  constructor(value: unknown) {
+    this.value = value;
+  }
+}
+
 /** A plain `run` has no key. It looks the same when it returns from the stash, so the id records when none is waiting any more. */
-async function run(runner: Runner, input: unknown, ctx: Context): Promise<unknown> {
+async function run(runner: Runner, payload: unknown, ctx: Context): Promise<unknown> {
   const { journal, host } = runner;
   const answered = journal.history.starts?.answered;
   const isNewCall = answered !== undefined && answered === recentTombstone(runner)?.token;
-  const status = await start(runner, { input, waits: true, key: isNewCall ? host.site.token() : undefined });
+  const given =
+    payload instanceof GivenInput ? { input: payload.value } : { input: payload, isChecked: true };
+  const status = await start(runner, {
+    ...given,
+    waits: true,
+    key: isNewCall ? host.site.token() : undefined,
+  });
   if (status === requests.later) return status;
   // The timer's turn comes after the messages from the stash. A run with a longer keepMs leaves no tombstone for a plain start.
   if (hasEnded(status) && host.keepMs <= retryEndMs(0) && ctx.args.answered !== status.token) {
@@ -178,9 +193,11 @@ function checkOnly(spec: MessageSpec): MessageSpec {
   if (standard === undefined) return spec;
   const validate: typeof standard.validate = (value) => {
     const result = standard.validate(value);
-    return 'then' in result || result.issues !== undefined ? result : { value };
+    return 'then' in result || result.issues !== undefined ? result : { value: new GivenInput(value) };
   };
-  return { ...spec, payload: { '~standard': { ...standard, validate } } };
+  // A gateway reads `checksFor` to learn that this actor wants the input of that schema.
+  const checking = { '~standard': { ...standard, validate }, checksFor: spec.payload };
+  return { ...spec, payload: checking };
 }
 
 function withBatches(name: string, request: Request<never>): Request<never> {

@@ -3,6 +3,7 @@
 import type { Client } from '@actor/client';
 import type { Topic } from '@actor/core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { z } from 'zod';
 import { releases } from '../programs.mjs';
 import { eventually, type GatewayCluster, otherThan, startCluster, type Version } from './gateway-cluster.ts';
 
@@ -145,6 +146,21 @@ describe.for(releases().filter((release) => !withoutGateway.includes(release)))(
       message: expect.stringContaining('older release'),
     });
     await world.nodes.current.web.end(user);
+  });
+
+  test.for(versions)("an actor without a schema on the %s node gets the schema's output", async (home) => {
+    const node = otherThan(home);
+    const { packages, cluster, web } = world.nodes[node];
+    const { actor, ask, protocol } = world.nodes[home].packages;
+    const echo = actor(protocol('echo', { echo: ask<unknown, unknown>() }), {
+      on: { echo: (_, value) => value },
+    });
+    const { address } = world.nodes[home].cluster.system.spawn(echo);
+    const order = z.object({ euros: z.number() }).transform(({ euros }) => ({ cents: euros * 100 }));
+    const Till = packages.protocol('till', { echo: packages.ask(order as z.ZodType, z.unknown()) });
+    web.expose(Till, { messages: ['echo'], to: () => cluster.ref(Till, address) });
+    const till = world.connect(node, node, newUser()).client.ref<typeof Till>('till');
+    expect(await till.ask.echo({ euros: 1, isAdmin: true })).toEqual({ cents: 100 });
   });
 
   test.for(versions)('cluster.subscribe on the %s node gets the values of both nodes', async (node) => {

@@ -9,6 +9,7 @@ import {
   escapeSurrogates,
   type OpenRequest,
   type Serializer,
+  withParsedHeader,
 } from '@actor/core/plugin';
 import { Batch, newList } from './batch.ts';
 import type { RemotingLimits } from './limits.ts';
@@ -109,7 +110,8 @@ export class Outbox {
     request: OpenRequest | undefined,
     now: number,
   ): void {
-    const { method, payload, headers } = envelope;
+    const written = withParsedHeader(envelope);
+    const { method, payload, headers } = written;
     if (headers !== undefined) this.#head.check(headers);
     const payloads = this.#payloads;
     // One without a contract is another one each time.
@@ -125,7 +127,7 @@ export class Outbox {
       if (isLarge) this.#announce();
       offset = writer.length;
       writer.open(request === undefined ? kind.tell : request.sink.kind === 'ask' ? kind.ask : kind.stream);
-      this.#head.write(recipient, envelope, request?.sink);
+      this.#head.write(recipient, written, request?.sink);
       if (request !== undefined) this.#head.writeRequest(request, now);
       if (isLarge) writer.byte(0);
       else payloads.write(payload);

@@ -2,6 +2,7 @@
 // whenever the last answer is out of date.
 
 import type { Envelope } from '../contract/envelope.ts';
+import type { Protocol } from '../contract/protocol.ts';
 import type { Recipient, Watcher } from '../contract/recipient.ts';
 import type { SendResult } from '../contract/ref.ts';
 import { LocalPath } from './local-path.ts';
@@ -37,6 +38,11 @@ export class Foreign implements Recipient {
 
   get canonicalAddress(): string | undefined {
     return this.#resolved().canonicalAddress;
+  }
+
+  /** The protocol of an entity whose kind this node hosts. */
+  get protocol(): Protocol | undefined {
+    return (this.#resolved() as { readonly protocol?: Protocol }).protocol;
   }
 
   send(envelope: Envelope): SendResult {

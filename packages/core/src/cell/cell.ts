@@ -146,12 +146,12 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
     }
     const { counts, isPromising: known } = duty;
     let { payload } = mail;
-    if (duty.method.payload !== undefined) {
+    if (
+      duty.method.payload !== undefined &&
+      !(method instanceof ParsedMethod && method.covers(duty.method))
+    ) {
       // The message itself stays as it was sent: it may be put aside or go on to another node, and is checked again then.
-      const checked: ReturnType<typeof conform> =
-        method instanceof ParsedMethod && method.covers(duty.method.payload, payload)
-          ? { value: method.output }
-          : conform(duty.method.payload, payload);
+      const checked = conform(duty.method.payload, payload);
       if (checked.why !== undefined) {
         this.refusePayload(mail.letGo(), checked.why);
         return;

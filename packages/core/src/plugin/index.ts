@@ -88,6 +88,7 @@ export * from './disk-gauge.ts';
 export * from './storage-life.ts';
 export * from './transport.ts';
 export { canonicalAddressOf, sendEnvelope } from '../ref/handle.ts';
+export { withParsedHeader } from '../contract/parsed-method.ts';
 export { receiverProtocolOf, withParsedPayload } from '../ref/parsed-payload.ts';
 export { InterceptedRecipient } from '../ref/intercepted-recipient.ts';
 export { mayFareBetter } from '../ref/retry.ts';

@@ -10,26 +10,27 @@ import { Handle } from './handle.ts';
 import { HeadedRecipient } from './headed-recipient.ts';
 
 class ParsedRecipient extends HeadedRecipient {
-  readonly #output: unknown;
+  readonly #isRepeatable: () => boolean;
 
-  constructor(way: Recipient, headers: Headers, output: unknown) {
+  constructor(way: Recipient, headers: Headers, isRepeatable: () => boolean) {
     super(way, headers);
-    this.#output = output;
+    this.#isRepeatable = isRepeatable;
   }
 
-  override send({ method, payload, sender, reply, headers }: Envelope): SendResult {
-    const parsed = new ParsedMethod(method, payload, this.#output);
-    return super.send(new Envelope(parsed, payload, sender, reply, headers));
+  override send({ method, payload, reply, headers }: Envelope): SendResult {
+    const parsed = new ParsedMethod(method, this.#isRepeatable);
+    return super.send(new Envelope(parsed, payload, undefined, reply, headers));
   }
 }
 
 /**
- * Returns a ref for sending one message with these headers. Send the schema's input through it. An actor of this thread that has the same
- * schema gets `output` and does not run the schema. Any other actor applies its own schema to the input.
+ * Returns a ref for sending one message with these headers. Send the schema's output through it. An actor of this thread skips its schema
+ * if that is the same one. In another thread or on another node, it does so if its protocol has the same name, unless `isRepeatable`.
+ * @param isRepeatable - returns true if applying the schema to the output would leave it as it is
  * @experimental
  */
-export function withParsedPayload(ref: ActorRef, headers: Headers, output: unknown): ActorRef {
-  return Handle.through(ref, new ParsedRecipient(Handle.wayOf(ref), headers, output));
+export function withParsedPayload(ref: ActorRef, headers: Headers, isRepeatable: () => boolean): ActorRef {
+  return Handle.through(ref, new ParsedRecipient(Handle.wayOf(ref), headers, isRepeatable));
 }
 
 /**

@@ -8,6 +8,7 @@ import type { DeadLetter, Discard } from '../contract/dead-letter.ts';
 import { Envelope, type Message } from '../contract/envelope.ts';
 import type { Solitude } from '../contract/failure.ts';
 import { methodFor } from '../contract/method.ts';
+import { withoutParsedHeader } from '../contract/parsed-method.ts';
 import type { Protocol } from '../contract/protocol.ts';
 import type { Recipient, Watcher } from '../contract/recipient.ts';
 import type { ActorRef, SendResult } from '../contract/ref.ts';
@@ -81,7 +82,7 @@ export class Port implements BridgePort {
     const to = found instanceof LocalPath ? (found.occupant() ?? found) : found;
     const method = methodFor('protocol' in to ? to.protocol?.methods : undefined, inbound.method, kind);
     if (reply !== undefined) reply.stage = 'delivered';
-    return to.send(new Envelope(method, payload, sender, reply, headers));
+    return to.send(withoutParsedHeader(new Envelope(method, payload, sender, reply, headers)));
   }
 
   /** A message without a contract, as a tell. Whoever sends one learns at once what the schema of an actor here refuses. */

@@ -6,6 +6,7 @@ import { Envelope } from '../contract/envelope.ts';
 import type { StopReason, SystemEvent } from '../contract/event.ts';
 import { defaultMailbox } from '../contract/mailbox.ts';
 import { methodFor } from '../contract/method.ts';
+import { withoutParsedHeader } from '../contract/parsed-method.ts';
 import type { ActorRef } from '../contract/ref.ts';
 import type { Directive } from '../contract/supervision.ts';
 import type { BridgePort, Tenant } from '../kernel/bridge.ts';
@@ -175,9 +176,8 @@ export class InThread implements Worker {
     this.serving.add(task);
     const method = methodFor(this.#actor.protocol.methods, name, kind);
     const value = unpack(payload, more?.changes, (data) => this.#ref(data));
-    this.#tenant.send(
-      new Envelope(method, value, more?.sender && this.#ref(more.sender), task, more?.headers),
-    );
+    const sender = more?.sender && this.#ref(more.sender);
+    this.#tenant.send(withoutParsedHeader(new Envelope(method, value, sender, task, more?.headers)));
   }
 
   #discarded(letter: DeadLetter): void {

@@ -4,6 +4,7 @@
 import type { Envelope } from '../contract/envelope.ts';
 import { threadLost } from '../contract/failure.ts';
 import type { DeadLetterReason } from '../contract/dead-letter.ts';
+import { withParsedHeader } from '../contract/parsed-method.ts';
 import type { Protocol } from '../contract/protocol.ts';
 import type { ActorRef } from '../contract/ref.ts';
 import { type ActorError, type ActorErrorCode, isActorError } from '../errors.ts';
@@ -67,7 +68,12 @@ export class ThreadMail {
     const { frames, progress, owner } = this.#options;
     const slot = flight.nextSlot();
     const { reply } = envelope;
-    const frame = messageFrame(frames.packer, owner.kernel.runtime, idOfSlot(slot), envelope);
+    const frame = messageFrame(
+      frames.packer,
+      owner.kernel.runtime,
+      idOfSlot(slot),
+      withParsedHeader(envelope),
+    );
     const { bytes, moved } = frames.packer;
     flight.add({ slot, envelope, bytes, isMoved: moved.length > 0, isAside: false });
     progress.enter(slot);

@@ -1,7 +1,8 @@
-// How a validated payload goes to its actor, so that the schema is applied exactly once. Every actor applies its own schema to what it
-// receives, in every release, so an actor with the exposed schema has to be sent that schema's input.
+// How a validated payload goes to its actor. The actor gets the output of the exposed schema, so that it never sees what that schema strips.
+// Every actor applies its own schema to what it receives, so the message is marked as parsed: an actor with the same schema then skips it.
 
 import { isDeepStrictEqual } from 'node:util';
+import { fromWire, toWire } from '@actor/client/wire';
 import { type ActorRef, type StandardSchema, type User, withHeaders } from '@actor/core';
 import { conform, type Method, receiverProtocolOf, withParsedPayload } from '@actor/core/plugin';
 import type { Payload } from './payload.ts';
@@ -9,37 +10,40 @@ import type { Payload } from './payload.ts';
 /** Returns the ref to send one message of the user through, and the payload to send. */
 export function deliveryOf(
   to: ActorRef,
-  method: Method,
+  { name, payload: schema }: Method,
   { input, output }: Payload,
   { subject }: User,
 ): { readonly ref: ActorRef; readonly payload: unknown } {
   const headers = { subject };
-  const schema = method.payload;
-  const receiver = schema && receiverProtocolOf(to);
-  const own = receiver?.methods.get(method.name)?.payload;
-  const isShared = own === schema || (own !== undefined && receiver?.name === method.protocol);
-  if (schema === undefined || (receiver !== undefined && !isShared))
-    return { ref: withHeaders(to, headers), payload: output };
-  const payload = receiver === undefined ? stripped(schema, { input, output }) : input;
-  return { ref: withParsedPayload(to, headers, output), payload };
+  const unmarked = (payload: unknown) => ({ ref: withHeaders(to, headers), payload });
+  if (schema === undefined) return unmarked(output);
+  const isUnchanged = isDeepStrictEqual(input, output);
+  const receiver = receiverProtocolOf(to);
+  if (receiver !== undefined) {
+    const own = receiver.methods.get(name)?.payload;
+    // A workflow recognizes a repeated start by its input, and applies the schema itself.
+    if (own !== undefined && 'checksFor' in own && own.checksFor === schema) return unmarked(input);
+    if (own !== schema) return unmarked(output);
+    // The actor may be in a thread or on another node, where an instance of a class would arrive as plain data.
+    if (!isUnchanged && !survives(output, asData)) return unmarked(input);
+  }
+  const isRepeatable = (): boolean => isUnchanged || survives(output, (value) => parsedAgain(schema, value));
+  return { ref: withParsedPayload(to, headers, isRepeatable), payload: output };
 }
 
-/** Returns the input without the fields that the schema strips: an unknown receiver may have no schema that would strip them. */
-function stripped(schema: StandardSchema, { input, output }: Payload): unknown {
-  const smaller = withFieldsOf(output, input);
-  if (isDeepStrictEqual(smaller, input)) return input;
-  // A transform that renames a field still needs that field.
-  const checked = conform(schema, structuredClone(smaller));
-  return checked.why === undefined && isDeepStrictEqual(checked.value, output) ? smaller : input;
+/** Returns true if the step neither changes nor rejects the value. */
+function survives(value: unknown, step: (value: unknown) => unknown): boolean {
+  try {
+    return isDeepStrictEqual(step(value), value);
+  } catch {
+    return false;
+  }
 }
 
-function withFieldsOf(model: unknown, value: unknown): unknown {
-  if (Array.isArray(model) && Array.isArray(value))
-    return value.map((one, at) => withFieldsOf(model[at], one));
-  if (!isRecord(model) || !isRecord(value)) return value;
-  const kept = Object.keys(value).filter((key) => Object.hasOwn(model, key));
-  return Object.fromEntries(kept.map((key) => [key, withFieldsOf(model[key], value[key])]));
-}
+const asData = (value: unknown): unknown => fromWire(toWire(value));
 
-const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;
+function parsedAgain(schema: StandardSchema, value: unknown): unknown {
+  const checked = conform(schema, structuredClone(value));
+  if (checked.why !== undefined) throw new TypeError(checked.why);
+  return checked.value;
+}

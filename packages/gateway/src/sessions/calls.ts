@@ -99,8 +99,8 @@ export class Calls implements ServingLine {
       const ref = await guard.actor(exposed, user, key);
       if (call.isVoid) return;
       this.#requireTime(call);
-      const sink = id === null ? undefined : this.#add(id, call, { exposed, key, ref }, once);
       const delivery = deliveryOf(ref, exposed.method, payload, user);
+      const sink = id === null ? undefined : this.#add(id, call, { exposed, key, ref }, once);
       this.#send(delivery.ref, new Envelope(exposed.method, delivery.payload, undefined, sink));
     } catch (error) {
       if (!call.isVoid) this.#fail(id, error, exposed);

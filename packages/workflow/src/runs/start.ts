@@ -30,14 +30,17 @@ export function start(runner: Runner, request: StartRequest): Reply {
   if (first === undefined) {
     if (parent !== undefined && isCalledOff(runner, parent.key))
       throw new WorkflowError('WORKFLOW_CANCELLED', `${nameOf(runner)} was cancelled before its start.`);
-    return begin(runner, request, keptPayload(runner, 'run', request.input));
+    return begin(runner, request, keptPayload(runner, 'run', request.input, request.isChecked));
   }
   if (parent !== undefined && parent.key !== history.parent?.key)
     throw taken(runner, 'was started by somebody else');
   const digest = history.starts?.current?.digest;
   const isSame =
     (digest !== undefined && digest === digestOf([givenInput(runner, request)])) ||
-    runner.host.site.values.areSame(keptPayload(runner, 'run', request.input), first.input);
+    runner.host.site.values.areSame(
+      keptPayload(runner, 'run', request.input, request.isChecked),
+      first.input,
+    );
   if (!isSame) throw taken(runner, 'was started with another input');
   return reply(runner, request, false);
 }
