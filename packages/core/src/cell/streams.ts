@@ -50,7 +50,8 @@ export class Streams {
     handlerOf: (run: StreamRun) => () => unknown,
   ): void {
     const { kernel, address, self, ownership } = this.#server;
-    const subject = envelope.headers?.['subject'];
+    // An actor's own streams inherit the header from whichever message it is handling, so they don't count for that user.
+    const subject = envelope.sender === undefined ? envelope.headers?.['subject'] : undefined;
     const refusal = this.#refusalFor(subject);
     if (refusal !== undefined) {
       kernel.discard(envelope, address, 'streams-full');

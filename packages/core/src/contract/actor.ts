@@ -284,7 +284,8 @@ export interface ActorDefinition<M extends Messages, S, A, L = unknown> {
    */
   readonly streamsMax?: number | undefined;
   /**
-   * How many of those streams one user may have, over all gateways. The user is the header `subject`; streams without it are not limited.
+   * How many of those streams one user may have, over all gateways. The user is the header `subject`; streams without it, and streams
+   * that another actor opens, are not limited.
    * @defaultValue half of `streamsMax`, rounded up
    */
   readonly subjectStreamsMax?: number | undefined;
