@@ -33,7 +33,7 @@ export function contextOf(node: GatewayNode, part: PartContext, settings: Settin
     }) as Logger['warn'];
   const clientLog = { warn: limited('warn'), error: limited('error') };
   const limits = new Limits(part, settings);
-  const subjects = new Subjects(settings.subjectMaxBytes, limits);
+  const subjects = new Subjects(settings, limits);
   return { ...part, node, settings, clientLog, limits, subjects };
 }
 

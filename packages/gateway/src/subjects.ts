@@ -3,6 +3,7 @@
 
 import type { ActorError } from '@actor/core';
 import type { Limits } from './limits.ts';
+import type { Settings } from './options.ts';
 
 interface Member {
   readonly isCut: boolean;
@@ -12,6 +13,8 @@ interface Member {
 
 interface Shared {
   readonly maxBytes: number;
+  /** Streams leave the rest of the budget to replies. */
+  readonly streamsMaxBytes: number;
   readonly limits: Limits;
   /** The subjects that have a session or incoming bytes. */
   readonly inUse: Map<string, Subject>;
@@ -23,8 +26,10 @@ export const windowBytes = 131_072;
 export class Subjects {
   readonly #shared: Shared;
 
-  constructor(maxBytes: number, limits: Limits) {
-    this.#shared = { maxBytes, limits, inUse: new Map() };
+  constructor({ subjectMaxBytes: maxBytes, sessionMaxBytes }: Settings, limits: Limits) {
+    // A stream pauses only after it has exceeded `sessionMaxBytes`, and must not fail before that.
+    const streamsMaxBytes = Math.max(0.75 * maxBytes, 2 * sessionMaxBytes);
+    this.#shared = { maxBytes, streamsMaxBytes, limits, inUse: new Map() };
   }
 
   /** The result is shared only once it has a session or incoming bytes, so add them before the next `await`. */
@@ -85,8 +90,9 @@ export class Subject {
   }
 
   /** Returns false if a frame of this size does not fit. */
-  makeRoomToSend(bytes: number, sender: Member): boolean {
-    return this.#makeRoomForBytes(() => this.#fits(bytes), sender);
+  makeRoomToSend(bytes: number, sender: Member, isStreamItem: boolean): boolean {
+    const maxBytes = isStreamItem ? this.#shared.streamsMaxBytes : Infinity;
+    return this.#makeRoomForBytes(() => this.#fits(bytes) && this.outgoingBytes + bytes <= maxBytes, sender);
   }
 
   /** Ends disconnected sessions until `hasRoom`. Returns false if that is not enough. */

@@ -1,5 +1,6 @@
-import { expect, test, vi } from 'vitest';
-import { call, patiently, post } from './http.int.ts';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { Subject } from '../src/subjects.ts';
+import { call, patiently, post, raw, requestText } from './http.int.ts';
 import type { Room } from './room.ts';
 import { served } from './served.int.ts';
 
@@ -31,4 +32,18 @@ test("request bodies count towards their user's budget until they are answered",
   finish();
   await slow;
   expect(await say('ada')).toEqual([200, 2]);
+});
+
+test.each([
+  { when: 'during its upload', text: requestText('/call/room/say', '"hi', 'content-length: 99\r\n') },
+  { when: 'while it waits for the reply', text: requestText('/call/room/wait', '60000') },
+])('the bytes of a request are freed if its client leaves $when', async ({ text }) => {
+  const { url } = await served();
+  const hold = vi.spyOn(Subject.prototype, 'hold');
+  onTestFinished(() => hold.mockRestore());
+  const heldBytes = () => hold.mock.calls.reduce((sum, [bytes]) => sum + bytes, 0);
+  const { socket } = await raw(url, text);
+  await vi.waitFor(() => expect(hold).toHaveBeenCalled(), patiently);
+  socket.destroy();
+  await vi.waitFor(() => expect(heldBytes()).toBe(0), patiently);
 });

@@ -1,7 +1,8 @@
 import { reliable } from '@actor/client';
-import { actor, protocol, stream } from '@actor/core';
-import { describe, expect, test } from 'vitest';
+import { actor, ask, protocol, stream, withHeaders } from '@actor/core';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
+import { Subject } from '../src/subjects.ts';
 import { numbers, reading, World } from './world.ts';
 
 describe('open streams', () => {
@@ -47,6 +48,17 @@ describe('open streams', () => {
   });
 });
 
+test("streams that an actor opens while it handles a message of a user are not part of the user's share", async () => {
+  const world = await World.of('a');
+  const Clock = protocol('clock', { ticks: stream(undefined, z.number()) });
+  const { system } = world.node('a');
+  const clock = system.spawn(actor(Clock, { streamsMax: 4, on: { ticks: (ctx) => ctx.every(100) } }));
+  const Starter = protocol('starter', { start: ask<void, number>() });
+  const start = async () => (await Promise.all(numbers(4).map(() => clock.stream.ticks().next()))).length;
+  const starter = system.spawn(actor(Starter, { on: { start } }));
+  expect(await world.settle(withHeaders(starter, { subject: 'ada' }).ask.start())).toBe(4);
+});
+
 describe('subjectMaxBytes', () => {
   const options = { openCallsMax: 1, sessionMaxBytes: 65_536, subjectMaxBytes: 400_000 };
   const large = 'x'.repeat(60_000);
@@ -74,6 +86,18 @@ describe('subjectMaxBytes', () => {
     expect(await world.settle(Promise.all(await sendBehindSlowAsk('eve')))).toEqual(['ran', 'ran']);
   });
 
+  test("has room for a reply while the user's other sessions don't confirm their streams", async () => {
+    const world = await World.of('a', options);
+    world.stage.lines.push(
+      ...numbers(500).map((n) => ({ id: Number(n), by: 'ada', text: 'x'.repeat(1_000) })),
+    );
+    for (const _ of numbers(8))
+      await (await world.raw()).say({ stream: 1, to: 'room', m: 'lines', p: { after: 0 }, credit: 500 });
+    world.stage.raw = 'x'.repeat(10_000);
+    expect(await world.settle(world.client({ token: 'eve' }).lobby.ask.raw())).toBe(world.stage.raw);
+    expect(world.log).toContainEqual(expect.stringContaining('subjectMaxBytes'));
+  });
+
   test('counts asks until they are answered', async () => {
     const world = await World.of('a', { ...options, openCallsMax: 32 });
     const eve = await world.raw();
@@ -83,6 +107,25 @@ describe('subjectMaxBytes', () => {
     await world.pass(3_000);
     await eve.say(slow(5));
     expect(eve.frames('error')).toHaveLength(1);
+  });
+
+  test('is freed when calls fail, expire or are cancelled, and when a cut session ends', async () => {
+    const world = await World.of('a', { openCallsMax: 2, resumeMs: 500 });
+    const hold = vi.spyOn(Subject.prototype, 'hold');
+    onTestFinished(() => hold.mockRestore());
+    const heldBytes = () => hold.mock.calls.reduce((sum, [bytes]) => sum + bytes, 0);
+    const eve = await world.raw();
+    const ask = (id: number, m: string, more: object) => ({ ask: id, to: 'room', m, ...more });
+    await eve.say(ask(1, 'say', { p: 7 }), ask(2, 'me', { key: 'private' }), ask(3, 'nothing', {}));
+    await eve.say(ask(4, 'wait', { p: 150, ms: 50 }), ask(5, 'wait', { p: 150 }), ask(6, 'me', {}));
+    await eve.say({ cancel: 6 }, { cancel: 5 }, ask(7, 'fail', {}));
+    await world.pass(1_000);
+    expect(heldBytes()).toBe(0);
+    await eve.say(...[8, 9, 10].map((id) => ask(id, 'wait', { p: 10_000 })));
+    expect(heldBytes()).toBeGreaterThan(0);
+    eve.wire.cut();
+    await world.pass(1_000);
+    expect(heldBytes()).toBe(0);
   });
 
   test('is freed when a session ends with calls waiting', async () => {

@@ -33,7 +33,7 @@ export interface Caller {
   readonly user: User;
   readonly outbox: Outbox;
   /** False when the subject's sessions hold too much for so many bytes more. */
-  makeRoom(bytes: number): boolean;
+  makeRoom(bytes: number, isStreamItem: boolean): boolean;
   /** A call has ended. */
   proceed(): void;
 }
@@ -141,7 +141,7 @@ export class Calls implements ServingLine {
       this.#hit('sessionMaxBytes', { message: method.name, bytes: text.length });
       throw new ActorError('ACTOR_FRAME_TOO_LARGE', `"${method.name}" gave more than sessionMaxBytes.`);
     }
-    if (!this.#caller.makeRoom(weightOf(text)))
+    if (!this.#caller.makeRoom(weightOf(text), !isLast))
       throw new ActorError(
         'ACTOR_SEND_QUEUE_FULL',
         'More than subjectMaxBytes wait for the clients of one user.',

@@ -213,8 +213,8 @@ export class Session implements ConnectionListener, InboxReader, Caller {
     this.#inbox.wake();
   }
 
-  makeRoom(bytes: number): boolean {
-    return this.outbox.subject.makeRoomToSend(bytes, this);
+  makeRoom(bytes: number, isStreamItem: boolean): boolean {
+    return this.outbox.subject.makeRoomToSend(bytes, this, isStreamItem);
   }
 
   #hit(limit: Limit): void {
