@@ -13,7 +13,7 @@ const effects = {
   topicsMax: 'a subscription was rejected',
   nodeTopicsMax: 'a subscription to another topic was rejected',
   sessionMaxBytes: 'a value was too large to send, or a client is too far behind and has to wait',
-  subjectMaxBytes: 'a call, a reply or a disconnected session of a user was dropped',
+  subjectMaxBytes: 'a call, a reply, a stream or a disconnected session of a user was dropped',
   subjectSessionsMax: 'a session of a user was rejected, or replaced a disconnected one',
   sessionsMax: 'a session was rejected, or replaced a disconnected one',
   handshakesMax: 'a connection or request was rejected before authentication',
@@ -31,8 +31,13 @@ const effects = {
   nameMaxChars: 'a call was rejected because a name or key is too long',
   payloadDepthMax: 'a call was rejected because its payload is nested too deeply',
   decisionMs: 'a call was rejected because to() or allow() took too long',
+  authenticateMs: 'a client was rejected because authenticate() took too long',
+  unreadMaxBytes: 'a value of a topic was skipped because its reader is behind',
+  readyHoldMs: 'a subscription was not ready in time, so later calls of its client stopped waiting for it',
   errorReadMs: 'an HTTP connection was closed because its client did not read an error response',
   relayOpenMs: 'the node of a session did not answer, so its client gets a new session',
+  relayRecheckMs: 'recheck() failed because another gateway did not confirm in time',
+  relayMailboxMax: 'a message from another gateway was dropped, which cuts a relayed connection',
   relayQueueMaxBytes:
     'a relayed connection was closed because too much was queued for the node of its session',
 } as const;
@@ -41,8 +46,8 @@ export type Limit = keyof typeof effects;
 
 export const limitNames = Object.keys(effects) as readonly Limit[];
 
-/** Clients lose their network all the time, so these are no reason for a warning. */
-const routine: ReadonlySet<Limit> = new Set(['resumeMs', 'beatMs', 'helloMs']);
+/** Clients have slow networks or lose them all the time, so these are no reason for a warning. */
+const routine: ReadonlySet<Limit> = new Set(['resumeMs', 'beatMs', 'helloMs', 'unreadMaxBytes']);
 const logIntervalMs = 60_000;
 
 const causes = new WeakMap<object, Limit>();

@@ -1,11 +1,13 @@
 import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
 import { subprotocol } from '@actor/client/wire';
-import { silentLogger } from '@actor/core';
+import { protocol, silentLogger, tell } from '@actor/core';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { WebSocket } from 'ws';
+import { PendingDecisions } from '../src/access/pending-decisions.ts';
 import { type Limit, limitNames, Limits } from '../src/limits.ts';
 import { type GatewayOptions, gatewayOptions } from '../src/options.ts';
+import { homeOf } from '../src/sessions/sessions.ts';
 import { call, patiently, post, raw, requestText } from './http.int.ts';
 import { prices } from './room.ts';
 import { served } from './served.int.ts';
@@ -77,6 +79,25 @@ const overWebSocket: readonly Scenario<World>[] = [
     },
   ],
   [
+    'authenticateMs',
+    {},
+    async (world) => {
+      world.authenticate = () => new Promise(() => {});
+      await world.raw();
+      await world.pass(5_000);
+    },
+  ],
+  [
+    'unreadMaxBytes',
+    {},
+    async (world) => {
+      const eve = await world.raw();
+      await eve.say({ subscribe: 1, to: 'prices' });
+      eve.wire.stall();
+      for (const _ of numbers(5)) world.node('a').publish(prices, { cents: 1, pad: large });
+    },
+  ],
+  [
     'windowBytes',
     {},
     async (world) => {
@@ -92,6 +113,36 @@ const overWebSocket: readonly Scenario<World>[] = [
       world.simulation.kill('a');
       await world.raw(hello);
       await world.pass(2_000);
+    },
+  ],
+  [
+    'relayRecheckMs',
+    {},
+    async (world) => {
+      vi.spyOn(PendingDecisions.prototype, 'recheck')
+        .mockResolvedValueOnce()
+        .mockReturnValue(new Promise(() => {}));
+      await world.failure(world.service().recheck('eve'));
+    },
+  ],
+  [
+    'relayMailboxMax',
+    {},
+    async (world) => {
+      const { session } = await world.raw();
+      const Relay = protocol('cluster-gateway', { carry: tell<object>() });
+      const relay = world.node('a').ref(Relay, `memory://a.test:1/gateway-${homeOf(session)}`);
+      for (let at = 0; at <= 100_000; at += 1) relay.tell.carry({ closed: 1_000 });
+    },
+  ],
+  [
+    'readyHoldMs',
+    {},
+    async (world) => {
+      await world.start('b');
+      await world.pass(1_000);
+      world.simulation.kill('b');
+      await sending({ subscribe: 1, to: 'prices' }, ask(2, 'me'))(world);
     },
   ],
   [
@@ -136,6 +187,19 @@ const overRealServer: readonly Scenario<Served>[] = [
     'sessionMaxBytes',
     { sessionMaxBytes: 65_536 },
     ({ url, stage }) => ((stage.raw = large), call(`${url}/call/room/raw`)),
+  ],
+  [
+    'errorReadMs',
+    {},
+    // The error can't be sent before the reply to the first request.
+    ({ url }) => {
+      const slow = requestText(
+        '/call/room/wait',
+        '60000',
+        'content-length: 5\r\nactor-timeout-ms: 60000\r\n',
+      );
+      return raw(url, slow + requestText('/nowhere'));
+    },
   ],
   ['nameMaxChars', {}, ({ url }) => post(`${url}/call/room/me`, '', { 'actor-key': 'x'.repeat(300) })],
   ['payloadDepthMax', {}, ({ url }) => call(`${url}/call/room/echo`, JSON.stringify(deep))],

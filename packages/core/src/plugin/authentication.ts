@@ -89,9 +89,13 @@ export async function authenticated<U extends User>(
 ): Promise<U | undefined> {
   let timer: Timer | undefined;
   const user = await new Promise<U | undefined | null | false>((resolve, reject) => {
-    const fail = (why: string, options?: { readonly cause: unknown }): void =>
-      reject(new ActorError('ACTOR_UNAUTHENTICATED', `authenticate() ${why}`, options));
-    timer = runtime.after(authenticateMs, () => fail(`did not answer within ${authenticateMs} ms.`));
+    const fail = (
+      why: string,
+      options: { readonly cause: unknown } | { readonly details: { authenticateMs: number } },
+    ): void => reject(new ActorError('ACTOR_UNAUTHENTICATED', `authenticate() ${why}`, options));
+    timer = runtime.after(authenticateMs, () =>
+      fail(`did not answer within ${authenticateMs} ms.`, { details: { authenticateMs } }),
+    );
     (async () => authenticate(credentials))().then(resolve, (cause: unknown) =>
       isActorError(cause, 'ACTOR_UNAUTHENTICATED') && !cause.retryable
         ? resolve(undefined)

@@ -1,7 +1,7 @@
 // Who gets in: pages by their origin, users by `authenticate`. Nobody gets in whose subject was ended while `authenticate` ran.
 
 import type { RefusalReason } from '@actor/client/wire';
-import type { ActorError, Counter, Credentials, User } from '@actor/core';
+import { type ActorError, type Counter, type Credentials, isActorError, type User } from '@actor/core';
 import { authenticated, credentialsOf, isOwnOrigin } from '@actor/core/plugin';
 import type { Context } from '../context.ts';
 import { originOf } from '../options.ts';
@@ -71,7 +71,7 @@ export class Gate {
    * @throws {@link ActorError} ACTOR_UNAUTHENTICATED; retryable where `authenticate` has failed.
    */
   async authenticate<T>(credentials: Credentials, admit: (user: User) => T): Promise<T> {
-    const { settings, runtime, clientLog } = this.#context;
+    const { settings, runtime, clientLog, limits } = this.#context;
     const ended = new Set<string>();
     let user: User | undefined;
     this.#running.add(ended);
@@ -79,6 +79,8 @@ export class Gate {
       user = await authenticated(settings.authenticate, credentials, runtime);
     } catch (error) {
       this.refused('error');
+      const max = isActorError(error) ? error.details['authenticateMs'] : undefined;
+      if (max !== undefined) limits.hit('authenticateMs', { max });
       clientLog.error({ err: error, hint: refusalHint }, 'a client could not be authenticated');
       throw publicError('ACTOR_UNAUTHENTICATED', 'authenticate() failed at the gateway.', {
         retryable: true,

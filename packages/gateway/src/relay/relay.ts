@@ -8,6 +8,8 @@ import {
   ask,
   type AskSpec,
   bounded,
+  type DeadLetter,
+  type Feed,
   isActorError,
   protocol,
   type Protocol,
@@ -77,6 +79,7 @@ export class Relay {
   readonly #host: RelayHost;
   readonly #self: ActorRef<RelayProtocol>;
   readonly #peers: Peers<RelayProtocol>;
+  readonly #deadLetters: Feed<DeadLetter>;
   readonly #tunnels = new Map<string, Tunnel>();
   /** The clients of this node whose sessions are elsewhere, each with what cuts it. */
   readonly #relayed = new Set<() => void>();
@@ -107,6 +110,8 @@ export class Relay {
     });
     this.#self = system.spawn(relay, { name: nameOf(host.home) });
     this.#peers = new Peers(context, Relaying, this.#self);
+    this.#deadLetters = system.deadLetters();
+    void this.#reportOverflows();
   }
 
   get name(): string {
@@ -156,7 +161,7 @@ export class Relay {
   }
 
   recheck(subject: string): Promise<void> {
-    return recheckAt(this.#peers.list(), subject);
+    return recheckAt(this.#peers.list(), subject, this.#context.limits);
   }
 
   /** Relayed clients lose nothing by a cut, so each is cut at a random time within `spreadMs`. */
@@ -169,6 +174,7 @@ export class Relay {
     for (const cut of this.#relayed) cut();
     for (const tunnel of this.#tunnels.values()) tunnel.close(closeCodes.restart);
     this.#peers.stop();
+    void this.#deadLetters.return?.();
     await this.#context.node.system.stopActor(this.#self);
   }
 
@@ -182,6 +188,13 @@ export class Relay {
       'a session was not resumed through a gateway that has the same path but exposes less: set the option name, to the same value if they are copies',
     );
     return false;
+  }
+
+  /** A sender on another node doesn't learn that the mailbox is full. */
+  async #reportOverflows(): Promise<void> {
+    for await (const { reason, recipient } of this.#deadLetters)
+      if (reason === 'mailbox-full' && recipient === this.#self.address)
+        this.#context.limits.hit('relayMailboxMax', { max: mailboxMax });
   }
 
   /** Undefined when the other actor is gone already. */

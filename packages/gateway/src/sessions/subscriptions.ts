@@ -91,7 +91,7 @@ export class Subscriptions implements Reader {
         skips,
       });
       this.#writeItem(id, isReady ? since : { after: since });
-      if (!broadcast.isReady) this.#hold ??= runtime.after(holdMaxMs, () => this.#release());
+      if (!broadcast.isReady) this.#hold ??= runtime.after(holdMaxMs, () => this.#giveUpHold());
     } catch (error) {
       if (!call.isVoid) this.#fail(id, error);
     }
@@ -100,8 +100,13 @@ export class Subscriptions implements Reader {
   hear(broadcast: Broadcast): void {
     const { connection } = this.#subscriber.outbox;
     const { last } = broadcast;
-    if (connection === undefined || connection.isFull) (this.#behind ??= new Set()).add(broadcast);
-    else if (last !== undefined) connection.send(last.text, last.bytes);
+    if (connection?.isFull === false) {
+      if (last !== undefined) connection.send(last.text, last.bytes);
+      return;
+    }
+    if (connection !== undefined && this.#behind?.has(broadcast) === true)
+      this.#context.limits.hit('unreadMaxBytes', { subject: this.#subscriber.user.subject });
+    (this.#behind ??= new Set()).add(broadcast);
   }
 
   signal(broadcast: Broadcast): void {
@@ -174,6 +179,11 @@ export class Subscriptions implements Reader {
 
   #releaseIfReady(): void {
     if (this.holdsCalls && this.#open.every(({ broadcast }) => broadcast.isReady)) this.#release();
+  }
+
+  #giveUpHold(): void {
+    this.#context.limits.hit('readyHoldMs', { max: holdMaxMs });
+    this.#release();
   }
 
   #release(): void {
