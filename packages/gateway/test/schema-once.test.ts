@@ -1,5 +1,5 @@
 import { reliable } from '@actor/client';
-import { actor, type ActorRef, ask, protocol, type Protocol } from '@actor/core';
+import { actor, type ActorRef, ask, protocol, type Protocol, withHeaders } from '@actor/core';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import type { Access } from '../src/index.ts';
@@ -138,6 +138,14 @@ describe.each([
     const schema = z.any().transform((order: { amount: number }) => ((order.amount *= 100), order));
     expect(await received(schema, schema, { amount: 1 })).toEqual({ amount: 100 });
   });
+});
+
+test('a message that has inherited the mark, as on a node of an earlier release, is still parsed', async () => {
+  const world = await World.of('ab');
+  const remote = withHeaders(world.node('b').ref(Till, spawnTill(world).address), { $parsed: 'till pay' });
+  const Buyer = protocol('buyer', { buy: ask<void, number>() });
+  const buyer = world.node('b').system.spawn(actor(Buyer, { on: { buy: () => remote.ask.pay(1) } }));
+  expect(await world.settle(buyer.ask.buy())).toBe(200);
 });
 
 describe('entities, with the gateway on node b', () => {
