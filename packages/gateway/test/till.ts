@@ -21,7 +21,7 @@ export const till = actor(Till, {
     pay: (ctx, amount) => (ctx.state.received.push(amount), amount),
     tip: (ctx, amount) => void ctx.state.received.push(amount),
     async *watch(ctx, amount) {
-      ctx.state.received.push(amount);
+      (ctx.state.received as number[]).push(amount);
       yield amount;
     },
     received: (ctx) => ctx.state.received,
