@@ -102,8 +102,13 @@ export class Subscriptions implements Reader {
   hear(broadcast: Broadcast): void {
     const { connection } = this.#subscriber.outbox;
     const { last } = broadcast;
-    if (connection === undefined || connection.isFull) (this.#behind ??= new Set()).add(broadcast);
-    else if (last !== undefined) connection.send(last.text, last.bytes);
+    if (connection?.isFull === false) {
+      if (last !== undefined) connection.send(last.text, last.bytes);
+      return;
+    }
+    if (connection !== undefined && this.#behind?.has(broadcast) === true)
+      this.#context.limits.hit('unreadMaxBytes', { subject: this.#subscriber.user.subject });
+    (this.#behind ??= new Set()).add(broadcast);
   }
 
   signal(broadcast: Broadcast): void {
@@ -180,11 +185,16 @@ export class Subscriptions implements Reader {
     // Subscriptions that have queued behind a hold share its time. Otherwise the delays would add up for the calls between them.
     const ms = last !== undefined && arrivedMs < last.atMs ? last.leftMs : holdMaxMs;
     if (this.holdsCalls || ms <= 0) return;
-    this.#hold = { timer: runtime.after(ms, () => this.#release()), untilMs: runtime.monotonicMs() + ms };
+    this.#hold = { timer: runtime.after(ms, () => this.#giveUpHold()), untilMs: runtime.monotonicMs() + ms };
   }
 
   #releaseIfReady(): void {
     if (this.holdsCalls && this.#open.every(({ broadcast }) => broadcast.isReady)) this.#release();
+  }
+
+  #giveUpHold(): void {
+    this.#context.limits.hit('readyHoldMs', { max: holdMaxMs });
+    this.#release();
   }
 
   #release(): void {
