@@ -213,3 +213,52 @@ test('a wait does not take the deadline of another wait that followed the failur
   });
   expect(await run.retry()).toBe('WORKFLOW_CHANGED');
 });
+
+test('a failed step that a deploy has renamed does not run, also if another failure came before its second one', async () => {
+  const [world, ran] = [new World(), [] as string[]];
+  const code = (name: string) =>
+    workflow(Job, async (run) => {
+      const failing = (own: string, ms: number) =>
+        run.step(own, () => world.sleep(ms).then(() => (ran.push(own), Promise.reject(new Error('down')))), {
+          retry: { max: 0 },
+        });
+      run
+        .sleep('a while', 1_500)
+        .then(() => failing('audit', 0))
+        .catch(() => {});
+      await run.sleep('first', 10);
+      await failing(name, 1_000);
+    });
+  const before = (await world.node('a', code('pay'))).get('1');
+  await expect(world.settle(before.run(''))).rejects.toMatchObject({ code: 'WORKFLOW_STUCK' });
+  await world.settle(before.retry());
+  await world.pass(2_000);
+  const after = (await world.deploy(code('charge'))).get('1');
+  await world.settle(after.retry());
+  await world.pass(10_000);
+  expect(ran).toEqual(['pay', 'audit', 'pay']);
+  expect((await world.settle(after.status())).error?.code).toBe('WORKFLOW_CHANGED');
+});
+
+test.each([
+  ['in each iteration', ['pay bob', 'mail bob', '!check']],
+  ['in the failed iteration only', ['pay bob', '!check', 'mail ann']],
+])(
+  'a loop that rethrows its first error pays no item twice, with a later step %s',
+  async (where, effects) => {
+    const run = await stuckRun(async (step) => {
+      const errors: unknown[] = [];
+      for (const name of ['ann', 'bob']) {
+        try {
+          if (name === 'ann') await step('!check');
+          await step('pay', `pay ${name}`);
+          if (name === 'ann' || where === 'in each iteration') await step(`mail ${name}`);
+        } catch (error) {
+          errors.push(error);
+        }
+      }
+      if (errors.length > 0) throw errors[0];
+    });
+    expect([await run.retry(), run.effects]).toEqual(['WORKFLOW_CHANGED', effects]);
+  },
+);

@@ -124,9 +124,12 @@ export class RetriedPaths {
     const recorded = this.#firstRecorded(step.id);
     if (this.#contradicts(step)) return true;
     if (recorded === undefined)
-      return this.#skipsSpare(step) || this.#paths.some((path) => this.#shiftsCount(step, path));
+      return (
+        this.#skipsSpare(step) ||
+        this.#paths.some((path) => this.#shiftsCount(step, path) || this.#replacesSuccessor(step, path))
+      );
     if (recorded.cause === undefined) return false;
-    if (areDifferentCalls(recorded.calledFrom ?? [], step.calledFrom ?? [])) return true;
+    if (!mayShareLine(recorded, step)) return true;
     const { settledAt = Infinity } = this.#current.steps.get(recorded.cause.id) ?? {};
     if (settledAt >= step.askedAt) return true;
     return this.#isUncertain(step) && !this.#hasWitness(recorded);
@@ -171,9 +174,39 @@ export class RetriedPaths {
   /** A recorded step may look the same on both paths, although it is a different one. A further use of its name gives that away. */
   #shiftsCount(step: Step, path: ReplayedPath): boolean {
     if (step.nth === undefined || !hasEffect(step)) return false;
-    if (!usesOf(step, path).some((use) => this.#followsFailure(use, path))) return false;
+    const use = usesOf(step, path).find((one) => this.#followsFailure(one, path));
+    if (use === undefined) return false;
     // After a cleanup, the next iteration starts with a new step.
-    return !isCleanup(step, path) || path.recorded.has(step.cause?.id ?? '');
+    if (!isCleanup(step, path) || path.recorded.has(step.cause?.id ?? '')) return true;
+    return mayShareLine(use, step) && !this.#hasNewIteration(use, path);
+  }
+
+  /**
+   * A loop that rethrows its first error at the end looks like a loop with a `finally`. Only the latter goes on, after the cleanup, with a
+   * line that the failed iteration had before it.
+   */
+  #hasNewIteration(cleanup: Step, path: ReplayedPath): boolean {
+    const fromAt = usesOf(cleanup, path).findLast(({ askedAt }) => askedAt <= path.failedAt)?.askedAt ?? -1;
+    const lines = [...path.replay.steps.values()].filter(
+      ({ askedAt }) => askedAt > fromAt && askedAt <= path.failedAt,
+    );
+    const { settledAt = Infinity } = this.#current.steps.get(cleanup.id) ?? {};
+    return [...this.#current.steps.values()].some(
+      (one) => one.askedAt > settledAt && lines.some((line) => mayShareLine(line, one)),
+    );
+  }
+
+  /** Returns true if a step that followed the failure now leads to the same line under another name, as in another iteration of a loop. */
+  #replacesSuccessor(step: Step, path: ReplayedPath): boolean {
+    const cause = path.replay.steps.get(step.cause?.id ?? '');
+    if (cause === undefined || !hasEffect(cause) || !this.#followsFailure(cause, path)) return false;
+    return [...path.replay.steps.values()].some(
+      (one) =>
+        one.cause === cause &&
+        path.recorded.has(one.id) &&
+        !this.#current.steps.has(one.id) &&
+        mayShareLine(one, step),
+    );
   }
 
   /** A retry by release 7561df54 stores no path. Its spares must be asked for in their order once a retried step has finished. */
@@ -184,6 +217,9 @@ export class RetriedPaths {
     return entries.slice(0, step.askedAt).some(({ name }) => retried.includes(name));
   }
 }
+
+const mayShareLine = (one: Step, other: Step): boolean =>
+  !areDifferentCalls(one.calledFrom ?? [], other.calledFrom ?? []);
 
 /** Returns the steps with the same name that the path has recorded. */
 const usesOf = ({ kind, name }: Named, { replay, recorded }: ReplayedPath): readonly Step[] =>

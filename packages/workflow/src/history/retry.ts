@@ -81,16 +81,18 @@ export function applyRetry(history: History): void {
 
 function rewind(history: History, first: number): void {
   const { entries, waits } = history;
-  const positions = new Map(logOf(history).map((entry, position) => [entry, position]));
+  const log = logOf(history);
+  const positions = new Map(log.map((entry, position) => [entry, position]));
+  const onPaths = (history.paths ?? []).flatMap((path) => path.entries.flatMap((at) => log[at] ?? []));
+  const failedOnPaths = new Set(onPaths.filter(({ is }) => is === 'failed').map(idOf));
   const started = Object.entries(waits).flatMap(([id, { start }]) =>
     start?.askedAt === undefined ? [] : [[id, start] as const],
   );
   const order = entries.map((entry) => positions.get(entry) ?? 0);
   const removed = entries.splice(first);
+  // Each step that leaves the replay order must be on a stored path, whose replay detects that a deploy has renamed the step.
   const isNew = (entry: LoggedEntry): boolean =>
-    entry.position === undefined &&
-    !isMarker(entry) &&
-    history.failures?.some((failure) => idOf(failure) === idOf(entry)) !== true;
+    entry.position === undefined && !isMarker(entry) && !failedOnPaths.has(idOf(entry));
   const hasNewSteps = removed.slice(1).some(isNew) || started.some(([, { askedAt = 0 }]) => askedAt > first);
   if (hasNewSteps && history.cancellation === undefined) {
     history.paths = [...(history.paths ?? []), { entries: order, started: Object.fromEntries(started) }];
