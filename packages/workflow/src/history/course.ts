@@ -18,6 +18,7 @@ import {
   type Wait,
 } from './history.ts';
 import { isKeyMarker, isMarker, keyMarker, keyOf, needsHash, retryMarker } from './keys.ts';
+import { findNewerVersion } from './newer-version.ts';
 import { nextEntry } from './next-entry.ts';
 import { hasPageable, inlineBytesOf } from './paged.ts';
 import { Replay, type Work } from './replay.ts';
@@ -158,11 +159,13 @@ export class Course {
       return false;
     }
     if (this.#markRetry()) return true;
-    if (!this.#isCancelled) this.fault ??= this.#paths.findConflict() ?? this.#findNewerVersion();
+    const { history, workflow } = this.#options;
+    if (!this.#isCancelled)
+      this.fault ??= this.#paths.findConflict() ?? findNewerVersion(history, this.#replay, workflow.version);
     if (this.#judgeEnd()) return true;
     if (this.needsPage) return false;
     if (this.takeOutcome()) return true;
-    return this.#goesOn && this.#enter(nextEntry(this.#options.history, this.#replay.open, nowMs));
+    return this.#goesOn && this.#enter(nextEntry(history, this.#replay.open, nowMs));
   }
 
   recordProgress(): void {
@@ -385,24 +388,6 @@ export class Course {
     this.#tasks.delete(idOf(entry));
     change({ is: 'entry', entry: entry.version === version ? entry : { ...entry, version } });
     return this.#replay.play();
-  }
-
-  /** Newer code has passed the line that leads to this step, and may take another step there once it has the run again. */
-  #findNewerVersion(): Fault | undefined {
-    const { history, workflow } = this.#options;
-    for (const step of this.#replay.open.values()) {
-      if (step.version <= workflow.version || step.began !== undefined || this.#replay.end !== undefined)
-        continue;
-      if (history.waits[step.id]?.start !== undefined || history.spares.some((one) => idOf(one) === step.id))
-        continue;
-      const why = `Version ${step.version} of the workflow has passed this point, so version ${workflow.version} can't start ${describe(step)}. The run continues when version ${step.version} is back.`;
-      return {
-        step: step.name,
-        needsVersion: step.version,
-        error: new WorkflowError('WORKFLOW_CHANGED', why),
-      };
-    }
-    return undefined;
   }
 
   /** Records the key marker, unless a step of this round may already have a key with a name that would be hashed. */
