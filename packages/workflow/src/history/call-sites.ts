@@ -14,6 +14,12 @@ export function callSites(limit: number): readonly NodeJS.CallSite[] {
   return Array.isArray(stack) ? (stack.slice(1) as NodeJS.CallSite[]) : [];
 }
 
+/** Returns true if `Promise.race` or `Promise.any` has called the `then` that calls this. Their callbacks look like those of `Promise.all`. */
+export function isCalledByRace(): boolean {
+  const caller = callSites(2)[1];
+  return ['race', 'any'].includes(caller?.getFunctionName() ?? '') && !caller?.getFileName();
+}
+
 /** Returns true if two calls certainly come from different lines of code. Both stacks must be from the same process. */
 export function areDifferentCalls(
   one: readonly NodeJS.CallSite[],

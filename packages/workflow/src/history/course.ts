@@ -7,6 +7,7 @@ import { WorkflowError } from '../workflow-error.ts';
 import type { Workflow } from '../workflow.ts';
 import { backOffMs } from './back-off.ts';
 import { type Bounds, historyTooLarge } from './bounds.ts';
+import { DetachedBranches } from './detached-branches.ts';
 import {
   type Change,
   endOfChild,
@@ -18,6 +19,7 @@ import {
   type Wait,
 } from './history.ts';
 import { isKeyMarker, isMarker, keyMarker, keyOf, needsHash, retryMarker } from './keys.ts';
+import { changedLateMessages } from './late-messages.ts';
 import { findNewerVersion } from './newer-version.ts';
 import { nextEntry } from './next-entry.ts';
 import { hasPageable, inlineBytesOf } from './paged.ts';
@@ -74,6 +76,7 @@ export class Course {
   readonly #replay: Replay;
   readonly #script: Script;
   readonly #paths: RetriedPaths;
+  readonly #branches: DetachedBranches | undefined;
   /** The paths that were retried, and then the current one. Each is replayed before the next. */
   readonly #replays: readonly Replay[];
   /** By id: those that the node has been given, until their outcome is an entry. */
@@ -96,6 +99,7 @@ export class Course {
     this.#options = options;
     if (history.lives !== null) change({ is: 'track' });
     const replay = (this.#replay = new Replay(history, workflow.version, bounds, changed));
+    if (workflow.protocol.methods.size > 1) this.#branches = new DetachedBranches(replay);
     // No spread: V8 is slow to add properties after one, and this runs for each job.
     const script: ScriptOptions = {
       workflow,
@@ -104,6 +108,7 @@ export class Course {
       stage,
       replay,
       bounds,
+      branches: this.#branches,
       onProgress: (value) => void (this.#progress = { value }),
       endOf: (key) => endOfChild(history, key),
       keyOf: (step) => keyOf(round.token, step, history.entries),
@@ -147,6 +152,7 @@ export class Course {
   /** Makes one move, after which the function needs its turn. False when there is none to make. */
   advance(nowMs: number): boolean {
     this.recordProgress();
+    this.#branches?.endReaction();
     if (this.#isCancelled && !this.#hasSeenCancellation) {
       // The run was about to get stuck. That is no reason not to undo it.
       this.fault = undefined;
@@ -159,7 +165,10 @@ export class Course {
       return false;
     }
     if (this.#markRetry()) return true;
-    const { history, workflow } = this.#options;
+    const { history, workflow, change } = this.#options;
+    const changes = this.#branches?.takeChanges();
+    const messages = changes && changedLateMessages(history.lateMessages ?? [], changes);
+    if (messages !== undefined) change({ is: 'late', messages });
     if (!this.#isCancelled)
       this.fault ??= this.#paths.findConflict() ?? findNewerVersion(history, this.#replay, workflow.version);
     if (this.#judgeEnd()) return true;

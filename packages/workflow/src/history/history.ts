@@ -6,6 +6,7 @@
 import type { Headers } from '@actor/core';
 import type { HistoryEntry } from '../status.ts';
 import { entryBytes, sizeOf } from './bounds.ts';
+import type { LateMessage } from './late-messages.ts';
 import { addPage } from './paged.ts';
 import { addReceipt, type Receipt } from './receipts.ts';
 import type { Summary, Wait } from './records.ts';
@@ -112,6 +113,8 @@ export interface History {
   /** By the id of the step. */
   waits: Record<string, Wait>;
   inbox: InboxMessage[];
+  /** The latest messages, of any round, that went to a branch which the function no longer awaited. */
+  lateMessages?: readonly LateMessage[] | undefined;
   /** The oldest first. */
   receipts: Receipt[];
   cancellation?: Cancellation | undefined;
@@ -149,6 +152,7 @@ export type Change =
       readonly isKeyed: boolean;
       readonly isAsk?: boolean;
     }
+  | { readonly is: 'late'; readonly messages: readonly LateMessage[] }
   | { readonly is: 'answer'; readonly receipt: Receipt }
   | { readonly is: 'cancel'; readonly why: string; readonly defersUndo?: boolean }
   | { readonly is: 'undo' }
@@ -249,6 +253,9 @@ export function apply(history: History, change: Change): void {
       if (change.isKeyed) addReceipt(history.receipts, { name, key, ...(change.isAsk && { isOpen: true }) });
       return;
     }
+    case 'late':
+      history.lateMessages = change.messages;
+      return;
     case 'answer':
       return addReceipt(history.receipts, change.receipt);
     case 'cancel':

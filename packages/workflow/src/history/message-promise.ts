@@ -4,7 +4,8 @@
 // `then` of its argument only if its promise is still undecided. That is the test which `claim` uses. The test also decides the race, so it
 // doesn't suit the result of `then`, whose callback may take long. That only knows of races which another promise of the run has won.
 
-import { callSites } from './call-sites.ts';
+import type { Observer } from './awaiters.ts';
+import { isCalledByRace } from './call-sites.ts';
 import { noting, wasCalled } from './run-promise.ts';
 
 type Executor = ConstructorParameters<typeof Promise<unknown>>[0];
@@ -18,6 +19,7 @@ interface Race {
 export class MessagePromise extends Promise<unknown> {
   /** When the function last subscribed, as a position in the replay; -1 if it never has. */
   awaitedAt = -1;
+  observer: Observer | undefined;
   readonly #onSubscribe: () => number;
   /** The races that may be undecided. */
   #races: Race[] = [];
@@ -35,22 +37,16 @@ export class MessagePromise extends Promise<unknown> {
         if (this.#species !== undefined) return { [Symbol.species]: this.#species };
         this.#otherSubscribers += 1;
         this.#subscribed();
+        this.observer?.(undefined, false);
         return Promise;
       },
     });
   }
 
-  private constructor(executor: Executor, onSubscribe: () => number) {
+  /** @param onSubscribe - returns the current position of the replay */
+  constructor(executor: Executor, onSubscribe: () => number) {
     super(executor);
     this.#onSubscribe = onSubscribe;
-  }
-
-  /** @param onSubscribe - returns the current position of the replay */
-  static of(executor: Executor, onSubscribe: () => number): MessagePromise {
-    const promise = new MessagePromise(executor, onSubscribe);
-    // The function may await it later, or never.
-    void promise.#then(Promise, undefined, () => {});
-    return promise;
   }
 
   /** True if the function has not subscribed yet, or only through races that another promise has won. */
@@ -66,7 +62,9 @@ export class MessagePromise extends Promise<unknown> {
     onValue?: ((value: unknown) => A | PromiseLike<A>) | null,
     onError?: ((reason: unknown) => B | PromiseLike<B>) | null,
   ): Promise<A | B> {
-    if (typeof onValue === 'function' && isCalledByRace()) {
+    const isRace = typeof onValue === 'function' && isCalledByRace();
+    this.observer?.(onValue ?? undefined, isRace);
+    if (isRace) {
       // The race has just read `constructor`, which counted as a subscriber.
       this.#otherSubscribers -= 1;
       this.#races.push({ resolve: onValue, reject: onError });
@@ -76,10 +74,11 @@ export class MessagePromise extends Promise<unknown> {
     const species = function (executor: Executor): MessagePromise {
       return new MessagePromise(executor, onSubscribe);
     };
-    const derived = this.#then(species, onValue, onError);
-    this.#derived.push(derived as MessagePromise);
+    const derived = this.#then(species, onValue, onError) as MessagePromise;
+    derived.observer = this.observer;
+    this.#derived.push(derived);
     this.#subscribed();
-    return derived;
+    return derived as Promise<A | B>;
   }
 
   /** Returns true if a message would reach the function. The caller must then settle this promise, because it has won its races. */
@@ -113,10 +112,4 @@ export class MessagePromise extends Promise<unknown> {
     this.#species = undefined;
     return derived;
   }
-}
-
-/** Returns true if `Promise.race` or `Promise.any` has called `then`. Their callbacks look the same as those of `Promise.all`. */
-function isCalledByRace(): boolean {
-  const caller = callSites(2)[1];
-  return ['race', 'any'].includes(caller?.getFunctionName() ?? '') && !caller?.getFileName();
 }

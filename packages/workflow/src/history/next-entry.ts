@@ -30,7 +30,6 @@ export function nextEntry(
   return step && { ...named(step), is: 'began', atMs: nowMs, dueMs: step.wish.dueMs?.(nowMs) };
 }
 
-/** Of several waits for one message, the one that the function awaited last gets it. The others are probably left over from a race. */
 function earliestEnd(waiting: readonly Step[], inbox: History['inbox'], nowMs: number): WaitEnd | undefined {
   let best: WaitEnd | undefined;
   for (const step of waiting) {
@@ -40,13 +39,17 @@ function earliestEnd(waiting: readonly Step[], inbox: History['inbox'], nowMs: n
     // The message came in time, so the wait gets it if the function awaits that later.
     if (message !== undefined && step.promise?.isIdle === true) continue;
     const atMs = message?.atMs ?? (dueMs <= nowMs ? dueMs : Infinity);
-    const isPreferred =
-      message !== undefined &&
-      message === best?.message &&
-      (step.promise?.awaitedAt ?? 0) > (best.step.promise?.awaitedAt ?? 0);
+    const isPreferred = message !== undefined && message === best?.message && goesBefore(step, best.step);
     if (isPreferred || atMs < (best?.atMs ?? Infinity)) best = { step, atMs, message };
   }
   return best;
+}
+
+/** Of several waits for one message, the one that the function awaited last gets it. The others are probably left over from a race. */
+function goesBefore(step: Step, other: Step): boolean {
+  const { isDetached = false } = step;
+  if (isDetached !== (other.isDetached ?? false)) return !isDetached;
+  return (step.promise?.awaitedAt ?? 0) > (other.promise?.awaitedAt ?? 0);
 }
 
 /** A wait keeps the name under which it began, even if its list of messages has changed since. */

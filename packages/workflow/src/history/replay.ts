@@ -5,6 +5,7 @@ import { messageOf } from '@actor/core/plugin';
 import type { Limit, RetryOptions, StepContext } from '../run.ts';
 import type { ChildAddress, HistoryEntry, StepKind } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';
+import { awaitWorkflowFunction } from './awaiters.ts';
 import { type Bounds, pageableBytes, sizeOf } from './bounds.ts';
 import type { History } from './history.ts';
 import { isMarker } from './keys.ts';
@@ -62,6 +63,8 @@ export interface Step extends Named {
   calledFrom?: readonly NodeJS.CallSite[] | undefined;
   /** What an `until` has returned to the function. */
   promise?: MessagePromise | undefined;
+  /** It belongs to a branch that the function has stopped awaiting. */
+  isDetached?: boolean | undefined;
 }
 
 /** How the function has ended. */
@@ -173,7 +176,7 @@ export class Replay {
   }
 
   begin(body: () => unknown): void {
-    new Promise((resolve) => resolve(body())).then(
+    awaitWorkflowFunction(body).then(
       (value) => this.finish({ is: 'returned', value }),
       (error: unknown) => this.finish({ is: 'threw', error }),
     );

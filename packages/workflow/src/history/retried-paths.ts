@@ -56,6 +56,7 @@ export class RetriedPaths {
         ...options,
         readVersion,
         replay,
+        branches: undefined,
         answer() {},
         onProgress() {},
         onUnhandled() {},

@@ -1,6 +1,9 @@
 // The promise of a step, sleep or child. It notes which of its callbacks have been called. All promises of a `Promise.race` get the same
 // callbacks, so a wait for a message can look up whether another promise has decided its race.
 
+import type { Observer } from './awaiters.ts';
+import { isCalledByRace } from './call-sites.ts';
+
 type Callback<T> = ((value: unknown) => T | PromiseLike<T>) | null | undefined;
 
 const called = new WeakSet<object>();
@@ -17,20 +20,22 @@ export function noting<T>(callback: Callback<T>): Callback<T> {
 }
 
 export class RunPromise extends Promise<unknown> {
+  declare observer: Observer | undefined;
+
   static {
     // `await` and `Promise.race` read `constructor`. If it is `Promise`, they subscribe to this promise itself instead of a wrapper.
     void Object.defineProperty(this.prototype, 'constructor', { value: Promise });
   }
 
-  /** The function may await the promise later, or never, so its rejection is no unhandled one. */
-  static watched(promise: Promise<unknown>): Promise<unknown> {
-    void Promise.prototype.then.call(promise, undefined, () => {});
-    return promise;
-  }
-
   // oxlint-disable-next-line unicorn/no-thenable -- this is a promise
   override then<A = unknown, B = never>(onValue?: Callback<A>, onError?: Callback<B>): Promise<A | B> {
     const derived = super.then(noting(onValue), noting(onError));
-    return Object.setPrototypeOf(derived, RunPromise.prototype) as typeof derived;
+    Object.setPrototypeOf(derived, RunPromise.prototype);
+    const { observer } = this;
+    if (observer !== undefined) {
+      observer(onValue ?? undefined, isCalledByRace());
+      (derived as RunPromise).observer = observer;
+    }
+    return derived;
   }
 }

@@ -7,8 +7,10 @@ import type { ChildOptions, StepContext, StepOptions, UndoContext } from '../run
 import type { ChildAddress, HistoryEntry, RunStatus } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';
 import { requireProtocol, type Workflow } from '../workflow.ts';
+import type { Outlet } from './awaiters.ts';
 import type { Bounds } from './bounds.ts';
 import { callSites } from './call-sites.ts';
+import type { DetachedBranches } from './detached-branches.ts';
 import { childEnd, type Parent, type Receipt, type Round } from './history.ts';
 import { MessagePromise } from './message-promise.ts';
 import type { Replay, Step, Wish, Work } from './replay.ts';
@@ -57,6 +59,8 @@ export interface ScriptOptions {
   readonly onUnhandled: (error: unknown) => void;
   /** Only given if the round has retried paths. Steps then record their call stack, which is slow. */
   readonly readVersion?: VersionReader | undefined;
+  /** Only given for the current path of a workflow that has messages. */
+  readonly branches?: DetachedBranches | undefined;
 }
 
 /** How a child has ended, as its parent keeps it. */
@@ -64,6 +68,8 @@ export type ChildEnd = Pick<RunStatus, 'result' | 'cancelled'>;
 
 /** To start or cancel a child is tried for about a quarter of an hour. */
 const childTerms = { retry: { max: 20 }, timeoutMs: 600_000, limit: undefined, priority: 0, isOwn: true };
+
+const ignore = (): void => {};
 
 const framesMax = 32;
 const progressMaxBytes = 10_000;
@@ -207,6 +213,7 @@ export class Script {
         undo: (own) => this.#undoing(own, childTerms, cancel),
       },
       () => undefined,
+      () => ended,
     );
     let key: string | undefined;
     const takes = (one: string, its: string): boolean =>
@@ -216,7 +223,10 @@ export class Script {
       if (end.cancelled === undefined) return end.result;
       throw this.cancel(`The child "${name}" was cancelled: ${end.cancelled}`);
     };
-    return RunPromise.watched(answer.then(() => this.#ask({ kind: 'result', name, takes }, result).answer));
+    const ended: Promise<unknown> = answer.then(
+      () => this.#ask({ kind: 'result', name, takes }, result, () => ended).answer,
+    );
+    return ended;
   }
 
   again(input: unknown): Promise<never> {
@@ -246,32 +256,45 @@ export class Script {
     }
   }
 
+  /** @param outer - returns the promise that the function gets, if that is derived from `answer` */
   #ask(
     wish: Wish,
     read: (entry: HistoryEntry) => unknown,
+    outer?: () => Promise<unknown>,
   ): { readonly answer: Promise<unknown>; readonly step: Named | undefined } {
     const { name } = wish;
     if (typeof name !== 'string' || !/^[^\0\p{Surrogate}]+$/u.test(name) || name.length > 200)
       throw wrong('name', 'a text of 1 to 200 characters', name);
     this.#requireOutside(name);
-    const { replay, stage } = this.#options;
-    let step: Step | undefined;
-    const ask = (resolve: (value: unknown) => void, reject: (error: unknown) => void): void => {
-      step = replay.ask(wish, (entry, at) => {
-        try {
-          if (entry.is === 'failed') throw stage.values.readError(entry.value);
-          resolve(read(entry));
-        } catch (error) {
-          if (entry.is === 'failed') this.#failures.set(error, at);
-          if (entry.cancels === true) this.#cancellations.add(error);
-          reject(error);
-        }
-      });
+    const { replay, stage, branches } = this.#options;
+    let resolve: Outlet = ignore;
+    let reject: Outlet = ignore;
+    const executor = (onValue: Outlet, onError: Outlet): void => {
+      resolve = onValue;
+      reject = onError;
     };
-    const promise = wish.kind === 'until' ? MessagePromise.of(ask, () => replay.subscribed()) : undefined;
-    const answer = promise ?? RunPromise.watched(new RunPromise(ask));
+    const promise =
+      wish.kind === 'until' ? new MessagePromise(executor, () => replay.subscribed()) : undefined;
+    const answer = promise ?? new RunPromise(executor);
+    const settle = (entry: HistoryEntry, at: number): void => {
+      try {
+        if (entry.is === 'failed') throw stage.values.readError(entry.value);
+        resolve(read(entry));
+      } catch (error) {
+        if (entry.is === 'failed') this.#failures.set(error, at);
+        if (entry.cancels === true) this.#cancellations.add(error);
+        // The function may await the promise later, or never. An earlier subscriber would hide the function's own from `findAwaiters`.
+        void Promise.prototype.then.call(outer?.() ?? answer, undefined, ignore);
+        reject(error);
+      }
+    };
+    const step: Step | undefined = replay.ask(wish, (entry, at) => {
+      if (branches === undefined || step === undefined) settle(entry, at);
+      else branches.deliver(step, entry, () => settle(entry, at));
+    });
     if (step === undefined) return { answer, step };
     step.promise = promise;
+    if (branches !== undefined) answer.observer = branches.follow(step, resolve);
     if (this.#options.readVersion !== undefined) step.calledFrom = callSites(framesMax);
     return { answer, step };
   }

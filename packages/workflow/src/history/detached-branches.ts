@@ -1,0 +1,125 @@
+// Notices messages that go to a branch which the function has stopped awaiting, such as an async function that has lost a race.
+//
+// The engine can't withhold those messages: the function may await the branch again, and a native promise doesn't tell. So the branch gets
+// them, and the run reports them as late unless the function continues because of them. Nothing here changes what a replay does.
+
+import type { HistoryEntry } from '../status.ts';
+import { type Awaiters, currentAwaiters, findAwaiters, type Observer, type Outlet } from './awaiters.ts';
+import type { Replay, Step } from './replay.ts';
+
+interface Trace {
+  readonly resolve: Outlet;
+  /** The latest callbacks that were given to `then`. */
+  readonly outlets: Outlet[];
+  isRaced: boolean;
+  /** The longest chain that was seen. Undefined before the first check. */
+  longest?: Awaiters | undefined;
+}
+
+const outletsMax = 4;
+/** How many of the newest open steps are checked again before each outcome, as long as they are in the background. */
+const rechecksMax = 16;
+const nobody: Awaiters = { count: 0, hasMain: false };
+
+const longer = (one: Awaiters, other: Awaiters): Awaiters => ({
+  count: Math.max(one.count, other.count),
+  hasMain: one.hasMain || other.hasMain,
+});
+
+export class DetachedBranches {
+  readonly #replay: Replay;
+  readonly #traces = new Map<Step, Trace>();
+  /** The waits whose messages have become late (true) or have reached the function after all (false), since the last `take`. */
+  #changes = new Map<HistoryEntry, boolean>();
+  readonly #late = new Map<Step, HistoryEntry>();
+  /** The detached step to whose outcome the function is reacting. */
+  #reactingTo: Step | undefined;
+
+  constructor(replay: Replay) {
+    this.#replay = replay;
+  }
+
+  /** Starts to follow a step that the function is asking for, and returns the observer for its promise. */
+  follow(step: Step, resolve: Outlet): Observer {
+    const { cause, kind } = step;
+    if (cause?.isDetached === true) {
+      if (currentAwaiters().hasMain) this.#reattach();
+      else step.isDetached = true;
+    }
+    // The function has one promise for the start and the result of a child.
+    const start = kind === 'result' && cause !== undefined ? this.#traces.get(cause) : undefined;
+    const trace: Trace = { resolve, outlets: start?.outlets ?? [], isRaced: start?.isRaced ?? false };
+    this.#traces.set(step, trace);
+    return (outlet, isRace) => {
+      trace.isRaced ||= isRace;
+      if (outlet !== undefined && trace.outlets.push(outlet) > outletsMax) trace.outlets.shift();
+      if (kind !== 'until' || step.settledAt !== undefined) return;
+      // The wait may join a race that is decided before the next outcome.
+      trace.longest = undefined;
+      this.#check(trace, [outlet ?? resolve]);
+    };
+  }
+
+  /** Calls `settle` once the chains have been checked. The outcome may decide a race, so afterwards the losers would look like listeners. */
+  deliver(step: Step, entry: HistoryEntry, settle: () => void): void {
+    this.endReaction();
+    const trace = this.#traces.get(step);
+    const { open, end } = this.#replay;
+    const isPlain = open.size === 0 && trace?.longest === undefined && step.isDetached !== true;
+    if (trace === undefined || isPlain || end !== undefined) return settle();
+    const others = [...open.values()];
+    for (const [at, other] of others.entries()) {
+      const its = this.#traces.get(other);
+      const isDue = its?.longest === undefined || (!its.longest.hasMain && at >= others.length - rechecksMax);
+      if (its !== undefined && isDue) this.#check(its);
+    }
+    const before = trace.longest ?? nobody;
+    trace.longest = undefined;
+    this.#check(trace);
+    void Promise.resolve().then(() => {
+      const now = trace.longest ?? nobody;
+      step.isDetached = !now.hasMain && (step.isDetached === true || now.count < before.count);
+      if (now.hasMain && trace.isRaced) this.#suspectHiddenRivals(others);
+      if (step.isDetached) this.#reactingTo = step;
+      if (step.isDetached && step.kind === 'until' && entry.message !== undefined) {
+        this.#late.set(step, entry);
+        this.#changes.set(entry, true);
+      }
+      settle();
+    });
+  }
+
+  /** The function has done all that the last outcome has led to. */
+  endReaction(): void {
+    if (this.#replay.end !== undefined) this.#reattach();
+    this.#reactingTo = undefined;
+  }
+
+  /** Returns the entries whose messages have become late (true) or are late no more (false) since the last call, if there are any. */
+  takeChanges(): ReadonlyMap<HistoryEntry, boolean> | undefined {
+    const changes = this.#changes;
+    if (changes.size === 0) return undefined;
+    this.#changes = new Map();
+    return changes;
+  }
+
+  #check(trace: Trace, outlets: readonly Outlet[] = [trace.resolve, ...trace.outlets]): void {
+    for (const outlet of outlets)
+      findAwaiters(outlet, (awaiters) => (trace.longest = longer(trace.longest ?? nobody, awaiters)));
+  }
+
+  /** If no rival of a race's winner is visible, it has several subscribers. It may then be any of the background branches. */
+  #suspectHiddenRivals(others: readonly Step[]): void {
+    if (others.some((other) => this.#traces.get(other)?.longest?.hasMain === true)) return;
+    for (const other of others) other.isDetached = true;
+  }
+
+  /** The function itself continues because of a detached step, so it has awaited that branch again. */
+  #reattach(): void {
+    for (let step = this.#reactingTo; step?.isDetached === true; step = step.cause) {
+      const entry = this.#late.get(step);
+      if (entry !== undefined) this.#changes.set(entry, false);
+      step.isDetached = false;
+    }
+  }
+}
