@@ -49,6 +49,11 @@ export interface RunStatus<R = unknown> {
   readonly stepsAfterFailure?: readonly string[] | undefined;
   /** The messages that a finished run accepted but never consumed, oldest first. Absent if none. */
   readonly unreadMessages?: readonly UnreadMessage[] | undefined;
+  /**
+   * The last 20 messages that went to a branch which the function no longer awaited, such as an async function that had lost a race. The
+   * function may never have used them. A payload of more than 1,000 bytes is left out. Absent if none.
+   */
+  readonly lateMessages?: readonly UnreadMessage[] | undefined;
 }
 
 export interface UnreadMessage {

@@ -1,13 +1,17 @@
 // What callers are told of a history.
 
 import { childEnd, hasEnded, type History } from '../history/history.ts';
+import type { LateMessage } from '../history/late-messages.ts';
 import { stepsAfterFailure } from '../history/retry.ts';
 import type { Values } from '../history/values.ts';
-import type { RunStatus } from '../status.ts';
+import type { RunStatus, UnreadMessage } from '../status.ts';
 
 /** Returns the messages that a finished run has accepted and never consumed. */
 export const unreadOf = ({ summary, inbox }: Readonly<History>): History['inbox'] =>
   hasEnded(summary) ? inbox.filter(({ name }) => name !== childEnd) : [];
+
+const listed = (messages: readonly LateMessage[], values: Values): readonly UnreadMessage[] =>
+  messages.map(({ name, key, value }) => ({ name, key, payload: values.read(value) }));
 
 /** @param running - the name of a step that is under way */
 export function statusOf(history: Readonly<History>, values: Values, running: string | undefined): RunStatus {
@@ -26,11 +30,8 @@ export function statusOf(history: Readonly<History>, values: Values, running: st
   const after = stepsAfterFailure(history);
   if (after.length > 0) status.stepsAfterFailure = after;
   const unread = unreadOf(history);
-  if (unread.length > 0)
-    status.unreadMessages = unread.map(({ name, key, value }) => ({
-      name,
-      key,
-      payload: values.read(value),
-    }));
+  if (unread.length > 0) status.unreadMessages = listed(unread, values);
+  const { lateMessages = [] } = history;
+  if (lateMessages.length > 0) status.lateMessages = listed(lateMessages, values);
   return status;
 }

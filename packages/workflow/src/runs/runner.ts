@@ -12,6 +12,7 @@ import {
   summaryAtStart,
 } from '../history/history.ts';
 import { markerVersion } from '../history/keys.ts';
+import { addedTo } from '../history/late-messages.ts';
 import type { ChildEnd } from '../history/script.ts';
 import { type Kept, runError } from '../history/values.ts';
 import { endsOfPauses, isSame, nearMs, nextMsOf, wakeMsOf } from '../history/waits.ts';
@@ -325,7 +326,15 @@ export class Runner implements Owner {
       return false;
     }
     const { workflow, bounds, site: stage } = this.host;
-    const change = (one: Change): void => journal.change(one);
+    const change = (one: Change): void => {
+      if (one.is === 'late')
+        for (const { name, key } of addedTo(history.lateMessages ?? [], one.messages))
+          this.log.warn(
+            { messageName: name, key },
+            'a message went to a branch that the run no longer awaits, and may be unread; status() lists it in lateMessages',
+          );
+      journal.change(one);
+    };
     this.#course = new Course({
       workflow,
       id,
