@@ -1,0 +1,201 @@
+// A message that goes to a branch which has lost a race is reported. One that the function uses is not.
+
+import { silentLogger } from '@actor/core';
+import { describe, expect, test } from 'vitest';
+import { type Run, workflow } from '../src/index.ts';
+import { Job, World } from './world.ts';
+
+type JobRun = Run<typeof Job.messages>;
+type Body = (run: JobRun, world: World) => Promise<unknown>;
+
+const approval = async (run: JobRun): Promise<string> => (await run.until('note')).payload;
+const timeout = (run: JobRun): Promise<void> => run.sleep('timeout', 1_000);
+
+/** Sends a note after 2 s and another after 3 s, with a restart before each if asked. Returns what the run reports when it is done. */
+async function reportOf(body: Body, hasRestarts = false) {
+  const [world, logged] = [new World(), [] as unknown[]];
+  const warn = (fields: object | string, message = ''): void => {
+    if (message.includes('lateMessages')) logged.push((fields as { key: string }).key);
+  };
+  world.logger = { ...silentLogger, warn, child: () => world.logger };
+  const code = workflow(Job, async (run, input) => {
+    if (input === 'child') return run.sleep('work', 1_500);
+    const result = await body(run, world);
+    await run.sleep('last', 5_000);
+    return result;
+  });
+  let one = (await world.node('a', code)).get('1');
+  await world.settle(one.start(''));
+  await world.pass(1_000);
+  for (const key of ['a', 'b']) {
+    await world.pass(1_000);
+    if (hasRestarts) one = (await world.deploy(code)).get('1');
+    await world.settle(one.tell.note(key, { key }));
+  }
+  const result = await world.settle(one.result());
+  const { lateMessages = [] } = await world.settle(one.status());
+  return { result, late: lateMessages.map(({ payload }) => payload), logged };
+}
+
+describe.each([false, true])('with restarts: %s', (hasRestarts) => {
+  test.each<[string, string[], Body]>([
+    ['an async function', ['a'], (run) => Promise.race([approval(run), timeout(run)])],
+    [
+      'a Promise.all',
+      ['a', 'b'],
+      (run) => Promise.race([Promise.all([run.until('note'), run.until('note')]), timeout(run)]),
+    ],
+    [
+      'a function that waits twice',
+      ['a', 'b'],
+      (run) => Promise.race([(async () => [await approval(run), await approval(run)])(), timeout(run)]),
+    ],
+    [
+      'a function that is still in a step',
+      ['a'],
+      (run, world) =>
+        Promise.race([run.step('ask', () => world.sleep(1_500)).then(() => approval(run)), timeout(run)]),
+    ],
+    [
+      'a function that still waits for a child',
+      ['a'],
+      (run) =>
+        Promise.race([
+          (async () => [await run.child('ask', Job, 'child'), await approval(run)])(),
+          timeout(run),
+        ]),
+    ],
+    [
+      'a function with a race of its own',
+      ['a'],
+      (run) =>
+        Promise.race([
+          (async () => await Promise.race([run.until('note'), run.sleep('long', 60_000)]))(),
+          timeout(run),
+        ]),
+    ],
+    [
+      'a function whose rival is a function too',
+      ['a'],
+      (run) => Promise.race([approval(run), (async () => await timeout(run))()]),
+    ],
+    [
+      'a function whose rival has already ended',
+      ['a'],
+      async (run) => {
+        const deadline = timeout(run);
+        await deadline;
+        await Promise.race([approval(run), deadline]);
+      },
+    ],
+    [
+      'a function that has a second subscriber',
+      ['a'],
+      (run) => {
+        const approved = approval(run);
+        approved.catch(() => {});
+        return Promise.race([approved, timeout(run)]);
+      },
+    ],
+    [
+      'a function in a background branch',
+      ['a'],
+      async (run) => void (async () => await Promise.race([approval(run), timeout(run)]))(),
+    ],
+  ])('the run reports the messages that %s takes after it has lost a race', async (_, late, body) => {
+    expect(await reportOf(body, hasRestarts)).toEqual({ result: undefined, late, logged: late });
+  });
+
+  test.each<[string, unknown, Body]>([
+    [
+      'a listener that starts just before a race',
+      ['a', 'b'],
+      async (run) => {
+        const notes: string[] = [];
+        void (async () => {
+          while (notes.length < 2) notes.push(await approval(run));
+        })();
+        await Promise.race([run.until('price'), timeout(run)]);
+        await Promise.race([(async () => await run.until('price'))(), timeout(run)]);
+        return notes;
+      },
+    ],
+    [
+      'a listener with a race of its own',
+      ['a', 'b'],
+      async (run) => {
+        const notes: unknown[] = [];
+        void (async () => {
+          while (notes.length < 2) {
+            const note = await Promise.race([run.until('note'), run.sleep('poll', 700)]);
+            if (note !== undefined) notes.push(note.payload);
+          }
+        })();
+        return notes;
+      },
+    ],
+    [
+      'a function that loses one race and wins a later one',
+      'a',
+      async (run) => {
+        const approved = approval(run);
+        await Promise.race([approved, timeout(run)]);
+        return Promise.race([approved, run.sleep('long', 60_000)]);
+      },
+    ],
+    [
+      'a branch that is awaited later',
+      'a',
+      async (run) => {
+        const approved = timeout(run).then(() => approval(run));
+        await run.sleep('meanwhile', 4_000);
+        return approved;
+      },
+    ],
+    [
+      'a wait that began before that of a function which has lost a race',
+      'ab',
+      async (run) => {
+        await Promise.race([run.sleep('ask', 1_500).then(() => approval(run)), timeout(run)]);
+        return (await approval(run)) + (await approval(run));
+      },
+    ],
+  ])('%s gets its messages, and the run reports none', async (_, result, body) => {
+    expect(await reportOf(body, hasRestarts)).toEqual({ result, late: [], logged: [] });
+  });
+});
+
+test('the report is withdrawn when the function continues with the result of the branch', async () => {
+  const report = await reportOf(async (run) => {
+    const both = (async () => (await approval(run)) + (await approval(run)))();
+    await Promise.race([both, timeout(run)]);
+    return both;
+  });
+  expect(report).toEqual({ result: 'ab', late: [], logged: ['a'] });
+});
+
+test('a waiting run lists its last 20 late messages, also those of an earlier round, without large payloads', async () => {
+  const world = new World();
+  const code = workflow(Job, async (run, input) => {
+    if (input === 'next') return run.until('price');
+    const listen = async (): Promise<never> => {
+      for (;;) await approval(run);
+    };
+    await Promise.race([listen(), timeout(run)]);
+    await run.sleep('last', 5_000);
+    return run.again('next');
+  });
+  const one = (await world.node('a', code)).get('1');
+  await world.settle(one.start(''));
+  await world.pass(1_500);
+  for (let at = 0; at <= 20; at += 1)
+    await world.settle(one.tell.note('x'.repeat(at * 50), { key: `${at}` }));
+  await world.pass(5_000);
+  const { state, lateMessages = [] } = await world.settle((await world.deploy(code)).get('1').status());
+  expect([state, lateMessages.length, lateMessages[0], lateMessages.at(-1)]).toEqual([
+    'waiting',
+    20,
+    { name: 'note', key: '1', payload: 'x'.repeat(50) },
+    { name: 'note', key: '20' },
+  ]);
+});
