@@ -160,7 +160,9 @@ class Generator {
       form: this.#choose<Receive['form']>([
         [1, undefined, () => 'timeout'],
         [1, undefined, () => 'drain'],
-        [2, 'races', () => 'race'],
+        [1.5, 'races', () => 'race'],
+        [1, 'races', () => 'race-call'],
+        [1, 'races', () => 'race-all'],
       ]),
     };
   }

@@ -25,6 +25,14 @@ export const Payment = protocol('payment', {
 });
 export type Messages = (typeof Payment)['messages'];
 
+type Received =
+  | { readonly name: 'note'; readonly payload: { id: string } }
+  | {
+      readonly name: 'price';
+      readonly payload: { id: string; replyBytes: number };
+      reply(text: string): void;
+    };
+
 export const replyTo = (id: string, replyBytes: number): string => id.padEnd(replyBytes);
 
 export interface Environment {
@@ -58,7 +66,14 @@ class Interpreter {
     this.#ledger = ledger;
     this.#run = run;
     this.#record = record;
-    this.#execution = { release, asked: new Set(), results: [], messages: [], emptyWaits: [] };
+    this.#execution = {
+      release,
+      asked: new Set(),
+      results: [],
+      messages: [],
+      lateMessages: [],
+      emptyWaits: [],
+    };
   }
 
   async execute(): Promise<string> {
@@ -239,22 +254,37 @@ class Interpreter {
       const id = `L${line}${turn}#${count}`;
       if (execution.hasFailure === true) this.#record.wentOnAfterFailure = true;
       if (!waits.has(id)) waits.set(id, ledger.nowMs);
-      const message = await (form === 'race'
-        ? Promise.race([run.until(list), run.sleep(`sleep ${line}`, ms)])
-        : run.until(list, { timeoutMs: ms }));
-      ledger.note(this.#record, `${id} receives ${message?.payload.id ?? 'nothing'}`);
-      if (message === undefined) {
-        execution.emptyWaits.push({ id, names });
-        if (form === 'race' && count < racesMax) continue;
-        return;
-      }
-      const { payload } = message;
-      if (execution.messages.includes(payload.id))
-        ledger.violate('message', this.#record, `The function received ${payload.id} twice.`);
-      execution.messages.push(payload.id);
-      if (message.name === 'price') message.reply(replyTo(payload.id, message.payload.replyBytes));
-      if (form !== 'drain') return;
+      let [taken, isOver] = [0, false];
+      const take = (message: Received | undefined): void => {
+        if (message === undefined) return;
+        taken += 1;
+        this.#take(id, message, isOver);
+      };
+      const sleep = (): Promise<undefined> => run.sleep(`sleep ${line}`, ms) as Promise<undefined>;
+      const call = async (): Promise<void> => take(await run.until(list));
+      if (form === 'race') take(await Promise.race([run.until(list), sleep()]));
+      else if (form === 'race-call') await Promise.race([call(), sleep()]);
+      else if (form === 'race-all')
+        await Promise.race([Promise.all([run.until(list).then(take), run.until(list).then(take)]), sleep()]);
+      else take(await run.until(list, { timeoutMs: ms }));
+      isOver = true;
+      if (taken > 0 && form !== 'drain') return;
+      if (taken > 0) continue;
+      ledger.note(this.#record, `${id} receives nothing`);
+      execution.emptyWaits.push({ id, names });
+      if (!form.startsWith('race') || count >= racesMax) return;
     }
+  }
+
+  /** @param isLate - the wait has lost its race, so the function doesn't use the message */
+  #take(wait: string, message: Received, isLate: boolean): void {
+    const { messages, lateMessages } = this.#execution;
+    const { id } = message.payload;
+    this.#ledger.note(this.#record, `${wait} receives ${id}${isLate ? ' after it has lost its race' : ''}`);
+    if (messages.includes(id) || lateMessages.includes(id))
+      this.#ledger.violate('message', this.#record, `The function received ${id} twice.`);
+    (isLate ? lateMessages : messages).push(id);
+    if (message.name === 'price') message.reply(replyTo(id, message.payload.replyBytes));
   }
 
   #ask(id: string, hasUndo: boolean, failure: Operation['failure']): Operation {

@@ -48,6 +48,8 @@ export interface Execution {
   readonly results: string[];
   /** The ids of the messages that the function has received. */
   readonly messages: string[];
+  /** The ids of the messages that went to a branch after it had lost its race. */
+  readonly lateMessages: string[];
   /** The waits that ended without a message. */
   readonly emptyWaits: { readonly id: string; readonly names: readonly MessageName[] }[];
   /** The function has received the error of a step. */

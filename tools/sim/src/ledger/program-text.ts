@@ -80,10 +80,15 @@ function stepText(step: Step): string {
 
 function receiveText({ names, ms, form }: Receive): string {
   const list = `[${names.join(', ')}]`;
-  if (form === 'race')
-    return `for (${racesMax} times) if (await Promise.race([until(${list}), sleep(${ms})])) break`;
   const wait = `await until(${list}, { timeoutMs: ${ms} })`;
-  return form === 'drain' ? `while (${wait});` : wait;
+  if (form === 'timeout') return wait;
+  if (form === 'drain') return `while (${wait});`;
+  const rivals = {
+    race: `until(${list})`,
+    'race-call': `(async () => await until(${list}))()`,
+    'race-all': `Promise.all([until(${list}), until(${list})])`,
+  };
+  return `for (${racesMax} times) if (await Promise.race([${rivals[form]}, sleep(${ms})])) break`;
 }
 
 function loopLines({ turns, form, body }: Loop): readonly string[] {

@@ -61,8 +61,14 @@ export interface Receive {
   readonly line: number;
   readonly names: readonly MessageName[];
   readonly ms: number;
-  /** Waits with `timeoutMs`, races the wait against a sleep until it wins (at most `racesMax` times), or takes messages until a wait times out. */
-  readonly form: 'timeout' | 'race' | 'drain';
+  /**
+   * - `timeout`: waits with `timeoutMs`.
+   * - `drain`: takes messages until such a wait times out.
+   * - `race`: races the wait against a sleep until it wins, at most `racesMax` times.
+   * - `race-call`: the same, with the wait inside an async function.
+   * - `race-all`: the same, with a `Promise.all` of two waits.
+   */
+  readonly form: 'timeout' | 'drain' | 'race' | 'race-call' | 'race-all';
 }
 
 export interface Child {

@@ -56,8 +56,12 @@ export function judge(ledger: Ledger, run: RunRecord, hasRetries: boolean): void
   ledger.count(`runs ${end}`);
   for (const [rule, text] of findings(ledger, run, end)) ledger.violate(rule, run, text);
   const seen = new Set(run.executions.flatMap(({ messages }) => messages));
-  for (const { id, acknowledgedMs } of run.messages)
-    if (acknowledgedMs !== undefined) ledger.count(seen.has(id) ? 'messages consumed' : 'messages left over');
+  const late = new Set(run.executions.flatMap(({ lateMessages }) => lateMessages));
+  for (const { id, acknowledgedMs } of run.messages) {
+    if (acknowledgedMs === undefined) continue;
+    if (seen.has(id)) ledger.count('messages consumed');
+    else ledger.count(late.has(id) ? 'late messages' : 'messages left over');
+  }
 }
 
 /** A run can be deleted before any caller has seen its end. Its ledger must then match one of the ends that it can have had. */
@@ -129,7 +133,7 @@ function* messageFindings(ledger: Ledger, run: RunRecord, end: End): Generator<F
     const missed = last?.emptyWaits.find(
       (wait) => wait.names.includes(name) && acknowledgedMs < (run.waits.get(wait.id) ?? 0),
     );
-    if (missed !== undefined && end === 'done')
+    if (missed !== undefined && end === 'done' && last?.lateMessages.includes(id) !== true)
       yield ['message', `${missed.id} received nothing, although ${id} was waiting.`];
     // A crash can lose the log line, and a short `keepMs` the status.
     const isDeleted = run.status?.state === 'new';
