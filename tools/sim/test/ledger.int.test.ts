@@ -53,7 +53,7 @@ describe('the verdict on a run that has charged once', () => {
     const run = ledger.open('order', 'order', []);
     const execution: Execution = {
       ...{ release: firstRelease, asked: new Set(['L1']), results: ['L1'] },
-      ...{ messages: [], emptyWaits: [], result: 'order L1' },
+      ...{ messages: [], lateMessages: [], emptyWaits: [], result: 'order L1' },
     };
     run.executions.push(execution);
     run.operations.set('L1', {
@@ -87,6 +87,14 @@ describe('the verdict on a run that has charged once', () => {
   test('rejects it if an acknowledged message has vanished', () => {
     const message = { id: 'note-1', name: 'note', acknowledgedMs: 0 } as const;
     expect(brokenRules(({ messages }) => messages.push(message))).toEqual(['message']);
+  });
+
+  test('rejects it if a message has gone to a branch that had lost its race, and is not reported', () => {
+    const rules = brokenRules(({ messages }, { lateMessages }) => {
+      messages.push({ id: 'note-1', name: 'note', acknowledgedMs: 0 });
+      lateMessages.push('note-1');
+    });
+    expect(rules).toEqual(['message']);
   });
 
   test('rejects it as stuck on changed code if the code has not changed', () => {
