@@ -39,6 +39,12 @@ export function nextUndo(
   return unreachable && { unreachable };
 }
 
+/** Returns true if an attempt of the step that this undo is for has succeeded, so that its effect is certain. */
+export const undoesSuccess = (history: History, undo: Named): boolean =>
+  logOf(history).some(
+    (entry) => entry.is === 'done' && hasEffect(entry) && idOf(undoOf(entry)) === idOf(undo),
+  );
+
 const undoOf = ({ kind, name, nth }: Named): Named => ({
   kind: 'undo',
   name: kind === 'child' ? `child ${name}` : name,

@@ -100,11 +100,14 @@ export function wakeMsOf(history: History, nowMs: number, isLeaving: boolean): n
   return wakeMs !== undefined && wakeMs >= earliestMs && wakeMs <= latestMs ? wakeMs : latestMs;
 }
 
-/** Messages for a run that nobody starts are kept for `keepMs` after the first, and at least for a day. */
+/** How long a message is stored for a run that has not been started. */
+export const earlyKeepMs = (keepMs: number): number => Math.max(keepMs, 86_400_000);
+
+/** Returns when a run that has ended expires, or the oldest message of one that has not been started. */
 export function deleteMsOf(history: History, keepMs: number): number | undefined {
   const { summary, sinceMs, isUntold, inbox } = history;
   const [first] = summary.state === 'new' ? inbox : [];
-  if (first !== undefined) return finite(first.atMs + Math.max(keepMs, 86_400_000));
+  if (first !== undefined) return finite(first.atMs + earlyKeepMs(keepMs));
   return hasEnded(summary) && isUntold !== true ? finite(sinceMs + keepMs) : undefined;
 }
 

@@ -4,6 +4,8 @@
 import type { ClusterManager } from '@actor/cluster';
 import type { CapacityUsage, Logger } from '@actor/core';
 import type { Task } from '../history/course.ts';
+import type { History } from '../history/history.ts';
+import { undoesSuccess } from '../history/undo.ts';
 import type { Limit } from '../run.ts';
 import type { Gate } from './gate.ts';
 
@@ -16,6 +18,8 @@ interface AbandonedStep {
   readonly workflow: string;
   readonly stepsMax: number;
   readonly step: string;
+  /** The idempotency key. Undefined for an undo. */
+  readonly key: string | undefined;
   readonly limit: Limit | undefined;
   readonly log: Logger;
   readonly sinceMs: number;
@@ -24,6 +28,9 @@ interface AbandonedStep {
 
 const warnAfterMs = 10_000;
 const warnAgainMs = 600_000;
+const undoWaitMaxMs = 600_000;
+const undoPollMinMs = 1_000;
+const undoPollMaxMs = 30_000;
 
 export class AbandonedSteps {
   readonly #cluster: ClusterManager;
@@ -36,7 +43,7 @@ export class AbandonedSteps {
   }
 
   /** Calls `release` when `ended` resolves. The engine's own tasks hold no slot that they could exceed, and are released at once. */
-  add({ host, log }: StepOwner, { name, work }: Task, ended: Promise<void>, release: () => void): void {
+  add({ host, log }: StepOwner, { kind, name, work }: Task, ended: Promise<void>, release: () => void): void {
     if (work.isOwn === true) return release();
     const sinceMs = this.#cluster.system.runtime.monotonicMs();
     const step = {
@@ -44,6 +51,7 @@ export class AbandonedSteps {
         workflow: host.workflow.protocol.name,
         stepsMax: host.gate.max,
         step: name,
+        key: kind === 'undo' ? undefined : work.key,
         limit: work.limit,
       },
       ...{ log, sinceMs, warnAtMs: sinceMs + warnAfterMs },
@@ -53,6 +61,15 @@ export class AbandonedSteps {
       this.#steps.delete(step);
       release();
     });
+  }
+
+  /** Returns how long an undo must be put off, or 0. A body that is still running may have its effect after the undo has looked for it. */
+  undoDelayMs(task: Task, history: History): number {
+    const { kind, work } = task;
+    const body = kind === 'undo' ? [...this.#steps].findLast(({ key }) => key === work.key) : undefined;
+    if (body === undefined || undoesSuccess(history, task)) return 0;
+    const forMs = this.#cluster.system.runtime.monotonicMs() - body.sinceMs;
+    return forMs >= undoWaitMaxMs ? 0 : Math.min(undoPollMaxMs, Math.max(undoPollMinMs, forMs / 2));
   }
 
   /** Warns of the bodies that have run on for too long. Call it every few seconds. */

@@ -202,6 +202,8 @@ export class Execution {
       return this.#putOff(pauseOf(postponeMs * (0.5 + runtime.random()), runtime.wallMs()));
     const restartMs = site.worker.restarts.delayMs(this.#task, owner.host.deployGapMs);
     if (restartMs > 0) return this.#putOff(pauseOf(restartMs, runtime.wallMs()));
+    const undoMs = site.worker.abandoned.undoDelayMs(this.#task, owner.journal.history);
+    if (undoMs > 0) return this.#putOff(pauseOf(undoMs, runtime.wallMs()));
     const error = interruptionError(this.#task.name, this.#interruptions);
     if (error !== undefined) {
       this.#course.fault ??= { step: this.#task.name, error };

@@ -4,6 +4,7 @@
 import type { History } from '../history/history.ts';
 import { graceMs } from '../history/starts.ts';
 import { deleteMsOf } from '../history/waits.ts';
+import { hasEarlyMessages } from './early-messages.ts';
 
 const recheckMinMs = 5_000;
 const recheckMaxMs = 3_600_000;
@@ -27,6 +28,7 @@ export function retentionOf(history: History, keepMs: number, nowMs: number): Ti
   const isHeld = all.some(({ holder }) => holder !== undefined);
   if (round === undefined || deleteMs === undefined) {
     if (isHeld) return recheck(history, tombstones.at(-1)?.atMs ?? nowMs, nowMs);
+    if (hasEarlyMessages(history)) return { wakeMs: deleteMs };
     return { deleteMs: untilMs > 0 ? untilMs : (history.deleteMs ?? nowMs + graceMs) };
   }
   const isSoon = deleteMs !== history.deleteMs && deleteMs < nowMs + graceMs;

@@ -14,6 +14,7 @@ import {
 } from '../history/starts.ts';
 import type { RunStatus } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';
+import { expireEarlyMessages } from './early-messages.ts';
 import type { Runner } from './runner.ts';
 
 /** How long an entity waits for another to say whether it is still needed. It asks again later. */
@@ -75,6 +76,8 @@ export const isSettled = ({ journal: { history, kept } }: Runner): boolean =>
 
 /** Turns a run into a tombstone if its `keepMs` is over and the store doesn't delete it by itself. */
 export function expire(runner: Runner): void {
+  const remaining = expireEarlyMessages(runner);
+  if (remaining !== undefined) reset(runner, remaining);
   const { round, sinceMs, deleteMs, receipts } = runner.journal.history;
   if (round === undefined || deleteMs !== undefined || !isSettled(runner)) return;
   const expiredMs = sinceMs + runner.host.keepMs;
