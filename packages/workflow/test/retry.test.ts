@@ -262,3 +262,21 @@ test.each([
     expect([await run.retry(), run.effects]).toEqual(['WORKFLOW_CHANGED', effects]);
   },
 );
+
+test('a line of an earlier iteration does not make such a loop look like one with a finally', async () => {
+  const run = await stuckRun(async (step) => {
+    const errors: unknown[] = [];
+    for (const name of ['zoe', 'ann', 'bob']) {
+      try {
+        if (name === 'ann') await step('!check');
+        await step('pay', `pay ${name}`);
+        if (name !== 'bob') await step(`mail ${name}`);
+      } catch (error) {
+        errors.push(error);
+      }
+    }
+    if (errors.length > 0) throw errors[0];
+  });
+  expect(await run.retry()).toBe('WORKFLOW_CHANGED');
+  expect(run.effects.filter((one) => one === 'pay bob')).toHaveLength(1);
+});

@@ -182,18 +182,13 @@ export class RetriedPaths {
     return mayShareLine(use, step) && !this.#hasNewIteration(use, path);
   }
 
-  /**
-   * A loop that rethrows its first error at the end looks like a loop with a `finally`. Only the latter goes on, after the cleanup, with a
-   * line that the failed iteration had before it.
-   */
-  #hasNewIteration(cleanup: Step, path: ReplayedPath): boolean {
-    const fromAt = usesOf(cleanup, path).findLast(({ askedAt }) => askedAt <= path.failedAt)?.askedAt ?? -1;
-    const lines = [...path.replay.steps.values()].filter(
-      ({ askedAt }) => askedAt > fromAt && askedAt <= path.failedAt,
-    );
+  /** A loop that rethrows its first error at the end looks like one with a `finally`. Only the latter reaches the failed line again. */
+  #hasNewIteration(cleanup: Step, { replay, failedAt }: ReplayedPath): boolean {
+    const failed = [...replay.steps.values()].find(({ settledAt }) => settledAt === failedAt);
+    if (failed === undefined) return false;
     const { settledAt = Infinity } = this.#current.steps.get(cleanup.id) ?? {};
     return [...this.#current.steps.values()].some(
-      (one) => one.askedAt > settledAt && lines.some((line) => mayShareLine(line, one)),
+      (one) => one.askedAt > settledAt && mayShareLine(failed, one),
     );
   }
 
