@@ -18,6 +18,7 @@ export const features = [
   'timeouts',
   'unstorable',
   'foreign-cancels',
+  'rounds',
   // What callers and the operator do.
   'messages',
   'asks',
@@ -25,6 +26,8 @@ export const features = [
   'retries',
   'cancels',
   'short-keep',
+  'deletes',
+  'replaces',
   // What happens to the nodes.
   'versions',
   'renames',
@@ -48,6 +51,9 @@ const shares: Partial<Record<Feature, number>> = {
   unstorable: 0.2,
   'foreign-cancels': 0.2,
   'short-keep': 0.4,
+  rounds: 0.4,
+  deletes: 0.3,
+  replaces: 0.4,
   raft: 0.2,
 };
 

@@ -3,6 +3,7 @@
 import type { RandomStream } from '@actor/core/testkit';
 import type { Feature, Features } from './features.ts';
 import type { Block, Child, Failure, MessageName, Receive, Sleep, Statement, Step } from './program.ts';
+import { statementsOf } from './program.ts';
 
 interface Scope {
   readonly depth: number;
@@ -17,8 +18,15 @@ const depthMax = 3;
 const linesMax = 10;
 const sharedNames = ['charge', 'pay', 'ship'];
 
-export const generateProgram = (random: RandomStream, features: Features): Block =>
-  new Generator(random, features).block({ depth: 0, isConcurrent: false }, 4);
+export function generateProgram(random: RandomStream, features: Features): Block {
+  const block = new Generator(random, features).block({ depth: 0, isConcurrent: false }, 4);
+  const at = 1 + random.below(block.length);
+  // A child outlives its round, and the model doesn't follow that.
+  const hasChild = statementsOf(block.slice(0, at)).some(({ kind }) => kind === 'child');
+  return features.has('rounds') && !hasChild && random.chance(0.6)
+    ? block.toSpliced(at, 0, { kind: 'again' })
+    : block;
+}
 
 /** Jobs of a batch often have one step only, and then never leave their batch. */
 export function generateJob(random: RandomStream, features: Features): Block {

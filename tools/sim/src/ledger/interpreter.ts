@@ -17,7 +17,12 @@ import { type Block, type Child, limit, type Loop, type Receive, type Release } 
 import { racesMax, slowTimeoutMs, type Statement, type Step, type Try } from './program.ts';
 import { injected, type Provider, receiptOf } from './provider.ts';
 
-/** The input is the path of the run in the ledger. */
+/** What a round passes to the next one. */
+interface Carried extends Pick<Execution, 'results' | 'messages' | 'lateMessages'> {
+  readonly asked: readonly string[];
+}
+
+/** The input is the path of the run in the ledger. In the second round, a line with `Carried` as JSON follows. */
 export const Payment = protocol('payment', {
   run: ask<string, string>(),
   note: tell<{ id: string }>(),
@@ -44,7 +49,7 @@ export interface Environment {
 }
 
 export const paymentWorkflow = (environment: Environment): Workflow<Messages> =>
-  workflow(Payment, (run, path) => new Interpreter(environment, run, path).execute(), {
+  workflow(Payment, (run, input) => new Interpreter(environment, run, input).execute(), {
     version: environment.release.version,
   });
 
@@ -55,24 +60,31 @@ class Interpreter {
   readonly #run: Run<Messages>;
   readonly #record: RunRecord;
   readonly #execution: Execution;
+  readonly #isSecondRound: boolean;
   /** The errors that cancel the run unless the function catches them. */
   readonly #cancellations = new Set<unknown>();
 
-  constructor(environment: Environment, run: Run<Messages>, path: string) {
+  constructor(environment: Environment, run: Run<Messages>, input: string) {
     const { ledger, release } = environment;
+    const [path = '', json] = input.split('\n');
+    const carried = json === undefined ? undefined : (JSON.parse(json) as Carried);
     const record = ledger.runs.get(path);
     if (record === undefined) throw new Error(`The ledger has no run ${path}.`);
     this.#environment = environment;
     this.#ledger = ledger;
     this.#run = run;
     this.#record = record;
+    this.#isSecondRound = carried !== undefined;
+    for (const operation of (carried?.asked ?? []).flatMap((id) => record.operations.get(id) ?? []))
+      operation.isFinal = true;
     this.#execution = {
       release,
-      asked: new Set(),
       results: [],
       messages: [],
       lateMessages: [],
       emptyWaits: [],
+      ...carried,
+      asked: new Set(carried?.asked),
     };
   }
 
@@ -84,7 +96,9 @@ class Interpreter {
     ledger.note(record, `the function starts on ${runtime.node}, version ${release.version}`);
     if ((record.id ??= this.#run.id) !== this.#run.id)
       ledger.violate('key', record, `It runs under two ids: ${record.id} and ${this.#run.id}.`);
-    await this.#uncaught(record.program, '');
+    const { program } = record;
+    const againAt = program.findIndex(({ kind }) => kind === 'again');
+    await this.#uncaught(this.#isSecondRound ? program.slice(againAt + 1) : program, '');
     execution.result = `${record.path} ${execution.results.join(' ')}`;
     ledger.note(record, 'the function returns');
     return execution.result;
@@ -133,6 +147,12 @@ class Interpreter {
         const branch = this.#uncaught(statement.branch, turn);
         await this.#block(statement.meanwhile, turn);
         return branch;
+      }
+      case 'again': {
+        const { asked, results, messages, lateMessages } = this.#execution;
+        const carried: Carried = { asked: [...asked], results, messages, lateMessages };
+        this.#ledger.count('rounds ended');
+        return this.#run.again(`${this.#record.path}\n${JSON.stringify(carried)}`);
       }
       case 'cancel':
         throw this.#cancellation(this.#run.cancel(`${injected} the function gives up`));

@@ -37,6 +37,8 @@ export interface Operation {
   /** A later step has started that the function asked for with this one's result in hand, so the result must be stored. */
   isRecorded?: boolean;
   undo?: 'started' | 'finished';
+  /** A later round has begun, so a cancellation no longer has to undo it. */
+  isFinal?: boolean;
 }
 
 /** One call of the workflow function: the first one, or a replay. The engine may run several replays at once. */
@@ -91,6 +93,8 @@ export interface RunRecord {
   /** The latest status of the final phase. */
   status?: RunStatus;
   wasRetried?: boolean;
+  /** The operator has called `delete()`. */
+  mayBeErased?: boolean;
   hasLargeReplies?: boolean;
   /** The function has started another statement after it had received an error. */
   wentOnAfterFailure?: boolean;

@@ -5,7 +5,7 @@ import type { RandomStream } from '@actor/core/testkit';
 import type { RunHandle, RunStatus, StuckRun, Workflows } from '@actor/workflow';
 import type { Features } from './features.ts';
 import { type Messages, replyTo } from './interpreter.ts';
-import { type Ledger, mayHaveEnded, type Message, type RunRecord } from './ledger.ts';
+import { hasReturned, type Ledger, mayHaveEnded, type Message, type RunRecord } from './ledger.ts';
 import type { Block } from './program.ts';
 import type { RunAction } from './scenario.ts';
 import { excuseFor, isBlocked, isUnfinished } from './verdict.ts';
@@ -40,6 +40,7 @@ export class Operator {
 
   act(action: RunAction): void {
     if (action.kind === 'start-all') return this.#startAll(action.root, action.count);
+    if (action.kind === 'replace') return this.#replace(action.root);
     if (!('pick' in action)) return this.#start(action.root, action.kind);
     const known = [...this.#ledger.runs.values()].filter(
       ({ root, id }) => root === action.root && id !== undefined,
@@ -47,8 +48,10 @@ export class Operator {
     const run = known[action.pick % known.length];
     if (run === undefined) return;
     if (action.kind === 'cancel') this.#cancel(run, action.undo);
+    else if (action.kind === 'send')
+      for (let sent = 0; sent < action.count; sent += 1) this.#send(run, action.name, action.replyBytes);
     else if (action.kind === 'retry') this.#retry(run);
-    else for (let sent = 0; sent < action.count; sent += 1) this.#send(run, action.name, action.replyBytes);
+    else this.#delete(run);
   }
 
   /** Checks the reason. A little later the operator retries or cancels the run, or leaves it for the final phase. */
@@ -118,25 +121,56 @@ export class Operator {
       } catch (error) {
         const { code } = errorHead(error);
         if (code === 'WORKFLOW_CANCELLED') this.#observe(run, { state: 'cancelled' });
-        else if (code !== 'WORKFLOW_STUCK') throw error;
+        else if (code !== 'WORKFLOW_STUCK' && !(code === 'WORKFLOW_DELETED' && run.mayBeErased === true))
+          throw error;
       }
     });
   }
 
+  /** Replaces a delayed run. The ledger doesn't know the input of that one, so it would be stuck without a reason if it began. */
+  #replace(root: string): void {
+    const run = this.#ledger.open(root, root, this.#options.programOf(root));
+    this.#ledger.count('replacements');
+    this.#call(run, 'start(replace)', async (handle) => {
+      await handle.start('replaced', { afterMs: finishMaxMs, ...patience });
+      const { started } = await handle.start(root, { replace: true, ...patience });
+      run.id = root;
+      if (!started) this.#ledger.violate('progress', run, 'start(replace) says that it has started no run.');
+    });
+  }
+
+  /** The run may still be undoing, or storing its end. `delete()` must then refuse, or the ledger shows what is missing. */
+  #delete(run: RunRecord): void {
+    if (!hasReturned(run) && run.cancelledMs === undefined) return;
+    run.mayBeErased = true;
+    this.#call(run, 'delete()', async (handle) => {
+      try {
+        await handle.delete(patience);
+        this.#ledger.count('deletions');
+      } catch (error) {
+        if (errorHead(error).code !== 'WORKFLOW_ACTIVE') throw error;
+      }
+    });
+  }
+
+  #mayBeDeleted(run: RunRecord): boolean {
+    return run.mayBeErased === true || (this.#options.features.has('short-keep') && mayHaveEnded(run));
+  }
+
   /** A second call with the same key must start nothing, as long as none of the jobs can have been deleted. */
   #startAll(root: string, count: number): void {
-    const { ledger, runs, programOf, features } = this.#options;
+    const { ledger, runs, programOf } = this.#options;
     const isRepeat = ledger.runs.has(`${root}.0`);
     const jobs = Array.from({ length: count }, (_, at) =>
       ledger.open(`${root}.${at}`, root, programOf(root)),
     );
     const [first] = jobs;
-    if (first === undefined || (isRepeat && features.has('short-keep') && jobs.some(mayHaveEnded))) return;
+    if (first === undefined || (isRepeat && jobs.some((job) => this.#mayBeDeleted(job)))) return;
     ledger.count(isRepeat ? 'repeated batches' : 'batches');
     this.#call(first, 'startAll()', async () => {
       const paths = jobs.map(({ path }) => path);
       const ids = await runs.startAll(paths, { key: root, ...patience });
-      const mayBeNew = isRepeat && features.has('short-keep') && jobs.some(mayHaveEnded);
+      const mayBeNew = isRepeat && jobs.some((job) => this.#mayBeDeleted(job));
       for (const [at, job] of jobs.entries()) {
         job.isReused ||= mayBeNew;
         job.id ??= ids[at] ?? '';
@@ -162,7 +196,7 @@ export class Operator {
 
   #send(run: RunRecord, name: Message['name'], replyBytes: number): void {
     // A message for a deleted run waits for the next run with that id.
-    if (this.#options.features.has('short-keep') && mayHaveEnded(run)) return;
+    if (this.#mayBeDeleted(run)) return;
     const id = `${name}-${run.messages.length + 1}`;
     const message: Message = { id, name };
     run.messages.push(message);

@@ -25,6 +25,8 @@ function linesOf(statement: Statement): readonly string[] {
       return [`L${statement.line}: await child('${statement.name}', {`, ...indented(statement.body), '})'];
     case 'await':
       return [`await setTimeout(${statement.ms})`];
+    case 'again':
+      return ['return run.again() // the next round continues here'];
     case 'cancel':
       return ['throw run.cancel()'];
     case 'loop':

@@ -16,6 +16,8 @@ export type Statement =
   | { readonly kind: 'race'; readonly rivals: readonly (Step | Sleep | Child)[] }
   /** Starts `branch`, runs `meanwhile`, and only then awaits the branch. */
   | { readonly kind: 'branch'; readonly branch: Block; readonly meanwhile: Block }
+  /** `return run.again(…)`, at the top level only. The next round continues with the statements after it. */
+  | { readonly kind: 'again' }
   /** `throw run.cancel(…)`. */
   | { readonly kind: 'cancel' };
 

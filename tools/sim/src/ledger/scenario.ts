@@ -7,10 +7,10 @@ import { type Block, type MessageName, type Release, statementsOf } from './prog
 
 /** `pick` chooses the target among the runs that belong to `root` at that moment: 0 is the root itself, or the first job of a batch. */
 export type RunAction = { readonly root: string } & (
-  | { readonly kind: 'start' | 'run' }
+  | { readonly kind: 'start' | 'run' | 'replace' }
   | { readonly kind: 'start-all'; readonly count: number }
   | { readonly kind: 'cancel'; readonly pick: number; readonly undo: boolean }
-  | { readonly kind: 'retry'; readonly pick: number }
+  | { readonly kind: 'retry' | 'delete'; readonly pick: number }
   | {
       readonly kind: 'send';
       readonly pick: number;
@@ -80,7 +80,8 @@ function runActions(seed: number, features: Features, root: string): readonly Ac
   const first: RunAction = root.startsWith('jobs')
     ? { kind: 'start-all', root, count: 2 + random.below(4) }
     : { kind: random.pick(['start', 'run'] as const), root };
-  const actions: Action[] = [{ atMs: startMs, forMs: 0, ...first }];
+  const replaces = first.kind === 'start' && features.has('replaces');
+  const actions: Action[] = [{ atMs: startMs, forMs: 0, ...(replaces ? { kind: 'replace', root } : first) }];
   const add = (
     feature: Feature,
     times: number,
@@ -109,6 +110,7 @@ function runActions(seed: number, features: Features, root: string): readonly Ac
     undo: own.chance(0.85),
   }));
   add('retries', 1, (_, pick) => ({ kind: 'retry', root, pick }));
+  add('deletes', 4, (_, pick) => ({ kind: 'delete', root, pick }));
   if (first.kind === 'start-all') add('batches', 2, () => first);
   return actions;
 }

@@ -105,8 +105,8 @@ function* cancelledFindings(run: RunRecord): Generator<Finding> {
   if (!mayCancel(run, true) && !mayCancel(run, false))
     yield ['cancel', 'It is cancelled, but nothing has cancelled it.'];
   if (mayCancel(run, false)) return;
-  for (const { id, key, undo, hasUndo } of run.operations.values()) {
-    if (hasUndo && key !== undefined && undo !== 'finished')
+  for (const { id, key, undo, hasUndo, isFinal = false } of run.operations.values()) {
+    if (hasUndo && !isFinal && key !== undefined && undo !== 'finished')
       yield ['undo', `It is cancelled, but ${id} may have happened and was not undone.`];
     const child = run.children.get(id);
     if (child === undefined || child.executions.length === 0) continue;
