@@ -1,7 +1,7 @@
 // What a run waits for, and when it has to be woken or deleted. A run that works has a reminder too: so another node goes on with it
 // after a crash, although nobody sends it anything.
 
-import { type Change, hasEnded, type History, type Summary, type Wait } from './history.ts';
+import { type Change, childEnd, hasEnded, type History, type Summary, type Wait } from './history.ts';
 import type { Step } from './replay.ts';
 import type { Named } from './step-id.ts';
 
@@ -99,6 +99,9 @@ export function wakeMsOf(history: History, nowMs: number, isLeaving: boolean): n
   const earliestMs = maxMs === undefined ? dueMs : nowMs - overdueMs;
   return wakeMs !== undefined && wakeMs >= earliestMs && wakeMs <= latestMs ? wakeMs : latestMs;
 }
+
+export const hasEarlyMessages = ({ summary, inbox }: History): boolean =>
+  summary.state === 'new' && inbox.some(({ name }) => name !== childEnd);
 
 /** How long a message is stored for a run that has not been started. */
 export const earlyKeepMs = (keepMs: number): number => Math.max(keepMs, 86_400_000);

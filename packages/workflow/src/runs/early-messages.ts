@@ -1,11 +1,8 @@
 // Messages for an id whose run has not been started. Their senders were told that they are stored, so the id is woken to log their expiry.
 
 import { childEnd, type History } from '../history/history.ts';
-import { earlyKeepMs } from '../history/waits.ts';
+import { earlyKeepMs, hasEarlyMessages } from '../history/waits.ts';
 import type { Runner } from './runner.ts';
-
-export const hasEarlyMessages = ({ summary, inbox }: History): boolean =>
-  summary.state === 'new' && inbox.some(({ name }) => name !== childEnd);
 
 /** Logs the early messages that have expired, and returns what remains of the history. Returns undefined if none has expired. */
 export function expireEarlyMessages({ journal, host, nowMs, log }: Runner): Partial<History> | undefined {

@@ -3,8 +3,7 @@
 
 import type { History } from '../history/history.ts';
 import { graceMs } from '../history/starts.ts';
-import { deleteMsOf } from '../history/waits.ts';
-import { hasEarlyMessages } from './early-messages.ts';
+import { deleteMsOf, hasEarlyMessages } from '../history/waits.ts';
 
 const recheckMinMs = 5_000;
 const recheckMaxMs = 3_600_000;
