@@ -191,3 +191,23 @@ describe('the key of a step', () => {
     expect(keys.join('')).toMatch(/^[\w.-]+$/);
   });
 });
+
+test('a started step keeps its version if a replay reaches it later, after an await outside of steps', async () => {
+  const [world, ran] = [new World(), [] as string[]];
+  const code = (version: number) =>
+    workflow(
+      Job,
+      async (run) => {
+        const mail = run.step('mail', () => world.sleep(500));
+        await world.sleepAt('a', 100);
+        const name = version > 1 && run.version > 1 ? 'new charge' : 'charge';
+        await run.step(name, () => (ran.push(name) === 1 ? never() : undefined));
+        await mail;
+      },
+      { version },
+    );
+  await world.settle((await world.node('a', code(1))).get('1').start(''));
+  await world.pass(1_000);
+  await world.settle((await world.deploy(code(2))).get('1').result());
+  expect(ran).toEqual(['charge', 'charge']);
+});

@@ -265,12 +265,15 @@ export class Replay {
   #startedVersion(at: number): number | undefined {
     const { waits, spares, untracked } = this.#history;
     let setAside = spares[0] && (spares[0].version ?? 1);
+    // After an await outside of steps, a replay may ask for a started step at a later position than the first execution did.
+    let expected: number | undefined;
     for (const [id, { start }] of Object.entries(waits)) {
       if (start === undefined || id.startsWith('undo ')) continue;
       if (start.askedAt === undefined) setAside ??= start.version;
       else if (start.askedAt >= at) return start.version;
+      else if (this.#expected.has(id)) expected ??= start.version;
     }
-    return setAside ?? (at === 0 ? untracked?.batchVersion : undefined);
+    return expected ?? setAside ?? (at === 0 ? untracked?.batchVersion : undefined);
   }
 
   /** Finds the `until` of an entry. The code may have added, removed or reordered names in its list since the entry was recorded. */
