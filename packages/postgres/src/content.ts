@@ -16,11 +16,12 @@ export interface Content {
 
 export const nothing: Content = { program: 1, json: null, content: null };
 
-export function contentOf(stored: Uint8Array): Content {
+/** @param isValidJson - skips the validation, which costs more than encoding the value did */
+export function contentOf(stored: Uint8Array, isValidJson = false): Content {
   const { version, bytes } = readVersion(stored);
   // The first version has no mark, so that bytes with one would come back without it.
   const isWhole = version > 1 || bytes.length === stored.length;
-  const json = isWhole ? jsonIn(bytes) : undefined;
+  const json = isWhole ? jsonIn(bytes, isValidJson) : undefined;
   // A copy: whoever wrote them may use the bytes again.
   return json === undefined
     ? { program: 1, json: null, content: Buffer.from(stored) }
@@ -38,12 +39,12 @@ export function storedIn({ program, json, bytes }: Row): Uint8Array | undefined 
 const unreadable = /(?<!\\)(?:\\\\)*\\u(?:0000|d[89a-f])/i;
 
 /** Only what is read back as the same bytes, and what reports can read. */
-function jsonIn(bytes: Uint8Array): string | undefined {
+function jsonIn(bytes: Uint8Array, isValid: boolean): string | undefined {
   // An array, as what the cluster keeps of an entity always is.
   if (bytes[0] !== 0x5b || !isUtf8(bytes)) return undefined;
   const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString();
   try {
-    JSON.parse(text);
+    if (!isValid) JSON.parse(text);
     return text.includes(String.raw`\u`) && unreadable.test(text) ? undefined : text;
   } catch {
     return undefined;

@@ -43,12 +43,13 @@ export class EntityWrites {
   /** @throws {@link ActorError} as `save` */
   state(key: string, change: StateWrite, { epoch, version }: Fence, options: SaveWriteOptions = {}): Write {
     const { kind } = change;
-    const { withdraws = false, events, row, times } = options;
+    const { withdraws = false, events, row, times, validJson } = options;
     if (!isCount(epoch) || !isCount(version)) throw this.refused('outdated');
     if (kind !== 'delete' && change.bytes.length > this.#options.valueMaxBytes)
       throw this.refused('too-large');
     const bytes = bytesAfter(noState, change);
-    const { program, json, content } = kind === 'delete' ? nothing : contentOf(change.bytes);
+    const { program, json, content } =
+      kind === 'delete' ? nothing : contentOf(change.bytes, change.bytes === validJson);
     const isMarked = kind === 'save' ? withdraws : this.#options.keepsEvents && key.includes('/');
     const hasEvents = withdraws || events !== 0;
     const listing = kind === 'delete' ? listings.nothing : listingOf(key, row, version);

@@ -351,12 +351,18 @@ export class EntityState implements StateKeeper {
     writing?: Writing,
   ): Promise<Carrier | undefined> {
     const events = this.#events.length;
+    const validJson = this.#ifJson(value);
     const takeBack = await this.#writer.write(
-      ({ store, key }, fence, times) => store.save(key, value, fence, { events, times, ...options }),
+      ({ store, key }, fence, times) =>
+        store.save(key, value, fence, { events, times, validJson, ...options }),
       writing,
     );
     this.#hold(value, options.row);
     return takeBack;
+  }
+
+  #ifJson(bytes: Uint8Array): Uint8Array | undefined {
+    return this.#options.store.format === 'json' ? bytes : undefined;
   }
 
   /** That is what the store has, without events. */
@@ -442,8 +448,10 @@ export class EntityState implements StateKeeper {
 
   async #append(event: Uint8Array, carrier?: Carrier, options?: AppendOptions): Promise<Carrier | undefined> {
     const row = this.#row?.forEvent(this.#value, this.#events, event);
+    const validJson = this.#ifJson(event);
     const takeBack = await this.#writer.write(
-      ({ store, key }, fence, times) => store.append(key, event, fence, { row, times, ...options }),
+      ({ store, key }, fence, times) =>
+        store.append(key, event, fence, { row, times, validJson, ...options }),
       { carrier },
     );
     this.#row?.written(row);

@@ -128,6 +128,11 @@ export interface SaveWriteOptions extends RowOptions {
   readonly events?: number | undefined;
   /** The event before it did not happen, for the program could not take it: it is not kept. */
   readonly withdraws?: boolean | undefined;
+  /**
+   * Bytes that the caller has encoded as valid JSON, after a version mark if they have one. A store that gets this very array to write need not
+   * validate it. It is no flag, because a wrapper may pass the options on with other bytes.
+   */
+  readonly validJson?: Uint8Array | undefined;
 }
 
 export interface AppendOptions extends RowOptions {
@@ -136,6 +141,8 @@ export interface AppendOptions extends RowOptions {
    * `eventsAfter` should accept the event up to twice that size. Other stores never get this option: they get the resulting state.
    */
   readonly mayOverflow?: boolean | undefined;
+  /** See {@link SaveWriteOptions.validJson}. */
+  readonly validJson?: Uint8Array | undefined;
 }
 
 export interface PastOptions {

@@ -1,0 +1,30 @@
+// The store skips the validation of a value only if `validJson` is that very value.
+
+import { expect, test } from 'vitest';
+
+import { EntityWrites } from '../src/entity-writes.ts';
+import { IndexNames } from '../src/index-names.ts';
+
+const writes = new EntityWrites(new IndexNames('shop'), { valueMaxBytes: 1_000, keepsEvents: false });
+const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text);
+
+function columns(bytes: Uint8Array, validJson: Uint8Array) {
+  const fence = { epoch: 1, version: 1 };
+  const { json, content } = writes.state('cart/7', { kind: 'save', bytes }, fence, { validJson });
+  return { json, content: content?.toString() };
+}
+
+test('a value that the caller has encoded is stored as JSON', () => {
+  const value = bytesOf('[{"items":2}]');
+  expect(columns(value, value)).toEqual({ json: '[{"items":2}]', content: undefined });
+});
+
+test('other bytes that a wrapper passes on with the same options are validated', () => {
+  expect(columns(bytesOf('[sealed]'), bytesOf('[1]'))).toEqual({ json: null, content: '[sealed]' });
+});
+
+test('valid JSON that PostgreSQL can’t read is still stored as bytes', () => {
+  const text = JSON.stringify(['\0']);
+  const value = bytesOf(text);
+  expect(columns(value, value)).toEqual({ json: null, content: text });
+});
