@@ -30,6 +30,7 @@ export const indexOptions: OptionTable<IndexOptions<unknown, AnyFields>> = new O
   {
     fields: { rule: rules.callable, required: true },
     lists: { rule: rules.listOf(rules.listOf(fieldName)), default: [] },
+    readsPlainData: { rule: rules.flag, default: false },
   },
   {
     together: ({ lists }) => ({
@@ -75,6 +76,8 @@ export class KindIndex {
   readonly stateVersion: number;
   /** Whether the actor has `stored`, which may leave out any part of a state. */
   readonly hasStateCodec: boolean;
+  /** Whether `fields` gives the same for a state in memory as for that state after a load. */
+  readonly readsPlainData: boolean;
   /** The name of the field that marks the rows of this index definition. */
   readonly stamp: string;
   readonly #fields: (state: unknown) => unknown;
@@ -85,7 +88,8 @@ export class KindIndex {
   readonly #seen = new Set<string>();
 
   constructor(options: IndexOptions<unknown, AnyFields>, actor: IndexedActor = {}) {
-    const { fields, lists } = indexOptions.read(options);
+    const { fields, lists, readsPlainData } = indexOptions.read(options);
+    this.readsPlainData = readsPlainData;
     this.#fields = fields;
     this.lists = Object.freeze(lists.map((list) => Object.freeze([...list])));
     this.allLists = [[], ...this.lists.toSorted((one, other) => one.length - other.length)];
@@ -145,7 +149,11 @@ export class KindIndex {
 
   /** @throws {@link ActorError} ACTOR_NOT_SERIALIZABLE when the fields are too long. */
   rowOf(id: string, fields: AnyFields): IndexRow {
-    if (!fitsRow(fields)) throw refused('', `returns more than ${rowMaxBytes} bytes as JSON`);
+    // No spread: V8 is slow to add a property after one.
+    const stamped: Record<string, IndexValue> = Object.assign({}, fields);
+    stamped[this.stamp] = checksumOf(fields);
+    const fitsStamp = fitsRow(stamped);
+    if (!fitsStamp && !fitsRow(fields)) throw refused('', `returns more than ${rowMaxBytes} bytes as JSON`);
     const byId = placeOf([id]);
     const places: Record<string, Uint8Array> = {};
     for (const [name, list] of this.#named)
@@ -153,9 +161,8 @@ export class KindIndex {
         list.map((field) => fields[field] ?? null),
         byId,
       );
-    const stamped = { ...fields, [this.stamp]: checksumOf(fields) };
     // A row at the size limit goes without a stamp, and its item is computed from the state.
-    return { fields: fitsRow(stamped) ? stamped : fields, places };
+    return { fields: fitsStamp ? stamped : fields, places };
   }
 
   #call(state: unknown): Readonly<Record<string, unknown>> {
@@ -178,8 +185,10 @@ export class KindIndex {
 export function fitsRow(fields: AnyFields): boolean {
   // Most rows are far from the limit. JSON has at most 6 bytes for a character, and 40 for any other value and what is around it.
   let mostBytes = 2;
-  for (const [name, value] of Object.entries(fields))
+  for (const name in fields) {
+    const value = fields[name];
     mostBytes += 40 + 6 * (name.length + (typeof value === 'string' ? value.length : 0));
+  }
   return mostBytes <= rowMaxBytes || Buffer.byteLength(JSON.stringify(fields)) <= rowMaxBytes;
 }
 

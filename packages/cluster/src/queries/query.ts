@@ -26,6 +26,12 @@ export interface IndexOptions<S, F> {
    * @defaultValue []: entities are found in the order of their ids alone
    */
   readonly lists?: readonly (readonly NoInfer<FieldName<F>>[])[] | undefined;
+  /**
+   * Declares that all that `fields` reads is plain data, which a load returns unchanged. A save then computes the row from the state in memory,
+   * instead of decoding the saved state again. It has no effect on an actor with `stored`.
+   * @defaultValue false
+   */
+  readonly readsPlainData?: boolean | undefined;
 }
 
 /** The name of a field. Any text until the compiler knows the fields: it looks at `lists` before it reads `fields`. */

@@ -45,11 +45,13 @@ export class StateRow {
   }
 
   /**
-   * @param hint - from `fieldsOf`. If it equals the stored row, the value is not decoded, which would double the cost of a large save.
+   * @param hint - from `fieldsOf`. If it equals the stored row, or the index reads plain data, the value is not decoded, which would double the
+   * cost of a large save.
    * @throws as {@link KindIndex.fieldsOf}, and what decoding the value throws.
    */
   forValue(value: Uint8Array, hint?: AnyFields): IndexRow | 'same' {
     this.#next = undefined;
+    if (hint !== undefined && this.#options.index.readsPlainData) return this.#forFields(hint);
     if (hint !== undefined && this.#fields !== undefined && areSame(hint, this.#fields)) return 'same';
     return this.#forState(this.#options.replay(value, []));
   }
@@ -88,8 +90,11 @@ export class StateRow {
   }
 
   #forState(state: unknown): IndexRow | 'same' {
+    return this.#forFields(this.#options.index.fieldsOf(state));
+  }
+
+  #forFields(fields: AnyFields): IndexRow | 'same' {
     const { index, id } = this.#options;
-    const fields = index.fieldsOf(state);
     this.#nextFields = fields;
     return this.#fields !== undefined && areSame(fields, this.#fields) ? 'same' : index.rowOf(id, fields);
   }

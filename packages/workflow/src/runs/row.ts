@@ -22,4 +22,5 @@ export const runIndex: IndexOptions<History, RunFields> = {
     ['state', 'since'],
     ['limit', 'turn'],
   ],
+  readsPlainData: true,
 };

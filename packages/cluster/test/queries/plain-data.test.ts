@@ -1,0 +1,37 @@
+// An index with `readsPlainData` takes the row of a save from the state in memory.
+
+import { expect, test, vi } from 'vitest';
+import { KindIndex } from '../../src/queries/kind-index.ts';
+import { StateRow } from '../../src/queries/state-row.ts';
+
+const value = new Uint8Array();
+const fields = (state: unknown) => ({ origin: (state as { origin: string }).origin });
+
+function save(index: KindIndex) {
+  const replay = vi.fn<() => unknown>(() => ({ origin: 'store' }));
+  const row = new StateRow({ index, id: 'one', replay, applied: (state) => state });
+  const write = () => {
+    const written = row.forValue(value, row.fieldsOf({ origin: 'memory' }));
+    row.written(written);
+    return written === 'same' ? written : written.fields['origin'];
+  };
+  return { rows: [write(), write()], isDecoded: replay.mock.calls.length > 0 };
+}
+
+test('a save decodes nothing, and sends an unchanged row only once', () => {
+  const index = new KindIndex({ fields, readsPlainData: true });
+  expect(save(index)).toEqual({ rows: ['memory', 'same'], isDecoded: false });
+});
+
+test('by default, the row comes from the decoded state', () => {
+  expect(save(new KindIndex({ fields })).rows).toEqual(['store', 'same']);
+});
+
+test('the row of an actor with `stored` still comes from the decoded state', () => {
+  const index = new KindIndex({ fields, readsPlainData: true }, { stored: {} });
+  expect(save(index).rows).toEqual(['store', 'same']);
+});
+
+test('the option does not change the stamp, so stored rows stay valid', () => {
+  expect(new KindIndex({ fields, readsPlainData: true }).stamp).toBe(new KindIndex({ fields }).stamp);
+});
