@@ -198,6 +198,6 @@ function demandPrimary(result: QueryResult): QueryResult {
 function within<T>({ runtime, answerMaxMs }: DatabaseOptions, answer: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
     const timer = runtime.after(answerMaxMs, () => reject(new Unanswered(answerMaxMs)));
-    answer.then(resolve, reject).finally(() => timer.cancel());
+    void answer.then(resolve, reject).then(() => timer.cancel());
   });
 }

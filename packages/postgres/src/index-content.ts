@@ -55,11 +55,13 @@ export function rowColumns(names: IndexNames, key: string, row: IndexRow): RowCo
   const places = Object.values(row.places).map(
     (place, at) => `${byteaStart}${prefixes[at]}${Buffer.from(place).toString('hex')}`,
   );
-  const values = Object.values(row.fields);
-  const exact = labels.map(([label], at) => `${label}:${exactJson(values[at] ?? null)}`);
-  const plain = labels.flatMap(([, label], at) =>
-    label === undefined ? [] : `${label}:${plainJson(values[at] ?? null)}`,
-  );
+  const exact: string[] = [];
+  const plain: string[] = [];
+  for (const { name, exactLabel, plainLabel } of labels) {
+    const value = row.fields[name] ?? null;
+    exact.push(exactLabel + exactJson(value));
+    if (plainLabel !== undefined) plain.push(plainLabel + plainJson(value));
+  }
   return {
     cluster: readable(names.clusterName),
     key: readable(key),

@@ -25,8 +25,15 @@ export interface Shape {
   readonly parts: string;
   /** What the place in each list begins with, in hex. */
   readonly prefixes: readonly string[];
-  /** The name of each field as JSON: as it is, and as `readable` makes it for reports, which don't show stamps. */
-  readonly labels: readonly (readonly [exact: string, plain: string | undefined])[];
+  readonly labels: readonly FieldLabels[];
+}
+
+/** The JSON text that precedes the value of a field. */
+interface FieldLabels {
+  readonly name: string;
+  readonly exactLabel: string;
+  /** For reports: the name as `readable` makes it. Undefined for a stamp, which reports don't show. */
+  readonly plainLabel: string | undefined;
 }
 
 export class IndexNames {
@@ -65,10 +72,11 @@ export class IndexNames {
         shape: Buffer.concat([this.scope(kind), Buffer.of(1), ofParts]),
         parts: textsOf(parts),
         prefixes: lists.map((list) => Buffer.concat([this.list(kind, list), ofParts]).toString('hex')),
-        labels: fields.map((name) => [
-          JSON.stringify(name),
-          isRowStamp(name) ? undefined : JSON.stringify(readable(name)),
-        ]),
+        labels: fields.map((name) => ({
+          name,
+          exactLabel: `${JSON.stringify(name)}:`,
+          plainLabel: isRowStamp(name) ? undefined : `${JSON.stringify(readable(name))}:`,
+        })),
       };
     });
   }
