@@ -132,7 +132,9 @@ class ProblemSearch {
   }
 
   #fields(record: object): Problem | undefined {
-    for (const key of Object.keys(record)) {
+    // V8 reads the fields several times faster in this form of loop than with `Object.keys` or `Object.hasOwn`.
+    for (const key in record) {
+      if (!Object.prototype.hasOwnProperty.call(record, key)) continue;
       let found: Problem | undefined;
       try {
         found = this.value((record as Readonly<Record<string, unknown>>)[key]);

@@ -55,9 +55,14 @@ export class TaggedJson {
 
   /** @throws for what can't be written, as a function. */
   encode(value: unknown): Uint8Array {
+    return this.#encoder.encode(this.stringify(value));
+  }
+
+  /** Returns the text of which `encode` returns the bytes. @throws as `encode` */
+  stringify(value: unknown): string {
     const text = JSON.stringify(written(value, 0, []));
-    if (!text.includes(negativeZero)) return this.#encoder.encode(text);
-    return this.#encoder.encode(text.replace(negativeZeros, (all, wrapper) => (wrapper ? all : '-0')));
+    if (!text.includes(negativeZero)) return text;
+    return text.replace(negativeZeros, (all, wrapper) => (wrapper ? all : '-0'));
   }
 
   /** @throws for what is no such text. */
@@ -250,12 +255,13 @@ function writtenList(values: readonly unknown[], depth: number, open: OpenErrors
 }
 
 function writtenFields(value: object, depth: number, open: OpenErrors): object {
-  const keys = Object.keys(value);
   let copy: object | undefined;
   let count = 0;
   let lastKey = '';
-  for (const key of keys) {
-    const before: unknown = Reflect.get(value, key);
+  // V8 reads the fields several times faster in this form of loop than with `Object.keys` or `Object.hasOwn`.
+  for (const key in value) {
+    if (!Object.prototype.hasOwnProperty.call(value, key)) continue;
+    const before = (value as Readonly<Record<string, unknown>>)[key];
     // A field without a value is left out.
     if (before === undefined) continue;
     count += 1;
