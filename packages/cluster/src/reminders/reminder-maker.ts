@@ -69,10 +69,18 @@ export class ReminderMaker {
     const course = firstCourse(time, tried.askedMs, calendar);
     const { cron, timezone }: Recurrence = time;
     const { name: method, payload } = message;
-    const all = { token: tried.token, message: method, payload, headers, cron, timezone, bytes: 0, course };
     // What is not there takes no room.
-    const given = Object.entries(all).filter(([, value]) => value !== undefined);
-    const change = this.#copy({ id, name, set: Object.fromEntries(given) as unknown as KeptReminder });
+    const set = {
+      token: tried.token,
+      message: method,
+      ...(payload !== undefined && { payload }),
+      ...(headers !== undefined && { headers }),
+      ...(cron !== undefined && { cron }),
+      ...(timezone !== undefined && { timezone }),
+      bytes: 0,
+      course,
+    };
+    const change = this.#copy({ id, name, set });
     return { setting: { nowMs: tried.askedMs, isStarting }, ...change };
   }
 
