@@ -30,15 +30,16 @@ export class Values {
    */
   write(value: unknown, what: string, maxBytes: number = valueMaxBytes): Kept {
     if (value === undefined) return undefined;
-    let bytes: Uint8Array;
+    let text: string;
     try {
-      bytes = this.#json.encode(value);
+      text = this.#json.stringify(value);
     } catch (cause) {
       const why = `${what} can't be kept: ${messageOf(cause)}. Use plain data.`;
       throw new ActorError('ACTOR_NOT_SERIALIZABLE', why, { cause });
     }
-    if (bytes.length <= maxBytes) return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString();
-    const why = `${what} has ${bytes.length} bytes, and ${maxBytes} can be kept. Store it elsewhere, and use its name.`;
+    const bytes = bytesOf(text);
+    if (bytes <= maxBytes) return text;
+    const why = `${what} has ${bytes} bytes, and ${maxBytes} can be kept. Store it elsewhere, and use its name.`;
     throw new WorkflowError('WORKFLOW_TOO_LARGE', why);
   }
 
