@@ -154,9 +154,9 @@ const isCostly = (change: Change): boolean =>
   (change.is === 'wait' && change.wait.fault !== undefined) ||
   (change.is === 'entry' && change.entry.tookMs !== undefined);
 
-/** These too cost less with the whole history than as an event. */
+/** These too cost less with the whole history than as an event. The first event after a whole write makes the entity copy its state twice. */
 const fillsBatch = (changes: readonly Change[]): boolean =>
-  changes.some(({ is }) => is === 'batch') ||
+  changes.some(({ is }) => is === 'batch' || is === 'first-step') ||
   changes.filter(({ is }) => is === 'seat').length >= seatsMax / 4;
 
 const isShort = ({ bytes, inbox, receipts }: History): boolean =>
