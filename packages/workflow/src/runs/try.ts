@@ -25,18 +25,18 @@ export class Try {
     this.#runtime = runtime;
     this.#beganMs = runtime.monotonicMs();
     this.outcome = new Promise((resolve) => (this.#resolve = resolve));
-    const late = (): void =>
-      this.giveUp(
-        new WorkflowError('WORKFLOW_STEP_TIMEOUT', `"${name}" has not ended within ${timeoutMs} ms.`),
-      );
-    if (timeoutMs < Infinity) this.#timer = runtime.after(timeoutMs, late);
-    const end = (how: { readonly value: unknown } | { readonly error: unknown }): void => {
+    const end = (outcome: Outcome): void => {
       this.isRunning = false;
-      this.#end(how);
+      this.#end(outcome);
     };
-    this.ended = new Promise((resolve) => resolve(body(this.#controller))).then(
-      (value) => end({ value }),
-      (error: unknown) => end({ error }),
+    this.ended = new Promise((resolve) => {
+      const result = body(this.#controller);
+      resolve(result);
+      // A body that returns a primitive has ended, so no timer could fire before its outcome.
+      if (timeoutMs < Infinity && Object(result) === result) this.#startTimer(name, timeoutMs);
+    }).then(
+      (value) => end({ tookMs: this.#tookMs, value }),
+      (error: unknown) => end({ tookMs: this.#tookMs, error }),
     );
   }
 
@@ -47,12 +47,25 @@ export class Try {
 
   /** Nobody waits for the body any more. */
   giveUp(error: unknown): void {
-    this.#end({ error });
+    this.#end({ tookMs: this.#tookMs, error });
     this.abort(error);
   }
 
-  #end(end: { readonly value: unknown } | { readonly error: unknown }): void {
+  #startTimer(name: string, timeoutMs: number): void {
+    const leftMs = Math.max(0, timeoutMs - (this.#runtime.monotonicMs() - this.#beganMs));
+    this.#timer = this.#runtime.after(leftMs, () =>
+      this.giveUp(
+        new WorkflowError('WORKFLOW_STEP_TIMEOUT', `"${name}" has not ended within ${timeoutMs} ms.`),
+      ),
+    );
+  }
+
+  get #tookMs(): number {
+    return Math.round(this.#runtime.monotonicMs() - this.#beganMs);
+  }
+
+  #end(outcome: Outcome): void {
     this.#timer?.cancel();
-    this.#resolve({ tookMs: Math.round(this.#runtime.monotonicMs() - this.#beganMs), ...end });
+    this.#resolve(outcome);
   }
 }
