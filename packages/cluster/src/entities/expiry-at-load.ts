@@ -6,16 +6,8 @@ import type { OwnExpiry } from '../reminders/own-expiry.ts';
 import type { Activation } from './activation.ts';
 import { arrivalOf } from './arrivals.ts';
 import { isDeleteCall } from './deletions.ts';
-import {
-  type ConditionalDelete,
-  isBlocked,
-  isCheck,
-  isTell,
-  pollMs,
-  tellsWaitMaxMs,
-  undecided,
-  undecidedMaxMs,
-} from './expiry-gate.ts';
+import { type ConditionalDelete, isCheck } from './expiry-gate.ts';
+import { isRejectionDue, isTell, mayTellWait, pollMs, undecided } from './expiry-waits.ts';
 
 export interface ExpiryAtLoad {
   readonly activation: Activation;
@@ -53,9 +45,10 @@ export async function expireAtLoad(
     if (verdict === 'alive' || verdict === 'reminder-first') return undefined;
     const waitedMs = runtime.monotonicMs() - startMs;
     activation.trouble = undecided(verdict);
-    if (isBlocked(verdict) || waitedMs > undecidedMaxMs) {
-      const mayWait = activation.hasWaiting(isTell) && !activation.hasWaiting(isDeleteCall);
-      if (!mayWait || waitedMs > tellsWaitMaxMs) return { fault: activation.trouble };
+    if (isRejectionDue(verdict, waitedMs)) {
+      const mayWait =
+        activation.hasWaiting(isTell) && mayTellWait(waitedMs, activation.hasWaiting(isDeleteCall));
+      if (!mayWait) return { fault: activation.trouble };
       activation.refuseWaiting((envelope) => !isTell(envelope), activation.trouble);
     }
     await pause(runtime, pollMs(waitedMs));

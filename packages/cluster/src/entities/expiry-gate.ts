@@ -3,12 +3,12 @@
 //
 // The deletion runs in the entity's turn: a check, which is a `$delete` message of the reminders, waits in the mailbox behind the others.
 
-import { ActorError, type Runtime } from '@actor/core';
+import type { ActorError, Runtime } from '@actor/core';
 import { type Envelope, isDeletion, pause } from '@actor/core/plugin';
 import { Delivery } from '../reminders/delivery.ts';
-import type { ExpiryVerdict } from '../reminders/expiry-rule.ts';
 import type { OwnExpiry } from '../reminders/own-expiry.ts';
 import { arrivalOf, noteArrival } from './arrivals.ts';
+import { isRejectionDue, isTell, mayTellWait, pollMs, undecided } from './expiry-waits.ts';
 
 /** The activation behind the gate. */
 export interface GatedEntity {
@@ -23,40 +23,11 @@ export interface GatedEntity {
 /** Deletes the entity if the condition holds at the write. Resolves with whether it did. */
 export type ConditionalDelete = (condition: () => boolean) => Promise<boolean>;
 
-/** How long asks wait for a decision about an idle entity before they are rejected. */
-export const undecidedMaxMs = 60_000;
-/** A tell has no caller who could retry it, so it waits longer: until after the last retry of a failing reminder. */
-export const tellsWaitMaxMs = 3_600_000;
 /** How long stashed messages postpone the deletion. Only a later message can release them, so the gate is open meanwhile. */
 const stashMaxMs = 60_000;
 
-/** Returns the pause before the next evaluation, which grows with the time already waited. */
-export const pollMs = (waitedMs: number): number => Math.min(500, Math.max(5, waitedMs / 2));
-
 export const isCheck = ({ method, reply }: Envelope): boolean =>
   reply instanceof Delivery && isDeletion(method);
-
-export const isTell = ({ reply }: Envelope): boolean => reply === undefined;
-
-/** Returns whether waiting a little longer can't bring a decision. */
-export const isBlocked = (verdict: ExpiryVerdict): boolean =>
-  verdict === 'clock-skewed' || verdict === 'reminder-stuck';
-
-const reasons: Partial<Record<ExpiryVerdict, string>> = {
-  'clock-skewed': 'the clock of its node is far from the clocks of the other nodes. Synchronize the clocks',
-  'reminder-stuck':
-    'an earlier reminder, which may renew it, keeps failing or has no handler. Fix the handler, or forget the reminder',
-};
-
-export function undecided(verdict: ExpiryVerdict): ActorError {
-  const why =
-    reasons[verdict] ??
-    'its node is still waiting for an earlier reminder, another node or the store. Try again';
-  return new ActorError(
-    'ACTOR_SHARD_MOVING',
-    `The entity is past its deleteAt, but can't be deleted yet: ${why}.`,
-  );
-}
 
 export class ExpiryGate {
   readonly #expiry: OwnExpiry;
@@ -137,8 +108,7 @@ export class ExpiryGate {
         for (const envelope of this.abandon()) send(envelope);
         continue;
       }
-      if (isBlocked(verdict) || runtime.monotonicMs() - busyMs > undecidedMaxMs)
-        this.#refuse(undecided(verdict));
+      if (isRejectionDue(verdict, runtime.monotonicMs() - busyMs)) this.#refuse(undecided(verdict));
       if (verdict === 'expired' && isWanted()) {
         const failure = await this.#expiry.sendCheck();
         if (isWanted() && failure?.code.startsWith('ACTOR_STORAGE_') === true) this.#refuse(failure);
@@ -152,14 +122,13 @@ export class ExpiryGate {
   #refuse(why: ActorError): void {
     const { runtime, send, refuse } = this.#entity;
     const held = this.abandon();
-    // A tell that was sent before a deletion must not reach the entity's next life.
     const lastDeletion = held.findLastIndex(({ method }) => isDeletion(method));
-    const oldestMs = runtime.monotonicMs() - tellsWaitMaxMs;
+    const nowMs = runtime.monotonicMs();
     for (const [at, envelope] of held.entries()) {
-      const mayWait = isTell(envelope) && at > lastDeletion && (arrivalOf(envelope) ?? oldestMs) > oldestMs;
+      const waitedMs = nowMs - (arrivalOf(envelope) ?? -Infinity);
       // An explicit deletion does not depend on any clock.
       if (isDeletion(envelope.method)) send(envelope);
-      else if (mayWait) this.#held.push(envelope);
+      else if (isTell(envelope) && mayTellWait(waitedMs, at < lastDeletion)) this.#held.push(envelope);
       else refuse(envelope, why);
     }
   }
