@@ -75,6 +75,8 @@ export class Runner implements Owner {
   #hasEndedIt = false;
   #hasTurn = false;
   #isWriting = false;
+  /** The current turn is starting steps, and goes on to write. So they need no further turn for that. */
+  #isStartingSteps = false;
   #isStopping = false;
   /** The steps that postpone the run's move. Until they have ended, its other branches go on. */
   #postponing = new Set<Execution>();
@@ -115,7 +117,7 @@ export class Runner implements Owner {
   /** Resolves when all changes until now are kept, with what the function has made of them. */
   kept(): Promise<void> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure.error);
-    this.#turnSoon();
+    if (!this.#isStartingSteps) this.#turnSoon();
     return new Promise((resolve, reject) => this.#waiters.push({ resolve, reject }));
   }
 
@@ -371,6 +373,7 @@ export class Runner implements Owner {
     this.#invitation = undefined;
     const tasks = this.#isStopping ? [] : course.begin(nowMs).filter((task) => !this.#queues(course, task));
     this.summarize(course.summary(nowMs));
+    this.#isStartingSteps = true;
     for (const task of tasks) {
       const execution = new Execution(this, course, task);
       this.#executions.add(execution);
@@ -383,6 +386,7 @@ export class Runner implements Owner {
           this.#turnSoon();
         });
     }
+    this.#isStartingSteps = false;
   }
 
   #stopChildren(course: Course): void {
