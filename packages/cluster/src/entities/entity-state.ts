@@ -154,7 +154,7 @@ export class EntityState implements StateKeeper {
     const fields = this.#row?.fieldsOf(state.state);
     const isNothing = state.state === undefined && [...state.receipts].length === 0;
     const ahead = [...this.#recordings].filter(({ hasHappened }) => !hasHappened);
-    await this.#writer.inTurn(() => {
+    await this.#writer.inTurn<unknown>(() => {
       const since = ahead.flatMap(({ hasHappened, bytes }) => (hasHappened ? bytes : []));
       const whole = since.length > 0 ? this.#whole(value, since) : value;
       const row = (): Row => this.#row?.forValue(whole, whole === value ? fields : undefined);
@@ -340,16 +340,8 @@ export class EntityState implements StateKeeper {
     this.#isAhead = this.#options.isList !== true;
   }
 
-  async #put(value: Uint8Array, options: SaveWriteOptions, writing?: Writing): Promise<void> {
-    await this.#replace(value, options, writing);
-  }
-
   /** Resolves with what takes the carried times back. */
-  async #replace(
-    value: Uint8Array,
-    options: SaveWriteOptions,
-    writing?: Writing,
-  ): Promise<Carrier | undefined> {
+  async #put(value: Uint8Array, options: SaveWriteOptions, writing?: Writing): Promise<Carrier | undefined> {
     const events = this.#events.length;
     const validJson = this.#ifJson(value);
     const takeBack = await this.#writer.write(
@@ -421,7 +413,7 @@ export class EntityState implements StateKeeper {
     // Followers need the event itself. A later write replaces it by a snapshot.
     if (store.eventsAfter !== undefined) return this.#append(event, carrier, { mayOverflow: true });
     if (!fits) return this.#append(event, carrier);
-    return this.#replace(value, { row: this.#row?.forValue(value) }, { carrier });
+    return this.#put(value, { row: this.#row?.forValue(value) }, { carrier });
   }
 
   /**

@@ -66,7 +66,7 @@ export class FencedWriter {
   }
 
   /** Calls take their turns, also when the actor does not wait for them. */
-  inTurn(body: () => Promise<void>): Promise<void> {
+  inTurn<T>(body: () => Promise<T>): Promise<T> {
     this.#calls += 1;
     const done = (this.#turn ?? Promise.resolve()).then(() => {
       if (!this.#isClosed) return body();
