@@ -1,12 +1,13 @@
 // A run inside its batch. It gets as far as the first try of its first step, which is all that most jobs need.
 
 import type { Logger } from '@actor/core';
-import { Course, type Task } from '../history/course.ts';
+import type { Course, Task } from '../history/course.ts';
 import { apply, type Change, type History, historyOf, type Round } from '../history/history.ts';
 import { isMarker, needsHash } from '../history/keys.ts';
 import type { Kept } from '../history/values.ts';
 import { Execution, type Owner } from '../runs/execution.ts';
 import type { Host } from '../runs/site.ts';
+import { startCourse } from '../runs/start-course.ts';
 
 export interface FirstTryOptions {
   readonly host: Host;
@@ -49,20 +50,7 @@ export class FirstTry implements Owner {
       if (one.is === 'progress' && this.#changes.at(-1)?.is === 'progress') this.#changes.pop();
       this.#changes.push(one);
     };
-    const { workflow, bounds, site: stage } = host;
-    const mayHashKeys = (): boolean => stage.mayHashKeys();
-    this.#course = new Course({
-      workflow,
-      id,
-      round,
-      history,
-      stage,
-      bounds,
-      change,
-      mayHashKeys,
-      changed() {},
-      onUnhandled: (err) => this.log.warn({ err }, 'the function of a run has an unhandled rejection'),
-    });
+    this.#course = startCourse(this, { round, change, changed() {} });
   }
 
   get log(): Logger {

@@ -2,7 +2,7 @@
 // written, and only after that do steps begin and callers hear of them. The function is replayed only when there is something for it to do.
 
 import type { Headers, Logger, Timer } from '@actor/core';
-import { Course, lateMaxMs, type Task } from '../history/course.ts';
+import { type Course, lateMaxMs, type Task } from '../history/course.ts';
 import {
   type Change,
   childEnd,
@@ -26,6 +26,7 @@ import { retentionOf } from './retention.ts';
 import { statusOf, unreadOf } from './run-status.ts';
 import { type Host, sendMs } from './site.ts';
 import { Stall } from './stall.ts';
+import { startCourse } from './start-course.ts';
 import { traceOf } from './step-tracing.ts';
 import { Try } from './try.ts';
 
@@ -308,7 +309,7 @@ export class Runner implements Owner {
 
   /** True when the function has begun. */
   #beginCourse(nowMs: number): boolean {
-    const { journal, id } = this;
+    const { journal } = this;
     const { history } = journal;
     const { round, summary } = history;
     // Also when the entity is to move: only the function can tell what a message that has just come leads to.
@@ -326,19 +327,10 @@ export class Runner implements Owner {
       this.summarize({ state: 'stuck', error: runError(this.pages.error) });
       return false;
     }
-    const { workflow, bounds, site: stage } = this.host;
-    const change = (one: Change): void => journal.change(one);
-    this.#course = new Course({
-      workflow,
-      id,
+    this.#course = startCourse(this, {
       round,
-      history,
-      stage,
-      bounds,
-      change,
-      mayHashKeys: () => stage.mayHashKeys(),
+      change: (one) => journal.change(one),
       changed: () => this.#turnSoon(),
-      onUnhandled: (err) => this.log.warn({ err }, 'the function of a run has an unhandled rejection'),
     });
     return true;
   }
