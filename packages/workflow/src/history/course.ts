@@ -7,6 +7,7 @@ import { WorkflowError } from '../workflow-error.ts';
 import type { Workflow } from '../workflow.ts';
 import { backOffMs } from './back-off.ts';
 import { type Bounds, historyTooLarge } from './bounds.ts';
+import { DetachedBranches } from './detached-branches.ts';
 import {
   type Change,
   endOfChild,
@@ -18,6 +19,8 @@ import {
   type Wait,
 } from './history.ts';
 import { isKeyMarker, isMarker, keyMarker, keyOf, needsHash, retryMarker } from './keys.ts';
+import { changedLateMessages } from './late-messages.ts';
+import { findNewerVersion } from './newer-version.ts';
 import { nextEntry } from './next-entry.ts';
 import { hasPageable, inlineBytesOf } from './paged.ts';
 import { Replay, type Work } from './replay.ts';
@@ -73,6 +76,7 @@ export class Course {
   readonly #replay: Replay;
   readonly #script: Script;
   readonly #paths: RetriedPaths;
+  readonly #branches: DetachedBranches | undefined;
   /** The paths that were retried, and then the current one. Each is replayed before the next. */
   readonly #replays: readonly Replay[];
   /** By id: those that the node has been given, until their outcome is an entry. */
@@ -95,6 +99,7 @@ export class Course {
     this.#options = options;
     if (history.lives !== null) change({ is: 'track' });
     const replay = (this.#replay = new Replay(history, workflow.version, bounds, changed));
+    if (workflow.protocol.methods.size > 1) this.#branches = new DetachedBranches(replay);
     // No spread: V8 is slow to add properties after one, and this runs for each job.
     const script: ScriptOptions = {
       workflow,
@@ -103,6 +108,7 @@ export class Course {
       stage,
       replay,
       bounds,
+      branches: this.#branches,
       onProgress: (value) => void (this.#progress = { value }),
       endOf: (key) => endOfChild(history, key),
       keyOf: (step) => keyOf(round.token, step, history.entries),
@@ -146,6 +152,7 @@ export class Course {
   /** Makes one move, after which the function needs its turn. False when there is none to make. */
   advance(nowMs: number): boolean {
     this.recordProgress();
+    this.#branches?.endReaction();
     if (this.#isCancelled && !this.#hasSeenCancellation) {
       // The run was about to get stuck. That is no reason not to undo it.
       this.fault = undefined;
@@ -158,11 +165,16 @@ export class Course {
       return false;
     }
     if (this.#markRetry()) return true;
-    if (!this.#isCancelled) this.fault ??= this.#paths.findConflict() ?? this.#findNewerVersion();
+    const { history, workflow, change } = this.#options;
+    const changes = this.#branches?.takeChanges();
+    const messages = changes && changedLateMessages(history.lateMessages ?? [], changes);
+    if (messages !== undefined) change({ is: 'late', messages });
+    if (!this.#isCancelled)
+      this.fault ??= this.#paths.findConflict() ?? findNewerVersion(history, this.#replay, workflow.version);
     if (this.#judgeEnd()) return true;
     if (this.needsPage) return false;
     if (this.takeOutcome()) return true;
-    return this.#goesOn && this.#enter(nextEntry(this.#options.history, this.#replay.open, nowMs));
+    return this.#goesOn && this.#enter(nextEntry(history, this.#replay.open, nowMs));
   }
 
   recordProgress(): void {
@@ -385,24 +397,6 @@ export class Course {
     this.#tasks.delete(idOf(entry));
     change({ is: 'entry', entry: entry.version === version ? entry : { ...entry, version } });
     return this.#replay.play();
-  }
-
-  /** Newer code has passed the line that leads to this step, and may take another step there once it has the run again. */
-  #findNewerVersion(): Fault | undefined {
-    const { history, workflow } = this.#options;
-    for (const step of this.#replay.open.values()) {
-      if (step.version <= workflow.version || step.began !== undefined || this.#replay.end !== undefined)
-        continue;
-      if (history.waits[step.id]?.start !== undefined || history.spares.some((one) => idOf(one) === step.id))
-        continue;
-      const why = `Version ${step.version} of the workflow has passed this point, so version ${workflow.version} can't start ${describe(step)}. The run continues when version ${step.version} is back.`;
-      return {
-        step: step.name,
-        needsVersion: step.version,
-        error: new WorkflowError('WORKFLOW_CHANGED', why),
-      };
-    }
-    return undefined;
   }
 
   /** Records the key marker, unless a step of this round may already have a key with a name that would be hashed. */

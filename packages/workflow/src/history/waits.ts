@@ -1,7 +1,7 @@
 // What a run waits for, and when it has to be woken or deleted. A run that works has a reminder too: so another node goes on with it
 // after a crash, although nobody sends it anything.
 
-import { type Change, hasEnded, type History, type Summary, type Wait } from './history.ts';
+import { type Change, childEnd, hasEnded, type History, type Summary, type Wait } from './history.ts';
 import type { Step } from './replay.ts';
 import type { Named } from './step-id.ts';
 
@@ -100,11 +100,17 @@ export function wakeMsOf(history: History, nowMs: number, isLeaving: boolean): n
   return wakeMs !== undefined && wakeMs >= earliestMs && wakeMs <= latestMs ? wakeMs : latestMs;
 }
 
-/** Messages for a run that nobody starts are kept for `keepMs` after the first, and at least for a day. */
+export const hasEarlyMessages = ({ summary, inbox }: History): boolean =>
+  summary.state === 'new' && inbox.some(({ name }) => name !== childEnd);
+
+/** How long a message is stored for a run that has not been started. */
+export const earlyKeepMs = (keepMs: number): number => Math.max(keepMs, 86_400_000);
+
+/** Returns when a run that has ended expires, or the oldest message of one that has not been started. */
 export function deleteMsOf(history: History, keepMs: number): number | undefined {
   const { summary, sinceMs, isUntold, inbox } = history;
   const [first] = summary.state === 'new' ? inbox : [];
-  if (first !== undefined) return finite(first.atMs + Math.max(keepMs, 86_400_000));
+  if (first !== undefined) return finite(first.atMs + earlyKeepMs(keepMs));
   return hasEnded(summary) && isUntold !== true ? finite(sinceMs + keepMs) : undefined;
 }
 

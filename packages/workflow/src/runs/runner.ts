@@ -2,7 +2,7 @@
 // written, and only after that do steps begin and callers hear of them. The function is replayed only when there is something for it to do.
 
 import type { Headers, Logger, Timer } from '@actor/core';
-import { Course, lateMaxMs, type Task } from '../history/course.ts';
+import { type Course, lateMaxMs, type Task } from '../history/course.ts';
 import {
   type Change,
   childEnd,
@@ -12,6 +12,7 @@ import {
   summaryAtStart,
 } from '../history/history.ts';
 import { markerVersion } from '../history/keys.ts';
+import { addedTo } from '../history/late-messages.ts';
 import type { ChildEnd } from '../history/script.ts';
 import { type Kept, runError } from '../history/values.ts';
 import { endsOfPauses, isSame, nearMs, nextMsOf, wakeMsOf } from '../history/waits.ts';
@@ -26,6 +27,7 @@ import { retentionOf } from './retention.ts';
 import { statusOf, unreadOf } from './run-status.ts';
 import { type Host, sendMs } from './site.ts';
 import { Stall } from './stall.ts';
+import { startCourse } from './start-course.ts';
 import { traceOf } from './step-tracing.ts';
 import { Try } from './try.ts';
 
@@ -75,6 +77,8 @@ export class Runner implements Owner {
   #hasEndedIt = false;
   #hasTurn = false;
   #isWriting = false;
+  /** The current turn is starting steps, and goes on to write. So they need no further turn for that. */
+  #isStartingSteps = false;
   #isStopping = false;
   /** The steps that postpone the run's move. Until they have ended, its other branches go on. */
   #postponing = new Set<Execution>();
@@ -115,7 +119,7 @@ export class Runner implements Owner {
   /** Resolves when all changes until now are kept, with what the function has made of them. */
   kept(): Promise<void> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure.error);
-    this.#turnSoon();
+    if (!this.#isStartingSteps) this.#turnSoon();
     return new Promise((resolve, reject) => this.#waiters.push({ resolve, reject }));
   }
 
@@ -306,7 +310,7 @@ export class Runner implements Owner {
 
   /** True when the function has begun. */
   #beginCourse(nowMs: number): boolean {
-    const { journal, id } = this;
+    const { journal } = this;
     const { history } = journal;
     const { round, summary } = history;
     // Also when the entity is to move: only the function can tell what a message that has just come leads to.
@@ -324,20 +328,16 @@ export class Runner implements Owner {
       this.summarize({ state: 'stuck', error: runError(this.pages.error) });
       return false;
     }
-    const { workflow, bounds, site: stage } = this.host;
-    const change = (one: Change): void => journal.change(one);
-    this.#course = new Course({
-      workflow,
-      id,
-      round,
-      history,
-      stage,
-      bounds,
-      change,
-      mayHashKeys: () => stage.mayHashKeys(),
-      changed: () => this.#turnSoon(),
-      onUnhandled: (err) => this.log.warn({ err }, 'the function of a run has an unhandled rejection'),
-    });
+    const change = (one: Change): void => {
+      if (one.is === 'late')
+        for (const { name, key } of addedTo(history.lateMessages ?? [], one.messages))
+          this.log.warn(
+            { messageName: name, key },
+            'a message went to a branch that the run no longer awaits, and may be unread; status() lists it in lateMessages',
+          );
+      journal.change(one);
+    };
+    this.#course = startCourse(this, { round, change, changed: () => this.#turnSoon() });
     return true;
   }
 
@@ -371,6 +371,7 @@ export class Runner implements Owner {
     this.#invitation = undefined;
     const tasks = this.#isStopping ? [] : course.begin(nowMs).filter((task) => !this.#queues(course, task));
     this.summarize(course.summary(nowMs));
+    this.#isStartingSteps = true;
     for (const task of tasks) {
       const execution = new Execution(this, course, task);
       this.#executions.add(execution);
@@ -383,6 +384,7 @@ export class Runner implements Owner {
           this.#turnSoon();
         });
     }
+    this.#isStartingSteps = false;
   }
 
   #stopChildren(course: Course): void {

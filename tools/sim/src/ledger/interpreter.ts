@@ -17,13 +17,26 @@ import { type Block, type Child, limit, type Loop, type Receive, type Release } 
 import { racesMax, slowTimeoutMs, type Statement, type Step, type Try } from './program.ts';
 import { injected, type Provider, receiptOf } from './provider.ts';
 
-/** The input is the path of the run in the ledger. */
+/** What a round passes to the next one. */
+interface Carried extends Pick<Execution, 'results' | 'messages' | 'lateMessages'> {
+  readonly asked: readonly string[];
+}
+
+/** The input is the path of the run in the ledger. In the second round, a line with `Carried` as JSON follows. */
 export const Payment = protocol('payment', {
   run: ask<string, string>(),
   note: tell<{ id: string }>(),
   price: ask<{ id: string; replyBytes: number }, string>(),
 });
 export type Messages = (typeof Payment)['messages'];
+
+type Received =
+  | { readonly name: 'note'; readonly payload: { id: string } }
+  | {
+      readonly name: 'price';
+      readonly payload: { id: string; replyBytes: number };
+      reply(text: string): void;
+    };
 
 export const replyTo = (id: string, replyBytes: number): string => id.padEnd(replyBytes);
 
@@ -36,7 +49,7 @@ export interface Environment {
 }
 
 export const paymentWorkflow = (environment: Environment): Workflow<Messages> =>
-  workflow(Payment, (run, path) => new Interpreter(environment, run, path).execute(), {
+  workflow(Payment, (run, input) => new Interpreter(environment, run, input).execute(), {
     version: environment.release.version,
   });
 
@@ -47,18 +60,32 @@ class Interpreter {
   readonly #run: Run<Messages>;
   readonly #record: RunRecord;
   readonly #execution: Execution;
+  readonly #isSecondRound: boolean;
   /** The errors that cancel the run unless the function catches them. */
   readonly #cancellations = new Set<unknown>();
 
-  constructor(environment: Environment, run: Run<Messages>, path: string) {
+  constructor(environment: Environment, run: Run<Messages>, input: string) {
     const { ledger, release } = environment;
+    const [path = '', json] = input.split('\n');
+    const carried = json === undefined ? undefined : (JSON.parse(json) as Carried);
     const record = ledger.runs.get(path);
     if (record === undefined) throw new Error(`The ledger has no run ${path}.`);
     this.#environment = environment;
     this.#ledger = ledger;
     this.#run = run;
     this.#record = record;
-    this.#execution = { release, asked: new Set(), results: [], messages: [], emptyWaits: [] };
+    this.#isSecondRound = carried !== undefined;
+    for (const operation of (carried?.asked ?? []).flatMap((id) => record.operations.get(id) ?? []))
+      operation.isFinal = true;
+    this.#execution = {
+      release,
+      results: [],
+      messages: [],
+      lateMessages: [],
+      emptyWaits: [],
+      ...carried,
+      asked: new Set(carried?.asked),
+    };
   }
 
   async execute(): Promise<string> {
@@ -69,7 +96,9 @@ class Interpreter {
     ledger.note(record, `the function starts on ${runtime.node}, version ${release.version}`);
     if ((record.id ??= this.#run.id) !== this.#run.id)
       ledger.violate('key', record, `It runs under two ids: ${record.id} and ${this.#run.id}.`);
-    await this.#uncaught(record.program, '');
+    const { program } = record;
+    const againAt = program.findIndex(({ kind }) => kind === 'again');
+    await this.#uncaught(this.#isSecondRound ? program.slice(againAt + 1) : program, '');
     execution.result = `${record.path} ${execution.results.join(' ')}`;
     ledger.note(record, 'the function returns');
     return execution.result;
@@ -118,6 +147,12 @@ class Interpreter {
         const branch = this.#uncaught(statement.branch, turn);
         await this.#block(statement.meanwhile, turn);
         return branch;
+      }
+      case 'again': {
+        const { asked, results, messages, lateMessages } = this.#execution;
+        const carried: Carried = { asked: [...asked], results, messages, lateMessages };
+        this.#ledger.count('rounds ended');
+        return this.#run.again(`${this.#record.path}\n${JSON.stringify(carried)}`);
       }
       case 'cancel':
         throw this.#cancellation(this.#run.cancel(`${injected} the function gives up`));
@@ -239,22 +274,37 @@ class Interpreter {
       const id = `L${line}${turn}#${count}`;
       if (execution.hasFailure === true) this.#record.wentOnAfterFailure = true;
       if (!waits.has(id)) waits.set(id, ledger.nowMs);
-      const message = await (form === 'race'
-        ? Promise.race([run.until(list), run.sleep(`sleep ${line}`, ms)])
-        : run.until(list, { timeoutMs: ms }));
-      ledger.note(this.#record, `${id} receives ${message?.payload.id ?? 'nothing'}`);
-      if (message === undefined) {
-        execution.emptyWaits.push({ id, names });
-        if (form === 'race' && count < racesMax) continue;
-        return;
-      }
-      const { payload } = message;
-      if (execution.messages.includes(payload.id))
-        ledger.violate('message', this.#record, `The function received ${payload.id} twice.`);
-      execution.messages.push(payload.id);
-      if (message.name === 'price') message.reply(replyTo(payload.id, message.payload.replyBytes));
-      if (form !== 'drain') return;
+      let [taken, isOver] = [0, false];
+      const take = (message: Received | undefined): void => {
+        if (message === undefined) return;
+        taken += 1;
+        this.#take(id, message, isOver);
+      };
+      const sleep = (): Promise<undefined> => run.sleep(`sleep ${line}`, ms) as Promise<undefined>;
+      const call = async (): Promise<void> => take(await run.until(list));
+      if (form === 'race') take(await Promise.race([run.until(list), sleep()]));
+      else if (form === 'race-call') await Promise.race([call(), sleep()]);
+      else if (form === 'race-all')
+        await Promise.race([Promise.all([run.until(list).then(take), run.until(list).then(take)]), sleep()]);
+      else take(await run.until(list, { timeoutMs: ms }));
+      isOver = true;
+      if (taken > 0 && form !== 'drain') return;
+      if (taken > 0) continue;
+      ledger.note(this.#record, `${id} receives nothing`);
+      execution.emptyWaits.push({ id, names });
+      if (!form.startsWith('race') || count >= racesMax) return;
     }
+  }
+
+  /** @param isLate - the wait has lost its race, so the function doesn't use the message */
+  #take(wait: string, message: Received, isLate: boolean): void {
+    const { messages, lateMessages } = this.#execution;
+    const { id } = message.payload;
+    this.#ledger.note(this.#record, `${wait} receives ${id}${isLate ? ' after it has lost its race' : ''}`);
+    if (messages.includes(id) || lateMessages.includes(id))
+      this.#ledger.violate('message', this.#record, `The function received ${id} twice.`);
+    (isLate ? lateMessages : messages).push(id);
+    if (message.name === 'price') message.reply(replyTo(id, message.payload.replyBytes));
   }
 
   #ask(id: string, hasUndo: boolean, failure: Operation['failure']): Operation {

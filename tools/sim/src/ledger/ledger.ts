@@ -37,6 +37,8 @@ export interface Operation {
   /** A later step has started that the function asked for with this one's result in hand, so the result must be stored. */
   isRecorded?: boolean;
   undo?: 'started' | 'finished';
+  /** A later round has begun, so a cancellation no longer has to undo it. */
+  isFinal?: boolean;
 }
 
 /** One call of the workflow function: the first one, or a replay. The engine may run several replays at once. */
@@ -48,6 +50,8 @@ export interface Execution {
   readonly results: string[];
   /** The ids of the messages that the function has received. */
   readonly messages: string[];
+  /** The ids of the messages that went to a branch after it had lost its race. */
+  readonly lateMessages: string[];
   /** The waits that ended without a message. */
   readonly emptyWaits: { readonly id: string; readonly names: readonly MessageName[] }[];
   /** The function has received the error of a step. */
@@ -89,6 +93,8 @@ export interface RunRecord {
   /** The latest status of the final phase. */
   status?: RunStatus;
   wasRetried?: boolean;
+  /** The operator has called `delete()`. */
+  mayBeErased?: boolean;
   hasLargeReplies?: boolean;
   /** The function has started another statement after it had received an error. */
   wentOnAfterFailure?: boolean;

@@ -16,6 +16,8 @@ export type Statement =
   | { readonly kind: 'race'; readonly rivals: readonly (Step | Sleep | Child)[] }
   /** Starts `branch`, runs `meanwhile`, and only then awaits the branch. */
   | { readonly kind: 'branch'; readonly branch: Block; readonly meanwhile: Block }
+  /** `return run.again(…)`, at the top level only. The next round continues with the statements after it. */
+  | { readonly kind: 'again' }
   /** `throw run.cancel(…)`. */
   | { readonly kind: 'cancel' };
 
@@ -61,8 +63,14 @@ export interface Receive {
   readonly line: number;
   readonly names: readonly MessageName[];
   readonly ms: number;
-  /** Waits with `timeoutMs`, races the wait against a sleep until it wins (at most `racesMax` times), or takes messages until a wait times out. */
-  readonly form: 'timeout' | 'race' | 'drain';
+  /**
+   * - `timeout`: waits with `timeoutMs`.
+   * - `drain`: takes messages until such a wait times out.
+   * - `race`: races the wait against a sleep until it wins, at most `racesMax` times.
+   * - `race-call`: the same, with the wait inside an async function.
+   * - `race-all`: the same, with a `Promise.all` of two waits.
+   */
+  readonly form: 'timeout' | 'drain' | 'race' | 'race-call' | 'race-all';
 }
 
 export interface Child {
