@@ -7,11 +7,12 @@ import type { Settings } from './options.ts';
 import { Subjects } from './subjects.ts';
 import { TokenBucket } from './token-bucket.ts';
 
-/** What a gateway needs of its node. */
+/** What a gateway needs of its node. A node without `health` always counts as ready. */
 export type GatewayNode = Pick<
   ClusterManager,
-  'system' | 'receptionist' | 'subscribe' | 'status' | 'health' | 'events'
->;
+  'system' | 'receptionist' | 'subscribe' | 'status' | 'events'
+> &
+  Partial<Pick<ClusterManager, 'health'>>;
 
 export interface Context extends PartContext {
   readonly node: GatewayNode;

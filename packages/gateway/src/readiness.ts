@@ -33,7 +33,7 @@ export class ReadinessWatch {
   /** True from the end of the grace period until the node is ready again. */
   get refusesClients(): boolean {
     // A node that has just become ready gets connections before the next poll.
-    if (this.#movingSinceMs !== undefined && this.#context.node.health().ready) this.#reset();
+    if (this.#movingSinceMs !== undefined && this.#context.node.health?.().ready === true) this.#reset();
     return this.#movingSinceMs !== undefined;
   }
 
@@ -49,14 +49,14 @@ export class ReadinessWatch {
   }
 
   #poll(): void {
-    const { ready, reasons } = this.#context.node.health();
-    if (ready) return this.#reset();
+    const health = this.#context.node.health?.();
+    if (health === undefined || health.ready) return this.#reset();
     const nowMs = this.#context.runtime.monotonicMs();
     this.#unreadySinceMs ??= nowMs;
     if (nowMs - this.#unreadySinceMs < graceMs) return;
     if (this.#movingSinceMs === undefined) {
       this.#movingSinceMs = nowMs;
-      this.#listener.move(spreadMs, reasons);
+      this.#listener.move(spreadMs, health.reasons);
     } else if (nowMs - this.#movingSinceMs >= moveTimeoutMs) this.#listener.disconnect();
   }
 

@@ -64,7 +64,8 @@ describe('when another user signs in', () => {
 
   test('the option `subject` protects the calls before the first welcome', async () => {
     const world = await World.of();
-    const [stale, current] = ['ada', 'bob'].map((subject) => world.client({ subject, token: 'bob' }).lobby);
+    const stale = world.client({ subject: 'ada', token: 'bob' }).lobby;
+    const current = world.client({ subject: 'bob', token: 'bob' }).lobby;
     expect(await world.failure(stale.ask.say('pay'))).toMatchObject(userChanged);
     expect(await world.settle(current.ask.say('hi'))).toBe(1);
   });

@@ -63,7 +63,7 @@ test('a token that stays rejected is retried four times, with backoff', async ()
   expect(await world.failure(lobby.ask.me())).toMatchObject({ ...rejected, outcome: 'none' });
   await world.pass(60_000);
   const times = world.internet.wires.map(({ dialledMs }) => dialledMs);
-  const pauses = times.slice(1).map((ms, at) => Math.floor((ms - times[at]) / 250) * 250);
+  const pauses = times.slice(1).map((ms, at) => Math.floor((ms - (times[at] ?? 0)) / 250) * 250);
   expect([client.status, pauses]).toEqual(['refused', [250, 500, 1_000, 2_000]]);
 });
 

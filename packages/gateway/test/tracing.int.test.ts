@@ -3,7 +3,11 @@ import { createRequire } from 'node:module';
 import { context, SpanKind, trace } from '@opentelemetry/api';
 import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
 import { HttpInstrumentation } from '@opentelemetry/instrumentation-http';
-import { BasicTracerProvider, InMemorySpanExporter, SimpleSpanProcessor } from '@opentelemetry/sdk-trace-base';
+import {
+  BasicTracerProvider,
+  InMemorySpanExporter,
+  SimpleSpanProcessor,
+} from '@opentelemetry/sdk-trace-base';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { gateway } from '../src/index.ts';
 import { call, lastOf, patiently, post } from './http.int.ts';
@@ -45,7 +49,11 @@ test('each request has one server span, which is active in authenticate', async 
   await vi.waitFor(() => expect(exporter.getFinishedSpans()).toHaveLength(4), patiently);
   const spans = exporter.getFinishedSpans();
   expect(
-    spans.map(({ kind, attributes }) => [kind, attributes['url.path'], attributes['http.response.status_code']]),
+    spans.map(({ kind, attributes }) => [
+      kind,
+      attributes['url.path'],
+      attributes['http.response.status_code'],
+    ]),
   ).toEqual([
     [SpanKind.SERVER, '/actors/call/room/me', 200],
     [SpanKind.SERVER, '/actors/stream/room/lines', 403],

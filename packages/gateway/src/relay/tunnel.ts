@@ -19,7 +19,7 @@ export interface Cargo {
 }
 
 /** What all tunnels of a gateway have in flight to clients that keep up. */
-export interface TunnelTraffic {
+interface TunnelTraffic {
   bytes: number;
 }
 
