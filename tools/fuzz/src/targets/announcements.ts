@@ -17,6 +17,14 @@ export const announcements: FuzzTarget = {
   seeds: [
     encodeAnnouncement({ type: 'announcement', number: 300, changes: offers }),
     encodeAnnouncement({ type: 'receipt', number: 300 }),
+    encodeAnnouncement({
+      type: 'announcement',
+      number: 2,
+      changes: [],
+      lostTopics: ['prices'],
+      incarnation: 9,
+    }),
+    encodeAnnouncement({ type: 'receipt', number: 2, hasPublished: true, incarnation: 9 }),
     encodeLease({ kind: 'renew', host: 17, number: 4 }),
     encodeLease({ kind: 'evicted', host: 17, number: 4 }),
   ],

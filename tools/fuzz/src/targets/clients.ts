@@ -17,6 +17,7 @@ import type { Connection } from '../../../../packages/gateway/src/connection.ts'
 import { contextOf } from '../../../../packages/gateway/src/context.ts';
 import { gatewayOptions } from '../../../../packages/gateway/src/options.ts';
 import { Service } from '../../../../packages/gateway/src/service.ts';
+import { identityOf } from '../../../../packages/gateway/src/sessions/identity.ts';
 import { demand } from '../reading.ts';
 import type { FuzzTarget } from '../target.ts';
 
@@ -52,7 +53,8 @@ async function read(input: Uint8Array): Promise<void> {
   const node = {
     system,
     receptionist: { register() {}, find: () => [] },
-    subscribe: feed,
+    subscribe: () => Object.assign(feed(), { ready: Promise.resolve(), gaps: 0 }),
+    health: () => ({ ready: true }),
     events: feed,
   } as never;
   const settings = gatewayOptions.read({ authenticate: () => ({ subject: 'ada' }) });
@@ -86,6 +88,8 @@ const tagged =
 export const clients: FuzzTarget = {
   seeds: [
     ['{"hello":1,"token":"ada","session":"home.session","seen":2}', '{"beat":1}', '{"token":"ada"}'],
+    [`{"hello":1,"token":"ada","identity":"${identityOf('ada')}","subject":"ada"}`],
+    ['{"subscribe":6,"to":"prices","signals":1}', '{"ask":7,"to":"room","m":"echo"}', '{"cancel":6}'],
     [`{"ask":1,"to":"room","key":"lobby","m":"echo","p":${tagged},"ms":2000}`, '{"seen":0}'],
     [
       '{"tell":null,"to":"room","m":"post","p":{"$object":{"$a":1}}}',
