@@ -1,0 +1,97 @@
+// In runs with Raft, users also write to one replicated log and read it. No acknowledged line may be lost or be there twice.
+import { type Client, connect, isActorError, reliable } from '@actor/client';
+import { type ClusterManager, replicatedState } from '@actor/cluster';
+import { actor, ask, FeedSource, protocol, stream, tell } from '@actor/core';
+import { z } from 'zod';
+import type { SimulatedGateway } from '../internet.ts';
+import { reading } from '../world.ts';
+import { workUntilMs } from './scenario.ts';
+import type { Shared } from './shared.ts';
+
+const Log = protocol('log', {
+  post: tell(z.string()),
+  say: ask(z.string()),
+  all: ask(undefined, z.array(z.string())),
+  lines: stream(z.number(), z.tuple([z.number(), z.string()])),
+});
+
+function logOf() {
+  const changes = new FeedSource<void>();
+  return actor(Log, {
+    state: () => ({ lines: [] as string[] }),
+    apply: (state, line: string) => void state.lines.push(line),
+    on: {
+      post: (ctx, line) => ctx.record(line).then(() => changes.publish()),
+      say: (ctx, line) => ctx.record(line).then(() => changes.publish()),
+      all: (ctx) => [...ctx.state.lines],
+      async *lines(ctx, after) {
+        await using changed = changes.open({ signal: ctx.signal, bufferMax: 1 });
+        for (let at = after; !ctx.signal.aborted;) {
+          const line = ctx.state.lines[at];
+          if (line === undefined) await changed.next();
+          else yield [(at += 1), line];
+        }
+      },
+    },
+  });
+}
+
+export function exposeLog(cluster: ClusterManager, web: SimulatedGateway): void {
+  const log = cluster.entities(logOf(), { store: replicatedState(), shards: 4 }).get('log');
+  web.exposures.add(Log, { messages: ['post', 'say', 'lines'], to: () => log });
+}
+
+export class LogWriter {
+  readonly client: Client;
+  readonly #name: string;
+  readonly #read: ReturnType<typeof reading<[number, string]>>;
+  readonly #acknowledged: string[] = [];
+  /** Lines whose ask failed with the outcome `none`. */
+  readonly #notRun: string[] = [];
+  readonly #failedPosts: unknown[] = [];
+  #posts = 0;
+
+  constructor({ simulation, internet }: Shared, name: string) {
+    const runtime = simulation.runtime(name);
+    const WebSocket = internet.socketClass(runtime);
+    this.#name = name;
+    this.client = connect({ url: 'http://shop.test', token: name, runtime, WebSocket, onError: () => {} });
+    const log = this.client.ref<typeof Log>('log');
+    this.#read = reading(log.stream.lines(0, { resume: (last) => last?.[0] ?? 0 }));
+    const write = (): void => {
+      this.#posts += 1;
+      const [posted, said] = [`${name} posts ${this.#posts}`, `${name} says ${this.#posts}`];
+      reliable(log)
+        .tell.post(posted)
+        .then(
+          () => this.#acknowledged.push(posted),
+          (error) => this.#failedPosts.push(error),
+        );
+      log.ask.say(said).then(
+        () => this.#acknowledged.push(said),
+        (error) => isActorError(error) && error.outcome === 'none' && this.#notRun.push(said),
+      );
+      runtime.after(1_400 * runtime.random(), () => simulation.nowMs > workUntilMs || write());
+    };
+    write();
+  }
+
+  async violations(cluster: ClusterManager): Promise<string[]> {
+    const lines = await cluster.entities(Log).get('log').ask.all();
+    const posts = this.#acknowledged.filter((line) => line.includes('posts'));
+    const read = this.#read.values.map(([, line]) => line);
+    const problems = {
+      'lines are there twice': lines.filter((line, at) => lines.indexOf(line) !== at),
+      'reliable tells failed': this.#failedPosts,
+      'reliable tells are not acknowledged': posts.length === this.#posts ? [] : [this.#posts - posts.length],
+      'acknowledged lines are lost': this.#acknowledged.filter((line) => !lines.includes(line)),
+      'asks ran despite the outcome none': this.#notRun.filter((line) => lines.includes(line)),
+      'the stream failed': this.#read.error === undefined ? [] : [this.#read.error],
+      'the stream differs from the log':
+        read.join() === lines.join() ? [] : [`${read.length} of ${lines.length} lines`],
+    };
+    return Object.entries(problems)
+      .filter(([, examples]) => examples.length > 0)
+      .map(([problem, examples]) => `log: for ${this.#name}, ${problem}: ${examples.map(String).join(', ')}`);
+  }
+}

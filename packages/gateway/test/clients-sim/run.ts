@@ -1,0 +1,101 @@
+// One run of the client simulation: three nodes with gateways, browsers in front of them, and the faults of a scenario.
+import type { Simulation } from '@actor/core/testkit';
+import { fileStorage, raft } from '@actor/raft';
+import { type CalmCluster, simulate, type SimulatedProcess } from '@actor/testkit';
+import { Internet } from '../internet.ts';
+import { Browser } from './browser.ts';
+import { CallModel } from './call-model.ts';
+import { LogWriter } from './replicated-log.ts';
+import { faultsUntilMs, openMs, type Scenario, scenarioOf } from './scenario.ts';
+import { resumeMs, serve } from './server.ts';
+import type { Shared } from './shared.ts';
+import { TopicModel } from './topic-model.ts';
+
+/** A client finds a stalled socket, reconnects and retries its calls within this time. */
+const settleMs = 10_000;
+
+/** Rejects with the violated rules, the faults, and the command that repeats the run. */
+export async function runSeed(seed: number): Promise<void> {
+  const scenario = scenarioOf(seed);
+  const consensus = raft({ storage: fileStorage({ dir: 'data', segmentBytes: 65_536 }) });
+  let run: Run;
+  await simulate({
+    seed,
+    replayCommand: `SEED=${seed} pnpm sim:clients`,
+    faults: { faults: scenario.faults },
+    // Shorter intervals would spend most of the run on heartbeats.
+    config: { heartbeatIntervalMs: 500, electionTimeoutMs: 1_500, ...(scenario.hasRaft && { consensus }) },
+    outside: (simulation) => void (run = new Run(simulation, scenario)),
+    workload: (process) => serve(process, run.shared),
+    check: (calm) => run.check(calm),
+  });
+}
+
+class Run {
+  readonly shared: Shared;
+  readonly #browsers: Browser[] = [];
+  readonly #writers: LogWriter[] = [];
+
+  constructor(simulation: Simulation, scenario: Scenario) {
+    const pausedMs = scenario.faults.reduce(
+      (sum, { kind, forMs }) => sum + (kind === 'pause' ? forMs : 0),
+      0,
+    );
+    const shared = (this.shared = {
+      ...{ simulation, scenario },
+      internet: new Internet(simulation),
+      calls: new CallModel(simulation),
+      topics: new TopicModel(simulation, pausedMs),
+      processes: new Set<SimulatedProcess>(),
+      quietFromMs: simulation.random('quiet').between(openMs + 2_000, faultsUntilMs + 1_000),
+    });
+    simulation.after(openMs, () => {
+      this.#browsers.push(new Browser(shared, ['ada', 'bob']), new Browser(shared, ['cy', 'ada']));
+      if (scenario.hasRaft) this.#writers.push(new LogWriter(shared, 'dan'), new LogWriter(shared, 'eve'));
+      this.#disturb();
+    });
+  }
+
+  async check({ cluster }: CalmCluster): Promise<void> {
+    const { simulation, scenario, internet, calls, topics } = this.shared;
+    const pass = (ms: number) => new Promise<void>((resolve) => simulation.after(ms, resolve));
+    const pages = this.#browsers.flatMap((browser) => browser.pages);
+    for (const page of pages) page.probe();
+    await pass(settleMs);
+    const violations = [
+      ...calls.violations(),
+      ...pages.flatMap((page) => [...page.violations()]),
+      ...topics.violations(scenario.kind === 'calm'),
+    ];
+    for (const writer of this.#writers) violations.push(...(await writer.violations(cluster)));
+    await Promise.all([...pages, ...this.#writers].map(({ client }) => client.close()));
+    // Pings would find these sockets later.
+    for (const wire of internet.open) if (wire.isStalled) wire.cut();
+    await pass(resumeMs + 2_000);
+    for (const { service, runtime, nodeId } of internet.gateways.values()) {
+      const { sessions, relayed, handshakes } = service.inspect();
+      if (!runtime.isDead && [sessions, relayed, handshakes].some((count) => count !== 0))
+        violations.push(`leak: ${nodeId} still has ${JSON.stringify({ sessions, relayed, handshakes })}`);
+    }
+    if (violations.length === 0) return;
+    // One example of each rule: a single bug often breaks a rule many times.
+    const examples = new Map(violations.toReversed().map((text) => [text.split(':', 1)[0], text]));
+    throw new Error([`In a run of the kind "${scenario.kind}":`, ...examples.values()].join('\n  '));
+  }
+
+  /** Cuts and stalls sockets, and changes their delay. */
+  #disturb(): void {
+    const { simulation, scenario, internet } = this.shared;
+    const random = simulation.random('internet');
+    const stepMs = 200;
+    const again = (): void => {
+      internet.reset();
+      const { open } = internet;
+      if (simulation.nowMs < faultsUntilMs && open.length > 0 && random.chance(stepMs / scenario.cutEveryMs))
+        random.pick(open)[random.chance(0.15) ? 'stall' : 'cut']();
+      internet.delayMs = random.between(1, 40);
+      simulation.after(stepMs, again);
+    };
+    again();
+  }
+}

@@ -1,0 +1,71 @@
+// Draws what happens in one run of the client simulation from its seed.
+import { type Fault, planFaults, RandomStream } from '@actor/core/testkit';
+
+export interface Scenario {
+  readonly seed: number;
+  /**
+   * `calm`: only tokens expire. `one-fault`: a single fault, so that no later gap report hides a missing one. `deploy`: the nodes restart
+   * one after the other. `storm`: any faults that the simulator knows.
+   */
+  readonly kind: 'calm' | 'one-fault' | 'deploy' | 'storm';
+  /** With Raft, a node without a quorum is not ready, and clients also write to a replicated log. */
+  readonly hasRaft: boolean;
+  readonly faults: readonly Fault[];
+  /** The mean time between two cut or stalled sockets. */
+  readonly cutEveryMs: number;
+  readonly changesUsers: boolean;
+}
+
+const nodes = ['node-1', 'node-2', 'node-3'];
+/** By this time the cluster has formed, and pages open. */
+export const openMs = 2_000;
+/** Faults happen between these times. */
+export const faultsFromMs = 3_000;
+export const faultsUntilMs = 13_000;
+/** Pages make calls and nodes publish until this time. */
+export const workUntilMs = 18_000;
+
+function rollingDeploy(random: RandomStream): Fault[] {
+  return random.shuffle(nodes).map((node, at) => ({
+    kind: 'leave',
+    node,
+    atMs: faultsFromMs + at * 3_200 + random.below(400),
+    forMs: 1_500 + random.below(1_300),
+  }));
+}
+
+export function scenarioOf(seed: number): Scenario {
+  const random = new RandomStream(seed).fork('scenario');
+  const kind = random.pick([
+    'calm',
+    'one-fault',
+    'one-fault',
+    'one-fault',
+    'deploy',
+    'storm',
+    'storm',
+    'storm',
+  ] as const);
+  const plan = { seed, nodes, fromMs: faultsFromMs, untilMs: faultsUntilMs };
+  const single = random.pick([
+    'partition',
+    'partition',
+    'one-way',
+    'crash',
+    'leave',
+    'pause',
+    'resets',
+  ] as const);
+  const faults = {
+    calm: () => [],
+    'one-fault': () => planFaults({ ...plan, kinds: [single] }).faults.slice(0, 1),
+    deploy: () => rollingDeploy(random),
+    storm: () => planFaults(plan).faults,
+  }[kind]();
+  return {
+    ...{ seed, kind, faults },
+    hasRaft: random.chance(0.2),
+    cutEveryMs: kind === 'calm' ? Infinity : random.pick([400, 1_500, Infinity]),
+    changesUsers: kind !== 'calm' && random.chance(0.7),
+  };
+}

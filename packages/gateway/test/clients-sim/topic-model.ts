@@ -1,0 +1,154 @@
+// Records what was published and what each subscriber was told, and finds values that were lost silently.
+import type { Simulation } from '@actor/core/testkit';
+import { oneEuroInCents, type Price } from './contract.ts';
+
+/** `step` orders events that happen at the same virtual time. */
+interface Moment {
+  readonly step: number;
+  readonly atMs: number;
+}
+
+interface Publication extends Moment {
+  readonly topic: string;
+  readonly publisher: string;
+  readonly n: number;
+  /** True if no node can know of the value: its publisher was not a member everywhere when it published, and has since died. */
+  readonly isUntraceable: () => boolean;
+}
+
+type Report =
+  | { readonly kind: 'ready' | 'gap' | 'member-dead' }
+  | { readonly kind: 'value'; readonly value: Price; readonly missed: number };
+
+export interface Subscriber {
+  readonly name: string;
+  readonly topic: string;
+  /** False once its page or process has ended. It is then owed no further report. */
+  readonly isActive: () => boolean;
+}
+
+interface Subscription extends Subscriber {
+  readonly reports: (Report & Moment)[];
+}
+
+const nameOf = ({ publisher, n }: Pick<Price, 'publisher' | 'n'>): string => `${n} of ${publisher}`;
+
+const countedBy = ({ missed }: { readonly missed: number }): number => (Number.isFinite(missed) ? missed : 0);
+const sum = (numbers: readonly number[]): number => numbers.reduce((total, one) => total + one, 0);
+
+/** Gap reports in quick succession are throttled to one per second, and a report may have to cross the network. */
+const reportWithinMs = 2_000;
+
+/** A page skips values while it reconnects with a new token. Those are counted, and nothing else may be reported. */
+function falseGap({ reports }: Subscription): string | undefined {
+  const missed = reports.flatMap((one) => (one.kind === 'value' && one.missed > 0 ? [one.missed] : []));
+  const gaps = reports.filter(({ kind }) => kind === 'gap');
+  if (gaps.length <= missed.length && !missed.includes(Infinity)) return undefined;
+  return `false-gap: a run without faults reported gaps at [${gaps.map(({ atMs }) => atMs).join()}] ms, and missed [${missed.join()}]`;
+}
+
+export class TopicModel {
+  readonly #simulation: Simulation;
+  readonly #published: Publication[] = [];
+  readonly #subscriptions: Subscription[] = [];
+  readonly #graceMs: number;
+  #steps = 0;
+
+  /** @param pausedMs - how long nodes are paused in all, which delays their reports */
+  constructor(simulation: Simulation, pausedMs: number) {
+    this.#simulation = simulation;
+    this.#graceMs = reportWithinMs + pausedMs;
+  }
+
+  published(topic: string, { publisher, n }: Price, isUntraceable: () => boolean): void {
+    this.#published.push({ topic, publisher, n, isUntraceable, ...this.#now() });
+  }
+
+  /** Returns the function that records what the subscriber is told. */
+  subscribed(subscriber: Subscriber): (report: Report) => void {
+    const reports: Subscription['reports'] = [];
+    this.#subscriptions.push({ ...subscriber, reports });
+    return (report) => void reports.push({ ...report, ...this.#now() });
+  }
+
+  /** @param isCalm - the run had no fault, so every gap report must be for values that `missed` has counted */
+  *violations(isCalm: boolean): Generator<string> {
+    for (const subscription of this.#subscriptions) {
+      const problem =
+        this.#wrongValue(subscription) ??
+        this.#silentLoss(subscription) ??
+        this.#lateReport(subscription) ??
+        (isCalm ? falseGap(subscription) : undefined);
+      if (problem !== undefined) yield `${problem} (${subscription.name}, topic ${subscription.topic})`;
+    }
+  }
+
+  #wrongValue({ topic, reports }: Subscription): string | undefined {
+    const last = new Map<string, number>();
+    let counted = 0;
+    for (const report of reports) {
+      if (report.kind !== 'value') continue;
+      const { value, step } = report;
+      if (value.amount !== oneEuroInCents) return `schema: one euro arrived as ${value.amount} cents`;
+      // A page that has moved to another node may get older values there, which a partition had held back.
+      if (report.missed === Infinity) last.clear();
+      if (value.n <= (last.get(value.publisher) ?? 0))
+        return `order: value ${nameOf(value)} arrived twice, or after a later one`;
+      last.set(value.publisher, value.n);
+      counted += 1 + countedBy(report);
+      const existing = this.#published.filter((one) => one.topic === topic && one.step < step).length;
+      if (counted > existing) return `false-gap: ${counted} values were delivered or missed, of ${existing}`;
+    }
+    return undefined;
+  }
+
+  /**
+   * A value is known to be lost shortly after a later one of its publisher has arrived, or at the end of the run. By then `missed` must have
+   * counted it, or a gap must have been reported after it was published. `missed: Infinity` is no such report, because it needs a later value.
+   */
+  #silentLoss({ topic, reports, isActive }: Subscription): string | undefined {
+    const ready = reports.find(({ kind }) => kind === 'ready');
+    if (ready === undefined) return isActive() ? 'ready: the subscription never became ready' : undefined;
+    const values = reports.filter((report) => report.kind === 'value');
+    const delivered = new Set(values.map(({ value }) => nameOf(value)));
+    const lost = this.#published.filter(
+      (one) => one.topic === topic && one.step > ready.step && !delivered.has(nameOf(one)),
+    );
+    const silentAt = (
+      { step, atMs }: Moment,
+      isKnownLost: (one: Publication) => boolean,
+    ): string | undefined => {
+      const lastGap = reports.findLast((one) => one.kind === 'gap' && one.step < step)?.step ?? 0;
+      const unreported = lost.filter((one) => one.step > lastGap && isKnownLost(one));
+      const counted = sum(values.filter((one) => one.step > lastGap && one.step <= step).map(countedBy));
+      if (unreported.length <= counted) return undefined;
+      const list = unreported.map((one) => `${nameOf(one)} at ${one.atMs} ms`).slice(-3);
+      return `silent-gap: by ${atMs} ms, ${unreported.length} values were lost without a gap report, and ${counted} were counted; the last were ${list.join(', ')}`;
+    };
+    // The arrival of a value shows that the subscriber could have been reached at that moment.
+    for (const arrival of values) {
+      const earlier = values.filter(({ atMs }) => atMs <= arrival.atMs - this.#graceMs);
+      const isOvertaken = ({ publisher, n }: Publication): boolean =>
+        earlier.some(({ value }) => value.publisher === publisher && value.n > n);
+      const problem = silentAt(arrival, isOvertaken);
+      if (problem !== undefined) return problem;
+    }
+    return isActive() ? silentAt(this.#now(), (one) => !one.isUntraceable()) : undefined;
+  }
+
+  /** The death of a member must be reported right away, and not only when the member returns. */
+  #lateReport({ reports }: Subscription): string | undefined {
+    const readyStep = reports.find(({ kind }) => kind === 'ready')?.step ?? Infinity;
+    for (const { kind, step, atMs } of reports) {
+      if (kind !== 'member-dead' || step < readyStep) continue;
+      const next = reports.find((one) => one.kind === 'gap' && one.atMs >= atMs) ?? reports.at(-1);
+      if (next !== undefined && next.atMs > atMs + this.#graceMs)
+        return `late-gap: a member died at ${atMs} ms, and no gap was reported within ${this.#graceMs} ms`;
+    }
+    return undefined;
+  }
+
+  #now(): Moment {
+    return { step: (this.#steps += 1), atMs: Math.round(this.#simulation.nowMs) };
+  }
+}
