@@ -57,30 +57,42 @@ class Run {
   }
 
   async check({ cluster }: CalmCluster): Promise<void> {
-    const { simulation, scenario, internet, calls, topics } = this.shared;
-    const pass = (ms: number) => new Promise<void>((resolve) => simulation.after(ms, resolve));
+    const { scenario, internet, calls, topics } = this.shared;
     const pages = this.#browsers.flatMap((browser) => browser.pages);
     for (const page of pages) page.probe();
-    await pass(settleMs);
-    const violations = [
+    const violations = await this.#remainingAfter(settleMs, async () => [
       ...calls.violations(),
       ...pages.flatMap((page) => [...page.violations()]),
       ...topics.violations(scenario.kind === 'calm'),
-    ];
-    for (const writer of this.#writers) violations.push(...(await writer.violations(cluster)));
+      ...(await Promise.all(this.#writers.map((writer) => writer.violations(cluster)))).flat(),
+    ]);
     await Promise.all([...pages, ...this.#writers].map(({ client }) => client.close()));
     // Pings would find these sockets later.
     for (const wire of internet.open) if (wire.isStalled) wire.cut();
-    await pass(resumeMs + 2_000);
-    for (const { service, runtime, nodeId } of internet.gateways.values()) {
-      const { sessions, relayed, handshakes } = service.inspect();
-      if (!runtime.isDead && [sessions, relayed, handshakes].some((count) => count !== 0))
-        violations.push(`leak: ${nodeId} still has ${JSON.stringify({ sessions, relayed, handshakes })}`);
-    }
+    violations.push(...(await this.#remainingAfter(resumeMs + 2_000, () => [...this.#leaks()])));
     if (violations.length === 0) return;
     // One example of each rule: a single bug often breaks a rule many times.
     const examples = new Map(violations.toReversed().map((text) => [text.split(':', 1)[0], text]));
     throw new Error([`In a run of the kind "${scenario.kind}":`, ...examples.values()].join('\n  '));
+  }
+
+  /** Lets time pass until `find` returns no violations, and returns those that are left after `waitMaxMs`. */
+  async #remainingAfter(waitMaxMs: number, find: () => string[] | Promise<string[]>): Promise<string[]> {
+    const { simulation } = this.shared;
+    const untilMs = simulation.nowMs + waitMaxMs;
+    for (;;) {
+      await new Promise<void>((resolve) => simulation.after(2_000, resolve));
+      const violations = await find();
+      if (violations.length === 0 || simulation.nowMs >= untilMs) return violations;
+    }
+  }
+
+  *#leaks(): Generator<string> {
+    for (const { service, runtime, nodeId } of this.shared.internet.gateways.values()) {
+      const { sessions, relayed, handshakes } = service.inspect();
+      if (!runtime.isDead && [sessions, relayed, handshakes].some((count) => count !== 0))
+        yield `leak: ${nodeId} still has ${JSON.stringify({ sessions, relayed, handshakes })}`;
+    }
   }
 
   /** Cuts and stalls sockets, and changes their delay. */

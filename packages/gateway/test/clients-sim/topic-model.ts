@@ -138,9 +138,10 @@ export class TopicModel {
 
   /** The death of a member must be reported right away, and not only when the member returns. */
   #lateReport({ reports }: Subscription): string | undefined {
-    const readyStep = reports.find(({ kind }) => kind === 'ready')?.step ?? Infinity;
-    for (const { kind, step, atMs } of reports) {
-      if (kind !== 'member-dead' || step < readyStep) continue;
+    const readyMs = reports.find(({ kind }) => kind === 'ready')?.atMs ?? Infinity;
+    for (const { kind, atMs } of reports) {
+      // The death of the last member that it waits for is what makes a subscription ready.
+      if (kind !== 'member-dead' || atMs <= readyMs) continue;
       const next = reports.find((one) => one.kind === 'gap' && one.atMs >= atMs) ?? reports.at(-1);
       if (next !== undefined && next.atMs > atMs + this.#graceMs)
         return `late-gap: a member died at ${atMs} ms, and no gap was reported within ${this.#graceMs} ms`;
