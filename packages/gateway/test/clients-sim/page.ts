@@ -85,8 +85,11 @@ export class Page {
     yield* this.#violations;
     const page = `${this.#name} (${this.client.status})`;
     if (this.#signIn.user !== this.#user) {
-      // The first user's last token has expired by now.
-      if (this.#ends.length !== 1 + topics.length)
+      // The first user's last token has expired by now, except on a node whose clock was set back.
+      const mayStillBeValid = this.#shared.scenario.faults.some(
+        (one) => one.kind === 'clock-jump' && one.byMs < -5_000,
+      );
+      if (!mayStillBeValid && this.#ends.length !== 1 + topics.length)
         yield `unaware: ${page} belongs to a user who signed out, but its stream or a subscription got no error`;
       return;
     }
