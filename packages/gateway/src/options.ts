@@ -13,7 +13,7 @@ export interface OpenApiInfo {
   readonly description?: string | undefined;
   /** The license of your API, with its SPDX `identifier` or its `url`. */
   readonly license?:
-    | { readonly name: string; readonly identifier?: string; readonly url?: string }
+    | { readonly name: string; readonly identifier?: string | undefined; readonly url?: string | undefined }
     | undefined;
 }
 

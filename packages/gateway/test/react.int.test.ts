@@ -160,7 +160,7 @@ test('a topic gives its last value, tells the latest listener of each once, and 
   await shows('c failed undefined closed');
 });
 
-test('useTopic works with a test double whose subscribe returns a plain function', async () => {
+test('useTopic accepts a test double whose subscribe returns a plain function', async () => {
   const { render, shows, shown } = await page();
   const unsubscribe = vi.fn<() => void>();
   const double = { subscribe: () => unsubscribe } as never;

@@ -264,8 +264,8 @@ const mutations: readonly Mutation[] = [
     row: 'C34',
     bug: 'an event leaves the row as it was',
     file: 'entities/entity-state.js',
-    text: 'store.append(key, event, fence, { row, times, ...options })',
-    replacement: "store.append(key, event, fence, { row: 'same', times, ...options })",
+    text: 'store.append(key, event, fence, { row, times, validJson, ...options })',
+    replacement: "store.append(key, event, fence, { row: 'same', times, validJson, ...options })",
     ...withTickets,
   },
   {
