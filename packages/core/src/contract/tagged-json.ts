@@ -26,7 +26,6 @@ const arrays = [
  */
 const byteSuffixes = { Buffer: ' ', ArrayBuffer: '  ', DataView: '   ' } as const;
 /** `JSON.stringify` writes -0 as 0, so it is tagged first and replaced afterwards. Behind `$object`, the same text may be user data. */
-const negativeZero = '{"$number":"-0"}';
 const negativeZeros = /("\$object":)?\{"\$number":"-0"\}/g;
 
 /**
@@ -55,14 +54,7 @@ export class TaggedJson {
 
   /** @throws for what can't be written, as a function. */
   encode(value: unknown): Uint8Array {
-    return this.#encoder.encode(this.stringify(value));
-  }
-
-  /** Returns the text of which `encode` returns the bytes. @throws as `encode` */
-  stringify(value: unknown): string {
-    const text = JSON.stringify(written(value, 0, []));
-    if (!text.includes(negativeZero)) return text;
-    return text.replace(negativeZeros, (all, wrapper) => (wrapper ? all : '-0'));
+    return this.#encoder.encode(toTaggedJson(value));
   }
 
   /** @throws for what is no such text. */
@@ -80,7 +72,7 @@ export class TaggedJson {
 
   #readParts(holder: object, keys: readonly string[]): object {
     for (const key of keys) {
-      const part: unknown = Reflect.get(holder, key);
+      const part = (holder as Readonly<Record<string, unknown>>)[key];
       const read = this.#read(part);
       // Not by assignment: of a key `__proto__` that would be the prototype.
       if (read !== part) Object.defineProperty(holder, key, { value: read });
@@ -89,16 +81,15 @@ export class TaggedJson {
   }
 
   #untag(tag: string, content: unknown): unknown {
-    const list = (): unknown[] => (this.#read(content) as unknown[]).slice();
     switch (tag) {
       case '$date':
         return new Date(content === null ? Number.NaN : textOf(content));
       case '$bytes':
         return bytesFrom(textOf(content));
       case '$map':
-        return new Map(list() as [unknown, unknown][]);
+        return new Map((this.#read(content) as [unknown, unknown][]).slice());
       case '$set':
-        return new Set(list());
+        return new Set((this.#read(content) as unknown[]).slice());
       case '$bigint':
         return BigInt(textOf(content));
       case '$number':
@@ -128,6 +119,17 @@ export class TaggedJson {
     if (type === undefined) throw new TypeError(`"${tag}" is of a newer version`);
     return new type(fromBase64(content).buffer);
   }
+}
+
+/**
+ * Returns the text that {@link TaggedJson.encode} turns into bytes, and throws as that does.
+ * @experimental
+ */
+export function toTaggedJson(value: unknown): string {
+  const text = JSON.stringify(written(value, 0, []));
+  // This search is several times faster than the pattern.
+  if (!text.includes('-0"')) return text;
+  return text.replace(negativeZeros, (all, wrapper) => (wrapper ? all : '-0'));
 }
 
 type RefParts = readonly [address: string, uid: number | null, protocol: string | null];
@@ -258,9 +260,7 @@ function writtenFields(value: object, depth: number, open: OpenErrors): object {
   let copy: object | undefined;
   let count = 0;
   let lastKey = '';
-  // V8 reads the fields several times faster in this form of loop than with `Object.keys` or `Object.hasOwn`.
-  for (const key in value) {
-    if (!Object.prototype.hasOwnProperty.call(value, key)) continue;
+  for (const key of Object.keys(value)) {
     const before = (value as Readonly<Record<string, unknown>>)[key];
     // A field without a value is left out.
     if (before === undefined) continue;

@@ -4,7 +4,7 @@
 import { Buffer } from 'node:buffer';
 import { isDeepStrictEqual } from 'node:util';
 import { ActorError, type ActorSystem } from '@actor/core';
-import { type ErrorData, errorData, errorFrom, errorHead, messageOf, TaggedJson } from '@actor/core/plugin';
+import { type ErrorData, errorData, errorFrom, errorHead, messageOf, TaggedJson, toTaggedJson } from '@actor/core/plugin';
 import type { RunError } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';
 
@@ -32,7 +32,7 @@ export class Values {
     if (value === undefined) return undefined;
     let text: string;
     try {
-      text = this.#json.stringify(value);
+      text = toTaggedJson(value);
     } catch (cause) {
       const why = `${what} can't be kept: ${messageOf(cause)}. Use plain data.`;
       throw new ActorError('ACTOR_NOT_SERIALIZABLE', why, { cause });
