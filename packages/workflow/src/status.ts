@@ -116,7 +116,7 @@ export interface ChildAddress {
 
 /** A step or child that has started and has no outcome yet, so it may have had its effect. */
 export interface StartedStep extends Pick<HistoryEntry, 'kind' | 'name' | 'nth'> {
-  /** What `run.version` was when it started. */
+  /** What `run.version` was when the function asked for the step. */
   readonly version: number;
   /** How many entries the function had received when it asked for the step. Absent if that was on a path that `retry()` has left. */
   readonly askedAt?: number | undefined;

@@ -211,3 +211,28 @@ test('a started step keeps its version if a replay reaches it later, after an aw
   await world.settle((await world.deploy(code(2))).get('1').result());
   expect(ran).toEqual(['charge', 'charge']);
 });
+
+test('a step that starts again under newer code leaves the version of its line as it was', async () => {
+  const [world, ran] = [new World(), new Set<string>()];
+  let fail: (ms: number) => unknown = never;
+  const code = (version: number) =>
+    workflow(
+      Job,
+      async (run) => {
+        const step = (name: string, ms: number, max: number) =>
+          run.step(name, () => (ran.add(name), fail(ms)), { retry: { max } });
+        await run.sleep('first', 10);
+        await Promise.all([step('audit', 500, 1), step(run.version > 1 ? 'new' : 'old', 10, 0)]);
+      },
+      { version },
+    );
+  await world.settle((await world.node('a', code(1))).get('1').start(''));
+  await world.pass(100);
+  fail = (ms) => world.sleep(ms).then(() => Promise.reject(new Error('down')));
+  const one = (await world.deploy(code(2))).get('1');
+  await expect(world.settle(one.result())).rejects.toMatchObject({ code: 'WORKFLOW_STUCK' });
+  fail = () => {};
+  await world.settle(one.retry());
+  await world.settle(one.result());
+  expect([...ran]).toEqual(['audit', 'old']);
+});

@@ -246,7 +246,8 @@ export class Course {
   /** Returns the record to store before the task's body is called. */
   startOf({ id }: Task): Start {
     const step = this.#replay.steps.get(id);
-    return { version: this.#replay.version, askedAt: step?.askedAt, child: step?.wish.child };
+    // The version belongs to the position at which the function asked, to which a retry may return.
+    return { version: (step ?? this.#replay).version, askedAt: step?.askedAt, child: step?.wish.child };
   }
 
   /** Replaces the start record of a task. */

@@ -5,7 +5,7 @@ import type { Kept } from './values.ts';
 
 /** The record that a step may have run. It is stored before the step's body is called. */
 export interface Start {
-  /** What `run.version` was. */
+  /** What `run.version` was when the function asked for the step. */
   readonly version: number;
   /** How many entries the function had received when it asked for the step. Undefined if that was on a path that a retry has left. */
   readonly askedAt?: number | undefined;
