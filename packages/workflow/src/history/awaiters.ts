@@ -23,6 +23,9 @@ export async function awaitWorkflowFunction(body: () => unknown): Promise<unknow
   return await new Promise((resolve) => resolve(body()));
 }
 
+// A minifier gives many functions the same short name.
+Object.defineProperty(awaitWorkflowFunction, 'name', { value: 'the workflow function' });
+
 /** Returns what waits for the code that is running. */
 export function currentAwaiters(): Awaiters {
   const sites = callSites(framesMax).filter((site) => site.isAsync());

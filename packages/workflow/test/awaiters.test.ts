@@ -1,0 +1,21 @@
+// The workflow function is recognized in a stack by a name that a minifier can't give to another function.
+
+import { expect, test } from 'vitest';
+import { awaitWorkflowFunction, currentAwaiters } from '../src/history/awaiters.ts';
+
+const hasMain = async (): Promise<boolean> => {
+  await new Promise((resolve) => setImmediate(resolve));
+  return currentAwaiters().hasMain;
+};
+
+test('a function with the same identifier does not count as the workflow function', async () => {
+  const other = { awaitWorkflowFunction: async () => await hasMain() };
+  const results: unknown[] = [];
+  await Promise.all(
+    [awaitWorkflowFunction(hasMain), other.awaitWorkflowFunction()].map(
+      (promise) =>
+        new Promise<void>((resolve) => void promise.then((one) => resolve(void results.push(one)))),
+    ),
+  );
+  expect(results).toEqual([true, false]);
+});
