@@ -199,3 +199,52 @@ test('a waiting run lists its last 20 late messages, also those of an earlier ro
     { name: 'note', key: '20' },
   ]);
 });
+
+describe('a branch with a second subscriber', () => {
+  const guarded = (run: JobRun): Promise<string> => {
+    const approved = approval(run);
+    approved.catch(() => {});
+    return approved;
+  };
+
+  test.each<[string, Body]>([
+    ['with three rivals', (run) => Promise.race([guarded(run), run.until('price'), timeout(run)])],
+    [
+      'in the background',
+      async (run) => void (async () => await Promise.race([guarded(run), timeout(run)]))(),
+    ],
+  ])('is reported after it has lost a race %s', async (_, body) => {
+    for (const hasRestarts of [false, true])
+      expect(await reportOf(body, hasRestarts)).toEqual({ result: undefined, late: ['a'], logged: ['a'] });
+  });
+
+  test('is reported after it has lost a race against a function', async () => {
+    const world = new World();
+    const code = workflow(Job, async (run) => {
+      await Promise.race([guarded(run), (async () => await timeout(run))()]);
+      await run.until('price');
+    });
+    const one = (await world.node('a', code)).get('1');
+    await world.settle(one.start(''));
+    await world.pass(2_000);
+    await world.settle(one.tell.note('a', { key: 'a' }));
+    await world.pass(100);
+    expect((await world.settle(one.status())).lateMessages).toEqual([
+      { name: 'note', key: 'a', payload: 'a' },
+    ]);
+  });
+
+  test('is not reported if the function awaits it', async () => {
+    expect(await reportOf(guarded)).toEqual({ result: 'a', late: [], logged: [] });
+  });
+});
+
+test('a callback that listens for one message beside a race is not reported', async () => {
+  const report = await reportOf(async (run) => {
+    const notes: string[] = [];
+    void run.until('note').then(({ payload }) => notes.push(payload));
+    await Promise.race([run.until('price'), timeout(run)]);
+    return notes;
+  });
+  expect(report).toEqual({ result: ['a'], late: [], logged: [] });
+});

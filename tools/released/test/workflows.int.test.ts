@@ -25,6 +25,8 @@ class Deployment {
   /** The keys under which each effect was attempted. */
   readonly keys = new Map<string, Set<string>>();
   readonly undone: string[] = [];
+  /** What the engine has appended to the store, as text. */
+  readonly events: string[] = [];
   /** The effects whose steps hang, and those whose steps fail. */
   hanging: string[] = [];
   failing: string[] = [];
@@ -36,6 +38,11 @@ class Deployment {
 
   constructor(body: (step: Step, run: Run, input: string) => unknown) {
     this.#body = body;
+    const append = this.#store.append.bind(this.#store);
+    this.#store.append = (key, event, ...rest) => {
+      this.events.push(Buffer.from(event).toString());
+      return append(key, event, ...rest);
+    };
   }
 
   async deploy({ workflow, workflows }: typeof today): Promise<void> {
@@ -216,6 +223,26 @@ describe('after a rollback', () => {
     await app.state();
     await app.settle(app.runs.get('1').cancel());
     expect([await app.state(), app.undone]).toEqual(['cancelled', ['ann', 'pay bob', 'bob']]);
+  });
+
+  // The large result makes the engine append the list as an event, which the earlier release doesn't know.
+  test.each(['small', 'x'.repeat(3_000)])('a run with late messages continues: %#', async (first) => {
+    const app = await started(today, {}, async (step, run) => {
+      await step('step', first);
+      await Promise.race([(async () => await run.until('note'))(), run.sleep('timeout', 1_000)]);
+      await run.sleep('pause', 60_000);
+      await step('ship');
+    });
+    const lateKeys = async (): Promise<unknown> =>
+      (await app.settle(app.runs.get('1').status())).lateMessages?.map(({ key }) => key);
+    await app.settle(app.runs.get('1').tell.note(undefined, { key: 'a' }));
+    expect(await lateKeys()).toEqual(['a']);
+    expect(app.events.some((event) => event.includes('late'))).toBe(first !== 'small');
+    await app.deploy(earlier);
+    await app.settle(app.runs.get('1').result());
+    expect([await app.state(), Object.values(app.keysPerEffect)]).toEqual(['done', [1, 1]]);
+    await app.deploy(today);
+    expect(await app.state()).toBe('done');
   });
 
   test('a retry does not switch a run back to long keys', async () => {

@@ -99,7 +99,7 @@ export class Course {
     this.#options = options;
     if (history.lives !== null) change({ is: 'track' });
     const replay = (this.#replay = new Replay(history, workflow.version, bounds, changed));
-    if (workflow.protocol.methods.size > 1) this.#branches = new DetachedBranches(replay);
+    if (workflow.protocol.methods.size > 1) this.#branches = new DetachedBranches(replay, workflow.body);
     // No spread: V8 is slow to add properties after one, and this runs for each job.
     const script: ScriptOptions = {
       workflow,

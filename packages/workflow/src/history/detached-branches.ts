@@ -34,14 +34,25 @@ export class DetachedBranches {
   readonly #late = new Map<Step, HistoryEntry>();
   /** The detached step to whose outcome the function is reacting. */
   #reactingTo: Step | undefined;
+  /** The wait of a background function that may have lost a race unseen, until that function asks for something else. */
+  #suspect: { readonly step: Step; readonly entry: HistoryEntry } | undefined;
+  /** The names of the waits after which a background function has gone on, as a listener does. */
+  readonly #listeners = new Set<string>();
+  readonly #body: object;
+  #hasSeenRace = false;
 
-  constructor(replay: Replay) {
+  /** @param body - the workflow function */
+  constructor(replay: Replay, body: object) {
     this.#replay = replay;
+    this.#body = body;
   }
 
   /** Starts to follow a step that the function is asking for, and returns the observer for its promise. */
   follow(step: Step, resolve: Outlet): Observer {
     const { cause, kind } = step;
+    if (this.#suspect !== undefined && !currentAwaiters().hasMain)
+      this.#listeners.add(this.#suspect.step.name);
+    this.#suspect = undefined;
     if (cause?.isDetached === true) {
       if (currentAwaiters().hasMain) this.#reattach();
       else step.isDetached = true;
@@ -52,6 +63,7 @@ export class DetachedBranches {
     this.#traces.set(step, trace);
     return (outlet, isRace) => {
       trace.isRaced ||= isRace;
+      this.#hasSeenRace ||= isRace;
       if (outlet !== undefined && trace.outlets.push(outlet) > outletsMax) trace.outlets.shift();
       if (kind !== 'until' || step.settledAt !== undefined) return;
       // The wait may join a race that is decided before the next outcome.
@@ -81,9 +93,10 @@ export class DetachedBranches {
       step.isDetached = !now.hasMain && (step.isDetached === true || now.count < before.count);
       if (now.hasMain && trace.isRaced) this.#suspectHiddenRivals(others);
       if (step.isDetached) this.#reactingTo = step;
-      if (step.isDetached && step.kind === 'until' && entry.message !== undefined) {
-        this.#late.set(step, entry);
-        this.#changes.set(entry, true);
+      if (step.kind === 'until' && entry.message !== undefined) {
+        if (step.isDetached) this.#report(step, entry);
+        else if (!now.hasMain && now.count > 0 && !this.#listeners.has(step.name))
+          this.#suspect = { step, entry };
       }
       settle();
     });
@@ -92,7 +105,10 @@ export class DetachedBranches {
   /** The function has done all that the last outcome has led to. */
   endReaction(): void {
     if (this.#replay.end !== undefined) this.#reattach();
+    else if (this.#suspect !== undefined && this.#mayRace)
+      this.#report(this.#suspect.step, this.#suspect.entry);
     this.#reactingTo = undefined;
+    this.#suspect = undefined;
   }
 
   /** Returns the entries whose messages have become late (true) or are late no more (false) since the last call, if there are any. */
@@ -101,6 +117,18 @@ export class DetachedBranches {
     if (changes.size === 0) return undefined;
     this.#changes = new Map();
     return changes;
+  }
+
+  /** A race between async functions doesn't touch the engine's promises, so only the source shows it. */
+  get #mayRace(): boolean {
+    return (
+      this.#hasSeenRace || /\bPromise\.(?:race|any)\b/.test(Function.prototype.toString.call(this.#body))
+    );
+  }
+
+  #report(step: Step, entry: HistoryEntry): void {
+    this.#late.set(step, entry);
+    this.#changes.set(entry, true);
   }
 
   #check(trace: Trace, outlets: readonly Outlet[] = [trace.resolve, ...trace.outlets]): void {
