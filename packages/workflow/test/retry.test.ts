@@ -242,7 +242,7 @@ test('a failed step that a deploy has renamed does not run, also if another fail
 
 test.each([
   ['in each iteration', ['pay bob', 'mail bob', '!check']],
-  ['in the failed iteration only', ['pay bob', '!check', 'mail ann']],
+  ['in the failed iteration only', ['pay bob', '!check']],
 ])(
   'a loop that rethrows its first error pays no item twice, with a later step %s',
   async (where, effects) => {
@@ -279,4 +279,81 @@ test('a line of an earlier iteration does not make such a loop look like one wit
   });
   expect(await run.retry()).toBe('WORKFLOW_CHANGED');
   expect(run.effects.filter((one) => one === 'pay bob')).toHaveLength(1);
+});
+
+test.each<[string, (result: unknown) => unknown]>([
+  ['ignores', () => {}],
+  ['reads', (result) => (result as number).toFixed().length],
+  ['validates', (result) => typeof result === 'number' || Promise.reject(new Error('invalid'))],
+])(
+  'an iteration does not get the payment of the next one, in a loop that %s a later result',
+  async (_, use) => {
+    const paid: string[] = [];
+    const run = await stuckRun(async (step) => {
+      let last: unknown;
+      for (const name of ['ann', 'bob']) {
+        try {
+          if (name === 'ann') await step('!check');
+        } catch (error) {
+          last = error;
+          continue;
+        }
+        if (typeof (await step('pay', `pay ${name}`)) === 'number') paid.push(name);
+        if (name === 'ann') await use(await step('mail'));
+      }
+      if (last !== undefined) throw last as Error;
+    });
+    expect([await run.retry(), run.effects]).toEqual(['WORKFLOW_CHANGED', ['pay bob', '!check']]);
+    expect(paid).not.toContain('ann');
+    expect([await run.cancel(), run.undone]).toEqual(['cancelled', ['!check', 'pay bob']]);
+  },
+);
+
+test('a finally in a helper is followed by steps that use results, and by a wait', async () => {
+  const run = await stuckRun(async (step, own) => {
+    try {
+      await step('!ship');
+    } finally {
+      await step('release');
+    }
+    await step('mail', `mail ${((await step('count')) as number).toFixed()}`);
+    await own.until('note', { timeoutMs: 10 });
+  });
+  expect([await run.retry(), run.effects]).toEqual(['done', ['release', '!ship', 'count', 'mail 3']]);
+});
+
+test('a loop with a name for each item continues, although the function validates results', async () => {
+  const run = await stuckRun(async (step) => {
+    await collecting(['!ann', 'bob'], step);
+    if (typeof (await step('count')) !== 'number') throw new Error('invalid');
+  });
+  expect([await run.retry(), run.effects]).toEqual(['done', ['bob', '!ann', 'count']]);
+});
+
+test.each<[string, (result: { next?: unknown }) => unknown]>([
+  ['validates', (result) => typeof result === 'object' || Promise.reject(new Error('invalid'))],
+  ['waits for', (result) => typeof result === 'object' || new Promise(() => {})],
+  [
+    'follows the links of',
+    (result) => {
+      for (let node: unknown = result; node !== undefined;) node = (node as typeof result).next;
+    },
+  ],
+])('a function with a finally finishes if it %s a later result', async (_, use) => {
+  const [world, released] = [new World(), [] as string[]];
+  let isDown = true;
+  const code = workflow(Job, async (run) => {
+    try {
+      await run.step('ship', () => isDown && Promise.reject(new Error('down')), { retry: { max: 0 } });
+    } finally {
+      await run.step('release', ({ key }) => released.push(key));
+    }
+    await use(await run.step('list', () => ({})));
+    return 'shipped';
+  });
+  const one = (await world.node('a', code)).get('1');
+  await expect(world.settle(one.run(''))).rejects.toMatchObject({ code: 'WORKFLOW_STUCK' });
+  isDown = false;
+  await world.settle(one.retry());
+  expect([await world.settle(one.result()), released.length]).toEqual(['shipped', 1]);
 });

@@ -20,6 +20,7 @@ import {
 } from './history.ts';
 import { isKeyMarker, isMarker, keyMarker, keyOf, needsHash, retryMarker } from './keys.ts';
 import { changedLateMessages } from './late-messages.ts';
+import type { Lookahead } from './lookahead.ts';
 import { findNewerVersion } from './newer-version.ts';
 import { nextEntry } from './next-entry.ts';
 import { hasPageable, inlineBytesOf } from './paged.ts';
@@ -133,8 +134,9 @@ export class Course {
 
   /** How far the replay has got while it waits for the function; undefined when it has caught up. */
   get lateAt(): number | undefined {
-    if (this.#lagging === undefined || this.fault !== undefined) return undefined;
-    return this.#replays.reduce((sum, { cursor, steps }) => sum + cursor + steps.size, 0);
+    const lagging = this.#lagging;
+    if (lagging === undefined || this.fault !== undefined) return undefined;
+    return [...this.#replays, lagging].reduce((sum, { cursor, steps }) => sum + cursor + steps.size, 0);
   }
 
   /** The input of the next round, once the function has asked for one. */
@@ -171,7 +173,7 @@ export class Course {
     if (messages !== undefined) change({ is: 'late', messages });
     if (!this.#isCancelled)
       this.fault ??= this.#paths.findConflict() ?? findNewerVersion(history, this.#replay, workflow.version);
-    if (this.#judgeEnd()) return true;
+    if (this.#lookahead !== undefined || this.#judgeEnd()) return true;
     if (this.needsPage) return false;
     if (this.takeOutcome()) return true;
     return this.#goesOn && this.#enter(nextEntry(history, this.#replay.open, nowMs));
@@ -199,6 +201,7 @@ export class Course {
   /** The function stays behind its history: it is not late, but changed. */
   giveUp(): void {
     const lagging = this.#lagging ?? this.#replay;
+    if (lagging === this.#lookahead) return this.#lookahead.stop();
     if (!lagging.isBehind) return void (this.#hasWaitedForFunction = true);
     const { recordedVersion } = lagging;
     this.fault ??= {
@@ -354,7 +357,12 @@ export class Course {
 
   /** A replay that has not caught up with its history. */
   get #lagging(): Replay | undefined {
-    return this.#replays.find(({ isBehind }) => isBehind) ?? (this.#mayRevealStep ? this.#replay : undefined);
+    const behind = this.#replays.find(({ isBehind }) => isBehind) ?? this.#lookahead;
+    return behind ?? (this.#mayRevealStep ? this.#replay : undefined);
+  }
+
+  get #lookahead(): Lookahead | undefined {
+    return this.fault === undefined && !this.#isCancelled ? this.#paths.pendingLookahead : undefined;
   }
 
   /** True if the function of a cancelled run may be about to ask for a step that has started without a record. */

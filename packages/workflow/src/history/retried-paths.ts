@@ -5,6 +5,7 @@
 import { WorkflowError } from '../workflow-error.ts';
 import { areDifferentCalls } from './call-sites.ts';
 import type { History } from './history.ts';
+import { Lookahead } from './lookahead.ts';
 import { Replay, type Step } from './replay.ts';
 import { logOf, type Path } from './retry.ts';
 import { Script, type ScriptOptions } from './script.ts';
@@ -26,6 +27,8 @@ export interface Conflict {
   readonly error: WorkflowError;
 }
 
+const muted = { branches: undefined, answer() {}, onProgress() {}, onUnhandled() {} };
+
 export class RetriedPaths {
   /** For the current path. Undefined if no path was retried. */
   readonly readVersion: ScriptOptions['readVersion'];
@@ -33,13 +36,21 @@ export class RetriedPaths {
   readonly #current: Replay;
   readonly #paths: readonly ReplayedPath[];
   readonly #checked = new Set<string>();
+  readonly #options: ScriptOptions;
+  readonly #changed: () => void;
+  readonly #reads: VersionReads | undefined;
+  #lookahead: Lookahead | undefined;
+  /** The id of the step for which the lookahead was started. */
+  #lookaheadFor: string | undefined;
 
   /** @param options - those of the current path */
   constructor(history: History, options: ScriptOptions, changed: () => void) {
     this.#history = history;
     this.#current = options.replay;
     const log = history.paths === undefined ? [] : logOf(history);
-    const reads = history.paths && new VersionReads();
+    this.#options = options;
+    this.#changed = changed;
+    const reads = (this.#reads = history.paths && new VersionReads());
     this.readVersion = reads?.reader(() => false);
     const start = (path: Path): ReplayedPath => {
       const entries = path.entries.flatMap((position) => log[position] ?? []);
@@ -52,15 +63,7 @@ export class RetriedPaths {
         changed,
       );
       const readVersion = reads?.reader(() => replay.isVersionRecorded);
-      const script = Script.begin({
-        ...options,
-        readVersion,
-        replay,
-        branches: undefined,
-        answer() {},
-        onProgress() {},
-        onUnhandled() {},
-      });
+      const script = Script.begin({ ...options, ...muted, readVersion, replay });
       const recorded = new Set([...entries.map(idOf), ...Object.keys(waits)]);
       const failures = entries.filter((entry) => history.failures?.includes(entry));
       const failedAt = entries.findIndex((entry) => entry === failures[0]);
@@ -71,6 +74,11 @@ export class RetriedPaths {
 
   get replays(): readonly Replay[] {
     return this.#paths.map(({ replay }) => replay);
+  }
+
+  /** The lookahead that must end before `findConflict` can decide. */
+  get pendingLookahead(): Lookahead | undefined {
+    return this.#lookahead?.isBehind === true ? this.#lookahead : undefined;
   }
 
   /** True if a path has a step that the function only asked for after the failure. Valid once the replays have caught up. */
@@ -88,12 +96,14 @@ export class RetriedPaths {
     return this.#firstRecorded(id) ?? (current && this.#skipsSpare(current) ? undefined : current);
   }
 
-  /** Returns a conflict if the function has asked for a step that can't be told apart from a different, recorded one. */
+  /** Returns a conflict if the function has asked for a step that can't be told apart from a different, recorded one. May start a lookahead. */
   findConflict(): Conflict | undefined {
     if (this.#history.retried === undefined) return undefined;
     for (const step of this.#current.open.values()) {
       if (this.#checked.has(step.id) || this.#history.waits[step.id]?.start?.askedAt !== undefined) continue;
-      if (!this.#isAmbiguous(step)) this.#checked.add(step.id);
+      const isAmbiguous = this.#isAmbiguous(step) || this.#mayRecur(step);
+      if (this.pendingLookahead !== undefined) return undefined;
+      if (!isAmbiguous) this.#checked.add(step.id);
       else {
         const why = `After the retry, ${describe(step)} could get the result or key of another step with that name, such as one from a later iteration of a loop. Give such steps unique names. Cancel this run to undo its steps.`;
         return { step: step.name, error: new WorkflowError('WORKFLOW_CHANGED', why) };
@@ -134,6 +144,48 @@ export class RetriedPaths {
     const { settledAt = Infinity } = this.#current.steps.get(recorded.cause.id) ?? {};
     if (settledAt >= step.askedAt) return true;
     return this.#isUncertain(step) && !this.#hasWitness(recorded);
+  }
+
+  /**
+   * The first step after a failure looks the same in a `finally` and in the next iteration of a loop that has caught the error. Only what
+   * the function does afterwards tells them apart: the loop asks for the name again from the same line, without passing the failed line.
+   */
+  #mayRecur(step: Step): boolean {
+    const path = this.#pathOf(step.id);
+    const recorded = path?.replay.steps.get(step.id);
+    if (path === undefined || recorded === undefined || !hasEffect(step)) return false;
+    if (!this.#followsFailure(recorded, path)) return false;
+    let { cause } = recorded;
+    while (cause !== undefined && !hasEffect(cause)) cause = cause.cause;
+    if (cause !== undefined && !path.failed.has(cause.id) && this.#followsFailure(cause, path)) return false;
+    const ahead = this.#lookaheadAt(step);
+    if (ahead.isBehind) return false;
+    const sameLine = [...ahead.steps.values()].filter(
+      (one) => one.kind === step.kind && mayShareLine(one, step),
+    );
+    const next = sameLine.find((one) => one.name === step.name && !path.recorded.has(one.id));
+    if (next !== undefined)
+      return !isCleanup(step, path) || !hasNewIteration(ahead, step, path, next.askedAt);
+    if (ahead.isComplete) return false;
+    // In doubt the run is stuck, unless the line has a name for each iteration, or the function does have a `finally`.
+    const hasFinally = /\bfinally\s*[{(]/.test(String(this.#options.workflow.body));
+    return !hasFinally && sameLine.every(({ name }) => name === step.name);
+  }
+
+  /** A lookahead that has come past the step serves again, so that a loop with many failures needs only one. */
+  #lookaheadAt({ id }: Step): Lookahead {
+    if (
+      this.#lookahead !== undefined &&
+      (this.#lookaheadFor === id || this.#lookahead.steps.get(id)?.settledAt !== undefined)
+    )
+      return this.#lookahead;
+    const { workflow, bounds } = this.#options;
+    const replay = new Lookahead(this.#history, workflow.version, bounds, this.#changed);
+    const readVersion = this.#reads?.reader(() => false);
+    const placeholderAt = (at: number): unknown => replay.placeholderAt(at);
+    Script.begin({ ...this.#options, ...muted, readVersion, replay, placeholderAt });
+    this.#lookaheadFor = id;
+    return (this.#lookahead = replay);
   }
 
   /** Returns true if a failure may have decided which iteration of a loop got this step's number. */
@@ -179,17 +231,7 @@ export class RetriedPaths {
     if (use === undefined) return false;
     // After a cleanup, the next iteration starts with a new step.
     if (!isCleanup(step, path) || path.recorded.has(step.cause?.id ?? '')) return true;
-    return mayShareLine(use, step) && !this.#hasNewIteration(use, path);
-  }
-
-  /** A loop that rethrows its first error at the end looks like one with a `finally`. Only the latter reaches the failed line again. */
-  #hasNewIteration(cleanup: Step, { replay, failedAt }: ReplayedPath): boolean {
-    const failed = [...replay.steps.values()].find(({ settledAt }) => settledAt === failedAt);
-    if (failed === undefined) return false;
-    const { settledAt = Infinity } = this.#current.steps.get(cleanup.id) ?? {};
-    return [...this.#current.steps.values()].some(
-      (one) => one.askedAt > settledAt && mayShareLine(failed, one),
-    );
+    return mayShareLine(use, step) && !hasNewIteration(this.#current, use, path);
   }
 
   /** Returns true if a step that followed the failure now leads to the same line under another name, as in another iteration of a loop. */
@@ -216,6 +258,16 @@ export class RetriedPaths {
 
 const mayShareLine = (one: Step, other: Step): boolean =>
   !areDifferentCalls(one.calledFrom ?? [], other.calledFrom ?? []);
+
+/** A loop that rethrows its first error at the end looks like one with a `finally`. Only the latter reaches the failed line again. */
+function hasNewIteration({ steps }: Replay, cleanup: Step, path: ReplayedPath, until = Infinity): boolean {
+  const failed = [...path.replay.steps.values()].find(({ settledAt }) => settledAt === path.failedAt);
+  if (failed === undefined) return false;
+  const { settledAt = Infinity } = steps.get(cleanup.id) ?? {};
+  return [...steps.values()].some(
+    (one) => one.askedAt > settledAt && one.askedAt < until && mayShareLine(failed, one),
+  );
+}
 
 /** Returns the steps with the same name that the path has recorded. */
 const usesOf = ({ kind, name }: Named, { replay, recorded }: ReplayedPath): readonly Step[] =>

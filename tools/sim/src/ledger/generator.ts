@@ -137,11 +137,27 @@ class Generator {
         'loops',
         () => loop(this.#features.has('catch') && random.chance(0.6) ? 'collect' : 'plain'),
       ],
+      [
+        this.#features.has('loops') && this.#features.has('failures') ? compound : 0,
+        'catch',
+        () => this.#unevenLoop(inner),
+      ],
       [this.#features.has('loops') ? overlapping : 0, 'parallel', () => loop('parallel')],
       [2 * compound, 'parallel', () => ({ kind: 'all', branches: branches(), isSettled: this.#hasAwaits })],
       [2 * compound, 'races', () => ({ kind: 'race', rivals: [rival(), rival()] })],
       [3 * overlapping, 'branches', branch],
     ]);
+  }
+
+  /** Only the first turn has the step that fails, so the step that follows the failure belongs to the second turn. */
+  #unevenLoop(scope: Scope): Statement {
+    const random = this.#random;
+    const body: Block = [
+      { ...this.step(scope), failure: 'outage', isFirstTurnOnly: true },
+      this.step(scope),
+      { ...this.step(scope), isFirstTurnOnly: random.chance(0.7) },
+    ];
+    return { kind: 'loop', turns: 2, form: random.pick(['collect', 'rethrow'] as const), body };
   }
 
   get #messageNames(): readonly MessageName[] {

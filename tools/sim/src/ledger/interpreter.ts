@@ -12,7 +12,7 @@ import {
   workflow,
 } from '@actor/workflow';
 import type { CallSites } from './call-sites.ts';
-import type { Execution, Ledger, Operation, RunRecord } from './ledger.ts';
+import { type Execution, Ledger, type Operation, type RunRecord } from './ledger.ts';
 import { type Block, type Child, limit, type Loop, type Receive, type Release } from './program.ts';
 import { racesMax, slowTimeoutMs, type Statement, type Step, type Try } from './program.ts';
 import { injected, type Provider, receiptOf } from './provider.ts';
@@ -56,11 +56,12 @@ export const paymentWorkflow = (environment: Environment): Workflow<Messages> =>
 /** `turn` is the suffix that the enclosing loops add to the id of an operation, such as `.0.2`. */
 class Interpreter {
   readonly #environment: Environment;
-  readonly #ledger: Ledger;
+  #ledger: Ledger;
   readonly #run: Run<Messages>;
-  readonly #record: RunRecord;
+  #record: RunRecord;
   readonly #execution: Execution;
   readonly #isSecondRound: boolean;
+  #isLookahead = false;
   /** The errors that cancel the run unless the function catches them. */
   readonly #cancellations = new Set<unknown>();
 
@@ -100,7 +101,7 @@ class Interpreter {
     const againAt = program.findIndex(({ kind }) => kind === 'again');
     await this.#uncaught(this.#isSecondRound ? program.slice(againAt + 1) : program, '');
     execution.result = `${record.path} ${execution.results.join(' ')}`;
-    ledger.note(record, 'the function returns');
+    this.#ledger.note(this.#record, 'the function returns');
     return execution.result;
   }
 
@@ -127,7 +128,7 @@ class Interpreter {
       case 'child':
         return this.#child(statement, turn);
       case 'sleep':
-        return this.#run.sleep(`sleep ${statement.line}`, statement.ms);
+        return this.#isPlaceholder(await this.#run.sleep(`sleep ${statement.line}`, statement.ms));
       case 'receive':
         return this.#receive(statement, turn);
       case 'await':
@@ -171,6 +172,7 @@ class Interpreter {
         errors.push(error);
       }
     }
+    if (errors.length > 0 && form === 'rethrow') throw errors[0];
     if (errors.length > 0) throw new AggregateError(errors, `${injected} some turns have failed`);
     return undefined;
   }
@@ -187,7 +189,8 @@ class Interpreter {
   }
 
   /** Returns undefined if this release, or this run, doesn't have the step. */
-  #nameOf({ name, isNamedByTurn, change }: Step, turn: string): string | undefined {
+  #nameOf({ name, isNamedByTurn, isFirstTurnOnly, change }: Step, turn: string): string | undefined {
+    if (isFirstTurnOnly === true && /[1-9]/.test(turn)) return undefined;
     const { version, hasRenames } = this.#environment.release;
     const base = isNamedByTurn ? `${name} ${turn}` : name;
     if (change === undefined) return base;
@@ -237,6 +240,7 @@ class Interpreter {
       this.#execution.hasFailure = true;
       throw error;
     }
+    if (this.#isPlaceholder(value)) return;
     if (value === receiptOf(run, id)) results.push(id);
     else this.#ledger.violate('result', run, `${id} got the result ${JSON.stringify(value)}.`);
   }
@@ -248,6 +252,7 @@ class Interpreter {
     const child = ledger.open(receiptOf(run, operation.id), run.root, body, run);
     run.children.set(operation.id, child);
     const accept = (result: string): void => {
+      if (this.#isPlaceholder(result)) return;
       if (result.startsWith(`${child.path} `)) child.result = result;
       else ledger.violate('result', run, `${operation.id} got the result "${result}".`);
     };
@@ -267,30 +272,36 @@ class Interpreter {
   }
 
   async #receive({ line, names, ms, form }: Receive, turn: string): Promise<void> {
-    const [ledger, run, execution] = [this.#ledger, this.#run, this.#execution];
+    const [run, execution] = [this.#run, this.#execution];
     const list = this.#environment.release.hasReorders ? names.toReversed() : names;
     const { waits } = this.#record;
     for (let count = 1; ; count += 1) {
       const id = `L${line}${turn}#${count}`;
       if (execution.hasFailure === true) this.#record.wentOnAfterFailure = true;
-      if (!waits.has(id)) waits.set(id, ledger.nowMs);
+      if (!waits.has(id)) waits.set(id, this.#ledger.nowMs);
       let [taken, isOver] = [0, false];
       const take = (message: Received | undefined): void => {
-        if (message === undefined) return;
+        if (message === undefined || this.#isPlaceholder(message)) return;
         taken += 1;
         this.#take(id, message, isOver);
       };
       const sleep = (): Promise<undefined> => run.sleep(`sleep ${line}`, ms) as Promise<undefined>;
       const call = async (): Promise<void> => take(await run.until(list));
       if (form === 'race') take(await Promise.race([run.until(list), sleep()]));
-      else if (form === 'race-call') await Promise.race([call(), sleep()]);
+      else if (form === 'race-call') this.#isPlaceholder(await Promise.race([call(), sleep()]));
       else if (form === 'race-all')
-        await Promise.race([Promise.all([run.until(list).then(take), run.until(list).then(take)]), sleep()]);
+        this.#isPlaceholder(
+          await Promise.race([
+            Promise.all([run.until(list).then(take), run.until(list).then(take)]),
+            sleep(),
+          ]),
+        );
       else take(await run.until(list, { timeoutMs: ms }));
       isOver = true;
+      if (this.#isLookahead) return;
       if (taken > 0 && form !== 'drain') return;
       if (taken > 0) continue;
-      ledger.note(this.#record, `${id} receives nothing`);
+      this.#ledger.note(this.#record, `${id} receives nothing`);
       execution.emptyWaits.push({ id, names });
       if (!form.startsWith('race') || count >= racesMax) return;
     }
@@ -305,6 +316,19 @@ class Interpreter {
       this.#ledger.violate('message', this.#record, `The function received ${id} twice.`);
     (isLate ? lateMessages : messages).push(id);
     if (message.name === 'price') message.reply(replyTo(id, message.payload.replyBytes));
+  }
+
+  /** A placeholder shows that this execution is a lookahead after a retry. What it does from then on goes to a ledger that nobody reads. */
+  #isPlaceholder(value: unknown): boolean {
+    if (typeof value !== 'function') return false;
+    if (this.#isLookahead) return true;
+    this.#isLookahead = true;
+    const { executions, path, root, program } = this.#record;
+    executions.splice(executions.indexOf(this.#execution), 1);
+    this.#ledger.count('lookaheads');
+    this.#ledger = new Ledger(() => 0);
+    this.#record = this.#ledger.open(path, root, program);
+    return true;
   }
 
   #ask(id: string, hasUndo: boolean, failure: Operation['failure']): Operation {

@@ -70,6 +70,7 @@ function stepText(step: Step): string {
     failure === 'slow' && `timeoutMs ${slowTimeoutMs}`,
     retryMs !== undefined && `one retry after ${retryMs} ms`,
     step.isLimited && 'limit',
+    step.isFirstTurnOnly === true && 'first turn only',
     undo && `undo takes ${undo.ms} ms${undo.hasOutage ? ' and has an outage' : ''}`,
   ].filter(Boolean);
   const changes = {
@@ -102,6 +103,6 @@ function loopLines({ turns, form, body }: Loop): readonly string[] {
     `for (const turn of ${list}) try {`,
     ...indented(body),
     '} catch (error) { errors.push(error) }',
-    'if (errors.length > 0) throw new AggregateError(errors)',
+    `if (errors.length > 0) throw ${form === 'rethrow' ? 'errors[0]' : 'new AggregateError(errors)'}`,
   ];
 }

@@ -38,6 +38,8 @@ export interface Step {
   readonly name: string;
   /** Whether the turns of the enclosing loops are appended to the name. */
   readonly isNamedByTurn: boolean;
+  /** Later turns of the enclosing loops skip the step. */
+  readonly isFirstTurnOnly?: boolean;
   readonly ms: number;
   /** In a loop, the failure affects only the first turn. */
   readonly failure: Failure | undefined;
@@ -83,8 +85,12 @@ export interface Child {
 export interface Loop {
   readonly kind: 'loop';
   readonly turns: number;
-  /** `collect` catches the error of each turn and throws an `AggregateError` at the end. `parallel` runs all turns at once. */
-  readonly form: 'plain' | 'collect' | 'parallel';
+  /**
+   * - `collect`: catches the error of each turn, and throws an `AggregateError` at the end.
+   * - `rethrow`: the same, but throws the first error itself, as a `finally` would.
+   * - `parallel`: runs all turns at once.
+   */
+  readonly form: 'plain' | 'collect' | 'rethrow' | 'parallel';
   readonly body: Block;
 }
 
