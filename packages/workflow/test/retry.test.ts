@@ -357,3 +357,30 @@ test.each<[string, (result: { next?: unknown }) => unknown]>([
   await world.settle(one.retry());
   expect([await world.settle(one.result()), released.length]).toEqual(['shipped', 1]);
 });
+
+test('an iteration does not get the payment of the next one if a catch has used the name too', async () => {
+  const paid: string[] = [];
+  const run = await stuckRun(async (step) => {
+    try {
+      await collecting(['ann', 'bob'], async (name) => {
+        if (name === 'ann') await step('!check');
+        if (typeof (await step('pay', `pay ${name}`)) === 'number') paid.push(name);
+        if (name === 'ann') await step('mail');
+      });
+    } catch (error) {
+      await Promise.all([step('alert'), step('pay', 'pay the fee')]);
+      throw error;
+    }
+  });
+  expect([await run.retry(), paid.includes('ann')]).toEqual(['WORKFLOW_CHANGED', false]);
+});
+
+test('a loop whose last step has failed continues, although its first step has one name', async () => {
+  const run = await stuckRun((step) =>
+    collecting(['!ann', 'bob', 'cy'], async (name) => {
+      await step('pay', `pay ${name}`);
+      await step(name);
+    }),
+  );
+  expect([await run.retry(), run.effects.slice(-2)]).toEqual(['done', ['cy', '!ann']]);
+});

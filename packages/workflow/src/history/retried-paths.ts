@@ -163,7 +163,9 @@ export class RetriedPaths {
     const sameLine = [...ahead.steps.values()].filter(
       (one) => one.kind === step.kind && mayShareLine(one, step),
     );
-    const next = sameLine.find((one) => one.name === step.name && !path.recorded.has(one.id));
+    const next = sameLine.find(
+      (one) => one.name === step.name && (one.nth ?? 1) > (step.nth ?? 1) && !isOnPath(one, path),
+    );
     if (next !== undefined)
       return !isCleanup(step, path) || !hasNewIteration(ahead, step, path, next.askedAt);
     if (ahead.isComplete) return false;
@@ -267,6 +269,12 @@ function hasNewIteration({ steps }: Replay, cleanup: Step, path: ReplayedPath, u
   return [...steps.values()].some(
     (one) => one.askedAt > settledAt && one.askedAt < until && mayShareLine(failed, one),
   );
+}
+
+/** Returns true if the path has recorded the step from the same line, and after the same outcome. */
+function isOnPath(step: Step, { replay, recorded }: ReplayedPath): boolean {
+  const old = recorded.has(step.id) ? replay.steps.get(step.id) : undefined;
+  return old !== undefined && mayShareLine(old, step) && old.cause?.id === step.cause?.id;
 }
 
 /** Returns the steps with the same name that the path has recorded. */
