@@ -80,10 +80,14 @@ export class Operator {
     const retries = new Map<RunRecord, number>();
     const cancelled = new Set<RunRecord>();
     const isOver = (run: RunRecord): boolean => run.status !== undefined && !isUnfinished(run);
-    for (const endMs = ledger.nowMs + finishMaxMs; ledger.nowMs < endMs; await pause(runtime, pollMs)) {
+    let asked = 0;
+    for (let endMs = ledger.nowMs + finishMaxMs; ledger.nowMs < endMs; await pause(runtime, pollMs)) {
       const before = ledger.story.length;
       const runs = [...ledger.runs.values()];
       for (const run of runs) run.isRepaired = true;
+      // Nested loops can sleep for longer than the limit, so it counts from the last step that a function has newly asked for.
+      const askedNow = runs.reduce((sum, { operations }) => sum + operations.size, 0);
+      if (askedNow > asked) [asked, endMs] = [askedNow, ledger.nowMs + finishMaxMs];
       const open = runs.filter((run) => run.id !== undefined && !(isOver(run) && run.end !== undefined));
       await Promise.all(open.map((run) => this.#poll(run)));
       for (const run of open.filter(({ status }) => status?.state === 'stuck')) {

@@ -38,7 +38,7 @@ export async function simulateLedger(job: Job): Promise<Outcome> {
       simulation.after(action.atMs, () => ('root' in action ? operator.act(action) : deployment.act(action)));
     await simulation.advance((actions.at(-1)?.atMs ?? 0) + aftermathMs);
     await simulation.settle(deployment.heal(), { withinMs: finishMaxMs });
-    await simulation.settle(operator.finish(), { withinMs: 2 * finishMaxMs });
+    await simulation.settle(operator.finish(), { withinMs: 10 * finishMaxMs });
     for (const run of ledger.runs.values()) judge(ledger, run, features.has('retries'));
   } catch (error) {
     died(error);
