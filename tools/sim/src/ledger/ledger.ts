@@ -93,6 +93,10 @@ export interface RunRecord {
   /** The latest status of the final phase. */
   status?: RunStatus;
   wasRetried?: boolean;
+  /** `start(replace)` has not returned, so a call may still reach the run that it replaces. */
+  isReplacing?: boolean;
+  /** The jobs of its batch, if that can crash. */
+  batch?: readonly RunRecord[];
   /** The operator has called `delete()`. */
   mayBeErased?: boolean;
   hasLargeReplies?: boolean;

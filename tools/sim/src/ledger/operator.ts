@@ -43,7 +43,7 @@ export class Operator {
     if (action.kind === 'replace') return this.#replace(action.root);
     if (!('pick' in action)) return this.#start(action.root, action.kind);
     const known = [...this.#ledger.runs.values()].filter(
-      ({ root, id }) => root === action.root && id !== undefined,
+      ({ root, id, isReplacing }) => root === action.root && id !== undefined && isReplacing !== true,
     );
     const run = known[action.pick % known.length];
     if (run === undefined) return;
@@ -135,10 +135,12 @@ export class Operator {
   #replace(root: string): void {
     const run = this.#ledger.open(root, root, this.#options.programOf(root));
     this.#ledger.count('replacements');
+    run.isReplacing = true;
     this.#call(run, 'start(replace)', async (handle) => {
       await handle.start('replaced', { afterMs: finishMaxMs, ...patience });
       const { started } = await handle.start(root, { replace: true, ...patience });
       run.id = root;
+      run.isReplacing = false;
       if (!started) this.#ledger.violate('progress', run, 'start(replace) says that it has started no run.');
     });
   }
@@ -168,6 +170,9 @@ export class Operator {
     const jobs = Array.from({ length: count }, (_, at) =>
       ledger.open(`${root}.${at}`, root, programOf(root)),
     );
+    // A batch stores one start record for all its jobs. After a crash, a renamed step leaves them all stuck, as each may have started.
+    const { features } = this.#options;
+    if (features.has('crashes') || features.has('lost-writes')) for (const job of jobs) job.batch = jobs;
     const [first] = jobs;
     if (first === undefined || (isRepeat && jobs.some((job) => this.#mayBeDeleted(job)))) return;
     ledger.count(isRepeat ? 'repeated batches' : 'batches');

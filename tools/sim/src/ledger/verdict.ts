@@ -8,7 +8,7 @@ type End = 'done' | 'cancelled';
 
 /** Returns why the run may be stuck with this error, and whether a retry after a repair has to cure that. */
 export function excuseFor(run: RunRecord, { code, message }: RunError): 'curable' | 'permanent' | undefined {
-  const { executions, renames } = run;
+  const { executions, batch = [run] } = run;
   const operations = [...run.operations.values()];
   const isSlow = code === 'WORKFLOW_STEP_TIMEOUT' && operations.some(({ failure }) => failure === 'slow');
   if (code === 'WORKFLOW_STUCK' && run.children.size > 0 && mayCancel(run, true))
@@ -18,7 +18,8 @@ export function excuseFor(run: RunRecord, { code, message }: RunError): 'curable
     return 'permanent';
   if (code !== 'WORKFLOW_CHANGED') return undefined;
   if (run.wasRetried === true && run.wentOnAfterFailure === true) return 'permanent';
-  if (executions.some(({ release }) => renames.has(!release.hasRenames))) return 'permanent';
+  if (executions.some(({ release }) => batch.some(({ renames }) => renames.has(!release.hasRenames))))
+    return 'permanent';
   // Old code may refuse a run that newer code has had, until the newer code is back.
   return run.hasMetOldCode === true ? 'curable' : undefined;
 }
