@@ -20,6 +20,7 @@ import {
 } from './history.ts';
 import { isKeyMarker, isMarker, keyMarker, keyOf, needsHash, retryMarker } from './keys.ts';
 import { changedLateMessages } from './late-messages.ts';
+import type { Lookahead } from './lookahead.ts';
 import { findNewerVersion } from './newer-version.ts';
 import { nextEntry } from './next-entry.ts';
 import { hasPageable, inlineBytesOf } from './paged.ts';
@@ -99,7 +100,7 @@ export class Course {
     this.#options = options;
     if (history.lives !== null) change({ is: 'track' });
     const replay = (this.#replay = new Replay(history, workflow.version, bounds, changed));
-    if (workflow.protocol.methods.size > 1) this.#branches = new DetachedBranches(replay);
+    if (workflow.protocol.methods.size > 1) this.#branches = new DetachedBranches(replay, workflow.body);
     // No spread: V8 is slow to add properties after one, and this runs for each job.
     const script: ScriptOptions = {
       workflow,
@@ -133,8 +134,9 @@ export class Course {
 
   /** How far the replay has got while it waits for the function; undefined when it has caught up. */
   get lateAt(): number | undefined {
-    if (this.#lagging === undefined || this.fault !== undefined) return undefined;
-    return this.#replays.reduce((sum, { cursor, steps }) => sum + cursor + steps.size, 0);
+    const lagging = this.#lagging;
+    if (lagging === undefined || this.fault !== undefined) return undefined;
+    return [...this.#replays, lagging].reduce((sum, { cursor, steps }) => sum + cursor + steps.size, 0);
   }
 
   /** The input of the next round, once the function has asked for one. */
@@ -171,7 +173,7 @@ export class Course {
     if (messages !== undefined) change({ is: 'late', messages });
     if (!this.#isCancelled)
       this.fault ??= this.#paths.findConflict() ?? findNewerVersion(history, this.#replay, workflow.version);
-    if (this.#judgeEnd()) return true;
+    if (this.#lookahead !== undefined || this.#judgeEnd()) return true;
     if (this.needsPage) return false;
     if (this.takeOutcome()) return true;
     return this.#goesOn && this.#enter(nextEntry(history, this.#replay.open, nowMs));
@@ -199,6 +201,7 @@ export class Course {
   /** The function stays behind its history: it is not late, but changed. */
   giveUp(): void {
     const lagging = this.#lagging ?? this.#replay;
+    if (lagging === this.#lookahead) return this.#lookahead.stop();
     if (!lagging.isBehind) return void (this.#hasWaitedForFunction = true);
     const { recordedVersion } = lagging;
     this.fault ??= {
@@ -246,7 +249,8 @@ export class Course {
   /** Returns the record to store before the task's body is called. */
   startOf({ id }: Task): Start {
     const step = this.#replay.steps.get(id);
-    return { version: this.#replay.version, askedAt: step?.askedAt, child: step?.wish.child };
+    // The version belongs to the position at which the function asked, to which a retry may return.
+    return { version: (step ?? this.#replay).version, askedAt: step?.askedAt, child: step?.wish.child };
   }
 
   /** Replaces the start record of a task. */
@@ -353,7 +357,12 @@ export class Course {
 
   /** A replay that has not caught up with its history. */
   get #lagging(): Replay | undefined {
-    return this.#replays.find(({ isBehind }) => isBehind) ?? (this.#mayRevealStep ? this.#replay : undefined);
+    const behind = this.#replays.find(({ isBehind }) => isBehind) ?? this.#lookahead;
+    return behind ?? (this.#mayRevealStep ? this.#replay : undefined);
+  }
+
+  get #lookahead(): Lookahead | undefined {
+    return this.fault === undefined && !this.#isCancelled ? this.#paths.pendingLookahead : undefined;
   }
 
   /** True if the function of a cancelled run may be about to ask for a step that has started without a record. */
