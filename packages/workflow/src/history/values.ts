@@ -4,7 +4,15 @@
 import { Buffer } from 'node:buffer';
 import { isDeepStrictEqual } from 'node:util';
 import { ActorError, type ActorSystem } from '@actor/core';
-import { type ErrorData, errorData, errorFrom, errorHead, messageOf, TaggedJson, toTaggedJson } from '@actor/core/plugin';
+import {
+  type ErrorData,
+  errorData,
+  errorFrom,
+  errorHead,
+  messageOf,
+  TaggedJson,
+  toTaggedJson,
+} from '@actor/core/plugin';
 import type { RunError } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';
 
