@@ -1,8 +1,8 @@
-// What `pnpm test:nightly` runs: the benchmarks, a load test, and the seeds that `npm test` leaves out. They keep both cores of a small machine busy
-// for minutes, which the time limit of `.ci/run` has no room for.
+// What `pnpm test:nightly` runs: the benchmarks, load and soak tests, other PostgreSQL set-ups, and the seeds that `npm test` leaves out.
+// They keep both cores of a small machine busy for minutes, which the time limit of `.ci/run` has no room for.
 import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
-import { built, simulationFlags } from './vitest.built.ts';
+import { built, mostlyWaiting, simulationFlags } from './vitest.built.ts';
 import { integration, nightlyFiles } from './vitest.shared.ts';
 
 export default defineConfig({
@@ -10,6 +10,20 @@ export default defineConfig({
     maxWorkers: availableParallelism(),
     projects: [
       integration('nightly', { include: nightlyFiles, exclude: [] }),
+      // The oldest that is supported, and the newest.
+      ...[13, 18].map((version) =>
+        built(`postgres-${version}:int`, {
+          include: ['packages/postgres/test/{consensus,entity-store,schema,restore}.int.test.ts'],
+          env: { POSTGRES_VERSION: String(version) },
+          ...mostlyWaiting,
+        }),
+      ),
+      built('postgres-behind-pgbouncer:int', {
+        include: ['packages/postgres/test/*.int.test.ts'],
+        exclude: ['**/*.long.int.test.ts'],
+        env: { BEHIND: 'pgbouncer' },
+        ...mostlyWaiting,
+      }),
       built('seeds', {
         include: [
           'packages/testkit/test/{cluster,consensus,services,sizes}.sim.test.ts',

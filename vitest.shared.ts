@@ -47,9 +47,12 @@ export const withGossip = {
 
 /** The `*.long.int.test.ts` files that `pnpm test:nightly` runs instead of `pnpm test:long`. */
 export const nightlyFiles = [
+  'examples/replicated-kv/test/faults.long.int.test.ts',
+  'packages/discovery-consul/test/restart.long.int.test.ts',
   'packages/postgres/test/reminders.long.int.test.ts',
   'tools/bench/test/bench.long.int.test.ts',
   'tools/sim/test/seeds.long.int.test.ts',
+  'tools/soak/test/soak.long.int.test.ts',
 ];
 
 /** Packages whose tests start threads. Node loads those past the test runner, so the tests take what is built too. */
