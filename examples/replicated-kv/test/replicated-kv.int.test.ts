@@ -76,6 +76,10 @@ test('a wrong request is told from a store that can not answer', async () => {
 });
 
 test('what was acknowledged outlives the leader, and is there on the node that comes back', async () => {
+  // A node that has started late joins as an observer. Until it votes, the cluster can't lose one of the other two.
+  await expect
+    .poll(() => get(0, 'members'), { timeout: 60_000 })
+    .toMatchObject({ body: names.map(() => ({ isVoter: true })) });
   await put(0, 'keys/kept', 'yes');
   const { leader } = (await get(0, 'status')).body as { readonly leader: (typeof names)[number] };
   const killed = names.indexOf(leader);
