@@ -70,11 +70,16 @@ const schemaNameRule: OptionRule = (value, show) => {
 function isUnsafeToIgnore(name: string, options: Readonly<Record<string, unknown>>): boolean {
   const { pool, connectionString, [name]: value } = options;
   if (pool !== undefined) return false;
-  if (/^ssl(mode)?$/i.test(name)) return asksForTls(value) && !matches(/[?&]ssl(mode)?=/, connectionString);
+  if (asksForTls(name, value)) return !matches(/[?&]ssl(mode)?=/, connectionString);
   return connectionString === undefined && matches(/^postgres(ql)?:\/\//, value);
 }
 
-const asksForTls = (value: unknown): boolean => Boolean(value) && !matches(/^(false|disable)$/, value);
+function asksForTls(name: string, value: unknown): boolean {
+  // An object named `tls` usually holds the certificate of the application's own web server.
+  if (/^tls$/i.test(name)) return value === true || value === 'true';
+  return /^ssl(mode)?$/i.test(name) && Boolean(value) && !matches(/^(false|disable)$/, value);
+}
+
 const matches = (pattern: RegExp, value: unknown): boolean =>
   typeof value === 'string' && pattern.test(value);
 

@@ -35,3 +35,10 @@ test.each([
   using _ = vi.spyOn(process, 'emitWarning').mockReturnValue();
   expect(() => postgres({ schema: 'shop', ...config })).not.toThrow();
 });
+
+test.each([{ tls: true }, { tls: 'true' }, { ssl: true }])(
+  'postgres() rejects %j instead of connecting without encryption',
+  (config) => {
+    expect(() => postgres({ connectionString: 'postgres://db.test/shop', ...config })).toThrow(/tls|ssl/);
+  },
+);
