@@ -35,7 +35,7 @@ export class UnknownNames {
   readonly #known: readonly string[];
   readonly #terms: UnknownNameTerms;
   /** Names that passed the spelling check, which takes microseconds and would otherwise run on every call. */
-  readonly #allowed = new Set<string>();
+  readonly #unlikeAnyOption = new Set<string>();
   readonly #reported = new Set<string>();
 
   constructor(known: readonly string[], terms: UnknownNameTerms) {
@@ -53,17 +53,14 @@ export class UnknownNames {
     if (!isPlain) return !this.#known.some((one) => one.toLowerCase() === name.toLowerCase());
     const { others } = this.#terms;
     if (others !== 'any') return others?.includes(name) === true;
-    if (this.#allowed.has(name)) return true;
-    if (suggestName(name, this.#known) !== undefined) return false;
-    remember(this.#allowed, name);
-    return true;
+    return this.#findIntended(name) === undefined;
   }
 
   /** Returns true if a name that is not allowed must be an error instead of a warning. */
   isError(name: string, options: Readonly<Record<string, unknown>>): boolean {
     const { isUnsafeToIgnore = isSafetySetting } = this.#terms;
     if (isUnsafeToIgnore(name, options)) return true;
-    const intended = suggestName(name, this.#known);
+    const intended = this.#findIntended(name);
     // Nothing is lost if the application has also passed the value under the right name.
     return intended !== undefined && options[intended] !== options[name];
   }
@@ -82,6 +79,14 @@ export class UnknownNames {
     if (fresh.length === 0) return;
     for (const name of fresh) remember(this.#reported, name);
     emitWarning(`Ignoring unknown options: ${fresh.join(', ')} (valid options: ${this.#known.join(', ')}).`);
+  }
+
+  /** Returns the option that the name is probably a misspelling of. */
+  #findIntended(name: string): string | undefined {
+    if (this.#unlikeAnyOption.has(name)) return undefined;
+    const intended = suggestName(name, this.#known);
+    if (intended === undefined) remember(this.#unlikeAnyOption, name);
+    return intended;
   }
 }
 
