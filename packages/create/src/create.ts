@@ -79,7 +79,7 @@ function generateFiles(
       overrides: overrides.join('\n'),
       secret: randomBytes(32).toString('hex'),
       adminToken: randomBytes(32).toString('hex'),
-      operatorToken: randomBytes(32).toString('hex'),
+      metricsToken: randomBytes(32).toString('hex'),
       password: randomBytes(16).toString('hex'),
     },
   });

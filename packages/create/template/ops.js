@@ -1,4 +1,4 @@
-// Runs `actor-ops` against the node on this machine, with the app's admin port and operator token.
+// Runs `actor-ops` against the node on this machine, with the app's admin port and admin token.
 // This file is JavaScript, so that it runs both before the first build and without development dependencies.
 
 import { existsSync } from 'node:fs';
@@ -14,7 +14,7 @@ if (lost) {
   process.exit(2);
 }
 
-const { ADMIN_PORT, ADMIN_TOKEN, OPERATOR_TOKEN } = process.env;
+const { ADMIN_PORT, ADMIN_TOKEN } = process.env;
 process.env.ACTOR_OPS_URL ||= `http://127.0.0.1:${ADMIN_PORT || 9464}`;
-process.env.ACTOR_OPS_TOKEN ||= OPERATOR_TOKEN || ADMIN_TOKEN || '';
+process.env.ACTOR_OPS_TOKEN ||= ADMIN_TOKEN || '';
 await import(new URL(manifest.bin['actor-ops'], import.meta.resolve('@actor/ops/package.json')).href);

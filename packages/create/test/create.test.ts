@@ -149,7 +149,7 @@ test('each project gets its own secrets, which are excluded from Git and the Doc
   runCreate(['b']);
   expect(read('a/.env')).toMatch(/^CLUSTER_SECRET=\w{64}$/m);
   expect(read('a/.env')).toMatch(/^ADMIN_TOKEN=\w{64}$/m);
-  expect(read('a/.env')).toMatch(/^OPERATOR_TOKEN=\w{64}$/m);
+  expect(read('a/.env')).toMatch(/^METRICS_TOKEN=\w{64}$/m);
   expect(new Set(read('a/.env').match(/\w{64}/g)).size).toBe(3);
   expect(read('a/.env')).not.toBe(read('b/.env'));
   for (const name of ['.gitignore', '.dockerignore']) expect(read('a', name)).toMatch(/^\.env$/m);

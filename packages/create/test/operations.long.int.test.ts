@@ -38,8 +38,8 @@ test.for(Object.keys(variants))(
     expect(await readme.run('ops.js workflows show')).toContain('order/ada-1 is waiting');
     expect(await readme.run('ops.js workflows retry')).toContain('order/ada-1 is waiting');
 
-    await expect(readme.run('ops.js import', { OPERATOR_TOKEN: 'x'.repeat(64) })).rejects.toThrow('token');
-    const asMonitoring = { ACTOR_OPS_TOKEN: readme.secrets['ADMIN_TOKEN'] ?? '' };
+    await expect(readme.run('ops.js import', { ADMIN_TOKEN: 'x'.repeat(64) })).rejects.toThrow('token');
+    const asMonitoring = { ACTOR_OPS_TOKEN: readme.secrets['METRICS_TOKEN'] ?? '' };
     const denied = ['workflows list', 'workflows show', 'workflows retry', 'workflows cancel', 'import'];
     for (const command of denied)
       await expect(readme.run(`ops.js ${command}`, asMonitoring)).rejects.toThrow('permission');

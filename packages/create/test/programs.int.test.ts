@@ -52,9 +52,10 @@ describe('the application with all features', () => {
     expect(await get(`${one.url}/carts/bob`)).toEqual(both);
 
     const metrics = `http://127.0.0.1:${one.env['ADMIN_PORT']}/metrics`;
-    const headers = { authorization: `Bearer ${one.env['ADMIN_TOKEN']}` };
+    const headers = { authorization: `Bearer ${one.env['METRICS_TOKEN']}` };
     expect((await fetch(metrics)).status).toBe(401);
     expect(await (await fetch(metrics, { headers })).text()).toMatch(/^actor_\w+/m);
+    expect((await fetch(new URL('/leave', metrics), { method: 'POST', headers })).status).toBe(403);
     const ops = apps.launch({ ...image, file: 'ops.js', env: one.env }, 'shards');
     for (const { env } of [one, two]) await ops.says(`127.0.0.1-${env['NODE_PORT']}`);
     const show = ['workflows', 'show', 'order', 'ada-1'];

@@ -64,8 +64,8 @@ test.each<[Variables, unknown]>([
   [{ ...node, NODES: '' }, expect.stringMatching(/^NODES is not set/)],
   [{ ...node, PORT: '80a' }, 'PORT is invalid. Set it to a port number.\n'],
   [{ ...node, ADMIN_TOKEN: '' }, expect.stringMatching(/^ADMIN_TOKEN is not set/)],
-  [{ ...node, OPERATOR_TOKEN: '' }, { operatorToken: undefined }],
-  [{ ...node, OPERATOR_TOKEN: 'short' }, expect.stringMatching(/^OPERATOR_TOKEN is invalid/)],
+  [{ ...node, METRICS_TOKEN: '' }, { metricsToken: undefined }],
+  [{ ...node, METRICS_TOKEN: 'short' }, expect.stringMatching(/^METRICS_TOKEN is invalid/)],
 ])('the variables %j are applied, or stop the application with a message', async (env, result) => {
   expect({ result: await readSettings({ ADMIN_TOKEN: secret, ...env }) }).toMatchObject({ result });
 });

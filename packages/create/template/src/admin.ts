@@ -5,22 +5,26 @@ import { admin, type AdminUser } from '@actor/ops';
 import { metrics } from './node.ts';
 import { settings } from './settings.ts';
 
+// The subject is the user's name in the audit log.
 const operator: AdminUser = {
-  subject: 'operator', // the name in the audit log
+  subject: 'operator',
   may: ['change', 'read', 'call', 'backup', 'export', 'import'],
 };
+const monitoring: AdminUser = { subject: 'monitoring', may: ['see'] };
 
-function isOperatorToken(token: string | undefined): boolean {
-  if (!token || !settings.operatorToken) return false;
-  // Hashes have the same length, so the time of the comparison reveals nothing about the token.
+function matches(token: string | undefined, secret: string | undefined): boolean {
+  if (!token || !secret) return false;
+  // Hashes have the same length, so the time of the comparison reveals nothing about the secret.
   const hash = (text: string) => createHash('sha256').update(text).digest();
-  return timingSafeEqual(hash(token), hash(settings.operatorToken));
+  return timingSafeEqual(hash(token), hash(secret));
 }
 
 export const adminEndpoint = admin({
   host: settings.httpHost,
   port: settings.adminPort,
   metrics,
-  token: settings.adminToken, // monitoring holds this token, so it gives no access to the app's data
-  authenticate: ({ token }) => (isOperatorToken(token) ? operator : undefined),
+  authenticate({ token }) {
+    if (matches(token, settings.adminToken)) return operator;
+    return matches(token, settings.metricsToken) ? monitoring : undefined;
+  },
 });

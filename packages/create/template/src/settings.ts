@@ -24,7 +24,7 @@ export const settings = {
   httpPort: readPort('PORT', 3000),
   adminPort: readPort('ADMIN_PORT', 9464),
   adminToken: readSecret('ADMIN_TOKEN'),
-  operatorToken: process.env.OPERATOR_TOKEN ? readSecret('OPERATOR_TOKEN') : undefined,
+  metricsToken: process.env.METRICS_TOKEN ? readSecret('METRICS_TOKEN') : undefined,
   // #if postgres
   databaseUrl: read('DATABASE_URL', z.string().regex(/^postgres(ql)?:\/\//), 'a postgres:// URL'),
   // #else

@@ -1,4 +1,4 @@
-// One node of the `cluster` script. It shuts down when the script closes its input, or is killed.
+// Runs the application for the `cluster` script, and shuts it down when the script closes stdin or exits.
 
 process.stdin.on('end', () => {
   const isHandled = process.emit('SIGTERM', 'SIGTERM');
