@@ -1,14 +1,14 @@
-// Notices the nodes that connect to a node in maintenance mode without being in that mode themselves. Such a node runs
-// entities, and may have left again when the next page of an export asks for the members.
+// Counts the handshakes between this node, while it is in maintenance mode, and nodes that are not. Such a node runs
+// entities. The member list can't reveal it, because it may join and leave between two pages of an export.
 
 import type { Runtime } from '@actor/core';
 import { newMessageId, type PeerFeatures } from '@actor/core/plugin';
 
 const maintenanceFeature = 'maintenance';
 
-/** One incarnation's period in maintenance mode. This is a wire format. */
+/** Describes the time that an incarnation has spent in maintenance mode. Nodes exchange it, so keep it compatible. */
 export interface MaintenancePeriod {
-  /** A random id, which tells this period from that of an earlier process or incarnation. */
+  /** A random id, which changes when the node restarts or rejoins. */
   readonly id: string;
   /** The number of handshakes with nodes that are not in maintenance mode. */
   readonly interruptions: number;

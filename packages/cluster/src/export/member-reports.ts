@@ -1,11 +1,11 @@
-// Decides from the reports of all members whether an export or an import has the stores to itself. It does no I/O.
+// Checks the reports of all members to decide whether an export or import has exclusive access to the stores.
 
 import { createHash } from 'node:crypto';
 import type { NodeId } from '@actor/core';
 import type { MaintenancePeriod } from './maintenance-watch.ts';
 import { transferRefused } from './stored-type.ts';
 
-/** What a member reports about itself. This is a wire format. */
+/** Describes a member's maintenance status and entity types. Nodes exchange it, so keep it compatible. */
 export interface MemberReport {
   readonly nodeId: NodeId;
   /** Undefined unless the member is in maintenance mode. */
