@@ -54,6 +54,8 @@ export class SimulatedDatabase {
   statementMs = 0;
   /** The size above which a response is never delivered. */
   answerMaxBytes = Infinity;
+  /** For each process, a function that returns the extra time that an append needs to reach the database. */
+  readonly appendDelays = new Map<Runtime, (entries: Buffer) => number>();
 
   /** The consensus factory for every node of the run. */
   readonly consensus: ConsensusFactory<PostgresGuarantees> = (context) =>
@@ -108,7 +110,7 @@ export class SimulatedDatabase {
   }
 
   /** Runs a statement. It reaches the database even if the sending process dies first. */
-  #run<T>(runtime: Runtime, body: () => T): Promise<T> {
+  #run<T>(runtime: Runtime, body: () => T, delayMs = 0): Promise<T> {
     const process = runtime as SimulatedRuntime;
     const random = this.#random;
     if (random === undefined) throw new Error('the simulation has not started');
@@ -124,7 +126,7 @@ export class SimulatedDatabase {
         process.input(random.chance(0.5) ? 1 : giveUpMs, unavailable);
         return;
       }
-      this.#world.after(this.statementMs + random.exponential(0.3), () => {
+      this.#world.after(delayMs + this.statementMs + random.exponential(0.3), () => {
         const result = body();
         if (isLost) process.input(random.chance(0.5) ? 1 : giveUpMs, unavailable);
         else process.input(random.exponential(0.3), () => resolve(result));
@@ -140,7 +142,7 @@ export class SimulatedDatabase {
   }
 
   #storeOf(runtime: Runtime): ClusterStore {
-    const run = <T>(body: () => T): Promise<T> => this.#run(runtime, body);
+    const run = <T>(body: () => T, delayMs?: number): Promise<T> => this.#run(runtime, body, delayMs);
     const nowMs = (): number => this.#world.nowMs + this.#aheadMs;
     const rowOf = (log: string): LogRow | undefined => this.#content.logs.get(log);
     const isWritable = (row: LogRow | undefined): row is LogRow =>
@@ -217,7 +219,7 @@ export class SimulatedDatabase {
             const batches = [...row.batches, batch];
             this.#change(log, () => ({ lastIndex, term, lastBatch: id, batches }));
             return placed;
-          }),
+          }, this.appendDelays.get(runtime)?.(entries)),
         resume: (floor) =>
           run(() => {
             for (const [log, row] of this.#content.logs)

@@ -138,6 +138,7 @@ function startOwnership(owner: ComponentOwner): void {
       load,
       onReplaced: ({ incarnation: newer, origin }) =>
         owner.declareDead({ by: nodeId, incarnation: newer, successor: parseAddress(origin) }),
+      onIncarnationTaken: () => owner.declareDead({ by: nodeId, incarnation }),
       isFree: async (at) => (await transport.isFree?.(at)) === true,
       // Leave out entity types with `exclusive: false`, because their shards are assigned without the
       // consensus.

@@ -72,7 +72,9 @@ export interface AgreedOwnershipOptions {
 }
 
 interface IncarnationServices
-  extends Pick<RestartRecoveryOptions, 'isFree' | 'kinds'>, Pick<LeaseHolderOptions, 'onReplaced'> {
+  extends
+    Pick<RestartRecoveryOptions, 'isFree' | 'kinds'>,
+    Pick<LeaseHolderOptions, 'onReplaced' | 'onIncarnationTaken'> {
   readonly load: NodeLoad | undefined;
 }
 
@@ -289,7 +291,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
   startIncarnation(
     hostInfo: Omit<Host, 'id' | 'kinds' | 'knows' | 'seat' | 'tellsLoad' | 'leaseMs'>,
     endpoint: Omit<ProcessEndpoint, 'process'> | undefined,
-    { load, onReplaced, ...recoveryOptions }: IncarnationServices,
+    { load, onReplaced, onIncarnationTaken, ...recoveryOptions }: IncarnationServices,
   ): void {
     const consensus = this.#consensus;
     if (consensus === undefined) return;
@@ -331,7 +333,9 @@ export class AgreedOwnership implements Ownership, LockOwnership {
       agreement: () => this.#table.agreement,
       getAgreedSpec: (kind) => this.#table.kinds.get(kind),
       hosts: () => this.#table.hosts.values(),
+      longestLeaseMs: () => this.leaseLengths.longestMs,
       onReplaced,
+      onIncarnationTaken,
       onLeaseChanged: () => this.#onTableChanged(),
       sendToSelf: (message) => void this.#coordinator?.handleRenewal(host, message),
     });
@@ -551,7 +555,7 @@ export class AgreedOwnership implements Ownership, LockOwnership {
       this.#options.onSettingsChanged(agreement);
       this.#leaseHolder?.renew();
     }
-    this.#leaseHolder?.checkForSuccessor();
+    this.#leaseHolder?.checkForDuplicates();
     this.#restartRecovery?.probeOtherIncarnations();
     this.#loadReporter?.send();
     this.#coordinator?.reconcile(kinds);

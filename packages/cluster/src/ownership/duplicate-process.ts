@@ -1,22 +1,104 @@
-// Finds another process that runs under this node's id. The peers usually report it. But two processes that
-// also share an address can't connect to each other, and then only the shard table shows both.
+// Detects another process that runs under this node's id. The peers usually report such a process. But two
+// processes that also share an address can't connect to each other, and then only the shard table shows both.
+//
+// The process with the lower incarnation number stops, but only if it has evidence that the other one is alive.
+// A record in the table is no evidence. It may belong to a crashed predecessor whose clock was ahead, and that
+// predecessor's registration may even reach the log after this process's own.
 
+import type { Logger } from '@actor/core';
 import type { Host } from './host.ts';
 
-type Registered = Pick<Host, 'id' | 'nodeId' | 'incarnation' | 'seat'>;
+export interface DuplicateDetectorOptions {
+  readonly host: Pick<Host, 'nodeId' | 'incarnation' | 'seat'>;
+  /** Returns the hosts in this node's copy of the shard table. */
+  readonly hosts: () => Iterable<Host>;
+  /** Returns the longest lease that any host may hold, which is how long the leader waits to evict a host. */
+  readonly longestLeaseMs: () => number;
+  readonly logger: Logger;
+  /** Called when another process has taken this node's id, so that this one must stop. It may be called repeatedly. */
+  readonly onReplaced: (successor: Host) => void;
+}
 
 /**
- * Returns the process that registered under this node's id after this one did. It uses the order of the log, so
- * it never mistakes a dead predecessor for a successor, whatever their clocks said.
- * @param own - This incarnation's latest registration, which may have been evicted since.
+ * The action that the records of other processes require from this one.
+ * - `register`: register again, which shows an older process that this one is alive, or tests whether a newer one is.
+ * - `rejoin`: take a new incarnation number. Another process has the same one, so the two would share a record.
  */
-export function findSuccessor(hosts: Iterable<Host>, own: Registered): Host | undefined {
-  for (const host of hosts) {
-    if (host.nodeId !== own.nodeId) continue;
-    // Two processes that start in the same millisecond have the same incarnation number, and so share a record.
-    const isSuccessor =
-      host.incarnation === own.incarnation ? host.seat?.process !== own.seat?.process : host.id > own.id;
-    if (isSuccessor) return host;
+export type DuplicateAction = 'register' | 'rejoin' | undefined;
+
+/** A host that one leader has not evicted within this many leases is renewing its lease, and so is alive. */
+const conflictTimeoutInLeases = 4;
+
+export class DuplicateDetector {
+  readonly #options: DuplicateDetectorOptions;
+  #supersedes = 0;
+  /** The newer process that blocks this one's registration, and for how long it has done so in one term. */
+  #conflict: { incarnation: number; term: number | undefined; waitedMs: number } | undefined;
+
+  constructor(options: DuplicateDetectorOptions) {
+    this.#options = options;
   }
-  return undefined;
+
+  /** The value of {@link Host.supersedes} for the next registration. */
+  get supersedes(): number {
+    return this.#supersedes;
+  }
+
+  /**
+   * Examines the table after a change, and calls `onReplaced` if a live process has replaced this one.
+   * @param ownId - This incarnation's latest host id, even if it was evicted since. Undefined before it registers.
+   */
+  check(ownId: number | undefined): DuplicateAction {
+    const { host: own, logger, onReplaced } = this.#options;
+    let action: DuplicateAction;
+    for (const other of this.#recordsOfThisNode()) {
+      if (other.incarnation === own.incarnation) {
+        if (other.seat?.process === own.seat?.process) continue;
+        logger.warn({ address: other.origin }, 'another process has the same node id and start time');
+        return 'rejoin';
+      }
+      if (other.incarnation < own.incarnation) {
+        if (other.id > this.#supersedes && ownId !== undefined) action = 'register';
+        this.#supersedes = Math.max(this.#supersedes, other.id);
+      } else if (ownId !== undefined && other.id > ownId) {
+        // Earlier releases don't report what they have seen, so only the order of the log is known for them.
+        if ((other.supersedes ?? other.id) >= ownId) onReplaced(other);
+        else action = 'register';
+      }
+    }
+    return action;
+  }
+
+  /**
+   * Records that the table rejected a registration because a newer process is registered. Returns true if that
+   * process may be dead, so that the caller should retry after `retryMs`. Otherwise calls `onReplaced`.
+   * @param term - The current term, or undefined if there is no leader.
+   */
+  shouldRetry(incarnation: number, term: number | undefined, retryMs: number): boolean {
+    const { longestLeaseMs, logger, onReplaced } = this.#options;
+    const newer = this.#recordsOfThisNode().find((host) => host.incarnation === incarnation);
+    const before = this.#conflict;
+    if (before?.incarnation !== incarnation)
+      logger.warn(
+        { address: newer?.origin },
+        'a newer process with this node id is registered; this node stops unless that process turns out to be dead',
+      );
+    // Only a leader evicts hosts, and each new leader starts its wait from the beginning.
+    const isSameWait = term !== undefined && before?.term === term && before.incarnation === incarnation;
+    const waitedMs = isSameWait ? before.waitedMs + retryMs : 0;
+    this.#conflict = { incarnation, term, waitedMs };
+    if (waitedMs < conflictTimeoutInLeases * longestLeaseMs()) return true;
+    if (newer !== undefined) onReplaced(newer);
+    return false;
+  }
+
+  /** Records that the table accepted a registration, which ends any wait for a newer process. */
+  recordRegistration(): void {
+    this.#conflict = undefined;
+  }
+
+  #recordsOfThisNode(): readonly Host[] {
+    const { hosts, host } = this.#options;
+    return [...hosts()].filter(({ nodeId }) => nodeId === host.nodeId);
+  }
 }

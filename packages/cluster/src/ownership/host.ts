@@ -41,6 +41,11 @@ export interface Host {
   readonly tellsLoad?: boolean | undefined;
   /** The node's configured `leaseMs`. Earlier releases don't set this field, but preserve it. */
   readonly leaseMs?: number | undefined;
+  /**
+   * The highest host id that the process has seen for an older incarnation of its node, or 0. It proves that the
+   * process was alive after that host had registered. Earlier releases don't set this field, but preserve it.
+   */
+  readonly supersedes?: number | undefined;
 }
 
 export function stateVersionOf({ stateVersions }: Pick<Host, 'stateVersions'>, kind: string): number {

@@ -5,14 +5,13 @@ import {
   ActorError,
   type Consensus,
   isActorError,
-  type Logger,
   type Metadata,
   type Runtime,
   type Timer,
 } from '@actor/core';
 import { type Channel, type Moment, momentOf, pause } from '@actor/core/plugin';
 import type { ClusterSettingsState } from './agreement.ts';
-import { findSuccessor } from './duplicate-process.ts';
+import { DuplicateDetector, type DuplicateDetectorOptions } from './duplicate-process.ts';
 import { encodeLease, type LeaseMessage } from './lease-message.ts';
 import { Lease } from './lease.ts';
 import { shardCountError } from './observed-ownership.ts';
@@ -21,12 +20,11 @@ import type { EntityTypeSpec } from './entity-type-spec.ts';
 import type { Host } from './host.ts';
 import { decode, encode, type TableCommand } from './table-command.ts';
 
-export interface LeaseHolderOptions {
+export interface LeaseHolderOptions extends DuplicateDetectorOptions {
   readonly host: Omit<Host, 'id' | 'kinds'>;
   readonly consensus: Consensus;
   readonly channel: Pick<Channel, 'send'>;
   readonly runtime: Runtime;
-  readonly logger: Logger;
   /** The lease length. It is read on each use, because the cluster can change it. */
   readonly leaseMs: number;
   /** Returns the cluster-wide settings from this node's copy of the shard table. */
@@ -44,10 +42,8 @@ export interface LeaseHolderOptions {
   readonly sendToSelf: (message: LeaseMessage) => void;
   /** Called when the lease is acquired or expires, and when this node's host id changes. */
   readonly onLeaseChanged: () => void;
-  /** Returns the hosts in this node's copy of the shard table. */
-  readonly hosts: () => Iterable<Host>;
-  /** Called when another process has taken this node's id, so that this one must stop. It may be called repeatedly. */
-  readonly onReplaced: (successor: Host) => void;
+  /** Called when this node must rejoin with a new incarnation number. The lease holder has stopped by then. */
+  readonly onIncarnationTaken: () => void;
 }
 
 /** The data that was last written to the shard table for this node. */
@@ -55,6 +51,7 @@ interface Registration {
   readonly kinds: readonly EntityTypeSpec[];
   readonly metadata: Metadata;
   readonly isLeaving: boolean;
+  readonly supersedes: number;
 }
 
 /** A lease renewal request: when it was sent, and under which version of the cluster-wide settings. */
@@ -65,19 +62,11 @@ interface RenewalRequest extends Moment {
 
 const renewalsPerLease = 5;
 const registrationRetryMs = 200;
-/**
- * How long this node retries its registration while the shard table lists the same node id with a higher
- * incarnation number, as a multiple of the lease length.
- *
- * Incarnation numbers come from the wall clock. If the clock was set back, the higher number may belong to a
- * dead process that the leader will soon evict. If it is still registered after this time, another process is
- * running with the same node id.
- */
-const conflictTimeoutInLeases = 4;
 
 export class LeaseHolder {
   readonly #options: LeaseHolderOptions;
   readonly #lease: Lease;
+  readonly #duplicates: DuplicateDetector;
   readonly #stopController = new AbortController();
   readonly #entityTypes = new Map<string, EntityTypeSpec>();
   readonly #stateVersions = new Map<string, number>();
@@ -87,7 +76,6 @@ export class LeaseHolder {
   #hostId: number | undefined;
   /** The most recent host id, which is kept after an eviction. */
   #lastHostId: number | undefined;
-  #hasWarnedOfNewerProcess = false;
   #lastSequence = 0;
   /**
    * The version of the cluster-wide settings at the time this node registered. This node's copy of the
@@ -111,6 +99,7 @@ export class LeaseHolder {
     this.#options = options;
     this.#metadata = options.host.metadata;
     this.#lease = new Lease(options.runtime, options.leaseMs);
+    this.#duplicates = new DuplicateDetector(options);
   }
 
   /** This node's host id in the shard table, or undefined while it isn't registered. */
@@ -162,11 +151,14 @@ export class LeaseHolder {
   }
 
   /** Checks whether another process has registered under this node's id. Call it whenever the table changes. */
-  checkForSuccessor(): void {
-    const { host, hosts, onReplaced } = this.#options;
-    if (this.#lastHostId === undefined) return;
-    const successor = findSuccessor(hosts(), { ...host, id: this.#lastHostId });
-    if (successor !== undefined) onReplaced(successor);
+  checkForDuplicates(): void {
+    if (this.#stopController.signal.aborted) return;
+    const action = this.#duplicates.check(this.#lastHostId);
+    if (action === 'register') this.#register().catch((error: unknown) => this.#logFailure(error));
+    if (action !== 'rejoin') return;
+    // Forget the shared host id now. The next incarnation must not remove a host whose lease the other process holds.
+    this.stop();
+    this.#options.onIncarnationTaken();
   }
 
   handleReply({ kind, host, number }: LeaseMessage): void {
@@ -262,8 +254,9 @@ export class LeaseHolder {
     }
   }
 
-  #isUpToDate({ kinds, metadata, isLeaving }: Registration): boolean {
+  #isUpToDate({ kinds, metadata, isLeaving, supersedes }: Registration): boolean {
     if (this.#stopController.signal.aborted) return true;
+    if (supersedes !== this.#duplicates.supersedes) return false;
     const names = new Set(kinds.map(({ name }) => name));
     const hasKinds = isLeaving || [...this.#entityTypes.keys()].every((name) => names.has(name));
     return hasKinds && metadata === this.#metadata && isLeaving === this.#isLeaving;
@@ -289,7 +282,6 @@ export class LeaseHolder {
   async #proposeRegistration(): Promise<Registration | undefined> {
     const { consensus, runtime, replaces, leaseMs, registered } = this.#options;
     const { signal } = this.#stopController;
-    let attemptsLeft = (conflictTimeoutInLeases * leaseMs) / registrationRetryMs;
     for (;;) {
       signal.throwIfAborted();
       const isLeaving = this.#isLeaving;
@@ -297,56 +289,46 @@ export class LeaseHolder {
       const metadata = this.#metadata;
       const versions = this.#stateVersions;
       const stateVersions = versions.size === 0 ? undefined : Object.fromEntries(versions);
-      const host = { ...this.#options.host, metadata, stateVersions };
+      const { supersedes } = this.#duplicates;
+      const registration = { kinds, metadata, isLeaving, supersedes };
+      const host = { ...this.#options.host, metadata, stateVersions, supersedes };
       const command = { do: 'enter', host, kinds, replaces } satisfies TableCommand;
       try {
         const receipt = await consensus.propose(encode(command), { signal, timeoutMs: leaseMs });
         // If this incarnation stopped in the meantime, it must not start renewing the lease.
-        if (receipt.kind !== 'committed' || signal.aborted) return { kinds, metadata, isLeaving };
-        if (!this.#applyRegistrationResult(decode<RegistrationResult>(receipt.result))) return undefined;
-        for (const { name } of kinds) registered.add(name);
-        return { kinds, metadata, isLeaving };
+        if (receipt.kind !== 'committed' || signal.aborted) return registration;
+        const result = decode<RegistrationResult>(receipt.result);
+        if ('outlivedBy' in result) this.#assertMayRetry(result.outlivedBy, receipt.term);
+        else {
+          if (!this.#applyRegistrationResult(result)) return undefined;
+          for (const { name } of kinds) registered.add(name);
+          return registration;
+        }
       } catch (error) {
-        // ACTOR_NAME_TAKEN means that a higher incarnation of this node is still registered. Retry that error
-        // a limited number of times, to give the leader time to evict the other incarnation if it is dead.
-        // Other retryable errors, such as a missing quorum, don't count towards the limit, because the leader
-        // can't evict any node while they last.
-        const isSuperseded = isActorError(error, 'ACTOR_NAME_TAKEN') && (attemptsLeft -= 1) > 0;
-        if (isActorError(error, 'ACTOR_NAME_TAKEN')) this.#reportNewerProcess(isSuperseded);
-        if (!isSuperseded && (!isActorError(error) || !error.retryable)) throw error;
-        await pause(runtime, registrationRetryMs, signal);
+        if (!isActorError(error) || !error.retryable) throw error;
       }
+      await pause(runtime, registrationRetryMs, signal);
     }
   }
 
-  /** @param mayBeDead - False once the newer process has stayed registered for so long that it must be alive. */
-  #reportNewerProcess(mayBeDead: boolean): void {
-    const { host, hosts, logger, onReplaced } = this.#options;
-    const newer = [...hosts()].find(
-      ({ nodeId, incarnation }) => nodeId === host.nodeId && incarnation > host.incarnation,
-    );
-    if (newer === undefined) return;
-    if (!mayBeDead) onReplaced(newer);
-    else if (!this.#hasWarnedOfNewerProcess)
-      logger.warn(
-        { address: newer.origin },
-        'a newer process with this node id is registered; this node stops unless that process turns out to be dead',
-      );
-    this.#hasWarnedOfNewerProcess = true;
+  /** @throws {@link ActorError} ACTOR_NAME_TAKEN if the newer incarnation that is registered must be alive. */
+  #assertMayRetry(incarnation: number, term: number): void {
+    const { consensus, host } = this.#options;
+    const leaderTerm = consensus.leader() === undefined ? undefined : term;
+    if (this.#duplicates.shouldRetry(incarnation, leaderTerm, registrationRetryMs)) return;
+    const message = `A newer incarnation of the node ${host.nodeId} is already registered. Check that no other process uses the same node id.`;
+    throw new ActorError('ACTOR_NAME_TAKEN', message, { details: { incarnation } });
   }
 
   /** Applies the result of a registration. Returns false if an entity type was rejected. */
-  #applyRegistrationResult(entry: RegistrationResult): boolean {
+  #applyRegistrationResult(entry: Exclude<RegistrationResult, { outlivedBy: number }>): boolean {
     if ('conflict' in entry) {
       const { name, shards } = entry.conflict;
       this.#entityTypes.delete(name);
       this.#rejectionsByEntityType.set(name, shardCountError(name, shards));
       return false;
     }
-    if ('outlivedBy' in entry) {
-      const message = `A newer incarnation of the node ${this.#options.host.nodeId} is already registered. Check that no other process uses the same node id.`;
-      throw new ActorError('ACTOR_NAME_TAKEN', message, { details: { incarnation: entry.outlivedBy } });
-    }
+    this.#duplicates.recordRegistration();
     if (entry.host === this.#hostId) return true;
     this.#hostId = entry.host;
     this.#lastHostId = entry.host;

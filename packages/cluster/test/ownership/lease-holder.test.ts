@@ -56,7 +56,9 @@ class HostHarness {
       },
       sendToSelf: () => {},
       hosts: () => [],
+      longestLeaseMs: present,
       onReplaced: () => {},
+      onIncarnationTaken: () => {},
       onLeaseChanged: () => this.changes.push(this.leaseHolder.isHeld),
     });
   }

@@ -108,3 +108,15 @@ test('with the in-memory transport, a restarted node waits for its previous leas
   await world.simulation.settle(node.lock('key', { timeoutMs: 60_000 }));
   expect(world.simulation.nowMs - sinceMs).toBeGreaterThan(leaseMs);
 });
+
+test('a restart with a shorter lease and the clock set back waits for the lease of its previous process', async () => {
+  await startAndMeasure('m1');
+  world.crash('a');
+  const config = { ...configOf('m2'), leaseMs: leaseMs / 10 };
+  (config.runtime as SimulatedRuntime).jump(-world.simulation.nowMs - 1_000);
+  const node = await world.start('a', config);
+  const clerks = node.entities(clerk, { shards: 8 });
+  await world.simulation.advance(1.5 * leaseMs);
+  expect(node.status()).toBe('running');
+  expect(await world.simulation.settle(clerks.get('7').ask.greet())).toBe('hello');
+});
