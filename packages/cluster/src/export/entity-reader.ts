@@ -39,13 +39,15 @@ export class EntityReader {
 
   /**
    * Reads the start of an entity. The result has no lines if nothing is stored for it.
-   * @param only - `stateless` skips an entity that has a state, and `stateful` one that has only reminders
+   * @param only - `stateless` skips an entity that has a state. For one without a state, `stateful` reads only its tombstone
    */
   async read(id: string, only?: 'stateless' | 'stateful'): Promise<EntityLines> {
     const { name, typeStore, shards } = this.#type;
     const stored = await readKey(this.#type, `${name}/${id}`);
     const hasState = typeStore.isEntityState(stored);
-    if (only !== undefined && hasState !== (only === 'stateful')) return { lines: [] };
+    if (only === 'stateless' && hasState) return { lines: [] };
+    // A store lists a tombstone among the states if a wrapper has dropped the options of its write.
+    if (only === 'stateful' && !hasState) return { lines: await this.readDeletedKeys(id) };
     const listed = (await this.reminderListOf(shardOf(id, shards))).get(id);
     const metadata = this.#decode(id, () => outboxMetadataOf(this.#type, stored));
     const entity = this.#decode(id, () => this.#toLines(id, { ...stored, metadata }, hasState, listed));

@@ -21,12 +21,15 @@ const concurrentReadsMax = 32;
 const readAheadChars = 200_000;
 const keysPerPage = 256;
 
-/** Returns the steps that export a whole entity type. */
+/**
+ * Returns the steps that export a whole entity type. A deletion moves deduplication keys from the state to a tombstone,
+ * and from there to the shard's list. The steps read in the same order, so that they miss no key in a running cluster.
+ */
 export const stepsOfType = (type: StoredType): readonly ExportStep[] => [
   (from: StatePosition | undefined) => readStates(type, from ?? {}),
   (after: string | undefined) => readStatelessReminders(type, after),
-  (from: number | undefined) => readShardLists(type, from ?? 0),
   (after: string | undefined) => readTombstones(type, after),
+  (from: number | undefined) => readShardLists(type, from ?? 0),
 ];
 
 export const stepOfEntity = (type: StoredType, id: string): ExportStep =>
@@ -127,15 +130,12 @@ async function readEach(
   return lines;
 }
 
-/**
- * Reads the deduplication keys of deletions that were interrupted before they had moved those keys to the shard's list.
- * The search can scan the whole store, so it runs only in maintenance mode.
- */
+/** Reads the deduplication keys of deletions that have not yet moved those keys to the shard's list. */
 async function* readTombstones(
   type: StoredType,
   from: string | undefined,
 ): AsyncIterable<ExportChunk<string>> {
-  if (from === '' || type.replaceRunning !== undefined) return;
+  if (from === '') return;
   const index = await requireCompleteIndex(type);
   if (index.tombstones === undefined) return;
   const reader = new EntityReader(type);

@@ -36,8 +36,9 @@ export class ShardListChanges {
 
   addDeletedKeys({ shard, atMs, hashes }: DeletedKeysRecord): void {
     this.#add('deleted', shard, (list) => {
-      if (!list.some((other) => other.atMs === atMs && other.hashes[0] === hashes[0]))
-        list.push({ atMs, hashes });
+      if (list.some((other) => other.atMs === atMs && other.hashes[0] === hashes[0])) return;
+      // The keys of a tombstone come first in a file, but the list must start with the oldest deletion.
+      list.splice(list.findLastIndex((other) => other.atMs <= atMs) + 1, 0, { atMs, hashes });
     });
   }
 

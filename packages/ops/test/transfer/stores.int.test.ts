@@ -8,7 +8,7 @@ import { fileStorage, raft } from '@actor/raft';
 import { lmdbStateStore } from '@actor/storage-lmdb';
 import { expect, onTestFinished, test } from 'vitest';
 import { hasPostgres, PostgresServer } from '../../../postgres/test/server.int.ts';
-import { createFolder, expectShop, fillShop, oddId, readLines, startShop } from './shop.int.ts';
+import { createFolder, expectShop, fillShop, oddId, readLines, type Shop, startShop } from './shop.int.ts';
 
 /** Creates the store and the options for a node. Each call opens the same data. */
 type Backend = () => readonly [StateStoreFactory, Partial<ClusterConfig>];
@@ -159,34 +159,55 @@ const wrap =
     });
   };
 
-test('a deletion whose cleanup was interrupted keeps its deduplication keys, and its entity stays deleted', async () => {
-  const folder = createFolder();
-  const [source, target] = [join(folder, 'source'), join(folder, 'target')];
+/** Deletes cart/ann, which has handled the key "once", while the store can't write the lists of the shards. */
+async function interruptDeletion(store: StateStoreFactory): Promise<Shop> {
   let areListsDown = false;
   const failForLists = (key: string) =>
     areListsDown && key.startsWith('cart:') ? Promise.reject(new Error('unavailable')) : undefined;
-  const failing = wrap(lmdbStateStore({ dir: source }), (inner) => ({
+  const failing = wrap(store, (inner) => ({
     save: (key, ...rest) => failForLists(key) ?? inner.save(key, ...rest),
     append: (key, ...rest) => failForLists(key) ?? inner.append(key, ...rest),
   }));
-  const running = await startShop(failing, {}, false);
-  await reliable(running.carts.get('ann')).tell.add(1, { key: 'once' });
+  const shop = await startShop(failing, {}, false);
+  await reliable(shop.carts.get('ann')).tell.add(1, { key: 'once' });
   areListsDown = true;
-  await reliable(running.carts.get('ann')).tell.close();
-  await running.cluster.stop();
-  const file = join(folder, 'shop.jsonl');
-  for (const [command, dir] of [
-    ['export', source],
-    ['import', target],
-  ] as const) {
-    const { ops, cluster } = await start(onLmdb(dir), true, false);
-    expect(await ops([command, file])).toMatchObject({ code: 0 });
-    await cluster.stop();
-  }
-  const { carts } = await start(onLmdb(target), false, false);
+  await reliable(shop.carts.get('ann')).tell.close();
+  return shop;
+}
+
+async function expectDeletedAfterImport(file: string): Promise<void> {
+  const target = onLmdb(createFolder());
+  const { ops, cluster } = await start(target, true, false);
+  expect(await ops(['import', file, '--allow-inconsistent'])).toMatchObject({ code: 0 });
+  await cluster.stop();
+  const { carts } = await start(target, false, false);
   await reliable(carts.get('ann')).tell.add(1, { key: 'once' });
   expect(await carts.get('ann').ask.read()).toMatchObject({ total: 0 });
   expect(comparable(file)).toEqual([expect.stringContaining('"record":"deleted-keys"')]);
+}
+
+test('a deletion whose cleanup was interrupted keeps its deduplication keys, and its entity stays deleted', async () => {
+  const [dir, file] = [createFolder(), join(createFolder(), 'shop.jsonl')];
+  await (await interruptDeletion(lmdbStateStore({ dir }))).cluster.stop();
+  const { ops } = await start(onLmdb(dir), true, false);
+  expect(await ops(['export', file])).toMatchObject({ code: 0, stderr: '' });
+  await expectDeletedAfterImport(file);
+});
+
+test.each([
+  ['a running cluster', memoryStateStore()],
+  [
+    'a store that lists tombstones as states',
+    wrap(memoryStateStore(), (inner) => ({
+      index: undefined,
+      save: (key, value, fence) => inner.save(key, value, fence),
+    })),
+  ],
+])('the export of %s has the deduplication keys of an unfinished deletion', async (_, store) => {
+  const file = join(createFolder(), 'shop.jsonl');
+  const { ops } = await interruptDeletion(store);
+  expect(await ops(['export', file])).toMatchObject({ code: 0 });
+  await expectDeletedAfterImport(file);
 });
 
 test('a store whose wrapper hides the index is exported and imported, with its reminders in lists', async () => {
