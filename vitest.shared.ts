@@ -68,6 +68,7 @@ export const nightlyFiles = [
   'tools/readme/test/generated-app.long.int.test.ts',
   'tools/released/test/outbox.long.int.test.ts',
   'tools/released/test/outbox-postgres.long.int.test.ts',
+  'tools/released/test/tombstones.long.int.test.ts',
   'tools/sim/test/seeds.long.int.test.ts',
   'tools/soak/test/soak.long.int.test.ts',
 ];

@@ -64,7 +64,7 @@ import {
 import { EntityTypeIndexes } from './state-indexes.ts';
 import { type StateChange, StateRecords, type StateKey } from './state-records.ts';
 import { findDueReminders, readReminderCountsByShard } from './reminder-index.ts';
-import { UnknownKeyCounter } from './unnamed-count.ts';
+import { statesPerEventLoopTurn, UnknownKeyCounter } from './unnamed-count.ts';
 
 export interface LmdbStateStoreOptions {
   /** A dedicated directory on a local disk. It is created if it doesn't exist. */
@@ -142,7 +142,18 @@ export class LmdbStateStore implements StateStore {
 
   readonly index: StateIndex = {
     keys: async (kind, page) => this.#indexesOf(kind).keys(page, page.after),
-    tombstones: async (kind, after) => this.#indexesOf(kind).tombstones(after),
+    tombstones: async (kind, after) => {
+      const { keys, next } = this.#indexesOf(kind).tombstones(after);
+      // An older version of this package leaves the id in the list when it replaces or removes a tombstone.
+      return { keys: keys.filter((key) => this.#records.isTombstone(digestOf(key))), next };
+    },
+    countUnnamedTombstones: async (after) => {
+      // Without this, a caller's loop would block the event loop for the whole scan.
+      await new Promise<void>((resolve) => this.#context.runtime.macrotask(resolve));
+      const start = after === undefined ? undefined : Buffer.from(after, 'hex');
+      const { count, next } = this.#records.countUnnamedTombstones(statesPerEventLoopTurn, start);
+      return { count, next: next?.toString('hex') };
+    },
     countKeys: async (kind) => this.#indexesOf(kind).size,
     find: async (range, page) => {
       const lists = this.#indexesOf(range.kind);

@@ -84,14 +84,21 @@ interface KeyMetadata extends StateMark {
 /**
  * The bits of the metadata's `has` field. `name`: the entity's key is in the indexes, because it has been
  * loaded or written in file format 2. `row`: it has a record with its indexed fields. `times`: it has a
- * record with reminders. `wake`: one of its reminders is pending.
+ * record with reminders. `wake`: one of its reminders is pending. `tombstone`: its id is in the list of
+ * tombstones. Older versions of this package clear that bit with every write, and don't update the list.
  */
-const metadataFlags = { name: 1, row: 2, times: 4, wake: 8 } as const;
+const metadataFlags = { name: 1, row: 2, times: 4, wake: 8, tombstone: 16 } as const;
 const emptyMetadata: KeyMetadata = { ...noState, first: 1 };
 const valueRecordKind = 0;
 const eventRecordKind = 1;
 /** The maximum length of an entity id, as enforced by the cluster. */
 const idMaxBytes = 1_024;
+
+interface ScanCount {
+  readonly count: number;
+  /** The key at which the scan continues, or undefined at the end of the file. */
+  readonly next: Buffer | undefined;
+}
 
 export interface StateRecordsOptions {
   readonly file: LmdbFile;
@@ -160,30 +167,39 @@ export class StateRecords {
    * next loaded. Returns false for an entity with corrupt metadata, because it can never be loaded.
    */
   hasOnlyKeyHash(digest: Buffer): boolean {
-    try {
-      const mark = readMetadata(this.#committedView, digest);
-      return isVisibleToQueries(mark) && !hasFlag(mark, 'name');
-    } catch (error) {
-      if (isActorError(error, 'ACTOR_STORAGE_CORRUPT')) return false;
-      throw error;
-    }
+    return this.#hasMetadata(digest, isUnnamedState);
+  }
+
+  isTombstone(digest: Buffer): boolean {
+    return this.#hasMetadata(digest, isTombstone);
   }
 
   /**
    * Scans up to `limit` entities from `start`, and counts those that are missing from the indexes because the
    * file has only the hash of their key.
    */
-  countEntitiesWithUnknownKey(
-    limit: number,
-    start?: Buffer,
-  ): { readonly count: number; readonly next: Buffer | undefined } {
+  countEntitiesWithUnknownKey(limit: number, start?: Buffer): ScanCount {
+    return this.#count(isUnnamedState, limit, start);
+  }
+
+  /** Scans up to `limit` entities from `start`, and counts the tombstones whose id is not in the list of tombstones. */
+  countUnnamedTombstones(limit: number, start?: Buffer): ScanCount {
+    return this.#count((mark) => isTombstone(mark) && !hasFlag(mark, 'tombstone'), limit, start);
+  }
+
+  #hasMetadata(digest: Buffer, matches: (mark: KeyMetadata) => boolean): boolean {
+    const mark = undefinedIfCorrupt(() => readMetadata(this.#committedView, digest));
+    return mark !== undefined && matches(mark);
+  }
+
+  #count(matches: (mark: KeyMetadata) => boolean, limit: number, start: Buffer | undefined): ScanCount {
     const all = prefixRange(Buffer.of(tablePrefixes.states));
     let [count, from] = [0, start ?? all.from];
     for (let looked = 0; looked < limit; looked += 1) {
       const key = this.#options.file.firstKeyFrom(from);
       if (key === undefined || key.compare(all.before) >= 0) return { count, next: undefined };
       const digest = key.subarray(1, 33);
-      if (this.hasOnlyKeyHash(digest)) count += 1;
+      if (this.#hasMetadata(digest, matches)) count += 1;
       from = keyAfter(stateKey(digest, reservedVersionNumbers.times));
     }
     return { count, next: from };
@@ -309,10 +325,7 @@ export class StateRecords {
   ): void {
     const { digest } = subject;
     const rowFlags = this.isUpgraded ? putIndexRow(batch, subject, before, after, row) : 0;
-    if (this.isUpgraded && (isTombstone(before) || isTombstone(after))) {
-      const entity = parseEntityKey(subject.key);
-      if (entity !== undefined) updateTombstones(batch, entity, isTombstone(after));
-    }
+    const tombstoneFlag = this.isUpgraded ? putTombstoneId(batch, subject, before, after) : 0;
     const ofTimes =
       times === undefined
         ? (before.has ?? 0) & (metadataFlags.times | metadataFlags.wake)
@@ -327,7 +340,7 @@ export class StateRecords {
       first,
       slot,
       unlisted,
-      has: rowFlags | ofTimes || undefined,
+      has: rowFlags | tombstoneFlag | ofTimes || undefined,
     };
     batch.putJson(stateKey(digest, reservedVersionNumbers.mark), mark);
   }
@@ -354,6 +367,7 @@ const hasContent = ({ first, fence }: KeyMetadata): boolean => first <= fence.ve
 const isVisibleToQueries = (mark: KeyMetadata): boolean =>
   hasContent(mark) && mark.unlisted !== mark.fence.version;
 const isTombstone = (mark: KeyMetadata): boolean => hasContent(mark) && !isVisibleToQueries(mark);
+const isUnnamedState = (mark: KeyMetadata): boolean => isVisibleToQueries(mark) && !hasFlag(mark, 'name');
 
 /**
  * Splits a key into entity type and id. Returns undefined if it is not a valid entity key, in which case it
@@ -393,6 +407,18 @@ function putIndexRow(
   const entity = parseEntityKey(subject.key);
   if (entity !== undefined) updateIndexes(batch, entity, listed(wasListed, stored), listed(isListed, row));
   return metadataFlags.name | (row === undefined ? 0 : metadataFlags.row);
+}
+
+/** Updates the list of tombstones, and returns the resulting `tombstone` flag. */
+function putTombstoneId(
+  batch: WriteBatch,
+  { key }: StateKey,
+  before: KeyMetadata,
+  after: KeyMetadata,
+): number {
+  const entity = isTombstone(before) || isTombstone(after) ? parseEntityKey(key) : undefined;
+  if (entity !== undefined) updateTombstones(batch, entity, isTombstone(after));
+  return isTombstone(after) ? metadataFlags.tombstone : 0;
 }
 
 /** Writes a key's reminders, and returns the resulting `times` and `wake` flags. */

@@ -21,7 +21,7 @@ export interface UnknownKeyCounterOptions {
   readonly runtime: Pick<Runtime, 'macrotask'>;
 }
 
-const statesPerEventLoopTurn = 500;
+export const statesPerEventLoopTurn = 500;
 
 export class UnknownKeyCounter {
   readonly #options: UnknownKeyCounterOptions;

@@ -5,6 +5,7 @@ import { type ExportStep, stepOfEntity, stepsOfType } from './export-steps.ts';
 import { stepsOfMessages } from './message-reader.ts';
 import { type ExportPage, type ExportRequest, type TransferScope } from './requests.ts';
 import { type StoredType, transferRefused } from './stored-type.ts';
+import { stepsOfUnnamedTombstones } from './unnamed-tombstones.ts';
 
 interface Cursor {
   /** The value of {@link TransferScope.fingerprint} at the first page. */
@@ -12,6 +13,8 @@ interface Cursor {
   readonly isConsistent: boolean;
   readonly step: number;
   readonly position?: unknown;
+  /** The warnings so far, which the last page reports. */
+  readonly warnings?: readonly string[] | undefined;
 }
 
 /** A page ends after the chunk that takes it over this size. */
@@ -21,7 +24,7 @@ const pageMaxMs = 2_000;
 
 export async function readExportPage(scope: TransferScope, request: ExportRequest): Promise<ExportPage> {
   const { runtime, fingerprint, isInMaintenance, clusterName } = scope;
-  const start =
+  const start: Cursor =
     request.cursor === undefined
       ? { fingerprint, isConsistent: isInMaintenance, step: 0 }
       : parseCursor(request.cursor);
@@ -30,22 +33,24 @@ export async function readExportPage(scope: TransferScope, request: ExportReques
   const endMs = runtime.monotonicMs() + pageMaxMs;
   const page: string[] = [];
   let chars = 0;
+  let { warnings } = start;
   for (const [step, read] of listSteps(scope, request).entries()) {
     if (step < start.step) continue;
-    for await (const { lines, position } of read(
+    for await (const { lines, position, warning } of read(
       (step === start.step ? start.position : undefined) as never,
     )) {
+      if (warning !== undefined) warnings = [...(warnings ?? []), warning];
       for (const line of lines) {
         page.push(line);
         chars += line.length;
       }
       if (chars < pageMinChars && page.length < (request.limit ?? Infinity) && runtime.monotonicMs() < endMs)
         continue;
-      const cursor: Cursor = { fingerprint, isConsistent, step, position };
+      const cursor: Cursor = { fingerprint, isConsistent, step, position, warnings };
       return { clusterName, isConsistent, lines: page, cursor: JSON.stringify(cursor) };
     }
   }
-  return { clusterName, isConsistent, lines: page };
+  return { clusterName, isConsistent, lines: page, warnings };
 }
 
 export function requireSameFingerprint(before: string, now: string): void {
@@ -75,7 +80,7 @@ function listSteps(scope: TransferScope, { type, id }: ExportRequest): readonly 
     includes: (ownerType, ownerId) =>
       type === undefined || (ownerType === type && (id ?? ownerId) === ownerId),
   });
-  return [...entities, ...messages];
+  return [...entities, ...(id === undefined ? stepsOfUnnamedTombstones(selected) : []), ...messages];
 }
 
 function selectTypes(

@@ -10,6 +10,8 @@ export interface ExportChunk<Position> {
   readonly lines: readonly string[];
   /** The position as plain JSON. */
   readonly position: Position;
+  /** Tells the operator about data that the export can't include. */
+  readonly warning?: string | undefined;
 }
 
 /** Starts at a position that the same step has yielded, or at its beginning if `from` is undefined. */

@@ -24,6 +24,8 @@ export interface ExportPage {
   readonly lines: readonly string[];
   /** The cursor for the next page. Undefined on the last page. */
   readonly cursor?: string | undefined;
+  /** Says which data the export could not include. Only the last page has warnings. */
+  readonly warnings?: readonly string[] | undefined;
 }
 
 /** A data record of an export file. @experimental */

@@ -345,7 +345,11 @@ export class StoreAdapter implements StateStore {
   #adaptIndex(index: StateIndex): StateIndex {
     const countUnnamed = index.countUnnamed?.bind(index);
     const tombstones = index.tombstones?.bind(index);
+    const countTombstones = index.countUnnamedTombstones?.bind(index);
     return {
+      countUnnamedTombstones:
+        countTombstones &&
+        ((after) => this.#startAndCall('countUnnamedTombstones', 'none', () => countTombstones(after))),
       tombstones:
         tombstones && ((...all) => this.#startAndCall('tombstones', 'none', () => tombstones(...all))),
       countUnnamed: countUnnamed && (() => this.#startAndCall('countUnnamed', 'none', countUnnamed)),

@@ -148,6 +148,12 @@ export interface TombstonePage {
   readonly next: string | undefined;
 }
 
+export interface TombstoneCount {
+  readonly count: number;
+  /** The cursor for the next part of the store, or undefined after the last part. */
+  readonly next: string | undefined;
+}
+
 /** A summary of the pending reminders in one shard. */
 export interface ShardTally {
   readonly shard: number;
@@ -231,6 +237,12 @@ export interface StateIndex {
    * @defaultValue an export omits the deduplication keys of deletions that were interrupted
    */
   readonly tombstones?: ((kind: string, after: string | undefined) => Promise<TombstonePage>) | undefined;
+  /**
+   * Counts the tombstones of all entity types that `tombstones` can't return, because an older format didn't
+   * store their keys. Each call scans a bounded part of the store. `after` is the `next` of the previous call.
+   * @defaultValue the store knows the key of every tombstone
+   */
+  readonly countUnnamedTombstones?: ((after: string | undefined) => Promise<TombstoneCount>) | undefined;
 }
 
 /**

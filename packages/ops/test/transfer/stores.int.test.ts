@@ -275,7 +275,9 @@ test('a store that could hide entities is not exported', async () => {
   const withUnnamed = ({ index }: StateStore): Partial<StateStore> => ({
     index: new Proxy(index as object, {
       get: (inner, name) =>
-        name === 'countUnnamed' ? async () => 2 : (Reflect.get(inner, name) as () => unknown).bind(inner),
+        name === 'countUnnamed'
+          ? async () => 2
+          : (Reflect.get(inner, name) as (() => unknown) | undefined)?.bind(inner),
     }) as never,
   });
   expect(await exportError(withUnnamed)).toContain("stored 2 of the store's states without their ids");

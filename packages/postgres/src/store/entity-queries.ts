@@ -10,6 +10,7 @@ import type {
   IndexRange,
   ShardTally,
   StateIndex,
+  TombstoneCount,
   TombstonePage,
 } from '@actor/core/plugin';
 
@@ -151,25 +152,46 @@ export class EntityQueries implements StateIndex {
     return Number(await this.#selectAfterBackfill(countSql, [this.#indexNames.entityTypePrefix('/')]));
   };
 
-  /** Scans the `entity` table, because an index of the tombstones would slow down every save. */
   readonly tombstones = async (kind: string, after = ''): Promise<TombstonePage> => {
+    const { found, next } = await this.#scanTombstones(
+      `json_agg(encode(name, 'hex')) filter (where is_found and position($3 in name) = 1)`,
+      after,
+      [encodeWtf8(`${kind}/`)],
+    );
+    const names = JSON.parse(found ?? '[]') as readonly string[];
+    return { keys: names.map((name) => decodeWtf8(Buffer.from(name, 'hex'))), next };
+  };
+
+  /** An older version of this package stored no key with a tombstone that it wrote right after a deletion, as it did on a full disk. */
+  readonly countUnnamedTombstones = async (after = ''): Promise<TombstoneCount> => {
+    const { found, next } = await this.#scanTombstones(
+      'count(*) filter (where is_found and name is null)',
+      after,
+    );
+    return { count: Number(found), next };
+  };
+
+  /** Aggregates a page of the `entity` table, because an index of the tombstones would slow down every save. */
+  async #scanTombstones(
+    aggregateSql: string,
+    after: string,
+    values: readonly unknown[] = [],
+  ): Promise<{ readonly found: string | null; readonly next: string | undefined }> {
     await this.#tables().readiness.assertBackfilled();
     const isTombstone = 'mark = 4 * version and (state is not null or content is not null)';
     const [row] = await this.#select(
-      `count(*) as scanned, max(encode(id, 'hex') collate "C") as last,
-        json_agg(encode(name, 'hex')) filter (where is_found and position($3 in name) = 1)::text as names`,
+      `count(*) as scanned, max(encode(id, 'hex') collate "C") as last, ${aggregateSql}::text as found`,
       `from (
         select id, coalesce(exact_key, convert_to(key, 'UTF8')) as name, cluster = $2 and ${isTombstone} as is_found
         from ${this.#schema}.entity where id > $1 order by id limit ${rowsPerTombstonePage}
       ) as page`,
-      [Buffer.from(after, 'hex'), this.#indexNames.clusterName, encodeWtf8(`${kind}/`)],
+      [Buffer.from(after, 'hex'), this.#indexNames.clusterName, ...values],
     );
-    const names = JSON.parse((row?.['names'] ?? '[]') as string) as readonly string[];
     return {
-      keys: names.map((name) => decodeWtf8(Buffer.from(name, 'hex'))),
+      found: row?.['found'] as string | null,
       next: Number(row?.['scanned']) === rowsPerTombstonePage ? (row?.['last'] as string) : undefined,
     };
-  };
+  }
 
   /** Reads a page of an index range, or counts the range if `page` is undefined. */
   async #queryIndex(

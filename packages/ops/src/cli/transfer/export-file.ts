@@ -33,6 +33,8 @@ export interface Checkpoint {
 export interface End {
   readonly record: 'end';
   readonly records: number;
+  /** Says which data the export could not include. */
+  readonly warnings?: readonly string[] | undefined;
 }
 
 export const formatName = 'actor-export';

@@ -32,6 +32,7 @@ export interface ResumePoint {
 export interface ExportSummary {
   readonly records: number;
   readonly consistent: boolean;
+  readonly warnings: End['warnings'];
 }
 
 export async function exportRecords(options: ExportOptions, from?: ResumePoint): Promise<ExportSummary> {
@@ -45,6 +46,7 @@ export async function exportRecords(options: ExportOptions, from?: ResumePoint):
       isConsistent: consistent,
       lines,
       cursor,
+      warnings,
     } = await fetchPage({ type, id, cursor: last?.cursor });
     if (header !== undefined && header.cluster !== cluster)
       throw new CliError(
@@ -63,13 +65,14 @@ export async function exportRecords(options: ExportOptions, from?: ResumePoint):
       id,
     };
     const records = (last?.records ?? 0) + lines.length;
-    last = cursor === undefined ? { record: 'end', records } : { record: 'checkpoint', records, cursor };
+    last =
+      cursor === undefined ? { record: 'end', records, warnings } : { record: 'checkpoint', records, cursor };
     await append(
       [...(isFirst ? [JSON.stringify(header)] : []), ...lines, JSON.stringify(last), ''].join('\n'),
     );
     onProgress(records);
   }
-  return { records: last.records, consistent: header?.consistent === true };
+  return { records: last.records, consistent: header?.consistent === true, warnings: last.warnings };
 }
 
 /** Finds the last checkpoint of an unfinished file. Resolves with undefined if not even the first page is whole. */

@@ -40,7 +40,7 @@ export async function runExport(command: Command, endpoint: AdminClient, shell: 
       );
     throw toCliError(error);
   }
-  const { records, consistent } = summary;
+  const { records, consistent, warnings = [] } = summary;
   if (id !== undefined && records === 0) {
     await files.rm(file);
     throw new CliError(`Nothing is stored for ${type}/${id}.`, exitCode.problem);
@@ -48,6 +48,7 @@ export async function runExport(command: Command, endpoint: AdminClient, shell: 
   shell.print(
     `${isJson ? JSON.stringify({ file, ...summary }) : `Exported ${formatRecords(records)} to ${file}.`}\n`,
   );
+  for (const warning of warnings) shell.printError(`Warning: ${sanitizeText(warning)}\n`);
   if (!consistent && id === undefined)
     shell.printError(
       'The cluster was running, so the entities are from different moments. To move data, restart all nodes with ACTOR_MAINTENANCE=1 and export again.\n',
