@@ -56,7 +56,7 @@ export async function readExportPage(scope: TransferScope, request: ExportReques
 export function requireSameFingerprint(before: string, now: string): void {
   if (before !== now)
     throw transferRefused(
-      "This export can't be continued, because the cluster has changed since it began: a node has joined, left or restarted in maintenance mode, or the entity types differ. Start a new export.",
+      "This export can't be continued, because the cluster has changed since it began: a node has joined, left or restarted in maintenance mode, or the entity types differ. Delete the unfinished file, and export again.",
     );
 }
 
