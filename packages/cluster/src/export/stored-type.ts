@@ -7,6 +7,7 @@ import type { EntityTypeStore } from '../entities/entity-type-store.ts';
 import type { Replacement } from '../entities/state-loader.ts';
 import { decodeOutboxMarker, type HandledMessage, type OutboxMetadata } from '../outbox/outbox-marker.ts';
 import { outboxMarkerPrefix } from '../persistence/state-format.ts';
+import { retryStoreCall } from '../store-calls.ts';
 import type { LineCodec } from './line-codec.ts';
 
 export interface StoredType {
@@ -29,10 +30,13 @@ export interface StoredType {
 export const transferRefused = (why: string): ActorError =>
   new ActorError('ACTOR_CONFIG_INVALID', why, { outcome: 'none' });
 
-/** Reads a key without taking it from its owner. */
-export function readKey({ name, typeStore }: StoredType, key: string): Promise<StoredState> {
+/**
+ * Reads a key without taking it from its owner. It retries, because a slow store can reject some of the many reads that
+ * a page or a batch starts at once, and would do so again if the operator repeated the command.
+ */
+export function readKey({ name, typeStore, runtime }: StoredType, key: string): Promise<StoredState> {
   const { read } = typeStore.store;
-  if (read !== undefined) return read(key);
+  if (read !== undefined) return retryStoreCall(runtime, () => read(key));
   throw transferRefused(`The store of "${name}" can't be exported, because it has no "read" method.`);
 }
 

@@ -11,7 +11,7 @@ import { KeyWriter, type WriteTarget } from './key-writer.ts';
 import type { DataRecord, EntityRecord, EventRecord, MessageRecord } from './records.ts';
 import type { ImportRequest } from './requests.ts';
 import { ShardListChanges } from './shard-lists.ts';
-import type { StoredType } from './stored-type.ts';
+import { readKey, type StoredType } from './stored-type.ts';
 
 export interface TypeImportOptions {
   readonly type: StoredType;
@@ -101,9 +101,8 @@ export class TypeImport {
 
   async #openCopy(encoder: EntityEncoder): Promise<EntityCopy> {
     const { type, request } = this.#options;
-    const { read } = type.typeStore.store;
-    if (request.isCheck && read !== undefined)
-      return new EntityCopy(type, encoder, request.exportId, { stored: await read(encoder.key) });
+    if (request.isCheck && type.typeStore.store.read !== undefined)
+      return new EntityCopy(type, encoder, request.exportId, { stored: await readKey(type, encoder.key) });
     const writer = await KeyWriter.open(this.#targetOf(encoder));
     return new EntityCopy(type, encoder, request.exportId, {
       stored: writer.stored,
@@ -138,7 +137,7 @@ export class TypeImport {
     if (request.isCheck) {
       encoder.encodeAsSnapshot(record, encoder.outboxMarkers(record));
       if (!request.replace && typeStore.store.read !== undefined)
-        requireFree(await typeStore.store.read(encoder.key));
+        requireFree(await readKey(type, encoder.key));
       return;
     }
     const write = async (epoch?: number): Promise<StateTimes | undefined> => {

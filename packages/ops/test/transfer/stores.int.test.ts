@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { type ClusterConfig, replicatedState } from '@actor/cluster';
-import { memoryStateStore, reliable, type StateStore, type StateStoreFactory } from '@actor/core';
+import { ActorError, memoryStateStore, reliable, type StateStore, type StateStoreFactory } from '@actor/core';
 import { postgres } from '@actor/postgres';
 import { fileStorage, raft } from '@actor/raft';
 import { lmdbStateStore } from '@actor/storage-lmdb';
@@ -254,6 +254,26 @@ test('a store that encrypts values exports them in plain text, and one without a
   );
   expect((await target.ops(['import', join(folder, 'secret.jsonl'), '--allow-inconsistent'])).code).toBe(0);
   expect((await target.cluster.exportPage({})).lines[0]).toContain('"extra":"a secret"');
+});
+
+test('an import and an export read a key again if an overloaded store has rejected the read', async () => {
+  const folder = createFolder();
+  const source = await startShop(memoryStateStore(), {}, false);
+  await source.carts.get('ann').ask.put(1);
+  await source.ops(['export', join(folder, 'first.jsonl')]);
+  let reads = 0;
+  const overloaded = wrap(memoryStateStore(), (inner) => ({
+    read: (key) =>
+      key === 'cart/ann' && (reads += 1) % 2 === 1
+        ? Promise.reject(new ActorError('ACTOR_STORAGE_UNAVAILABLE', 'No connection is free.'))
+        : (inner.read as NonNullable<StateStore['read']>).call(inner, key),
+  }));
+  const { ops } = await startShop(overloaded, { maintenance: true }, false);
+  expect(await ops(['import', join(folder, 'first.jsonl'), '--allow-inconsistent'])).toMatchObject({
+    code: 0,
+  });
+  expect(await ops(['export', join(folder, 'second.jsonl')])).toMatchObject({ code: 0 });
+  expect(comparable(join(folder, 'second.jsonl'))).toEqual(comparable(join(folder, 'first.jsonl')));
 });
 
 test('a store that could hide entities is not exported', async () => {
