@@ -32,6 +32,20 @@ function stringify(value: unknown): string {
   return `{${fields.map(([name, one]) => `${JSON.stringify(name)}:${stringify(one)}`).join(',')}}`;
 }
 
+/** Matches a tagged date. After `"$object":`, it is an object of the application that only looks like one. */
+const taggedDatePattern = /("\$object"\s*:\s*)?\{\s*"\$date"\s*:\s*"([^"]*)"\s*\}/g;
+const isoDatePattern = /^([+-]\d\d)?\d{4}-\d\d-\d\d(T[\d:.]+(Z|[+-]\d\d:?\d\d))?$/;
+
+/** Rejects a date that someone has typed in another form, which `Date` would guess at or turn into an invalid date. */
+function requireIsoDates(line: string): void {
+  for (const { 1: wrapper, 2: text = '', index } of line.matchAll(taggedDatePattern))
+    // oxlint-disable-next-line no-restricted-globals -- this parses a value, and reads no clock
+    if (wrapper === undefined && (!isoDatePattern.test(text) || Number.isNaN(Date.parse(text))))
+      throw new TypeError(
+        `the "$date" at column ${index + 1} must have the form "2026-01-31T09:00:00.000Z", with its time zone`,
+      );
+}
+
 export interface LineCodecOptions {
   /** The serializer of the node. */
   readonly serializer: Serializer;
@@ -55,6 +69,7 @@ export class LineCodec {
 
   /** @throws if the line is not a valid record. */
   parseLine(line: string): DataRecord {
+    requireIsoDates(line);
     return requireRecord(this.#json.decode(Buffer.from(line)));
   }
 

@@ -95,18 +95,26 @@ test('a bad line is reported with its number and cause, and nothing is imported'
     ['', 'The file is empty'],
     [good, 'Line 1: this is not the header'],
     [fileOf(good).replace('"version":1', '"version":2'), 'Line 1: the file has format version 2'],
+    [fileOf(good).replace('"version":1', '"version":"1"'), 'Line 1: "version" must be the number 1'],
     [`${header}\n${good}\n`, 'Line 2: the file ends here without its "end" record'],
     [`${header}\r\n\r\n${good.slice(0, 30)}`, 'Line 3: invalid JSON'],
     [fileOf(good) + fileOf(good), 'Line 4: the file continues after its "end" record'],
     [fileOf(good, good).replace(`${good}\n`, ''), 'Line 3: the export wrote 2 records, but the file has 1'],
     [Buffer.from(fileOf(good, cart('ä')), 'latin1'), 'Line 3: the text is not valid UTF-8'],
     [fileOf(good, '[1]'), 'Line 3: each line must be one JSON object'],
-    [fileOf(cart('other'), item), 'Line 3: this "item" record must follow the "entity" record of cart/good'],
+    [
+      fileOf(cart('other'), item),
+      'Line 3: this "item" record must follow the "entity" record of cart/good, but it follows that of "cart/other"',
+    ],
     [fileOf(good, item), 'Line 3: the "entity" record of cart/good needs the field "items"'],
     [fileOf(good, cart('b').replace('"state"', '"stat"')), 'Line 3: "stat" is not a known field'],
     [fileOf(good, cart('b').replace('"id":"b"', '"id":7')), 'Line 3: "id" must be a well-formed string'],
     [fileOf(good, cart('b').replace('"cart"', '"carts"')), 'Line 3: This node hosts no entity type "carts"'],
     [fileOf(good, cart('b', { $nope: 'x' })), 'Line 3: unknown tag "$nope"'],
+    ...['31.01.2026', '01/02/2026', '2026-01-31T09:00:00', '2026-13-01'].map(
+      ($date) =>
+        [fileOf(good, cart('b', { $date })), 'Line 3: the "$date" at column 79 must have the form'] as const,
+    ),
     [
       fileOf(good, '{"record":"entity","type":"cart","id":"b","reminders":{"value":[{}]}}'),
       'Line 3: "reminders.value[0]" must be a reminder',

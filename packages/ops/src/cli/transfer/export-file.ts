@@ -48,10 +48,11 @@ export function requireHeader(record: Readonly<Record<string, unknown>>, line: n
   const { format, version, exportId, consistent } = record;
   if (record['record'] !== 'header' || format !== formatName)
     throw lineError(line, 'this is not the header with which "actor-ops export" starts a file');
+  if (typeof version !== 'number') throw lineError(line, `"version" must be the number ${formatVersion}`);
   if (version !== formatVersion)
     throw lineError(
       line,
-      `the file has format version ${JSON.stringify(version)}, and this release reads version ${formatVersion}. Upgrade @actor/ops and @actor/cluster`,
+      `the file has format version ${version}, and this release reads version ${formatVersion}. Upgrade @actor/ops and @actor/cluster`,
     );
   if (typeof exportId !== 'string' || !/^[\w-]{1,64}$/.test(exportId))
     throw lineError(line, '"exportId" must have 1 to 64 letters, digits, "-" or "_"');

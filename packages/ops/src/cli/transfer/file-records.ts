@@ -88,11 +88,14 @@ function requirePartOf(
   { record, type, id }: Fields,
   line: number,
 ): void {
-  if (entity === undefined || entity.type !== type || entity.id !== id)
+  if (entity === undefined || entity.type !== type || entity.id !== id) {
+    // The quotes show a stray space.
+    const instead = entity && `, but it follows that of ${JSON.stringify(`${entity.type}/${entity.id}`)}`;
     throw lineError(
       line,
-      `this "${String(record)}" record must follow the "entity" record of ${String(type)}/${String(id)}`,
+      `this "${String(record)}" record must follow the "entity" record of ${String(type)}/${String(id)}${instead ?? ''}`,
     );
+  }
   if (record !== 'event' && !entity.hasItems)
     throw lineError(
       line,
