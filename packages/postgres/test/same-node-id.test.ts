@@ -1,67 +1,5 @@
-// Two processes with the same address, such as two containers that both use 127.0.0.1:7000. They
-// share the database, but neither can connect to the other.
-
-import { ClusterManager } from '@actor/cluster';
-import { actor, ask, type Logger, protocol, silentLogger, type TransportFactory } from '@actor/core';
-import { Simulation } from '@actor/core/testkit';
-import { memory, memoryFabric } from '@actor/transport-memory';
 import { expect, test } from 'vitest';
-import { SimulatedDatabase } from './simulated-database.ts';
-
-const leaseMs = 1_000;
-const till = actor(protocol('till', { ping: ask<void, string>() }), { on: { ping: () => 'pong' } });
-const drawer = actor(protocol('drawer', { open: ask() }), { on: { open() {} } });
-
-interface ProcessOptions {
-  readonly clockAheadMs?: number | undefined;
-  readonly nodeName?: string | undefined;
-  readonly leaseMs?: number | undefined;
-  /** How long the process's registrations take to reach the database. They arrive even if it has died by then. */
-  readonly registrationDelayMs?: number | undefined;
-}
-
-/** Creates a transport on a network of its own. Like TCP it can probe ports, so the node registers a process id. */
-const isolatedTransport = (): TransportFactory => (context) =>
-  Object.assign(memory({ fabric: memoryFabric() })(context), { isFree: async () => false });
-
-function createWorld() {
-  const simulation = new Simulation();
-  const database = new SimulatedDatabase();
-  database.begin(simulation);
-  const warnings: string[] = [];
-  const warn = (fields: object | string, message?: string) =>
-    void warnings.push(message ?? (fields as string));
-  const logger: Logger = { ...silentLogger, warn, error: warn, child: () => logger };
-  const launch = (process: string, options: ProcessOptions = {}) => {
-    const { clockAheadMs = 0, nodeName = 'web', registrationDelayMs = 0 } = options;
-    const runtime = Object.assign(simulation.runtime(process), { machine: process });
-    runtime.jump(clockAheadMs);
-    database.appendDelays.set(runtime, (entries) => (entries.includes('"enter"') ? registrationDelayMs : 0));
-    const cluster = new ClusterManager({
-      clusterName: 'shop',
-      nodeName,
-      host: '127.0.0.1',
-      port: 7000,
-      transport: isolatedTransport(),
-      consensus: database.consensus,
-      leaseMs: options.leaseMs ?? leaseMs,
-      runtime,
-      logger,
-    });
-    const tills = cluster.entities(till, { shards: 2 });
-    cluster.entities(drawer, { shards: 2 });
-    const ping = () => simulation.settle(tills.get('a').ask.ping());
-    return { cluster, runtime, ping, started: cluster.start() };
-  };
-  const start = async (process: string, options?: ProcessOptions) => {
-    const launched = launch(process, options);
-    await simulation.settle(launched.started);
-    return launched;
-  };
-  return { simulation, database, launch, start, warnings };
-}
-
-const holdsLease = (cluster: ClusterManager): boolean => (cluster.inspect().ownership?.leaseLeftMs ?? 0) > 0;
+import { createWorld, holdsLease, leaseMs } from './same-address-world.ts';
 
 test.each([
   ['the older process', 0],
@@ -90,6 +28,15 @@ test('a process does not evict nodes because another process with its node id is
   await start('other', { clockAheadMs: -60_000 });
   await simulation.advance(3 * leaseMs);
   expect(warnings).toEqual([expect.stringContaining('a newer process with this node id is registered')]);
+});
+
+test('a newer process whose clock is behind fails even if its slow heartbeats often find no leader', async () => {
+  const { simulation, start } = createWorld();
+  const older = await start('older', { leaseMs: leaseMs / 2 });
+  await older.ping();
+  const newer = await start('newer', { clockAheadMs: -2_000, leaseMs: 3 * leaseMs });
+  await simulation.advance(30 * leaseMs);
+  expect([older.cluster.status(), newer.cluster.status()]).toEqual(['running', 'failed']);
 });
 
 test('a process that restarts after a crash is not mistaken for a duplicate', async () => {

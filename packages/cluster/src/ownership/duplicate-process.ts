@@ -33,7 +33,7 @@ export class DuplicateDetector {
   readonly #options: DuplicateDetectorOptions;
   #supersedes = 0;
   /** The newer process that blocks this one's registration, and for how long it has done so in one term. */
-  #conflict: { incarnation: number; term: number | undefined; waitedMs: number } | undefined;
+  #conflict: { incarnation: number; term: number; waitedMs: number } | undefined;
 
   constructor(options: DuplicateDetectorOptions) {
     this.#options = options;
@@ -72,9 +72,8 @@ export class DuplicateDetector {
   /**
    * Records that the table rejected a registration because a newer process is registered. Returns true if that
    * process may be dead, so that the caller should retry after `retryMs`. Otherwise calls `onReplaced`.
-   * @param term - The current term, or undefined if there is no leader.
    */
-  shouldRetry(incarnation: number, term: number | undefined, retryMs: number): boolean {
+  shouldRetry(incarnation: number, term: number, retryMs: number): boolean {
     const { longestLeaseMs, logger, onReplaced } = this.#options;
     const newer = this.#recordsOfThisNode().find((host) => host.incarnation === incarnation);
     const before = this.#conflict;
@@ -83,8 +82,8 @@ export class DuplicateDetector {
         { address: newer?.origin },
         'a newer process with this node id is registered; this node stops unless that process turns out to be dead',
       );
-    // Only a leader evicts hosts, and each new leader starts its wait from the beginning.
-    const isSameWait = term !== undefined && before?.term === term && before.incarnation === incarnation;
+    // Each new leader waits for a whole lease again before it evicts a host.
+    const isSameWait = before?.term === term && before.incarnation === incarnation;
     const waitedMs = isSameWait ? before.waitedMs + retryMs : 0;
     this.#conflict = { incarnation, term, waitedMs };
     if (waitedMs < conflictTimeoutInLeases * longestLeaseMs()) return true;

@@ -313,9 +313,8 @@ export class LeaseHolder {
 
   /** @throws {@link ActorError} ACTOR_NAME_TAKEN if the newer incarnation that is registered must be alive. */
   #assertMayRetry(incarnation: number, term: number): void {
-    const { consensus, host } = this.#options;
-    const leaderTerm = consensus.leader() === undefined ? undefined : term;
-    if (this.#duplicates.shouldRetry(incarnation, leaderTerm, registrationRetryMs)) return;
+    const { host } = this.#options;
+    if (this.#duplicates.shouldRetry(incarnation, term, registrationRetryMs)) return;
     const message = `A newer incarnation of the node ${host.nodeId} is already registered. Check that no other process uses the same node id.`;
     throw new ActorError('ACTOR_NAME_TAKEN', message, { details: { incarnation } });
   }

@@ -45,8 +45,8 @@ test('a process registers again only once to report an older process', () => {
 
 test('a rejected process stops only after one leader has kept the newer process for four leases', () => {
   const { detector, successors } = createDetector(newer);
-  const retry = (term: number | undefined): boolean => detector.shouldRetry(newer.incarnation, term, 200);
-  expect([undefined, undefined, undefined, 1, 1, 2, 2].map(retry)).not.toContain(false);
+  const retry = (term: number): boolean => detector.shouldRetry(newer.incarnation, term, 200);
+  expect([1, 1, 2, 2].map(retry)).not.toContain(false);
   expect(successors).toEqual([]);
   expect(retry(2)).toBe(false);
   expect(successors).toEqual([newer]);
