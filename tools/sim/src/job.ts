@@ -39,6 +39,8 @@ export interface Size {
   readonly workflows?: boolean;
   /** True to run only the workload of money transfers, which uses the outbox and collections. */
   readonly transfers?: boolean;
+  /** True to start a node twice, and to restart it with a clock that is behind. Requires PostgreSQL. */
+  readonly duplicates?: boolean;
   /** The features that the ledger simulation leaves out. */
   readonly without?: readonly string[];
   /** The duration of the fault phase, in virtual milliseconds. */
@@ -73,6 +75,7 @@ export function replayCommand({ simulation, seed, size }: Job): string {
   const subscriptions = size?.subscriptions === true ? ' --subscriptions' : '';
   const workflows = size?.workflows === true ? ' --workflows' : '';
   const transfers = size?.transfers === true ? ' --transfers' : '';
+  const duplicates = size?.duplicates === true ? ' --duplicates' : '';
   const without = size?.without === undefined ? '' : ` --without ${size.without.join(',')}`;
-  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${renewals}${images}${tickets}${subscriptions}${workflows}${transfers}${without}`;
+  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${renewals}${images}${tickets}${subscriptions}${workflows}${transfers}${duplicates}${without}`;
 }

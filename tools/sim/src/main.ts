@@ -26,6 +26,7 @@ const usage = `Usage:
   pnpm sim ledger [--seeds N] [--first-seed S | --fresh] [--minutes m]   generated workflows under retries, cancels, deploys and crashes
   pnpm sim ledger --without a,b          disables features: ${features.join(', ')}
   pnpm sim postgres [--seeds N] [--first-seed S | --fresh] [--nodes n] [--minutes m]   processes on a real PostgreSQL, in real time
+  pnpm sim postgres --duplicates         a node is started twice, or restarts with a clock that is behind
   pnpm sim replay FILE                   replays the output of --json or --shrink
   pnpm sim gossip [--nodes n] [--row links]   prints each measurement with its target
   pnpm sim gossip --grid                 measures a grid of stalls, with and without Lifeguard
@@ -49,6 +50,7 @@ const options = {
   tickets: { type: 'boolean' },
   subscriptions: { type: 'boolean' },
   transfers: { type: 'boolean' },
+  duplicates: { type: 'boolean' },
   without: { type: 'string' },
   grid: { type: 'boolean' },
   mutations: { type: 'boolean' },
@@ -90,6 +92,8 @@ async function main(): Promise<boolean> {
     throw new TypeError("--fresh and --first-seed can't be used together.");
   if (values.without !== undefined && simulation !== 'ledger')
     throw new TypeError('--without applies only to "pnpm sim ledger".');
+  if (values.duplicates === true && simulation !== 'postgres')
+    throw new TypeError('--duplicates applies only to "pnpm sim postgres".');
   const firstSeed = values.fresh === true ? randomInt(...freshSeeds) : number('first-seed', 1);
   // In JSON mode, each outcome already contains its seed.
   if (values.fresh === true && values.json !== true)
@@ -130,8 +134,9 @@ const sizeOf = (
     subscriptions,
     workflows,
     transfers,
+    duplicates,
     without,
-  }: Pick<Size, 'mode' | 'renewals' | 'images' | 'tickets' | 'subscriptions' | 'workflows' | 'transfers'> & {
+  }: Omit<Size, 'nodes' | 'without'> & {
     readonly without?: string;
   },
 ): Size => ({
@@ -143,6 +148,7 @@ const sizeOf = (
   ...(subscriptions === undefined ? {} : { subscriptions }),
   ...(workflows === undefined ? {} : { workflows }),
   ...(transfers === undefined ? {} : { transfers }),
+  ...(duplicates === undefined ? {} : { duplicates }),
   ...(without === undefined ? {} : { without: parseFeatures(without) }),
 });
 

@@ -59,6 +59,8 @@ export interface ReadEvent {
 
 export type Report =
   | { readonly kind: 'started' }
+  /** The process has failed because another one uses its node id. */
+  | { readonly kind: 'replaced' }
   | { readonly kind: 'answer'; readonly id: number; readonly value?: unknown; readonly failure?: Failure }
   | { readonly kind: 'holding'; readonly holding: LockInterval }
   | { readonly kind: 'event'; readonly event: ReadEvent }
@@ -77,5 +79,8 @@ export interface NodeOptions {
   readonly subscriptions: { readonly earlyMaxMs: number } | undefined;
   /** Set in runs with money transfers. */
   readonly transfers: { readonly hostsAllTypes: boolean } | undefined;
+  readonly leaseMs?: number | undefined;
+  /** Set if several processes use this node's name. They all advertise this port. */
+  readonly sharedPort?: number | undefined;
   readonly mutant: string | undefined;
 }

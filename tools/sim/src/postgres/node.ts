@@ -25,9 +25,15 @@ const timeoutMs = 5_000;
 const sampleMs = 5;
 /** One in this many `db.save` calls is made to roll back. */
 const rollbackEvery = 10;
+const { leaseMs = 5_000, sharedPort } = given;
 let { aheadMs } = given;
 let isClockSet = false;
-const runtime: Runtime = { ...systemRuntime(), wallMs: () => Date.now() + aheadMs };
+const runtime: Runtime = {
+  ...systemRuntime(),
+  wallMs: () => Date.now() + aheadMs,
+  // Each duplicate stands for a container of its own.
+  ...(sharedPort !== undefined && { machine: `container ${process.pid}` }),
+};
 /** Returns the monotonic time that all processes on the machine share. */
 const machineMs = (): number => Number(process.hrtime.bigint()) / 1e6;
 const report = (one: Report): void => void process.send?.(one);
@@ -83,13 +89,13 @@ const logger: Logger = { ...silentLogger, info: say, warn: say, error: say, chil
 const cluster = new ClusterManager({
   clusterName: 'sim',
   nodeName,
-  leaseMs: 5_000,
+  leaseMs,
   runtime,
   logger,
   ...(subscriptions && eagerBalancing),
   discovery: asyncCommitDb.discovery,
   consensus: asyncCommitDb.consensus,
-  transport: tcp({ insecure: true }),
+  transport: tcp({ insecure: true, ...(sharedPort !== undefined && { advertise: { port: sharedPort } }) }),
 });
 const registers = cluster.entities(register, { shards: 8, store: db.state });
 const ledgers = cluster.entities(ledger, { shards: 8, store: db.state });
@@ -222,8 +228,9 @@ async function follow(): Promise<never> {
 /** Reports the cause if the node fails, because the errors of its rejected calls don't include it. */
 async function reportFailure(): Promise<void> {
   for await (const event of cluster.events()) {
-    if (event.kind === 'status-changed' && event.status === 'failed')
-      report({ kind: 'broken', why: `${nodeName} has failed: ${event.error?.stack}` });
+    if (event.kind !== 'status-changed' || event.status !== 'failed') continue;
+    if (sharedPort !== undefined && event.error?.code === 'ACTOR_NAME_TAKEN') report({ kind: 'replaced' });
+    else report({ kind: 'broken', why: `${nodeName} has failed: ${event.error?.stack}` });
   }
 }
 

@@ -3,17 +3,18 @@
 // faults but not the exact run.
 import { setTimeout as pause } from 'node:timers/promises';
 import { drawFaults, type FaultSchedule, RandomStream } from '@actor/core/testkit';
-import { type Job, type Outcome, replayCommand } from '../job.ts';
+import type { Job, Outcome } from '../job.ts';
 import { SubscriptionClients } from '../subscriptions/subscription-clients.ts';
 import { TicketClients } from '../tickets/ticket-clients.ts';
 import { TransferClients } from '../transfers/transfer-clients.ts';
 import { consensusKinds, allKinds, Clients, ticketKinds } from './clients.ts';
+import { simulateDuplicates } from './duplicate-run.ts';
 import { type DatabaseFault, habits } from './faults.ts';
 import { Group } from './group.ts';
 import { Invariants } from './invariants.ts';
+import { describeViolations, until, waitForAllKinds } from './verdict.ts';
 import { clockErrorsOf, withOneWrongClock } from './wrong-clock.ts';
 
-const shownMax = 5;
 const startMaxMs = 60_000;
 /**
  * The time allowed for recovery. An unresponsive connection is abandoned after 8 s, and a lease expires after
@@ -23,6 +24,7 @@ const recoveryMaxMs = 20_000;
 
 export async function simulatePostgres(job: Job): Promise<Outcome> {
   const { seed, size = {}, isTold, mutant } = job;
+  if (size.duplicates === true) return simulateDuplicates(job);
   const { nodes = 3, clients: count = 6, faultsMs = 12_000 } = size;
   const names = Array.from({ length: nodes }, (_, at) => `node-${at + 1}`);
   const { hasSubscriptions, hasTransfers, schedule } = planOf(job, names, faultsMs);
@@ -88,7 +90,7 @@ export async function simulatePostgres(job: Job): Promise<Outcome> {
     traceHash: '',
     stats,
     counts: transfers.counts,
-    failure: violations.length === 0 ? undefined : describe(job, violations, faults),
+    failure: violations.length === 0 ? undefined : describeViolations(job, violations, faults),
     ...(isTold === true ? { story } : {}),
   };
 }
@@ -122,36 +124,4 @@ async function injectFaults(group: Group, { faults }: FaultSchedule<DatabaseFaul
   });
   await Promise.all(injected);
   await until(() => group.areAllRunning, startMaxMs, 'not all nodes have restarted');
-}
-
-/** Waits until a call of every kind that started after `sinceMs` has succeeded. */
-async function waitForAllKinds(
-  clients: Clients,
-  sinceMs: number,
-  withinMs: number,
-  when: string,
-): Promise<void> {
-  const missing = (): string => clients.missingSince(sinceMs).join(', ');
-  await until(
-    () => missing() === '',
-    withinMs,
-    () => `no ${missing()} succeeds within ${Math.round(withinMs)} ms ${when}`,
-  );
-}
-
-async function until(isTrue: () => boolean, withinMs: number, why: string | (() => string)): Promise<void> {
-  const endMs = performance.now() + withinMs;
-  while (!isTrue()) {
-    if (performance.now() > endMs) throw new Error(typeof why === 'string' ? why : why());
-    await pause(20);
-  }
-}
-
-function describe(job: Job, violations: readonly string[], faults: number): string {
-  return [
-    `Seed ${job.seed} violates the invariants of a cluster on PostgreSQL:`,
-    ...violations.slice(0, shownMax).map((text) => `  ${text}`),
-    `  ${faults} faults.`,
-    `  To run it again: ${replayCommand(job)}`,
-  ].join('\n');
 }
