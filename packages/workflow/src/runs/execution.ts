@@ -2,7 +2,7 @@
 // node is below its maximum number of concurrent steps (`stepsMax`), and the step's concurrency or rate
 // limit, if any, has granted it a slot. Until then it can be withdrawn without any effect.
 
-import type { Logger, Timer } from '@actor/core';
+import { isActorError, type Logger, type Timer } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import type { Scheduler } from '../history/scheduler.ts';
 import type { Task } from '../history/scheduler-types.ts';
@@ -362,7 +362,11 @@ export class StepExecution {
       Math.floor(runtime.wallMs()),
       runtime.random(),
     );
-    if ('error' in outcome)
-      this.#owner.log.warn({ err: outcome.error, step: name, attempt, retryMs }, 'a step failed');
+    if (!('error' in outcome)) return;
+    const { error } = outcome;
+    // A refusal is a normal reply. If the workflow doesn't catch it, the stuck run is reported.
+    if (isActorError(error, 'ACTOR_REFUSED') && retryMs === undefined)
+      this.#owner.log.info({ step: name, refusal: error.refusal?.name }, 'a step was refused');
+    else this.#owner.log.warn({ err: error, step: name, attempt, retryMs }, 'a step failed');
   }
 }
