@@ -15,6 +15,7 @@ if (lost) {
 }
 
 const { ADMIN_PORT, ADMIN_TOKEN } = process.env;
+process.env.ACTOR_OPS_COMMAND = 'node ops.js';
 process.env.ACTOR_OPS_URL ||= `http://127.0.0.1:${ADMIN_PORT || 9464}`;
 process.env.ACTOR_OPS_TOKEN ||= ADMIN_TOKEN || '';
 await import(new URL(manifest.bin['actor-ops'], import.meta.resolve('@actor/ops/package.json')).href);

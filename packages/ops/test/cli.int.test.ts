@@ -147,6 +147,9 @@ describe('the command line', () => {
     const execCli = (...args: readonly string[]) =>
       promisify(execFile)(process.execPath, [program, ...args], { env: { ACTOR_OPS_URL: url } });
     expect((await execCli('--help')).stdout).toContain('npx @actor/ops status');
+    const env = { ACTOR_OPS_COMMAND: 'node ops.js' };
+    const wrapped = await promisify(execFile)(process.execPath, [program, '--help'], { env });
+    expect(wrapped.stdout).toMatch(/node ops\.js +status/);
     await expect(execCli('nothing')).rejects.toMatchObject({ code: 2, stdout: '' });
     await expect(execCli('status')).rejects.toMatchObject({
       code: 3,

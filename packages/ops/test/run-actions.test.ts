@@ -55,6 +55,7 @@ test('a bulk cancel skips a run that is no longer in the listed state', async ()
 test.each([
   ['workflows cancel order 7 --all', '--all takes no ID'],
   ['workflows cancel order --all --error=', '--error needs the text'],
+  ['workflows list order --state=cancelled --error=money', 'has no error'],
   ['workflows cancel order --all --limit=5', '--limit is not an option'],
   ['workflows cancel order --all --state=done', 'has already finished'],
   ['workflows retry order 7 --error=bank', '--error is not an option'],

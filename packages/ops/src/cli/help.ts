@@ -1,6 +1,6 @@
 // The text of `--help`.
 
-export const help = `Inspect and manage a cluster through the admin endpoint of any of its nodes.
+const help = `Inspect and manage a cluster through the admin endpoint of any of its nodes.
 
   npx @actor/ops status        show problems, nodes and their components
   npx @actor/ops top           show live activity, refreshed every two seconds (q quits)
@@ -20,8 +20,8 @@ export const help = `Inspect and manage a cluster through the admin endpoint of 
   npx @actor/ops set NODE NAME=VALUE…      change settings of NODE until its process exits
   npx @actor/ops set-cluster NAME=VALUE…   change leaseMs or electionTimeoutMs on all nodes
   npx @actor/ops upgrade                   switch the stores to the current format (no rollback)
-  npx @actor/ops backup FILE               save a backup of a running Raft cluster; needs the
-                                           backupToken of admin() as the token
+  npx @actor/ops backup FILE               save a backup of a running Raft cluster; needs a
+                                           token with the backup permission
   npx @actor/ops resume                    start the reminders and workflows of a paused cluster
   npx @actor/ops export FILE               write all stored data to FILE, as JSON Lines
   npx @actor/ops import FILE               check FILE, and write it to the cluster's stores
@@ -76,3 +76,7 @@ Exit codes:
   3    the endpoint did not respond, or rejected the request
   130  interrupted
 `;
+
+/** @param command - How the user starts the CLI, if an application's script wraps it. */
+export const formatHelp = (command: string | undefined): string =>
+  command ? help.replaceAll('npx @actor/ops', () => command.padEnd('npx @actor/ops'.length)) : help;

@@ -4,7 +4,7 @@ import { type Command, readArguments } from './arguments.ts';
 import { runBackup, runResume } from './backup.ts';
 import { dev } from './dev.ts';
 import { AdminClient } from './admin-client.ts';
-import { help } from './help.ts';
+import { formatHelp } from './help.ts';
 import { type WatchEvent, diffReports } from './watch-events.ts';
 import { runOutboxCommand } from './outbox.ts';
 import { pollReports } from './poll.ts';
@@ -21,7 +21,7 @@ import { raftGroups } from '../page/raft-groups.ts';
 
 export async function run(args: readonly string[], shell: Shell): Promise<number> {
   if (args.length === 0) {
-    shell.printError(help);
+    shell.printError(formatHelp(shell.env['ACTOR_OPS_COMMAND']));
     return exitCode.usageError;
   }
   try {
@@ -29,7 +29,7 @@ export async function run(args: readonly string[], shell: Shell): Promise<number
     if (args[0] === 'dev' && args[1] !== '--help') return await dev(args.slice(1), shell);
     const command = readArguments(args, shell.env);
     if (command !== undefined) return await execute(command, shell);
-    shell.print(help);
+    shell.print(formatHelp(shell.env['ACTOR_OPS_COMMAND']));
     return exitCode.ok;
   } catch (error) {
     // An interrupted command must not look like a success.

@@ -116,6 +116,10 @@ function parseFilter(kind: string, { state = 'stuck', error }: OptionValues): Ru
     throw usageError(`--state must be one of ${runStates.join(', ')}, not "${state}".`);
   // Reject an empty `--error`, which would match every run. It usually comes from an unset shell variable.
   if (error?.trim() === '') throw usageError('--error needs the text to search for.');
+  if (error !== undefined && (state === 'done' || state === 'cancelled'))
+    throw usageError(
+      `A run that is ${state} has no error. "workflows show" prints its result or its reason.`,
+    );
   return { kind, state, error };
 }
 
