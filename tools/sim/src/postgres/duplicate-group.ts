@@ -67,8 +67,9 @@ export class DuplicateGroup {
       await previous.process.kill();
     }
     for (const plan of step.processes) await this.#startDuplicate(previous?.aheadMs ?? 0, plan);
+    // A busy machine needs many seconds to start a process, which must not count as time to recover.
+    await Promise.all(this.survivors.map(({ process }) => process.started));
     const [oldest] = this.survivors;
-    await oldest?.process.started.catch(() => {});
     if (oldest !== undefined) await this.#injectFault(oldest, step);
   }
 

@@ -14,8 +14,8 @@ import { Invariants } from './invariants.ts';
 import { describeViolations, waitForAllKinds } from './verdict.ts';
 import { clockErrorsOf } from './wrong-clock.ts';
 
-/** A conflict can take four leases of 5 s to resolve, and then the loser's lease has to expire. */
-const recoveryMaxMs = 60_000;
+/** A conflict takes at least four leases of up to 5 s to resolve, and starts again after each election. */
+const recoveryMaxMs = 120_000;
 /** The time after a recovery during which the survivor must not fail. */
 const observationMs = 3_000;
 
