@@ -65,9 +65,9 @@ test.each(isAll ? [...runs, ...moreRuns] : runs)(
   timeoutMs,
 );
 
-const hasEtcd = !run(process.execPath, '../etcd.mjs').includes('"why"');
+const hasEtcd = !run(process.execPath, '../servers/etcd.mjs').includes('"why"');
 
-const hasPostgres = !run(process.execPath, '../postgres.mjs').includes('"why"');
+const hasPostgres = !run(process.execPath, '../servers/postgres.mjs').includes('"why"');
 
 const comparisons: readonly (readonly [string, string, readonly string[]])[] = [
   ['local', 'pingPong', ['nact', 'comedy']],
