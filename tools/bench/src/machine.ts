@@ -29,6 +29,10 @@ export function machine(): string {
     'socket.io',
     '@dbos-inc/dbos-sdk',
     'pg-boss',
+    'bullmq',
+    'graphile-worker',
+    'fastify',
+    'pg',
   ];
   const gib = (totalmem() / 2 ** 30).toFixed(0);
   return [

@@ -10,16 +10,18 @@ import { outbox } from './outbox/section.ts';
 import { indexedSaves, pages, postgres } from './postgres/section.ts';
 import { raft, raftInOneProcess } from './raft/section.ts';
 import { remote } from './remote/section.ts';
+import { requestOnOneNode, requestOnThreeNodes } from './request/section.ts';
 import { withBaselineCheckout, type Section } from './section.ts';
 import { storage } from './storage/section.ts';
 import { table } from './table.ts';
 import { threads } from './threads/section.ts';
 import { run, type RunOptions } from './runner.ts';
 import { views, web } from './web/section.ts';
-import { workflow } from './workflow/section.ts';
+import { jobs, workflow } from './workflow/section.ts';
 import { cpuTimeVariable } from './workload.ts';
 
 const sections: Readonly<Record<string, readonly Section[]>> = {
+  request: [requestOnOneNode, requestOnThreeNodes],
   local: [local],
   remote: [remote],
   raft: [raft, raftInOneProcess],
@@ -31,8 +33,10 @@ const sections: Readonly<Record<string, readonly Section[]>> = {
   outbox: [outbox],
   threads: [threads],
   web: [web, views],
-  workflow: [workflow],
+  workflow: [workflow, jobs],
   all: [
+    requestOnOneNode,
+    requestOnThreeNodes,
     local,
     remote,
     raft,
@@ -47,11 +51,12 @@ const sections: Readonly<Record<string, readonly Section[]>> = {
     web,
     views,
     workflow,
+    jobs,
   ],
 };
 
 const usage =
-  'Usage: pnpm bench [local|remote|raft|storage|cluster|postgres|index|find|outbox|threads|web|workflow|all] [--quick] [--only <workload>] [--column <name>]… [--rounds <n>] [--round-ms <ms>] [--processor-time] [--against <folder>] [--profile <folder>]';
+  'Usage: pnpm bench [request|local|remote|raft|storage|cluster|postgres|index|find|outbox|threads|web|workflow|all] [--quick] [--only <workload>] [--column <name>]… [--rounds <n>] [--round-ms <ms>] [--processor-time] [--against <folder>] [--profile <folder>]';
 
 function parseCommandLine() {
   try {
@@ -78,9 +83,14 @@ function parseCommandLine() {
     });
     const [sectionName = 'all'] = positionals;
     const chosen = sections[sectionName];
+    const names = chosen?.flatMap(({ workloads }) => workloads.map(({ name }) => name));
     if (values.help) console.log(usage);
     else if (values['processor-time'] && sectionName !== 'local')
       throw new TypeError('--processor-time is supported only for the local section.');
+    else if (names?.some((name) => name.includes(values.only)) === false)
+      throw new TypeError(
+        `No workload matches "${values.only}". Use one of: ${[...new Set(names)].join(', ')}.`,
+      );
     else if (chosen !== undefined) return { values, chosen };
     else
       throw new TypeError(
@@ -121,6 +131,7 @@ for (const section of chosen) {
       .filter(({ name }) => name.includes(values.only))
       .map((workload) => (values.quick ? { ...workload, repeats: 1 } : workload)),
   };
+  if (narrowed.workloads.length === 0) continue;
   const scores = await run(narrowed, runOptions, (name) => console.error(`… ${name}`));
   console.log(`\n${table(narrowed, scores, runOptions.rounds)}\n`);
 }

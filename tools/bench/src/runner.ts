@@ -89,14 +89,9 @@ export async function run(
   onWorkload: (name: string) => void,
 ): Promise<Scores> {
   const scores = new Map<string, ReadonlyMap<string, Score>>();
-  const end = await section.prepare?.();
-  try {
-    for (const workload of section.workloads) {
-      onWorkload(`${section.title}: ${workload.measures[0]?.label ?? workload.name}`);
-      scores.set(workload.name, await runWorkload(section, workload, options));
-    }
-  } finally {
-    await end?.();
+  for (const workload of section.workloads) {
+    onWorkload(`${section.title}: ${workload.measures[0]?.label ?? workload.name}`);
+    scores.set(workload.name, await runWorkload(section, workload, options));
   }
   return scores;
 }

@@ -46,7 +46,7 @@ export interface Column extends Omit<Assignment, 'workload' | 'warmUpMs'> {
 interface Comparison {
   readonly of: string;
   readonly to: string;
-  /** The target ratio, for measures where higher is better. */
+  /** The target ratio, for measures where higher is better. A ratio to `floor` defaults to the measure's goal. */
   readonly goal?: number;
 }
 
@@ -54,8 +54,6 @@ export interface Section {
   readonly title: string;
   /** The module that runs in each contender's process. */
   readonly process: URL;
-  /** Starts any resources that the contenders share, and returns a function that stops them. */
-  readonly prepare?: () => Promise<() => Promise<void>>;
   readonly columns: readonly Column[];
   readonly workloads: readonly Workload[];
   readonly comparisons: readonly Comparison[];
@@ -90,6 +88,29 @@ export const callerWorkload = (
     ],
   };
 };
+
+/** Defines the costs of one operation, summed over all server processes, including the database's. */
+export const costMeasures = (
+  label: string,
+  goals: { processorMs?: Goal; walBytes?: Goal } = {},
+): Measure[] => [
+  {
+    key: 'processorMs',
+    label: `${label}, CPU time`,
+    unit: 'µs',
+    scale: 0.001,
+    better: 'less',
+    ...(goals.processorMs && { goal: goals.processorMs }),
+  },
+  {
+    key: 'walBytes',
+    label: `${label}, WAL`,
+    unit: 'bytes',
+    scale: 1,
+    better: 'less',
+    ...(goals.walBytes && { goal: goals.walBytes }),
+  },
+];
 
 /**
  * Returns the section with an extra column for each of this project's columns, which runs the built checkout

@@ -100,7 +100,8 @@ function variantTable(section: Section, scores: Scores): string {
     `${measure.label}, ${measure.unit}`,
     ...columns.map(({ name }) => formatFigure(figureFor(name))),
     ...section.comparisons.map(({ of, to, goal }) => {
-      const wanted = measure.better === 'more' ? goal : undefined;
+      const ownGoal = measure.better === 'more' ? goal : undefined;
+      const wanted = ownGoal ?? (to === 'floor' ? measure.goal?.toFloor : undefined);
       return checkGoal(measure, ratioOf(figureFor(of), figureFor(to)), wanted).text;
     }),
   ]);

@@ -117,13 +117,31 @@ test(
   timeoutMs,
 );
 
-test
-  .skipIf(!hasPostgres)
-  .each([['stepsOne', 'DBOS'], ...(isAll ? [['jobsInBulk', 'pg-boss'] as const] : [])] as const)(
-  'the workflow benchmark %s compares with %s',
-  (workload, peer) => {
-    const [row = {}] = rowsOf(bench('workflow', '--only', workload));
-    for (const name of ['ours', peer]) expect(row[name]).toMatch(/\d/);
+/** Only `BENCH=all` looks for Redis, because the search may download it. */
+const hasRedis = isAll && !run(process.execPath, '../servers/redis.mjs').includes('"why"');
+
+const databaseRuns: readonly Run[] = [
+  ['request', 'httpColdMany', 5, ['ours', 'floor']],
+  ['workflow', 'stepsOne', 4, ['ours', 'DBOS']],
+  [
+    'workflow',
+    'jobsInBulk',
+    6,
+    ['ours', 'floor', ...(isAll ? ['pg-boss'] : []), ...(hasRedis ? ['BullMQ'] : [])],
+  ],
+];
+
+test.skipIf(!hasPostgres).each(databaseRuns)(
+  'the %s benchmark with the filter "%s" prints %i rows of rates and costs for the columns %j',
+  (section, workloads, figures, columns) => {
+    const chosen = columns.flatMap((name) => ['--column', name]);
+    const rows = rowsOf(bench(section, '--only', workloads, ...chosen));
+    expect(rows).toHaveLength(figures);
+    // Only Linux reports the CPU time of other processes.
+    const measured = rows.filter(
+      (row) => process.platform === 'linux' || !Object.values(row).join().includes('CPU'),
+    );
+    for (const row of measured) for (const name of columns) expect(row[name]).toMatch(/[1-9]/);
   },
   timeoutMs,
 );

@@ -4,10 +4,12 @@
 /** The connection pool size of each contender. */
 export const connectionsMax = 10;
 export const stepsOfRun = 10;
+/** The number of concurrent senders of single jobs. */
+export const senders = 32;
 /** The cluster-wide concurrency limit for limited jobs. */
 export const atOnce = 20;
-/** The environment variable with the connection string of the shared server. */
-export const serverVariable = 'BENCH_POSTGRES';
+/** The number of jobs that a worker runs concurrently, which is our default for `stepsMax`. */
+export const concurrency = 100;
 
 export interface Runs {
   /**
@@ -21,7 +23,7 @@ export interface Runs {
 export interface JobOptions {
   readonly isLimited: boolean;
   /** The body of each job. */
-  readonly work: () => void;
+  readonly work: (number: number) => void;
 }
 
 export interface Jobs {
@@ -29,5 +31,12 @@ export interface Jobs {
   enqueue(numbers: readonly number[]): Promise<unknown>;
   /** Returns true if the completion of every started job is persisted. */
   areDone(): Promise<boolean>;
+  /**
+   * Starts to delete the finished jobs, unless completing a job has already deleted it. The first of them was
+   * enqueued `ageMs` ago.
+   */
+  startDeletion?(ageMs: number): Promise<unknown> | void;
+  /** Returns true if no job is stored any more. */
+  areDeleted(): Promise<boolean>;
   stop(): Promise<void>;
 }

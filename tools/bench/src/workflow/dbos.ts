@@ -2,7 +2,9 @@
 import { DBOS } from '@dbos-inc/dbos-sdk';
 import { connectionsMax, type Runs, stepsOfRun } from './contender.ts';
 
-export async function dbosRuns(systemDatabaseUrl: string): Promise<Runs> {
+export async function dbosRuns(connectionString: string): Promise<Runs> {
+  // DBOS requires a user and host in the URL. The socket directory in the query parameters overrides this host.
+  const systemDatabaseUrl = `postgres://actor@localhost/postgres${new URL(connectionString).search}`;
   const run = DBOS.registerWorkflow(
     async (from: number) => {
       let count = from;

@@ -1,95 +1,73 @@
-// The entry point of a contender's process in the workflow benchmark. Each contender gets a new database on
-// the shared server.
-import pg from 'pg';
+// The entry point of a contender's process in the workflow benchmark. Each contender gets its own database
+// server, so that the server's CPU time and log belong to that contender alone.
 import { serveBenchmark } from '../contender-process.ts';
-import { processorMs } from '../growth/meter.ts';
-import { measureCalls, type PreparedWorkload, repeat } from '../workload.ts';
-import { type Jobs, type JobOptions, type Runs, serverVariable, stepsOfRun } from './contender.ts';
+import { withDataDir } from '../on-disk.ts';
+import { Database } from '../postgres/database.ts';
+import { measureCalls, type PreparedWorkload } from '../workload.ts';
+import { type Jobs, type JobOptions, type Runs, senders, stepsOfRun } from './contender.ts';
+import { startCostMeter } from './costs.ts';
+import { jobBenchmark, type JobLoad } from './jobs.ts';
 
 // A process loads only its own contender.
-const runsOf: Readonly<Record<string, (database: string) => Promise<Runs>>> = {
-  ours: async (database) => (await import('./ours.ts')).ourRuns(database),
-  dbos: async (database) => (await import('./dbos.ts')).dbosRuns(database),
+const runsOf: Readonly<Record<string, (connectionString: string) => Promise<Runs>>> = {
+  ours: async (connectionString) => (await import('./ours.ts')).ourRuns(connectionString),
+  dbos: async (connectionString) => (await import('./dbos.ts')).dbosRuns(connectionString),
 };
-const jobsOf: Readonly<Record<string, (database: string, jobOptions: JobOptions) => Promise<Jobs>>> = {
-  ours: async (database, jobOptions) => (await import('./ours.ts')).ourJobs(database, jobOptions),
-  boss: async (database, jobOptions) => (await import('./pg-boss.ts')).bossJobs(database, jobOptions),
+const jobsOf: Readonly<Record<string, (database: Database, options: JobOptions) => Promise<Jobs>>> = {
+  ours: async (database, options) => (await import('./ours.ts')).ourJobs(database, options),
+  boss: async (database, options) => (await import('./pg-boss.ts')).bossJobs(database, options),
+  graphile: async (database, options) => (await import('./graphile.ts')).graphileJobs(database, options),
 };
 
-const burstJobs = 1_000;
 const callersOf: Readonly<Record<string, number>> = { stepsOne: 1, stepsFifty: 50 };
-const sendersOf: Readonly<Record<string, { senders: number; each: number; isLimited: boolean }>> = {
-  jobsSingly: { senders: 50, each: 1, isLimited: false },
-  jobsLimited: { senders: 50, each: 1, isLimited: true },
-  jobsInBulk: { senders: 1, each: burstJobs, isLimited: false },
+const jobLoads: Readonly<Record<string, JobLoad>> = {
+  jobsSingly: { senders, each: 1, burstJobs: 1_000, isLimited: false },
+  jobsOneSender: { senders: 1, each: 1, burstJobs: 200, isLimited: false },
+  jobsLimited: { senders, each: 1, burstJobs: 1_000, isLimited: true },
+  jobsInBulk: { senders: 1, each: 1_000, burstJobs: 1_000, isLimited: false },
 };
 
-async function newDatabase(): Promise<string> {
-  const server = new URL(process.env[serverVariable] ?? '');
-  const client = new pg.Client({ connectionString: server.href });
-  const name = `bench_${process.pid}`;
-  await client.connect();
-  await client.query(`create database ${name}`);
-  await client.end();
-  // DBOS requires a user and host in the URL. The socket directory in the query parameters overrides this
-  // host.
-  return `postgres://actor@localhost/${name}${server.search}`;
-}
-
-function stepBenchmark(runs: Runs, callers: number): PreparedWorkload {
+async function prepareSteps(contender: string, dir: string, callers: number): Promise<PreparedWorkload> {
+  const start = runsOf[contender];
+  if (start === undefined) throw new Error(`The contender "${contender}" has no workflows.`);
+  const database = await Database.start(dir);
+  const runs = await start(database.connectionString);
   return {
     async round(roundMs) {
-      const [beforeMs, done] = [processorMs(), { steps: 0 }];
-      const isRight = (count: number, from: number): boolean => {
-        done.steps += stepsOfRun;
+      const costsPer = await startCostMeter(database);
+      let steps = 0;
+      const isCorrect = (count: number, from: number): boolean => {
+        steps += stepsOfRun;
         return count === from + stepsOfRun;
       };
       const { perSecond = 0 } = await measureCalls(
-        { callers, call: (from) => runs.run(from), isCorrect: isRight },
+        { callers, call: (from) => runs.run(from), isCorrect },
         roundMs,
       );
-      return { perSecond: perSecond * stepsOfRun, processorMs: (processorMs() - beforeMs) / done.steps };
+      return { perSecond: perSecond * stepsOfRun, ...(await costsPer(steps)) };
     },
-    stop: () => runs.stop(),
+    async stop() {
+      await runs.stop();
+      await database.stop();
+    },
   };
 }
 
-/** Runs bursts of jobs. A burst lasts from the first enqueue until the last job's completion is persisted. */
-async function jobBenchmark(
-  start: (work: () => void) => Promise<Jobs>,
-  senders: number,
-  each: number,
-): Promise<PreparedWorkload> {
-  let [sent, worked, allWorked] = [0, 0, (): void => {}];
-  const jobs = await start(() => void (++worked % burstJobs === 0 && allWorked()));
-  const burst = async (): Promise<number> => {
-    const end = sent + burstJobs;
-    const working = new Promise<void>((resolve) => (allWorked = resolve));
-    const sender = async (): Promise<void> => {
-      while (sent < end) await jobs.enqueue(Array.from({ length: each }, () => sent++));
-    };
-    await Promise.all([...Array.from({ length: senders }, sender), working]);
-    for (let isDone = false; !isDone;) isDone = await jobs.areDone();
-    if (worked !== sent) throw new Error(`Enqueued ${sent} jobs, but counted ${worked} executions.`);
-    return burstJobs;
-  };
-  return {
-    async round(roundMs) {
-      const [beforeMs, before] = [processorMs(), sent];
-      const { perSecond } = await repeat(roundMs, burst);
-      return { perSecond, processorMs: (processorMs() - beforeMs) / (sent - before) };
-    },
-    stop: () => jobs.stop(),
-  };
+async function prepareJobs(contender: string, dir: string, load: JobLoad): Promise<PreparedWorkload> {
+  if (contender === 'bullmq') {
+    const [{ RedisServer }, { bullJobs }] = await Promise.all([import('./redis.ts'), import('./bullmq.ts')]);
+    const redis = await RedisServer.start(dir);
+    return jobBenchmark(redis, (options) => bullJobs(redis, options), load);
+  }
+  const start = jobsOf[contender];
+  if (start === undefined) throw new Error(`The contender "${contender}" has no jobs.`);
+  const database = await Database.start(dir);
+  return jobBenchmark(database, (options) => start(database, options), load);
 }
 
-serveBenchmark(async ({ contender, workload }) => {
-  const database = await newDatabase();
-  const [runs, callers] = [runsOf[contender], callersOf[workload]];
-  if (runs !== undefined && callers !== undefined) return stepBenchmark(await runs(database), callers);
-  const [jobs, jobOptions] = [jobsOf[contender], sendersOf[workload]];
-  if (jobs === undefined || jobOptions === undefined)
-    throw new Error(`Unknown contender "${contender}" or workload "${workload}".`);
-  const { senders, each, isLimited } = jobOptions;
-  return jobBenchmark((work) => jobs(database, { isLimited, work }), senders, each);
+serveBenchmark(({ contender, workload }) => {
+  const [callers, load] = [callersOf[workload], jobLoads[workload]];
+  if (callers !== undefined) return withDataDir((dir) => prepareSteps(contender, dir, callers));
+  if (load !== undefined) return withDataDir((dir) => prepareJobs(contender, dir, load));
+  throw new Error(`Unknown workload "${workload}".`);
 });

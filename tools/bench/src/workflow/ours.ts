@@ -1,17 +1,25 @@
 // One node with the defaults of @actor/workflow.
-import { ask, protocol } from '@actor/core';
+import { ask, protocol, type Runtime } from '@actor/core';
 import { postgres } from '@actor/postgres';
 import { type Run, workflow, workflows } from '@actor/workflow';
+import type { Database } from '../postgres/database.ts';
 import { startSingleNode } from '../postgres/node.ts';
 import { atOnce, connectionsMax, type Jobs, type JobOptions, type Runs, stepsOfRun } from './contender.ts';
+import { skippingRuntime } from './skipping-runtime.ts';
 
 const Count = protocol('count', { run: ask<number, number>() });
+/** The default retention of a finished run. */
+const keepMs = 86_400_000;
 
-async function host(connectionString: string, body: (run: Run, input: number) => Promise<number>) {
-  const cluster = await startSingleNode();
+async function host(
+  connectionString: string,
+  body: (run: Run, input: number) => Promise<number>,
+  runtime?: Runtime,
+) {
+  const cluster = await startSingleNode(runtime);
   // One connection is reserved for the cluster.
   const { state: store } = postgres({ connectionString, connectionsMax: connectionsMax + 1 });
-  return { runs: workflows(cluster, workflow(Count, body), { store }), stop: () => cluster.stop() };
+  return { runs: workflows(cluster, workflow(Count, body), { store, keepMs }), stop: () => cluster.stop() };
 }
 
 export async function ourRuns(connectionString: string): Promise<Runs> {
@@ -23,16 +31,22 @@ export async function ourRuns(connectionString: string): Promise<Runs> {
   return { run: (from) => runs.get(crypto.randomUUID()).run(from), stop };
 }
 
-export async function ourJobs(connectionString: string, { isLimited, work }: JobOptions): Promise<Jobs> {
+export async function ourJobs(database: Database, { isLimited, work }: JobOptions): Promise<Jobs> {
   const limit = isLimited ? { name: 'all', atOnce } : undefined;
-  const { runs, stop } = await host(connectionString, async (run, number) => {
-    await run.step('work', work, { limit });
+  const { runtime, skip } = skippingRuntime();
+  const job = async (run: Run, number: number): Promise<number> => {
+    await run.step('work', () => work(number), { limit });
     return number;
-  });
+  };
+  const { runs, stop } = await host(database.connectionString, job, runtime);
   return {
     enqueue: ([first = 0, ...more]) =>
       more.length === 0 ? runs.get(crypto.randomUUID()).start(first) : runs.startAll([first, ...more]),
     areDone: async () => (await runs.find({ where: { state: 'running' }, limit: 1 })).items.length === 0,
+    // Skip to just before the first run expires, so that runs are deleted at the pace at which they ended. A
+    // shorter `keepMs` would measure something else, because it needs an extra write for a tombstone.
+    startDeletion: (ageMs) => skip(keepMs - ageMs),
+    areDeleted: () => database.isEmpty(`actor.entity_index where kind = '${Count.name}'`),
     stop,
   };
 }

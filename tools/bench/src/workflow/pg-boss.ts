@@ -2,31 +2,35 @@
 // after a full batch. The sender wakes them in-process, which avoids polling delays and database
 // notifications.
 import { PgBoss } from 'pg-boss';
-import { atOnce, connectionsMax, type Jobs, type JobOptions } from './contender.ts';
+import type { Database } from '../postgres/database.ts';
+import { atOnce, concurrency, connectionsMax, type Jobs, type JobOptions } from './contender.ts';
 
 const queue = 'count';
 
-export async function bossJobs(connectionString: string, { isLimited, work }: JobOptions): Promise<Jobs> {
-  const boss = new PgBoss({ connectionString, max: connectionsMax });
+export async function bossJobs(database: Database, { isLimited, work }: JobOptions): Promise<Jobs> {
+  const boss = new PgBoss({ connectionString: database.connectionString, max: connectionsMax });
   boss.on('error', (error) => console.error(error));
   await boss.start();
   await boss.createQueue(queue);
-  // Without a limit, match our `stepsMax`. In pg-boss, only a group can have a cluster-wide limit.
-  const batches = isLimited ? { batchSize: atOnce, groupConcurrency: atOnce } : { batchSize: 100 };
-  const worker = await boss.work(
+  // In pg-boss, only a group can have a cluster-wide limit.
+  const batches = isLimited ? { batchSize: atOnce, groupConcurrency: atOnce } : { batchSize: concurrency };
+  const worker = await boss.work<{ number: number }>(
     queue,
     { ...batches, burstWhenBatchFull: true, pollingIntervalSeconds: 0.5 },
-    (jobs) => Promise.resolve(jobs.forEach(work)),
+    (jobs) => Promise.resolve(jobs.forEach(({ data }) => work(data.number))),
   );
   const options = isLimited ? { group: { id: 'all' } } : {};
-  const active = `select from pgboss.job where name = '${queue}' and state = 'active' limit 1`;
+  const stored = `pgboss.job where name = '${queue}'`;
   return {
     async enqueue(numbers) {
       const jobs = numbers.map((number) => ({ data: { number }, ...options }));
       await (jobs.length === 1 ? boss.send(queue, jobs[0]?.data, options) : boss.insert(queue, jobs));
       boss.notifyWorker(worker);
     },
-    areDone: async () => (await boss.getDb().executeSql(active)).rows.length === 0,
+    areDone: () => database.isEmpty(`${stored} and state = 'active'`),
+    // The periodic maintenance of pg-boss also deletes finished jobs in bulk.
+    startDeletion: () => boss.deleteStoredJobs(queue),
+    areDeleted: () => database.isEmpty(stored),
     stop: () => boss.stop({ graceful: false }),
   };
 }

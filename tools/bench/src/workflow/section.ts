@@ -1,47 +1,72 @@
-// Defines the workflow and job benchmarks. All contenders share one PostgreSQL server with default settings,
-// so every commit waits for the disk.
-import { mkdir, mkdtemp, rm } from 'node:fs/promises';
-import { cacheDir } from '../on-disk.ts';
-import { Server } from '../postgres/server.ts';
-import type { Section, Workload } from '../section.ts';
-import { atOnce, serverVariable } from './contender.ts';
+// Defines the workflow and job benchmarks. Every contender waits for the disk before it confirms a write.
+import { callerWorkload, costMeasures, type Measure, type Section, type Workload } from '../section.ts';
+import { atOnce, senders } from './contender.ts';
 
-const row = (name: string, label: string, without: string): Workload => ({
+const entryPoint = new URL('main.js', import.meta.url);
+const rateGoal = { rate: { toPeer: 1 } };
+
+const ownProcessorTime = (label: string): Measure => ({
+  key: 'ownMs',
+  label: `${label}, CPU time of Node.js alone`,
+  unit: 'µs',
+  scale: 0.001,
+  better: 'less',
+});
+
+const stepWorkload = (name: string, label: string): Workload => ({
   name,
   measures: [
-    { key: 'perSecond', label, unit: '1/s', scale: 1, better: 'more', goal: { toPeer: 1 } },
-    {
-      key: 'processorMs',
-      label: 'Node.js CPU time per operation',
-      unit: 'µs',
-      scale: 0.001,
-      better: 'less',
-    },
+    ...callerWorkload(name, label, rateGoal).measures.slice(0, 1),
+    ...costMeasures(label),
+    ownProcessorTime(label),
   ],
-  without: [without],
 });
 
 export const workflow: Section = {
   title: 'Workflows',
-  process: new URL('main.js', import.meta.url),
-  async prepare() {
-    await mkdir(cacheDir, { recursive: true });
-    const dir = await mkdtemp(`${cacheDir}bench-`);
-    const server = await Server.start(dir);
-    process.env[serverVariable] = server.connectionString;
-    return () => server.stop().then(() => rm(dir, { recursive: true }));
-  },
+  process: entryPoint,
   columns: [
     { name: 'ours', role: 'ours', contender: 'ours', shapes: 'one' },
     { name: 'DBOS', role: 'peer', contender: 'dbos', shapes: 'one' },
+  ],
+  workloads: [
+    stepWorkload('stepsOne', 'steps in runs of ten, 1 run at a time'),
+    stepWorkload('stepsFifty', 'steps in runs of ten, 50 runs at once'),
+  ],
+  comparisons: [],
+};
+
+/** `toGraphile` is the highest acceptable CPU time per job, relative to Graphile Worker. */
+const jobWorkload = (name: string, label: string, toGraphile?: number): Workload => ({
+  name,
+  measures: [
+    ...callerWorkload(name, label).measures,
+    ...costMeasures(label, {
+      ...(toGraphile !== undefined && { processorMs: { toFloor: toGraphile } }),
+      walBytes: { at: 3_000 },
+    }),
+    ownProcessorTime(label),
+  ],
+});
+
+export const jobs: Section = {
+  title: 'Jobs (floor: Graphile Worker)',
+  process: entryPoint,
+  columns: [
+    { name: 'ours', role: 'ours', contender: 'ours', shapes: 'one' },
+    { name: 'floor', role: 'floor', contender: 'graphile', shapes: 'one' },
+    { name: 'BullMQ', role: 'peer', contender: 'bullmq', shapes: 'one' },
     { name: 'pg-boss', role: 'peer', contender: 'boss', shapes: 'one' },
   ],
   workloads: [
-    row('stepsOne', 'steps in runs of ten, 1 run at a time', 'pg-boss'),
-    row('stepsFifty', 'steps in runs of ten, 50 runs at once', 'pg-boss'),
-    row('jobsSingly', 'jobs from enqueue to done, 50 senders', 'DBOS'),
-    row('jobsLimited', `jobs, 50 senders, a limit of ${atOnce} at once`, 'DBOS'),
-    row('jobsInBulk', 'jobs, 1,000 enqueued together', 'DBOS'),
+    jobWorkload('jobsSingly', `${senders} senders`, 1),
+    jobWorkload('jobsOneSender', 'one sender', 1.5),
+    jobWorkload('jobsInBulk', '1,000 enqueued together', 2),
+    {
+      ...jobWorkload('jobsLimited', `${senders} senders, a limit of ${atOnce} at once`),
+      // Graphile Worker can limit a queue only to one job at a time.
+      without: ['floor'],
+    },
   ],
   comparisons: [],
 };

@@ -1,0 +1,31 @@
+// The interface that a server implements in the request benchmark. Each server runs in its own process.
+
+export interface ServerOptions {
+  readonly kind: 'fastify' | 'lmdb' | 'postgres' | 'raft';
+  /** The index of this server in `clusterPorts`. */
+  readonly self: number;
+  readonly clusterPorts: readonly number[];
+  readonly webPort: number;
+  readonly dir: string;
+  readonly connectionString: string | undefined;
+  /** True if a cart must be unloaded again before its next request. */
+  readonly isCold: boolean;
+}
+
+/** The counters of a server, cumulative since its process started. */
+export interface Counts {
+  /** The number of times that an entity was loaded. */
+  readonly loads: number;
+  /** The number of entities in memory. */
+  readonly loaded: number;
+  /** The bytes written to the Raft log. */
+  readonly walBytes: number;
+}
+
+export interface CartServer {
+  /** Returns true if the server accepts requests, and no shard is about to move. */
+  isSettled(): boolean;
+  counts(): Counts;
+  /** Returns the number of changes that the store holds for all carts together, without using any cache. */
+  storedChanges(): Promise<number>;
+}

@@ -1,0 +1,91 @@
+// Manages the server processes of one contender, and their database. All of them are descendants of this
+// process, which only generates the load.
+import { Child } from '../child.ts';
+import { pollUntil } from '../poll.ts';
+import { Database } from '../postgres/database.ts';
+import { freePorts } from '../raft/cluster.ts';
+import type { Counts, ServerOptions } from './contender.ts';
+import type { ServerRequest, ServerResponse } from './server.ts';
+
+type SharedOptions = Omit<ServerOptions, 'self' | 'webPort'>;
+
+const contenders: Readonly<Record<string, readonly [kind: ServerOptions['kind'], servers: number]>> = {
+  fastify: ['fastify', 1],
+  lmdb: ['lmdb', 1],
+  postgres: ['postgres', 1],
+  postgresThree: ['postgres', 3],
+  raftThree: ['raft', 3],
+};
+
+export class Deployment {
+  readonly webPorts: readonly number[];
+  readonly #options: SharedOptions;
+  readonly #database: Database | undefined;
+  #servers: Child<ServerRequest, ServerResponse>[] = [];
+
+  private constructor(options: SharedOptions, webPorts: readonly number[], database: Database | undefined) {
+    this.#options = options;
+    this.webPorts = webPorts;
+    this.#database = database;
+  }
+
+  /** Starts the contender's database, if it has one, but not its servers. */
+  static async create(contender: string, dir: string, isCold: boolean): Promise<Deployment> {
+    const [kind, servers] = contenders[contender] ?? [];
+    if (kind === undefined || servers === undefined) throw new Error(`Unknown contender "${contender}".`);
+    const database = kind === 'fastify' || kind === 'postgres' ? await Database.start(dir) : undefined;
+    const ports = await freePorts(2 * servers);
+    const [clusterPorts, connectionString] = [ports.slice(servers), database?.connectionString];
+    return new Deployment(
+      { kind, clusterPorts, dir, connectionString, isCold },
+      ports.slice(0, servers),
+      database,
+    );
+  }
+
+  get kind(): ServerOptions['kind'] {
+    return this.#options.kind;
+  }
+
+  /** Starts the servers, and resolves when all of them listen. */
+  async startServers(): Promise<void> {
+    await Promise.all(
+      this.webPorts.map((webPort, self) => {
+        const server = new Child<ServerRequest, ServerResponse>(new URL('server.js', import.meta.url));
+        this.#servers.push(server);
+        return server.ask({ kind: 'start', options: { ...this.#options, self, webPort } });
+      }),
+    );
+  }
+
+  settle(): Promise<void> {
+    return pollUntil('the shards to be spread', async () =>
+      (await this.#statuses()).every(({ isSettled }) => isSettled),
+    );
+  }
+
+  /** Returns the sums over all servers. `walBytes` includes the database's log. */
+  async counts(): Promise<Counts> {
+    const statuses = await this.#statuses();
+    const sum = (key: keyof Counts): number => statuses.reduce((all, one) => all + (one[key] ?? 0), 0);
+    const walBytes = sum('walBytes') + ((await this.#database?.walBytes()) ?? 0);
+    return { loads: sum('loads'), loaded: sum('loaded'), walBytes };
+  }
+
+  async storedChanges(): Promise<number | undefined> {
+    return (await this.#servers[0]?.ask({ kind: 'stored' }))?.stored;
+  }
+
+  async stopServers(): Promise<void> {
+    await Promise.all(this.#servers.splice(0).map((server) => server.stop()));
+  }
+
+  async stop(): Promise<void> {
+    await this.stopServers();
+    await this.#database?.stop();
+  }
+
+  #statuses(): Promise<ServerResponse[]> {
+    return Promise.all(this.#servers.map((server) => server.ask({ kind: 'status' })));
+  }
+}

@@ -1,0 +1,82 @@
+// The entry point of a contender's process in the request benchmark. This process is the client, and its CPU
+// time is not counted. A round fails unless the store holds exactly one change for each request.
+import { serveBenchmark } from '../contender-process.ts';
+import { withDataDir } from '../on-disk.ts';
+import { pollUntil } from '../poll.ts';
+import { descendantsProcessorMs } from '../process-tree.ts';
+import { inParallel, measureCalls, type Sample } from '../workload.ts';
+import { cartCount } from './cart.ts';
+import { type Connection, httpConnection, webSocketConnection } from './connections.ts';
+import { Deployment } from './deployment.ts';
+import { Shoppers } from './shoppers.ts';
+import { callersMax, type RequestWorkload, requestWorkloads } from './workloads.ts';
+
+/**
+ * Each server warms up with the same number of requests. In the same time, a slower one would get fewer, and
+ * would be measured while its code is still being optimized.
+ */
+const warmUpRequestsPerMs = 3;
+/** The share of requests that may find their cart loaded in a cold workload, or unloaded in a warm one. */
+const strayShareMax = 0.01;
+
+/** Fastify has no WebSocket API, so it is the baseline for both protocols. */
+function openConnections({ kind, webPorts }: Deployment, { isWebSocket }: RequestWorkload): Connection[] {
+  return Array.from({ length: callersMax }, (_, at) => {
+    const [port, token] = [webPorts[at % webPorts.length] ?? 0, `user-${at}`];
+    return isWebSocket && kind !== 'fastify'
+      ? webSocketConnection(port, token)
+      : httpConnection(kind, port, token);
+  });
+}
+
+const untilUnloaded = (deployment: Deployment): Promise<void> =>
+  pollUntil('the carts to be unloaded', async () => (await deployment.counts()).loaded === 0);
+
+async function round(
+  deployment: Deployment,
+  shoppers: Shoppers,
+  { callers, isCold }: RequestWorkload,
+  roundMs: number,
+): Promise<Sample> {
+  if (isCold) await untilUnloaded(deployment);
+  const before = { ...(await deployment.counts()), sent: shoppers.sent, ms: descendantsProcessorMs() };
+  const sample = await measureCalls({ callers, call: () => shoppers.add(), isCorrect: () => true }, roundMs);
+  const afterMs = descendantsProcessorMs();
+  const after = await deployment.counts();
+  const [requests, loads] = [shoppers.sent - before.sent, after.loads - before.loads];
+  const expectedLoads = isCold && deployment.kind !== 'fastify' ? requests : 0;
+  if (Math.abs(loads - expectedLoads) > requests * strayShareMax)
+    throw new Error(`${requests} ${isCold ? 'cold' : 'warm'} requests loaded ${loads} entities.`);
+  const stored = await deployment.storedChanges();
+  if (stored !== shoppers.sent) throw new Error(`Sent ${shoppers.sent} requests, but ${stored} were stored.`);
+  return {
+    ...sample,
+    ...(before.ms !== undefined &&
+      afterMs !== undefined && { processorMs: (afterMs - before.ms) / requests }),
+    // LMDB has no log.
+    ...(deployment.kind !== 'lmdb' && { walBytes: (after.walBytes - before.walBytes) / requests }),
+  };
+}
+
+serveBenchmark(({ contender, workload: name, warmUpMs }) => {
+  const workload = requestWorkloads.find((one) => one.name === name);
+  if (workload === undefined) throw new Error(`Unknown workload "${name}".`);
+  return withDataDir(async (dir) => {
+    const deployment = await Deployment.create(contender, dir, workload.isCold);
+    await deployment.startServers();
+    await deployment.settle();
+    const shoppers = new Shoppers(openConnections(deployment, workload));
+    // The first pass stores every cart.
+    const warmUpRequests = cartCount + warmUpMs * warmUpRequestsPerMs * deployment.webPorts.length;
+    await inParallel(callersMax, async () => {
+      while (shoppers.sent < warmUpRequests) await shoppers.add();
+    });
+    return {
+      round: (roundMs) => round(deployment, shoppers, workload, roundMs),
+      async stop() {
+        await shoppers.close();
+        await deployment.stop();
+      },
+    };
+  });
+});

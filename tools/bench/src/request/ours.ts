@@ -1,0 +1,98 @@
+// This project's contender: a node with a gateway, whose carts are entities that save before they reply.
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { ClusterManager } from '@actor/cluster';
+import { ask, entity, protocol, type StandardSchema, type StateStore } from '@actor/core';
+import { gateway } from '@actor/gateway';
+import { inParallel } from '../workload.ts';
+import { cartCount, cartId, type Item, newCart } from './cart.ts';
+import type { CartServer, ServerOptions } from './contender.ts';
+import { loadPlugins } from './plugins.ts';
+
+const shards = 256;
+/** The idle time after which a cold cart is unloaded. It is far shorter than one pass over all carts. */
+const coldAfterMs = 50;
+
+const schemaOf = <T>(isValid: (value: Partial<T> | null | undefined) => boolean): StandardSchema<T> => ({
+  '~standard': {
+    version: 1,
+    vendor: 'bench',
+    validate: (value) =>
+      isValid(value as T) ? { value: value as T } : { issues: [{ message: 'The value is invalid.' }] },
+  },
+});
+
+const Cart = protocol('cart', {
+  add: ask(
+    schemaOf<Item>((item) => typeof item?.sku === 'string' && Number.isInteger(item.quantity)),
+    schemaOf<number>(Number.isInteger),
+  ),
+});
+
+const counts = { loads: 0, loaded: 0, walBytes: 0 };
+
+const cart = entity(Cart, {
+  state: newCart,
+  onStart() {
+    counts.loads += 1;
+    counts.loaded += 1;
+  },
+  onStop() {
+    counts.loaded -= 1;
+  },
+  on: {
+    async add(ctx, item) {
+      ctx.state.items.shift();
+      ctx.state.items.push(item);
+      ctx.state.added += 1;
+      await ctx.save();
+      return ctx.state.added;
+    },
+  },
+});
+
+/** Sums the versions of the stored carts. Each save raises a version by one. */
+async function sumVersions(store: StateStore | undefined): Promise<number> {
+  let sum = 0;
+  await inParallel(cartCount, async (number) => {
+    const stored = await store?.read?.(`cart/${cartId(number)}`);
+    sum += stored?.fence.version ?? 0;
+  });
+  return sum;
+}
+
+export async function startNode(options: ServerOptions): Promise<CartServer> {
+  const { self, clusterPorts, webPort, isCold } = options;
+  const { config, store: createStore } = await loadPlugins(options, (bytes) => (counts.walBytes += bytes));
+  const cluster = new ClusterManager({
+    clusterName: 'shop',
+    nodeName: String(self),
+    logLevel: 'error',
+    ...config,
+  });
+  let store: StateStore | undefined;
+  const carts = cluster.entities(cart, {
+    store: (context) => (store = createStore(context)),
+    shards,
+    // Other programs on the machine must not make shards move during a round.
+    balanceBy: 'count',
+    ...(options.kind === 'lmdb' && { stateLoss: 'accepted' }),
+    ...(isCold && { passivateAfterMs: coldAfterMs }),
+  });
+  const server = createServer();
+  const web = gateway({
+    authenticate: ({ token }) => token !== undefined && { subject: token },
+    callsPerSecond: 1_000_000,
+  });
+  web.expose(Cart, { messages: ['add'], to: ({ key }) => carts.get(key) }).attach(server);
+  await cluster.open(web);
+  await cluster.start();
+  await once(server.listen(webPort, '127.0.0.1'), 'listening');
+  const hasFairShare = (): boolean =>
+    (cluster.inspect().shards[0]?.owned ?? 0) >= Math.floor(shards / clusterPorts.length);
+  return {
+    isSettled: () => cluster.health().ready && hasFairShare(),
+    counts: () => counts,
+    storedChanges: () => sumVersions(store),
+  };
+}

@@ -1,0 +1,36 @@
+// Sends requests to each cart in turn, and checks every reply against its own count of that cart's items.
+import { cartCount, cartId, newItem } from './cart.ts';
+import type { Connection } from './connections.ts';
+
+export class Shoppers {
+  /** The number of requests so far. */
+  sent = 0;
+  /** The connections without a request, in the order of their last use. This spreads requests over all servers. */
+  readonly #idle: Connection[];
+  readonly #carts = Array.from({ length: cartCount }, () => ({ sent: 0, answered: 0 }));
+
+  constructor(connections: readonly Connection[]) {
+    this.#idle = [...connections];
+  }
+
+  async add(): Promise<void> {
+    const number = this.sent++ % cartCount;
+    const [cart, connection] = [this.#carts[number], this.#idle.shift()];
+    if (cart === undefined || connection === undefined) throw new Error('All connections are in use.');
+    // A slow request can overlap with the next one for its cart, so the reply is checked against a range.
+    const least = cart.answered + 1;
+    cart.sent += 1;
+    try {
+      const added = await connection.add(cartId(number), newItem(this.sent));
+      if (!(added >= least && added <= cart.sent))
+        throw new Error(`${cartId(number)} replied with ${added} after ${cart.sent} requests.`);
+      cart.answered += 1;
+    } finally {
+      this.#idle.push(connection);
+    }
+  }
+
+  async close(): Promise<void> {
+    for (const connection of this.#idle.splice(0)) await connection.close();
+  }
+}
