@@ -12,6 +12,7 @@ import { raft, raftInOneProcess } from './raft/section.ts';
 import { remote } from './remote/section.ts';
 import { requestOnOneNode, requestOnThreeNodes } from './request/section.ts';
 import { withBaselineCheckout, type Section } from './section.ts';
+import { idle, startup } from './startup/section.ts';
 import { storage } from './storage/section.ts';
 import { table } from './table.ts';
 import { threads } from './threads/section.ts';
@@ -22,6 +23,8 @@ import { cpuTimeVariable } from './workload.ts';
 
 const sections: Readonly<Record<string, readonly Section[]>> = {
   request: [requestOnOneNode, requestOnThreeNodes],
+  startup: [startup],
+  idle: [idle],
   local: [local],
   remote: [remote],
   raft: [raft, raftInOneProcess],
@@ -37,6 +40,8 @@ const sections: Readonly<Record<string, readonly Section[]>> = {
   all: [
     requestOnOneNode,
     requestOnThreeNodes,
+    startup,
+    idle,
     local,
     remote,
     raft,
@@ -56,7 +61,7 @@ const sections: Readonly<Record<string, readonly Section[]>> = {
 };
 
 const usage =
-  'Usage: pnpm bench [request|local|remote|raft|storage|cluster|postgres|index|find|outbox|threads|web|workflow|all] [--quick] [--only <workload>] [--column <name>]… [--rounds <n>] [--round-ms <ms>] [--processor-time] [--against <folder>] [--profile <folder>]';
+  'Usage: pnpm bench [request|startup|idle|local|remote|raft|storage|cluster|postgres|index|find|outbox|threads|web|workflow|all] [--quick] [--only <workload>] [--column <name>]… [--rounds <n>] [--round-ms <ms>] [--processor-time] [--against <folder>] [--profile <folder>]';
 
 function parseCommandLine() {
   try {

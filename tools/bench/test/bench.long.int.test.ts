@@ -121,7 +121,10 @@ test(
 const hasRedis = isAll && !run(process.execPath, '../servers/redis.mjs').includes('"why"');
 
 const databaseRuns: readonly Run[] = [
-  ['request', 'httpColdMany', 5, ['ours', 'floor']],
+  ['request', 'httpColdMany-1', 5, ['ours', 'floor']],
+  ...(isAll ? [['request', 'socketWarmOne-3', 5, ['ours']] as const] : []),
+  ['startup', '', 2, ['ours', 'floor']],
+  ['idle', '', 3, ['ours']],
   ['workflow', 'stepsOne', 4, ['ours', 'DBOS']],
   [
     'workflow',

@@ -22,10 +22,19 @@ export interface Counts {
   readonly walBytes: number;
 }
 
+/** What a server's process has used since it started. */
+export interface Usage {
+  readonly processorMs: number;
+  /** The number of times that one of its threads went to sleep, and so had to be woken. */
+  readonly wakeUps: number;
+}
+
 export interface CartServer {
   /** Returns true if the server accepts requests, and no shard is about to move. */
   isSettled(): boolean;
   counts(): Counts;
   /** Returns the number of changes that the store holds for all carts together, without using any cache. */
   storedChanges(): Promise<number>;
+  /** Shuts down gracefully, so that the next process need not wait for a lease to expire. */
+  shutDown(): Promise<unknown>;
 }

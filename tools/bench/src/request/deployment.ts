@@ -4,7 +4,7 @@ import { Child } from '../child.ts';
 import { pollUntil } from '../poll.ts';
 import { Database } from '../postgres/database.ts';
 import { freePorts } from '../raft/cluster.ts';
-import type { Counts, ServerOptions } from './contender.ts';
+import type { Counts, ServerOptions, Usage } from './contender.ts';
 import type { ServerRequest, ServerResponse } from './server.ts';
 
 type SharedOptions = Omit<ServerOptions, 'self' | 'webPort'>;
@@ -21,7 +21,7 @@ export class Deployment {
   readonly webPorts: readonly number[];
   readonly #options: SharedOptions;
   readonly #database: Database | undefined;
-  #servers: Child<ServerRequest, ServerResponse>[] = [];
+  readonly #servers: Child<ServerRequest, ServerResponse>[] = [];
 
   private constructor(options: SharedOptions, webPorts: readonly number[], database: Database | undefined) {
     this.#options = options;
@@ -60,32 +60,46 @@ export class Deployment {
 
   settle(): Promise<void> {
     return pollUntil('the shards to be spread', async () =>
-      (await this.#statuses()).every(({ isSettled }) => isSettled),
+      (await this.#askAll('status')).every(({ isSettled }) => isSettled),
     );
   }
 
   /** Returns the sums over all servers. `walBytes` includes the database's log. */
   async counts(): Promise<Counts> {
-    const statuses = await this.#statuses();
-    const sum = (key: keyof Counts): number => statuses.reduce((all, one) => all + (one[key] ?? 0), 0);
-    const walBytes = sum('walBytes') + ((await this.#database?.walBytes()) ?? 0);
-    return { loads: sum('loads'), loaded: sum('loaded'), walBytes };
+    const all = await this.#askAll('status');
+    const walBytes = sum(all, 'walBytes') + ((await this.#database?.walBytes()) ?? 0);
+    return { loads: sum(all, 'loads'), loaded: sum(all, 'loaded'), walBytes };
+  }
+
+  /** Returns the sums over all servers, without the database. */
+  async usage(): Promise<Usage> {
+    const all = await this.#askAll('usage');
+    return { processorMs: sum(all, 'processorMs'), wakeUps: sum(all, 'wakeUps') };
   }
 
   async storedChanges(): Promise<number | undefined> {
     return (await this.#servers[0]?.ask({ kind: 'stored' }))?.stored;
   }
 
-  async stopServers(): Promise<void> {
-    await Promise.all(this.#servers.splice(0).map((server) => server.stop()));
+  /** Stops the servers gracefully, and leaves the database running. */
+  async shutDownServers(): Promise<void> {
+    await this.#askAll('shutDown');
+    await this.#endProcesses();
   }
 
   async stop(): Promise<void> {
-    await this.stopServers();
+    await this.#endProcesses();
     await this.#database?.stop();
   }
 
-  #statuses(): Promise<ServerResponse[]> {
-    return Promise.all(this.#servers.map((server) => server.ask({ kind: 'status' })));
+  async #endProcesses(): Promise<void> {
+    await Promise.all(this.#servers.splice(0).map((server) => server.stop()));
+  }
+
+  #askAll(kind: 'status' | 'usage' | 'shutDown'): Promise<ServerResponse[]> {
+    return Promise.all(this.#servers.map((server) => server.ask({ kind })));
   }
 }
+
+const sum = (all: readonly ServerResponse[], key: keyof Counts | keyof Usage): number =>
+  all.reduce((total, response) => total + (response[key] ?? 0), 0);

@@ -44,6 +44,7 @@ export async function startFastify({ connectionString, webPort }: ServerOptions)
   );
   await app.listen({ host: '127.0.0.1', port: webPort });
   return {
+    shutDown: () => pool.end(),
     isSettled: () => true,
     counts: () => ({ loads: 0, loaded: 0, walBytes: 0 }),
     storedChanges: async () =>

@@ -16,6 +16,7 @@ import { callersMax, type RequestWorkload, requestWorkloads } from './workloads.
  * would be measured while its code is still being optimized.
  */
 const warmUpRequestsPerMs = 3;
+const warmUpMaxMs = 120_000;
 /** The share of requests that may find their cart loaded in a cold workload, or unloaded in a warm one. */
 const strayShareMax = 0.01;
 
@@ -27,6 +28,16 @@ function openConnections({ kind, webPorts }: Deployment, { isWebSocket }: Reques
       ? webSocketConnection(port, token)
       : httpConnection(kind, port, token);
   });
+}
+
+/** Stores every cart, and then sends `count` more requests. */
+async function warmUp(shoppers: Shoppers, count: number): Promise<void> {
+  const [total, endMs] = [cartCount + count, performance.now() + warmUpMaxMs];
+  await inParallel(callersMax, async () => {
+    while (shoppers.sent < (performance.now() < endMs ? total : cartCount)) await shoppers.add();
+  });
+  if (shoppers.sent < total)
+    console.error(`The machine is too busy: the warm-up ended after ${shoppers.sent} of ${total} requests.`);
 }
 
 const untilUnloaded = (deployment: Deployment): Promise<void> =>
@@ -59,18 +70,14 @@ async function round(
 }
 
 serveBenchmark(({ contender, workload: name, warmUpMs }) => {
-  const workload = requestWorkloads.find((one) => one.name === name);
+  const workload = requestWorkloads.find((one) => name.startsWith(`${one.name}-`));
   if (workload === undefined) throw new Error(`Unknown workload "${name}".`);
   return withDataDir(async (dir) => {
     const deployment = await Deployment.create(contender, dir, workload.isCold);
     await deployment.startServers();
     await deployment.settle();
     const shoppers = new Shoppers(openConnections(deployment, workload));
-    // The first pass stores every cart.
-    const warmUpRequests = cartCount + warmUpMs * warmUpRequestsPerMs * deployment.webPorts.length;
-    await inParallel(callersMax, async () => {
-      while (shoppers.sent < warmUpRequests) await shoppers.add();
-    });
+    await warmUp(shoppers, warmUpMs * warmUpRequestsPerMs * deployment.webPorts.length);
     return {
       round: (roundMs) => round(deployment, shoppers, workload, roundMs),
       async stop() {

@@ -92,6 +92,7 @@ export async function startNode(options: ServerOptions): Promise<CartServer> {
     (cluster.inspect().shards[0]?.owned ?? 0) >= Math.floor(shards / clusterPorts.length);
   return {
     isSettled: () => cluster.health().ready && hasFairShare(),
+    shutDown: () => cluster.stop(),
     counts: () => counts,
     storedChanges: () => sumVersions(store),
   };

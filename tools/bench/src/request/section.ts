@@ -18,7 +18,8 @@ function requestSection(
       { ...variant, role: 'variant', shapes: 'one' },
     ],
     workloads: requestWorkloads.map(({ name, label, goals }) => ({
-      name,
+      // The suffix lets `--only` choose one of the two sections.
+      name: `${name}-${nodes}`,
       measures: [
         ...callerWorkload(name, label).measures,
         ...costMeasures(label, { processorMs: { toFloor: goals[nodes] } }),

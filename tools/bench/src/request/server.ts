@@ -1,12 +1,14 @@
 // The entry point of a server's process in the request benchmark.
 import { serve } from '../child.ts';
-import type { CartServer, Counts, ServerOptions } from './contender.ts';
+import type { CartServer, Counts, ServerOptions, Usage } from './contender.ts';
 
 export type ServerRequest =
   | { readonly kind: 'start'; readonly options: ServerOptions }
-  | { readonly kind: 'status' | 'stored' | 'stop' };
+  | { readonly kind: 'status' | 'usage' | 'stored' | 'shutDown' | 'stop' };
 
-export type ServerResponse = Partial<Counts & { readonly isSettled: boolean; readonly stored: number }>;
+export type ServerResponse = Partial<
+  Counts & Usage & { readonly isSettled: boolean; readonly stored: number }
+>;
 
 // A process loads only its own contender.
 const start = async (options: ServerOptions): Promise<CartServer> =>
@@ -14,12 +16,19 @@ const start = async (options: ServerOptions): Promise<CartServer> =>
     ? (await import('./fastify.ts')).startFastify(options)
     : (await import('./ours.ts')).startNode(options);
 
+function readUsage(): Usage {
+  const { userCPUTime, systemCPUTime, voluntaryContextSwitches } = process.resourceUsage();
+  return { processorMs: (userCPUTime + systemCPUTime) / 1_000, wakeUps: voluntaryContextSwitches };
+}
+
 let server: CartServer | undefined;
 
 serve<ServerRequest, ServerResponse>(async (request) => {
   if (request.kind === 'stop') return {};
+  if (request.kind === 'usage') return readUsage();
   if (request.kind === 'start') server = await start(request.options);
   if (server === undefined) throw new Error('The server is not started.');
   if (request.kind === 'stored') return { stored: await server.storedChanges() };
-  return { ...server.counts(), isSettled: server.isSettled() };
+  if (request.kind === 'shutDown') await server.shutDown();
+  return request.kind === 'status' ? { ...server.counts(), isSettled: server.isSettled() } : {};
 });

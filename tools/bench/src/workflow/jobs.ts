@@ -59,6 +59,8 @@ export async function jobBenchmark(
       const costsPer = await startCostMeter(server);
       const startMs = performance.now();
       const { perSecond } = await repeat(roundMs, burst);
+      if (jobs.startDeletion !== undefined && (await jobs.areDeleted()))
+        throw new Error('No finished job was found, so the deletion cannot be measured.');
       await jobs.startDeletion?.(performance.now() - startMs);
       await pollUntil('the jobs to be deleted', () => jobs.areDeleted());
       const costs = await costsPer(log.latenciesMs.length);
