@@ -7,14 +7,19 @@ import { describe, expect, test } from 'vitest';
 import { seeds } from '../../testkit/test/seeds.ts';
 import { type DatabaseFaults, SimulatedDatabase } from './simulated-database.ts';
 
-const leaseMs = 2_000;
+const shortLeaseMs = 2_000;
 /** A workload without a store, because a store backed by the log would lose states along with the log. */
 const withoutStore = { workload: mixedWorkload({}) };
 
 const isDuring = (cut: Fault, other: Fault): boolean =>
   cut !== other && other.atMs < cut.atMs + cut.forMs && cut.atMs < other.atMs + other.forMs;
 
-async function run(seed: number, options: Partial<SimulateOptions>, faults: DatabaseFaults) {
+async function run(
+  seed: number,
+  options: Partial<SimulateOptions>,
+  faults: DatabaseFaults,
+  leaseMs = shortLeaseMs,
+) {
   const database = new SimulatedDatabase();
   const result = await simulate({
     seed,
@@ -61,6 +66,23 @@ describe('five nodes with consensus through a database', () => {
     },
   );
 
+  // With this lease, the nodes also have heartbeat leases. A node that is isolated from both its peers and the
+  // database loses that lease, and so does one that is paused.
+  test.each(seeds({ first: 601, count: 8, always: 0 }))(
+    'all cluster invariants hold when heartbeat leases are revoked, with seed %i',
+    { timeout: 120_000 },
+    async (seed) => {
+      const { violations, epochs } = await run(
+        seed,
+        { ...withoutStore, durationMs: 45_000 },
+        { restarts: seed % 2 === 0, losses: seed % 4 === 1, disconnects: ['node-1', 'node-2', 'node-3'] },
+        8_000,
+      );
+      expect(violations).toEqual([]);
+      expect(epochs.length).toBeGreaterThan(0);
+    },
+  );
+
   // This case runs only with `pnpm test:long`.
   test.each(seeds({ first: 501, count: 1, always: 0 }))(
     'the simulation reports a lease violation if the write pause after database data loss is disabled, with seed %i',
@@ -79,7 +101,12 @@ test('all cluster invariants hold while shards are rebalanced by load', { timeou
     seed: 1,
     faults: [],
     workload: mixedWorkload({ hotEntities: true, clients: 1, everyMs: 500 }),
-    config: { consensus: database.consensus, leaseMs, rebalanceMinLoad: 0.005, rebalanceIntervalMs: 300 },
+    config: {
+      consensus: database.consensus,
+      leaseMs: shortLeaseMs,
+      rebalanceMinLoad: 0.005,
+      rebalanceIntervalMs: 300,
+    },
     outside: (simulation) => database.begin(simulation, {}),
     check: ({ processes }) => {
       for (const { cluster } of processes.values()) moves += cluster.inspect().ownership?.moves?.load ?? 0;

@@ -120,4 +120,53 @@ describe.skipIf(!hasPostgres)('the SQL statements of the consensus', () => {
     await tables.leaders.resign(a, first);
     expect(await head()).toMatchObject({ leader: 'a', term: second });
   });
+
+  /** Creates the heartbeat rows of two processes. */
+  async function beginHeartbeats() {
+    const { tables } = await begin();
+    const { heartbeats } = tables;
+    const insert = (processId: string) => heartbeats.insert({ processId, nodeId: 'web', leaseMs: 3_000 });
+    const renew = (beat: number, confirmed?: { beat: number; floor: number }) =>
+      heartbeats.renew({ processId: 'a', beat, witnesses: ['b'] }, confirmed);
+    const revoke = (beat: number) => heartbeats.delete({ processId: 'a', beat });
+    await insert('a');
+    await insert('b');
+    return { tables, insert, renew, revoke };
+  }
+
+  test('a heartbeat lease can be revoked only if no later heartbeat is stored, even after a crash', async () => {
+    const { tables, renew, revoke } = await beginHeartbeats();
+    await renew(1);
+    expect(await renew(2, { beat: 1, floor: 0 })).toMatchObject({ isRenewed: true, floor: 0 });
+    await server.stop('SIGQUIT');
+    await server.start('synchronous_commit=off', 'wal_writer_delay=10s');
+    expect(await renew(1)).toMatchObject({ isRenewed: false });
+    const { others } = (await tables.heartbeats.renew(
+      { processId: 'b', beat: 1, witnesses: [] },
+      undefined,
+    ))!;
+    expect(others).toEqual([{ processId: 'a', nodeId: 'web', leaseMs: 3_000, beat: 2, witnesses: ['b'] }]);
+    expect([await revoke(1), await revoke(2)]).toEqual([false, true]);
+  });
+
+  test('a delayed insert does not undo the revocation of a heartbeat lease', async () => {
+    const { insert, renew, revoke } = await beginHeartbeats();
+    await renew(1);
+    await revoke(1);
+    await insert('a');
+    expect(await renew(2, { beat: 1, floor: 0 })).toMatchObject({ isRenewed: false });
+    expect(await renew(3)).toMatchObject({ isRenewed: true });
+  });
+
+  test('a heartbeat lease is not renewed or revoked after a failover, and counts as revoked later', async () => {
+    const { tables, renew, revoke } = await beginHeartbeats();
+    const confirmed = { beat: 1, floor: 0 };
+    await renew(1);
+    await pool.query("update actor.cluster_head set server = 'the old primary'");
+    expect([await renew(2, confirmed), await revoke(2)]).toEqual([undefined, false]);
+    await tables.logs.skipLostIndexes(0, 0, 1_000);
+    expect([await renew(3, confirmed), await revoke(3)]).toEqual([undefined, false]);
+    await tables.logs.resume((await tables.logs.read(log, 0, 1))!.head.floor);
+    expect(await renew(4, confirmed)).toMatchObject({ isRenewed: false });
+  });
 });

@@ -1,9 +1,11 @@
 // An in-memory simulation of the consensus tables. Each statement is atomic, has network latency in both
 // directions, and sometimes loses its response. The database has its own clock.
 
-import { ActorError, type ConsensusFactory, type Runtime } from '@actor/core';
+import { ActorError, type ConsensusFactory } from '@actor/core';
+import type { ConsensusContext } from '@actor/core/plugin';
 import type { RandomStream, SimulatedRuntime, Simulation } from '@actor/core/testkit';
 
+import type { HeartbeatRow } from '../src/heartbeat-lease/heartbeat-table.ts';
 import type { ClusterStore } from '../src/log/cluster-tables.ts';
 import { PostgresConsensus, type PostgresGuarantees } from '../src/log/consensus.ts';
 import { decodeEntries } from '../src/log/entries.ts';
@@ -16,6 +18,7 @@ interface LogRow extends Omit<LogHead, 'leaderLeftMs' | 'leaderUntil' | 'isSameS
   readonly batches: readonly Batch[];
 }
 
+type Client = Pick<ConsensusContext, 'runtime' | 'nodeId'>;
 type SimulatedMember = Omit<Member, 'silentMs' | 'seenAt'> & { readonly seenMs: number };
 
 /** The contents of the database. They are immutable, so a snapshot is free. */
@@ -23,6 +26,7 @@ interface Content {
   readonly logs: ReadonlyMap<string, LogRow>;
   readonly chunks: ReadonlyMap<string, Uint8Array>;
   readonly members: ReadonlyMap<string, SimulatedMember>;
+  readonly heartbeats: ReadonlyMap<string, HeartbeatRow>;
   readonly changes: number;
 }
 
@@ -30,6 +34,8 @@ export interface DatabaseFaults {
   readonly restarts?: boolean;
   /** Whether a standby that lacks the latest writes takes over. */
   readonly losses?: boolean;
+  /** The nodes that lose their connection to the database at random times. */
+  readonly disconnects?: readonly string[];
   /** Injects a bug that the simulation must find: the logs resume immediately after data loss. */
   readonly skipsPause?: boolean;
 }
@@ -43,13 +49,23 @@ const calmMs = 13_000;
 export class SimulatedDatabase {
   #simulation: Simulation | undefined;
   #random: RandomStream | undefined;
-  #content: Content = { logs: new Map(), chunks: new Map(), members: new Map(), changes: 0 };
+  #content: Content = {
+    logs: new Map(),
+    chunks: new Map(),
+    members: new Map(),
+    heartbeats: new Map(),
+    changes: 0,
+  };
   #server = 1;
   /** True if a failover has lost some of the cluster's writes. */
   hasLost = false;
   #isDown = false;
   #skipsPause = false;
   #aheadMs = 0;
+  /** The nodes that can't reach the database. */
+  readonly disconnected = new Set<string>();
+  /** The share of statements that take effect only after their sender has given up. */
+  lateRate = 0;
   /** The minimum round-trip time of a statement. */
   statementMs = 0;
   /** The size above which a response is never delivered. */
@@ -59,7 +75,7 @@ export class SimulatedDatabase {
 
   /** The consensus factory for every node of the run. */
   readonly consensus: ConsensusFactory<PostgresGuarantees> = (context) =>
-    new PostgresConsensus(context, this.#storeOf(context.runtime));
+    new PostgresConsensus(context, this.#storeOf(context));
 
   begin(simulation: Simulation, faults: DatabaseFaults = {}): void {
     this.#simulation = simulation;
@@ -68,12 +84,27 @@ export class SimulatedDatabase {
     this.#random = random;
     if (faults.restarts === true)
       for (let atMs = random.below(5_000); atMs < calmMs - 4_000; atMs += 1_000 + random.below(6_000))
-        simulation.after(atMs, () => this.#stop(random.below(3_000)));
+        simulation.after(atMs, () => this.stop(random.below(3_000)));
+    for (const nodeId of faults.disconnects ?? []) {
+      const atMs = 3_000 + random.below(calmMs - 3_000);
+      simulation.after(atMs, () => this.disconnected.add(nodeId));
+      simulation.after(atMs + random.below(6_000), () => this.disconnected.delete(nodeId));
+    }
     if (faults.losses === true)
       simulation.after(2_000 + random.below(8_000), () => this.#failOver(random.below(4_000)));
   }
 
-  #stop(forMs: number): void {
+  get heartbeatCount(): number {
+    return this.#content.heartbeats.size;
+  }
+
+  /** Adds the heartbeat row of a process that crashed long ago. */
+  addAbandonedHeartbeat(): void {
+    const row = { processId: 'old', nodeId: 'old', leaseMs: 3_000, beat: 7, witnesses: [] };
+    this.#content = { ...this.#content, heartbeats: new Map(this.#content.heartbeats).set('old', row) };
+  }
+
+  stop(forMs: number): void {
     this.#isDown = true;
     this.#world.after(forMs, () => (this.#isDown = false));
   }
@@ -110,7 +141,7 @@ export class SimulatedDatabase {
   }
 
   /** Runs a statement. It reaches the database even if the sending process dies first. */
-  #run<T>(runtime: Runtime, body: () => T, delayMs = 0): Promise<T> {
+  #run<T>({ runtime, nodeId }: Client, body: () => T, delayMs = 0): Promise<T> {
     const process = runtime as SimulatedRuntime;
     const random = this.#random;
     if (random === undefined) throw new Error('the simulation has not started');
@@ -122,8 +153,13 @@ export class SimulatedDatabase {
             outcome: 'unknown',
           }),
         );
-      if (this.#isDown) {
+      if (this.#isDown || this.disconnected.has(nodeId)) {
         process.input(random.chance(0.5) ? 1 : giveUpMs, unavailable);
+        return;
+      }
+      if (this.lateRate > 0 && random.chance(this.lateRate)) {
+        process.input(random.chance(0.5) ? 1 : giveUpMs, unavailable);
+        this.#world.after(random.below(10_000), body);
         return;
       }
       this.#world.after(delayMs + this.statementMs + random.exponential(0.3), () => {
@@ -141,8 +177,8 @@ export class SimulatedDatabase {
     this.#content = { ...this.#content, logs };
   }
 
-  #storeOf(runtime: Runtime): ClusterStore {
-    const run = <T>(body: () => T, delayMs?: number): Promise<T> => this.#run(runtime, body, delayMs);
+  #storeOf(client: Client): ClusterStore {
+    const run = <T>(body: () => T, delayMs?: number): Promise<T> => this.#run(client, body, delayMs);
     const nowMs = (): number => this.#world.nowMs + this.#aheadMs;
     const rowOf = (log: string): LogRow | undefined => this.#content.logs.get(log);
     const isWritable = (row: LogRow | undefined): row is LogRow =>
@@ -151,6 +187,12 @@ export class SimulatedDatabase {
       const members = new Map(this.#content.members);
       change(members);
       this.#content = { ...this.#content, members, changes: this.#content.changes + 1 };
+    };
+    const setHeartbeat = (processId: string, row: HeartbeatRow | undefined): void => {
+      const heartbeats = new Map(this.#content.heartbeats);
+      if (row === undefined) heartbeats.delete(processId);
+      else heartbeats.set(processId, row);
+      this.#content = { ...this.#content, heartbeats };
     };
     /** Returns the key and snapshot id of each chunk of a log. */
     const chunksOf = (log: string): readonly (readonly string[])[] =>
@@ -296,6 +338,32 @@ export class SimulatedDatabase {
             const row = rowOf('');
             if (row?.leaderKey === key && row.term === term)
               this.#change('', () => ({ leader: undefined, leaderKey: undefined, leaderUntilMs: 0 }));
+          }),
+      },
+      heartbeats: {
+        insert: (row) =>
+          run(() => {
+            if (this.#content.heartbeats.has(row.processId)) return;
+            setHeartbeat(row.processId, { ...row, beat: 0, witnesses: [] });
+          }),
+        renew: (next, confirmed) =>
+          run(() => {
+            const head = rowOf('');
+            if (!isWritable(head)) return undefined;
+            const row = this.#content.heartbeats.get(next.processId);
+            const others = [...this.#content.heartbeats.values()].filter((other) => other !== row);
+            const { beat = 0, floor = head.floor } = confirmed ?? {};
+            const isRenewed =
+              row !== undefined && row.beat >= beat && row.beat <= next.beat && floor === head.floor;
+            if (isRenewed) setHeartbeat(next.processId, { ...row, ...next });
+            return { isRenewed, floor: head.floor, others };
+          }),
+        delete: ({ processId, beat }) =>
+          run(() => {
+            const isDue =
+              isWritable(rowOf('')) && (this.#content.heartbeats.get(processId)?.beat ?? Infinity) <= beat;
+            if (isDue) setHeartbeat(processId, undefined);
+            return isDue;
           }),
       },
       members: {

@@ -8,22 +8,24 @@ import {
   silentLogger,
   type StateMachine,
 } from '@actor/core';
-import { Chronicle, FaultNetwork, Simulation, virtualTime } from '@actor/core/testkit';
+import { Chronicle, FaultNetwork, type SimulatedRuntime, Simulation, virtualTime } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 
 import { SimulatedDatabase } from './simulated-database.ts';
 
-const timing = { electionTimeoutMs: 200 };
-
 export class SimulatedNodes {
-  readonly simulation = new Simulation();
-  readonly passage = virtualTime(this.simulation);
+  readonly simulation: Simulation;
+  readonly passage: ReturnType<typeof virtualTime>;
   readonly database = new SimulatedDatabase();
   readonly network = new FaultNetwork({ seed: 1 });
   readonly #fabric = memoryFabric();
   readonly #hosts = new Map<string, PluginHost>();
+  readonly #electionTimeoutMs: number;
 
-  constructor() {
+  constructor({ seed, electionTimeoutMs = 200 }: { seed?: number; electionTimeoutMs?: number } = {}) {
+    this.simulation = new Simulation({ seed });
+    this.passage = virtualTime(this.simulation);
+    this.#electionTimeoutMs = electionTimeoutMs;
     this.database.begin(this.simulation);
   }
 
@@ -31,7 +33,7 @@ export class SimulatedNodes {
     const host = pluginHost({
       nodeId,
       clusterName: 'test',
-      timing,
+      timing: { electionTimeoutMs: this.#electionTimeoutMs },
       logger: silentLogger,
       runtime: this.simulation.runtime(nodeId),
       transport: this.network.wrap(memory({ fabric: this.#fabric })),
@@ -49,6 +51,10 @@ export class SimulatedNodes {
     const consensus = await this.simulation.settle(this.make(nodeId, machine));
     await this.simulation.settle(consensus.start());
     return consensus;
+  }
+
+  runtimeOf(nodeId: string): SimulatedRuntime {
+    return this.#hosts.get(nodeId)?.context.runtime as SimulatedRuntime;
   }
 
   addressOf(nodeId: string): NodeAddress {

@@ -70,7 +70,7 @@ export class Coordination {
 
   constructor(firstContext: PluginContext, options: CoordinationOptions) {
     const { config, candidates, areCandidatesKnown, isComplete, hasLeft } = options;
-    const { consensus: factory, bootstrapExpect, leaseMs } = config();
+    const { consensus: factory, bootstrapExpect, leaseMs, stallTimeoutMs } = config();
     if (factory === undefined)
       throw new ActorError(
         'ACTOR_ASSERTION',
@@ -94,6 +94,7 @@ export class Coordination {
       machine: stateMachine,
       bootstrapExpect,
       leaseMs,
+      stallTimeoutMs,
       candidates,
       areCandidatesKnown,
       isComplete,

@@ -8,8 +8,9 @@ import {
   type Metadata,
   type Runtime,
   type Timer,
+  type Unsubscribe,
 } from '@actor/core';
-import { type Channel, type Moment, momentOf, pause } from '@actor/core/plugin';
+import { type Channel, type HeartbeatLease, type Moment, momentOf, pause } from '@actor/core/plugin';
 import type { ClusterSettingsState } from './agreement.ts';
 import { DuplicateDetector, type DuplicateDetectorOptions } from './duplicate-process.ts';
 import { encodeLease, type LeaseMessage } from './lease-message.ts';
@@ -67,6 +68,8 @@ export class LeaseHolder {
   readonly #options: LeaseHolderOptions;
   readonly #lease: Lease;
   readonly #duplicates: DuplicateDetector;
+  readonly #heartbeatLease: HeartbeatLease | undefined;
+  readonly #unsubscribe: Unsubscribe | undefined;
   readonly #stopController = new AbortController();
   readonly #entityTypes = new Map<string, EntityTypeSpec>();
   readonly #stateVersions = new Map<string, number>();
@@ -100,6 +103,14 @@ export class LeaseHolder {
     this.#metadata = options.host.metadata;
     this.#lease = new Lease(options.runtime, options.leaseMs);
     this.#duplicates = new DuplicateDetector(options);
+    this.#heartbeatLease = options.consensus.heartbeatLease;
+    this.#unsubscribe = this.#heartbeatLease?.subscribe({
+      onChange: () => this.#checkLease(),
+      onRevoked: () => {
+        this.#dropLease();
+        this.renew();
+      },
+    });
   }
 
   /** This node's host id in the shard table, or undefined while it isn't registered. */
@@ -108,11 +119,11 @@ export class LeaseHolder {
   }
 
   get isHeld(): boolean {
-    return this.#lease.isHeld;
+    return this.leaseRemainingMs > 0;
   }
 
   get leaseRemainingMs(): number {
-    return this.#lease.remainingMs;
+    return Math.min(this.#lease.remainingMs, this.#heartbeatLease?.remainingMs ?? Infinity);
   }
 
   /** True once the node has stopped accepting shards. */
@@ -223,12 +234,17 @@ export class LeaseHolder {
 
   stop(): void {
     this.#stopController.abort(new ActorError('ACTOR_NODE_STOPPED', 'The node has been stopped.'));
+    this.#unsubscribe?.();
     this.#clearRegistration();
   }
 
   #clearRegistration(): void {
     this.#hostId = undefined;
     this.#renewalTimer?.cancel();
+    this.#dropLease();
+  }
+
+  #dropLease(): void {
     this.#pendingRenewals.clear();
     this.#lease.drop();
     this.#checkLease();
@@ -289,9 +305,10 @@ export class LeaseHolder {
       const metadata = this.#metadata;
       const versions = this.#stateVersions;
       const stateVersions = versions.size === 0 ? undefined : Object.fromEntries(versions);
+      const heartbeatId = this.#heartbeatLease?.processId;
       const { supersedes } = this.#duplicates;
       const registration = { kinds, metadata, isLeaving, supersedes };
-      const host = { ...this.#options.host, metadata, stateVersions, supersedes };
+      const host = { ...this.#options.host, metadata, stateVersions, supersedes, heartbeatId };
       const command = { do: 'enter', host, kinds, replaces } satisfies TableCommand;
       try {
         const receipt = await consensus.propose(encode(command), { signal, timeoutMs: leaseMs });
@@ -363,7 +380,7 @@ export class LeaseHolder {
   #checkLease(): void {
     const { runtime, onLeaseChanged } = this.#options;
     this.#expiryTimer?.cancel();
-    const { remainingMs } = this.#lease;
+    const remainingMs = this.leaseRemainingMs;
     if (remainingMs > 0) this.#expiryTimer = runtime.after(remainingMs, () => this.#checkLease());
     if (this.#wasLeaseHeld === remainingMs > 0) return;
     this.#wasLeaseHeld = remainingMs > 0;

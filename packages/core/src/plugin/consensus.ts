@@ -6,6 +6,7 @@ import type { ActorError } from '../errors.ts';
 import type { Feed, FeedOptions } from '../feed.ts';
 import type { Reconfigurable } from './change.ts';
 import type { PluginContext } from './context.ts';
+import type { HeartbeatLease } from './heartbeat-lease.ts';
 import type { NodeAddress, NodeId } from '../runtime/node.ts';
 import type { CapacitySource } from '../runtime/capacity.ts';
 import type { Startable, StopOptions } from '../runtime/startable.ts';
@@ -244,6 +245,11 @@ export interface Consensus<G extends Guarantees = Guarantees>
    */
   formerRunEnded?(): void;
   /**
+   * The second lease of this process. The cluster reads it once.
+   * @defaultValue a crashed node is replaced only after `leaseMs`
+   */
+  readonly heartbeatLease?: HeartbeatLease | undefined;
+  /**
    * True if this node's own storage says that the cluster is paused, because `storePause` has recorded that or
    * because the storage was restored from a backup. The cluster reads it once `start` has resolved.
    */
@@ -305,6 +311,11 @@ export interface ConsensusContext extends PluginContext {
    * @defaultValue all nodes have `leaseMs`
    */
   readonly longestLeaseMs?: (() => number) | undefined;
+  /**
+   * How long this node's event loop may be blocked before its peers declare it dead, in milliseconds.
+   * @defaultValue 5000
+   */
+  readonly stallTimeoutMs?: number | undefined;
 }
 /** Creates a consensus plugin for one incarnation of a node. */
 export type ConsensusFactory<G extends Guarantees = Guarantees> = ((

@@ -70,6 +70,7 @@ export { authenticated, credentialsOf, isOwnOrigin } from './authentication.ts';
 export * from './call-options.ts';
 export type { PluginChange, Reconfigurable } from './change.ts';
 export type { ConsensusContext, ConsensusFactory } from './consensus.ts';
+export type { HeartbeatLease, HeartbeatLeaseListener } from './heartbeat-lease.ts';
 export * from './context.ts';
 export * from './discovery.ts';
 export * from './features.ts';

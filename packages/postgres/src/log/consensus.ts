@@ -35,6 +35,7 @@ import {
   withTimeout,
 } from '@actor/core/plugin';
 
+import { PostgresHeartbeatLease } from '../heartbeat-lease/heartbeat-lease.ts';
 import { postgresOptions } from '../options.ts';
 import type { ClusterStore } from './cluster-tables.ts';
 import { assertReadLevel, Group, readLevels } from './group.ts';
@@ -44,7 +45,7 @@ import { Leadership } from './leadership.ts';
 import { MemberChanges } from './member-changes.ts';
 import { Members } from './members.ts';
 import { PeerNotifier } from './peer-notifier.ts';
-import { HeartbeatTiming } from './heartbeat-timing.ts';
+import { heartbeatLeaseMs, HeartbeatTiming } from './heartbeat-timing.ts';
 import type { Committed } from './proposals.ts';
 import { stoppedError } from './pending-request.ts';
 
@@ -66,6 +67,7 @@ export class PostgresConsensus implements Consensus<PostgresGuarantees> {
     membership: 'agreed',
     reads: readLevels,
   };
+  readonly heartbeatLease: PostgresHeartbeatLease | undefined;
   readonly #context: ConsensusContext;
   readonly #store: ClusterStore;
   readonly #heartbeat: Heartbeat;
@@ -93,6 +95,14 @@ export class PostgresConsensus implements Consensus<PostgresGuarantees> {
     this.#timing = heartbeatTiming;
     const key = this.#createRandomId();
     this.#leadership = new Leadership({ ...context, key, heartbeatTiming });
+    const leaseMs = heartbeatLeaseMs(context);
+    if (leaseMs !== undefined)
+      this.heartbeatLease = new PostgresHeartbeatLease({
+        context,
+        table: store.heartbeats,
+        processId: key,
+        leaseMs,
+      });
     this.#notifier = new PeerNotifier({
       context,
       heartbeatTiming,
@@ -319,13 +329,14 @@ export class PostgresConsensus implements Consensus<PostgresGuarantees> {
     if (this.#stopPromise !== undefined) return;
     this.#leadership.start();
     this.#heartbeat.start();
+    this.heartbeatLease?.start();
   }
 
   async #stop(deadlineMs: number): Promise<void> {
     this.#stopController.abort();
     const leaveCluster = async (): Promise<void> => {
       await this.#startPromise?.catch(() => {});
-      await this.#heartbeat.stop();
+      await Promise.allSettled([this.#heartbeat.stop(), this.heartbeatLease?.stop()]);
     };
     // An unresponsive database must not block shutdown.
     await this.#waitAtMost(

@@ -6,6 +6,7 @@ import { ActorError, type Logger } from '@actor/core';
 import type { Database, RunStatement } from '../connection/database.ts';
 import { batchWritesMigrationSql } from './schema-batches.ts';
 import { deletionsMigrationSql } from './schema-deletions.ts';
+import { heartbeatsMigrationSql } from './schema-heartbeats.ts';
 import { onceTableMigrationSql } from './schema-once.ts';
 import { queueMigrationSql } from './schema-queue.ts';
 import { restoreDetectionMigrationSql } from './schema-restore.ts';
@@ -270,6 +271,7 @@ const migrationSteps: readonly MigrationStep[] = [
   { since: 1, text: restoreDetectionMigrationSql(`coalesce(server_history(), ${tablesIdentitySql})`) },
   { since: 1, text: deletionsMigrationSql(`coalesce(server_history(), ${tablesIdentitySql})`) },
   { since: 1, text: queueMigrationSql },
+  { since: 1, text: heartbeatsMigrationSql },
 ];
 
 /** The advisory lock that serializes concurrent migrations. The value is arbitrary but must never change. */

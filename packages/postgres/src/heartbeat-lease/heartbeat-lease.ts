@@ -1,0 +1,187 @@
+// Keeps this process's heartbeat lease, as described in docs/reference/ownership.md.
+//
+// The process renews the lease by updating its row, in which it also lists its witnesses: the processes that
+// may revoke the lease. While the database doesn't respond, it asks all witnesses to extend the lease instead.
+
+import { isActorError, type NodeId, type Timer, type Unsubscribe } from '@actor/core';
+import {
+  type ConsensusContext,
+  type HeartbeatLease,
+  type HeartbeatLeaseListener,
+  type Moment,
+  momentOf,
+  pause,
+} from '@actor/core/plugin';
+
+import type { ClusterStore } from '../log/cluster-tables.ts';
+import { ExtensionChannel, type ExtensionMessage } from './extension-channel.ts';
+import type { ConfirmedHeartbeat } from './heartbeat-table.ts';
+import { OwnLease } from './own-lease.ts';
+import { PeerLeases } from './peer-leases.ts';
+
+export interface HeartbeatLeaseOptions {
+  readonly context: Pick<ConsensusContext, 'runtime' | 'logger' | 'channel' | 'nodeId'>;
+  readonly table: ClusterStore['heartbeats'];
+  readonly processId: string;
+  readonly leaseMs: number;
+}
+
+const heartbeatIntervalMs = 1_000;
+/** How long a heartbeat may stay unconfirmed before the witnesses are asked, and how often they are asked again. */
+const extensionIntervalMs = 250;
+const pendingRequestsMax = 32;
+/** The interval between attempts if the table is missing or the role may not use it. */
+const unusableRetryMs = 60_000;
+
+export class PostgresHeartbeatLease implements HeartbeatLease {
+  readonly processId: string;
+  readonly #options: HeartbeatLeaseOptions;
+  readonly #own: OwnLease;
+  readonly #peers: PeerLeases;
+  readonly #channel: ExtensionChannel;
+  readonly #listeners = new Set<HeartbeatLeaseListener>();
+  readonly #stopController = new AbortController();
+  #wakeController = new AbortController();
+  #loopPromise: Promise<void> | undefined;
+  #lastBeat = 0;
+  /** The last heartbeat that is known to be stored, or undefined if the row has to be created. */
+  #confirmed: ConfirmedHeartbeat | undefined;
+  #isRevoked = false;
+  #hasWarned = false;
+  #lastRequestNumber = 0;
+  /** When each recent request for an extension was sent. */
+  readonly #pendingRequests = new Map<number, Moment>();
+  #extensionTimer: Timer | undefined;
+
+  constructor(options: HeartbeatLeaseOptions) {
+    const { context, table, processId, leaseMs } = options;
+    this.processId = processId;
+    this.#options = options;
+    this.#own = new OwnLease(context.runtime, leaseMs);
+    this.#peers = new PeerLeases({ ...context, table, processId });
+    this.#channel = new ExtensionChannel(context, {
+      onMessage: (nodeId, message) => this.#onMessage(nodeId, message),
+      // The peer may have crashed. Its lease is counted from the moment this process reads its last heartbeat.
+      onDisconnected: () => this.#wakeController.abort(),
+    });
+  }
+
+  get remainingMs(): number {
+    return this.#isRevoked ? 0 : this.#own.remainingMs;
+  }
+
+  subscribe(listener: HeartbeatLeaseListener): Unsubscribe {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
+  revocableInMs(processId: string): number {
+    return this.#peers.revocableInMs(processId);
+  }
+
+  revoke(processId: string): Promise<boolean> {
+    return this.#peers.revoke(processId);
+  }
+
+  start(): void {
+    this.#loopPromise = this.#runLoop();
+  }
+
+  /** Stops renewing the lease, and deletes its row after the current heartbeat has finished. */
+  async stop(): Promise<void> {
+    this.#stopController.abort();
+    this.#channel.stop();
+    this.#extensionTimer?.cancel();
+    await this.#loopPromise;
+    if (this.#confirmed !== undefined)
+      await this.#options.table.delete({ processId: this.processId, beat: this.#lastBeat });
+  }
+
+  async #runLoop(): Promise<void> {
+    const { runtime } = this.#options.context;
+    const { signal } = this.#stopController;
+    while (!signal.aborted) {
+      this.#wakeController = new AbortController();
+      const startMs = runtime.monotonicMs();
+      this.#extensionTimer ??= runtime.after(extensionIntervalMs, () => this.#requestExtensions());
+      const intervalMs = await this.#sendHeartbeat().then(
+        () => heartbeatIntervalMs,
+        (error: unknown) => this.#handleFailure(error),
+      );
+      const delayMs = Math.max(intervalMs / 10, intervalMs - (runtime.monotonicMs() - startMs));
+      await pause(runtime, delayMs, signal, this.#wakeController.signal);
+    }
+  }
+
+  async #sendHeartbeat(): Promise<void> {
+    const { context, table, processId, leaseMs } = this.#options;
+    const isNewRow = this.#confirmed === undefined;
+    if (isNewRow) await table.insert({ processId, nodeId: context.nodeId, leaseMs });
+    // A new row gets witnesses only with its second heartbeat, when `renew` can tell it from a later row.
+    const witnesses = this.#peers.running.filter(
+      ({ nodeId }) => !isNewRow && this.#channel.isConnected(nodeId),
+    );
+    const sent = momentOf(context.runtime);
+    this.#change(() => this.#own.addWitnesses(witnesses, sent));
+    const beat = (this.#lastBeat += 1);
+    const row = { processId, beat, witnesses: witnesses.map((witness) => witness.processId) };
+    const result = await table.renew(row, this.#confirmed);
+    if (result === undefined) return;
+    this.#peers.update(result.others);
+    this.#confirmed = result.isRenewed ? { beat, floor: result.floor } : undefined;
+    if (!result.isRenewed) {
+      if (!isNewRow) this.#change(() => (this.#isRevoked = true));
+      this.#wakeController.abort();
+      return;
+    }
+    this.#extensionTimer?.cancel();
+    this.#extensionTimer = undefined;
+    if (this.#isRevoked) for (const listener of this.#listeners) listener.onRevoked();
+    this.#change(() => {
+      this.#isRevoked = false;
+      this.#own.confirmHeartbeat(witnesses, sent);
+    });
+  }
+
+  /** Returns the time until the next attempt. The consensus heartbeat reports an unavailable database. */
+  #handleFailure(error: unknown): number {
+    const isUnusable = isActorError(error) && !error.retryable && this.#lastBeat === 0;
+    if (!isUnusable) return heartbeatIntervalMs;
+    if (!this.#hasWarned)
+      this.#options.context.logger.warn(
+        { err: error },
+        "can't use the table cluster_heartbeat; if this node crashes, its entities are unavailable until leaseMs has passed",
+      );
+    this.#hasWarned = true;
+    return unusableRetryMs;
+  }
+
+  #requestExtensions(): void {
+    const { runtime } = this.#options.context;
+    const { witnesses } = this.#own;
+    this.#extensionTimer = undefined;
+    if (witnesses.length === 0) return;
+    this.#extensionTimer = runtime.after(extensionIntervalMs, () => this.#requestExtensions());
+    const number = (this.#lastRequestNumber += 1);
+    this.#pendingRequests.set(number, momentOf(runtime));
+    this.#pendingRequests.delete(number - pendingRequestsMax);
+    for (const { nodeId, processId } of witnesses)
+      this.#channel.send(nodeId, { kind: 'request', number, from: this.processId, to: processId });
+  }
+
+  #onMessage(nodeId: NodeId, { kind, number, from, to }: ExtensionMessage): void {
+    if (to !== this.processId) return;
+    if (kind === 'request') {
+      if (this.#peers.extend(from)) this.#channel.send(nodeId, { kind: 'grant', number, from: to, to: from });
+      return;
+    }
+    const sent = this.#pendingRequests.get(number);
+    if (sent !== undefined) this.#change(() => this.#own.extend(from, sent));
+  }
+
+  #change(apply: () => void): void {
+    for (const listener of this.#listeners) listener.onChange();
+    apply();
+    for (const listener of this.#listeners) listener.onChange();
+  }
+}

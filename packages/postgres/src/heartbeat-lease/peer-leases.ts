@@ -1,0 +1,97 @@
+// This process's role as a witness: it follows the heartbeat leases of the other processes, extends them on
+// request, and revokes those that have expired.
+
+import { clockDriftMax, type PluginContext } from '@actor/core/plugin';
+
+import type { ClusterStore } from '../log/cluster-tables.ts';
+import type { HeartbeatRow } from './heartbeat-table.ts';
+
+export interface PeerLeasesOptions extends Pick<PluginContext, 'runtime' | 'logger'> {
+  readonly processId: string;
+  readonly table: Pick<ClusterStore['heartbeats'], 'delete'>;
+}
+
+interface PeerLease {
+  readonly row: HeartbeatRow;
+  /** The time on the local monotonic clock by which the lease has certainly expired. */
+  expiredAtMs: number;
+  /**
+   * Whether this process may extend the lease. It may once it has seen a heartbeat arrive, and until it tries
+   * to revoke the lease.
+   */
+  isExtendable: boolean;
+}
+
+const revocationRetryMs = 1_000;
+/** How long the row of an expired lease is kept if no leader revokes it, as after a crash of all nodes. */
+const expiredRowRetentionMs = 60_000;
+
+export class PeerLeases {
+  readonly #options: PeerLeasesOptions;
+  #leases = new Map<string, PeerLease>();
+
+  constructor(options: PeerLeasesOptions) {
+    this.#options = options;
+  }
+
+  /** The rows of the processes that are known to be running. */
+  get running(): readonly HeartbeatRow[] {
+    const nowMs = this.#options.runtime.monotonicMs();
+    return [...this.#leases.values()]
+      .filter(({ isExtendable, expiredAtMs }) => isExtendable && expiredAtMs > nowMs)
+      .map(({ row }) => row);
+  }
+
+  /** Records the rows that were just read, and deletes those that expired long ago. */
+  update(rows: readonly HeartbeatRow[]): void {
+    const before = this.#leases;
+    this.#leases = new Map(
+      rows.map((row) => [row.processId, this.#leaseAfter(row, before.get(row.processId))]),
+    );
+    const oldestMs = this.#options.runtime.monotonicMs() - expiredRowRetentionMs;
+    // Delete one row at a time, so that the next heartbeat doesn't wait long for the connection.
+    const abandoned = [...this.#leases.values()].find(({ expiredAtMs }) => expiredAtMs < oldestMs);
+    if (abandoned !== undefined) void this.#deleteRow(abandoned);
+  }
+
+  /** Promises not to revoke the lease for another lease duration. Returns false if it is too late for that. */
+  extend(processId: string): boolean {
+    const lease = this.#leases.get(processId);
+    if (lease?.isExtendable !== true) return false;
+    lease.expiredAtMs = this.#expiryFromNow(lease.row);
+    return true;
+  }
+
+  revocableInMs(processId: string): number {
+    const lease = this.#leases.get(processId);
+    if (lease?.row.witnesses.includes(this.#options.processId) !== true) return Infinity;
+    return Math.max(0, lease.expiredAtMs - this.#options.runtime.monotonicMs());
+  }
+
+  async revoke(processId: string): Promise<boolean> {
+    const lease = this.#leases.get(processId);
+    return lease !== undefined && this.revocableInMs(processId) === 0 && this.#deleteRow(lease);
+  }
+
+  #leaseAfter(row: HeartbeatRow, known: PeerLease | undefined): PeerLease {
+    if (known?.row.beat === row.beat) return known;
+    const isExtendable = known !== undefined && row.beat > known.row.beat;
+    return { row, expiredAtMs: this.#expiryFromNow(row), isExtendable };
+  }
+
+  #expiryFromNow({ leaseMs }: HeartbeatRow): number {
+    return this.#options.runtime.monotonicMs() + leaseMs * (1 + clockDriftMax);
+  }
+
+  async #deleteRow(lease: PeerLease): Promise<boolean> {
+    const { runtime, table, logger } = this.#options;
+    lease.isExtendable = false;
+    lease.expiredAtMs = runtime.monotonicMs() + revocationRetryMs;
+    try {
+      return await table.delete(lease.row);
+    } catch (error) {
+      logger.debug({ err: error, peer: lease.row.nodeId }, 'failed to revoke a heartbeat lease');
+      return false;
+    }
+  }
+}

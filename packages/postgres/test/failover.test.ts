@@ -1,0 +1,173 @@
+// Failover with the default settings, in which the heartbeat lease is shorter than the lease from the leader.
+
+import { ClusterManager, type ClusterConfig } from '@actor/cluster';
+import { actor, ask, protocol, silentLogger } from '@actor/core';
+import { FaultNetwork, Simulation } from '@actor/core/testkit';
+import { memory, memoryFabric } from '@actor/transport-memory';
+import { expect, test } from 'vitest';
+
+import { defaultLeaseMs } from '../src/log/heartbeat-timing.ts';
+import { SimulatedDatabase } from './simulated-database.ts';
+
+const Till = protocol('till', { where: ask<void, string>() });
+const names = ['a', 'b', 'c'];
+const ids = Array.from({ length: 12 }, (_, number) => `till-${number}`);
+
+async function startCluster(config: Partial<ClusterConfig> = {}) {
+  const simulation = new Simulation();
+  const database = new SimulatedDatabase();
+  database.begin(simulation);
+  const fabric = memoryFabric();
+  const network = new FaultNetwork({ seed: 1 });
+  let activations = 0;
+  const nodes = names.map((name) => {
+    const cluster = new ClusterManager({
+      clusterName: 'shop',
+      nodeName: name,
+      host: name,
+      port: 1,
+      joinAddresses: names.map((host) => ({ host, port: 1 })),
+      transport: network.wrap(memory({ fabric })),
+      consensus: database.consensus,
+      leaseMs: defaultLeaseMs,
+      runtime: simulation.runtime(name),
+      logger: silentLogger,
+      ...config,
+    });
+    const till = actor(Till, {
+      state: () => (activations += 1),
+      on: { where: (ctx) => `${name} ${ctx.epoch} ${ctx.state}` },
+    });
+    const tills = cluster.entities(till, { shards: 6 });
+    return {
+      name,
+      cluster,
+      holdsLease: () => (cluster.inspect().ownership?.leaseLeftMs ?? 0) > 0,
+      hosts: () => cluster.inspect().ownership?.hosts.map(({ nodeId }) => nodeId),
+      /** Returns the node, epoch and activation of every entity. */
+      locateAll: () => simulation.settle(Promise.all(ids.map((id) => tills.get(id).ask.where()))),
+    };
+  });
+  await simulation.settle(Promise.all(nodes.map(({ cluster }) => cluster.start())));
+  // The database loses no responses after this time.
+  await simulation.advance(20_000);
+  const leader = nodes.find(({ cluster, name }) => cluster.leader() === name)!;
+  const [follower, other] = nodes.filter((node) => node !== leader) as [typeof leader, typeof leader];
+  /** Returns the time until the condition holds. */
+  async function measure(isDone: () => boolean): Promise<number> {
+    const startMs = simulation.nowMs;
+    while (!isDone() && simulation.nowMs - startMs < 30_000) await simulation.advance(20);
+    return simulation.nowMs - startMs;
+  }
+  function crash(name: string): void {
+    simulation.kill(name);
+    void fabric.crash({ host: name, port: 1 });
+  }
+  return { simulation, database, network, nodes, leader, follower, other, measure, crash };
+}
+
+test.each([0, 330, 660].flatMap((atMs) => [['leader', atMs] as const, ['follower', atMs] as const]))(
+  'the entities of a crashed %s move within 4 s, and the others keep running (%i ms after a second)',
+  async (role, atMs) => {
+    const { simulation, other, measure, crash, ...nodes } = await startCluster();
+    const { name } = nodes[role];
+    const before = await other.locateAll();
+    await simulation.advance(atMs);
+    crash(name);
+    expect(await measure(() => !other.hosts()?.includes(name))).toBeLessThan(4_000);
+    const after = await other.locateAll();
+    expect(before.map((place, at) => place !== after[at])).toEqual(before.map((place) => place[0] === name));
+  },
+);
+
+test('a node whose machine disappears without closing its connections is evicted within 5 s', async () => {
+  const { simulation, network, leader, other, measure } = await startCluster();
+  network.isolate(leader.name);
+  simulation.kill(leader.name);
+  expect(await measure(() => !other.hosts()?.includes(leader.name))).toBeLessThan(5_000);
+});
+
+test('a short outage of the database stops no entity', async () => {
+  const { simulation, database, nodes, other } = await startCluster();
+  const before = await other.locateAll();
+  database.stop(5_000);
+  for (let elapsedMs = 0; elapsedMs < 15_000; elapsedMs += 100) {
+    expect(nodes.map((node) => node.holdsLease())).toEqual([true, true, true]);
+    await simulation.advance(100);
+  }
+  expect(await other.locateAll()).toEqual(before);
+});
+
+test.each([10_000, 70_000])('an outage of the database for %i ms moves no entity', async (outageMs) => {
+  const { simulation, database, other } = await startCluster();
+  const owners = async () => (await other.locateAll()).map((place) => place.split(' ', 2));
+  const before = await owners();
+  database.stop(outageMs);
+  await simulation.advance(outageMs + 15_000);
+  expect(await owners()).toEqual(before);
+});
+
+test("a node that can't reach the database for 5 s keeps its entities", async () => {
+  const { simulation, database, follower, other } = await startCluster();
+  const before = await other.locateAll();
+  database.disconnected.add(follower.name);
+  await simulation.advance(5_000);
+  database.disconnected.clear();
+  await simulation.advance(15_000);
+  expect(await other.locateAll()).toEqual(before);
+});
+
+test('an isolated node stops before its eviction, and its peers do not extend its lease afterwards', async () => {
+  const { simulation, database, follower, other, measure } = await startCluster();
+  database.disconnected.add(follower.name);
+  simulation.pause(follower.name, 4_800);
+  await measure(() => !other.hosts()?.includes(follower.name));
+  for (let elapsedMs = 0; elapsedMs < 4_000; elapsedMs += 50) {
+    expect(follower.holdsLease()).toBe(false);
+    await simulation.advance(50);
+  }
+});
+
+test('a node whose lease was revoked discards its lease from the leader, and registers again', async () => {
+  const { simulation, follower, other, measure } = await startCluster();
+  simulation.pause(follower.name, 4_800);
+  await measure(() => !other.hosts()?.includes(follower.name));
+  while (!other.hosts()?.includes(follower.name)) {
+    expect(follower.holdsLease()).toBe(false);
+    await simulation.advance(1);
+  }
+  expect(await measure(follower.holdsLease)).toBeLessThan(1_000);
+});
+
+test('a revocation that a failover loses does not return the lease', async () => {
+  const { simulation, database, follower, other, measure } = await startCluster();
+  const restore = database.remember();
+  simulation.pause(follower.name, 4_800);
+  await measure(() => !other.hosts()?.includes(follower.name));
+  restore();
+  database.replace();
+  for (let elapsedMs = 0; elapsedMs < 4_000; elapsedMs += 50) {
+    expect(follower.holdsLease()).toBe(false);
+    await simulation.advance(50);
+  }
+});
+
+test.each([
+  [1_800, {}],
+  [6_000, { stallTimeoutMs: 10_000 }],
+])('a node that is blocked for %i ms keeps its entities with the options %j', async (blockedMs, config) => {
+  const { simulation, follower, other } = await startCluster(config);
+  const before = await other.locateAll();
+  simulation.pause(follower.name, blockedMs);
+  await simulation.advance(15_000);
+  expect(await other.locateAll()).toEqual(before);
+});
+
+test('the rows of stopped processes and of processes that crashed long ago are deleted', async () => {
+  const { simulation, database, follower } = await startCluster();
+  await simulation.settle(follower.cluster.stop());
+  expect(database.heartbeatCount).toBe(2);
+  database.addAbandonedHeartbeat();
+  await simulation.advance(70_000);
+  expect(database.heartbeatCount).toBe(2);
+});
