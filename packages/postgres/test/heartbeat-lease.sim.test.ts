@@ -103,9 +103,5 @@ test.each(seeds({ first: 1, count: 200, always: 2 }))(
     expect([...violations]).toEqual([]);
     expect(processes.map(({ lease }) => lease.remainingMs > 0)).toEqual([true, true, true]);
     expect(database.heartbeatCount).toBe(3);
-    console.log(
-      'REV',
-      processes.map((p) => p.notices),
-    );
   },
 );

@@ -1,0 +1,169 @@
+// The heartbeat lease of the process `a`. The tests play the database and the peer `b`.
+
+import { ActorError, silentLogger } from '@actor/core';
+import type { Channel, PeerIdentity } from '@actor/core/plugin';
+import { Simulation } from '@actor/core/testkit';
+import { expect, test } from 'vitest';
+
+import { ExtensionChannel, type ExtensionMessage } from '../src/heartbeat-lease/extension-channel.ts';
+import { PostgresHeartbeatLease } from '../src/heartbeat-lease/heartbeat-lease.ts';
+import type { ConfirmedHeartbeat, HeartbeatRow } from '../src/heartbeat-lease/heartbeat-table.ts';
+
+const leaseMs = 3_000;
+const unavailable = new ActorError('ACTOR_STORAGE_UNAVAILABLE', 'The database is down.');
+const peerRow = (beat: number, witnesses = ['a']): HeartbeatRow => ({
+  processId: 'b',
+  nodeId: 'b',
+  leaseMs,
+  beat,
+  witnesses,
+});
+
+/** Returns the channels of `a` and `b`, which deliver messages immediately. */
+function connect(): readonly [Channel, Channel] {
+  const listeners = new Map<string, Parameters<Channel['receive']>[0]>();
+  const channelOf = (own: string, peer: string): Channel =>
+    ({
+      send: (to, bytes) => {
+        listeners.get(to)?.({ nodeId: own } as PeerIdentity, bytes);
+        return true;
+      },
+      receive: (listener) => {
+        listeners.set(own, listener);
+        return () => {};
+      },
+      onLink: (listener) => {
+        listener({ nodeId: peer } as PeerIdentity, true);
+        return () => {};
+      },
+    }) as Channel;
+  return [channelOf('a', 'b'), channelOf('b', 'a')];
+}
+
+class Harness {
+  readonly simulation = new Simulation();
+  readonly lease: PostgresHeartbeatLease;
+  readonly warnings: unknown[] = [];
+  /** The messages that `b` has received. */
+  readonly received: ExtensionMessage[] = [];
+  readonly peer: ExtensionChannel;
+  /** The `confirmed` argument of the last renewal. */
+  confirmed: ConfirmedHeartbeat | undefined;
+  others: readonly HeartbeatRow[] = [];
+  error: Error | undefined;
+
+  constructor() {
+    const [own, peer] = connect();
+    this.peer = new ExtensionChannel(
+      { channel: () => peer },
+      { onMessage: (_, message) => this.received.push(message), onDisconnected: () => {} },
+    );
+    const logger = { ...silentLogger, warn: (_: unknown, text?: string) => void this.warnings.push(text) };
+    this.lease = new PostgresHeartbeatLease({
+      context: { nodeId: 'a', runtime: this.simulation.runtime('a'), logger, channel: () => own },
+      processId: 'a',
+      leaseMs,
+      table: {
+        insert: async () => {},
+        delete: async () => true,
+        renew: async (_, confirmed) => {
+          this.confirmed = confirmed;
+          if (this.error !== undefined) throw this.error;
+          return { isRenewed: true, floor: 7, others: this.others };
+        },
+      },
+    });
+    this.lease.start();
+  }
+
+  /** Lets `a` read each of these rows of `b` with one heartbeat. Ends just after the last heartbeat. */
+  async read(...rows: readonly (HeartbeatRow | undefined)[]): Promise<void> {
+    for (const row of rows) {
+      this.others = row === undefined ? [] : [row];
+      await this.simulation.advance(1_010 - (this.simulation.nowMs % 1_000));
+    }
+  }
+
+  /** Returns whether `a` extends the lease of `b`. */
+  isExtended(to = 'a'): boolean {
+    this.received.length = 0;
+    this.peer.send('a', { kind: 'request', number: 1, from: 'b', to });
+    return this.received.some(({ kind }) => kind === 'grant');
+  }
+}
+
+/** Returns a harness in which `a` and `b` are each other's witnesses. */
+async function start(): Promise<Harness> {
+  const harness = new Harness();
+  await harness.simulation.advance(10);
+  await harness.read(peerRow(11), peerRow(12), peerRow(13));
+  return harness;
+}
+
+test('a witness revokes a lease only after 1.2 times its duration without a heartbeat or an extension', async () => {
+  const harness = await start();
+  const { lease, simulation } = harness;
+  await simulation.advance(3_500);
+  expect(await lease.revoke('b')).toBe(false);
+  expect(harness.isExtended()).toBe(true);
+  await simulation.advance(3_500);
+  expect(await lease.revoke('b')).toBe(false);
+  await simulation.advance(200);
+  expect(await lease.revoke('b')).toBe(true);
+});
+
+test('a process that is not a witness does not revoke a lease', async () => {
+  const harness = await start();
+  await harness.read(peerRow(14, ['c']));
+  await harness.simulation.advance(10_000);
+  expect(harness.lease.revocableInMs('b')).toBe(Infinity);
+  expect(await harness.lease.revoke('b')).toBe(false);
+});
+
+test('a witness that has tried to revoke a lease extends it only after a later heartbeat', async () => {
+  const harness = await start();
+  await harness.simulation.advance(4_000);
+  await harness.lease.revoke('b');
+  expect(harness.isExtended()).toBe(false);
+  await harness.read(peerRow(13));
+  expect(harness.isExtended()).toBe(false);
+  await harness.read(peerRow(14));
+  expect(harness.isExtended()).toBe(true);
+});
+
+test('a process does not extend a lease whose row it has not seen change', async () => {
+  const harness = await start();
+  await harness.read(undefined, peerRow(14), peerRow(14));
+  expect(harness.isExtended()).toBe(false);
+});
+
+test('a restarted node ignores requests for its predecessor', async () => {
+  expect((await start()).isExtended('the predecessor of a')).toBe(false);
+});
+
+test('a renewal names the last confirmed heartbeat, so that the table can detect a lost revocation', async () => {
+  const harness = await start();
+  harness.error = unavailable;
+  await harness.simulation.advance(2_000);
+  expect(harness.confirmed).toEqual({ beat: 4, floor: 7 });
+});
+
+test('a witness counts even if the heartbeat that listed it was not confirmed', async () => {
+  const harness = new Harness();
+  await harness.simulation.advance(10);
+  await harness.read(peerRow(11), peerRow(12));
+  expect(harness.lease.remainingMs).toBe(Infinity);
+  harness.error = unavailable;
+  await harness.simulation.advance(1_000 + leaseMs);
+  expect(harness.lease.remainingMs).toBe(0);
+});
+
+test('an extension counts from the time of its request', async () => {
+  const harness = await start();
+  harness.error = unavailable;
+  await harness.simulation.advance(1_250);
+  const [request] = harness.received;
+  await harness.simulation.advance(1_000);
+  harness.peer.send('a', { ...request!, kind: 'grant', from: 'b', to: 'a' });
+  expect(harness.lease.remainingMs).toBeCloseTo(leaseMs - 1_000, -2);
+});
