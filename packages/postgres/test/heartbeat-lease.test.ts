@@ -167,3 +167,11 @@ test('an extension counts from the time of its request', async () => {
   harness.peer.send('a', { ...request!, kind: 'grant', from: 'b', to: 'a' });
   expect(harness.lease.remainingMs).toBeCloseTo(leaseMs - 1_000, -2);
 });
+
+test('a witness does not extend a revoked lease whose row is recreated by delayed statements', async () => {
+  const harness = await start();
+  await harness.simulation.advance(4_000);
+  await harness.lease.revoke('b');
+  await harness.read(undefined, peerRow(0, []), peerRow(1, []));
+  expect(harness.isExtended()).toBe(false);
+});

@@ -25,10 +25,16 @@ interface PeerLease {
 const revocationRetryMs = 1_000;
 /** How long the row of an expired lease is kept if no leader revokes it, as after a crash of all nodes. */
 const expiredRowRetentionMs = 60_000;
+const revokedBeatsMax = 1_000;
 
 export class PeerLeases {
   readonly #options: PeerLeasesOptions;
   #leases = new Map<string, PeerLease>();
+  /**
+   * The beat at which this process last tried to revoke each lease. Delayed statements can recreate a deleted
+   * row and advance it to an earlier beat, which must not count as a heartbeat.
+   */
+  readonly #revokedBeats = new Map<string, number>();
 
   constructor(options: PeerLeasesOptions) {
     this.#options = options;
@@ -70,12 +76,17 @@ export class PeerLeases {
 
   async revoke(processId: string): Promise<boolean> {
     const lease = this.#leases.get(processId);
-    return lease !== undefined && this.revocableInMs(processId) === 0 && this.#deleteRow(lease);
+    if (lease === undefined || this.revocableInMs(processId) > 0) return false;
+    this.#revokedBeats.set(processId, lease.row.beat);
+    const [oldestId = ''] = this.#revokedBeats.keys();
+    if (this.#revokedBeats.size > revokedBeatsMax) this.#revokedBeats.delete(oldestId);
+    return this.#deleteRow(lease);
   }
 
   #leaseAfter(row: HeartbeatRow, known: PeerLease | undefined): PeerLease {
     if (known?.row.beat === row.beat) return known;
-    const isExtendable = known !== undefined && row.beat > known.row.beat;
+    const revokedBeat = this.#revokedBeats.get(row.processId) ?? 0;
+    const isExtendable = known !== undefined && row.beat > Math.max(known.row.beat, revokedBeat);
     return { row, expiredAtMs: this.#expiryFromNow(row), isExtendable };
   }
 
