@@ -175,3 +175,21 @@ test('a witness does not extend a revoked lease whose row is recreated by delaye
   await harness.read(undefined, peerRow(0, []), peerRow(1, []));
   expect(harness.isExtended()).toBe(false);
 });
+
+test('a process warns once when its lease expires, and names the option that lengthens the lease', async () => {
+  const harness = await start();
+  harness.simulation.pause('a', 3_100);
+  await harness.simulation.advance(3_100);
+  await harness.read(peerRow(20), peerRow(21));
+  expect(harness.warnings).toEqual([expect.stringContaining('stallTimeoutMs')]);
+});
+
+test('a process warns if it loses access to the table, but not if the database is only unavailable', async () => {
+  const harness = await start();
+  harness.error = unavailable;
+  await harness.read(undefined);
+  expect(harness.warnings).toEqual([]);
+  harness.error = new ActorError('ACTOR_UNAUTHENTICATED', 'permission denied for table cluster_heartbeat');
+  await harness.read(undefined);
+  expect(harness.warnings).toEqual([expect.stringContaining('cluster_heartbeat')]);
+});

@@ -47,7 +47,8 @@ export class PostgresHeartbeatLease implements HeartbeatLease {
   /** The last heartbeat that is known to be stored, or undefined if the row has to be created. */
   #confirmed: ConfirmedHeartbeat | undefined;
   #isRevoked = false;
-  #hasWarned = false;
+  #hasWarnedOfTable = false;
+  #wasExpired = false;
   #lastRequestNumber = 0;
   /** When each recent request for an extension was sent. */
   readonly #pendingRequests = new Map<number, Moment>();
@@ -136,6 +137,7 @@ export class PostgresHeartbeatLease implements HeartbeatLease {
     }
     this.#extensionTimer?.cancel();
     this.#extensionTimer = undefined;
+    this.#hasWarnedOfTable = false;
     if (this.#isRevoked) for (const listener of this.#listeners) listener.onRevoked();
     this.#change(() => {
       this.#isRevoked = false;
@@ -145,15 +147,15 @@ export class PostgresHeartbeatLease implements HeartbeatLease {
 
   /** Returns the time until the next attempt. The consensus heartbeat reports an unavailable database. */
   #handleFailure(error: unknown): number {
-    const isUnusable = isActorError(error) && !error.retryable && this.#lastBeat === 0;
-    if (!isUnusable) return heartbeatIntervalMs;
-    if (!this.#hasWarned)
-      this.#options.context.logger.warn(
-        { err: error },
-        "can't use the table cluster_heartbeat; if this node crashes, its entities are unavailable until leaseMs has passed",
-      );
-    this.#hasWarned = true;
-    return unusableRetryMs;
+    if (!isActorError(error) || error.retryable) return heartbeatIntervalMs;
+    const hasLease = this.#own.witnesses.length > 0;
+    const effect = hasLease
+      ? "this node's entities stop if another node stops before that is fixed"
+      : 'if this node crashes, its entities are unavailable until leaseMs has passed';
+    if (!this.#hasWarnedOfTable)
+      this.#options.context.logger.warn({ err: error }, `can't use the table cluster_heartbeat; ${effect}`);
+    this.#hasWarnedOfTable = true;
+    return this.#lastBeat === 0 ? unusableRetryMs : heartbeatIntervalMs;
   }
 
   #requestExtensions(): void {
@@ -179,7 +181,19 @@ export class PostgresHeartbeatLease implements HeartbeatLease {
     if (sent !== undefined) this.#change(() => this.#own.extend(from, sent));
   }
 
+  #warnIfExpired(): void {
+    const { context, leaseMs } = this.#options;
+    const isExpired = this.#own.remainingMs === 0;
+    if (isExpired && !this.#wasExpired)
+      context.logger.warn(
+        { leaseMs },
+        "this node's heartbeat lease expired, which stops its entities; if its event loop was blocked, raise stallTimeoutMs",
+      );
+    this.#wasExpired = isExpired;
+  }
+
   #change(apply: () => void): void {
+    this.#warnIfExpired();
     for (const listener of this.#listeners) listener.onChange();
     apply();
     for (const listener of this.#listeners) listener.onChange();
