@@ -43,7 +43,7 @@ export class HeartbeatTable {
     const name = quoteIdentifier(schema);
     this.#tableName = `${name}.cluster_heartbeat`;
     this.#intactHeadSql = `select floor from ${name}.cluster_head
-      where cluster = $1 and log = '' and ${isNotPausedSql} and server = (select ${name}.server_history())`;
+      where cluster = $1 and log = '' and ${isNotPausedSql} and coalesce(server = (select ${name}.server_history()), true)`;
   }
 
   /** Adds a row without witnesses, unless the process has a row. */
