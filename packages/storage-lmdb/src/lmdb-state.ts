@@ -139,6 +139,7 @@ export class LmdbStateStore implements StateStore {
    * saves, so that a backlog of saves can't make them fail.
    */
   #pendingCleanupBytes = 0;
+  #isCommittingClaims = false;
 
   readonly index: StateIndex = {
     keys: async (kind, page) => this.#indexesOf(kind).keys(page, page.after),
@@ -237,27 +238,40 @@ export class LmdbStateStore implements StateStore {
     epoch: number,
     { signal, discardsDamaged = false }: LoadOptions = {},
   ): Promise<StoredState> {
-    const records = this.#records;
+    this.#requireCommitter();
     signal?.throwIfAborted();
     demandEpoch(epoch);
     const subject = toStateKey(key);
     try {
-      return await this.#load(records, subject, epoch);
+      return await this.#load(subject, epoch);
     } catch (error) {
       if (!discardsDamaged || !isActorError(error, 'ACTOR_STORAGE_CORRUPT')) throw error;
       await this.#submit(subject, { kind: 'discard', epoch });
-      return this.#load(records, subject, epoch);
+      return this.#load(subject, epoch);
     }
   }
 
-  async #load(records: StateRecords, subject: StateKey, epoch: number): Promise<StoredState> {
+  async #load(subject: StateKey, epoch: number): Promise<StoredState> {
     // Take ownership of the entity, then read it and check the owner. Another load with a higher epoch may
     // have been committed at the same time.
-    if (records.needsMetadataWriteOnLoad(subject.digest, epoch))
-      await this.#submit(subject, { kind: 'claim', epoch });
-    const { owner, ...state } = records.read(subject.digest);
+    await this.#claim(subject, epoch);
+    const records = this.#records;
+    const { owner: storedOwner, ...state } = records.read(subject.digest);
+    const owner = Math.max(storedOwner, records.claims.epochOf(subject.key));
     if (owner !== epoch) throw stateTaken(owner);
     return state;
+  }
+
+  async #claim(subject: StateKey, epoch: number): Promise<void> {
+    const running = this.#lifecycle.store;
+    const { records } = running.content;
+    if (records.tryClaimInMemory(subject, epoch)) return;
+    const committed = this.#submit(subject, { kind: 'claim', epoch });
+    if (records.claims.isFull && !this.#isCommittingClaims) {
+      this.#isCommittingClaims = true;
+      void commitClaims(running).then(() => (this.#isCommittingClaims = false));
+    }
+    await committed;
   }
 
   async read(key: string): Promise<StoredState> {
@@ -314,7 +328,7 @@ export class LmdbStateStore implements StateStore {
     const request: StateRequest = { kind: 'state', subject, change };
     const { unnamed } = this.#lifecycle.store;
     const wasUnnamed = unnamed.isKeyUnknown(subject.digest);
-    await committer.submit(request, bytes);
+    await this.#records.claims.track(subject.key, committer.submit(request, bytes));
     if (wasUnnamed) unnamed.recordLearnedKey();
     this.#assertAccepted(request);
   }
@@ -349,10 +363,7 @@ export class LmdbStateStore implements StateStore {
   }
 
   #requireCommitter(): OpenStateStore['committer'] {
-    const { committer, lock } = this.#lifecycle.store;
-    demandLock(lock);
-    if (committer.failure !== undefined) throw committer.failure;
-    return committer;
+    return requireCommitter(this.#lifecycle.store);
   }
 
   #indexesOf(kind: string): EntityTypeIndexes {
@@ -422,7 +433,31 @@ const copyUpdate = (update: QueueUpdate): QueueUpdate =>
     ? { ...update, message: { ...update.message, content: new Uint8Array(update.message.content) } }
     : update;
 
+/** Moves the claims from memory to the file. If the commit fails, they stay in memory, where they still fence. */
+async function commitClaims(running: OpenStateStore): Promise<void> {
+  const { claims } = running.content.records;
+  await Promise.allSettled(
+    claims.all().map(async ({ key, epoch }) => {
+      const request: StateRequest = {
+        kind: 'state',
+        subject: toStateKey(key),
+        change: { kind: 'claim', epoch },
+      };
+      await requireCommitter(running).submit(request, changeOverheadBytes);
+      // A claim is also rejected if the entity's metadata is corrupt, but so is every write to that entity.
+      claims.remove({ key, epoch });
+    }),
+  );
+}
+
+function requireCommitter({ committer, lock }: OpenStateStore): OpenStateStore['committer'] {
+  demandLock(lock);
+  if (committer.failure !== undefined) throw committer.failure;
+  return committer;
+}
+
 async function close(running: OpenStateStore): Promise<void> {
+  await commitClaims(running);
   await running.committer.drain();
   await closeDataDirectory(running);
 }

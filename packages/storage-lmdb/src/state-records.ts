@@ -30,6 +30,7 @@ import {
 import { WriteBatch } from './write-batch.ts';
 import { putOrRemoveItem } from './item-records.ts';
 import type { LmdbFile } from './lmdb-file.ts';
+import { MemoryClaims } from './memory-claims.ts';
 import { QueueRecords } from './queue-records.ts';
 import {
   readRequiredRecordData,
@@ -112,6 +113,8 @@ export class StateRecords {
   /** Whether the file is in format 2 or newer. In format 1, index rows are ignored and reminders are not accepted. */
   isUpgraded: boolean;
   readonly queue: QueueRecords;
+  /** The owners that the file doesn't have yet. The next write of an entity's metadata stores its owner. */
+  readonly claims: MemoryClaims = new MemoryClaims();
   readonly #options: StateRecordsOptions;
   /** An empty write batch, used to read the committed state of the file. */
   readonly #committedView: WriteBatch;
@@ -125,12 +128,17 @@ export class StateRecords {
   }
 
   /**
-   * Returns whether loading an entity must first write its metadata, either to record the new owner's epoch
-   * or to add its key to the indexes.
+   * Makes the epoch the entity's owner, unless a later epoch owns it. Returns false and does nothing if that
+   * needs a commit.
    */
-  needsMetadataWriteOnLoad(digest: Buffer, epoch: number): boolean {
+  tryClaimInMemory({ key, digest }: StateKey, epoch: number): boolean {
     const mark = readMetadata(this.#committedView, digest);
-    return mark.owner < epoch || (mark.owner === epoch && this.isUpgraded && !hasFlag(mark, 'name'));
+    const owner = Math.max(mark.owner, this.claims.epochOf(key));
+    const isKeyMissing = this.isUpgraded && mark !== emptyMetadata && !hasFlag(mark, 'name');
+    if (epoch < owner || (epoch === owner && !isKeyMissing)) return true;
+    // For other entities, a claim also adds the key to the indexes or postpones the eviction of the metadata.
+    const changesOnlyOwner = mark === emptyMetadata || (isVisibleToQueries(mark) && !isKeyMissing);
+    return changesOnlyOwner && this.claims.tryAdd({ key, epoch });
   }
 
   /**
@@ -211,7 +219,7 @@ export class StateRecords {
    */
   change(batch: WriteBatch, subject: StateKey, change: StateChange): StateRefusal | undefined {
     if (change.kind === 'discard') return this.#discardCorruptEntity(batch, subject, change.epoch);
-    const mark = readMetadata(batch, subject.digest);
+    const mark = this.#withCurrentOwner(subject, readMetadata(batch, subject.digest));
     switch (change.kind) {
       case 'claim':
         if (change.epoch < mark.owner) return 'outdated';
@@ -234,6 +242,11 @@ export class StateRecords {
         return verdict === 'passed' ? 'outdated' : verdict;
       }
     }
+  }
+
+  #withCurrentOwner({ key }: StateKey, mark: KeyMetadata): KeyMetadata {
+    const owner = this.claims.epochOf(key);
+    return owner > mark.owner ? { ...mark, owner } : mark;
   }
 
   #write(
@@ -290,7 +303,7 @@ export class StateRecords {
     const { file } = this.#options;
     const { digest } = subject;
     const { owner, fence } = undefinedIfCorrupt(() => readMetadata(batch, digest)) ?? emptyMetadata;
-    if (epoch < owner) return 'outdated';
+    if (epoch < Math.max(owner, this.claims.epochOf(subject.key))) return 'outdated';
     // If the entity can be read now, it is no longer corrupt: an earlier request has already deleted it, and
     // it may have a new state since. In that case, take ownership but delete nothing.
     if (undefinedIfCorrupt(() => this.read(digest, batch)) !== undefined)
@@ -343,6 +356,7 @@ export class StateRecords {
       has: rowFlags | tombstoneFlag | ofTimes || undefined,
     };
     batch.putJson(stateKey(digest, reservedVersionNumbers.mark), mark);
+    batch.afterCommit(() => this.claims.remove({ key: subject.key, epoch: owner }));
   }
 
   /**

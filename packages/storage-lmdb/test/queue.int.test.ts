@@ -141,9 +141,10 @@ test('queued messages and collection items can be deleted even when pending writ
   await store.stop();
   await open({ pendingMaxBytes: 2_000 });
   await save({ send: [message('a')], items: [item('a')] });
+  await store.load('k/other', 1);
   await Promise.all([
     store.save('k/from', new Uint8Array(2_000), { epoch: 1, version: 2 }),
-    expect(store.load('k/other', 1)).rejects.toMatchObject(full),
+    expect(store.save('k/other', Uint8Array.of(1), { epoch: 1, version: 1 })).rejects.toMatchObject(full),
     store.queue.update('k/to', [{ kind: 'delete', sequence: 1, id: 'a' }]),
     store.items.clear(allItems, 9),
   ]);
