@@ -106,6 +106,10 @@ export class EntityStatements {
    *
    * A newly inserted row must not have an entity key. Older versions of this package do insert one, and the
    * trigger `loaded_by_earlier` uses that difference to reject them.
+   *
+   * A reload in the same epoch changes nothing that a crash could lose, so a batch of reloads doesn't wait for
+   * the disk. It still locks the rows, in order to wait for writes that are being committed. A change of owner
+   * must be durable, because the previous owner survives a database crash and retries its write.
    */
   claim(clusterName: string, claims: readonly OwnershipClaim[]): Statement {
     const isExact = this.#hasIndexTables && claims.some(({ exactKey }) => exactKey !== null);
@@ -119,15 +123,19 @@ export class EntityStatements {
     if (isExact) lists.push(list('bytea', 'exactKey'));
     const given = (items: string): string => `(${items})[array_position($2::bytea[], entity.id)]`;
     const key = isExact ? given('$3::text[]') : `coalesce(entity.key, ${given('$3::text[]')})`;
+    // RETURNING can't see the previous row, so a reload marks itself by leaving `changed_at` as it is.
+    const changedAt = isExact ? 'now()' : `case when ${isReloadSql} then entity.changed_at else now() end`;
     return {
-      text: `
+      text: `with claimed as (
         insert into ${this.#entityTable} as entity (cluster, id, key, owner)
         select $1, id, ${this.#hasIndexTables ? "case when strpos(key, '/') = 0 then key end" : 'key'}, owner
         from unnest($2::bytea[], $3::text[], $4::bigint[]) as given (id, key, owner) order by id
         on conflict (id) do update set owner = excluded.owner, key = case when ${hasContentSql} then ${this.#hasIndexTables ? key : 'excluded.key'} else excluded.key end
-          ${exact(`, exact_key = case when ${hasContentSql} then ${given('$5::bytea[]')} end`)}, changed_at = now()
+          ${exact(`, exact_key = case when ${hasContentSql} then ${given('$5::bytea[]')} end`)}, changed_at = ${changedAt}
         where entity.owner <= excluded.owner
-        returning id, owner, epoch, version, bytes as size, events, program, state::text as json, content as bytes${this.#indexAndReminderColumns('load')}`,
+        returning id, owner, epoch, version, bytes as size, events, program, state::text as json, content as bytes${this.#indexAndReminderColumns('load')},
+          changed_at = now() as is_changed
+      ) select *, (select ${skipDiskFlushSql} where not exists (select from claimed where is_changed) and ${isVisibleDataDurableSql}) from claimed`,
       values: [clusterName, ...lists],
     };
   }
@@ -334,6 +342,18 @@ const contentAssignmentsSql = {
 const isEventSinceSnapshotSql = 'event.version >= written.oldest and event.version < written.version';
 
 const hasContentSql = '(entity.state is not null or entity.content is not null or entity.events > 0)';
+
+/** A SQL condition that is true if a claim changes neither the owner nor the key of a stored entity. */
+const isReloadSql = `entity.owner = excluded.owner and entity.key is not null and ${hasContentSql}`;
+
+/** A SQL expression that lets the current transaction commit without waiting for the disk. */
+const skipDiskFlushSql = `set_config('synchronous_commit', 'off', true)`;
+
+/**
+ * A SQL condition that is true if every visible commit is as durable as an acknowledged one. A commit whose
+ * wait for a synchronous standby was interrupted is visible, although a failover would lose it.
+ */
+const isVisibleDataDurableSql = `current_setting('synchronous_standby_names') = ''`;
 
 /**
  * A SQL condition for updating only an entity's index row. It is true if the stored epoch and version equal
