@@ -178,6 +178,23 @@ test('a load rejects with ACTOR_LEASE_LOST when a newer owner claims the key dur
   await expect(store.load('k', 1)).rejects.toMatchObject({ code: 'ACTOR_LEASE_LOST' });
 });
 
+test('reloading and saving a state takes one log entry, and a new owner takes two', async () => {
+  const machine = new EntityStateMachine();
+  const propose = vi.fn(async (entry: Uint8Array) => committed(machine.apply(entry)));
+  const store = await storeOver(new Simulation(), {
+    propose,
+    read: async ({ query = new Uint8Array(0) } = {}) => machine.query(query),
+  });
+  const countEntries = async (epoch: number): Promise<number> => {
+    propose.mockClear();
+    const { fence } = await store.load('cart/7', epoch);
+    await store.save('cart/7', bytes('a book'), { epoch, version: fence.version + 1 });
+    return propose.mock.calls.length;
+  };
+  await store.index.upgrade();
+  expect([await countEntries(1), await countEntries(1), await countEntries(2)]).toEqual([2, 1, 2]);
+});
+
 test('replicatedState() throws ACTOR_CONFIG_INVALID without a total-order consensus', () => {
   const context = { runtime: new Simulation().runtime('node'), timing: defaultTiming };
   expect(() => replicatedState()({ ...context, replicate: undefined })).toThrow(
