@@ -1,5 +1,5 @@
 // Runs statements and transactions for the rest of this package. Every statement has a timeout, and every
-// error says whether the statement may have taken effect. No session state is assumed, so PgBouncer in
+// error says whether the statement may have taken effect. No session state is required, so PgBouncer in
 // transaction mode is supported.
 
 import type { Outcome, Runtime } from '@actor/core';
@@ -18,6 +18,7 @@ import {
   standbyError,
   ResponseTimeoutError,
 } from './database-error.ts';
+import { queryPrepared } from './prepared-statements.ts';
 import { TransactionConnection } from './transaction-connection.ts';
 import type { Connection, Pool, QueryResult } from './pool.ts';
 
@@ -33,6 +34,11 @@ export interface DatabaseOptions {
 export interface Statement {
   readonly text: string;
   readonly values?: readonly unknown[];
+}
+
+export interface QueryOptions {
+  /** True if the statement's text is used so often that the server should keep its plan. */
+  readonly isFrequent?: boolean | undefined;
 }
 
 /** A function that runs one SQL statement and resolves with its result. Statements run one after another. */
@@ -68,10 +74,14 @@ export class Database {
    * Runs a single statement.
    * @throws {@link ActorError} with `outcome: 'none'` if the statement certainly had no effect.
    */
-  query(operation: string, statement: Statement): Promise<QueryResult> {
+  query(
+    operation: string,
+    statement: Statement,
+    { isFrequent = false }: QueryOptions = {},
+  ): Promise<QueryResult> {
     if (this.needsExplicitTransaction) return this.transaction(operation, (run) => run(statement));
     return this.#retryConflicts(() =>
-      this.#withSession(operation, (session) => session.run(statement, 'unknown')),
+      this.#withSession(operation, (session) => session.run(statement, 'unknown', isFrequent)),
     );
   }
 
@@ -193,9 +203,16 @@ class Session {
    * Runs a statement on this connection, and converts a driver error to an `ActorError`.
    * @param outcomeIfLost - The outcome to report if the connection is lost before the response arrives.
    */
-  async run({ text, values = [] }: Statement, outcomeIfLost: Outcome): Promise<QueryResult> {
+  async run(
+    { text, values = [] }: Statement,
+    outcomeIfLost: Outcome,
+    isPrepared = false,
+  ): Promise<QueryResult> {
     try {
-      return await this.awaitResponse(this.connection.query(text, values).then(assertPrimary));
+      const response = isPrepared
+        ? queryPrepared(this.connection, text, values, this.#options.runtime)
+        : this.connection.query(text, values);
+      return await this.awaitResponse(response.then(assertPrimary));
     } catch (error) {
       if (!wasRejectedWithoutEffect(error)) this.#onError(error as Error);
       throw databaseError(error, this.#operation, outcomeIfLost);

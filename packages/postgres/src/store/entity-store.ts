@@ -35,7 +35,7 @@ import {
 
 import { Batcher } from './batcher.ts';
 import { fromContentColumns } from './content.ts';
-import type { Database, RunStatement } from '../connection/database.ts';
+import type { Database, QueryOptions, RunStatement } from '../connection/database.ts';
 import { EmptyRowSweeper } from './empty-row-sweeper.ts';
 import { EntityItems } from './entity-items.ts';
 import { EntityQueries, type OpenTables } from './entity-queries.ts';
@@ -89,6 +89,7 @@ export interface EntityStoreOptions {
 
 /** The maximum number of attempts to write an entity whose row keeps changing. */
 const writeAttemptsMax = 5;
+const frequent: QueryOptions = { isFrequent: true };
 
 export class EntityStore implements StateStore {
   readonly scope = 'cluster';
@@ -368,7 +369,11 @@ export class EntityStore implements StateStore {
 
   async #claimBatch(claims: readonly OwnershipClaim[]): Promise<readonly (Row | undefined)[]> {
     const statement = this.#statements.claim(this.#options.clusterName, claims);
-    const { rows } = await this.#lifecycle.store.database.query('loading the states of entities', statement);
+    const { rows } = await this.#lifecycle.store.database.query(
+      'loading the states of entities',
+      statement,
+      frequent,
+    );
     const byId = new Map(rows.map((row) => [(row['id'] as Buffer).toString('latin1'), row]));
     return claims.map(({ id }) => byId.get(id.toString('latin1')));
   }
@@ -381,7 +386,11 @@ export class EntityStore implements StateStore {
       retentionMs > 0 &&
       (await this.#lifecycle.store.readiness.canRetainDeletedEvents());
     const statement = this.#statements.write(writes, maxBytes, retains ? retentionMs : 0);
-    const { rows } = await this.#lifecycle.store.database.query('writing the states of entities', statement);
+    const { rows } = await this.#lifecycle.store.database.query(
+      'writing the states of entities',
+      statement,
+      frequent,
+    );
     const taken = new Set(rows.map(({ place }) => Number(place)));
     return writes.map((_, at) => taken.has(at + 1));
   }
