@@ -30,12 +30,17 @@ export class Child<Request extends { readonly kind: string }, Result> {
     const answered = new AbortController();
     const { signal } = answered;
     // Kill the child on timeout, because a late reply would be mistaken for the reply to the next request.
-    const timer = setTimeout(() => child.kill('SIGKILL'), deadlineMs);
+    let hasTimedOut = false;
+    const timer = setTimeout(() => (hasTimedOut = child.kill('SIGKILL')), deadlineMs);
     try {
       const answer = once(child, 'message', { signal });
       const stop = once(child, 'exit', { signal });
       child.send(request);
       const [reply] = (await Promise.race([answer, stop])) as [Reply<Result> | number | null];
+      if (hasTimedOut)
+        throw new Error(
+          `The child process did not reply to "${request.kind}" within ${deadlineMs / 1_000} s.`,
+        );
       if (reply === null || typeof reply === 'number')
         throw new Error('The child process exited before it replied.');
       if ('error' in reply) throw new Error(reply.error);

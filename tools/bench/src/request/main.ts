@@ -16,7 +16,8 @@ import { callersMax, type RequestWorkload, requestWorkloads } from './workloads.
  * would be measured while its code is still being optimized.
  */
 const warmUpRequestsPerMs = 3;
-const warmUpMaxMs = 120_000;
+/** The age of this process at which the warm-up ends early, before the parent gives up waiting for it. */
+const warmUpEndMs = 150_000;
 /** The share of requests that may find their cart loaded in a cold workload, or unloaded in a warm one. */
 const strayShareMax = 0.01;
 
@@ -32,9 +33,9 @@ function openConnections({ kind, webPorts }: Deployment, { isWebSocket }: Reques
 
 /** Stores every cart, and then sends `count` more requests. */
 async function warmUp(shoppers: Shoppers, count: number): Promise<void> {
-  const [total, endMs] = [cartCount + count, performance.now() + warmUpMaxMs];
+  const total = cartCount + count;
   await inParallel(callersMax, async () => {
-    while (shoppers.sent < (performance.now() < endMs ? total : cartCount)) await shoppers.add();
+    while (shoppers.sent < (performance.now() < warmUpEndMs ? total : cartCount)) await shoppers.add();
   });
   if (shoppers.sent < total)
     console.error(`The machine is too busy: the warm-up ended after ${shoppers.sent} of ${total} requests.`);
