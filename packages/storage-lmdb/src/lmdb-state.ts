@@ -326,10 +326,7 @@ export class LmdbStateStore implements StateStore {
     const bytes = contentBytes + rowBytes + (times?.length ?? 0) + changesBytes + changeOverheadBytes;
     this.#assertCapacity(committer.pendingBytes, bytes);
     const request: StateRequest = { kind: 'state', subject, change };
-    const { unnamed } = this.#lifecycle.store;
-    const wasUnnamed = unnamed.isKeyUnknown(subject.digest);
-    await this.#records.claims.track(subject.key, committer.submit(request, bytes));
-    if (wasUnnamed) unnamed.recordLearnedKey();
+    await commitChange(this.#lifecycle.store, request, bytes);
     this.#assertAccepted(request);
   }
 
@@ -433,17 +430,25 @@ const copyUpdate = (update: QueueUpdate): QueueUpdate =>
     ? { ...update, message: { ...update.message, content: new Uint8Array(update.message.content) } }
     : update;
 
+async function commitChange(
+  running: OpenStateStore,
+  request: StateRequest & { readonly kind: 'state' },
+  bytes: number,
+): Promise<void> {
+  const { unnamed, content } = running;
+  const { key, digest } = request.subject;
+  const wasUnnamed = unnamed.isKeyUnknown(content.records, digest);
+  await content.records.claims.track(key, requireCommitter(running).submit(request, bytes));
+  if (wasUnnamed) unnamed.recordLearnedKey();
+}
+
 /** Moves the claims from memory to the file. If the commit fails, they stay in memory, where they still fence. */
 async function commitClaims(running: OpenStateStore): Promise<void> {
   const { claims } = running.content.records;
   await Promise.allSettled(
     claims.all().map(async ({ key, epoch }) => {
-      const request: StateRequest = {
-        kind: 'state',
-        subject: toStateKey(key),
-        change: { kind: 'claim', epoch },
-      };
-      await requireCommitter(running).submit(request, changeOverheadBytes);
+      const change: StateChange = { kind: 'claim', epoch };
+      await commitChange(running, { kind: 'state', subject: toStateKey(key), change }, changeOverheadBytes);
       // A claim is also rejected if the entity's metadata is corrupt, but so is every write to that entity.
       claims.remove({ key, epoch });
     }),

@@ -13,7 +13,7 @@ export interface UnknownKeyCounterOptions {
    * Returns the state records.
    * @throws once the store has stopped.
    */
-  readonly records: () => Pick<StateRecords, 'countEntitiesWithUnknownKey' | 'hasOnlyKeyHash'>;
+  readonly records: () => Pick<StateRecords, 'countEntitiesWithUnknownKey'>;
   /** Whether an earlier scan found that the keys of all entities are known. */
   readonly isAllNamed: boolean;
   /** Stores a marker in the file which says that the keys of all entities are known. */
@@ -48,8 +48,8 @@ export class UnknownKeyCounter {
    * Returns whether the key of the entity with this hash is still unknown. If so, the caller must call
    * `recordLearnedKey` after it commits a change to that entity.
    */
-  isKeyUnknown(digest: Buffer): boolean {
-    return !this.#areAllKeysKnown && this.#options.records().hasOnlyKeyHash(digest);
+  isKeyUnknown(records: StateRecords, digest: Buffer): boolean {
+    return !this.#areAllKeysKnown && records.hasOnlyKeyHash(digest);
   }
 
   recordLearnedKey(): void {

@@ -120,3 +120,15 @@ test.each(names.filter((name) => name !== 'lmdb-1.json.br'))(
     await store.stop();
   },
 );
+
+test('an entity that was loaded before the upgrade stops counting as unnamed once its owner is stored', async () => {
+  unpack('lmdb-1.json.br');
+  await using store = lmdbStateStore({ dir: join(root, 'states') })(context);
+  await store.start();
+  await store.load('saved', 8);
+  const { unnamed } = await store.index.upgrade();
+  // These loads make the store commit the owners that it holds in memory.
+  for (let at = 0; at < 100; at += 1) await store.load(`other/${at}`, 8);
+  await store.save('other/0', Buffer.of(1), { epoch: 8, version: 1 });
+  expect(await store.index.countUnnamed?.()).toBe(unnamed - 1);
+});
