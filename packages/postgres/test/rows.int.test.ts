@@ -201,6 +201,59 @@ describe.skipIf(!hasPostgres)('index rows and reminders in PostgreSQL', () => {
     },
   );
 
+  const uncovered = (at: string): IndexRow => ({
+    fields: { at },
+    places: { by: bytes(at), fixed: bytes('0') },
+    isCovering: false,
+  });
+  const fieldsIn = async ({ index }: Store, list: string) =>
+    (await index.find({ ...range, list }, { limit: 9 })).hits.map(({ fields }) => fields);
+  const entries = (schema: string) =>
+    sql(`select count(*)::int as entries, count(hit)::int as copies from ${schema}.entity_place`);
+
+  test('queries return the current fields while a row changes between covering and non-covering', async () => {
+    const store = await open('uncovered');
+    for (const [at, isCovering] of [false, false, true, false, true].entries()) {
+      await save(store, 'k/a', { row: { ...uncovered(`${at}`), isCovering } });
+      for (const list of ['by', 'fixed']) expect(await fieldsIn(store, list)).toEqual([{ at: `${at}` }]);
+      expect(await entries('uncovered')).toEqual([{ entries: 2, copies: isCovering ? 2 : 0 }]);
+    }
+  });
+
+  test('a non-covering row neither rewrites nor locks an entry whose sort key stays the same', async () => {
+    const store = await open('untouched');
+    const fixed = () => sql(`select xmin, xmax from untouched.entity_place where substr(place, 25) = '0'`);
+    await save(store, 'k/a', { row: uncovered('a') });
+    const before = await fixed();
+    await save(store, 'k/a', { row: uncovered('b') });
+    expect([before.length, await fixed()]).toEqual([1, before]);
+    await store.delete('k/a', { epoch: 1, version: 3 });
+    expect(await entries('untouched')).toEqual([{ entries: 0, copies: 0 }]);
+  });
+
+  test('a batch stores both covering and non-covering rows, but only those of its accepted writes', async () => {
+    const store = await open('both');
+    const keys = ['k/a', 'k/b', 'k/c', 'k/d', 'k/e', 'k/f'];
+    await Promise.all(keys.map((key) => store.load(key, key === 'k/f' ? 2 : 1)));
+    await Promise.allSettled(
+      keys.map((key, at) => {
+        const row = at % 2 === 0 ? rowAt(key) : uncovered(key);
+        return store.save(key, bytes('[1]'), { epoch: 1, version: 1 }, { row });
+      }),
+    );
+    expect(await found(store)).toBe('k/a k/b k/c k/d k/e |');
+  });
+
+  test('a schema that lacks the function for non-covering rows stores them as covering', async () => {
+    await open('covered');
+    await sql(`drop function covered.put_uncovered_rows; delete from covered.schema_step where version >= 15;
+      create role visitor login; grant usage on schema covered to visitor;
+      grant select, insert, update, delete on all tables in schema covered to visitor`);
+    const store = await open('covered', { user: 'visitor' });
+    await save(store, 'k/a', { row: uncovered('a') });
+    expect([await found(store), await entries('covered')]).toEqual(['k/a |', [{ entries: 2, copies: 2 }]]);
+  });
+
   test.skipIf(isBouncerWanted)(
     'a role that can save entities can call the SQL functions that a migration adds, even if they are not executable by PUBLIC',
     async () => {

@@ -220,6 +220,7 @@ function mergeRows(theirs: IndexRow, ours: IndexRow, index: IndexDefinition): In
     ...stamps.slice(-otherDefinitionsPerRowMax),
   ];
   const both = {
+    ...ours,
     fields: { ...Object.fromEntries(retained), ...ours.fields },
     places: { ...theirs.places, ...ours.places },
   };

@@ -36,6 +36,7 @@ export const indexOptions: OptionTable<IndexOptions<unknown, AnyFields>> = new O
     fields: { rule: rules.callable, required: true },
     lists: { rule: rules.listOf(rules.listOf(fieldNameRule)), default: [] },
     readsPlainData: { rule: rules.flag, default: false },
+    covering: { rule: rules.flag, default: true },
   },
   {
     together: ({ lists }) => ({
@@ -106,6 +107,7 @@ export class IndexDefinition {
    * row-stamp.ts.
    */
   readonly stampFieldName: string;
+  readonly #isCovering: boolean;
   readonly #fieldsFunction: (state: unknown) => unknown;
   readonly #namedCompositeIndexes: readonly (readonly [name: string, list: CompositeIndex])[];
   readonly #indexedFieldNames: readonly string[];
@@ -114,8 +116,9 @@ export class IndexDefinition {
   readonly #seenFieldNames = new Set<string>();
 
   constructor(options: IndexOptions<unknown, AnyFields>, actor: IndexedActor = {}) {
-    const { fields, lists, readsPlainData } = indexOptions.read(options);
+    const { fields, lists, readsPlainData, covering } = indexOptions.read(options);
     this.readsPlainData = readsPlainData;
+    this.#isCovering = covering;
     this.#fieldsFunction = fields;
     this.lists = Object.freeze(lists.map((list) => Object.freeze([...list])));
     this.allCompositeIndexes = [[], ...this.lists.toSorted((one, other) => one.length - other.length)];
@@ -212,7 +215,8 @@ export class IndexDefinition {
       );
     // Omit the stamp (the field that identifies this index definition) if the row would be too large with it.
     // Queries then compute the entity's fields from its state.
-    return { fields: fitsStamp ? stamped : fields, places };
+    const row = { fields: fitsStamp ? stamped : fields, places };
+    return this.#isCovering ? row : { ...row, isCovering: false };
   }
 
   #callFieldsFunction(state: unknown): Readonly<Record<string, unknown>> {

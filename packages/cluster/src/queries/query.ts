@@ -37,6 +37,12 @@ export interface IndexOptions<S, F> {
    * @defaultValue false
    */
   readonly readsPlainData?: boolean | undefined;
+  /**
+   * Whether PostgreSQL stores a copy of the fields in each list, so that `find` reads a page from the list
+   * alone. With `false`, saves that change a field are cheaper, and `find` is slower. Results are the same.
+   * @defaultValue true
+   */
+  readonly covering?: boolean | undefined;
 }
 
 /**

@@ -21,6 +21,11 @@ export interface IndexRow {
    * key, and are at most {@link placeMaxBytes} long.
    */
   readonly places: Readonly<Record<string, Uint8Array>>;
+  /**
+   * False if the store should make writes cheap rather than queries, and so not copy `fields` into each
+   * secondary index. It is a hint for this write: it changes no result, and a load need not return it.
+   */
+  readonly isCovering?: boolean | undefined;
 }
 
 /** The maximum size of an index row as JSON, without its sort keys. */

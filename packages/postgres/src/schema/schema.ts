@@ -11,6 +11,7 @@ import { onceTableMigrationSql } from './schema-once.ts';
 import { queueMigrationSql } from './schema-queue.ts';
 import { restoreDetectionMigrationSql } from './schema-restore.ts';
 import { indexTablesMigrationSql } from './schema-rows.ts';
+import { uncoveredRowsMigrationSql } from './schema-uncovered-rows.ts';
 
 interface MigrationStep {
   /**
@@ -272,6 +273,7 @@ const migrationSteps: readonly MigrationStep[] = [
   { since: 1, text: deletionsMigrationSql(`coalesce(server_history(), ${tablesIdentitySql})`) },
   { since: 1, text: queueMigrationSql },
   { since: 1, text: heartbeatsMigrationSql },
+  { since: 1, text: uncoveredRowsMigrationSql },
 ];
 
 /** The advisory lock that serializes concurrent migrations. The value is arbitrary but must never change. */
@@ -336,14 +338,15 @@ export async function openSchema(database: Database, schema: string, logger: Log
 /**
  * Which SQL functions the schema has for writing secondary index rows and reminders.
  * `none`: it has no such functions. `each`: a call writes the data of one entity. `all`: a call writes the
- * data of a whole batch.
+ * data of a whole batch. `uncovered`: as `all`, and there is a function for non-covering indexes.
  */
-export type IndexWriteMode = 'none' | 'each' | 'all';
+export type IndexWriteMode = 'none' | 'each' | 'all' | 'uncovered';
 
 export async function readIndexWriteMode(run: RunStatement, schema: string): Promise<IndexWriteMode> {
   const applied = migrationSteps
     .slice(0, (await readAppliedMigrations(run, schema)).length)
     .map(({ text }) => text);
+  if (applied.includes(uncoveredRowsMigrationSql)) return 'uncovered';
   if (applied.includes(batchWritesMigrationSql)) return 'all';
   return applied.includes(indexTablesMigrationSql) ? 'each' : 'none';
 }

@@ -117,7 +117,12 @@ export class EntityStore implements StateStore {
     this.#indexNames = new IndexNames(options.clusterName);
     this.#writeBuilder = new EntityWrites(this.#indexNames, options);
     const statements = (rows: IndexWriteMode): EntityStatements => new EntityStatements(schema, rows);
-    this.#statementsByMode = { none: statements('none'), each: statements('each'), all: statements('all') };
+    this.#statementsByMode = {
+      none: statements('none'),
+      each: statements('each'),
+      all: statements('all'),
+      uncovered: statements('uncovered'),
+    };
     if (options.keepsEvents)
       this.eventsAfter = async (position, { prefix, deletions = false }) =>
         readRetainedEvents(await this.#getEventHistory(), { position, prefix, deletions });

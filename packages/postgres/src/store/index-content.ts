@@ -36,6 +36,8 @@ export interface IndexRowColumns {
   readonly entry: string;
   readonly parts: string;
   readonly places: string;
+  /** Whether the entries in `entity_place` get a copy of the fields. */
+  readonly isCovering: boolean;
 }
 
 /**
@@ -79,6 +81,7 @@ export function toIndexRowColumns(names: IndexNames, key: string, row: IndexRow)
     entry: `${JSON.stringify(key)},{${exact.join()}}`,
     parts,
     places: `{${places.join()}}`,
+    isCovering: row.isCovering ?? true,
   };
 }
 

@@ -38,7 +38,7 @@ interface SchemaFunction {
    * plural of this name, such as `put_rows` for `put_row`.
    */
   readonly name: string;
-  readonly isFor: (extras: IndexAndReminders) => boolean;
+  readonly isFor: (extras: IndexAndReminders, rows: IndexWriteMode) => boolean;
   /**
    * The arguments of the SQL function for a batch that come after its array of entity ids. Each is an array
    * with one value per entity.
@@ -64,17 +64,26 @@ const reminderColumn = (
   type: ElementType = 'bigint',
 ): SchemaFunction['columns'][number] => [name, type, ({ wake }) => wake?.[name]];
 
+const rowArguments: Pick<SchemaFunction, 'columns' | 'forOne'> = {
+  columns: [
+    ...[rowColumn('cluster'), rowColumn('key'), rowColumn('name', 'bytea'), rowColumn('shape', 'bytea')],
+    ...[rowColumn('fields'), rowColumn('entry'), rowColumn('parts'), rowColumn('places')],
+  ],
+  forOne: `to_jsonb(given) || jsonb_build_object(
+    'name', encode(name, 'hex'), 'shape', encode(shape, 'hex'), 'fields', fields::jsonb, 'parts', parts::text[])`,
+};
+
+/** Returns whether the row is stored without copies of its fields. An older schema always makes the copies. */
+const isUncovered: SchemaFunction['isFor'] = ({ row }, rows) =>
+  row?.isCovering === false && rows === 'uncovered';
+
 const schemaFunctions: readonly SchemaFunction[] = [
   {
     name: 'put_row',
-    isFor: ({ row }) => row !== null,
-    columns: [
-      ...[rowColumn('cluster'), rowColumn('key'), rowColumn('name', 'bytea'), rowColumn('shape', 'bytea')],
-      ...[rowColumn('fields'), rowColumn('entry'), rowColumn('parts'), rowColumn('places')],
-    ],
-    forOne: `to_jsonb(given) || jsonb_build_object(
-      'name', encode(name, 'hex'), 'shape', encode(shape, 'hex'), 'fields', fields::jsonb, 'parts', parts::text[])`,
+    isFor: (extras, rows) => extras.row !== null && !isUncovered(extras, rows),
+    ...rowArguments,
   },
+  { name: 'put_uncovered_row', isFor: isUncovered, ...rowArguments },
   {
     name: 'put_wake',
     isFor: ({ revision }) => revision !== null,
@@ -109,7 +118,7 @@ export function buildIndexAndReminderCalls(
   return schemaFunctions.flatMap(({ name, isFor, columns, forOne }) => {
     const [nths, ids, all] = [[] as number[], [] as Buffer[], [] as IndexAndReminders[]];
     for (const [at, { id, extras }] of writes.entries()) {
-      if (extras === undefined || !isFor(extras)) continue;
+      if (extras === undefined || !isFor(extras, rows)) continue;
       nths.push(at + 1);
       ids.push(id);
       all.push(extras);
@@ -120,7 +129,7 @@ export function buildIndexAndReminderCalls(
       list('bytea', ids),
       ...columns.map(([, type, of]) => list(type, all.map(of))),
     ].join();
-    if (rows === 'all') return `${schema}.${name}s(${acceptedWritesSql}, ${lists})`;
+    if (rows !== 'each') return `${schema}.${name}s(${acceptedWritesSql}, ${lists})`;
     const given = `unnest(${lists}) as given (nth, id, ${columns.map(([column]) => `"${column}"`).join()})`;
     return `cardinality(array(select ${schema}.${name}(id, ${forOne}) is null from ${given} where nth = any (${acceptedWritesSql}))) as ${name}`;
   });

@@ -24,4 +24,6 @@ export const runIndex: IndexOptions<History, RunFields> = {
     ['limit', 'turn'],
   ],
   readsPlainData: true,
+  // Every run rewrites its row at least once, and most rows are never read.
+  covering: false,
 };
