@@ -332,7 +332,7 @@ export class Batch {
 
   #storeState(at: number, state: BatchRunState): void {
     const runner = this.#runner;
-    runner.submit({ is: 'seat', at, seated: state });
+    runner.submitGrouped({ is: 'seat', at, seated: state });
     if (isPending(state) || !this.#pendingRuns.delete(at) || this.#pendingRuns.size > 0) return;
     runner.setSummary({ ...runner.journal.history.summary, state: 'done' });
     runner.host.batches.delete(this);

@@ -163,6 +163,12 @@ export class Runner implements StepOwner {
     this.#scheduleTurn();
   }
 
+  /** Like `submit`, but lets all changes from this turn of the event loop share one write. */
+  submitGrouped(change: Change): void {
+    this.#scheduleTurn({ yieldsToEventLoop: true });
+    this.submit(change);
+  }
+
   setSummary(summary: Summary): void {
     const { history } = this.journal;
     if (isSameSummary(summary, history.summary)) return;
@@ -357,7 +363,7 @@ export class Runner implements StepOwner {
    * Schedules the runner's next turn, which starts once the workflow function has run all its pending
    * microtasks.
    */
-  #scheduleTurn(): void {
+  #scheduleTurn({ yieldsToEventLoop = false } = {}): void {
     if (this.#isTurnScheduled || this.#failure !== undefined) return;
     this.#isTurnScheduled = true;
     if (this.#resolveBackgroundWork === undefined)
@@ -365,7 +371,8 @@ export class Runner implements StepOwner {
         new Promise<void>((resolve) => (this.#resolveBackgroundWork = resolve)),
         this.#prepareToMove,
       );
-    this.host.node.afterMicrotasks(this.#runTurn);
+    if (yieldsToEventLoop) this.host.node.runtime.macrotask(this.#runTurn);
+    else this.host.node.afterMicrotasks(this.#runTurn);
   }
 
   readonly #runTurn = (): void => {
