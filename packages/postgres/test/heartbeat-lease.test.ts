@@ -50,6 +50,7 @@ class Harness {
   /** The `confirmed` argument of the last renewal. */
   confirmed: ConfirmedHeartbeat | undefined;
   others: readonly HeartbeatRow[] = [];
+  isRenewed = true;
   error: Error | undefined;
 
   constructor() {
@@ -69,7 +70,7 @@ class Harness {
         renew: async (_, confirmed) => {
           this.confirmed = confirmed;
           if (this.error !== undefined) throw this.error;
-          return { isRenewed: true, floor: 7, others: this.others };
+          return { isRenewed: this.isRenewed, floor: 7, others: this.others };
         },
       },
     });
@@ -148,6 +149,20 @@ test('a renewal names the last confirmed heartbeat, so that the table can detect
   expect(harness.confirmed).toEqual({ beat: 4, floor: 7 });
 });
 
+test('a process whose row was deleted holds no lease until it has told its listeners', async () => {
+  const harness = await start();
+  const { lease, simulation } = harness;
+  const remainingAtNotices: number[] = [];
+  lease.subscribe({ onChange: () => {}, onRevoked: () => remainingAtNotices.push(lease.remainingMs) });
+  harness.isRenewed = false;
+  await simulation.advance(1_000);
+  expect(lease.remainingMs).toBe(0);
+  harness.isRenewed = true;
+  await simulation.advance(3_000);
+  expect(remainingAtNotices).toEqual([0]);
+  expect(lease.remainingMs).toBeGreaterThan(0);
+});
+
 test('a witness counts even if the heartbeat that listed it was not confirmed', async () => {
   const harness = new Harness();
   await harness.simulation.advance(10);
@@ -162,9 +177,9 @@ test('an extension counts from the time of its request', async () => {
   const harness = await start();
   harness.error = unavailable;
   await harness.simulation.advance(1_250);
-  const [request] = harness.received;
+  const number = harness.received.at(0)?.number ?? 0;
   await harness.simulation.advance(1_000);
-  harness.peer.send('a', { ...request!, kind: 'grant', from: 'b', to: 'a' });
+  harness.peer.send('a', { kind: 'grant', number, from: 'b', to: 'a' });
   expect(harness.lease.remainingMs).toBeCloseTo(leaseMs - 1_000, -2);
 });
 

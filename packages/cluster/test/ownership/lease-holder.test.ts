@@ -1,4 +1,5 @@
 import { ActorError, type Consensus, silentLogger } from '@actor/core';
+import type { HeartbeatLeaseListener } from '@actor/core/plugin';
 import { Simulation } from '@actor/core/testkit';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { decodeLease, type LeaseMessage } from '../../src/ownership/lease-message.ts';
@@ -27,10 +28,16 @@ class HostHarness {
   committed: Promise<void> = Promise.resolve();
   /** Returns the result of a registration, or throws if the proposal fails. */
   enterResult = (): RegistrationResult => ({ host: 7 });
+  heartbeatListener: HeartbeatLeaseListener | undefined;
+  readonly heartbeatLease = {
+    remainingMs: Infinity,
+    subscribe: (listener: HeartbeatLeaseListener) => void (this.heartbeatListener = listener),
+  };
 
   constructor() {
     const consensus = {
       leader: () => 'b',
+      heartbeatLease: this.heartbeatLease,
       propose: async (bytes: Uint8Array) => {
         const command = decode<TableCommand>(bytes);
         this.commands.push(command);
@@ -109,6 +116,27 @@ describe('the lease holder', () => {
     await harness.simulation.advance(leaseMs / 5 + 1);
     harness.grant();
     expect(harness.changes).toEqual([false, true]);
+  });
+
+  test('a host holds no lease while its heartbeat lease is expired', () => {
+    harness.grant();
+    harness.changes.length = 0;
+    for (const remainingMs of [0, 100]) {
+      harness.heartbeatLease.remainingMs = remainingMs;
+      harness.heartbeatListener?.onChange();
+    }
+    expect(harness.changes).toEqual([false, true]);
+  });
+
+  test('after its heartbeat lease was revoked, a host uses only a lease that it requested afterwards', () => {
+    harness.grant();
+    harness.leaseHolder.renew();
+    const earlier = harness.requests.at(-1)!;
+    harness.heartbeatListener?.onRevoked();
+    harness.leaseHolder.handleReply({ ...earlier, kind: 'granted' });
+    expect(harness.leaseHolder.isHeld).toBe(false);
+    harness.grant();
+    expect(harness.leaseHolder.isHeld).toBe(true);
   });
 
   test('a host that stops before its registration is confirmed has no host id', async () => {

@@ -131,7 +131,8 @@ export class PostgresHeartbeatLease implements HeartbeatLease {
     this.#peers.update(result.others);
     this.#confirmed = result.isRenewed ? { beat, floor: result.floor } : undefined;
     if (!result.isRenewed) {
-      if (!isNewRow) this.#change(() => (this.#isRevoked = true));
+      if (isNewRow) return;
+      this.#change(() => (this.#isRevoked = true));
       this.#wakeController.abort();
       return;
     }
