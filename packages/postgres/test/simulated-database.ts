@@ -261,7 +261,7 @@ export class SimulatedDatabase {
             const batches = [...row.batches, batch];
             this.#change(log, () => ({ lastIndex, term, lastBatch: id, batches }));
             return placed;
-          }, this.appendDelays.get(runtime)?.(entries)),
+          }, this.appendDelays.get(client.runtime)?.(entries)),
         resume: (floor) =>
           run(() => {
             for (const [log, row] of this.#content.logs)
