@@ -70,6 +70,8 @@ describe('nodes with consensus through a database', () => {
 
   test('the leader does not change while every database statement is slow', async () => {
     const { nodes, all } = await trio();
+    // A lost response can depose the leader, and the database loses none after this time.
+    await nodes.passage.pass(20_000);
     nodes.database.statementMs = 70;
     await nodes.passage.pass(1_000);
     const events = all.map(eventsOf);
