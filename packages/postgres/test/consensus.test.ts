@@ -137,6 +137,18 @@ describe('nodes with consensus through a database', () => {
     expect(next.status()).toBe('leader');
   });
 
+  test("a follower runs for leader as soon as the leader's lease expires, not at its next heartbeat", async () => {
+    const nodes = new SimulatedNodes({ electionTimeoutMs: 1_000 });
+    await nodes.start('a');
+    await nodes.simulation.advance(900);
+    const b = await nodes.start('b');
+    // The leader renews its lease of 3 s once a second, so it crashes just after a renewal.
+    await nodes.simulation.advance(20_050 - nodes.simulation.nowMs);
+    nodes.crash('a');
+    await nodes.simulation.advance(3_100);
+    expect(b.status()).toBe('leader');
+  });
+
   describe('after the database was restored', () => {
     const restored = async () => {
       const nodes = new SimulatedNodes();

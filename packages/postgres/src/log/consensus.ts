@@ -94,7 +94,12 @@ export class PostgresConsensus implements Consensus<PostgresGuarantees> {
     const heartbeatTiming = new HeartbeatTiming(context);
     this.#timing = heartbeatTiming;
     const key = this.#createRandomId();
-    this.#leadership = new Leadership({ ...context, key, heartbeatTiming });
+    this.#leadership = new Leadership({
+      ...context,
+      key,
+      heartbeatTiming,
+      onLeaderExpired: () => this.#heartbeat.triggerHeartbeat(),
+    });
     const leaseMs = heartbeatLeaseMs(context);
     if (leaseMs !== undefined)
       this.heartbeatLease = new PostgresHeartbeatLease({

@@ -20,6 +20,8 @@ export interface LeadershipOptions extends Pick<PluginContext, 'runtime' | 'timi
   /** A random key that distinguishes this process from another with the same node id. */
   readonly key: string;
   readonly heartbeatTiming: Pick<HeartbeatTiming, 'leaderExpiryMs'>;
+  /** Called when the lease of another leader has expired, so that this node can run for leader. */
+  readonly onLeaderExpired: () => void;
 }
 
 /** The time at which this node requested the leader lease, and the requested duration. */
@@ -183,5 +185,6 @@ export class Leadership {
     const leftMs = since === undefined ? 0 : this.#remainingLeaseMs(since);
     if (leftMs > 0) this.#leaseTimer = this.#options.runtime.after(leftMs, () => this.#handleLeaseExpiry());
     else this.#setLeader(undefined);
+    if (since === undefined) this.#options.onLeaderExpired();
   }
 }
