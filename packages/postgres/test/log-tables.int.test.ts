@@ -158,11 +158,10 @@ describe.skipIf(!hasPostgres)('the SQL statements of the consensus', () => {
     expect(await renew(3)).toMatchObject({ isRenewed: true });
   });
 
-  test("heartbeat leases are renewed and revoked on a service that doesn't identify its server", async () => {
+  test("heartbeat leases are not used on a service that doesn't identify its server", async () => {
     const { renew, revoke } = await beginHeartbeats();
     await pool.query('update actor.cluster_head set server = null');
-    expect(await renew(1)).toMatchObject({ isRenewed: true });
-    expect(await revoke(1)).toBe(true);
+    expect([await renew(1), await revoke(1)]).toEqual([undefined, false]);
   });
 
   test('a heartbeat lease is not renewed or revoked after a failover, and counts as revoked later', async () => {

@@ -35,7 +35,10 @@ export interface RenewalResult {
 export class HeartbeatTable {
   readonly #query: ClusterQuery;
   readonly #tableName: string;
-  /** Selects the head row, unless the database may have lost writes. */
+  /**
+   * Selects the head row, unless the database may have lost writes. A server that hides its identity never has
+   * an intact head, because a process could not tell that a failover has undone its revocation.
+   */
   readonly #intactHeadSql: string;
 
   constructor(query: ClusterQuery, schema: string) {
@@ -43,7 +46,7 @@ export class HeartbeatTable {
     const name = quoteIdentifier(schema);
     this.#tableName = `${name}.cluster_heartbeat`;
     this.#intactHeadSql = `select floor from ${name}.cluster_head
-      where cluster = $1 and log = '' and ${isNotPausedSql} and coalesce(server = (select ${name}.server_history()), true)`;
+      where cluster = $1 and log = '' and ${isNotPausedSql} and server = (select ${name}.server_history())`;
   }
 
   /** Adds a row without witnesses, unless the process has a row. */
