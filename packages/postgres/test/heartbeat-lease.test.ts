@@ -51,6 +51,7 @@ class Harness {
   confirmed: ConfirmedHeartbeat | undefined;
   others: readonly HeartbeatRow[] = [];
   isRenewed = true;
+  floor = 7;
   error: Error | undefined;
 
   constructor() {
@@ -70,7 +71,7 @@ class Harness {
         renew: async (_, confirmed) => {
           this.confirmed = confirmed;
           if (this.error !== undefined) throw this.error;
-          return { isRenewed: this.isRenewed, floor: 7, others: this.others };
+          return { isRenewed: this.isRenewed, floor: this.floor, others: this.others };
         },
       },
     });
@@ -136,6 +137,15 @@ test('a process does not extend a lease whose row it has not seen change', async
   const harness = await start();
   await harness.read(undefined, peerRow(14), peerRow(14));
   expect(harness.isExtended()).toBe(false);
+});
+
+test('after a failover, a witness revokes a lease only if it has seen a new heartbeat', async () => {
+  const harness = await start();
+  harness.floor += 1;
+  await harness.read(peerRow(13));
+  expect(harness.lease.revocableInMs('b')).toBe(Infinity);
+  await harness.read(peerRow(14));
+  expect(harness.lease.revocableInMs('b')).toBeLessThan(4_000);
 });
 
 test('a restarted node ignores requests for its predecessor', async () => {

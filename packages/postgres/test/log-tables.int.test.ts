@@ -174,5 +174,6 @@ describe.skipIf(!hasPostgres)('the SQL statements of the consensus', () => {
     expect([await renew(3, confirmed), await revoke(3)]).toEqual([undefined, false]);
     await tables.logs.resume((await tables.logs.read(log, 0, 1))!.head.floor);
     expect(await renew(4, confirmed)).toMatchObject({ isRenewed: false });
+    expect(await tables.heartbeats.delete({ processId: 'a', beat: 4 }, confirmed.floor)).toBe(false);
   });
 });

@@ -358,10 +358,12 @@ export class SimulatedDatabase {
             if (isRenewed) setHeartbeat(next.processId, { ...row, ...next });
             return { isRenewed, floor: head.floor, others };
           }),
-        delete: ({ processId, beat }) =>
+        delete: ({ processId, beat }, floor) =>
           run(() => {
             const isDue =
-              isWritable(rowOf('')) && (this.#content.heartbeats.get(processId)?.beat ?? Infinity) <= beat;
+              isWritable(rowOf('')) &&
+              (floor === undefined || floor === rowOf('')?.floor) &&
+              (this.#content.heartbeats.get(processId)?.beat ?? Infinity) <= beat;
             if (isDue) setHeartbeat(processId, undefined);
             return isDue;
           }),

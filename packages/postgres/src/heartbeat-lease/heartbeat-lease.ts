@@ -128,7 +128,7 @@ export class PostgresHeartbeatLease implements HeartbeatLease {
     const row = { processId, beat, witnesses: witnesses.map((witness) => witness.processId) };
     const result = await table.renew(row, this.#confirmed);
     if (result === undefined) return;
-    this.#peers.update(result.others);
+    this.#peers.update(result);
     this.#confirmed = result.isRenewed ? { beat, floor: result.floor } : undefined;
     if (!result.isRenewed) {
       if (isNewRow) return;

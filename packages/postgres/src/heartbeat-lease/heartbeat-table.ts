@@ -92,11 +92,17 @@ export class HeartbeatTable {
     return rows[0] && { isRenewed: rows[0]['is_renewed'] === true, floor: Number(rows[0]['floor']), others };
   }
 
-  /** Deletes a row unless it has a later heartbeat than `beat`. Returns true if it was deleted. */
-  async delete({ processId, beat }: Pick<HeartbeatRow, 'processId' | 'beat'>): Promise<boolean> {
+  /**
+   * Deletes a row unless it has a later heartbeat than `beat`. Returns true if it was deleted.
+   * @param floor - The floor under which the row was read. A failover since then may have lost a later heartbeat.
+   */
+  async delete(
+    { processId, beat }: Pick<HeartbeatRow, 'processId' | 'beat'>,
+    floor?: number,
+  ): Promise<boolean> {
     const text = `delete from ${this.#tableName}
-      where cluster = $1 and process = $2 and beat <= $3 and exists (${this.#intactHeadSql})
+      where cluster = $1 and process = $2 and beat <= $3 and exists (${this.#intactHeadSql} and floor = coalesce($4, floor))
         and ${forceDurableCommitSql} returning 1`;
-    return (await this.#query('deleting a heartbeat lease', text, processId, beat)).length > 0;
+    return (await this.#query('deleting a heartbeat lease', text, processId, beat, floor ?? null)).length > 0;
   }
 }

@@ -4,7 +4,7 @@
 import { clockDriftMax, type PluginContext } from '@actor/core/plugin';
 
 import type { ClusterStore } from '../log/cluster-tables.ts';
-import type { HeartbeatRow } from './heartbeat-table.ts';
+import type { HeartbeatRow, RenewalResult } from './heartbeat-table.ts';
 
 export interface PeerLeasesOptions extends Pick<PluginContext, 'runtime' | 'logger'> {
   readonly processId: string;
@@ -20,6 +20,11 @@ interface PeerLease {
    * to revoke the lease.
    */
   isExtendable: boolean;
+  /**
+   * Whether this process saw the heartbeat arrive. Any other row may have been rolled back by a failover, and
+   * list witnesses that its process has dropped since.
+   */
+  readonly isCurrent: boolean;
 }
 
 const revocationRetryMs = 1_000;
@@ -30,6 +35,8 @@ const revokedBeatsMax = 1_000;
 export class PeerLeases {
   readonly #options: PeerLeasesOptions;
   #leases = new Map<string, PeerLease>();
+  /** The floor under which the rows were read. */
+  #floor: number | undefined;
   /**
    * The beat at which this process last tried to revoke each lease. Delayed statements can recreate a deleted
    * row and advance it to an earlier beat, which must not count as a heartbeat.
@@ -49,7 +56,9 @@ export class PeerLeases {
   }
 
   /** Records the rows that were just read, and deletes those that expired long ago. */
-  update(rows: readonly HeartbeatRow[]): void {
+  update({ others: rows, floor }: RenewalResult): void {
+    if (floor !== this.#floor) this.#leases.clear();
+    this.#floor = floor;
     const before = this.#leases;
     this.#leases = new Map(
       rows.map((row) => [row.processId, this.#leaseAfter(row, before.get(row.processId))]),
@@ -70,7 +79,7 @@ export class PeerLeases {
 
   revocableInMs(processId: string): number {
     const lease = this.#leases.get(processId);
-    if (lease?.row.witnesses.includes(this.#options.processId) !== true) return Infinity;
+    if (lease?.isCurrent !== true || !lease.row.witnesses.includes(this.#options.processId)) return Infinity;
     return Math.max(0, lease.expiredAtMs - this.#options.runtime.monotonicMs());
   }
 
@@ -87,7 +96,7 @@ export class PeerLeases {
     if (known?.row.beat === row.beat) return known;
     const revokedBeat = this.#revokedBeats.get(row.processId) ?? 0;
     const isExtendable = known !== undefined && row.beat > Math.max(known.row.beat, revokedBeat);
-    return { row, expiredAtMs: this.#expiryFromNow(row), isExtendable };
+    return { row, expiredAtMs: this.#expiryFromNow(row), isExtendable, isCurrent: isExtendable };
   }
 
   #expiryFromNow({ leaseMs }: HeartbeatRow): number {
@@ -99,7 +108,7 @@ export class PeerLeases {
     lease.isExtendable = false;
     lease.expiredAtMs = runtime.monotonicMs() + revocationRetryMs;
     try {
-      return await table.delete(lease.row);
+      return await table.delete(lease.row, this.#floor);
     } catch (error) {
       logger.debug({ err: error, peer: lease.row.nodeId }, 'failed to revoke a heartbeat lease');
       return false;
