@@ -1,7 +1,7 @@
 // An in-memory simulation of the consensus tables. Each statement is atomic, has network latency in both
 // directions, and sometimes loses its response. The database has its own clock.
 
-import { ActorError, type ConsensusFactory } from '@actor/core';
+import { ActorError, type ConsensusFactory, type Runtime } from '@actor/core';
 import type { ConsensusContext } from '@actor/core/plugin';
 import type { RandomStream, SimulatedRuntime, Simulation } from '@actor/core/testkit';
 

@@ -10,7 +10,7 @@ import type { Unsubscribe } from '../runtime/startable.ts';
 export interface HeartbeatLease {
   /** A random id that identifies this process to the others. */
   readonly processId: string;
-  /** The time until this process's lease expires, in milliseconds. It is Infinity while nobody can revoke it. */
+  /** The time until this process's lease expires, in milliseconds. It is Infinity while no other process can revoke it. */
   readonly remainingMs: number;
   subscribe(listener: HeartbeatLeaseListener): Unsubscribe;
   /** Returns the time until this process may revoke another one's lease, in milliseconds, or Infinity. */
