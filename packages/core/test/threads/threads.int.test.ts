@@ -130,15 +130,15 @@ describe('an actor in a thread', () => {
     setFlagsFromString('--expose-gc');
     const collect = runInNewContext('gc') as (options?: { type: 'minor' }) => void;
     const { ref } = start();
-    const bytes = new Uint8Array(1_000_000);
-    await ref.ask.echo(bytes);
+    // The replies are strings, because the heap belongs to this thread alone and is freed synchronously. They are
+    // small enough not to trigger a full collection, which would move some of them to the old generation.
+    const text = 'x'.repeat(100_000);
+    await ref.ask.echo(text);
     collect();
-    const before = process.memoryUsage().arrayBuffers;
-    for (let count = 0; count < 20; count += 1) await ref.ask.echo(bytes);
+    const before = process.memoryUsage().heapUsed;
+    for (let count = 0; count < 20; count += 1) await ref.ask.echo(text);
     collect({ type: 'minor' });
-    // The memory is released in the background, so the test waits briefly.
-    await ref.ask.compute(50);
-    expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(10_000_000);
+    expect(process.memoryUsage().heapUsed - before).toBeLessThan(10 * text.length);
   });
 
   test('a SharedArrayBuffer stays shared with a thread', async () => {
