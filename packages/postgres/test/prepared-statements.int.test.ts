@@ -1,9 +1,21 @@
 // @module-tag long
 
+import { silentLogger, systemRuntime } from '@actor/core';
 import { Pool, type PoolClient } from 'pg';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
+import {
+  afterAll,
+  afterEach,
+  beforeAll,
+  beforeEach,
+  describe,
+  expect,
+  onTestFinished,
+  test,
+  vi,
+} from 'vitest';
 
 import { queryPrepared } from '../src/connection/prepared-statements.ts';
+import { postgres } from '../src/index.ts';
 import { isBouncerWanted } from './bouncer.int.ts';
 import { hasPostgres, PostgresServer } from './server.int.ts';
 
@@ -81,5 +93,27 @@ describe.skipIf(!hasPostgres)('prepared statements', () => {
     expect(await currentPlan()).toContain('Seq Scan');
     await run(find, 1, 5_000);
     expect(await currentPlan()).toContain('Index');
+  });
+
+  test.skipIf(isBouncerWanted)('small batches of saves reuse their plan', async () => {
+    const single = new Pool({ connectionString: server.connectionString, max: 1 });
+    const context = { runtime: systemRuntime(), clusterName: 'test', logger: silentLogger };
+    const store = postgres({ pool: single }).state(context as never);
+    onTestFinished(() => store.stop().finally(() => single.end()));
+    await store.start();
+    const keys = Array.from({ length: 2_000 }, (_, at) => `cart/${at}`);
+    const saveAll = (some: string[], version: number) =>
+      Promise.all(
+        some.map((key) => store.save(key, new Uint8Array(400), { epoch: 1, version }, { events: 0 })),
+      );
+    await Promise.all(keys.map((key) => store.load(key, 1)));
+    await saveAll(keys, 1);
+    for (let version = 2; version < 32; version += 1) await saveAll(keys.slice(0, 2), version);
+    const { rows } = await single.query(`
+      select max(custom_plans)::int as planned, max(generic_plans)::int as reused
+      from pg_prepared_statements where statement like 'with given%'`);
+    // The server plans the first five executions of any statement.
+    expect(rows[0].planned).toBe(5);
+    expect(rows[0].reused).toBeGreaterThan(20);
   });
 });

@@ -396,7 +396,9 @@ function buildWritesTableSql(
     const all = writes.map(of);
     if (all.every((value) => value === all[0])) common.push(`${parameter(all[0])}::${type} as ${name}`);
     else {
-      lists.push(`${parameter(encodeArray(type, all))}::${type}[]`);
+      // The subquery hides the array's length from the planner. Otherwise a short batch looks cheaper than the
+      // cached plan, which assumes ten rows, and the server plans each one again.
+      lists.push(`(select ${parameter(encodeArray(type, all))}::${type}[])`);
       names.push(name);
     }
   }
