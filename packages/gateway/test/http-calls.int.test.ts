@@ -99,6 +99,17 @@ test('an oversized body gets 413, even if it is chunked or never ends', async ()
   expect(keys).toEqual([]);
 });
 
+test('a body is read whole, whether it arrives with its headers or in parts', async () => {
+  const { url, web, controls } = await startGateway();
+  const text = requestText('/call/room/post', '"first"') + requestText('/call/room/say', '"second"');
+  const { socket, until } = await raw(url, text.slice(0, -3));
+  await until(/ 204 /);
+  socket.write(text.slice(-3));
+  await until(/ 200 /);
+  expect(controls.lines.map((line) => line.text)).toEqual(['first', 'second']);
+  await vi.waitFor(() => expect(web.inspect()).toMatchObject({ requests: 0 }), waitOptions);
+});
+
 test('a request whose body does not arrive in time is rejected and no longer counts as open', async () => {
   const { url, web } = await startGateway({ askMaxMs: 20 });
   const { until } = await raw(url, requestText('/call/room/say', '"h', 'content-length: 4\r\n'));

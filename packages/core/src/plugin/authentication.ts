@@ -167,8 +167,9 @@ function singleHeaderValue(header: string | readonly string[] | undefined): stri
  * Parses the `cookie` header. If a name occurs twice, the first value wins, because browsers send the cookie
  * with the longer path first.
  */
-function parseCookies(header: string | readonly string[] = []): Credentials['cookies'] {
+function parseCookies(header: string | readonly string[] | undefined): Credentials['cookies'] {
   const cookies = Object.create(null) as Record<string, string>;
+  if (header === undefined) return cookies;
   for (const pair of [header].flat().join(';').split(';')) {
     const at = pair.indexOf('=');
     const name = pair.slice(0, Math.max(0, at)).trim();

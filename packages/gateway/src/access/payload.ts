@@ -51,9 +51,18 @@ export function parsePayload(
   }
   // Copy the input before validating it, because a schema may mutate its argument. `prepareDelivery` later
   // needs the unmodified input, to check whether the schema has changed it.
-  const input = typeof value === 'object' ? structuredClone(value) : value;
+  const input = isTagged && typeof value === 'object' ? structuredClone(value) : copyJson(value);
   const checked = conform(schema, value);
   return checked.why === undefined ? { input, output: checked.value } : reject(checked.why);
+}
+
+/** Copies JSON that has passed `assertSafeJson`. For a small payload, this is much faster than `structuredClone`. */
+function copyJson(json: unknown): unknown {
+  if (typeof json !== 'object' || json === null) return json;
+  if (Array.isArray(json)) return json.map(copyJson);
+  const copy: Record<string, unknown> = { ...json };
+  for (const key of Object.keys(copy)) copy[key] = copyJson(copy[key]);
+  return copy;
 }
 
 /**

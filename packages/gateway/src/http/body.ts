@@ -1,9 +1,11 @@
 // Reads the JSON body of an HTTP call.
 
 import type { IncomingMessage } from 'node:http';
-import type { ActorError } from '@actor/core';
+import type { ActorError, Timer } from '@actor/core';
 import { invalidPayloadError, overBudgetError, publicError } from '../access/failures.ts';
 import { markCausedByLimit } from '../limits.ts';
+
+const utf8Decoder = new TextDecoder('utf-8', { fatal: true });
 
 const bodyTooLargeError = (maxBytes: number): ActorError =>
   markCausedByLimit(
@@ -27,6 +29,8 @@ export interface BodyLimits {
    * budget is exhausted.
    */
   readonly admit: (bytes: number) => boolean;
+  /** Starts the timer that aborts a slow upload. It is called only if the body has not arrived yet. */
+  readonly startTimeout: () => Timer;
 }
 
 /**
@@ -43,12 +47,14 @@ export async function readJsonBody(
   const { maxBytes, admit } = limits;
   const { request } = upload;
   if (Number(request.headers['content-length']) > maxBytes) throw bodyTooLargeError(maxBytes);
-  const wasRead = request.readableEnded;
-  const bytes = wasRead ? bodyFromFramework(upload) : await readBody(request, limits, signal);
-  if (bytes.length > maxBytes) throw bodyTooLargeError(maxBytes);
-  if (wasRead && !admit(bytes.length)) throw overBudgetError();
+  let bytes = request.readableEnded ? bodyFromFramework(upload) : takeBufferedBody(request);
+  if (bytes === undefined) {
+    const timer = limits.startTimeout();
+    bytes = await readBody(request, limits, signal).finally(() => timer.cancel());
+  } else if (bytes.length > maxBytes) throw bodyTooLargeError(maxBytes);
+  else if (!admit(bytes.length)) throw overBudgetError();
   try {
-    const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes);
+    const text = utf8Decoder.decode(bytes);
     return text.trim() === '' ? undefined : JSON.parse(text);
   } catch {
     throw invalidPayloadError(
@@ -82,6 +88,15 @@ function bodyFromFramework({ request, parsed }: RequestWithBody): Uint8Array {
   } catch {
     throw invalidPayloadError('The request body is nested too deeply or is not valid JSON.');
   }
+}
+
+/** Returns the body if all of it has arrived, which is usual for a small one. */
+function takeBufferedBody(request: IncomingMessage): Uint8Array | undefined {
+  const length = Number(request.headers['content-length']);
+  if (length === 0 || request.readableLength !== length) return undefined;
+  const body = request.read(length) as Buffer;
+  request.resume();
+  return body;
 }
 
 function readBody(

@@ -146,7 +146,7 @@ function readBodyWithTimeout(
 ): Promise<unknown> {
   const { askMaxMs, frameMaxBytes } = settings;
   const { controller } = call;
-  const timer = runtime.after(askMaxMs, () => {
+  const onTimeout = (): void => {
     call.response.shouldKeepAlive = false;
     controller.abort(
       markCausedByLimit(
@@ -154,9 +154,13 @@ function readBodyWithTimeout(
         invalidPayloadError(`The request body did not arrive within ${askMaxMs} ms.`),
       ),
     );
-  });
-  const limits = { maxBytes: frameMaxBytes, admit: (bytes: number) => budget.tryReserveBytes(bytes) };
-  return readJsonBody(call, limits, controller.signal).finally(() => timer.cancel());
+  };
+  const limits = {
+    maxBytes: frameMaxBytes,
+    admit: (bytes: number) => budget.tryReserveBytes(bytes),
+    startTimeout: () => runtime.after(askMaxMs, onTimeout),
+  };
+  return readJsonBody(call, limits, controller.signal);
 }
 
 const tokenExpiredError = (outcome: 'none' | 'unknown'): ActorError =>
