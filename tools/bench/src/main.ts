@@ -3,7 +3,7 @@
 import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
-import { cluster } from './cluster/section.ts';
+import { cluster, failoverWithDefaults } from './cluster/section.ts';
 import { local } from './local/section.ts';
 import { load, machine } from './machine.ts';
 import { outbox } from './outbox/section.ts';
@@ -30,6 +30,7 @@ const sections: Readonly<Record<string, readonly Section[]>> = {
   raft: [raft, raftInOneProcess],
   storage: [storage],
   cluster: [cluster],
+  failover: [failoverWithDefaults],
   postgres: [postgres],
   index: [indexedSaves],
   find: [pages],
@@ -48,6 +49,7 @@ const sections: Readonly<Record<string, readonly Section[]>> = {
     raftInOneProcess,
     storage,
     cluster,
+    failoverWithDefaults,
     postgres,
     indexedSaves,
     pages,
@@ -61,7 +63,7 @@ const sections: Readonly<Record<string, readonly Section[]>> = {
 };
 
 const usage =
-  'Usage: pnpm bench [request|startup|idle|local|remote|raft|storage|cluster|postgres|index|find|outbox|threads|web|workflow|all] [--quick] [--only <workload>] [--column <name>]… [--rounds <n>] [--round-ms <ms>] [--processor-time] [--against <folder>] [--profile <folder>]';
+  'Usage: pnpm bench [request|startup|idle|local|remote|raft|storage|cluster|failover|postgres|index|find|outbox|threads|web|workflow|all] [--quick] [--only <workload>] [--column <name>]… [--rounds <n>] [--round-ms <ms>] [--processor-time] [--against <folder>] [--profile <folder>]';
 
 function parseCommandLine() {
   try {

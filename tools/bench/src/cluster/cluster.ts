@@ -7,7 +7,7 @@ import type { NodeOptions } from './node.ts';
 
 type Member = Child<MemberRequest, MemberAnswer>;
 
-export interface ClusterOptions extends Pick<NodeOptions, 'mode' | 'preset' | 'dir'> {
+export interface ClusterOptions extends Pick<NodeOptions, 'mode' | 'preset' | 'dir' | 'database'> {
   readonly size: number;
 }
 
@@ -73,8 +73,8 @@ export class Cluster {
   async #start(self: number): Promise<void> {
     const member: Member = new Child(new URL('member.js', import.meta.url), ['--expose-gc']);
     this.#members.set(self, member);
-    const { mode, preset, dir } = this.#options;
-    const options = { mode, preset, self, ports: this.#ports, dir: `${dir}/${self}` };
+    const { mode, preset, dir, database } = this.#options;
+    const options = { mode, preset, database, self, ports: this.#ports, dir: `${dir}/${self}` };
     await member.ask({ kind: 'start', options });
   }
 

@@ -1,6 +1,9 @@
 // The entry point of a contender's process in the cluster benchmark.
+import { randomInt } from 'node:crypto';
+import { setTimeout as pause } from 'node:timers/promises';
 import { serveBenchmark } from '../contender-process.ts';
 import { withDataDir } from '../on-disk.ts';
+import { Server } from '../postgres/server.ts';
 import { Cluster, type ClusterOptions } from './cluster.ts';
 import type { Mode } from './node.ts';
 import type { Sample } from '../workload.ts';
@@ -13,12 +16,21 @@ interface ClusterWorkload extends Pick<ClusterOptions, 'preset' | 'size'> {
 
 const idleEntityCount = 100_000;
 
+/** Waits until every node has its heartbeat lease, and then kills one at a random point between two heartbeats. */
+const settledFailover = (role: 'leader' | 'follower'): ClusterWorkload => ({
+  preset: 'default',
+  size: 3,
+  round: (cluster) => pause(randomInt(5_000, 6_000)).then(() => cluster.failOver(role)),
+});
+
 /** The workloads, keyed by their names in section.ts. */
 const workloads: Readonly<Record<string, ClusterWorkload>> = {
   failover: { preset: 'default', size: 3, round: (cluster) => cluster.failOver('follower') },
   failoverOfLeader: { preset: 'default', size: 3, round: (cluster) => cluster.failOver('leader') },
   failoverFast: { preset: 'fast', size: 3, round: (cluster) => cluster.failOver('follower') },
   failoverOfLeaderFast: { preset: 'fast', size: 3, round: (cluster) => cluster.failOver('leader') },
+  follower: settledFailover('follower'),
+  leader: settledFailover('leader'),
   leave: { preset: 'default', size: 3, round: (cluster) => cluster.leave() },
   activate: {
     preset: 'default',
@@ -45,8 +57,12 @@ serveBenchmark(({ contender, workload }) => {
   const { preset, size, round, reusesCluster = false } = chosen;
   return withDataDir(async (dir) => {
     let started = 0;
-    const start = (): Promise<Cluster> =>
-      Cluster.start({ mode: contender as Mode, preset, size, dir: `${dir}/${(started += 1)}` });
+    const server = contender === 'postgres' ? await Server.start(dir) : undefined;
+    const start = (): Promise<Cluster> => {
+      started += 1;
+      const database = server && { connectionString: server.connectionString, schema: `round_${started}` };
+      return Cluster.start({ mode: contender as Mode, preset, size, database, dir: `${dir}/${started}` });
+    };
     const sharedCluster = reusesCluster ? await start() : undefined;
     return {
       async round(roundMs) {
@@ -57,7 +73,10 @@ serveBenchmark(({ contender, workload }) => {
           if (cluster !== sharedCluster) await cluster.stop();
         }
       },
-      stop: async () => sharedCluster?.stop(),
+      async stop() {
+        await sharedCluster?.stop();
+        await server?.stop();
+      },
     };
   });
 });

@@ -9,13 +9,14 @@ import {
 } from '@actor/cluster';
 import { actor, type ActorRef, ask, protocol, silentLogger } from '@actor/core';
 import { gossip } from '@actor/gossip';
+import { postgres } from '@actor/postgres';
 import { fileStorage, raft } from '@actor/raft';
 import { tcp } from '@actor/transport-tcp';
 import { memoryBytes } from '../memory.ts';
 import { measureCalls, type Sample } from '../workload.ts';
 
 /** The set of plugins that the nodes use. */
-export type Mode = 'nothing' | 'gossip' | 'raft' | 'both';
+export type Mode = 'nothing' | 'gossip' | 'raft' | 'both' | 'postgres';
 
 export interface NodeOptions {
   readonly mode: Mode;
@@ -24,6 +25,8 @@ export interface NodeOptions {
   readonly ports: readonly number[];
   readonly self: number;
   readonly dir: string;
+  /** The cluster's database, in the mode `postgres`. */
+  readonly database?: { readonly connectionString: string; readonly schema: string } | undefined;
 }
 
 /**
@@ -47,6 +50,7 @@ export class Node {
   private constructor(options: NodeOptions) {
     const { self, ports, preset } = options;
     this.#self = self;
+    const db = options.database && postgres(options.database);
     this.#cluster = new ClusterManager({
       clusterName: 'bench',
       nodeName: String(self),
@@ -56,6 +60,7 @@ export class Node {
       transport: tcp({ insecure: true }),
       joinAddresses: ports.map((port) => `127.0.0.1:${port}`),
       ...pluginsFor(options),
+      ...(db && { consensus: db.consensus }),
     });
     const hasConsensus = options.mode === 'raft' || options.mode === 'both';
     const on = { where: () => self };
@@ -64,6 +69,7 @@ export class Node {
     this.#persistent = this.#cluster.entities(actor(Persistent, { on }), {
       shards,
       ...(hasConsensus ? { store: replicatedState() } : {}),
+      ...(db && { store: db.state }),
     });
   }
 

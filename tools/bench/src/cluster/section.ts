@@ -115,3 +115,19 @@ export const cluster: Section = {
   ],
   comparisons: [],
 };
+
+const killed = (name: string, label: string): Workload => ({
+  name,
+  measures: [{ key: 'lostMs', label, unit: 'ms', scale: 1, better: 'less' }],
+});
+
+export const failoverWithDefaults: Section = {
+  title: 'From kill -9 until an entity replies, three nodes',
+  process: cluster.process,
+  columns: [
+    { name: 'ours, Raft', role: 'ours', contender: 'raft', shapes: 'one' },
+    { name: 'ours, PostgreSQL', role: 'variant', contender: 'postgres', shapes: 'one' },
+  ],
+  workloads: [killed('follower', 'the owner is a follower'), killed('leader', 'the owner is the leader')],
+  comparisons: [],
+};
