@@ -1,6 +1,7 @@
 // @module-tag long
 
 import type { Fault } from '@actor/core/testkit';
+import { gossip } from '@actor/gossip';
 import { checkMinorityStops, mixedWorkload, simulate, type SimulateOptions } from '@actor/testkit';
 import { describe, expect, test } from 'vitest';
 
@@ -14,17 +15,26 @@ const withoutStore = { workload: mixedWorkload({}) };
 const isDuring = (cut: Fault, other: Fault): boolean =>
   cut !== other && other.atMs < cut.atMs + cut.forMs && cut.atMs < other.atMs + other.forMs;
 
+interface RunOptions extends Partial<SimulateOptions> {
+  /** Whether about half of the processes have no heartbeat lease, as during a deploy or a rollback. */
+  readonly isMixed?: boolean;
+}
+
 async function run(
   seed: number,
-  options: Partial<SimulateOptions>,
+  { config, isMixed = false, ...options }: RunOptions,
   faults: DatabaseFaults,
   leaseMs = shortLeaseMs,
 ) {
   const database = new SimulatedDatabase();
+  const consensus: typeof database.consensus = (context) =>
+    database.consensus(
+      isMixed && context.runtime.random() < 0.5 ? { ...context, stallTimeoutMs: Infinity } : context,
+    );
   const result = await simulate({
     seed,
     nodes: 5,
-    config: { consensus: database.consensus, leaseMs },
+    config: { consensus, leaseMs, ...config },
     onViolation: 'return',
     outside: (simulation) => database.begin(simulation, faults),
     ...options,
@@ -76,6 +86,23 @@ describe('five nodes with consensus through a database', () => {
         seed,
         { ...withoutStore, durationMs: 45_000 },
         { restarts: seed % 2 === 0, losses: seed % 4 === 1, disconnects: ['node-1', 'node-2', 'node-3'] },
+        8_000,
+      );
+      expect(violations).toEqual([]);
+      expect(epochs.length).toBeGreaterThan(0);
+    },
+  );
+
+  test.each(seeds({ first: 701, count: 8, always: 0 }))(
+    'all cluster invariants hold with heartbeat leases and gossip membership or a rolling deploy, with seed %i',
+    { timeout: 240_000 },
+    async (seed) => {
+      const isMixed = seed % 3 !== 0;
+      const config = seed % 3 === 1 ? {} : { gossip: gossip() };
+      const { violations, epochs } = await run(
+        seed,
+        { durationMs: 60_000, config, isMixed, renewals: isMixed },
+        { restarts: seed % 2 === 0, disconnects: ['node-1', 'node-2', 'node-3'] },
         8_000,
       );
       expect(violations).toEqual([]);

@@ -1,70 +1,8 @@
 // Failover with the default settings, in which the heartbeat lease is shorter than the lease from the leader.
 
-import { ClusterManager, type ClusterConfig } from '@actor/cluster';
-import { actor, ask, protocol, silentLogger } from '@actor/core';
-import { FaultNetwork, Simulation } from '@actor/core/testkit';
-import { memory, memoryFabric } from '@actor/transport-memory';
 import { expect, test } from 'vitest';
 
-import { defaultLeaseMs } from '../src/log/heartbeat-timing.ts';
-import { SimulatedDatabase } from './simulated-database.ts';
-
-const Till = protocol('till', { where: ask<void, string>() });
-const names = ['a', 'b', 'c'];
-const ids = Array.from({ length: 12 }, (_, number) => `till-${number}`);
-
-async function startCluster(config: Partial<ClusterConfig> = {}) {
-  const simulation = new Simulation();
-  const database = new SimulatedDatabase();
-  database.begin(simulation);
-  const fabric = memoryFabric();
-  const network = new FaultNetwork({ seed: 1 });
-  let activations = 0;
-  const nodes = names.map((name) => {
-    const cluster = new ClusterManager({
-      clusterName: 'shop',
-      nodeName: name,
-      host: name,
-      port: 1,
-      joinAddresses: names.map((host) => ({ host, port: 1 })),
-      transport: network.wrap(memory({ fabric })),
-      consensus: database.consensus,
-      leaseMs: defaultLeaseMs,
-      runtime: simulation.runtime(name),
-      logger: silentLogger,
-      ...config,
-    });
-    const till = actor(Till, {
-      state: () => (activations += 1),
-      on: { where: (ctx) => `${name} ${ctx.epoch} ${ctx.state}` },
-    });
-    const tills = cluster.entities(till, { shards: 6 });
-    return {
-      name,
-      cluster,
-      holdsLease: () => (cluster.inspect().ownership?.leaseLeftMs ?? 0) > 0,
-      hosts: () => cluster.inspect().ownership?.hosts.map(({ nodeId }) => nodeId),
-      /** Returns the node, epoch and activation of every entity. */
-      locateAll: () => simulation.settle(Promise.all(ids.map((id) => tills.get(id).ask.where()))),
-    };
-  });
-  await simulation.settle(Promise.all(nodes.map(({ cluster }) => cluster.start())));
-  // The database loses no responses after this time.
-  await simulation.advance(20_000);
-  const leader = nodes.find(({ cluster, name }) => cluster.leader() === name)!;
-  const [follower, other] = nodes.filter((node) => node !== leader) as [typeof leader, typeof leader];
-  /** Returns the time until the condition holds. */
-  async function measure(isDone: () => boolean): Promise<number> {
-    const startMs = simulation.nowMs;
-    while (!isDone() && simulation.nowMs - startMs < 30_000) await simulation.advance(20);
-    return simulation.nowMs - startMs;
-  }
-  function crash(name: string): void {
-    simulation.kill(name);
-    void fabric.crash({ host: name, port: 1 });
-  }
-  return { simulation, database, network, nodes, leader, follower, other, measure, crash };
-}
+import { startCluster } from './default-cluster.ts';
 
 test.each([0, 330, 660].flatMap((atMs) => [['leader', atMs] as const, ['follower', atMs] as const]))(
   'the entities of a crashed %s move within 4 s, and the others keep running (%i ms after a second)',
@@ -80,12 +18,18 @@ test.each([0, 330, 660].flatMap((atMs) => [['leader', atMs] as const, ['follower
   },
 );
 
-test('a node whose machine disappears without closing its connections is evicted within 5 s', async () => {
-  const { simulation, network, leader, other, measure } = await startCluster();
-  network.isolate(leader.name);
-  simulation.kill(leader.name);
-  expect(await measure(() => !other.hosts()?.includes(leader.name))).toBeLessThan(5_000);
-});
+test.each([
+  ['close', 5_000, 0],
+  ['stay open', 9_000, Infinity],
+])(
+  'a node whose machine disappears and whose connections %s is evicted within %i ms',
+  async (_, limitMs, noticeMs) => {
+    const { simulation, network, leader, other, measure } = await startCluster({}, noticeMs);
+    network.isolate(leader.name);
+    simulation.kill(leader.name);
+    expect(await measure(() => !other.hosts()?.includes(leader.name))).toBeLessThan(limitMs);
+  },
+);
 
 test('a short outage of the database stops no entity', async () => {
   const { simulation, database, nodes, other } = await startCluster();
@@ -118,9 +62,9 @@ test("a node that can't reach the database for 5 s keeps its entities", async ()
 });
 
 test('an isolated node stops before its eviction, and its peers do not extend its lease afterwards', async () => {
-  const { simulation, database, follower, other, measure } = await startCluster();
+  const { simulation, database, follower, other, measure, stallDisconnected } = await startCluster();
   database.disconnected.add(follower.name);
-  simulation.pause(follower.name, 4_800);
+  stallDisconnected(follower.name, 4_800);
   await measure(() => !other.hosts()?.includes(follower.name));
   for (let elapsedMs = 0; elapsedMs < 4_000; elapsedMs += 50) {
     expect(follower.holdsLease()).toBe(false);
@@ -129,8 +73,8 @@ test('an isolated node stops before its eviction, and its peers do not extend it
 });
 
 test('a node whose lease was revoked discards its lease from the leader, and registers again', async () => {
-  const { simulation, follower, other, measure } = await startCluster();
-  simulation.pause(follower.name, 4_800);
+  const { simulation, follower, other, measure, stallDisconnected } = await startCluster();
+  stallDisconnected(follower.name, 4_800);
   await measure(() => !other.hosts()?.includes(follower.name));
   while (!other.hosts()?.includes(follower.name)) {
     expect(follower.holdsLease()).toBe(false);
@@ -140,9 +84,9 @@ test('a node whose lease was revoked discards its lease from the leader, and reg
 });
 
 test('a revocation that a failover loses does not return the lease', async () => {
-  const { simulation, database, follower, other, measure } = await startCluster();
+  const { simulation, database, follower, other, measure, stallDisconnected } = await startCluster();
   const restore = database.remember();
-  simulation.pause(follower.name, 4_800);
+  stallDisconnected(follower.name, 4_800);
   await measure(() => !other.hosts()?.includes(follower.name));
   restore();
   database.replace();

@@ -23,7 +23,7 @@ interface Process {
 function injectFault(nodes: SimulatedNodes, mayFailOver: boolean): void {
   const { simulation, database, network } = nodes;
   const random = simulation.random(`fault ${simulation.nowMs}`);
-  const [name, forMs] = [random.pick(names), random.below(8_000)];
+  const [name, forMs] = [random.pick(names), random.below(12_000)];
   const disconnect = (): void => {
     database.disconnected.add(name);
     simulation.after(forMs + random.below(4_000), () => database.disconnected.delete(name));

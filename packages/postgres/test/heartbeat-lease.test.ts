@@ -19,8 +19,9 @@ const peerRow = (beat: number, witnesses = ['a']): HeartbeatRow => ({
   witnesses,
 });
 
-/** Returns the channels of `a` and `b`, which deliver messages immediately. */
-function connect(): readonly [Channel, Channel] {
+/** Returns the channels of `a` and `b`, which deliver messages immediately, and a function that reports their link as down. */
+function connect(): readonly [Channel, Channel, () => void] {
+  const disconnects: (() => void)[] = [];
   const listeners = new Map<string, Parameters<Channel['receive']>[0]>();
   const channelOf = (own: string, peer: string): Channel =>
     ({
@@ -34,10 +35,11 @@ function connect(): readonly [Channel, Channel] {
       },
       onLink: (listener) => {
         listener({ nodeId: peer } as PeerIdentity, true);
+        disconnects.push(() => listener({ nodeId: peer } as PeerIdentity, false));
         return () => {};
       },
     }) as Channel;
-  return [channelOf('a', 'b'), channelOf('b', 'a')];
+  return [channelOf('a', 'b'), channelOf('b', 'a'), () => disconnects.forEach((disconnect) => disconnect())];
 }
 
 class Harness {
@@ -47,6 +49,7 @@ class Harness {
   /** The messages that `b` has received. */
   readonly received: ExtensionMessage[] = [];
   readonly peer: ExtensionChannel;
+  readonly disconnect: () => void;
   /** The `confirmed` argument of the last renewal. */
   confirmed: ConfirmedHeartbeat | undefined;
   others: readonly HeartbeatRow[] = [];
@@ -55,7 +58,8 @@ class Harness {
   error: Error | undefined;
 
   constructor() {
-    const [own, peer] = connect();
+    const [own, peer, disconnect] = connect();
+    this.disconnect = disconnect;
     this.peer = new ExtensionChannel(
       { channel: () => peer },
       { onMessage: (_, message) => this.received.push(message), onDisconnected: () => {} },
@@ -105,6 +109,7 @@ async function start(): Promise<Harness> {
 test('a witness revokes a lease only after 1.2 times its duration without a heartbeat or an extension', async () => {
   const harness = await start();
   const { lease, simulation } = harness;
+  harness.disconnect();
   await simulation.advance(3_500);
   expect(await lease.revoke('b')).toBe(false);
   expect(harness.isExtended()).toBe(true);
@@ -113,6 +118,25 @@ test('a witness revokes a lease only after 1.2 times its duration without a hear
   await simulation.advance(200);
   expect(await lease.revoke('b')).toBe(true);
 });
+
+test.each([
+  [Infinity, 6_500, 7_800],
+  [0, 3_000, 3_600],
+  [3_000, 5_000, 5_400],
+  [6_000, 6_500, 7_800],
+])(
+  'if the connection closes after %d ms, the grace period ends after %i ms and a witness waits for %i ms',
+  async (closedMs, graceMs, waitMs) => {
+    const harness = await start();
+    const { lease, simulation } = harness;
+    harness.error = unavailable;
+    const elapsedMs = Math.min(closedMs, 6_000);
+    await simulation.advance(elapsedMs);
+    if (closedMs < Infinity) harness.disconnect();
+    expect(elapsedMs + lease.graceRemainingMs).toBeCloseTo(graceMs, -2);
+    expect(elapsedMs + lease.revocableInMs('b')).toBeCloseTo(waitMs, -2);
+  },
+);
 
 test('a process that is not a witness does not revoke a lease', async () => {
   const harness = await start();
@@ -124,7 +148,7 @@ test('a process that is not a witness does not revoke a lease', async () => {
 
 test('a witness that has tried to revoke a lease extends it only after a later heartbeat', async () => {
   const harness = await start();
-  await harness.simulation.advance(4_000);
+  await harness.simulation.advance(8_000);
   await harness.lease.revoke('b');
   expect(harness.isExtended()).toBe(false);
   await harness.read(peerRow(13));
@@ -145,7 +169,7 @@ test('after a failover, a witness revokes a lease only if it has seen a new hear
   await harness.read(peerRow(13));
   expect(harness.lease.revocableInMs('b')).toBe(Infinity);
   await harness.read(peerRow(14));
-  expect(harness.lease.revocableInMs('b')).toBeLessThan(4_000);
+  expect(harness.lease.revocableInMs('b')).toBeLessThan(8_000);
 });
 
 test('a restarted node ignores requests for its predecessor', async () => {
@@ -195,7 +219,7 @@ test('an extension counts from the time of its request', async () => {
 
 test('a witness does not extend a revoked lease whose row is recreated by delayed statements', async () => {
   const harness = await start();
-  await harness.simulation.advance(4_000);
+  await harness.simulation.advance(8_000);
   await harness.lease.revoke('b');
   await harness.read(undefined, peerRow(0, []), peerRow(1, []));
   expect(harness.isExtended()).toBe(false);

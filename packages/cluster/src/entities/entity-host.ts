@@ -35,7 +35,7 @@ import { maintenanceError } from './maintenance.ts';
 import type { EntityTypeOutbox } from '../outbox/outbox-service.ts';
 import type { QueuedDelivery } from '../outbox/queued-delivery.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
-import type { Owner, Ownership } from '../ownership/ownership.ts';
+import { isHeldOrInGrace, type Owner, type Ownership } from '../ownership/ownership.ts';
 import { RememberedEntities, type RememberedEntitiesOptions } from './remembered-entities.ts';
 import type { Reminders } from '../reminders/reminders.ts';
 import type { Shard } from '../shards/shard.ts';
@@ -173,6 +173,10 @@ export class EntityHost implements LocalEntities, ActivationHost {
     this.#options = { ...this.#options, passivateAfterMs };
     this.#timer?.cancel();
     this.#scheduleIdleScan();
+  }
+
+  get gracePeriod(): Ownership['gracePeriod'] {
+    return this.#options.ownership.gracePeriod;
   }
 
   get isHeld(): boolean {
@@ -319,7 +323,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
   }
 
   #stopDisplacedActivations(number: number): void {
-    const { isHeld } = this.#options.ownership;
+    const isKept = isHeldOrInGrace(this);
     // Look up the shard and its owner only now, because stopping the entities of a previous shard may have
     // changed the ownership.
     const shard = this.#shards.latest(number);
@@ -328,11 +332,11 @@ export class EntityHost implements LocalEntities, ActivationHost {
     const isStaying = this.#shardDrains.isMoveDelayed(shard) || (owner?.isHere === true && !owner.isLeaving);
     // Skip the shard if its status is unchanged since the last check. Most ownership changes concern other
     // shards, and this one may have very many entities.
-    const status = `${isHeld} ${shard.isClosed} ${isStaying}`;
+    const status = `${isKept} ${shard.isClosed} ${isStaying}`;
     if (shard.lastCheckedOwnershipStatus === status) return;
     shard.lastCheckedOwnershipStatus = status;
     for (const activation of [...shard.activations.values()]) {
-      if (!this.isHeld || activation.shard.isClosed) activation.end({ kind: 'lease-lost' });
+      if (!isHeldOrInGrace(this) || activation.shard.isClosed) activation.end({ kind: 'lease-lost' });
       else if (!isStaying && activation.isInLeavingShard && activation.present?.isIdle !== true) {
         shard.lastCheckedOwnershipStatus = undefined;
         this.#scheduleOwnershipCheck();

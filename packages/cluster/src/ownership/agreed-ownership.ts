@@ -14,7 +14,13 @@ import {
   type Runtime,
   type Unsubscribe,
 } from '@actor/core';
-import { assert, type Channel, type PeerIdentity, type PluginContext } from '@actor/core/plugin';
+import {
+  assert,
+  type Channel,
+  type GracePeriod,
+  type PeerIdentity,
+  type PluginContext,
+} from '@actor/core/plugin';
 import type { ClusterSettingsState } from './agreement.ts';
 import { applicationValueFeature } from './application-value.ts';
 import { decodeReport, type LoadReport } from '../load/load-report.ts';
@@ -451,6 +457,10 @@ export class AgreedOwnership implements Ownership, LockOwnership {
 
   get isHeld(): boolean {
     return this.#leaseHolder?.isHeld === true;
+  }
+
+  get gracePeriod(): GracePeriod | undefined {
+    return this.#leaseHolder?.gracePeriod;
   }
 
   release(kind: string, number: number, epoch = 0): boolean {

@@ -10,9 +10,17 @@ import {
   type Timer,
   type Unsubscribe,
 } from '@actor/core';
-import { type Channel, type HeartbeatLease, type Moment, momentOf, pause } from '@actor/core/plugin';
+import {
+  type Channel,
+  type GracePeriod,
+  type HeartbeatLease,
+  type Moment,
+  momentOf,
+  pause,
+} from '@actor/core/plugin';
 import type { ClusterSettingsState } from './agreement.ts';
 import { DuplicateDetector, type DuplicateDetectorOptions } from './duplicate-process.ts';
+import { LeaseGracePeriod } from './grace-period.ts';
 import { encodeLease, type LeaseMessage } from './lease-message.ts';
 import { Lease } from './lease.ts';
 import { shardCountError } from './observed-ownership.ts';
@@ -41,7 +49,7 @@ export interface LeaseHolderOptions extends DuplicateDetectorOptions {
   readonly registered: Set<string>;
   /** Delivers a renewal request locally when this node is the leader. */
   readonly sendToSelf: (message: LeaseMessage) => void;
-  /** Called when the lease is acquired or expires, and when this node's host id changes. */
+  /** Called when the lease is acquired or lost, when a grace period ends, and when this node's host id changes. */
   readonly onLeaseChanged: () => void;
   /** Called when this node must rejoin with a new incarnation number. The lease holder has stopped by then. */
   readonly onIncarnationTaken: () => void;
@@ -91,7 +99,9 @@ export class LeaseHolder {
    */
   #settingsVersionMin = 0;
   #isConfirmingSettings = false;
+  /** True if the lease was held or in its grace period at the last check. */
   #wasLeaseHeld = false;
+  #gracePeriod: LeaseGracePeriod | undefined;
   #isLeaving = false;
   #renewalTimer: Timer | undefined;
   #expiryTimer: Timer | undefined;
@@ -118,8 +128,20 @@ export class LeaseHolder {
     return this.#hostId;
   }
 
+  /**
+   * True if this node may act as an owner. The first read after the heartbeat lease has expired starts the grace
+   * period, because code that has blocked the event loop continues before any timer fires.
+   */
   get isHeld(): boolean {
-    return this.leaseRemainingMs > 0;
+    if (this.#gracePeriod !== undefined || this.#lease.remainingMs === 0) return false;
+    if (this.#heartbeatLease === undefined || this.#heartbeatLease.remainingMs > 0) return true;
+    if (this.#wasLeaseHeld) this.#gracePeriod = new LeaseGracePeriod();
+    return false;
+  }
+
+  get gracePeriod(): GracePeriod | undefined {
+    const isWaiting = !this.isHeld && this.#gracePeriod?.isFull === false && this.#lease.remainingMs > 0;
+    return isWaiting ? this.#gracePeriod : undefined;
   }
 
   get leaseRemainingMs(): number {
@@ -376,15 +398,26 @@ export class LeaseHolder {
     else channel.send(leader, encodeLease(message));
   }
 
-  /** Notifies the listener if the lease was acquired or has expired, and schedules the next check. */
+  /** Notifies the listener if the lease was acquired, regained or lost, and schedules the next check. */
   #checkLease(): void {
     const { runtime, onLeaseChanged } = this.#options;
+    const gracePeriod = this.#gracePeriod;
+    if (gracePeriod?.isFull === true) this.#lease.drop();
+    const isValid = this.leaseRemainingMs > 0;
+    const lostInMs =
+      isValid || this.#wasLeaseHeld
+        ? Math.min(this.#lease.remainingMs, this.#heartbeatLease?.graceRemainingMs ?? Infinity)
+        : 0;
+    const isKept = lostInMs > 0;
     this.#expiryTimer?.cancel();
-    const remainingMs = this.leaseRemainingMs;
-    if (remainingMs > 0) this.#expiryTimer = runtime.after(remainingMs, () => this.#checkLease());
-    if (this.#wasLeaseHeld === remainingMs > 0) return;
-    this.#wasLeaseHeld = remainingMs > 0;
+    if (isKept) this.#expiryTimer = runtime.after(lostInMs, () => this.#checkLease());
+    const isRegained = isValid && gracePeriod !== undefined;
+    if (isKept === this.#wasLeaseHeld && !isRegained) return;
+    this.#wasLeaseHeld = isKept;
+    this.#gracePeriod = undefined;
+    // Notify first, so that deferred messages don't overtake those that the router has buffered.
     onLeaseChanged();
+    gracePeriod?.end();
   }
 
   #logFailure(error: unknown): void {

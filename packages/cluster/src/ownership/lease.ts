@@ -39,8 +39,4 @@ export class Lease {
       ? 0
       : Math.max(0, this.#leaseMs - msSince(this.#runtime, this.#requestedAt));
   }
-
-  get isHeld(): boolean {
-    return this.remainingMs > 0;
-  }
 }

@@ -7,6 +7,7 @@ import type { RegistrationResult } from '../../src/ownership/shard-table.ts';
 import type { EntityTypeSpec } from '../../src/ownership/entity-type-spec.ts';
 import { decode, encode, type TableCommand } from '../../src/ownership/table-command.ts';
 import { initialSettingsState } from '../../src/ownership/agreement.ts';
+import { deferredSendsMax } from '../../src/ownership/grace-period.ts';
 import { LeaseHolder } from '../../src/ownership/lease-holder.ts';
 
 const leaseMs = 1_000;
@@ -31,6 +32,7 @@ class HostHarness {
   heartbeatListener: HeartbeatLeaseListener | undefined;
   readonly heartbeatLease = {
     remainingMs: Infinity,
+    graceRemainingMs: Infinity,
     subscribe: (listener: HeartbeatLeaseListener) => void (this.heartbeatListener = listener),
   };
 
@@ -122,10 +124,38 @@ describe('the lease holder', () => {
     harness.grant();
     harness.changes.length = 0;
     for (const remainingMs of [0, 100]) {
-      harness.heartbeatLease.remainingMs = remainingMs;
+      harness.heartbeatLease.remainingMs = harness.heartbeatLease.graceRemainingMs = remainingMs;
       harness.heartbeatListener?.onChange();
     }
     expect(harness.changes).toEqual([false, true]);
+  });
+
+  test.each([
+    ['regains its lease', 1, true],
+    ['loses its lease', deferredSendsMax, false],
+  ])('a host %s after it has deferred %i messages in a grace period', (_, count, isKept) => {
+    const { leaseHolder, heartbeatLease, changes } = harness;
+    harness.grant();
+    changes.length = 0;
+    heartbeatLease.remainingMs = 0;
+    let sentCount = 0;
+    for (let at = 0; at < count; at += 1) leaseHolder.gracePeriod?.defer(() => (sentCount += 1));
+    expect([leaseHolder.isHeld, leaseHolder.gracePeriod !== undefined, sentCount]).toEqual([
+      false,
+      isKept,
+      0,
+    ]);
+    heartbeatLease.remainingMs = 100;
+    harness.heartbeatListener?.onChange();
+    expect([changes, sentCount]).toEqual([[isKept], count]);
+  });
+
+  test('a grace period ends with the lease from the leader', async () => {
+    harness.grant();
+    harness.changes.length = 0;
+    harness.heartbeatLease.remainingMs = 0;
+    await harness.simulation.settle(harness.leaseHolder.gracePeriod!.ended);
+    expect(harness.changes).toEqual([false]);
   });
 
   test('after its heartbeat lease was revoked, a host uses only a lease that it requested afterwards', () => {

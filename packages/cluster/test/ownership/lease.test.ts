@@ -17,7 +17,7 @@ beforeEach(() => {
 
 describe('a lease', () => {
   test('a lease is not held before it has been granted', () => {
-    expect(lease.isHeld).toBe(false);
+    expect(lease.remainingMs).toBe(0);
   });
 
   test('a lease is counted from the time of the request, not of the reply', () => {
@@ -26,7 +26,7 @@ describe('a lease', () => {
     lease.renew(sent);
     expect(lease.remainingMs).toBe(100);
     advance(100);
-    expect(lease.isHeld).toBe(false);
+    expect(lease.remainingMs).toBe(0);
   });
 
   test('a late reply to an older request does not shorten the lease', () => {
@@ -40,16 +40,16 @@ describe('a lease', () => {
   test('a lease expires while the machine is suspended and only the wall clock advances', () => {
     lease.renew(momentOf(runtime));
     clocks.wall += 1_000;
-    expect(lease.isHeld).toBe(false);
+    expect(lease.remainingMs).toBe(0);
   });
 
   test('a lease expires when the wall clock is set back, because that could hide a suspend', () => {
     lease.renew(momentOf(runtime));
     clocks.wall += 3_000;
     clocks.wall -= 5_000;
-    expect(lease.isHeld).toBe(false);
+    expect(lease.remainingMs).toBe(0);
     lease.renew(momentOf(runtime));
-    expect(lease.isHeld).toBe(true);
+    expect(lease.remainingMs).toBeGreaterThan(0);
   });
 
   test('a lease tolerates small corrections of the wall clock', () => {
@@ -62,6 +62,6 @@ describe('a lease', () => {
   test('a lease is no longer held after drop()', () => {
     lease.renew(momentOf(runtime));
     lease.drop();
-    expect(lease.isHeld).toBe(false);
+    expect(lease.remainingMs).toBe(0);
   });
 });

@@ -147,7 +147,8 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
     const entry = this.behaviour.entryFor(method);
     if (this.ownership?.isHeld === false) {
       const envelope = mailbox.releaseCurrent();
-      if (!isMarker(method)) this.ownership.inherit(envelope);
+      if (this.waitForLease()) mailbox.unshift(envelope);
+      else if (!isMarker(method)) this.ownership.inherit(envelope);
       return;
     }
     if (entry === undefined || context === undefined || reply?.closed === true) {
@@ -348,8 +349,15 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
     if (unit !== undefined && this.saveBeforeReply(unit, mailbox, counts, result)) return;
     const { reply } = mailbox;
     if (!mailbox.isStashed) {
+      const isHeld = this.ownership?.isHeld !== false;
+      // `bind` avoids a closure, whose scope would be allocated for every message.
+      if (
+        !isHeld &&
+        this.waitForLease(this.onHandlerSuccess.bind(this, mailbox, counts, result, isDuplicate))
+      )
+        return;
       counts.ok += 1;
-      if (this.ownership?.isHeld === false) reply?.reject(leaseLostError(this.address, 'unknown'));
+      if (!isHeld) reply?.reject(leaseLostError(this.address, 'unknown'));
       else if (reply?.kind === 'ask') {
         if (reply.key === undefined) reply.resolve(result);
         else {
@@ -379,7 +387,10 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
     return true;
   }
 
-  private onHandlerError({ method, reply, isStashed }: Mailbox, counts: MessageCounts, error: unknown): void {
+  private onHandlerError(mailbox: Mailbox, counts: MessageCounts, error: unknown): void {
+    const isHeld = this.ownership?.isHeld !== false;
+    if (!isHeld && this.waitForLease(() => this.onHandlerError(mailbox, counts, error))) return;
+    const { method, reply, isStashed } = mailbox;
     const unit = this.lazyFields?.unitOfWork;
     if (unit !== undefined) void this.endUnitOfWork(unit, true);
     // A cancelled handler ends by throwing the reason of its own aborted signal, which is not a failure.
@@ -388,7 +399,7 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
     if (!isStashed) {
       counts[outcomeOf(error, wasCancelled)] += 1;
       const { address } = this;
-      if (this.ownership?.isHeld === false) reply?.reject(leaseLostError(address, 'unknown'));
+      if (!isHeld) reply?.reject(leaseLostError(address, 'unknown'));
       // `ctx.signal` aborts when the caller gives up, or when the actor stops or restarts. A caller that gave
       // up ignores this error, so the error only needs to describe a stop or restart.
       else if (wasCancelled)

@@ -102,7 +102,7 @@ export abstract class RunLoop extends TreeNode implements Runnable {
       if (lazyFields?.commands !== undefined) this.runNextCommand(lazyFields.commands);
       else if (this.phase !== 'running') {
         if (this.phase !== 'new') break;
-        this.beginStart();
+        if (!this.waitForLease()) this.beginStart();
       } else if (lazyFields?.timers === undefined || !this.runDueTimer(lazyFields.timers)) {
         if (!this.acceptsMessages || !this.handleNext()) break;
       }
@@ -142,6 +142,18 @@ export abstract class RunLoop extends TreeNode implements Runnable {
       this.schedule();
   }
 
+  /**
+   * Makes an entity wait for the end of its lease's grace period. Returns false if there is no such period.
+   * @param finish - continues the current invocation, and ends it
+   */
+  protected waitForLease(finish?: () => void): boolean {
+    const gracePeriod = this.ownership?.gracePeriod;
+    if (gracePeriod === undefined) return false;
+    if (this.runId === 0) this.beginInvocation();
+    this.awaitInvocation(gracePeriod.ended, finish ?? (() => this.endInvocation()));
+    return true;
+  }
+
   private runNextCommand(commands: RingBuffer<SystemCommand>): void {
     const order = commands.shift();
     if (commands.length === 0) this.ensureLazyFields().commands = undefined;
@@ -151,9 +163,11 @@ export abstract class RunLoop extends TreeNode implements Runnable {
   /** Runs a due timer. Returns false if no timer is due or a message has priority. */
   private runDueTimer(timers: Timers): boolean {
     if (!timers.hasDueTimers || this.isPaused) return false;
+    const isHeld = this.ownership?.isHeld !== false;
+    if (!isHeld && this.waitForLease()) return true;
     const spec = timers.next(this.acceptsMessages && this.hasMessages());
     if (spec === undefined) return false;
-    if (this.ownership?.isHeld !== false) this.handleTimer(spec);
+    if (isHeld) this.handleTimer(spec);
     return true;
   }
 

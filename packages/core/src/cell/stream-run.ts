@@ -105,13 +105,15 @@ export class StreamRun implements Runnable, Caller {
       return 1;
     }
     try {
-      Promise.resolve(this.#kernel.runAs(this, () => iterator.next()))
-        .then((result) => this.#onResult(result))
-        .catch((error: unknown) => this.#fail(error));
+      this.#awaitResult(Promise.resolve(this.#kernel.runAs(this, () => iterator.next())));
     } catch (error) {
       this.#fail(error);
     }
     return 1;
+  }
+
+  #awaitResult(next: Promise<IteratorResult<unknown>>): void {
+    next.then((result) => this.#onResult(result)).catch((error: unknown) => this.#fail(error));
   }
 
   // An iterator that violates the iterator protocol makes this method throw, which fails the stream.
@@ -120,7 +122,7 @@ export class StreamRun implements Runnable, Caller {
     if (this.#hasEnded) return;
     if (typeof result !== 'object')
       throw new TypeError("The stream handler's iterator returned a result that is not an object.");
-    if (this.ownership?.isHeld === false) this.stop(leaseLostError(this.self.address, 'unknown'));
+    if (this.ownership?.isHeld === false) this.#deferOrStop(result);
     else if (result.done === true) {
       this.#consumer.end();
       this.#end(undefined);
@@ -129,6 +131,13 @@ export class StreamRun implements Runnable, Caller {
       this.#consumer.next(result.value);
       this.#schedule();
     }
+  }
+
+  #deferOrStop(result: IteratorResult<unknown>): void {
+    const gracePeriod = this.ownership?.gracePeriod;
+    if (gracePeriod === undefined) return this.stop(leaseLostError(this.self.address, 'unknown'));
+    this.#isPulling = true;
+    this.#awaitResult(gracePeriod.ended.then(() => result));
   }
 
   #fail(error: unknown): void {

@@ -64,7 +64,10 @@ export class Views {
 
   /** Serves a request that `handles` accepts, as soon as the actor has started. */
   send(envelope: Envelope): SendResult {
-    if (this.#isServing) return this.#serve(envelope);
+    return this.#isServing ? this.#serve(envelope) : this.#enqueue(envelope);
+  }
+
+  #enqueue(envelope: Envelope): SendResult {
     const { viewStreamsMax } = this.#blueprint;
     if (this.#waiting.length >= viewStreamsMax)
       this.#waiting = this.#waiting.filter((one) => !this.#discardIfClosed(one));
@@ -101,6 +104,11 @@ export class Views {
     const { reply } = envelope;
     if (type === undefined || reply === undefined || this.#discardIfClosed(envelope)) return 'dropped';
     if (ownership?.isHeld === false) {
+      const { gracePeriod } = ownership;
+      if (gracePeriod !== undefined) {
+        void gracePeriod.ended.then(() => this.#isServing && this.start());
+        return this.#enqueue(envelope);
+      }
       ownership.inherit(envelope);
       return 'accepted';
     }
@@ -166,13 +174,15 @@ export class Views {
         return controller.signal;
       },
     };
-    const read = this.#intercept(request, query, call, () => {
+    const readFrame = (): unknown => {
       const unavailable = this.#unavailableError();
-      if (unavailable !== undefined) return reply.reject(unavailable);
+      if (unavailable !== undefined)
+        return this.#owner.ownership?.gracePeriod?.ended.then(readFrame) ?? reply.reject(unavailable);
       const { series, release } = this.#values.acquire(query);
       release();
       return series.frameFrom(undefined);
-    });
+    };
+    const read = this.#intercept(request, query, call, readFrame);
     try {
       reply.resolve(await kernel.runIsolated(read));
       counts.getOrCreate(name).ok += 1;

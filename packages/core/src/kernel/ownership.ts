@@ -27,6 +27,8 @@ export interface Tenure {
    * reply.
    */
   readonly isHeld: boolean;
+  /** Defined while `isHeld` is false but may become true again. The entity then waits instead of failing. */
+  readonly gracePeriod?: GracePeriod | undefined;
   /** The entity's persistence, or undefined if it has no store. */
   readonly keeper: StateKeeper | undefined;
   /** The entity's reminders, or undefined if it has no store or the cluster version doesn't support them. */
@@ -54,6 +56,22 @@ export interface Tenure {
   failed(error: unknown): void;
   /** Called when the entity has stopped permanently. */
   ended(): void;
+}
+
+/**
+ * A bounded time in which a node doesn't know whether it still owns its entities.
+ * @experimental
+ */
+export interface GracePeriod {
+  /** Resolves when the lease has been renewed or lost. */
+  readonly ended: Promise<void>;
+  /** Calls `send` when the period ends, in call order and before any entity continues. It must not throw. */
+  defer(send: () => void): void;
+}
+
+/** Returns true if the actor is an entity that can never send again. */
+export function hasLostLease(ownership: Tenure | undefined): boolean {
+  return ownership?.isHeld === false && ownership.gracePeriod === undefined;
 }
 
 /**

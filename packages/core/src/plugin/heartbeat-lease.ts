@@ -12,6 +12,11 @@ export interface HeartbeatLease {
   readonly processId: string;
   /** The time until this process's lease expires, in milliseconds. It is Infinity while no other process can revoke it. */
   readonly remainingMs: number;
+  /**
+   * The time until the grace period after the lease ends, in milliseconds. During that period, the process
+   * pauses its entities instead of stopping them, and the others should not revoke the lease.
+   */
+  readonly graceRemainingMs: number;
   subscribe(listener: HeartbeatLeaseListener): Unsubscribe;
   /** Returns the time until this process may revoke another one's lease, in milliseconds, or Infinity. */
   revocableInMs(processId: string): number;
@@ -25,7 +30,7 @@ export interface HeartbeatLease {
 
 /** Receives the changes of this process's {@link HeartbeatLease}. */
 export interface HeartbeatLeaseListener {
-  /** Called before and after each change of the expiry time, so that the listener can't miss an expiry. */
+  /** Called after the end of the lease or of its grace period has changed. */
   onChange(): void;
   /** Called when the lease may have been revoked. The listener must discard the lease that it has from the leader. */
   onRevoked(): void;

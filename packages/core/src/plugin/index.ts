@@ -60,7 +60,7 @@ export * from '../exchange/serving.ts';
 export * from '../exchange/watching.ts';
 export * from '../kernel/bridge.ts';
 export * from '../kernel/deadlock-probe.ts';
-export * from '../kernel/ownership.ts';
+export type * from '../kernel/ownership.ts';
 export { type Complete, withoutGaps } from '../options/partial-options.ts';
 export { optionsError } from '../options/issue.ts';
 export * as optionRules from '../options/rules.ts';

@@ -41,7 +41,11 @@ export class MethodTable {
         const sender = caller?.self;
         kernel.sentMessageCount += 1;
         if (caller?.ownership?.isHeld === false)
-          return kernel.dropAfterLeaseLoss(new Envelope(method, payload, sender), recipient.address);
+          return kernel.deferOrDrop(
+            new Envelope(method, payload, sender, undefined, caller.headers),
+            recipient,
+            caller.ownership,
+          );
         const headers = caller?.headers;
         return recipient.tell === undefined || headers !== undefined
           ? recipient.send(new Envelope(method, payload, sender, undefined, headers))

@@ -18,6 +18,7 @@ import {
 } from '../contract/view-frame.ts';
 import { ActorError, isActorError } from '../errors.ts';
 import type { Kernel } from '../kernel/kernel.ts';
+import { hasLostLease } from '../kernel/ownership.ts';
 import type { Caller } from '../kernel/run.ts';
 import { PendingAsk } from './ask.ts';
 import { Group } from './group.ts';
@@ -145,7 +146,7 @@ export class ViewReader {
       await waitBeforeRetry(this.#kernel, (failures += 1), Infinity, signal);
       if (signal.aborted) return;
       if (this.#kernel.stopped) throw terminatedError(this.#kernel.origin);
-      if (self !== undefined && ownership?.isHeld === false) throw leaseLostError(self.address, 'none');
+      if (self !== undefined && hasLostLease(ownership)) throw leaseLostError(self.address, 'none');
     }
   }
 
@@ -202,7 +203,7 @@ export class ViewReader {
   }
 
   #mayRetry(error: unknown): boolean {
-    const maySend = !this.#kernel.stopped && this.#caller.ownership?.isHeld !== false;
+    const maySend = !this.#kernel.stopped && !hasLostLease(this.#caller.ownership);
     return maySend && isActorError(error) && mayFareBetter(error, this.#recipient);
   }
 }

@@ -105,9 +105,8 @@ export class SystemPort implements BridgePort {
     const isInvalid = method.payload !== undefined && conform(method.payload, payload).why !== undefined;
     const caller = kernel.caller();
     const envelope = new Envelope(method, payload, caller?.self, undefined, caller?.headers);
+    if (!isInvalid) return kernel.send(envelope, RefHandle.targetOf(to), caller?.ownership);
     kernel.sentMessageCount += 1;
-    if (caller?.ownership?.isHeld === false) return kernel.dropAfterLeaseLoss(envelope, to.address);
-    if (!isInvalid) return RefHandle.targetOf(to).send(envelope);
     kernel.discard(envelope, to.address, 'payload-invalid');
     return 'dropped';
   }

@@ -17,7 +17,7 @@ export interface ExtensionMessage {
 
 export interface ExtensionListener {
   onMessage(nodeId: NodeId, message: ExtensionMessage): void;
-  onDisconnected(): void;
+  onDisconnected(nodeId: NodeId): void;
 }
 
 const kinds = ['request', 'grant'] as const;
@@ -38,7 +38,7 @@ export class ExtensionChannel {
       }),
       this.#channel.onLink(({ nodeId }, isUp) => {
         if (isUp) this.#connectedNodes.add(nodeId);
-        else if (this.#connectedNodes.delete(nodeId)) listener.onDisconnected();
+        else if (this.#connectedNodes.delete(nodeId)) listener.onDisconnected(nodeId);
       }),
     ];
   }

@@ -59,16 +59,24 @@ export class PostgresHeartbeatLease implements HeartbeatLease {
     this.processId = processId;
     this.#options = options;
     this.#own = new OwnLease(context.runtime, leaseMs);
-    this.#peers = new PeerLeases({ ...context, table, processId });
+    this.#peers = new PeerLeases({
+      ...context,
+      table,
+      processId,
+      isConnected: (nodeId) => this.#channel.isConnected(nodeId),
+    });
     this.#channel = new ExtensionChannel(context, {
       onMessage: (nodeId, message) => this.#onMessage(nodeId, message),
-      // The peer may have crashed. Its lease is counted from the moment this process reads its last heartbeat.
-      onDisconnected: () => this.#wakeController.abort(),
+      onDisconnected: (nodeId) => this.#onDisconnected(nodeId),
     });
   }
 
   get remainingMs(): number {
     return this.#isRevoked ? 0 : this.#own.remainingMs;
+  }
+
+  get graceRemainingMs(): number {
+    return this.#isRevoked ? 0 : this.#own.graceRemainingMs;
   }
 
   subscribe(listener: HeartbeatLeaseListener): Unsubscribe {
@@ -123,7 +131,8 @@ export class PostgresHeartbeatLease implements HeartbeatLease {
       ({ nodeId }) => !isNewRow && this.#channel.isConnected(nodeId),
     );
     const sent = momentOf(context.runtime);
-    this.#change(() => this.#own.addWitnesses(witnesses, sent));
+    this.#warnIfExpired();
+    if (this.#own.addWitnesses(witnesses, sent)) this.#notifyListeners();
     const beat = (this.#lastBeat += 1);
     const row = { processId, beat, witnesses: witnesses.map((witness) => witness.processId) };
     const result = await table.renew(row, this.#confirmed);
@@ -172,6 +181,13 @@ export class PostgresHeartbeatLease implements HeartbeatLease {
       this.#channel.send(nodeId, { kind: 'request', number, from: this.processId, to: processId });
   }
 
+  #onDisconnected(nodeId: NodeId): void {
+    this.#peers.recordDisconnect(nodeId);
+    this.#change(() => this.#own.recordDisconnect(nodeId));
+    // The peer may have crashed. Its lease is counted from the moment this process reads its last heartbeat.
+    this.#wakeController.abort();
+  }
+
   #onMessage(nodeId: NodeId, { kind, number, from, to }: ExtensionMessage): void {
     if (to !== this.processId) return;
     if (kind === 'request') {
@@ -188,15 +204,18 @@ export class PostgresHeartbeatLease implements HeartbeatLease {
     if (isExpired && !this.#wasExpired)
       context.logger.warn(
         { leaseMs },
-        "this node's heartbeat lease expired, which stops its entities; if its event loop was blocked, raise stallTimeoutMs",
+        "this node's heartbeat lease expired, which pauses its entities; they restart if its event loop is blocked for longer than stallTimeoutMs",
       );
     this.#wasExpired = isExpired;
   }
 
   #change(apply: () => void): void {
     this.#warnIfExpired();
-    for (const listener of this.#listeners) listener.onChange();
     apply();
+    this.#notifyListeners();
+  }
+
+  #notifyListeners(): void {
     for (const listener of this.#listeners) listener.onChange();
   }
 }

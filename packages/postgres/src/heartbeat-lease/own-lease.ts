@@ -2,17 +2,26 @@
 // its own last extension, so the lease ends when it does for the first witness.
 
 import type { NodeId, Runtime } from '@actor/core';
-import { type Moment, msSince } from '@actor/core/plugin';
+import { type Moment, momentOf, msSince } from '@actor/core/plugin';
 
+import { graceAfterDisconnectMs, graceMs } from './grace-timing.ts';
 import type { HeartbeatRow } from './heartbeat-table.ts';
 
 export type Witness = Pick<HeartbeatRow, 'processId' | 'nodeId'>;
 
+interface WitnessState {
+  readonly nodeId: NodeId;
+  /** The time from which the witness counts the lease. */
+  since: Moment;
+  /** When the connection to the witness closed, if that was after `since`. */
+  disconnected?: Moment | undefined;
+}
+
 export class OwnLease {
   readonly #runtime: Runtime;
   readonly #leaseMs: number;
-  /** The witnesses that the database may list, each with the time from which it counts the lease. */
-  readonly #witnesses = new Map<string, { readonly nodeId: NodeId; since: Moment }>();
+  /** The witnesses that the database may list. */
+  readonly #witnesses = new Map<string, WitnessState>();
   /** The earliest of the witnesses' times. It is cached, because the lease is checked for every message. */
   #since: Moment | undefined;
 
@@ -26,18 +35,36 @@ export class OwnLease {
     return Math.max(0, this.#leaseMs - msSince(this.#runtime, this.#since));
   }
 
+  get graceRemainingMs(): number {
+    let leftMs = Infinity;
+    for (const { since, disconnected } of this.#witnesses.values()) {
+      const leaseLeftMs = this.#leaseMs - msSince(this.#runtime, since);
+      const limitMs = disconnected ? graceAfterDisconnectMs - msSince(this.#runtime, disconnected) : Infinity;
+      leftMs = Math.min(leftMs, leaseLeftMs + graceMs, Math.max(leaseLeftMs, limitMs));
+    }
+    return Math.max(0, leftMs);
+  }
+
   get witnesses(): readonly Witness[] {
     return [...this.#witnesses].map(([processId, { nodeId }]) => ({ processId, nodeId }));
   }
 
   /**
-   * Adds witnesses. Call it before a heartbeat lists them, because its response may be lost.
+   * Adds witnesses. Call it before a heartbeat lists them, because its response may be lost. Returns true
+   * if any of them is new.
    * @param sent - When that heartbeat is sent. A new witness can't have seen itself listed any earlier.
    */
-  addWitnesses(witnesses: readonly Witness[], sent: Moment): void {
+  addWitnesses(witnesses: readonly Witness[], sent: Moment): boolean {
+    const countBefore = this.#witnesses.size;
     for (const { processId, nodeId } of witnesses)
       if (!this.#witnesses.has(processId)) this.#witnesses.set(processId, { nodeId, since: sent });
     this.#findEarliest();
+    return this.#witnesses.size > countBefore;
+  }
+
+  recordDisconnect(nodeId: NodeId): void {
+    for (const witness of this.#witnesses.values())
+      if (witness.nodeId === nodeId) witness.disconnected ??= momentOf(this.#runtime);
   }
 
   /** Records a stored heartbeat, whose witnesses replace all earlier ones. */
@@ -53,6 +80,7 @@ export class OwnLease {
     const witness = this.#witnesses.get(processId);
     if (witness === undefined || witness.since.monotonicMs > sent.monotonicMs) return;
     witness.since = sent;
+    if (sent.monotonicMs > (witness.disconnected?.monotonicMs ?? Infinity)) witness.disconnected = undefined;
     this.#findEarliest();
   }
 

@@ -1,25 +1,25 @@
 // This process's role as a witness: it follows the heartbeat leases of the other processes, extends them on
 // request, and revokes those that have expired.
 
+import type { NodeId } from '@actor/core';
 import { clockDriftMax, type PluginContext } from '@actor/core/plugin';
 
 import type { ClusterStore } from '../log/cluster-tables.ts';
+import { graceAfterDisconnectMs, graceMs } from './grace-timing.ts';
 import type { HeartbeatRow, RenewalResult } from './heartbeat-table.ts';
 
 export interface PeerLeasesOptions extends Pick<PluginContext, 'runtime' | 'logger'> {
   readonly processId: string;
   readonly table: Pick<ClusterStore['heartbeats'], 'delete'>;
+  readonly isConnected: (nodeId: NodeId) => boolean;
 }
 
 interface PeerLease {
   readonly row: HeartbeatRow;
   /** The time on the local monotonic clock by which the lease has certainly expired. */
   expiredAtMs: number;
-  /**
-   * Whether this process may extend the lease. It may once it has seen a heartbeat arrive, and until it tries
-   * to revoke the lease.
-   */
-  isExtendable: boolean;
+  /** The time until which the process may only be stalled, so that its expired lease is not revoked. */
+  graceUntilMs: number;
   /**
    * Whether this process saw the heartbeat arrive. Any other row may have been rolled back by a failover, and
    * list witnesses that its process has dropped since.
@@ -51,7 +51,7 @@ export class PeerLeases {
   get running(): readonly HeartbeatRow[] {
     const nowMs = this.#options.runtime.monotonicMs();
     return [...this.#leases.values()]
-      .filter(({ isExtendable, expiredAtMs }) => isExtendable && expiredAtMs > nowMs)
+      .filter((lease) => this.#isExtendable(lease) && lease.expiredAtMs > nowMs)
       .map(({ row }) => row);
   }
 
@@ -72,40 +72,61 @@ export class PeerLeases {
   /** Promises not to revoke the lease for another lease duration. Returns false if it is too late for that. */
   extend(processId: string): boolean {
     const lease = this.#leases.get(processId);
-    if (lease?.isExtendable !== true) return false;
-    lease.expiredAtMs = this.#expiryFromNow(lease.row);
+    if (lease === undefined || !this.#isExtendable(lease)) return false;
+    Object.assign(lease, this.#deadlinesFromNow(lease.row));
     return true;
+  }
+
+  recordDisconnect(nodeId: NodeId): void {
+    const untilMs = this.#certainlyAfter(graceAfterDisconnectMs);
+    for (const lease of this.#leases.values())
+      if (lease.row.nodeId === nodeId) lease.graceUntilMs = Math.min(lease.graceUntilMs, untilMs);
   }
 
   revocableInMs(processId: string): number {
     const lease = this.#leases.get(processId);
     if (lease?.isCurrent !== true || !lease.row.witnesses.includes(this.#options.processId)) return Infinity;
-    return Math.max(0, lease.expiredAtMs - this.#options.runtime.monotonicMs());
+    return Math.max(0, Math.max(lease.expiredAtMs, lease.graceUntilMs) - this.#options.runtime.monotonicMs());
   }
 
   async revoke(processId: string): Promise<boolean> {
     const lease = this.#leases.get(processId);
     if (lease === undefined || this.revocableInMs(processId) > 0) return false;
-    this.#revokedBeats.set(processId, lease.row.beat);
-    const [oldestId = ''] = this.#revokedBeats.keys();
-    if (this.#revokedBeats.size > revokedBeatsMax) this.#revokedBeats.delete(oldestId);
     return this.#deleteRow(lease);
   }
 
   #leaseAfter(row: HeartbeatRow, known: PeerLease | undefined): PeerLease {
     if (known?.row.beat === row.beat) return known;
-    const revokedBeat = this.#revokedBeats.get(row.processId) ?? 0;
-    const isExtendable = known !== undefined && row.beat > Math.max(known.row.beat, revokedBeat);
-    return { row, expiredAtMs: this.#expiryFromNow(row), isExtendable, isCurrent: isExtendable };
+    const isCurrent = known !== undefined && row.beat > known.row.beat && !this.#hasTriedToRevoke(row);
+    return { row, isCurrent, ...this.#deadlinesFromNow(row) };
   }
 
-  #expiryFromNow({ leaseMs }: HeartbeatRow): number {
-    return this.#options.runtime.monotonicMs() + leaseMs * (1 + clockDriftMax);
+  #isExtendable({ row, isCurrent }: PeerLease): boolean {
+    return isCurrent && !this.#hasTriedToRevoke(row);
+  }
+
+  #hasTriedToRevoke({ processId, beat }: HeartbeatRow): boolean {
+    return beat <= (this.#revokedBeats.get(processId) ?? 0);
+  }
+
+  #deadlinesFromNow({ nodeId, leaseMs }: HeartbeatRow): Pick<PeerLease, 'expiredAtMs' | 'graceUntilMs'> {
+    return {
+      expiredAtMs: this.#certainlyAfter(leaseMs),
+      graceUntilMs: this.#certainlyAfter(this.#options.isConnected(nodeId) ? leaseMs + graceMs : 0),
+    };
+  }
+
+  /** Returns the local time at which `ms` will have passed on every clock. */
+  #certainlyAfter(ms: number): number {
+    return this.#options.runtime.monotonicMs() + ms * (1 + clockDriftMax);
   }
 
   async #deleteRow(lease: PeerLease): Promise<boolean> {
     const { runtime, table, logger } = this.#options;
-    lease.isExtendable = false;
+    const { processId, beat } = lease.row;
+    if (!this.#hasTriedToRevoke(lease.row)) this.#revokedBeats.set(processId, beat);
+    const [oldestId = ''] = this.#revokedBeats.keys();
+    if (this.#revokedBeats.size > revokedBeatsMax) this.#revokedBeats.delete(oldestId);
     lease.expiredAtMs = runtime.monotonicMs() + revocationRetryMs;
     try {
       return await table.delete(lease.row, this.#floor);

@@ -1,0 +1,74 @@
+// Three simulated nodes with the default settings, and so with heartbeat leases.
+
+import { ClusterManager, type ClusterConfig } from '@actor/cluster';
+import { actor, ask, protocol, silentLogger } from '@actor/core';
+import { FaultNetwork, Simulation } from '@actor/core/testkit';
+import { memory, memoryFabric } from '@actor/transport-memory';
+
+import { defaultLeaseMs } from '../src/log/heartbeat-timing.ts';
+import { SimulatedDatabase } from './simulated-database.ts';
+
+const Till = protocol('till', { where: ask<void, string>() });
+const names = ['a', 'b', 'c'];
+const ids = Array.from({ length: 12 }, (_, number) => `till-${number}`);
+
+/** @param noticeMs - How long a connection stays open after a partition has cut it. */
+export async function startCluster(config: Partial<ClusterConfig> = {}, noticeMs = 0) {
+  const simulation = new Simulation();
+  const database = new SimulatedDatabase();
+  database.begin(simulation);
+  const fabric = memoryFabric();
+  const network = new FaultNetwork({ seed: 1, noticeMs });
+  let activations = 0;
+  const nodes = names.map((name) => {
+    const runtime = simulation.runtime(name);
+    const cluster = new ClusterManager({
+      clusterName: 'shop',
+      nodeName: name,
+      host: name,
+      port: 1,
+      joinAddresses: names.map((host) => ({ host, port: 1 })),
+      transport: network.wrap(memory({ fabric })),
+      consensus: database.consensus,
+      leaseMs: defaultLeaseMs,
+      runtime,
+      logger: silentLogger,
+      ...config,
+    });
+    const till = actor(Till, {
+      state: () => (activations += 1),
+      on: { where: (ctx) => `${name} ${ctx.epoch} ${ctx.state}` },
+    });
+    const tills = cluster.entities(till, { shards: 6 });
+    return {
+      name,
+      cluster,
+      runtime,
+      holdsLease: () => (cluster.inspect().ownership?.leaseLeftMs ?? 0) > 0,
+      hosts: () => cluster.inspect().ownership?.hosts.map(({ nodeId }) => nodeId),
+      /** Returns the node, epoch and activation of every entity. */
+      locateAll: () => simulation.settle(Promise.all(ids.map((id) => tills.get(id).ask.where()))),
+    };
+  });
+  await simulation.settle(Promise.all(nodes.map(({ cluster }) => cluster.start())));
+  // The database loses no responses after this time.
+  await simulation.advance(20_000);
+  const leader = nodes.find(({ cluster, name }) => cluster.leader() === name)!;
+  const [follower, other] = nodes.filter((node) => node !== leader) as [typeof leader, typeof leader];
+  /** Returns the time until the condition holds. */
+  async function measure(isDone: () => boolean): Promise<number> {
+    const startMs = simulation.nowMs;
+    while (!isDone() && simulation.nowMs - startMs < 30_000) await simulation.advance(20);
+    return simulation.nowMs - startMs;
+  }
+  function crash(name: string): void {
+    simulation.kill(name);
+    void fabric.crash({ host: name, port: 1 });
+  }
+  /** Pauses a process whose connections are closed, so that its peers take it for crashed. */
+  function stallDisconnected(name: string, forMs: number): void {
+    simulation.pause(name, forMs);
+    simulation.after(forMs, network.isolate(name));
+  }
+  return { stallDisconnected, simulation, database, network, nodes, leader, follower, other, measure, crash };
+}
