@@ -1,6 +1,6 @@
 // @module-tag long
 
-import type { Fault } from '@actor/core/testkit';
+import { type Fault, type FaultSchedule, RandomStream } from '@actor/core/testkit';
 import { gossip } from '@actor/gossip';
 import { checkMinorityStops, mixedWorkload, simulate, type SimulateOptions } from '@actor/testkit';
 import { describe, expect, test } from 'vitest';
@@ -18,6 +18,21 @@ const isDuring = (cut: Fault, other: Fault): boolean =>
 interface RunOptions extends Partial<SimulateOptions> {
   /** Whether about half of the processes have no heartbeat lease, as during a deploy or a rollback. */
   readonly isMixed?: boolean;
+}
+
+/** Returns stalls around the length of the heartbeat lease and its grace period, partly during a rolling restart. */
+function stalls(seed: number): FaultSchedule {
+  const random = new RandomStream(seed);
+  const names = [1, 2, 3, 4, 5].map((number) => `node-${number}`);
+  const faults: Fault[] = [];
+  for (let atMs = 7_000; atMs < 32_000; atMs += 2_000 + random.below(5_000)) {
+    const [node = '', ...others] = random.shuffle(names);
+    const forMs = 2_000 + random.below(5_000);
+    faults.push({ kind: 'pause', atMs, forMs, node, suspended: random.chance(0.3) });
+    if (random.chance(0.5)) faults.push({ kind: 'partition', atMs, forMs, groups: [[node], others] });
+    else faults.push({ kind: 'leave', atMs, forMs: 1_000, node: random.pick(others) });
+  }
+  return { faults };
 }
 
 async function run(
@@ -94,14 +109,14 @@ describe('five nodes with consensus through a database', () => {
   );
 
   test.each(seeds({ first: 701, count: 8, always: 0 }))(
-    'all cluster invariants hold with heartbeat leases and gossip membership or a rolling deploy, with seed %i',
+    'all cluster invariants hold when nodes with heartbeat leases stall, with gossip membership or during a deploy, with seed %i',
     { timeout: 240_000 },
     async (seed) => {
-      const isMixed = seed % 3 !== 0;
-      const config = seed % 3 === 1 ? {} : { gossip: gossip() };
+      const isMixed = seed % 3 === 0;
+      const config = seed % 4 < 2 ? {} : { gossip: gossip() };
       const { violations, epochs } = await run(
         seed,
-        { durationMs: 60_000, config, isMixed, renewals: isMixed },
+        { durationMs: 80_000, faults: stalls(seed), config, isMixed, renewals: isMixed },
         { restarts: seed % 2 === 0, disconnects: ['node-1', 'node-2', 'node-3'] },
         8_000,
       );
