@@ -142,7 +142,7 @@ test.each(
   const { simulation, nodes, other } = await startCluster(memberships[membership]);
   const before = await other.locateAll();
   const locks = await simulation.settle(Promise.all(nodes.map(({ cluster, name }) => cluster.lock(name))));
-  for (const blockedMs of [2_500, 3_500, 5_000, 5_000, 5_000]) {
+  for (const blockedMs of [2_500, 2_900, 3_200, 5_000, 5_000, 5_000]) {
     const node = nodes.find(({ cluster, name }) => (cluster.leader() === name) === (role === 'leader'))!;
     node.runtime.pause(blockedMs);
     await simulation.advance(blockedMs + 5_330);
@@ -151,14 +151,19 @@ test.each(
   expect(locks.map(({ isHeld, signal }) => isHeld && !signal.aborted)).toEqual([true, true, true]);
 });
 
-test('no entity stops if a node is blocked while the database does not respond', async () => {
-  const { simulation, database, follower, other } = await startCluster();
-  const before = await other.locateAll();
-  database.stop(4_000);
-  follower.runtime.pause(4_000);
-  await simulation.advance(15_000);
-  expect(await other.locateAll()).toEqual(before);
-});
+test.each([2_400, 2_800, 3_200, 4_000])(
+  'a node that is blocked for %i ms during a database outage stops no entity, and keeps its locks',
+  async (blockedMs) => {
+    const { simulation, database, follower, other } = await startCluster();
+    const before = await other.locateAll();
+    const lock = await simulation.settle(follower.cluster.lock('report'));
+    database.stop(4_000);
+    follower.runtime.pause(blockedMs);
+    await simulation.advance(15_000);
+    expect(lock.isHeld).toBe(true);
+    expect(await other.locateAll()).toEqual(before);
+  },
+);
 
 test('a blocked node keeps its locks if one of its witnesses crashes meanwhile', async () => {
   const { simulation, follower, other, crash } = await startCluster();
@@ -179,6 +184,9 @@ test.each([0, 3_000, Infinity])(
     const wasAborted = other.cluster.lock('report', patient).then(() => lock.signal.aborted);
     await simulation.settle(pause(follower.runtime, 3_000));
     expect(lock.isHeld).toBe(false);
+    // The leader may be the only one to see the connection close, and then waits for only 3.6 s.
+    await simulation.advance(300);
+    expect(lock.signal.aborted).toBe(true);
     expect(await simulation.settle(wasAborted)).toBe(true);
   },
 );

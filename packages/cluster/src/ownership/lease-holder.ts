@@ -23,6 +23,7 @@ import { DuplicateDetector, type DuplicateDetectorOptions } from './duplicate-pr
 import { LeaseGracePeriod } from './grace-period.ts';
 import { encodeLease, type LeaseMessage } from './lease-message.ts';
 import { Lease } from './lease.ts';
+import { startLockDeadline } from './lock-deadline.ts';
 import { shardCountError } from './observed-ownership.ts';
 import type { RegistrationResult } from './shard-table.ts';
 import type { EntityTypeSpec } from './entity-type-spec.ts';
@@ -51,6 +52,8 @@ export interface LeaseHolderOptions extends DuplicateDetectorOptions {
   readonly sendToSelf: (message: LeaseMessage) => void;
   /** Called when the lease is acquired or lost, when a grace period ends, and when this node's host id changes. */
   readonly onLeaseChanged: () => void;
+  /** Called when this node must give up its locks before the end of a grace period. */
+  readonly onLocksExpired: () => void;
   /** Called when this node must rejoin with a new incarnation number. The lease holder has stopped by then. */
   readonly onIncarnationTaken: () => void;
 }
@@ -105,6 +108,7 @@ export class LeaseHolder {
   #isLeaving = false;
   #renewalTimer: Timer | undefined;
   #expiryTimer: Timer | undefined;
+  #lockDeadline: Pick<Timer, 'cancel'> | undefined;
   #pendingRegistration: Promise<void> | undefined;
   readonly #rejectionsByEntityType = new Map<string, ActorError>();
 
@@ -411,6 +415,7 @@ export class LeaseHolder {
     const isKept = lostInMs > 0;
     this.#expiryTimer?.cancel();
     if (isKept) this.#expiryTimer = runtime.after(lostInMs, () => this.#checkLease());
+    if (isValid || !isKept) this.#resetLockDeadline(isKept);
     const isRegained = isValid && gracePeriod !== undefined;
     if (isKept === this.#wasLeaseHeld && !isRegained) return;
     this.#wasLeaseHeld = isKept;
@@ -418,6 +423,14 @@ export class LeaseHolder {
     // Notify first, so that deferred messages don't overtake those that the router has buffered.
     onLeaseChanged();
     gracePeriod?.end();
+  }
+
+  #resetLockDeadline(hasLease: boolean): void {
+    const { runtime, onLocksExpired } = this.#options;
+    const expiresInMs = this.#heartbeatLease?.remainingMs ?? Infinity;
+    this.#lockDeadline?.cancel();
+    if (hasLease && expiresInMs < Infinity)
+      this.#lockDeadline = startLockDeadline(runtime, expiresInMs, onLocksExpired);
   }
 
   #logFailure(error: unknown): void {

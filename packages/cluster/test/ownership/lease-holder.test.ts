@@ -66,6 +66,7 @@ class HostHarness {
       sendToSelf: () => {},
       hosts: () => [],
       longestLeaseMs: present,
+      onLocksExpired: () => {},
       onReplaced: () => {},
       onIncarnationTaken: () => {},
       onLeaseChanged: () => this.changes.push(this.leaseHolder.isHeld),

@@ -80,7 +80,8 @@ interface CommonContext<M extends Messages, A> {
   /**
    * False if this entity's node has lost its lease, so that another node may be running the entity. No
    * handlers or timers start while it is false. In background work, check it before each action that only the
-   * entity's owner may perform. It is always true for an actor that is not an entity.
+   * entity's owner may perform. With PostgreSQL, it can turn true again after a short stall. It is always true
+   * for an actor that is not an entity.
    */
   readonly isOwner: boolean;
   /** The system's logger, with this actor's path added to every line. */

@@ -112,7 +112,9 @@ export class PostgresHeartbeatLease implements HeartbeatLease {
     while (!signal.aborted) {
       this.#wakeController = new AbortController();
       const startMs = runtime.monotonicMs();
-      this.#extensionTimer ??= runtime.after(extensionIntervalMs, () => this.#requestExtensions());
+      // After a stall, there is no time to wait for the database before asking the witnesses.
+      const askInMs = this.#own.remainingMs < heartbeatIntervalMs ? 0 : extensionIntervalMs;
+      this.#extensionTimer ??= runtime.after(askInMs, () => this.#requestExtensions());
       const intervalMs = await this.#sendHeartbeat().then(
         () => heartbeatIntervalMs,
         (error: unknown) => this.#handleFailure(error),
