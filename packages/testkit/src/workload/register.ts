@@ -19,15 +19,19 @@ import { type RegisterValue, Register, type RegisterMessages } from './contract.
 import { createCountHandler } from './count-streams.ts';
 import { sleep } from './sleep.ts';
 
-type ScribeMessages = { readonly hear: TellSpec<void> };
+type ScribeMessages = { readonly hear: TellSpec<(() => void) | undefined> };
 
-const Scribe: Protocol<ScribeMessages> = protocol('testkit-scribe', { hear: tell<void>() });
+const Scribe: Protocol<ScribeMessages> = protocol('testkit-scribe', {
+  hear: tell<(() => void) | undefined>(),
+});
 
 /**
- * A local actor that discards its messages. An entity sends a message to it to find out whether the entity's
- * node still holds its lease: without the lease, the send is rejected.
+ * A local actor that calls the function in a message, if there is one. An entity sends a message to it to
+ * find out whether the entity can still send.
  */
-export const scribe: Actor<ScribeMessages, undefined, void> = actor(Scribe, { on: { hear: () => {} } });
+export const scribe: Actor<ScribeMessages, undefined, void> = actor(Scribe, {
+  on: { hear: (_, onHeard) => onHeard?.() },
+});
 
 export interface RegisterArgs {
   readonly id: string;
@@ -114,16 +118,14 @@ export const createRegister = (version: 1 | 2): Actor<RegisterMessages, State, R
           const { calm } = ctx.args.process;
           for (let leftMs = forMs; leftMs > 0 && !calm.aborted; leftMs -= ownershipRecordIntervalMs) {
             await sleep(ctx, Math.min(leftMs, ownershipRecordIntervalMs));
-            // An entity's tell is accepted only while its node holds the lease. So an accepted tell shows
-            // that this instance still considers itself the owner.
-            if (ctx.args.scribe.tell.hear() === 'accepted') recordActionAsOwner(ctx);
+            recordIfSent(ctx);
           }
           const event = { value: value * version };
           // Record an event and save a snapshot concurrently, as an application might. Neither write may undo
           // the other.
           if (ctx.args.isPersistent) await Promise.all([ctx.record(event), savesBeside && ctx.save()]);
           else apply(ctx.state, event);
-          if (ctx.args.scribe.tell.hear() === 'accepted') recordActionAsOwner(ctx);
+          recordIfSent(ctx);
           return readValue(ctx, version);
         } finally {
           recordProcessed(ctx, id);
@@ -178,6 +180,13 @@ function recordApplied(ctx: RegisterContext): void {
 function recordActionAsOwner({ args, epoch }: RegisterContext): void {
   const { id: entity, life, process } = args;
   process.record({ kind: 'acted', entity, epoch, life });
+}
+
+/** Sends a message. One that is sent without the lease may be held back, so it counts when it arrives. */
+function recordIfSent(ctx: RegisterContext & { readonly isOwner: boolean }): void {
+  const { scribe: ref } = ctx.args;
+  if (!ctx.isOwner) ref.tell.hear(() => recordActionAsOwner(ctx));
+  else if (ref.tell.hear(undefined) === 'accepted') recordActionAsOwner(ctx);
 }
 
 function recordReceived(ctx: RegisterContext, id: number): void {
