@@ -69,12 +69,12 @@ async function startWorker(blockedMs: number) {
     return cluster.entities(worker, { shards: 6, store: replicatedState() });
   });
   await simulation.advance(5_000);
-  const workers = handles[nodes.indexOf(follower)]!;
+  const workers = handles.at(nodes.indexOf(follower))!;
   const local = [];
   for (let id = 0; local.length < 2; id += 1)
     if ((await simulation.settle(workers.get(`${id}`).ask.where())) === follower.name)
       local.push(workers.get(`${id}`));
-  return { ...world, notes, worker: local[0]!, neighbour: local[1]! };
+  return { ...world, notes, worker: local.at(0)!, neighbour: local.at(1)! };
 }
 
 test('the messages, reply and timer of a blocking handler wait until the lease is renewed', async () => {
