@@ -126,7 +126,7 @@ export const failoverWithDefaults: Section = {
   process: cluster.process,
   columns: [
     { name: 'ours, Raft', role: 'ours', contender: 'raft', shapes: 'one' },
-    { name: 'ours, PostgreSQL', role: 'variant', contender: 'postgres', shapes: 'one' },
+    { name: 'ours, PostgreSQL', role: 'ours', contender: 'postgres', shapes: 'one' },
   ],
   workloads: [killed('follower', 'the owner is a follower'), killed('leader', 'the owner is the leader')],
   comparisons: [],
