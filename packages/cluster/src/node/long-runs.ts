@@ -78,9 +78,6 @@ export class LongRunMonitor {
 
   #sample(): void {
     const { system, runtime, logger } = this.#options;
-    // The result is unused, but the runtime must be polled regularly to keep its measurement of the event
-    // loop delay current.
-    runtime.loopDelay();
     const nowMs = runtime.monotonicMs();
     const tracked = new Map<string, TrackedRun>();
     let warnings = 0;

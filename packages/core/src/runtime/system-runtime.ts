@@ -3,18 +3,16 @@
 
 import { randomFillSync } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
-import { monitorEventLoopDelay, type IntervalHistogram } from 'node:perf_hooks';
 
 import type { Runtime, Timer } from './runtime.ts';
 import { SystemContext } from './system-context.ts';
 import { runInEmptyContext } from './system-empty-context.ts';
+import { LoopDelayMonitor } from './system-loop-delay.ts';
 import { systemMachine } from './system-machine.ts';
 import { systemThreads } from './system-threads.ts';
 
 // The longest delay that `setTimeout` supports. Node.js treats a longer one as 1 ms.
 const nodeTimerMaxMs = 2 ** 31 - 1;
-const loopDelayWindowMs = 10_000;
-const loopDelayResolutionMs = 10;
 const randomPoolBytes = 1_024;
 
 // The global `performance` is cached, because reading it calls a getter that takes about 10 % of the time of
@@ -30,7 +28,7 @@ const monotonicMs = (): number =>
  * const system = new ActorSystem({ runtime: systemRuntime() });
  */
 export function systemRuntime(): Runtime {
-  const delays = new LoopDelayMonitor();
+  let delays: LoopDelayMonitor | undefined;
   const randomPool = new RandomBytePool();
   const settled = Promise.resolve();
   // This is twice as fast as `queueMicrotask`, which creates an async resource for each call.
@@ -47,7 +45,11 @@ export function systemRuntime(): Runtime {
     macrotask: (body) => void runInEmptyContext(setImmediate, body),
     random: () => Math.random(),
     randomBytes: (length) => randomPool.take(length),
-    loopDelay: () => delays.longestDelayMs(),
+    loopDelay: () => {
+      if (delays !== undefined) return delays.longestDelayMs();
+      delays = new LoopDelayMonitor();
+      return 0;
+    },
     busyMs: () => performance.now() - performance.nodeTiming.idleTime,
     asyncContext: <T>() => new SystemContext<T>(),
     machine: systemMachine(),
@@ -106,43 +108,5 @@ class RandomBytePool {
       this.#pool[this.#usedBytes++] = 0;
     }
     return bytes;
-  }
-}
-
-// Measures the longest event loop stall in a sliding window. Node's histogram only reports the maximum since
-// its last reset, so it is reset every half window, and the maximum of the previous half is remembered.
-class LoopDelayMonitor {
-  #monitor: IntervalHistogram | undefined;
-  #halfWindowStartMs = 0;
-  #previousHalfWindowDelayMs = 0;
-
-  longestDelayMs(): number {
-    const nowMs = performance.now();
-    if (this.#monitor === undefined) {
-      this.#monitor = monitorEventLoopDelay({ resolution: loopDelayResolutionMs });
-      this.#monitor.enable();
-      this.#halfWindowStartMs = nowMs;
-      return 0;
-    }
-    const { count, max, mean } = this.#monitor;
-    // This code may run right after the event loop was blocked, before Node's histogram has recorded that
-    // delay. Resetting the histogram would then lose the delay. It is therefore computed here, as the elapsed
-    // time that the histogram's samples don't cover.
-    const unrecordedMs =
-      nowMs - this.#halfWindowStartMs - (count === 0 ? 0 : (count * mean) / 1e6) - loopDelayResolutionMs;
-    // Node's monitor records the whole interval between two of its samples. The nominal interval (its
-    // resolution) is subtracted to get the delay.
-    const halfMs = Math.max(
-      0,
-      (count === 0 ? 0 : max / 1e6) - loopDelayResolutionMs,
-      unrecordedMs - loopDelayResolutionMs,
-    );
-    const longestMs = Math.max(halfMs, this.#previousHalfWindowDelayMs);
-    if (nowMs - this.#halfWindowStartMs >= loopDelayWindowMs / 2) {
-      this.#previousHalfWindowDelayMs = halfMs;
-      this.#halfWindowStartMs = nowMs;
-      this.#monitor.reset();
-    }
-    return longestMs;
   }
 }
