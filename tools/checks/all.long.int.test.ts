@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { run } from '../release/packing.ts';
 import { entryPoints, json, root, type Manifest } from '../workspace.ts';
-import { install, program } from './installed-app.ts';
+import { install, program, threadOfPool } from './installed-app.ts';
 
 // The timeouts are long because the setup installs packages from a registry.
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
@@ -31,6 +31,10 @@ describe('@actor/all, installed from the git URL or from `npm pack` in the root'
 
   test('@actor/all includes the CLI', () => {
     expect(run(folder, 'npx', '--no-install', '@actor/all', '--help')).toContain('npx @actor/all status');
+  });
+
+  test('a pool runs in worker threads on @actor/all', () => {
+    expect(threadOfPool(folder, '@actor/all/core')).toBeGreaterThan(0);
   });
 
   test('a two-node application runs on @actor/all', () => {

@@ -1,7 +1,7 @@
 // A user's application, for the tests that install the packages from tarballs.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { npmInstall } from '../release/packing.ts';
+import { npmInstall, run } from '../release/packing.ts';
 
 /** Installs the tarballs into a folder that contains only a manifest, as a user would. */
 export function install(folder: string, ...tarballs: readonly string[]): void {
@@ -29,3 +29,23 @@ console.log(greeting);
 await b.stop();
 await a.stop();
 `;
+
+/** Runs a pool on the installed package `core`, and returns the id of the thread that replied. */
+export function threadOfPool(folder: string, core: string): number {
+  const worker = `
+    import { threadId } from 'node:worker_threads';
+    import { actor, ask, protocol } from '${core}';
+    export const worker = actor(protocol('worker', { thread: ask() }), { module: import.meta.url, on: { thread: () => threadId } });
+  `;
+  const main = `
+    import { ActorSystem, pool } from '${core}';
+    import { worker } from './worker.js';
+    const system = new ActorSystem();
+    const workers = system.spawn(pool(worker, { threads: 1, policy: 'round-robin' }));
+    console.log(String(await workers.ask.thread(undefined, { timeoutMs: 60_000 })));
+    await system.stop();
+  `;
+  writeFileSync(join(folder, 'worker.js'), worker);
+  writeFileSync(join(folder, 'pool.js'), main);
+  return Number(run(folder, process.execPath, 'pool.js'));
+}

@@ -80,13 +80,14 @@ describe.each(named(packages))('%s', (name, workspace) => {
     });
   });
 
-  test('the published exports match the workspace exports, with CommonJS instead of the source condition', () => {
+  test('the published exports match the workspace exports, with bundles and CommonJS instead of the source condition', () => {
+    const bundled = (file = ''): string => file.replace('./dist/', './dist/esm/');
     // Node.js matches `module-sync` and bundlers match `module`, so only a loader like Jest's reaches `require`.
     const formatsOf = (file = ''): object => ({
-      'module-sync': file,
-      module: file,
+      'module-sync': bundled(file),
+      module: bundled(file),
       require: file.replace(/^\.\/dist\/(.*)\.js$/, './dist/cjs/$1.cjs'),
-      default: file,
+      default: bundled(file),
     });
     const strip = (target: Readonly<Record<string, string>> | string): unknown => {
       if (typeof target === 'string') return target;
@@ -96,6 +97,7 @@ describe.each(named(packages))('%s', (name, workspace) => {
       return {
         ...published,
         ...('browser' in target && { browser: formatsOf(target['browser']) }),
+        ...('react-native' in target && { 'react-native': bundled(target['react-native']) }),
         ...formatsOf(built),
       };
     };

@@ -4,10 +4,11 @@
 import { mkdtempSync, readFileSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { pack, run, tool } from '../release/packing.ts';
 import { exists, packages, read, root, listFiles, type Manifest } from '../workspace.ts';
-import { install, program } from './installed-app.ts';
+import { install, program, threadOfPool } from './installed-app.ts';
 
 // The timeouts are long because the setup installs packages from a registry.
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
@@ -17,6 +18,25 @@ const required = `
 const { ActorSystem } = require('@actor/core');
 const { ClusterManager } = require('@actor/cluster');
 import('@actor/core').then((imported) => console.log(imported.ActorSystem === ActorSystem, typeof ClusterManager));
+`;
+
+/** Prints the export names whose values differ between core's entry points, and the number of loaded files. */
+const loading = `
+import { Session } from 'node:inspector';
+import '@actor/cluster';
+const session = new Session();
+let files = 0;
+session.connect();
+session.on('Debugger.scriptParsed', ({ params }) => (files += Number(params.url.includes('/@actor/'))));
+session.post('Debugger.enable');
+session.disconnect();
+const main = import.meta.resolve('@actor/core');
+const duplicates = [];
+for (const [node, browser] of [['index.js', 'contract/index.js'], ['plugin/index.js', 'plugin/browser.js']]) {
+  const [all, some] = [await import(new URL(node, main)), await import(new URL(browser, main))];
+  duplicates.push(...Object.keys(some).filter((name) => some[name] !== all[name]));
+}
+console.log(JSON.stringify({ files, duplicates }));
 `;
 
 describe('the packed packages', () => {
@@ -41,7 +61,7 @@ describe('the packed packages', () => {
           .map((entry) => join(entry.parentPath, entry.name).slice(join(unpacked(short), sub).length + 1))
           .toSorted();
       expect(list('src')).toEqual(modules.map((name) => `${name}.ts`).toSorted());
-      const built = list('dist').filter((file) => !file.startsWith('cjs/'));
+      const built = list('dist').filter((file) => !/^(cjs|esm)\//.test(file));
       expect(built, 'stale build output: run "pnpm clean" and build again').toEqual(
         modules
           .flatMap((name) => ['.d.ts', '.d.ts.map', '.js', '.js.map'].map((end) => name + end))
@@ -110,6 +130,37 @@ describe('the packed packages', () => {
     // The nodes also log to stdout, so match a single line.
     expect(run(folder, process.execPath, 'out/program.js')).toMatch(/^Hello, b$/m);
   });
+
+  test('core and cluster load from few files, and entry points share their classes', () => {
+    writeFileSync(join(folder, 'loading.js'), loading);
+    expect(JSON.parse(run(folder, process.execPath, 'loading.js'))).toEqual({
+      files: expect.toSatisfy((files: number) => files > 1 && files < 30),
+      duplicates: [],
+    });
+  });
+
+  test('a pool runs in worker threads on the packed packages', () => {
+    expect(threadOfPool(folder, '@actor/core')).toBeGreaterThan(0);
+  });
+
+  test('the source maps of the packed packages point to their TypeScript sources', () => {
+    const source = `try { require('@actor/core').protocol(''); } catch (error) { console.log(error.stack); }`;
+    const stack = run(folder, process.execPath, '--enable-source-maps', '-e', source);
+    expect(stack).toContain('node_modules/@actor/core/src/contract/protocol.ts:');
+  });
+
+  test.each([
+    ["export { ask, protocol } from '@actor/core';", 1_500],
+    ["export * from '@actor/client';", 7_500],
+  ])(
+    'a browser bundle of "%s" needs no Node.js modules and is under %i bytes gzipped',
+    (source, bytesMax) => {
+      writeFileSync(join(folder, 'page.js'), source);
+      const esbuild = join(folder, 'node_modules/.bin/esbuild');
+      const code = run(folder, esbuild, 'page.js', '--bundle', '--minify', '--format=esm');
+      expect(gzipSync(code).length).toBeLessThan(bytesMax);
+    },
+  );
 
   test('the packed packages include the CLI', () => {
     expect(run(folder, 'npx', '--no-install', '@actor/ops', '--help')).toContain('npx @actor/ops status');

@@ -5,7 +5,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { buildCommonJs } from './commonjs.mjs';
+import { buildFormats } from './formats.mjs';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const dist = join(root, 'dist');
@@ -30,7 +30,13 @@ for (const file of readdirSync(dist, { recursive: true, withFileTypes: true })) 
     .replaceAll('npx @actor/ops', 'npx @actor/all');
   writeFileSync(path, text);
 }
-const entryPoints = readdirSync(dist, { recursive: true })
-  .filter((path) => ['index.js', 'browser.js'].includes(basename(path)))
-  .map((path) => join(dist, path));
-await buildCommonJs(dist, entryPoints);
+for (const name of readdirSync(dist)) {
+  const source = join(dist, name, 'src');
+  const entryPoints = readdirSync(source, { recursive: true }).filter((path) =>
+    ['index.js', 'browser.js'].includes(basename(path)),
+  );
+  await buildFormats(source, entryPoints, {
+    esm: join(dist, 'esm', name, 'src'),
+    cjs: join(dist, 'cjs', name, 'src'),
+  });
+}

@@ -1,7 +1,7 @@
-// The `prepack` script of every package. It adds the CommonJS files that the published exports name.
+// The `prepack` script of every package. It adds the files that the published exports name.
 import { readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
-import { buildCommonJs } from './commonjs.mjs';
+import { posix, resolve } from 'node:path';
+import { buildFormats } from './formats.mjs';
 
 if (!process.env.npm_config_user_agent?.startsWith('pnpm/')) {
   console.error(
@@ -17,5 +17,6 @@ const { exports } = JSON.parse(readFileSync('package.json', 'utf8'));
 const entryPoints = Object.values(exports)
   .flatMap((target) => [target.default, target.browser])
   .filter((path) => path !== undefined)
-  .map((path) => resolve(path));
-if (entryPoints.length > 0) await buildCommonJs(resolve('dist'), entryPoints);
+  .map((path) => posix.relative('dist', path));
+if (entryPoints.length > 0)
+  await buildFormats(resolve('dist'), entryPoints, { esm: resolve('dist/esm'), cjs: resolve('dist/cjs') });

@@ -8,6 +8,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { Worker, workerData } from 'node:worker_threads';
 
 import { ActorError } from '../errors.ts';
+import { ownUrl, workerEntryBeside } from './system-worker-url.ts';
 import type { Thread, ThreadOptions, Threads } from './threads.ts';
 import { isError, messageOf } from '../thrown.ts';
 
@@ -64,28 +65,6 @@ export function unloadableModuleError(module: string, why: string, cause?: unkno
     },
   );
 }
-
-/**
- * Returns this module's URL, or undefined in a CommonJS bundle. It reads a stack frame, because `import.meta`
- * is a syntax error for tools that convert the package to CommonJS.
- */
-function ownUrl(): string | undefined {
-  // oxlint-disable-next-line typescript/unbound-method -- it is only put back
-  const { prepareStackTrace, stackTraceLimit } = Error;
-  let file: string;
-  try {
-    Error.stackTraceLimit = 1;
-    Error.prepareStackTrace = (_, [frame]) => frame?.getFileName() ?? '';
-    file = String(new Error('location').stack);
-  } finally {
-    Object.assign(Error, { prepareStackTrace, stackTraceLimit });
-  }
-  if (file.startsWith('file:')) return file;
-  return /system-threads\.(ts|c?js)$/.test(file) ? pathToFileURL(file).href : undefined;
-}
-
-const workerEntryBeside = (moduleUrl: string): URL =>
-  new URL(`../threads/system-entry.${moduleUrl.endsWith('.ts') ? 'ts' : 'js'}`, moduleUrl);
 
 function isInThread(): boolean {
   const data: unknown = workerData;
