@@ -48,10 +48,10 @@ export class Deployment {
   }
 
   /** Starts the servers, and resolves when all of them listen. */
-  async startServers(): Promise<void> {
+  async startServers(entryPoint = new URL('server.js', import.meta.url)): Promise<void> {
     await Promise.all(
       this.webPorts.map((webPort, self) => {
-        const server = new Child<ServerRequest, ServerResponse>(new URL('server.js', import.meta.url));
+        const server = new Child<ServerRequest, ServerResponse>(entryPoint);
         this.#servers.push(server);
         return server.ask({ kind: 'start', options: { ...this.#options, self, webPort } });
       }),

@@ -8,19 +8,24 @@ import { httpConnection } from '../request/connections.ts';
 import { Deployment } from '../request/deployment.ts';
 import { Shoppers } from '../request/shoppers.ts';
 import type { Round } from '../workload.ts';
+import { installServer } from './installed.ts';
 
-/** An idle round is this much longer than other rounds, so that it includes the timers that fire rarely. */
-const idleRoundFactor = 10;
+/**
+ * The idle rounds and their warm-up are this much longer than others. A round must include the timers that fire
+ * rarely, and V8 goes on compiling and shrinking the heap for most of a node's first minute.
+ */
+const idleRoundFactor = 20;
 
 const shoppersOf = ({ kind, webPorts }: Deployment): Shoppers =>
   new Shoppers(webPorts.map((port) => httpConnection(kind, port, 'user')));
 
 /** Each round restarts the server on the existing data. The warm-up round creates the tables. */
-function prepareStartup(deployment: Deployment): Round {
+async function prepareStartup(deployment: Deployment, dir: string): Promise<Round> {
+  const server = deployment.kind === 'fastify' ? undefined : await installServer(`${dir}/app`);
   const shoppers = shoppersOf(deployment);
   return async () => {
     const [beforeMs, startMs] = [descendantsProcessorMs(), performance.now()];
-    await deployment.startServers();
+    await deployment.startServers(server);
     await shoppers.add();
     const [elapsedMs, afterMs] = [performance.now() - startMs, descendantsProcessorMs()];
     await deployment.shutDownServers();
@@ -37,7 +42,15 @@ async function prepareIdle(deployment: Deployment): Promise<Round> {
   const shoppers = shoppersOf(deployment);
   await Promise.all(deployment.webPorts.map(() => shoppers.add()));
   await shoppers.close();
+  const idleSinceMs = performance.now();
+  let isWarm = false;
   return async (roundMs) => {
+    if (!isWarm) {
+      // All contenders warm up at the same time.
+      await pause(Math.max(0, idleSinceMs + roundMs * idleRoundFactor - performance.now()));
+      isWarm = true;
+      return {};
+    }
     const [before, beforeMs] = [await deployment.usage(), descendantsProcessorMs()];
     const startMs = performance.now();
     await pause(roundMs * idleRoundFactor);
@@ -54,7 +67,7 @@ async function prepareIdle(deployment: Deployment): Promise<Round> {
 serveBenchmark(({ contender, workload }) =>
   withDataDir(async (dir) => {
     const deployment = await Deployment.create(contender, dir, false);
-    const round = workload === 'idle' ? await prepareIdle(deployment) : prepareStartup(deployment);
+    const round = workload === 'idle' ? await prepareIdle(deployment) : await prepareStartup(deployment, dir);
     return { round, stop: () => deployment.stop() };
   }),
 );
