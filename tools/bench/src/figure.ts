@@ -8,18 +8,20 @@ export interface Figure {
   readonly value: number;
   readonly min: number;
   readonly max: number;
+  /** The value of each round in order, or undefined for a failed round. */
+  readonly rounds: readonly (number | undefined)[];
 }
 
 /** Summarizes a measure over all rounds. Returns undefined if no round completed. */
 export function summarize(score: Score | undefined, measure: Measure): Figure | undefined {
-  const values = (score?.samples ?? [])
-    .flatMap((sample) => sample[measure.key] ?? [])
-    .map((value) => value / measure.scale)
-    .toSorted((a, b) => a - b);
+  const rounds = (score?.samples ?? [])
+    .map((sample) => sample?.[measure.key])
+    .map((value) => value && value / measure.scale);
+  const values = rounds.filter((value) => value !== undefined).toSorted((a, b) => a - b);
   const [min] = values;
   const max = values.at(-1);
   if (min === undefined || max === undefined) return undefined;
-  return { value: quantile(values, measure.quantile ?? 0.5), min, max };
+  return { value: quantile(values, measure.quantile ?? 0.5), min, max, rounds };
 }
 
 /** Formats a number with three significant digits and thousands separators. */

@@ -111,20 +111,20 @@ function parseCommandLine() {
 }
 
 const { values, chosen } = parseCommandLine();
-const runOptions: RunOptions = {
+const runOptionsFor = ({ timing }: Section): RunOptions => ({
   ...(values.quick
     ? { rounds: 3, roundMs: 50, warmUpMs: 100 }
-    : { rounds: 5, roundMs: 300, warmUpMs: 3_000 }),
+    : { rounds: 5, roundMs: 300, warmUpMs: 3_000, ...timing }),
   ...(values.rounds === undefined ? {} : { rounds: Number(values.rounds) }),
   ...(values['round-ms'] === undefined ? {} : { roundMs: Number(values['round-ms']) }),
   profileDir: values.profile && resolve(values.profile),
-};
+});
 
 if (values['processor-time']) process.env[cpuTimeVariable] = '1';
 
 console.log(machine());
 const loadBefore = load();
-console.log(`${runOptions.rounds} interleaved rounds of ${runOptions.roundMs} ms: median (min–max).\n`);
+console.log('Figures: median (min–max). Ratios of paired rounds: median [95 % confidence interval].\n');
 for (const section of chosen) {
   const chosenColumns = {
     ...section,
@@ -139,6 +139,8 @@ for (const section of chosen) {
       .map((workload) => (values.quick ? { ...workload, repeats: 1 } : workload)),
   };
   if (narrowed.workloads.length === 0) continue;
+  const runOptions = runOptionsFor(section);
+  console.log(`${runOptions.rounds} interleaved rounds of ${runOptions.roundMs} ms.`);
   const scores = await run(narrowed, runOptions, (name) => console.error(`… ${name}`));
   console.log(`\n${table(narrowed, scores, runOptions.rounds)}\n`);
 }

@@ -1,20 +1,18 @@
 // Runs a section. The rounds of each workload interleave the contenders (A B C A B C), so that background
 // load affects all of them equally.
 import { ContenderProcess } from './contender-process.ts';
-import type { Column, Section, Workload } from './section.ts';
+import type { Column, Section, Timing, Workload } from './section.ts';
 import type { Sample } from './workload.ts';
 
-export interface RunOptions {
-  readonly rounds: number;
-  readonly roundMs: number;
-  readonly warmUpMs: number;
+export interface RunOptions extends Timing {
   /** The directory in which each process writes its CPU profile. */
   readonly profileDir?: string | undefined;
 }
 
 /** One contender's results for one workload. Failed rounds are reported rather than hidden in the median. */
 export interface Score {
-  readonly samples: readonly Sample[];
+  /** The result of each round in order, or undefined for a failed round. */
+  readonly samples: readonly (Sample | undefined)[];
   readonly errors: readonly string[];
 }
 
@@ -22,7 +20,7 @@ export interface Score {
 export type Scores = ReadonlyMap<string, ReadonlyMap<string, Score>>;
 
 class ColumnRun implements Score {
-  readonly samples: Sample[] = [];
+  readonly samples: (Sample | undefined)[] = [];
   readonly errors: string[] = [];
   readonly column: Column;
   readonly #process: ContenderProcess;
@@ -73,10 +71,7 @@ async function runWorkload(
     // The first round warms up and doesn't count.
     for (const columnRun of columnRuns) await columnRun.round(options.warmUpMs);
     for (let round = 0; round < options.rounds * (workload.repeats ?? 1); round++)
-      for (const columnRun of columnRuns) {
-        const sample = await columnRun.round(options.roundMs);
-        if (sample !== undefined) columnRun.samples.push(sample);
-      }
+      for (const columnRun of columnRuns) columnRun.samples.push(await columnRun.round(options.roundMs));
   } finally {
     await Promise.all(columnRuns.map((columnRun) => columnRun.stop()));
   }

@@ -50,10 +50,19 @@ interface Comparison {
   readonly goal?: number;
 }
 
+export interface Timing {
+  readonly rounds: number;
+  readonly roundMs: number;
+  readonly warmUpMs: number;
+}
+
 export interface Section {
   readonly title: string;
+  /** Overrides the default timing. */
+  readonly timing?: Partial<Timing>;
   /** The module that runs in each contender's process. */
   readonly process: URL;
+  /** The contenders, in the order of their rounds. Put those that are compared next to each other. */
   readonly columns: readonly Column[];
   readonly workloads: readonly Workload[];
   readonly comparisons: readonly Comparison[];
@@ -121,17 +130,15 @@ export function withBaselineCheckout(folder: URL, section: Section): Section {
   const former = (name: string): string => `${name}, before`;
   const isOurs = ({ name }: Column): boolean => name.startsWith('ours');
   const ours = section.columns.filter(isOurs);
+  const baselineOf = (column: Column): Column => ({
+    ...column,
+    name: former(column.name),
+    role: 'variant',
+    process: new URL(section.process.href.slice(here.length), folder),
+  });
   return {
     ...section,
-    columns: [
-      ...section.columns,
-      ...ours.map((column): Column => ({
-        ...column,
-        name: former(column.name),
-        role: 'variant',
-        process: new URL(section.process.href.slice(here.length), folder),
-      })),
-    ],
+    columns: section.columns.flatMap((column) => (isOurs(column) ? [baselineOf(column), column] : [column])),
     comparisons: [...section.comparisons, ...ours.map(({ name }) => ({ of: name, to: former(name) }))],
   };
 }

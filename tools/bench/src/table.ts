@@ -1,6 +1,7 @@
 // Formats a section's results: this project next to the baseline and peers with the goal ratios, then its
 // variants.
 import { formatNumber, summarize, formatFigure, type Figure } from './figure.ts';
+import { formatRatio, pairedRatio, type Ratio } from './ratio.ts';
 import type { Column, Measure, Section, Workload } from './section.ts';
 import type { Scores } from './runner.ts';
 
@@ -25,15 +26,18 @@ interface GoalCheck {
 
 const sign = (measure: Measure): string => (measure.better === 'more' ? '≥' : '≤');
 
-function checkGoal(measure: Measure, value: number | undefined, wanted: number | undefined): GoalCheck {
-  if (value === undefined) return { text: '–', isMet: undefined };
-  if (wanted === undefined) return { text: formatNumber(value), isMet: undefined };
-  const isMet = measure.better === 'more' ? value >= wanted : value <= wanted;
-  return { text: `${formatNumber(value)} (${sign(measure)} ${formatNumber(wanted)})`, isMet };
+function checkGoal(measure: Measure, result: Ratio | undefined, wanted: number | undefined): GoalCheck {
+  if (result === undefined) return { text: '–', isMet: undefined };
+  if (wanted === undefined) return { text: formatRatio(result), isMet: undefined };
+  const isMet = measure.better === 'more' ? result.value >= wanted : result.value <= wanted;
+  return { text: `${formatRatio(result)} (${sign(measure)} ${formatNumber(wanted)})`, isMet };
 }
 
-const ratioOf = (ours: Figure | undefined, other: Figure | undefined): number | undefined =>
-  ours && other && ours.value / other.value;
+function ratioOf(measure: Measure, ours: Figure | undefined, other: Figure | undefined): Ratio | undefined {
+  if (ours === undefined || other === undefined) return undefined;
+  // A quantile across rounds, such as the slowest failover, has no counterpart in a single pair.
+  return measure.quantile === undefined ? pairedRatio(ours, other) : { value: ours.value / other.value };
+}
 
 const named = (section: Section, role: Column['role']): readonly Column[] =>
   section.columns.filter((column) => column.role === role);
@@ -65,8 +69,8 @@ function mainTable(section: Section, scores: Scores, rounds: number): string {
     const { goal = {} } = measure;
     const ours = figureFor('ours');
     const peers = named(section, 'peer').map(({ name }) => figureFor(name));
-    const toFloor = checkGoal(measure, ratioOf(ours, figureFor('floor')), goal.toFloor);
-    const toPeer = checkGoal(measure, ratioOf(ours, best(measure, peers)), goal.toPeer);
+    const toFloor = checkGoal(measure, ratioOf(measure, ours, figureFor('floor')), goal.toFloor);
+    const toPeer = checkGoal(measure, ratioOf(measure, ours, best(measure, peers)), goal.toPeer);
     return [
       `${measure.label}, ${measure.unit}`,
       ...columns.map(({ name }) => formatFigure(figureFor(name))),
@@ -76,7 +80,7 @@ function mainTable(section: Section, scores: Scores, rounds: number): string {
       formatGoalResult({
         floor: goal.toFloor === undefined ? undefined : toFloor,
         peer: goal.toPeer === undefined ? undefined : toPeer,
-        figure: goal.at === undefined ? undefined : checkGoal(measure, ours?.value, goal.at),
+        figure: goal.at === undefined ? undefined : checkGoal(measure, ours, goal.at),
       }),
       String(rounds * (workload.repeats ?? 1)),
     ];
@@ -102,7 +106,7 @@ function variantTable(section: Section, scores: Scores): string {
     ...section.comparisons.map(({ of, to, goal }) => {
       const ownGoal = measure.better === 'more' ? goal : undefined;
       const wanted = ownGoal ?? (to === 'floor' ? measure.goal?.toFloor : undefined);
-      return checkGoal(measure, ratioOf(figureFor(of), figureFor(to)), wanted).text;
+      return checkGoal(measure, ratioOf(measure, figureFor(of), figureFor(to)), wanted).text;
     }),
   ]);
   const head = [

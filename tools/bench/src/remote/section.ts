@@ -20,6 +20,7 @@ const latency = (key: 'p50Ms' | 'p99Ms', label: string, unit: 'µs' | 'ms', goal
 
 export const remote: Section = {
   title: 'Two processes',
+  timing: { rounds: 41, roundMs: 80 },
   process: new URL('main.js', import.meta.url),
   columns: [
     { name: 'ours', role: 'ours', contender: 'ours', shapes: 'one' },
