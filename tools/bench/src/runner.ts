@@ -19,6 +19,8 @@ export interface Score {
 /** The results, keyed by workload and then by column. */
 export type Scores = ReadonlyMap<string, ReadonlyMap<string, Score>>;
 
+const warmUpRoundsMax = 5;
+
 class ColumnRun implements Score {
   readonly samples: (Sample | undefined)[] = [];
   readonly errors: string[] = [];
@@ -35,6 +37,17 @@ class ColumnRun implements Score {
     const { contender, shapes } = this.column;
     await this.#try(this.#process.enter({ contender, shapes, workload: workload.name, warmUpMs }));
     this.#hasFailedSetup = this.errors.length > 0;
+  }
+
+  /** Runs at least one round that doesn't count. */
+  async warmUp({ warmUpOperations = 0 }: Workload, roundMs: number): Promise<void> {
+    let operations = 0;
+    for (let round = 0; round < warmUpRoundsMax; round++) {
+      const perSecond = (await this.round(roundMs))?.['perSecond'];
+      if (perSecond === undefined) return;
+      operations += (perSecond * roundMs) / 1_000;
+      if (operations >= warmUpOperations) return;
+    }
   }
 
   async round(roundMs: number): Promise<Sample | undefined> {
@@ -68,10 +81,10 @@ async function runWorkload(
     );
   try {
     await Promise.all(columnRuns.map((columnRun) => columnRun.enter(workload, options.warmUpMs)));
-    // The first round warms up and doesn't count.
-    for (const columnRun of columnRuns) await columnRun.round(options.warmUpMs);
+    for (const columnRun of columnRuns) await columnRun.warmUp(workload, options.warmUpMs);
     for (let round = 0; round < options.rounds * (workload.repeats ?? 1); round++)
-      for (const columnRun of columnRuns) columnRun.samples.push(await columnRun.round(options.roundMs));
+      for (const columnRun of columnRuns)
+        columnRun.samples.push(await columnRun.round(options.roundMs * (workload.roundScale ?? 1)));
   } finally {
     await Promise.all(columnRuns.map((columnRun) => columnRun.stop()));
   }

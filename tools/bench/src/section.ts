@@ -31,6 +31,13 @@ export interface Workload {
   readonly measures: readonly Measure[];
   /** A multiplier for the number of rounds, for workloads in which a round is a single event. */
   readonly repeats?: number;
+  /** A multiplier for the duration of a round. */
+  readonly roundScale?: number;
+  /**
+   * The number of operations to complete during the warm-up. V8 optimizes a function after a number of calls,
+   * which takes longer on a busy machine.
+   */
+  readonly warmUpOperations?: number;
   /** The names of the columns that can't run this workload. */
   readonly without?: readonly string[];
 }

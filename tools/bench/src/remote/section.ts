@@ -20,7 +20,7 @@ const latency = (key: 'p50Ms' | 'p99Ms', label: string, unit: 'µs' | 'ms', goal
 
 export const remote: Section = {
   title: 'Two processes',
-  timing: { rounds: 41, roundMs: 80 },
+  timing: { rounds: 41, roundMs: 80, warmUpMs: 1_500 },
   process: new URL('main.js', import.meta.url),
   columns: [
     { name: 'ours', role: 'ours', contender: 'ours', shapes: 'one' },
@@ -35,10 +35,12 @@ export const remote: Section = {
   workloads: [
     {
       name: 'tell',
+      warmUpOperations: 300_000,
       measures: [rate('tell, one way', { toFloor: 0.9, toPeer: 1 })],
     },
     {
       name: 'askSequential',
+      warmUpOperations: 50_000,
       measures: [
         latency('p50Ms', 'ask, sequential, p50', 'µs', { toFloor: 1.15, toPeer: 1 }),
         latency('p99Ms', 'ask, sequential, p99', 'µs', { toFloor: 1.5, toPeer: 1 }),
@@ -46,6 +48,7 @@ export const remote: Section = {
     },
     {
       name: 'askHundred',
+      warmUpOperations: 300_000,
       measures: [
         rate('ask, 100 in flight', { toFloor: 0.9, toPeer: 1 }),
         latency('p99Ms', 'ask, 100 in flight, p99', 'ms'),
@@ -53,6 +56,7 @@ export const remote: Section = {
     },
     {
       name: 'askThousand',
+      warmUpOperations: 300_000,
       measures: [
         rate('ask, 1,000 in flight', { toFloor: 0.9, toPeer: 1 }),
         latency('p99Ms', 'ask, 1,000 in flight, p99', 'ms', { toPeer: 1 }),
@@ -60,6 +64,8 @@ export const remote: Section = {
     },
     {
       name: 'bytes',
+      // A round must span several collections of the whole heap, which are the main cost.
+      roundScale: 3,
       measures: [
         {
           key: 'bytesPerSecond',
