@@ -224,17 +224,14 @@ export class BatchWriter {
 
   /** Writes an integer from 0 to 2^53 - 1 as a varint. */
   integer(value: number): void {
-    // Reserve only the bytes needed. A payload from `prepareFastPathPayload` may lie directly ahead, and reserving into
+    // Reserve one byte at a time. A payload from `prepareFastPathPayload` may lie directly ahead, and reserving into
     // it would force a copy.
-    this.#ensureCapacity(
-      value < 0x80 ? 1 : value < 0x4000 ? 2 : value < 0x200000 ? 3 : value < 0x10000000 ? 4 : 8,
-    );
     let rest = value;
     while (rest >= 0x80) {
-      this.#slab[this.#offset++] = (rest % 0x80) | 0x80;
+      this.byte((rest & 0x7f) | 0x80);
       rest = rest < 0x80000000 ? rest >>> 7 : Math.floor(rest / 0x80);
     }
-    this.#slab[this.#offset++] = rest;
+    this.byte(rest);
   }
 
   text(value: string): void {
