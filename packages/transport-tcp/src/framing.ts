@@ -3,6 +3,7 @@
 // between lanes.
 
 import { ActorError } from '@actor/core';
+import { freeBuffer, freedFrameMinBytes } from './free-buffer.ts';
 
 export const headerBytes = 5;
 
@@ -24,7 +25,7 @@ export function writeHeader(target: Uint8Array, at: number, length: number, kind
 const initialBodyMaxBytes = 1_048_576;
 
 export interface FrameSink {
-  /** Receives a frame. The bytes are a view of the receive buffer, so copy them to retain them. */
+  /** Receives a frame. The bytes may be a view of a larger buffer, which the decoder never changes. */
   onFrame(bytes: Uint8Array): void;
   onPing(): void;
 }
@@ -43,6 +44,8 @@ export class FrameDecoder {
   #bodyLength = 0;
   #body: Buffer | undefined;
   #bodyBytesRead = 0;
+  /** True if the sink has received a view of the current chunk. */
+  #isChunkShared = false;
 
   constructor(frameMaxBytes: number, sink: FrameSink) {
     this.#frameMaxBytes = frameMaxBytes;
@@ -50,11 +53,22 @@ export class FrameDecoder {
   }
 
   /**
-   * Decodes a chunk of the byte stream and calls the `FrameSink` callbacks for each complete frame.
+   * Decodes a chunk of the byte stream and calls the `FrameSink` callbacks for each complete frame. It takes
+   * ownership of the chunk, and may free it.
    * @throws {@link ActorError} ACTOR_BAD_FRAME if the bytes violate the protocol. The stream is unusable
    * afterwards.
    */
   push(chunk: Buffer): void {
+    this.#isChunkShared = false;
+    this.#decode(chunk);
+    this.#freeIfCopied(chunk);
+  }
+
+  #freeIfCopied(chunk: Buffer): void {
+    if (!this.#isChunkShared && this.#bodyLength >= freedFrameMinBytes) freeBuffer(chunk);
+  }
+
+  #decode(chunk: Buffer): void {
     let at = 0;
     while (at < chunk.length) {
       if (this.#body !== undefined) {
@@ -91,6 +105,7 @@ export class FrameDecoder {
       });
     }
     if (chunk.length - bodyAt >= length) {
+      this.#isChunkShared = true;
       this.#emitFrame(kind, chunk.subarray(bodyAt, bodyAt + length));
       return bodyAt + length;
     }

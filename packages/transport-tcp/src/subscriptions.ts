@@ -17,6 +17,10 @@ export class Subscriptions<Listener> {
     this.#onListenerError = onThrown;
   }
 
+  get size(): number {
+    return this.#subscriptions.length;
+  }
+
   add(listener: Listener): Unsubscribe {
     const subscription = { listener, isCancelled: false };
     this.#subscriptions = [...this.#subscriptions, subscription];

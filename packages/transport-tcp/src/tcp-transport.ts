@@ -28,6 +28,7 @@ import { Dialer, type DialSettings } from './dialer.ts';
 import type { LocalNode } from './hello.ts';
 import { type Frame, FrameWithHeader } from './frame.ts';
 import { headerBytes } from './framing.ts';
+import { freeBuffer, freedFrameMinBytes } from './free-buffer.ts';
 import type { Link } from './link.ts';
 import { LinkTable } from './link-table.ts';
 import { isPortFree, Listener } from './listener.ts';
@@ -87,6 +88,8 @@ export class TcpTransport implements Transport {
   readonly #dialFailedListeners: Subscriptions<DialFailedListener>;
   /** A cache of formatted addresses. Frequent senders reuse the same address object. */
   readonly #addressKeyCache = new WeakMap<NodeAddress, string>();
+  /** The frame that is being delivered, if it is worth freeing and no second listener shares it. */
+  #releasableFrame: Uint8Array | undefined;
   #state: 'new' | 'starting' | 'running' | 'stopping' | 'stopped' = 'new';
   #listener: Listener | undefined;
   #runningState: RunningState | undefined;
@@ -202,6 +205,11 @@ export class TcpTransport implements Transport {
 
   receive(listener: ReceiveListener): Unsubscribe {
     return this.#receivers.add(listener);
+  }
+
+  releaseFrame(bytes: Uint8Array): void {
+    const frame = this.#releasableFrame;
+    if (frame !== undefined && frame.buffer === bytes.buffer) freeBuffer(frame);
   }
 
   onLink(listener: LinkListener): Unsubscribe {
@@ -383,7 +391,9 @@ export class TcpTransport implements Transport {
   }
 
   #onFrame(link: Link, frame: Uint8Array, lane: Lane): void {
+    if (frame.byteLength >= freedFrameMinBytes && this.#receivers.size === 1) this.#releasableFrame = frame;
     this.#receivers.notify((listener) => listener(link.peer, frame, lane));
+    this.#releasableFrame = undefined;
   }
 
   #onDown(link: Link, error: Error | undefined): void {

@@ -85,3 +85,16 @@ describe('frames', () => {
     );
   });
 });
+
+test('the chunks of a large frame are freed, except one that also holds a whole frame', () => {
+  const sent = [Buffer.alloc(50_000, 1), Buffer.from('ab'), Buffer.alloc(50_000, 2)];
+  const chunks = splitAt(Buffer.from(concatFrames(sent)), [40_000, 60_000]).map((chunk) =>
+    Buffer.from(new Uint8Array(chunk).buffer),
+  );
+  const frames: Uint8Array[] = [];
+  const decoder = new FrameDecoder(50_000, { onFrame: (frame) => frames.push(frame), onPing: () => {} });
+  for (const chunk of chunks) decoder.push(chunk);
+  expect(Buffer.concat(frames).equals(Buffer.concat(sent))).toBe(true);
+  const canFree = 'transfer' in ArrayBuffer.prototype;
+  expect(chunks.map(({ length }) => length === 0)).toEqual([canFree, false, canFree]);
+});

@@ -65,6 +65,11 @@ export class BatchDispatcher {
     });
   }
 
+  /** True while views of the bytes passed to `read` may be waiting for the rest of a large payload. */
+  get mayRetainBytes(): boolean {
+    return !this.#inboundParts.isEmpty;
+  }
+
   /**
    * Dispatches the envelopes in `bytes`, starting at the offset `start`.
    * @throws {@link ActorError} ACTOR_BAD_FRAME if the batch is malformed. The envelopes before the error have

@@ -24,6 +24,8 @@ export class Batch {
   readonly hasLargePayloadPart: boolean;
   /** True once the channel has accepted the batch. */
   sent = false;
+  /** True if the channel has accepted the batch more than once. */
+  wasResent = false;
 
   constructor(
     frame: Buffer,

@@ -7,6 +7,7 @@ import type { RemotingLimits } from './limits.ts';
 import { notSerializable } from './not-serializable.ts';
 import { largePayloadMinBytes } from './payload-parts.ts';
 import { type PayloadWriter, createPayloadWriter } from './payload-codec.ts';
+import { PayloadPool } from './payload-pool.ts';
 import { PayloadProfiles } from './plain-payload.ts';
 import { shapesMaxBytes } from './shared-shapes.ts';
 import { detailsMaxBytes } from './wire-error.ts';
@@ -45,6 +46,8 @@ export class OutboundPayloads {
   readonly replyProfiles: PayloadProfiles<string>;
   /** The last written payload, if it is sent after the batch instead of inside it. */
   trailingPayload: Uint8Array | undefined;
+  /** The source of the buffers for `trailingPayload`. */
+  readonly pool: PayloadPool = new PayloadPool();
   readonly #writer: BatchWriter;
   readonly #encoder: PayloadWriter;
   /**
@@ -123,7 +126,7 @@ export class OutboundPayloads {
     writer.writeRawBytes(prefixBytes, 0, prefixBytes.length);
     // Copy the bytes, because the sender may reuse its buffer before the peer has acknowledged them.
     if (prefixBytes.length > 0 && end - start >= trailingPayloadMinBytes)
-      this.trailingPayload = new Uint8Array(bytes);
+      this.trailingPayload = this.pool.copy(bytes);
     else writer.writeRawBytes(bytes, start, end);
     this.#encoder.release();
   }

@@ -152,6 +152,7 @@ export class PeerSession implements RecipientSession {
       // Delivering the previous batch may have ended the session.
       if (this.#isOpen) this.#dispatchBatch(batch, now);
     }
+    if (!this.#dispatcher.mayRetainBytes) this.#options.channel.releaseFrame?.(frame);
     this.exchange.serving.resume();
     this.#driver.scheduleFlush();
     if (this.isIdle) this.#options.onIdle();

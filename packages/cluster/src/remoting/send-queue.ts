@@ -231,6 +231,7 @@ export class SendQueue {
 
   /** Closes the queue. Returns the messages whose payloads have not been sent completely. */
   end(): readonly (readonly [RemoteRecipient, Envelope])[] {
+    this.dropRecycled();
     return this.#outboundParts.end();
   }
 
@@ -326,6 +327,17 @@ export class SendQueue {
     this.#messages = createEmptyArray();
     this.#requests = createEmptyArray();
     return batch;
+  }
+
+  /** Reuses the memory of an acknowledged batch, unless the transport may still hold a retransmission of it. */
+  recycle({ trailingPayload, hasLargePayloadPart, wasResent }: Batch): void {
+    if (trailingPayload !== undefined && !hasLargePayloadPart && !wasResent)
+      this.#payloads.pool.recycle(trailingPayload);
+  }
+
+  /** Drops the memory that `recycle` has collected. */
+  dropRecycled(): void {
+    this.#payloads.pool.clear();
   }
 
   /** Returns true if the most recently encoded payload must be sent in parts. */

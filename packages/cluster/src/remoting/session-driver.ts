@@ -137,6 +137,7 @@ export class SessionDriver {
     for (const acked of received.acked) {
       if (acked.hasLargePayloadPart) this.#partsInFlight -= 1;
       advanceRequestStages(acked, 'sent', 'delivered');
+      this.sendQueue.recycle(acked);
     }
     return received.batches;
   }
@@ -205,7 +206,7 @@ export class SessionDriver {
     if (batch?.sent === false) {
       batch.sent = true;
       advanceRequestStages(batch, 'queued', 'sent');
-    }
+    } else if (batch !== undefined) batch.wasResent = true;
     return true;
   }
 
@@ -225,6 +226,8 @@ export class SessionDriver {
     this.#timerDueMs = at;
     this.#timer = this.#options.runtime.after(Math.max(0, at - now), () => {
       this.#timerDueMs = Infinity;
+      // The retransmission timer outlasts the last acknowledgement, so an idle session always gets here.
+      if (this.isIdle) this.sendQueue.dropRecycled();
       this.#session.handleRetransmitTimeout(this.#options.runtime.monotonicMs());
       this.#transmit();
     });

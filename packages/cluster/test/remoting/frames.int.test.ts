@@ -46,3 +46,32 @@ test('replies of async handlers that finish in one event loop turn are batched i
   // Normally there is one frame, but a busy machine may split the turn.
   expect(frames).toBeLessThan(4);
 });
+
+test('binary payloads stay intact although the memory of their frames is released', async () => {
+  const Mirror = protocol('mirror', { echo: ask<Uint8Array, Uint8Array>() });
+  let releasedBytes = 0;
+  const transport = (context: TransportContext): Transport => {
+    const inner = tcp({ secret: 'a secret of sixteen bytes or more' })(context);
+    const release = inner.releaseFrame?.bind(inner);
+    return Object.assign(inner, {
+      releaseFrame(bytes: Uint8Array) {
+        releasedBytes += bytes.length;
+        // Erase the bytes first, because Node.js 20 can't free them.
+        release?.(bytes.fill(0));
+      },
+    });
+  };
+  const base = { clusterName: 'test', logger: silentLogger, transport };
+  await using one = new ClusterManager({ ...base, nodeName: 'one' });
+  await one.start();
+  one.registerActor(actor(Mirror, { on: { echo: (_ctx, bytes) => bytes } }), { name: 'mirror' });
+  await using two = new ClusterManager({ ...base, nodeName: 'two', joinAddresses: [one.address] });
+  await two.start();
+  const mirror = two.ref(Mirror, `${one.address}/mirror`);
+  for (const round of [10, 20, 30]) {
+    const sent = [65_536, 10, 65_000, 600_000, 20_000].map((size, at) => Buffer.alloc(size, round + at));
+    const replies = await Promise.all(sent.map((bytes) => mirror.ask.echo(bytes)));
+    expect(Buffer.concat(replies).equals(Buffer.concat(sent))).toBe(true);
+  }
+  expect(releasedBytes).toBeGreaterThan(6 * 65_536);
+});

@@ -227,6 +227,10 @@ export class NamedChannel implements Channel {
     };
   }
 
+  releaseFrame(bytes: Uint8Array): void {
+    this.#options.transport.releaseFrame?.(bytes);
+  }
+
   onLink(listener: LinkListener): Unsubscribe {
     return this.#onLink(listener);
   }

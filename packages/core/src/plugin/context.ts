@@ -37,6 +37,11 @@ export interface Channel {
    * unless `ownFrames` is true.
    */
   receive(listener: (from: PeerIdentity, bytes: Uint8Array) => void): Unsubscribe;
+  /**
+   * Lets the transport free the bytes that the listener is receiving, which saves garbage collections if they
+   * are large. The listener calls it last, and only if it retains no part of them.
+   */
+  releaseFrame?(bytes: Uint8Array): void;
   /** Adds a listener for links going up and down. Links that are already up are reported immediately. */
   onLink(listener: (peer: PeerIdentity, up: boolean) => void): Unsubscribe;
 }

@@ -58,6 +58,7 @@ export interface Transport extends Startable, Reconfigurable, CapacitySource {
   /**
    * Like `send`, but without copying. It requires `supports.headBytes`: that many bytes at the start of
    * `bytes` are reserved for the transport. The frame is the rest of `bytes`, followed by `tail` if given.
+   * The caller may reuse `tail` once the peer has received the frame.
    */
   sendInPlace?(to: NodeAddress, bytes: Uint8Array, tail: Uint8Array | undefined, lane: Lane): boolean;
   /** Sends a frame to every linked peer. A peer whose queue is full misses the frame. */
@@ -67,6 +68,11 @@ export interface Transport extends Startable, Reconfigurable, CapacitySource {
    * `supports.ownFrames` is true.
    */
   receive(listener: (from: PeerIdentity, frame: Uint8Array, lane: Lane) => void): Unsubscribe;
+  /**
+   * Lets the transport free the frame that a listener is receiving. The listener calls it last, with the frame
+   * or a view of it, and only if it retains no part of the frame.
+   */
+  releaseFrame?(bytes: Uint8Array): void;
   /**
    * Adds a listener for links. Link-up is reported before the link's first frame, and link-down after its
    * last. Links that are already up are reported immediately.
