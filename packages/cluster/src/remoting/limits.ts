@@ -13,7 +13,7 @@ export interface RemotingLimits {
   readonly reorderMaxBytes: number;
   /** The maximum number of out-of-order frames that are buffered per peer. */
   readonly reorderMaxFrames: number;
-  /** The size at which a batch is closed and sent, in bytes. A frame exceeds it only by its last envelope. */
+  /** The size at which a batch is closed, in bytes. A frame exceeds it only by its last envelope. */
   readonly batchMaxBytes: number;
   /** The maximum size of a frame, in bytes. A lower limit of the transport takes precedence. */
   readonly frameMaxBytes: number;

@@ -30,6 +30,12 @@ export interface SessionDriverOptions extends Omit<SendQueueOptions, 'channelHea
   readonly onStalled: () => void;
 }
 
+/**
+ * Full batches wait for the end of the turn until they reach this size, so that they share a socket write with
+ * the turn's last batch. A write costs as much as encoding dozens of messages.
+ */
+const heldMaxBytes = 32 * 1024;
+
 export class SessionDriver {
   readonly sendQueue: SendQueue;
   readonly #options: SessionDriverOptions;
@@ -37,6 +43,8 @@ export class SessionDriver {
   #backlogMaxBytes: number;
   /** The number of unacknowledged parts of large payloads. */
   #partsInFlight = 0;
+  /** The size of the full batches that are waiting for the next flush. */
+  #heldBytes = 0;
   #isStalled = false;
   #isFlushScheduled = false;
   #timer: Timer | undefined;
@@ -79,16 +87,18 @@ export class SessionDriver {
     return this.#session.hasWindowCapacity(this.sendQueue.openBatchBytes);
   }
 
-  /** Schedules a flush after an envelope was queued, or sends immediately if the batch is full. */
+  /** Schedules a flush after an envelope was queued, or sends immediately if enough data is waiting. */
   onWritten(): void {
     if (!this.sendQueue.isFull) {
       this.scheduleFlush();
       return;
     }
+    this.#heldBytes += this.sendQueue.openBatchBytes;
     // Close a full batch even if the send window is full. Control envelopes are written regardless of the
     // window, and the batch would otherwise grow beyond the frame size.
     this.#enqueueBatch();
-    this.#transmit();
+    if (this.#heldBytes < heldMaxBytes && this.hasRoom) this.scheduleFlush();
+    else this.#transmit();
   }
 
   /** Schedules a flush for when the current code and its promise reactions have finished. */
@@ -100,6 +110,7 @@ export class SessionDriver {
 
   /** Sends every frame that the session has ready. */
   #transmit(): void {
+    this.#heldBytes = 0;
     const now = this.#options.runtime.monotonicMs();
     for (let frame; (frame = this.#session.poll(now)) !== undefined;) {
       if (!this.#send(frame)) {
