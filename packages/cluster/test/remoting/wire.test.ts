@@ -10,7 +10,7 @@ import {
 } from '@actor/core';
 import { type BridgePort, Exchange } from '@actor/core/plugin';
 import fc from 'fast-check';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import type { Batch } from '../../src/remoting/batch.ts';
 import { BatchDispatcher } from '../../src/remoting/batch-dispatcher.ts';
 import { defaultRemotingLimits, limitsForTransport } from '../../src/remoting/limits.ts';
@@ -331,6 +331,17 @@ describe('the wire format', () => {
     const reader = new BatchReader(writer.takeBatch(), 3);
     expect(numbers.map(() => reader.integer())).toEqual(numbers);
     expect(reader.isAtEnd).toBe(true);
+  });
+
+  test('a header of the expected size leaves a prepared payload in place, even with a large request id', () => {
+    const writer = new BatchWriter({ batchMaxBytes: 100, headBytes: 0, plainMaxBytes: 10 });
+    const write = (target: Buffer, at: number): number => target.writeUInt8(7, at);
+    const copy = vi.spyOn(writer, 'writeRawBytes');
+    writer.prepareFastPathPayload({ headBytes: 6, write, setExpectedHeaderBytes() {} }, 7);
+    writer.integer(2 ** 28);
+    writer.commitFastPathPayload();
+    expect([...writer.takeBatch()]).toEqual([0x80, 0x80, 0x80, 0x80, 1, 1, 7]);
+    expect(copy).not.toHaveBeenCalled();
   });
 
   test('the batch reader rejects integers above 2^53, invalid UTF-8 and overlong strings', () => {
