@@ -99,7 +99,7 @@ describe.skipIf(!hasPostgres)('prepared statements', () => {
     const single = new Pool({ connectionString: server.connectionString, max: 1 });
     const context = { runtime: systemRuntime(), clusterName: 'test', logger: silentLogger };
     const store = postgres({ pool: single }).state(context as never);
-    onTestFinished(() => store.stop().finally(() => single.end()));
+    onTestFinished(() => store.stop().then(() => single.end()));
     await store.start();
     const keys = Array.from({ length: 2_000 }, (_, at) => `cart/${at}`);
     const saveAll = (some: string[], version: number) =>
