@@ -99,7 +99,8 @@ describe('the Node.js runtime', () => {
 
   // On Node.js 20, each storage in use slows down every `await` in the process.
   test('all async contexts share one AsyncLocalStorage, and each keeps its own value', async () => {
-    const run = vi.spyOn(AsyncLocalStorage.prototype, 'run');
+    // The method that sets a value depends on the Node.js version, but the one that reads it doesn't.
+    const read = vi.spyOn(AsyncLocalStorage.prototype, 'getStore');
     const [one, two] = [systemRuntime().asyncContext<number>(), systemRuntime().asyncContext<number>()];
     const seen = await one.run(1, () =>
       two.run(2, async () => {
@@ -109,8 +110,8 @@ describe('the Node.js runtime', () => {
     );
     expect(seen).toEqual([1, 2, [1, 3]]);
     expect([one.get(), two.get()]).toEqual([undefined, undefined]);
-    expect(new Set(run.mock.contexts).size).toBe(1);
-    run.mockRestore();
+    expect(new Set(read.mock.contexts).size).toBe(1);
+    read.mockRestore();
   });
 
   test('the Node.js runtime provides the wall clock and random values', () => {
