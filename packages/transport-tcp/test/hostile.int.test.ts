@@ -1,4 +1,6 @@
 import { createServer, Server } from 'node:net';
+import { setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
 import { describe, expect, test, vi } from 'vitest';
 import { encodeHello, type Hello, helloMaxBytes } from '../src/hello.ts';
 import {
@@ -20,6 +22,15 @@ const encodeFrame = (text: string, length = text.length, kind = 0): Buffer => {
   header[4] = kind;
   return Buffer.concat([header, Buffer.from(text)]);
 };
+
+function retainedBufferBytes(): number {
+  setFlagsFromString('--expose-gc');
+  const collect = runInNewContext('gc') as () => void;
+  // Buffers are freed in the background, and the second collection waits for that.
+  collect();
+  collect();
+  return process.memoryUsage().arrayBuffers;
+}
 
 describe('before the hello', () => {
   test.each([
@@ -237,7 +248,7 @@ describe('after the hello', () => {
     for (const { socket } of sockets) socket.pause();
     const to = { host: '127.0.0.1', port: 1 };
     const frame = Buffer.alloc(10_000);
-    const before = process.memoryUsage().arrayBuffers;
+    const before = retainedBufferBytes();
     let taken = 0;
     const isFull = (): boolean => {
       let refusals = 0;
@@ -249,7 +260,7 @@ describe('after the hello', () => {
     };
     await until(isFull, 'the queue to stay full');
     expect(taken).toBeGreaterThan(10);
-    expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(50_000_000);
+    expect(retainedBufferBytes() - before).toBeLessThan(5_000_000);
     expect(a.transport.send(to, Buffer.from('urgent'), 'control')).toBe(true);
   });
 });
