@@ -6,6 +6,7 @@ import type { Alarm } from './alarm.ts';
 import type { Calendar } from './calendar.ts';
 import { scheduleAfterFailure, scheduleAfterSuccess, type ScheduleState } from './schedule-state.ts';
 import { Delivery } from './delivery.ts';
+import { ExpiryGroups } from './expiry-groups.ts';
 import { expiryReminder, type StoredReminder, occurrenceKeyOf } from './reminder.ts';
 import type { ReminderStores } from './reminder-stores.ts';
 
@@ -54,9 +55,11 @@ export class Dispatcher {
    */
   readonly #pendingDeliveries = new Map<number, Set<Delivery>>();
   readonly #stopping = new AbortController();
+  readonly #expiryGroups: ExpiryGroups;
 
   constructor(options: DispatcherOptions) {
     this.#options = options;
+    this.#expiryGroups = new ExpiryGroups(options.runtime, concurrentDeliveriesMax);
   }
 
   /**
@@ -89,6 +92,7 @@ export class Dispatcher {
   /** Stops sending reminders. The outcomes of deliveries in flight are still stored. */
   stop(): void {
     this.#stopping.abort();
+    this.#expiryGroups.release();
   }
 
   get isStopped(): boolean {
@@ -134,6 +138,7 @@ export class Dispatcher {
    */
   async #deliverExpiryChecks(alarm: Alarm): Promise<void> {
     const { runtime, stores, hasExpired } = this.#options;
+    await this.#expiryGroups.join();
     for (let attempt = 1; ; attempt += 1) {
       const postponeMs = backoffMs({ minMs: expiryRecheckMinMs, maxMs: deliveryRetryMs }, attempt);
       const done = await this.#acquirePermit(alarm);

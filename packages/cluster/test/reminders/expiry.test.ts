@@ -100,6 +100,32 @@ const remind = (afterMs: number): Promise<void> =>
 describe('on one node', () => {
   beforeEach(() => start());
 
+  describe('entities that expire in quick succession', () => {
+    const ids = Array.from({ length: 40 }, (_, at) => `${at}`);
+    const countStored = async (): Promise<number> =>
+      (await Promise.all(ids.map((id) => isStored(id)))).filter(Boolean).length;
+
+    beforeEach(async () => {
+      const firstMs = now() + minute;
+      for (const [at, id] of ids.entries()) await settle(carts.get(id).ask.open(firstMs + 2 * at - now()));
+      await pass(firstMs + 100 - now());
+    });
+
+    test('are deleted together, at most 250 ms late', async () => {
+      expect(await countStored()).toBe(30);
+      await pass(175);
+      expect(await countStored()).toBe(0);
+    });
+
+    test('handle no message while they wait for their deletion', async () => {
+      expect(await settle(carts.get('20').ask.count())).toBe(0);
+      expect(await countStored()).toBe(29);
+      await settle(carts.get('20').ask.open(day));
+      await pass(second);
+      expect([await countStored(), await isStored('20')]).toEqual([1, true]);
+    });
+  });
+
   test.each([
     [{ deleteAt: 7 * 365 * day }, 'use deleteAfterMs'],
     [{ deleteAt: 50 * 365 * day }, 'use deleteAfterMs'],
