@@ -2,7 +2,7 @@
 
 import { type ClusterConfig, replicatedState } from '@actor/cluster';
 import { actor, ask, protocol, stream, tell } from '@actor/core';
-import { pause } from '@actor/core/plugin';
+import { holdsLease, pause } from '@actor/core/plugin';
 import { gossip } from '@actor/gossip';
 import { expect, test } from 'vitest';
 
@@ -43,7 +43,7 @@ async function startWorker(blockedMs: number) {
           block();
           recorder.tell.note('first');
           recorder.tell.note('second');
-          return `owner: ${ctx.isOwner}`;
+          return `owner: ${holdsLease(ctx)}`;
         },
         blockAndThrow() {
           block();
@@ -183,10 +183,11 @@ test.each([0, 3_000, Infinity])(
     network.isolate(follower.name);
     const wasAborted = other.cluster.lock('report', patient).then(() => lock.signal.aborted);
     await simulation.settle(pause(follower.runtime, 3_000));
-    expect(lock.isHeld).toBe(false);
+    // Reading `lock.isHeld` here would abort the signal by itself.
+    expect(follower.holdsLease()).toBe(false);
     // The leader may be the only one to see the connection close, and then waits for only 3.6 s.
     await simulation.advance(300);
-    expect(lock.signal.aborted).toBe(true);
+    expect([lock.signal.aborted, lock.isHeld]).toEqual([true, false]);
     expect(await simulation.settle(wasAborted)).toBe(true);
   },
 );

@@ -182,6 +182,10 @@ export class Activation implements Tenure {
     return this.#stopReason?.kind === 'lease-lost' ? undefined : this.#host.gracePeriod;
   }
 
+  forfeit(): void {
+    if (this.gracePeriod !== undefined) this.end({ kind: 'lease-lost' });
+  }
+
   send(envelope: Envelope): void {
     const tenant = this.#actor;
     if (tenant === undefined || this.#stopReason !== undefined) {

@@ -20,7 +20,7 @@ import {
 } from '@actor/core/plugin';
 import type { ClusterSettingsState } from './agreement.ts';
 import { DuplicateDetector, type DuplicateDetectorOptions } from './duplicate-process.ts';
-import { LeaseGracePeriod } from './grace-period.ts';
+import { deferredSendsMax, LeaseGracePeriod } from './grace-period.ts';
 import { encodeLease, type LeaseMessage } from './lease-message.ts';
 import { Lease } from './lease.ts';
 import { startLockDeadline } from './lock-deadline.ts';
@@ -406,7 +406,13 @@ export class LeaseHolder {
   #checkLease(): void {
     const { runtime, onLeaseChanged } = this.#options;
     const gracePeriod = this.#gracePeriod;
-    if (gracePeriod?.isFull === true) this.#lease.drop();
+    if (gracePeriod?.isFull === true) {
+      this.#options.logger.warn(
+        { deferredSendsMax },
+        "this node's entities sent too many messages while its heartbeat lease was expired; the messages are dropped and the entities restart",
+      );
+      this.#lease.drop();
+    }
     const isValid = this.leaseRemainingMs > 0;
     const lostInMs =
       isValid || this.#wasLeaseHeld

@@ -25,7 +25,7 @@ export interface Lock extends AsyncDisposable {
   readonly signal: AbortSignal;
   /**
    * True if the lock is held right now. It checks the clocks, so after a process pause it turns false before
-   * `signal` aborts. With PostgreSQL, it turns true again if the lease is renewed within its grace period.
+   * `signal` aborts. Once it has returned false, the lock is lost.
    */
   readonly isHeld: boolean;
   /**

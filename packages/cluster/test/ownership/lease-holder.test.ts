@@ -20,6 +20,7 @@ class HostHarness {
   readonly requests: LeaseMessage[] = [];
   /** The value of `isHeld` at each change notification. */
   readonly changes: boolean[] = [];
+  readonly warnings: unknown[] = [];
   readonly commands: TableCommand[] = [];
   readonly leaseHolder: LeaseHolder;
   /** The entity types as the shard table has them. */
@@ -54,7 +55,7 @@ class HostHarness {
       host: { nodeId: 'a', incarnation: 1, origin: '', metadata: {}, appVersion: '', knows: 1 },
       consensus,
       runtime: this.runtime,
-      logger: silentLogger,
+      logger: { ...silentLogger, warn: (fields) => void this.warnings.push(fields) },
       replaces: undefined,
       getAgreedSpec: (name: string) => this.agreed.get(name),
       registered: new Set<string>(),
@@ -149,6 +150,7 @@ describe('the lease holder', () => {
     heartbeatLease.remainingMs = 100;
     harness.heartbeatListener?.onChange();
     expect([changes, sentCount]).toEqual([[isKept], count]);
+    expect(harness.warnings).toEqual(isKept ? [] : [{ deferredSendsMax }]);
   });
 
   test('a grace period ends with the lease from the leader', async () => {

@@ -29,6 +29,7 @@ import { type Method, methodFor } from '../contract/method.ts';
 import { ParsedMethod } from '../contract/parsed-method.ts';
 import type { Protocol } from '../contract/protocol.ts';
 import type { ReplySink, StreamSink } from '../contract/reply.ts';
+import { snapshotOf } from '../contract/snapshot.ts';
 import { conform } from '../contract/standard-schema.ts';
 import { isActorError } from '../errors.ts';
 import { requireAvailableName } from './child-list.ts';
@@ -36,7 +37,7 @@ import { MessageScope, type RunSignals } from './message-scope.ts';
 import { timerMarker, terminatedMarker, isMarker } from './marker-methods.ts';
 import type { TenantView } from '../kernel/bridge.ts';
 import { type MessageCounts, outcomeOf } from '../kernel/counts.ts';
-import type { Tenure } from '../kernel/ownership.ts';
+import { hasLostLease, type Tenure } from '../kernel/ownership.ts';
 import type { CellInit } from './lifecycle.ts';
 import { Mailbox } from './mailbox.ts';
 import { Receiver } from './receiver.ts';
@@ -353,7 +354,7 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
       // `bind` avoids a closure, whose scope would be allocated for every message.
       if (
         !isHeld &&
-        this.waitForLease(this.onHandlerSuccess.bind(this, mailbox, counts, result, isDuplicate))
+        this.waitForLease(this.onHandlerSuccess.bind(this, mailbox, counts, snapshotOf(result), isDuplicate))
       )
         return;
       counts.ok += 1;
@@ -381,7 +382,8 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
     // removes it from the queue. If the handler has only stashed the message, the message must stay in the
     // queue, so the save is skipped.
     if (mailbox.isStashed && !unit.hasStagedChanges) unit.close();
-    const saving = this.endUnitOfWork(unit, false);
+    // A handler that has lost its lease may have skipped its work, so its message must stay in the queue too.
+    const saving = this.endUnitOfWork(unit, unit.hasQueuedMessage && hasLostLease(this.ownership));
     if (saving === undefined) return false;
     this.awaitHandlerResult(result === undefined ? saving : saving.then(() => result), mailbox, counts);
     return true;

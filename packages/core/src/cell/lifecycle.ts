@@ -407,6 +407,12 @@ export abstract class Lifecycle extends Committer {
   }
 
   private afterOnStop(): void {
+    // Held-back messages must be sent before the shard is released or the node leaves.
+    const isWaiting = this.waitForLease(() => {
+      this.endInvocation();
+      this.afterOnStop();
+    });
+    if (isWaiting) return;
     // Pending writes must finish first, because the next start loads what they store.
     this.afterPendingWork('isWriting', () => this.finishTeardown());
   }

@@ -155,6 +155,8 @@ export abstract class RunLoop extends TreeNode implements Runnable {
   }
 
   private runNextCommand(commands: RingBuffer<SystemCommand>): void {
+    // A command may run `onStop`, which must be able to act if the lease is renewed.
+    if (this.waitForLease()) return;
     const order = commands.shift();
     if (commands.length === 0) this.ensureLazyFields().commands = undefined;
     if (order !== undefined) this.handleCommand(order);

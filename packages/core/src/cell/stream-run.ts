@@ -9,6 +9,7 @@ import { leaseLostError } from '../contract/caller-errors.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { ActorRef } from '../contract/ref.ts';
 import type { StreamSink } from '../contract/reply.ts';
+import { snapshotOf } from '../contract/snapshot.ts';
 import { Run, type Caller } from '../kernel/run.ts';
 import type { Tenure } from '../kernel/ownership.ts';
 
@@ -137,7 +138,8 @@ export class StreamRun implements Runnable, Caller {
     const gracePeriod = this.ownership?.gracePeriod;
     if (gracePeriod === undefined) return this.stop(leaseLostError(this.self.address, 'unknown'));
     this.#isPulling = true;
-    this.#awaitResult(gracePeriod.ended.then(() => result));
+    const copy = result.done === true ? result : { value: snapshotOf(result.value) };
+    this.#awaitResult(gracePeriod.ended.then(() => copy));
   }
 
   #fail(error: unknown): void {

@@ -23,12 +23,18 @@ interface DeepCopyState {
  */
 export function withSnapshot(envelope: Envelope, instances: 'flatten' | 'keep'): Envelope {
   const { method, payload, sender, reply, headers } = envelope;
-  if (typeof payload !== 'object' || payload === null) return envelope;
+  const copy = snapshotOf(payload, instances);
+  return Object.is(copy, payload) ? envelope : new Envelope(method, copy, sender, reply, headers);
+}
+
+/** Returns a copy of a value, as `withSnapshot` makes of a payload. */
+export function snapshotOf(value: unknown, instances: 'flatten' | 'keep' = 'keep'): unknown {
+  if (typeof value !== 'object' || value === null) return value;
   try {
-    return new Envelope(method, deepCopy(payload, { copies: new Map(), instances }), sender, reply, headers);
+    return deepCopy(value, { copies: new Map(), instances });
   } catch {
-    // Reading the payload threw an error, which the encoder will report to the sender.
-    return envelope;
+    // Reading the value threw an error, which the encoder will report to the sender.
+    return value;
   }
 }
 

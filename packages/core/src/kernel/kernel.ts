@@ -19,7 +19,7 @@ import { DurationMeter } from './meter.ts';
 import type { Metrics } from '../runtime/metrics.ts';
 import type { Protocol } from '../contract/protocol.ts';
 import type { SendResult } from '../contract/ref.ts';
-import { withCopiedBytes } from '../contract/snapshot.ts';
+import { withSnapshot } from '../contract/snapshot.ts';
 import type { Caller } from './run.ts';
 import type { AsyncContext, Runtime } from '../runtime/runtime.ts';
 import { ActorList } from './actor-list.ts';
@@ -205,7 +205,7 @@ export class Kernel {
       reply?.reject(leaseLostError(recipient.address, 'none'));
       return 'dropped';
     }
-    const copy = withCopiedBytes(envelope);
+    const copy = recipient.sharesPayloads === true ? envelope : withSnapshot(envelope, 'keep');
     gracePeriod.defer(() => {
       if (reply?.closed === true) this.discard(copy, recipient.address, reply.withdrawn ?? 'cancelled');
       else if (ownership.isHeld) recipient.send(copy);

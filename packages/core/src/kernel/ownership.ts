@@ -29,6 +29,8 @@ export interface Tenure {
   readonly isHeld: boolean;
   /** Defined while `isHeld` is false but may become true again. The entity then waits instead of failing. */
   readonly gracePeriod?: GracePeriod | undefined;
+  /** Stops this instance as if its lease were lost. It does nothing outside a grace period. */
+  forfeit?(): void;
   /** The entity's persistence, or undefined if it has no store. */
   readonly keeper: StateKeeper | undefined;
   /** The entity's reminders, or undefined if it has no store or the cluster version doesn't support them. */

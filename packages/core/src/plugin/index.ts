@@ -61,6 +61,7 @@ export * from '../exchange/watching.ts';
 export * from '../kernel/bridge.ts';
 export * from '../kernel/deadlock-probe.ts';
 export type * from '../kernel/ownership.ts';
+export { holdsLease } from './holds-lease.ts';
 export { type Complete, withoutGaps } from '../options/partial-options.ts';
 export { optionsError } from '../options/issue.ts';
 export * as optionRules from '../options/rules.ts';

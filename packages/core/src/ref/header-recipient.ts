@@ -19,6 +19,10 @@ export class HeaderRecipient implements Recipient {
     return this.inner.address;
   }
 
+  get sharesPayloads(): boolean {
+    return this.inner.sharesPayloads === true;
+  }
+
   get uid(): number | undefined {
     return this.inner.uid;
   }

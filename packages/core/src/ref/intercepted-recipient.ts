@@ -33,6 +33,10 @@ export class InterceptedRecipient implements Recipient {
     return this.inner.address;
   }
 
+  get sharesPayloads(): boolean {
+    return this.inner.sharesPayloads === true;
+  }
+
   get uid(): number | undefined {
     return this.inner.uid;
   }

@@ -13,6 +13,7 @@ import {
   tell,
   type TellSpec,
 } from '@actor/core';
+import { holdsLease } from '@actor/core/plugin';
 import type { ActorLife } from '../history.ts';
 import type { SimulatedProcess } from '../simulated-process.ts';
 import { type RegisterValue, Register, type RegisterMessages } from './contract.ts';
@@ -185,7 +186,7 @@ function recordActionAsOwner({ args, epoch }: RegisterContext): void {
 /** Sends a message. One that is sent without the lease may be held back, so it counts when it arrives. */
 function recordIfSent(ctx: RegisterContext & { readonly isOwner: boolean }): void {
   const { scribe: ref } = ctx.args;
-  if (!ctx.isOwner) ref.tell.hear(() => recordActionAsOwner(ctx));
+  if (!holdsLease(ctx)) ref.tell.hear(() => recordActionAsOwner(ctx));
   else if (ref.tell.hear(undefined) === 'accepted') recordActionAsOwner(ctx);
 }
 

@@ -4,6 +4,7 @@
 // only when it has work to do.
 
 import type { Headers, Logger, Timer, Unsubscribe } from '@actor/core';
+import { holdsLease } from '@actor/core/plugin';
 import { type Scheduler, replayTimeoutMs } from '../history/scheduler.ts';
 import type { Task } from '../history/scheduler-types.ts';
 import {
@@ -132,7 +133,7 @@ export class Runner implements StepOwner {
   }
 
   get isOwner(): boolean {
-    return this.#ctx.isOwner;
+    return holdsLease(this.#ctx);
   }
 
   /** The trace context of the message that is being handled. */

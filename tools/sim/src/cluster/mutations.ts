@@ -143,8 +143,8 @@ const mutations: readonly Mutation[] = [
     row: 'C14',
     bug: 'a lock holder does not recheck the lock after a pause',
     file: 'ownership/locks.js',
-    text: 'return this.#heldLocks.has(ticket) && this.#ownership.isHeld;',
-    replacement: 'return this.#heldLocks.has(ticket);',
+    text: 'const isLeaseHeld = this.#ownership.isHeld;',
+    replacement: 'const isLeaseHeld = true;',
   },
   {
     row: 'C15',
