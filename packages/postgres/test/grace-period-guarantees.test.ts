@@ -184,3 +184,29 @@ test('views, stashed messages and due reminders continue after a grace period', 
   expireLease();
   expect(await simulation.settle(live(ref).text().get())).toBe('>abc');
 });
+
+test('a cut-off node stops a singleton and its children before its lease can be revoked', async () => {
+  // This node doesn't see its connections close. A leader that does waits for only 3.6 s.
+  const { simulation, database, network, follower } = await startCluster({}, Infinity);
+  const stopped: string[] = [];
+  const Idle = protocol('idle', {});
+  const child = actor(Idle, { on: {}, onStop: () => void stopped.push('child') });
+  const singletons = {
+    hook: actor(Idle, {
+      on: {},
+      onStart: (ctx) => void ctx.every(20, () => {}),
+      onStop: () => void stopped.push('hook'),
+    }),
+    parent: actor(Idle, { on: {}, onStart: (ctx) => void ctx.spawn(child) }),
+    signal: actor(Idle, {
+      on: {},
+      onStart: (ctx) => ctx.stopping.addEventListener('abort', () => stopped.push('signal')),
+    }),
+  };
+  for (const [name, singleton] of Object.entries(singletons)) follower.cluster.singleton(singleton, { name });
+  await simulation.advance(2_000);
+  database.disconnected.add(follower.name);
+  network.isolate(follower.name);
+  await simulation.advance(3_300);
+  expect(stopped.toSorted()).toEqual(['child', 'hook', 'signal']);
+});

@@ -324,6 +324,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
 
   #stopDisplacedActivations(number: number): void {
     const isKept = isHeldOrInGrace(this);
+    const isOverdue = this.gracePeriod?.isOverdue === true;
     // Look up the shard and its owner only now, because stopping the entities of a previous shard may have
     // changed the ownership.
     const shard = this.#shards.latest(number);
@@ -332,11 +333,12 @@ export class EntityHost implements LocalEntities, ActivationHost {
     const isStaying = this.#shardDrains.isMoveDelayed(shard) || (owner?.isHere === true && !owner.isLeaving);
     // Skip the shard if its status is unchanged since the last check. Most ownership changes concern other
     // shards, and this one may have very many entities.
-    const status = `${isKept} ${shard.isClosed} ${isStaying}`;
+    const status = `${isKept} ${isOverdue} ${shard.isClosed} ${isStaying}`;
     if (shard.lastCheckedOwnershipStatus === status) return;
     shard.lastCheckedOwnershipStatus = status;
     for (const activation of [...shard.activations.values()]) {
       if (!isHeldOrInGrace(this) || activation.shard.isClosed) activation.end({ kind: 'lease-lost' });
+      else if (isOverdue && activation.present?.isInert === false) activation.forfeit();
       else if (!isStaying && activation.isInLeavingShard && activation.present?.isIdle !== true) {
         shard.lastCheckedOwnershipStatus = undefined;
         this.#scheduleOwnershipCheck();

@@ -343,7 +343,6 @@ export class AgreedOwnership implements Ownership, LockOwnership {
       onReplaced,
       onIncarnationTaken,
       onLeaseChanged: () => this.#onTableChanged(),
-      onLocksExpired: () => this.locks.loseAll(),
       sendToSelf: (message) => void this.#coordinator?.handleRenewal(host, message),
     });
     // Lock requests that are still waiting from the previous incarnation must be queued again under the new

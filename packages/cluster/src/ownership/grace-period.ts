@@ -7,6 +7,7 @@ export const deferredSendsMax = 100_000;
 
 export class LeaseGracePeriod implements GracePeriod {
   readonly ended: Promise<void>;
+  isOverdue = false;
   readonly #sends: (() => void)[] = [];
   #resolveEnded = (): void => {};
 

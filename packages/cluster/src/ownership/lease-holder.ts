@@ -23,7 +23,7 @@ import { DuplicateDetector, type DuplicateDetectorOptions } from './duplicate-pr
 import { deferredSendsMax, LeaseGracePeriod } from './grace-period.ts';
 import { encodeLease, type LeaseMessage } from './lease-message.ts';
 import { Lease } from './lease.ts';
-import { startLockDeadline } from './lock-deadline.ts';
+import { startAbortDeadline } from './abort-deadline.ts';
 import { shardCountError } from './observed-ownership.ts';
 import type { RegistrationResult } from './shard-table.ts';
 import type { EntityTypeSpec } from './entity-type-spec.ts';
@@ -50,10 +50,8 @@ export interface LeaseHolderOptions extends DuplicateDetectorOptions {
   readonly registered: Set<string>;
   /** Delivers a renewal request locally when this node is the leader. */
   readonly sendToSelf: (message: LeaseMessage) => void;
-  /** Called when the lease is acquired or lost, when a grace period ends, and when this node's host id changes. */
+  /** Called when the lease is acquired or lost, when a grace period is overdue or ends, and when this node's host id changes. */
   readonly onLeaseChanged: () => void;
-  /** Called when this node must give up its locks before the end of a grace period. */
-  readonly onLocksExpired: () => void;
   /** Called when this node must rejoin with a new incarnation number. The lease holder has stopped by then. */
   readonly onIncarnationTaken: () => void;
 }
@@ -108,7 +106,7 @@ export class LeaseHolder {
   #isLeaving = false;
   #renewalTimer: Timer | undefined;
   #expiryTimer: Timer | undefined;
-  #lockDeadline: Pick<Timer, 'cancel'> | undefined;
+  #abortDeadline: Pick<Timer, 'cancel'> | undefined;
   #pendingRegistration: Promise<void> | undefined;
   readonly #rejectionsByEntityType = new Map<string, ActorError>();
 
@@ -421,7 +419,7 @@ export class LeaseHolder {
     const isKept = lostInMs > 0;
     this.#expiryTimer?.cancel();
     if (isKept) this.#expiryTimer = runtime.after(lostInMs, () => this.#checkLease());
-    if (isValid || !isKept) this.#resetLockDeadline(isKept);
+    if (isValid || !isKept) this.#resetAbortDeadline(isKept);
     const isRegained = isValid && gracePeriod !== undefined;
     if (isKept === this.#wasLeaseHeld && !isRegained) return;
     this.#wasLeaseHeld = isKept;
@@ -431,12 +429,18 @@ export class LeaseHolder {
     gracePeriod?.end();
   }
 
-  #resetLockDeadline(hasLease: boolean): void {
-    const { runtime, onLocksExpired } = this.#options;
+  #resetAbortDeadline(hasLease: boolean): void {
+    const { runtime } = this.#options;
     const expiresInMs = this.#heartbeatLease?.remainingMs ?? Infinity;
-    this.#lockDeadline?.cancel();
+    this.#abortDeadline?.cancel();
     if (hasLease && expiresInMs < Infinity)
-      this.#lockDeadline = startLockDeadline(runtime, expiresInMs, onLocksExpired);
+      this.#abortDeadline = startAbortDeadline(runtime, expiresInMs, () => this.#onOverdue());
+  }
+
+  #onOverdue(): void {
+    if (this.isHeld || this.#gracePeriod === undefined) return;
+    this.#gracePeriod.isOverdue = true;
+    this.#options.onLeaseChanged();
   }
 
   #logFailure(error: unknown): void {

@@ -61,7 +61,7 @@ export interface Ownership {
    * cheap.
    */
   readonly isHeld: boolean;
-  /** Defined while `isHeld` is false but the lease may still be renewed. Listeners are told only of its end. */
+  /** Defined while `isHeld` is false but the lease may still be renewed. Listeners are not told of its start. */
   readonly gracePeriod?: GracePeriod | undefined;
   /** The reason why no shard can get an owner right now, or undefined if shards can be assigned. */
   readonly outage: ActorError | undefined;

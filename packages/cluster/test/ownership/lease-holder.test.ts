@@ -67,7 +67,6 @@ class HostHarness {
       sendToSelf: () => {},
       hosts: () => [],
       longestLeaseMs: present,
-      onLocksExpired: () => {},
       onReplaced: () => {},
       onIncarnationTaken: () => {},
       onLeaseChanged: () => this.changes.push(this.leaseHolder.isHeld),

@@ -112,6 +112,13 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
     return !this.isStopped && this.lazyFields?.pendingWork?.hasBackgroundWork === true;
   }
 
+  get isInert(): boolean {
+    if (this.phase === 'new') return true;
+    const observesStop =
+      this.definition.onStop !== undefined || this.lazyFields?.stoppingController !== undefined;
+    return this.isIdle && !this.isWorking && !observesStop && this.children().length === 0;
+  }
+
   announceStop(): void {
     if (!this.isStopped) this.signalStopping();
   }

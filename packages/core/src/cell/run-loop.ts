@@ -12,6 +12,9 @@ import { type ActorTimer, type TimerSpec, Timers } from './timers.ts';
 
 type Phase = 'new' | 'starting' | 'running' | 'restarting' | 'stopping' | 'stopped';
 
+/** Ends an entity's wait for its lease early. Few actors ever wait, so this is not a field. */
+const leaseWaits = new WeakMap<RunLoop, () => void>();
+
 export abstract class RunLoop extends TreeNode implements Runnable {
   protected abstract readonly blueprint: Blueprint;
   declare protected phase: Phase;
@@ -121,6 +124,7 @@ export abstract class RunLoop extends TreeNode implements Runnable {
     (this.ensureLazyFields().commands ??= new RingBuffer()).push(order);
     if (!this.isScheduled && !this.isAwaitingHandler) this.schedule();
     if (order.kind === 'stop' || order.kind === 'retire') this.signalStopping();
+    if (order.kind === 'stop' && order.reason.kind === 'lease-lost') leaseWaits.get(this)?.();
     const setsDeadline = order.kind === 'stop' ? order.hasDeadline !== false : order.kind === 'verdict';
     if (setsDeadline && this.runId !== 0 && !this.isTearingDown()) {
       if (!isGracefulStop(order)) this.abort();
@@ -150,7 +154,11 @@ export abstract class RunLoop extends TreeNode implements Runnable {
     const gracePeriod = this.ownership?.gracePeriod;
     if (gracePeriod === undefined) return false;
     if (this.runId === 0) this.beginInvocation();
-    this.awaitInvocation(gracePeriod.ended, finish ?? (() => this.endInvocation()));
+    const ended = new Promise<void>((resolve) => {
+      leaseWaits.set(this, resolve);
+      void gracePeriod.ended.then(resolve);
+    });
+    this.awaitInvocation(ended, finish ?? (() => this.endInvocation()));
     return true;
   }
 

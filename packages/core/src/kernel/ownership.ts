@@ -67,6 +67,8 @@ export interface Tenure {
 export interface GracePeriod {
   /** Resolves when the lease has been renewed or lost. */
   readonly ended: Promise<void>;
+  /** True once another node may soon take over. Work that can't be paused must stop then. */
+  readonly isOverdue: boolean;
   /** Calls `send` when the period ends, in call order and before any entity continues. It must not throw. */
   defer(send: () => void): void;
 }

@@ -1,8 +1,8 @@
-// Makes a node that is cut off give up its locks soon after its heartbeat lease has expired.
+// Makes a node that is cut off abort its locks and running work soon after its heartbeat lease has expired.
 //
-// A lock's signal must abort before the next holder acquires the lock. The end of the grace period is too late
-// for that if only the leader has seen the connection close. A stalled node has missed that moment anyway, so
-// it keeps its locks for the whole period.
+// Signals must abort, and `onStop` must run, before the next owner starts. The end of the grace period is too
+// late for that if only the leader has seen the connection close. A stalled node has missed that moment anyway,
+// so it waits for the whole period.
 
 import type { Runtime, Timer } from '@actor/core';
 
@@ -12,7 +12,7 @@ const renewalTimeMs = 250;
 const lateAfterMs = 500;
 
 /** Calls `giveUp` shortly after `expiresInMs`, unless the process is stalled at that time. */
-export function startLockDeadline(
+export function startAbortDeadline(
   runtime: Runtime,
   expiresInMs: number,
   giveUp: () => void,
