@@ -56,8 +56,6 @@ export async function loadPlugins(
       ...network,
       consensus: raft({ storage, bootstrapExpect: clusterPorts.length }),
       files: observedFiles(onWalWrite),
-      // Use PostgreSQL's default lease. With Raft's default, three nodes on a few cores lose their shards.
-      leaseMs: 10_000,
     },
     store: replicatedState(),
   };
