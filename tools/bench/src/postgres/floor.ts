@@ -13,6 +13,8 @@ export class Floor implements Contender {
 
   static async start(this: void, connectionString: string): Promise<Floor> {
     const pool = new pg.Pool({ connectionString, max: connectionsMax });
+    // The server may stop while the pool is still closing its idle connections.
+    pool.on('error', () => {});
     await pool.query('create table orders (id text primary key, state json not null) with (fillfactor = 70)');
     return new Floor(pool);
   }

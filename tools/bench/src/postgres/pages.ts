@@ -85,6 +85,8 @@ serveBenchmark(({ warmUpMs }) =>
     const { connectionString } = server;
     await fill(connectionString, customers);
     const pool = new pg.Pool({ connectionString, max: 1 });
+    // The server may stop while the pool is still closing its idle connections.
+    pool.on('error', () => {});
     // Run these now, so that the server doesn't run them during the rounds.
     for (const chore of ['vacuum analyze', 'checkpoint']) await pool.query(chore);
     const times = { select: [], store: [], find: [] };
