@@ -181,6 +181,7 @@ export class Entities {
       nodeId,
       features,
       peers,
+      hasOtherHosts: () => ownerships.for(true).hasHostOtherThan?.(nodeId) === true,
       runtime,
       logger,
       channel: context.channel('clocks', 'control'),

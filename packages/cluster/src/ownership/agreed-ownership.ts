@@ -463,6 +463,10 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     return this.#leaseHolder?.gracePeriod;
   }
 
+  hasHostOtherThan(nodeId: NodeId): boolean {
+    return [...this.#table.hosts.values()].some((host) => host.nodeId !== nodeId);
+  }
+
   release(kind: string, number: number, epoch = 0): boolean {
     const host = this.#leaseHolder?.id;
     const shard = this.#table.shards(kind)[number];

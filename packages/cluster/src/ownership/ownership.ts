@@ -63,6 +63,8 @@ export interface Ownership {
   readonly isHeld: boolean;
   /** Defined while `isHeld` is false but the lease may still be renewed. Listeners are not told of its start. */
   readonly gracePeriod?: GracePeriod | undefined;
+  /** Returns true if the consensus lists another node as a host, whether or not the membership knows that node. */
+  hasHostOtherThan?(nodeId: NodeId): boolean;
   /** The reason why no shard can get an owner right now, or undefined if shards can be assigned. */
   readonly outage: ActorError | undefined;
   /**

@@ -15,6 +15,8 @@ export interface PeerClocksOptions {
   readonly features: PeerFeatures;
   /** Returns the ids of the other nodes in the cluster. */
   readonly peers: () => readonly NodeId[];
+  /** Returns true if the shard table lists other nodes. */
+  readonly hasOtherHosts: () => boolean;
   readonly runtime: Runtime;
   readonly logger: Logger;
 }
@@ -182,8 +184,11 @@ export class PeerClocks {
 
   #viewWithoutPeerClocks(): ClockView {
     if (this.#isConfirmedSkewed) return { ...this.#clockView, status: 'skewed' };
-    if (!this.#hasJoined) return { ...ownClockView, status: 'unknown' };
-    if (this.#options.peers().length === 0) this.#totalClockJumpMs = 0;
+    const hasPeers = this.#options.peers().length > 0;
+    // With PostgreSQL, a node whose discovery has failed can own shards before it has met any peer.
+    if (!this.#hasJoined || (!hasPeers && this.#options.hasOtherHosts()))
+      return { ...ownClockView, status: 'unknown' };
+    if (!hasPeers) this.#totalClockJumpMs = 0;
     // All peers run an earlier release that doesn't report its clock, so there is nothing to compare with.
     // Treat this node's clock as wrong only if it has made a large jump, on the assumption that the peers'
     // clocks have not.
