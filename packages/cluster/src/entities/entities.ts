@@ -21,7 +21,6 @@ import {
   type Semaphore,
   type Serializer,
   shardOf,
-  versionAfter,
 } from '@actor/core/plugin';
 import type { NodeLoad } from '../load/node-load.ts';
 import { keyRetentionOf } from '../outbox/key-archive-policy.ts';
@@ -57,6 +56,7 @@ import { EntityState } from '../persistence/entity-state.ts';
 import { EntityTypeStore } from './entity-type-store.ts';
 import { deliverQueuedMessage } from './queued-message.ts';
 import { StoreStarter } from './store-starter.ts';
+import { stateVersionOf } from './state-version.ts';
 import { createSystemRequestHandlers } from './system-requests.ts';
 
 /** The application's configuration of an entity type that this node can host. */
@@ -614,9 +614,4 @@ export class Entities {
     }
     return false;
   }
-}
-
-/** Returns the highest state version that this application can read. */
-function stateVersionOf({ store, actor }: EntityTypeConfig): number {
-  return store === undefined ? 1 : versionAfter(actor.definition.migrate);
 }
