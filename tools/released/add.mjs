@@ -47,6 +47,8 @@ async function bundleProgram(program, external = []) {
     // lmdb is a native module. The others are optional accelerators for msgpackr, pg and ws.
     external: ['lmdb', 'msgpackr-extract', 'pg-native', 'bufferutil', 'utf-8-validate', ...external],
     plugins: [stubPino],
+    // Node.js 20 can't parse `await using`.
+    transform: { target: 'node20' },
   });
   const { output } = await bundle.generate({ format: 'esm', minify: true, codeSplitting: false });
   return output[0].code;
@@ -97,6 +99,7 @@ for (const [file, program] of [
   ['store-node.mjs.br', 'tools/released/store-node.mjs'],
   ['lmdb-store.mjs.br', 'tools/released/lmdb-store.mjs'],
   ['gateway.mjs.br', 'tools/released/gateway.mjs'],
+  ['packages.mjs.br', 'tools/released/packages.mjs'],
 ])
   writeFileSync(join(folder, file), compress(await bundleProgram(program)));
 // The workflow engine runs on later packages, so that a simulation can move runs between releases.

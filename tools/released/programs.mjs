@@ -1,7 +1,16 @@
 // Reads the fixtures of each release, and unpacks its programs for the compiler and the test runner. When run as a script, it runs the
 // released tests against the built packages: `pnpm released [RELEASE] [FILTER…]`.
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { argv } from 'node:process';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -107,14 +116,31 @@ export const releases = () => readdirSync(join(folder, 'releases'));
 export const released = (release, file) =>
   brotliDecompressSync(readFileSync(join(folder, 'releases', release, file)));
 
-/** Returns the release's version of `storeIn` from `lmdb-store.mjs`. The bundle is unpacked into `directory`, which must exist. */
-export async function releasedLmdbStore(release, directory) {
-  const [bundleDir, file] = [join(directory, release), join(directory, release, 'lmdb-store.mjs')];
-  mkdirSync(bundleDir);
+/** Unpacks a bundle into `directory`, next to the native modules that it needs, and imports it. */
+function importBundle(release, name, directory) {
+  const bundleDir = mkdtempSync(join(directory, `${release}-`));
   symlinkSync(join(folder, '../../packages/storage-lmdb/node_modules'), join(bundleDir, 'node_modules'));
-  writeFileSync(file, released(release, 'lmdb-store.mjs.br'));
-  return (await import(pathToFileURL(file).href)).storeIn;
+  // Vitest doesn't transform the files of a `node_modules` folder, which saves many seconds.
+  const file = join(bundleDir, 'bundle', 'node_modules', name);
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, released(release, `${name}.br`));
+  return import(pathToFileURL(file).href);
 }
+
+/** Returns the release's version of `storeIn` from `lmdb-store.mjs`. The bundle is unpacked into `directory`, which must exist. */
+export const releasedLmdbStore = async (release, directory) =>
+  (await importBundle(release, 'lmdb-store.mjs', directory)).storeIn;
+
+/**
+ * Returns the release's version of `packages.mjs`. The bundle is unpacked into `directory`, which must exist. It lacks the default
+ * logger, so pass a `logger` to each node.
+ * @returns {Promise<typeof import('./packages.mjs')>}
+ */
+export const releasedPackages = (release, directory) => importBundle(release, 'packages.mjs', directory);
+
+/** Returns the releases that have this fixture file. */
+export const releasesWith = (file) =>
+  releases().filter((release) => existsSync(join(folder, 'releases', release, file)));
 
 /** Unpacks the programs of a release, with a `tsconfig*.json` for each project, and returns their folder. */
 export function unpack(release) {

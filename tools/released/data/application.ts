@@ -93,14 +93,19 @@ const Job = protocol('job', {
 const Task = protocol('task', { run: ask<string, string>() });
 
 const never = (): Promise<never> => new Promise(() => {});
-const fail = (): never => {
+export const fail = (): never => {
   throw Object.assign(new Error('The card was declined.'), { code: 'DECLINED' });
 };
-const noRetry = { retry: { max: 0 } };
+export const noRetry = { retry: { max: 0 } };
 const limit = { name: 'printer', atOnce: 1 };
 
 /** Returns a step body that logs its call and returns its name. Before version 3 it calls `fault` instead of returning. */
-function stepBody({ version, calls }: Environment, id: string, name: string, fault?: () => Promise<never>) {
+export function stepBody(
+  { version, calls }: Environment,
+  id: string,
+  name: string,
+  fault?: () => Promise<never>,
+) {
   return async ({ key, attempt }: StepContext): Promise<string> => {
     calls.push({ name: `${id} ${name}`, key, attempt });
     return version < 3 && fault !== undefined ? fault() : name;

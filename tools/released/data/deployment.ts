@@ -8,6 +8,8 @@ import { fileStorage, raft } from '@actor/raft';
 import { lmdbStateStore, lmdbStorage } from '@actor/storage-lmdb';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { type Call, type Environment, install, journal } from './application.ts';
+import { installOrders } from './orders.ts';
+import { installWallets } from './wallets.ts';
 
 /**
  * - `raft`: one node whose data is all in log entries.
@@ -28,9 +30,17 @@ export interface DeploymentOptions {
   readonly version: Environment['version'];
   /** The date at which the clocks of the nodes start. */
   readonly startMs: number;
+  /** Whether the nodes also host wallets and orders, which the data of release 7561df54 lacks. */
+  readonly hasShop: boolean;
 }
 
 export type AppNode = Awaited<ReturnType<Deployment['start']>>;
+export type ShopNode = AppNode & NonNullable<AppNode['shop']>;
+
+export function withShop(node: AppNode): ShopNode {
+  if (node.shop === undefined) throw new Error('The deployment was started without `hasShop`.');
+  return { ...node, ...node.shop };
+}
 
 export class Deployment {
   readonly calls: Call[] = [];
@@ -72,8 +82,17 @@ export class Deployment {
     });
     this.#clusters.push(cluster);
     await cluster.start();
-    const application = install(cluster, store, { version: this.#options.version, calls: this.calls });
-    return { ...application, cluster, db, journal: await cluster.replicate('journal', journal()) };
+    const environment = { version: this.#options.version, calls: this.calls };
+    const application = install(cluster, store, environment);
+    const shop = this.#options.hasShop
+      ? {
+          ...installWallets(cluster, store, environment),
+          ...installOrders(cluster, store, environment),
+          // The console's name for a store that is local to one node includes that node.
+          walletStore: this.#options.backend === 'lmdb' ? `wallet@${cluster.inspect().nodeId}` : 'wallet',
+        }
+      : undefined;
+    return { ...application, shop, cluster, db, journal: await cluster.replicate('journal', journal()) };
   }
 
   async stop(): Promise<void> {
@@ -83,7 +102,8 @@ export class Deployment {
   #plugins(nodeName: string) {
     const { backend, location } = this.#options;
     if (backend === 'postgres') {
-      const db = postgres({ connectionString: location, keepEvents: true });
+      // With the limit of the other stores, a workflow history is split into pages at the same size.
+      const db = postgres({ connectionString: location, keepEvents: true, valueMaxBytes: 1_000_000 });
       return { db, store: db.state, consensus: db.consensus, discovery: db.discovery };
     }
     const dir = join(location, nodeName);
@@ -92,8 +112,8 @@ export class Deployment {
       return { store: lmdbStateStore({ dir: join(dir, 'states') }), consensus: raft({ storage }) };
     }
     const snapshots = backend === 'raft-cluster' && { snapshotAfterBytes: 4_096, keepEntries: 0 };
-    // Segments are preallocated, and the default size is 64 MiB.
-    const storage = fileStorage({ dir, segmentBytes: 262_144 });
+    // Segments are preallocated, and the default size is 64 MiB. The state of the paged order must fit in a quarter of one.
+    const storage = fileStorage({ dir, segmentBytes: this.#options.hasShop ? 3_145_728 : 262_144 });
     return { store: replicatedState(), consensus: raft({ storage, ...snapshots }) };
   }
 }

@@ -3,6 +3,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { brotliDecompressSync } from 'node:zlib';
+import type { ShownOutboxMessage } from '@actor/cluster';
 import type { Reminder } from '@actor/core';
 import type { RunHistory, RunStatus } from '@actor/workflow';
 import type { Call } from './application.ts';
@@ -18,6 +19,13 @@ export interface Observed {
   readonly jobs: Readonly<Record<string, { readonly status: RunStatus; readonly history: RunHistory }>>;
   /** The run ids of each `startAll`, by its key. */
   readonly batches: Readonly<Record<'finished' | 'open' | 'delayed', readonly string[]>>;
+  /** Absent for release 7561df54. */
+  readonly shop?: ObservedShop;
+}
+
+export interface ObservedShop {
+  readonly deadLetters: readonly ShownOutboxMessage[];
+  readonly orders: Observed['jobs'];
 }
 
 export interface Fixture {

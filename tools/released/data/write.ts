@@ -11,13 +11,10 @@ import { message, reliable } from '@actor/core';
 import type { RunState } from '@actor/workflow';
 import { PostgresServer } from '../../../packages/postgres/test/server.int.ts';
 import { dayMs } from './application.ts';
-import { type AppNode, type Backend, backends, Deployment, writtenMs } from './deployment.ts';
+import { type AppNode, type Backend, backends, Deployment, withShop, writtenMs } from './deployment.ts';
 import type { Fixture, Observed } from './fixture.ts';
-
-async function waitUntil(what: string, isTrue: () => boolean | Promise<boolean>): Promise<void> {
-  for (const deadlineMs = Date.now() + 60_000; !(await isTrue()); await sleep(20))
-    if (Date.now() > deadlineMs) throw new Error(`Timed out waiting for: ${what}`);
-}
+import { waitUntil } from './wait-until.ts';
+import { writeFirstShopVersion, writeShop } from './write-shop.ts';
 
 /** Writes the data of application version 1, which runs on one node and shuts down gracefully. */
 async function writeFirstVersion({ accounts, jobs, journal }: AppNode): Promise<void> {
@@ -120,7 +117,7 @@ async function writeBatches({ tasks }: AppNode): Promise<Observed['batches']> {
   return batches;
 }
 
-async function writeSecondVersion(node: AppNode, { calls }: Deployment): Promise<Observed> {
+async function writeSecondVersion(node: AppNode, { calls }: Deployment, location: string): Promise<Observed> {
   const { cluster, accounts, jobs, journal, db } = node;
   await cluster.upgrade({ timeoutMs: 30_000 });
   await cluster.reconfigureCluster({ electionTimeoutMs: 900 }, { timeoutMs: 30_000 });
@@ -132,8 +129,10 @@ async function writeSecondVersion(node: AppNode, { calls }: Deployment): Promise
   // Reading events gives them positions. The event of `late` has none yet.
   if (db !== undefined) await accounts.events({ after: 0 }).next();
   await reliable(accounts.get('late')).tell.deposit(1);
-  const ids = await writeJobs(node, (call) => waitUntil(call, () => calls.some(({ name }) => name === call)));
+  const hasCalled = (call: string) => waitUntil(call, () => calls.some(({ name }) => name === call));
+  const ids = await writeJobs(node, hasCalled);
   const batches = await writeBatches(node);
+  const shop = await writeShop(withShop(node), location, hasCalled);
 
   const readByKey = async <T>(keys: readonly string[], read: (key: string) => Promise<T>) =>
     Object.fromEntries(await Promise.all(keys.map(async (key) => [key, await read(key)] as const)));
@@ -141,6 +140,7 @@ async function writeSecondVersion(node: AppNode, { calls }: Deployment): Promise
     calls: [...calls],
     lockToken,
     batches,
+    shop,
     epoch: await accounts.get('saved').ask.epoch(),
     reminders: await readByKey(['reminded', 'stateless', 'failed'], (id) => accounts.reminders(id)),
     jobs: await readByKey(ids, async (id) => ({
@@ -179,14 +179,22 @@ const dump = (connectionString: string): string =>
   }).replaceAll(/^\\(un)?restrict .*$/gm, '');
 
 async function write(backend: Backend, location: string): Promise<Fixture> {
-  const first = new Deployment({ backend, location, version: 1, startMs: writtenMs - 3_600_000 });
-  await writeFirstVersion(await first.start('a'));
+  const first = new Deployment({
+    backend,
+    location,
+    version: 1,
+    startMs: writtenMs - 3_600_000,
+    hasShop: true,
+  });
+  const firstNode = await first.start('a');
+  await writeFirstVersion(firstNode);
+  await writeFirstShopVersion(withShop(firstNode));
   await first.stop();
 
-  const second = new Deployment({ backend, location, version: 2, startMs: writtenMs });
+  const second = new Deployment({ backend, location, version: 2, startMs: writtenMs, hasShop: true });
   const node = await second.startAll();
   if (backend === 'raft-cluster') await waitForThreeNodes(node);
-  const observed = await writeSecondVersion(node, second);
+  const observed = await writeSecondVersion(node, second, location);
   if (backend === 'raft-cluster') await forceSnapshots(node);
   // Background writes must finish before the data is copied.
   await sleep(1_000);

@@ -2,93 +2,22 @@
 // `data/write.ts` shows what the data contains. Node clocks are relative to the date in the data, not to the real date.
 // @module-tag long
 
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { reliable } from '@actor/core';
-import pg from 'pg';
-import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { hasPostgres, PostgresServer } from '../../../packages/postgres/test/server.int.ts';
-import { type Call, dayMs, profile } from '../data/application.ts';
-import { type AppNode, type Backend, backends, Deployment, writtenMs } from '../data/deployment.ts';
-import { type Fixture, readFixture, releasesWithData, restoreFiles } from '../data/fixture.ts';
+import { describe, expect, test } from 'vitest';
+import { hasPostgres } from '../../../packages/postgres/test/server.int.ts';
+import { dayMs, profile } from '../data/application.ts';
+import { type Backend, backends } from '../data/deployment.ts';
+import { type Fixture, readFixture, releasesWithData } from '../data/fixture.ts';
+import { eventually, longTimeout, open } from './data-copy.ts';
+import { testOrders, testOutbox, testShopThreeDaysLater, testWallets } from './data-shop.ts';
 
-const longTimeout = { timeoutMs: 50_000 };
-const eventually = (check: () => unknown): Promise<unknown> =>
-  vi.waitFor(check, { timeout: 50_000, interval: 20 });
-
-const root = mkdtempSync(join(tmpdir(), 'released-data-'));
-const server = hasPostgres ? new PostgresServer() : undefined;
-let databases = 0;
-beforeAll(() => server?.start());
-afterAll(async () => {
-  await server?.remove();
-  rmSync(root, { recursive: true });
-});
-
-/** Makes a restored dump look like the database that the release used, as in an upgrade in place. */
-const sameServerSql = `
-  update actor.cluster_head set server = actor.server_history();
-  update actor.event_head set history = actor.server_history()`;
-
-async function runSql(connectionString: string, text: string): Promise<void> {
-  const client = new pg.Client({ connectionString }).on('error', () => {});
-  await client.connect();
-  try {
-    await client.query(text);
-  } finally {
-    await client.end();
-  }
-}
-
-/** Returns the location of a new copy of the data. */
-async function restore(fixture: Fixture, isSameServer: boolean): Promise<string> {
-  if (fixture.sql === undefined || server === undefined) {
-    const dir = mkdtempSync(join(root, 'data-'));
-    restoreFiles(fixture, dir);
-    return dir;
-  }
-  const name = `copy_${(databases += 1)}`;
-  const location = server.connectionString.replace('/postgres?', `/${name}?`);
-  await runSql(server.connectionString, `create database ${name}`);
-  await runSql(location, fixture.sql);
-  if (isSameServer) await runSql(location, sameServerSql);
-  return location;
-}
-
-/** Runs today's nodes on a copy of the fixture for the enclosing suite. */
-function open(fixture: Fixture, backend: Backend, options: { afterMs: number; isSameServer: boolean }) {
-  let deployment: Deployment;
-  let node: AppNode;
-  beforeAll(async () => {
-    const location = await restore(fixture, options.isSameServer);
-    deployment = new Deployment({ backend, location, version: 3, startMs: writtenMs + options.afterMs });
-    node = await deployment.startAll();
-  });
-  afterAll(() => deployment.stop());
-  const callNames = (): string[] => deployment.calls.map(({ name }) => name);
-  return {
-    node: () => node,
-    callNames,
-    /** Waits for a call without sending a message, so only stored timers can have caused it. */
-    waitForCall: async (name: string): Promise<Call | undefined> => {
-      await eventually(() => expect(callNames()).toContain(name));
-      return deployment.calls.find((call) => call.name === name);
-    },
-    read: (id: string) => node.accounts.get(id).ask.read(undefined, longTimeout),
-    job: (id: string) => node.jobs.get(id),
-    result: (id: string) => node.jobs.get(id).result(longTimeout),
-    keyBeforeCrash: (name: string) =>
-      (fixture.observed.calls.find((call) => call.name === name) ?? expect.unreachable()).key,
-  };
-}
-
-function testOneMinuteLater(fixture: Fixture, backend: Backend): void {
+function testOneMinuteLater(fixture: Fixture, backend: Backend, release: string): void {
   const { observed } = fixture;
-  const { node, callNames, waitForCall, read, job, result, keyBeforeCrash } = open(fixture, backend, {
+  const copy = open(fixture, backend, {
     afterMs: 60_000,
     isSameServer: true,
   });
+  const { node, callNames, waitForCall, read, job, result, keyBeforeCrash } = copy;
 
   test('workflow steps that were in progress run again with the same idempotency key', async () => {
     for (const name of [
@@ -237,8 +166,15 @@ function testOneMinuteLater(fixture: Fixture, backend: Backend): void {
     expect(results).toEqual(['one', 'two', 'quick', 'failing', 'hanging']);
   });
 
+  if (observed.shop !== undefined) {
+    testOutbox(copy, observed.shop, backend);
+    testWallets(copy, backend);
+    testOrders(copy, observed.shop);
+  }
+
   test('no completed workflow step runs again, and no timer fires early', () => {
-    const completed = /^(?!new )\S+ (reserve|charge|ship|fast|quick|one|two|undo ship=ship)$|^caught work$/;
+    const completed =
+      /^(?!new |erased )\S+ (reserve|charge|ship|fast|quick|one|two|undo ship=ship)$|^caught work$/;
     const early = /^(reminded|stateless|retrying|timing-out|delayed|schedule)\b/;
     expect(callNames().filter((name) => completed.test(name) || early.test(name))).toEqual([]);
   });
@@ -276,17 +212,21 @@ function testOneMinuteLater(fixture: Fixture, backend: Backend): void {
   });
 
   test('stored events are read in order, followed by new ones', async () => {
+    // Release 7561df54 erased the events of a deleted entity, and later releases retain them.
+    const expected = release === '7561df54' ? [7, 10, 20, 5, 1, 40] : [7, 10, 20, 5, 9, 1, 40];
     const amounts: unknown[] = [];
-    for await (const { event } of node().accounts.events({ after: 0 })) if (amounts.push(event) === 6) break;
-    expect(amounts).toEqual([7, 10, 20, 5, 1, 40]);
+    for await (const { event } of node().accounts.events({ after: 0 }))
+      if (amounts.push(event) === expected.length) break;
+    expect(amounts).toEqual(expected);
   });
 }
 
-function testThreeDaysLater(fixture: Fixture, backend: Backend): void {
-  const { node, callNames, waitForCall, read, job, result, keyBeforeCrash } = open(fixture, backend, {
+function testThreeDaysLater(fixture: Fixture, backend: Backend, release: string): void {
+  const copy = open(fixture, backend, {
     afterMs: 3 * dayMs,
     isSameServer: false,
   });
+  const { node, callNames, waitForCall, read, job, result, keyBeforeCrash } = copy;
 
   test('overdue workflow sleeps, timeouts, retry backoffs and delayed starts fire', async () => {
     for (const name of ['sleeping work', 'timing-out work', 'delayed reserve']) await waitForCall(name);
@@ -325,14 +265,24 @@ function testThreeDaysLater(fixture: Fixture, backend: Backend): void {
 
   test('expired entities and finished workflow runs are deleted, and all others are retained', async () => {
     const { accounts, jobs } = node();
+    // Later releases wake a run that was never started to log its lost messages, and delete it a minute after that.
+    const expired = ['done', 'cancelled', ...(release === '7561df54' ? ['new'] : [])];
     await eventually(async () => expect(await accounts.exists('expiring')).toBe(false));
     await eventually(async () => {
       const { items } = await jobs.find({});
-      expect(items.filter(({ id }) => ['done', 'cancelled', 'new'].includes(id))).toEqual([]);
+      expect(items.filter(({ id }) => expired.includes(id))).toEqual([]);
     });
     expect(await accounts.exists('saved', longTimeout)).toBe(true);
     expect(await job('stuck').status(longTimeout)).toMatchObject({ state: 'stuck' });
   });
+
+  test('an expired message for a run that was never started is dropped', async () => {
+    await job('new').start('waiting', longTimeout);
+    await job('new').tell.approve('bob', longTimeout);
+    expect(await result('new')).toBe('bob');
+  });
+
+  if (fixture.observed.shop !== undefined) testShopThreeDaysLater(copy, fixture.observed.shop);
 }
 
 const cases = releasesWithData().flatMap((release) => backends.map((backend) => ({ release, backend })));
@@ -347,7 +297,7 @@ for (const { release, backend } of cases) {
   ] as const)
     describe(`data of release ${release} on ${backend}`, { concurrent: true, skip }, () => {
       describe(when, { concurrent: false }, () => {
-        tests(fixture, backend);
+        tests(fixture, backend, release);
       });
     });
 }

@@ -1,0 +1,93 @@
+// Restores a stored-data fixture, and runs today's nodes on the copy. Importing this file starts PostgreSQL for the test file.
+
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import pg from 'pg';
+import { afterAll, beforeAll, expect, vi } from 'vitest';
+import { hasPostgres, PostgresServer } from '../../../packages/postgres/test/server.int.ts';
+import type { Call } from '../data/application.ts';
+import { type AppNode, type Backend, Deployment, writtenMs } from '../data/deployment.ts';
+import { type Fixture, restoreFiles } from '../data/fixture.ts';
+
+export const longTimeout = { timeoutMs: 50_000 };
+export const eventually = (check: () => unknown): Promise<unknown> =>
+  vi.waitFor(check, { timeout: 50_000, interval: 20 });
+
+const root = mkdtempSync(join(tmpdir(), 'released-data-'));
+const server = hasPostgres ? new PostgresServer() : undefined;
+let databases = 0;
+beforeAll(() => server?.start());
+afterAll(async () => {
+  await server?.remove();
+  rmSync(root, { recursive: true });
+});
+
+/** Makes a restored dump look like the database that the release used, as in an upgrade in place. */
+const sameServerSql = `
+  update actor.cluster_head set server = actor.server_history();
+  update actor.event_head set history = actor.server_history()`;
+
+async function runSql(connectionString: string, text: string): Promise<void> {
+  const client = new pg.Client({ connectionString }).on('error', () => {});
+  await client.connect();
+  try {
+    await client.query(text);
+  } finally {
+    await client.end();
+  }
+}
+
+/** Returns the location of a new copy of the data. */
+async function restore(fixture: Fixture, isSameServer: boolean): Promise<string> {
+  if (fixture.sql === undefined || server === undefined) {
+    const dir = mkdtempSync(join(root, 'data-'));
+    restoreFiles(fixture, dir);
+    return dir;
+  }
+  const name = `copy_${(databases += 1)}`;
+  const location = server.connectionString.replace('/postgres?', `/${name}?`);
+  await runSql(server.connectionString, `create database ${name}`);
+  await runSql(location, fixture.sql);
+  if (isSameServer) await runSql(location, sameServerSql);
+  return location;
+}
+
+export type OpenCopy = ReturnType<typeof open>;
+
+/** Runs today's nodes on a copy of the fixture for the enclosing suite. */
+export function open(
+  fixture: Fixture,
+  backend: Backend,
+  options: { afterMs: number; isSameServer: boolean },
+) {
+  let deployment: Deployment;
+  let node: AppNode;
+  beforeAll(async () => {
+    const location = await restore(fixture, options.isSameServer);
+    deployment = new Deployment({
+      backend,
+      location,
+      version: 3,
+      startMs: writtenMs + options.afterMs,
+      hasShop: fixture.observed.shop !== undefined,
+    });
+    node = await deployment.startAll();
+  });
+  afterAll(() => deployment.stop());
+  const callNames = (): string[] => deployment.calls.map(({ name }) => name);
+  return {
+    node: () => node,
+    callNames,
+    /** Waits for a call without sending a message, so only stored timers can have caused it. */
+    waitForCall: async (name: string): Promise<Call | undefined> => {
+      await eventually(() => expect(callNames()).toContain(name));
+      return deployment.calls.find((call) => call.name === name);
+    },
+    read: (id: string) => node.accounts.get(id).ask.read(undefined, longTimeout),
+    job: (id: string) => node.jobs.get(id),
+    result: (id: string) => node.jobs.get(id).result(longTimeout),
+    keyBeforeCrash: (name: string) =>
+      (fixture.observed.calls.find((call) => call.name === name) ?? expect.unreachable()).key,
+  };
+}
