@@ -11,6 +11,7 @@ import { ActorError, isActorError, type Logger, type Timer } from '@actor/core';
 import { type MessageContent, messageOf, type QueuedMessage } from '@actor/core/plugin';
 import { changesMaxBytes, type EntityChanges } from './entity-changes.ts';
 import type { MessageCodec } from './message-codec.ts';
+import { OpenDeliveries } from './open-deliveries.ts';
 import { QueuedDelivery } from './queued-delivery.ts';
 import { attemptsMax, countsAsAttempt, isInvalidWorkflowInput, retryDelayMs } from './retry-policy.ts';
 import { type DequeueContext, dequeueHandledMessages } from './settle.ts';
@@ -63,6 +64,7 @@ export class Inbox {
   readonly #sourcesToRead = new Set<string>();
   /** The deliveries that the actor has stashed, each with the function that stops tracking it. */
   readonly #stashed = new Map<QueuedDelivery, () => void>();
+  readonly #open = new OpenDeliveries();
   #isRunning = false;
   #onDeliveryOrIdle: (() => void) | undefined;
   #scheduledRetry: { readonly timer: Timer; readonly atMs: number } | undefined;
@@ -160,10 +162,15 @@ export class Inbox {
       let deliveredCount = 0;
       for (const message of page) {
         if (!acceptsMessages() || this.#stashed.size >= blockedSendersOrStashedMax) break;
+        // An unstashed message may have failed since this page was read.
+        if (this.#open.blocks(message.sender)) blockedSenders.add(message.sender);
         if (skippedIds.has(message.id) || blockedSenders.has(message.sender)) continue;
         const isDue = !this.#retryLater(message, source);
         if (isDue) deliveredCount += 1;
-        if (!isDue || !(await this.#deliver(new QueuedDelivery(message, source, isInOwnStore))))
+        if (
+          !isDue ||
+          !(await this.#deliver(new QueuedDelivery(message, source, isInOwnStore, this.#open.withdrawAfter)))
+        )
           blockedSenders.add(message.sender);
       }
       if (changes.outboxMarkerAfterDeletion !== undefined) await this.#dequeueHandledMessages(source);
@@ -240,10 +247,20 @@ export class Inbox {
     } catch (error) {
       return this.#storeOutcome(delivery, toActorError(error));
     }
-    const untrack = this.#owner.changes.trackDelivery(delivery);
+    const untrack = this.#track(delivery);
     this.#owner.deliver(decoded, delivery);
     this.#onDeliveryOrIdle?.();
     return delivery.handlerReleased.then((error) => this.#onHandlerReleased(delivery, error, untrack));
+  }
+
+  /** Tracks a delivery that is passed to the actor, until the returned function is called. */
+  #track(delivery: QueuedDelivery): () => void {
+    const untrack = this.#owner.changes.trackDelivery(delivery);
+    this.#open.add(delivery);
+    return () => {
+      untrack();
+      this.#open.delete(delivery);
+    };
   }
 
   #onHandlerReleased(

@@ -17,12 +17,20 @@ export class QueuedDelivery extends Delivery {
   readonly #handlerReleased = new LazyResult<ActorError | undefined>();
   #write: LazyResult<WriteResult> | undefined;
   #isStored = false;
+  readonly #onUnconsumed: (delivery: QueuedDelivery) => void;
 
-  constructor(message: QueuedMessage, source: string, isInOwnStore: boolean) {
+  /** @param onUnconsumed - called synchronously if the delivery ends before a write has consumed its message */
+  constructor(
+    message: QueuedMessage,
+    source: string,
+    isInOwnStore: boolean,
+    onUnconsumed: (delivery: QueuedDelivery) => void,
+  ) {
     super(message.id);
     this.message = message;
     this.source = source;
     this.isInOwnStore = isInOwnStore;
+    this.#onUnconsumed = onUnconsumed;
   }
 
   /**
@@ -64,7 +72,9 @@ export class QueuedDelivery extends Delivery {
   }
 
   protected override close(answer: Answer, failure?: ActorError): void {
+    if (this.closed) return;
     super.close(answer, failure);
+    if (!this.#isStored) this.#onUnconsumed(this);
     this.#handlerReleased.settle(failure);
   }
 }

@@ -180,6 +180,45 @@ test('a stashed outbox message stays in the queue without blocking later message
   expect(await storedNotes('to')).toEqual(['ready', 'work']);
 });
 
+test('unstashed outbox messages wait for the retry of an earlier one', async () => {
+  const { simulation, script, send, act, storedNotes } = await open();
+  let isOpen = false;
+  let failures = 1;
+  script.note = (ctx, note) => {
+    if (!isOpen) return ctx.stash();
+    if (note === '2' && failures-- > 0) throw new Error('the service is down');
+    return ctx.state.notes.push(note);
+  };
+  await send('1', '2', '3', '4');
+  await simulation.advance(500);
+  isOpen = true;
+  await act('to', (ctx) => ctx.unstashAll());
+  expect(await storedNotes('to')).toEqual(['1', '2', '3', '4']);
+});
+
+test.each([
+  ['the next message is already in the mailbox', ['work', 'open', 'later']],
+  ["another sender's message comes between them", ['work', 'open', 'other', 'later']],
+])("a sender's new messages wait for the retry of its unstashed one if %s", async (_, notes) => {
+  const { simulation, script, act, storedNotes, pause } = await open();
+  let failures = 1;
+  script.note = async (ctx, note) => {
+    if (note === 'first') return pause(1_000);
+    if (note === 'open') ctx.unstashAll();
+    if (note === 'work') {
+      if (!ctx.state.notes.includes('open')) return ctx.stash();
+      await pause(100);
+      if (failures-- > 0) throw new Error('the service is down');
+    }
+    return ctx.state.notes.push(note);
+  };
+  // While the receiver handles the first message, the others collect in its queue and are read as one page.
+  for (const note of ['first', ...notes])
+    await act(note === 'other' ? 'other' : 'from', (ctx) => ctx.outbox(Box, 'to').tell.note(note));
+  await simulation.advance(10_000);
+  expect(await storedNotes('to')).toEqual([...notes.slice(1, -1), 'work', 'later']);
+});
+
 test('an outbox message takes effect exactly once even if its handler saves twice, does not await its save, or throws after saving', async () => {
   const { script, send, storedNotes } = await open();
   script.note = async (ctx, note) => {
