@@ -12,6 +12,7 @@ export const folderImports = {
     runtime: [],
     async: ['runtime'],
     contract: ['options', 'runtime', 'async'],
+    draft: ['contract'],
     exchange: ['runtime', 'async', 'contract'],
     addresses: ['runtime', 'async', 'contract'],
     kernel: ['options', 'runtime', 'async', 'contract', 'addresses'],

@@ -1,0 +1,183 @@
+// The draft of a Map or a Set. A set is handled as a map whose values are its keys.
+
+import { createCollectionFacade, type Entries } from './collection-facade.ts';
+import {
+  absent,
+  keySlot,
+  type Nesting,
+  nestingInside,
+  Part,
+  type PartBuilder,
+  type PartOwner,
+} from './part.ts';
+import { isObject } from './plain-data.ts';
+import { containerBytes, slotBytes } from './size-bounds.ts';
+
+type Collection = Map<unknown, unknown> | Set<unknown>;
+
+export class CollectionPart extends Part implements Entries {
+  readonly facade: object;
+  readonly #base: Collection;
+  readonly #innerNesting: Nesting;
+  /** Has the current keys, and the values of those that are not in `#slots`. */
+  #source: Collection;
+  /** False while `#source` belongs to a committed tree. */
+  #ownsSource = false;
+  /** The entries that were written, and those whose key or value was handed out as an object. */
+  readonly #slots = new Map<unknown, unknown>();
+  /** The committed key for each object that was handed out as a key. */
+  #committedKeys: Map<unknown, unknown> | undefined;
+
+  constructor(owner: PartOwner, kind: 'map' | 'set', nesting: Nesting, base: object) {
+    super(owner, kind, nesting);
+    this.#base = this.#source = base as Collection;
+    this.#innerNesting = nestingInside(nesting, kind);
+    this.facade = createCollectionFacade(kind, this);
+  }
+
+  size(): number {
+    this.owner.checkOpen();
+    return this.#source.size;
+  }
+
+  has(key: unknown): boolean {
+    this.owner.checkOpen();
+    return this.#source.has(key);
+  }
+
+  get(key: unknown): unknown {
+    this.owner.checkOpen();
+    if (this.kind === 'set') return key;
+    if (this.#slots.has(key)) return this.#slots.get(key);
+    const committed = this.#valueIn(this.#source, key);
+    const value = this.owner.handOut(committed, this.#innerNesting);
+    if (!Object.is(value, committed)) this.#slots.set(key, value);
+    return value;
+  }
+
+  set(key: unknown, value: unknown): void {
+    this.owner.beginWrite();
+    if (!this.#source.has(key)) this.#put(this.#ownSource(), key, value);
+    this.#slots.set(key, value);
+    if (isObject(key) || isObject(value)) this.owner.noteAssigned(this, key);
+  }
+
+  delete(key: unknown): boolean {
+    this.owner.beginWrite();
+    this.#slots.delete(key);
+    return this.#source.has(key) && this.#ownSource().delete(key);
+  }
+
+  clear(): void {
+    this.owner.beginWrite();
+    if (this.#ownsSource) this.#source.clear();
+    else this.#source = this.#create();
+    this.#ownsSource = true;
+    this.#slots.clear();
+  }
+
+  iterate<T>(select: (key: unknown) => T): IterableIterator<T> {
+    this.owner.checkOpen();
+    // An iterator must see later writes, so it needs the collection that they will go to.
+    return this.#select(this.#ownSource().keys(), select);
+  }
+
+  *#select<T>(keys: Iterable<unknown>, select: (key: unknown) => T): IterableIterator<T> {
+    this.owner.checkOpen();
+    for (const key of keys) {
+      yield select(key);
+      this.owner.checkOpen();
+    }
+  }
+
+  content(): object {
+    this.owner.checkOpen();
+    if (this.kind === 'set' || this.#slots.size === 0) return this.#source;
+    return new Map([...(this.#source as Map<unknown, unknown>), ...this.#slots]);
+  }
+
+  adoptSlot(key: unknown, adopt: (value: unknown) => unknown): void {
+    if (!this.#slots.has(key)) return;
+    const value = this.#slots.get(key);
+    const adoptedKey = adopt(key);
+    this.#slots.delete(key);
+    this.#slots.set(adoptedKey, this.kind === 'set' ? adoptedKey : adopt(value));
+    if (Object.is(adoptedKey, key)) return;
+    // A key can't be replaced in place, so the entries are inserted again to keep their order.
+    const entries = [...this.#source.entries()];
+    this.#source.clear();
+    for (const [one, held] of entries) this.#put(this.#source, one === key ? adoptedKey : one, held);
+  }
+
+  build(builder: PartBuilder): object {
+    const built = new Map<unknown, readonly [key: unknown, value: unknown]>();
+    let hasChanged = false;
+    let hasObjectKeys = false;
+    for (const [key, value] of this.#slots) {
+      const committedKey = this.#committedKeys?.get(key) ?? key;
+      const isOld = this.#base.has(committedKey);
+      const before = isOld ? this.#valueIn(this.#base, committedKey) : absent;
+      const newKey = builder.buildSlot(keySlot, key, isOld ? committedKey : absent, this.#innerNesting);
+      const after = this.kind === 'set' ? newKey : builder.buildSlot(key, value, before, this.#innerNesting);
+      built.set(key, [newKey, after]);
+      hasObjectKeys ||= isObject(key);
+      if (Object.is(after, before) && Object.is(newKey, committedKey)) continue;
+      hasChanged = true;
+      builder.grow(slotBytes);
+    }
+    if (!hasChanged && this.#hasCommittedKeys()) return this.#base;
+    builder.grow(containerBytes);
+    if (hasObjectKeys) {
+      const result = this.#create();
+      for (const entry of this.#source.entries()) this.#put(result, ...(built.get(entry[0]) ?? entry));
+      return result;
+    }
+    // The source moves into the new tree, which saves a copy. `#slots` still hides the built values.
+    const result = this.#ownsSource ? this.#source : this.#copySource();
+    this.#ownsSource = false;
+    for (const [key, value] of built.values()) this.#put(result, key, value);
+    return result;
+  }
+
+  #hasCommittedKeys(): boolean {
+    if (this.#source === this.#base) return true;
+    if (this.#source.size !== this.#base.size) return false;
+    const committed = this.#base.keys();
+    for (const key of this.#source.keys())
+      if (!Object.is(this.#committedKeys?.get(key) ?? key, committed.next().value)) return false;
+    return true;
+  }
+
+  /** Returns a source that may be changed. Its keys are those that the handler sees. */
+  #ownSource(): Collection {
+    if (this.#ownsSource) return this.#source;
+    const source = this.#source;
+    const copy = this.#create();
+    for (const [committedKey, committed] of source.entries()) {
+      const key = this.owner.handOut(committedKey, this.#innerNesting);
+      this.#put(copy, key, committed);
+      if (Object.is(key, committedKey)) continue;
+      (this.#committedKeys ??= new Map()).set(key, committedKey);
+      this.#slots.set(key, this.kind === 'set' ? key : this.owner.handOut(committed, this.#innerNesting));
+    }
+    this.#ownsSource = true;
+    return (this.#source = copy);
+  }
+
+  #create(): Collection {
+    return this.kind === 'map' ? new Map() : new Set();
+  }
+
+  #copySource(): Collection {
+    return this.kind === 'map' ? new Map(this.#source as Map<unknown, unknown>) : new Set(this.#source);
+  }
+
+  #valueIn(collection: Collection, key: unknown): unknown {
+    return this.kind === 'map' ? (collection as Map<unknown, unknown>).get(key) : key;
+  }
+
+  #put(collection: Collection, key: unknown, value: unknown): void {
+    if (this.kind === 'map') (collection as Map<unknown, unknown>).set(key, value);
+    else (collection as Set<unknown>).add(key);
+  }
+}

@@ -1,0 +1,182 @@
+// The state as one transaction sees it. The committed state is a tree that is never changed: a draft records
+// changes beside it, and `finish` returns a new tree that shares the unchanged parts.
+//
+// `immer` and `mutative` work the same way, but a change to a date or to bytes reaches their committed state,
+// `console.log` prints their internals, and their maps and sets fail `assert.deepStrictEqual`.
+
+import { ActorError } from '../errors.ts';
+import { CollectionPart } from './collection-part.ts';
+import { absent, type Nesting, partOf, type SlotHolder } from './part.ts';
+import { copyExcept } from './plain-copy.ts';
+import { copyLeaf, dataKind, isObject, isSameLeaf } from './plain-data.ts';
+import { RecordPart } from './record-part.ts';
+import { type BuildSource, StateBuilder } from './state-builder.ts';
+
+/** The nesting of an adopted value. It matches no place in a tree, so the value is built as a new one. */
+const adoptedNesting: Nesting = '+';
+
+/** Returns the error for any use of a transaction's state or context after its handler has ended. */
+export function endedError(): ActorError {
+  return new ActorError(
+    'ACTOR_CONFIG_INVALID',
+    'The handler has ended, so its context and state can no longer be used. To keep a value, copy it with ' +
+      'ctx.copy() in the handler. To change the state later, send the entity a message.',
+  );
+}
+
+/**
+ * Returns a deep copy that can be committed.
+ * @param rootName - the name with which the path in an error starts
+ * @throws ACTOR_NOT_SERIALIZABLE if the value is not plain data.
+ */
+export function toState(value: unknown, rootName = 'state'): unknown {
+  return new StateBuilder(rootName).buildRoot(value, absent);
+}
+
+export class Draft implements BuildSource, SlotHolder {
+  isClosed = false;
+  readonly #base: unknown;
+  readonly #readOnlyReason: string | undefined;
+  #state: unknown = absent;
+  #isWritable: boolean;
+  /** False until something is written, or a leaf is handed out. */
+  #mayHaveChanged = false;
+  #committedOpaques: Set<unknown> | undefined;
+  /** In a read-only draft: the leaves that were handed out, each with the content that it must still have. */
+  #expectedLeaves: Map<object, object> | undefined;
+  /** In a read-only draft: the slots that have received an object in the current `allowWrites`. */
+  #assigned: [holder: SlotHolder, key: unknown][] | undefined;
+
+  /** @param readOnlyReason - if given, a write outside `allowWrites` throws an error with this message */
+  constructor(base: unknown, readOnlyReason?: string) {
+    this.#base = base;
+    this.#readOnlyReason = readOnlyReason;
+    this.#isWritable = readOnlyReason === undefined;
+  }
+
+  get state(): unknown {
+    this.checkOpen();
+    if (this.#state === absent) this.#state = this.handOut(this.#base, '');
+    return this.#state;
+  }
+
+  set state(value: unknown) {
+    this.beginWrite();
+    this.#state = value;
+    this.noteAssigned(this, undefined);
+  }
+
+  /**
+   * Lets the synchronous `body` write to a read-only draft. The objects that it puts into the state are copied
+   * when it ends, because a later write to them could not be detected. If it throws, its writes remain.
+   */
+  allowWrites<T>(body: () => T): T {
+    this.checkOpen();
+    if (this.#isWritable) return body();
+    this.#checkLeaves();
+    const assigned = (this.#assigned = []) as [SlotHolder, unknown][];
+    this.#isWritable = true;
+    try {
+      return body();
+    } finally {
+      this.#isWritable = false;
+      for (const [leaf, expected] of this.#expectedLeaves ?? [])
+        if (!isSameLeaf(leaf, expected)) this.#expectedLeaves?.set(leaf, copyLeaf(leaf));
+      for (const [holder, key] of assigned) holder.adoptSlot(key, (value) => this.#adopt(value));
+    }
+  }
+
+  /**
+   * Returns the next committed state, which is the base if nothing has changed. The draft stays open.
+   *
+   * `growthBytes` is an upper bound for the growth of the encoded state, or Infinity if only the encoder can
+   * tell whether the state is storable.
+   * @throws ACTOR_NOT_SERIALIZABLE if the handler has put anything but plain data into the state.
+   */
+  finish(): { state: unknown; growthBytes: number } {
+    this.checkOpen();
+    if (!this.#mayHaveChanged) return { state: this.#base, growthBytes: 0 };
+    if (!this.#isWritable) this.#checkLeaves();
+    const builder = new StateBuilder('state', this);
+    const state = builder.buildRoot(this.#state, this.#base);
+    return { state, growthBytes: Object.is(state, this.#base) ? 0 : builder.growthBytes };
+  }
+
+  /** Makes every later use of the draft, or of a container that was read from it, throw `endedError()`. */
+  close(): void {
+    this.isClosed = true;
+  }
+
+  // The remaining public methods are for the draft's parts and its builder.
+
+  checkOpen(): void {
+    if (this.isClosed) throw endedError();
+  }
+
+  beginWrite(): void {
+    this.checkOpen();
+    if (!this.#isWritable) throw this.#readOnlyError();
+    this.#mayHaveChanged = true;
+  }
+
+  handOut(value: unknown, nesting: Nesting): unknown {
+    if (!isObject(value) && typeof value !== 'function') return value;
+    const isAdopted = nesting.startsWith(adoptedNesting);
+    if (isAdopted && this.#isGuarded(value)) return value;
+    const kind = typeof value === 'function' ? 'opaque' : dataKind(value);
+    switch (kind) {
+      case 'object':
+      case 'array':
+        return new RecordPart(this, kind, nesting, value).facade;
+      case 'map':
+      case 'set':
+        return new CollectionPart(this, kind, nesting, value).facade;
+      case 'leaf': {
+        const copy = copyLeaf(value);
+        this.#mayHaveChanged = true;
+        if (this.#readOnlyReason !== undefined) (this.#expectedLeaves ??= new Map()).set(copy, value);
+        return copy;
+      }
+      case 'opaque':
+        if (!isAdopted) (this.#committedOpaques ??= new Set()).add(value);
+        return value;
+      case 'ref':
+        return value;
+    }
+  }
+
+  isCommittedOpaque(value: unknown): boolean {
+    return this.#committedOpaques?.has(value) === true;
+  }
+
+  noteAssigned(holder: SlotHolder, key: unknown): void {
+    this.#assigned?.push([holder, key]);
+  }
+
+  adoptSlot(_key: unknown, adopt: (value: unknown) => unknown): void {
+    this.#state = adopt(this.#state);
+  }
+
+  /** Returns a guarded copy of an object that belongs to the application. */
+  #adopt(value: unknown): unknown {
+    if (!isObject(value) || this.#isGuarded(value)) return value;
+    return this.handOut(
+      copyExcept(value, (one) => this.#isGuarded(one)),
+      adoptedNesting,
+    );
+  }
+
+  /** Returns true if this draft detects writes to the object. */
+  #isGuarded(value: object): boolean {
+    return partOf(value)?.owner === this || this.#expectedLeaves?.has(value) === true;
+  }
+
+  #checkLeaves(): void {
+    for (const [leaf, expected] of this.#expectedLeaves ?? [])
+      if (!isSameLeaf(leaf, expected)) throw this.#readOnlyError();
+  }
+
+  #readOnlyError(): ActorError {
+    return new ActorError('ACTOR_CONFIG_INVALID', this.#readOnlyReason ?? '');
+  }
+}

@@ -1,0 +1,85 @@
+// Defines a part: the draft of one container of the committed state. Each read of a container's slot gets its
+// own part, so a part knows its committed value but not its parent.
+
+import { type ContainerKind, isObject } from './plain-data.ts';
+
+/** The key under which a facade returns its part. */
+export const partKey: unique symbol = Symbol('draft');
+export const inspectKey: unique symbol = Symbol.for('nodejs.util.inspect.custom');
+/** Stands for the committed value of a slot that the committed state doesn't have. */
+export const absent: unique symbol = Symbol('absent');
+/** Stands for the key of a slot that is itself a key of a map or a member of a set. */
+export const keySlot: unique symbol = Symbol('key');
+
+/**
+ * The containers around a value, with one letter for each. The encoders count their depth differently, so a
+ * committed value is known to be storable only at the nesting where it was found.
+ */
+export type Nesting = string;
+export const nestingInside = (nesting: Nesting, kind: ContainerKind): Nesting =>
+  nesting + (kind === 'map' ? 'm' : kind === 'set' ? 's' : 'o');
+
+/** What the parts of one draft share. */
+export interface PartOwner {
+  readonly isClosed: boolean;
+  /** Throws if the draft is closed. */
+  checkOpen(): void;
+  /** Throws if the draft is closed or read-only. A part calls it before each write. */
+  beginWrite(): void;
+  /** Returns what the handler gets for a committed value: a facade, a copy of a leaf, or the value itself. */
+  handOut(value: unknown, nesting: Nesting): unknown;
+  /** Reports that the handler has put an object into a slot. */
+  noteAssigned(holder: SlotHolder, key: unknown): void;
+}
+
+export interface SlotHolder {
+  /** Replaces the objects in a slot with what `adopt` returns for them. */
+  adoptSlot(key: unknown, adopt: (value: unknown) => unknown): void;
+}
+
+/** What a part needs in order to build its next committed value. */
+export interface PartBuilder {
+  /** Returns the next committed value of a slot, which is `before` if the slot is unchanged. */
+  buildSlot(key: unknown, value: unknown, before: unknown, nesting: Nesting): unknown;
+  /** Returns the indexes that an array lacks. Rejects a sparse array that is too long to be filled. */
+  findHoles(items: readonly unknown[]): readonly number[];
+  grow(bytes: number): void;
+  /** Throws ACTOR_NOT_SERIALIZABLE for the part that is being built. */
+  reject(why: string): never;
+}
+
+export abstract class Part implements SlotHolder {
+  /** The object that the handler sees. */
+  abstract readonly facade: object;
+  readonly owner: PartOwner;
+  readonly kind: ContainerKind;
+  readonly nesting: Nesting;
+  /** The last builder that has put this part into its tree. */
+  placedBy: PartBuilder | undefined;
+
+  constructor(owner: PartOwner, kind: ContainerKind, nesting: Nesting) {
+    this.owner = owner;
+    this.kind = kind;
+    this.nesting = nesting;
+  }
+
+  /** Returns the current content as an ordinary container. It may hold committed values, so it is read-only. */
+  abstract content(): object;
+  /** Returns the next committed value, which is the previous one if nothing has changed. */
+  abstract build(builder: PartBuilder): object;
+  abstract adoptSlot(key: unknown, adopt: (value: unknown) => unknown): void;
+}
+
+/** Returns the part behind a facade, even if its draft is closed. */
+export function partOf(value: unknown): Part | undefined {
+  if (!isObject(value)) return undefined;
+  const part = (value as { readonly [partKey]?: unknown })[partKey];
+  return part instanceof Part && part.facade === value ? part : undefined;
+}
+
+/** Tells `util.inspect` what to show for a facade. */
+export function inspectFacade(this: unknown): unknown {
+  const part = partOf(this);
+  if (part === undefined) return this;
+  return part.owner.isClosed ? '[state of a handler that has ended]' : part.content();
+}

@@ -1,0 +1,76 @@
+// Copies values that leave a transaction, so that they stay usable after its draft is closed. Anything that is
+// not plain data is passed by reference. Nothing here recurses, so cycles and any depth are safe.
+
+import { partOf } from './part.ts';
+import { copyLeaf, dataKind, type Fields, isObject, setField } from './plain-data.ts';
+
+/** Returns a deep copy in which each draft is replaced with its current content. */
+export function plainCopy<T>(value: T): T {
+  return isObject(value) ? (copyExcept(value) as T) : value;
+}
+
+/** Replaces the drafts in a value with plain copies. Only the containers that lead to a draft are copied. */
+export function withoutDrafts<T>(value: T): T {
+  if (!isObject(value)) return value;
+  const holdersByObject = new Map<object, object[]>([[value, []]]);
+  const leadsToDraft = new Set<object>();
+  for (const holder of holdersByObject.keys()) {
+    if (partOf(holder) !== undefined) {
+      leadsToDraft.add(holder);
+      continue;
+    }
+    for (const child of childrenOf(holder)) {
+      if (!isObject(child)) continue;
+      const holders = holdersByObject.get(child);
+      if (holders === undefined) holdersByObject.set(child, [holder]);
+      else holders.push(holder);
+    }
+  }
+  if (leadsToDraft.size === 0) return value;
+  for (const one of leadsToDraft)
+    for (const holder of holdersByObject.get(one) ?? []) leadsToDraft.add(holder);
+  return copyExcept(value, (one) => holdersByObject.has(one) && !leadsToDraft.has(one)) as T;
+}
+
+function childrenOf(value: object): Iterable<unknown> {
+  const kind = dataKind(value);
+  if (kind === 'object' || kind === 'array') return Object.values(value) as unknown[];
+  if (kind === 'map') return [...(value as Map<unknown, unknown>)].flat();
+  return kind === 'set' ? (value as Set<unknown>) : [];
+}
+
+/** Returns a deep copy that has the original of each object for which `isKept` returns true. */
+export function copyExcept(root: object, isKept?: (value: object) => boolean): unknown {
+  const copies = new Map<object, object>();
+  /** The containers whose copies are still empty. */
+  const unfilled: [content: object, copy: object][] = [];
+  const copyOf = (value: unknown): unknown => {
+    if (!isObject(value) || isKept?.(value) === true) return value;
+    let copy = copies.get(value);
+    if (copy !== undefined) return copy;
+    const content = partOf(value)?.content() ?? value;
+    const kind = dataKind(content);
+    if (kind === 'ref' || kind === 'opaque') return value;
+    if (kind === 'leaf') copy = copyLeaf(content);
+    else {
+      copy = kind === 'object' ? {} : kind === 'array' ? [] : kind === 'map' ? new Map() : new Set();
+      unfilled.push([content, copy]);
+    }
+    copies.set(value, copy);
+    return copy;
+  };
+  const result = copyOf(root);
+  for (let next = unfilled.pop(); next !== undefined; next = unfilled.pop()) fill(next[0], next[1], copyOf);
+  return result;
+}
+
+function fill(content: object, copy: object, copyOf: (value: unknown) => unknown): void {
+  if (Array.isArray(copy)) {
+    (content as unknown[]).forEach((item, at) => (copy[at] = copyOf(item)));
+    copy.length = (content as unknown[]).length;
+  } else if (copy instanceof Map) {
+    for (const [key, value] of content as Map<unknown, unknown>) copy.set(copyOf(key), copyOf(value));
+  } else if (copy instanceof Set) {
+    for (const member of content as Set<unknown>) copy.add(copyOf(member));
+  } else for (const key of Object.keys(content)) setField(copy, key, copyOf((content as Fields)[key]));
+}

@@ -1,0 +1,191 @@
+// Builds a committed tree from the values that a handler has left in a draft. One pass validates them, copies
+// them and adds up their size. A committed part is reused at most once, and only at its old nesting, so it
+// adds neither size nor depth. Anywhere else it is copied like a new value.
+
+import { typeTag } from '../contract/object-kind.ts';
+import { ActorError, isActorError } from '../errors.ts';
+import { messageOf } from '../thrown.ts';
+import {
+  absent,
+  keySlot,
+  type Nesting,
+  nestingInside,
+  type PartBuilder,
+  partOf,
+  type PartOwner,
+} from './part.ts';
+import {
+  type ContainerKind,
+  copyLeaf,
+  dataKind,
+  type Fields,
+  isObject,
+  isSameLeaf,
+  setField,
+} from './plain-data.ts';
+import {
+  containerBytes,
+  keysBytes,
+  leafBytes,
+  primitiveBytes,
+  safeDepthMax,
+  slotBytes,
+  valuesMax,
+} from './size-bounds.ts';
+
+/** Keeps the recursion within the call stack. */
+const depthMax = 500;
+
+/** The draft that is being finished. */
+export interface BuildSource extends PartOwner {
+  /** Returns true for a value that is not plain data, but was read from the committed state. */
+  isCommittedOpaque(value: unknown): boolean;
+}
+
+export class StateBuilder implements PartBuilder {
+  growthBytes = 0;
+  readonly #rootName: string;
+  readonly #source: BuildSource | undefined;
+  /** The containers around the current value, and the key that leads on from each. */
+  readonly #ancestors: object[] = [];
+  readonly #keys: unknown[] = [];
+
+  constructor(rootName: string, source?: BuildSource) {
+    this.#rootName = rootName;
+    this.#source = source;
+  }
+
+  /** Returns the tree for `value`, which replaces `before`. */
+  buildRoot(value: unknown, before: unknown): unknown {
+    try {
+      return this.#build(value, before, '');
+    } catch (error) {
+      if (isActorError(error)) throw error;
+      return this.reject(`reading it failed: ${messageOf(error)}`, error);
+    }
+  }
+
+  buildSlot(key: unknown, value: unknown, before: unknown, nesting: Nesting): unknown {
+    this.#keys.push(key);
+    const after = this.#build(value, before, nesting);
+    this.#keys.pop();
+    if (nesting.length > safeDepthMax && !Object.is(after, before)) this.grow(Infinity);
+    return after;
+  }
+
+  findHoles(items: readonly unknown[]): readonly number[] {
+    const holes: number[] = [];
+    for (let at = 0; at < items.length; at += 1) {
+      if (items[at] !== undefined || at in items) continue;
+      if (items.length >= valuesMax) this.reject(`it is a sparse array of length ${items.length}; use a Map`);
+      holes.push(at);
+    }
+    return holes;
+  }
+
+  grow(bytes: number): void {
+    this.growthBytes += bytes;
+  }
+
+  reject(why: string, cause?: unknown): never {
+    const steps = this.#keys.map((key, at) => describeStep(this.#ancestors[at] as object, key));
+    const path = this.#rootName + steps.join('');
+    throw new ActorError('ACTOR_NOT_SERIALIZABLE', `${path} can't be stored: ${why}.`, {
+      details: { path },
+      ...(cause !== undefined && { cause }),
+    });
+  }
+
+  #build(value: unknown, before: unknown, nesting: Nesting): unknown {
+    if (Object.is(value, before)) return before;
+    if (typeof value === 'symbol') this.reject('it is a symbol');
+    if (typeof value === 'function') return this.#keepOpaque(value);
+    if (!isObject(value)) {
+      this.grow(primitiveBytes(value));
+      return value;
+    }
+    const part = partOf(value);
+    part?.owner.checkOpen();
+    const kind = part?.kind ?? dataKind(value);
+    if (kind === 'opaque') return this.#keepOpaque(value);
+    if (kind === 'ref') {
+      this.grow(Infinity);
+      return value;
+    }
+    if (kind === 'leaf') {
+      if (isSameLeaf(value, before)) return before;
+      this.grow(leafBytes(value));
+      return copyLeaf(value);
+    }
+    if (this.#ancestors.includes(value)) this.reject('it contains itself');
+    if (this.#ancestors.push(value) > depthMax) this.reject(`it nests deeper than ${depthMax}`);
+    const isReused =
+      part !== undefined && part.owner === this.#source && part.nesting === nesting && part.placedBy !== this;
+    if (isReused) part.placedBy = this;
+    const result = isReused ? part.build(this) : this.#copy(value, kind, nestingInside(nesting, kind));
+    this.#ancestors.pop();
+    return result;
+  }
+
+  #keepOpaque(value: object): object {
+    if (this.#source?.isCommittedOpaque(value) !== true) this.reject(describeOpaque(value));
+    this.grow(Infinity);
+    return value;
+  }
+
+  #copy(container: object, kind: ContainerKind, nesting: Nesting): object {
+    const copySlot = (key: unknown, value: unknown): unknown => {
+      this.grow(slotBytes);
+      return this.buildSlot(key, value, absent, nesting);
+    };
+    this.grow(containerBytes);
+    switch (kind) {
+      case 'object': {
+        const copy = {};
+        const keys = Object.keys(container);
+        this.grow(keysBytes(keys));
+        for (const key of keys) setField(copy, key, copySlot(key, this.#readField(container, key)));
+        return copy;
+      }
+      case 'array': {
+        const items = container as readonly unknown[];
+        if (items.length >= valuesMax) this.findHoles(items);
+        const copy: unknown[] = [];
+        for (let at = 0; at < items.length; at += 1) copy.push(copySlot(at, items[at]));
+        return copy;
+      }
+      case 'map': {
+        const copy = new Map<unknown, unknown>();
+        for (const [key, value] of container as Map<unknown, unknown>)
+          copy.set(copySlot(keySlot, key), copySlot(key, value));
+        return copy;
+      }
+      case 'set':
+        return new Set(Array.from(container as Set<unknown>, (member) => copySlot(keySlot, member)));
+    }
+  }
+
+  /** Reads a field with its key on the path, because a getter may throw. */
+  #readField(fields: object, key: string): unknown {
+    this.#keys.push(key);
+    const value = (fields as Fields)[key];
+    this.#keys.pop();
+    return value;
+  }
+}
+
+function describeStep(container: object, key: unknown): string {
+  const kind = dataKind(container);
+  if (kind === 'array') return `[${String(key)}]`;
+  if (kind === 'set') return '.values()';
+  if (kind !== 'map') return `.${String(key)}`;
+  return key === keySlot ? '.keys()' : `.get(${typeof key === 'string' ? JSON.stringify(key) : typeof key})`;
+}
+
+function describeOpaque(value: object): string {
+  if ('then' in value && typeof value.then === 'function') return 'it is a promise; await it first';
+  const { constructor } = value;
+  const className = (typeof constructor === 'function' && constructor.name) || typeTag(value);
+  const what = typeof value === 'function' ? 'a function' : `an instance of ${className}`;
+  return `it is ${what}; use plain data instead, or put what should not be saved into \`local\``;
+}
