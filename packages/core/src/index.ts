@@ -3,6 +3,8 @@
 export * from './contract/actor.ts';
 export type { ClusterContext, EntityHandle } from './contract/cluster-context.ts';
 export { type DeadLetter, type DeadLetterReason, isOutcomeUnknown } from './contract/dead-letter.ts';
+export type * from './contract/durable.ts';
+export { durable } from './durable/durable.ts';
 export {
   type Entity,
   entity,

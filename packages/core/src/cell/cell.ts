@@ -17,6 +17,7 @@ import { Envelope, type Headers, receiptOf } from '../contract/envelope.ts';
 import type { ActorRef, SendResult } from '../contract/ref.ts';
 import type { StopReason } from '../contract/event.ts';
 import {
+  handlerCancelledError,
   leaseLostError,
   notAChildError,
   stopTimeoutError,
@@ -55,7 +56,7 @@ import { ViewedContext } from './viewed-context.ts';
 export const cellFactory: unique symbol = Symbol('cell factory');
 
 export class Cell extends Receiver implements ContextOwner, RunSignals {
-  declare private behaviour: Behaviour;
+  declare protected behaviour: Behaviour;
 
   constructor(init: CellInit) {
     super(init);
@@ -149,7 +150,7 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
     return true;
   }
 
-  private handle(mailbox: Mailbox, method: Method): void {
+  protected handle(mailbox: Mailbox, method: Method): void {
     const { reply } = mailbox;
     const { context } = this;
     const entry = this.behaviour.entryFor(method);
@@ -163,7 +164,6 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
       this.handleWithoutHandler(mailbox, method);
       return;
     }
-    const { counts, returnsPromise: knownAsync } = entry;
     let { payload } = mailbox;
     if (
       entry.method.payload !== undefined &&
@@ -180,14 +180,26 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
     }
     if (reply !== undefined) {
       const isReliable = reply.kind === 'ask' && reply.key !== undefined && reply.isQueued !== true;
-      if (isReliable && this.deduplicate(mailbox, context, counts)) return;
+      if (isReliable && this.deduplicate(mailbox, context, entry.counts)) return;
       reply.stage = 'started';
       if (reply.kind === 'stream') {
         this.serveStream(mailbox.releaseCurrent(), reply, entry, payload, context);
         return;
       }
-      if (reply.isQueued === true) this.unitOfWork().openForQueuedMessage();
     }
+    this.invokeHandler(mailbox, entry, payload, context);
+  }
+
+  /** Runs the handler of the current tell or ask, and completes the message when the handler has ended. */
+  protected invokeHandler(
+    mailbox: Mailbox,
+    entry: HandlerEntry,
+    payload: unknown,
+    context: CellContext,
+  ): void {
+    const { reply } = mailbox;
+    const { counts, returnsPromise: knownAsync } = entry;
+    if (reply?.kind === 'ask' && reply.isQueued === true) this.unitOfWork().openForQueuedMessage();
     this.beginInvocation();
     const stopTiming =
       counts.ok < counts.nextSampleAtOkCount ? undefined : this.kernel.meter?.startTiming(counts);
@@ -197,7 +209,7 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
     try {
       // The handler of a reliable message always gets an async context. `ctx.save()` uses that context to
       // find the message's deduplication key, which it stores with the state.
-      const runsAsync = knownAsync === true || reply?.key !== undefined;
+      const runsAsync = knownAsync === true || (reply?.kind === 'ask' && reply.key !== undefined);
       if (runsAsync || knownAsync === undefined)
         handlerContext = context.boundTo(new MessageScope(this, this.runId, mailbox));
       else if (!context.isBoundTo(mailbox)) handlerContext = this.context = context.forSender(mailbox);
@@ -236,14 +248,14 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
     const { receipt, reply } = mailbox;
     if (receipt === undefined || reply === undefined) return false;
     const found =
-      context.hasDeduplicationKey(receipt) ||
+      this.hasHandled(context, receipt) ||
       this.ownership?.keeper?.findReceipt?.(receipt, (max) =>
         mailbox.peekRequests(max).flatMap((next) => receiptOf(next.method, next.reply) ?? []),
       );
     if (found === undefined || found === false) return false;
     if (found === true) {
       reply.stage = 'started';
-      this.onHandlerSuccess(mailbox, counts, undefined, true);
+      this.acknowledgeDuplicate(mailbox, counts);
       return true;
     }
     const envelope = mailbox.releaseCurrent();
@@ -256,6 +268,15 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
       reply.reject(found);
     }
     return true;
+  }
+
+  /** Returns true if the actor has this deduplication key in memory. */
+  protected hasHandled(context: CellContext, receipt: string): boolean {
+    return context.hasDeduplicationKey(receipt);
+  }
+
+  protected acknowledgeDuplicate(mailbox: Mailbox, counts: MessageCounts): void {
+    this.onHandlerSuccess(mailbox, counts, undefined, true);
   }
 
   // Waits for an asynchronous handler and then completes its message. This is a separate method because a
@@ -333,7 +354,7 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
     if (mailbox.method !== undefined) this.handle(mailbox, method);
   }
 
-  private wrapHandler(
+  protected wrapHandler(
     message: Envelope | Mailbox,
     handler: Handler,
     payload: unknown,
@@ -409,16 +430,7 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
       counts[outcomeOf(error, wasCancelled)] += 1;
       const { address } = this;
       if (!isHeld) reply?.reject(leaseLostError(address, 'unknown'));
-      // `ctx.signal` aborts when the caller gives up, or when the actor stops or restarts. A caller that gave
-      // up ignores this error, so the error only needs to describe a stop or restart.
-      else if (wasCancelled)
-        reply?.reject(
-          terminatedError(
-            address,
-            'cancelled the handler because the actor is stopping or restarting',
-            'unknown',
-          ),
-        );
+      else if (wasCancelled) reply?.reject(handlerCancelledError(address));
       else reply?.reject(toCallerError(address, method?.name ?? '', error));
     }
     this.endInvocation();
@@ -462,8 +474,13 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
     const views = this.lazyFields?.views;
     const touch = views && ((): void => views.touch());
     streams.serve(envelope, { sink, counts, onValue: touch, onEnd: touch }, (run) =>
-      this.wrapHandler(envelope, handler, payload, rootContext.boundTo(run)),
+      this.wrapHandler(envelope, this.streamHandlerOf(handler), payload, rootContext.boundTo(run)),
     );
+  }
+
+  /** Returns the function that receives a stream's context and payload. */
+  protected streamHandlerOf(handler: Handler): Handler {
+    return handler;
   }
 
   protected override endStreams(reason: StopReason): void {
@@ -532,15 +549,9 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
   spawnEntity(actor: Actor, args: unknown, ownership: Tenure): Cell {
     const { kernel } = this;
     if (this.isStoppingOrStopped) throw terminatedError(kernel.origin, 'stops');
-    const cell = new Cell({
-      kernel,
-      blueprint: this.blueprint.cache.of(actor),
-      parent: this,
-      name: undefined,
-      args,
-      supervise: undefined,
-      ownership,
-    });
+    const blueprint = this.blueprint.cache.of(actor);
+    const init = { kernel, blueprint, parent: this, name: undefined, args, supervise: undefined, ownership };
+    const cell = createCell(actor, init);
     this.addChild(cell);
     return cell;
   }
@@ -553,9 +564,7 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
     const { name, args, supervise } = options ?? {};
     if (name !== undefined) requireAvailableName(name, this);
     const blueprint = this.blueprint.cache.of(actor);
-    const init: CellInit = { kernel, blueprint, parent: this, name, args, supervise };
-    const factory = (actor as { readonly [cellFactory]?: (init: CellInit) => Cell })[cellFactory];
-    const cell = factory?.(init) ?? new Cell(init);
+    const cell = createCell(actor, { kernel, blueprint, parent: this, name, args, supervise });
     this.addChild(cell);
     return cell;
   }
@@ -569,4 +578,9 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
     this.context = hasStartHook ? new CellContext(this) : CellContext.createUnboundRoot(this);
     return this.context;
   }
+}
+
+function createCell(actor: Actor, init: CellInit): Cell {
+  const factory = (actor as { readonly [cellFactory]?: (init: CellInit) => Cell })[cellFactory];
+  return factory?.(init) ?? new Cell(init);
 }

@@ -33,6 +33,8 @@ interface MessageFailure extends FailureCircumstances {
   readonly message?: string | undefined;
 }
 
+export type Hook = 'onStart' | 'onStop' | 'onTerminated';
+
 /** The constructor arguments of a cell. */
 export interface CellInit {
   readonly kernel: Kernel;
@@ -189,7 +191,7 @@ export abstract class Lifecycle extends Committer {
   private runOnStart(context: CellContext): void {
     const { definition } = this.blueprint;
     this.invokeCallback(
-      () => definition.onStart?.(context),
+      () => this.callHook('onStart', context),
       isAsync(definition.onStart),
       (failure) => {
         if (failure === undefined) this.onStarted();
@@ -198,7 +200,13 @@ export abstract class Lifecycle extends Committer {
     );
   }
 
-  private createState(context: CellContext): boolean {
+  /** Calls a hook of the definition within the current invocation. */
+  protected callHook(name: Hook, context: CellContext, ...argument: [] | [unknown]): unknown {
+    const { definition } = this.blueprint;
+    return Reflect.apply(definition[name] as () => unknown, definition, [context, ...argument]);
+  }
+
+  protected createState(context: CellContext): boolean {
     const { definition } = this.blueprint;
     const keeper = this.ownership?.keeper;
     if (definition.state !== undefined || definition.local !== undefined || keeper !== undefined) {
@@ -394,7 +402,7 @@ export abstract class Lifecycle extends Committer {
       return;
     }
     this.invokeCallback(
-      () => definition.onStop?.(context.unbound(), stopReason),
+      () => this.callHook('onStop', context.unbound(), stopReason),
       isAsync(definition.onStop),
       (failure) => {
         if (failure !== undefined) {
@@ -503,7 +511,7 @@ export abstract class Lifecycle extends Committer {
     const ref = this.takeWatchedRef(key);
     if (ref === undefined || context === undefined || definition.onTerminated === undefined) return;
     this.invokeCallback(
-      () => definition.onTerminated?.(context.unbound(), ref),
+      () => this.callHook('onTerminated', context.unbound(), ref),
       isAsync(definition.onTerminated),
       (failure) => {
         if (failure !== undefined) this.fail(failure.error);

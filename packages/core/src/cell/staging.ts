@@ -4,7 +4,12 @@
 import { shown } from '../argument-checks.ts';
 import { collectionRangeOptions, outboxOptions } from '../contract/call-options.ts';
 import { invalidPayloadError } from '../contract/caller-errors.ts';
-import { collection, type Collection, type CollectionItems } from '../contract/collection.ts';
+import {
+  collection,
+  type Collection,
+  type CollectionItems,
+  type CollectionReader,
+} from '../contract/collection.ts';
 import { Envelope, type Headers } from '../contract/envelope.ts';
 import type { Method } from '../contract/method.ts';
 import type { OutboxOptions } from '../contract/outbox.ts';
@@ -24,6 +29,8 @@ export interface StagingContext {
   readonly forReading: () => ChangeStager;
   /** Calls `body` with the entity's stager. The running handler is all-or-nothing from then on, even if `body` throws. */
   readonly stage: <T>(body: (stager: ChangeStager) => T) => T;
+  /** Converts a payload or an item that may contain parts of a draft to ordinary data. */
+  readonly unwrap?: (<T>(value: T) => T) | undefined;
 }
 
 type OutboxSendFunction = (payload?: unknown, options?: OutboxOptions<string>) => void;
@@ -31,8 +38,9 @@ type OutboxSendFunction = (payload?: unknown, options?: OutboxOptions<string>) =
 export function createOutbox(context: StagingContext, protocol: Protocol, id: string): object {
   const sender =
     (method: Method): OutboxSendFunction =>
-    (payload, options) =>
+    (given, options) =>
       context.stage((stager) => {
+        const payload = context.unwrap?.(given) ?? given;
         const address = `entity://${protocol.name}/${id}`;
         const { onFailure } = outboxOptions.read(options);
         if (onFailure !== undefined) requireOwnTell(context.cell.protocol, onFailure);
@@ -52,15 +60,26 @@ export function createCollectionItems<T>(
   context: StagingContext,
   declared: Collection<T>,
 ): CollectionItems<T> {
+  const { get, range } = createCollectionReader(context.forReading, declared);
+  const { stage, unwrap } = context;
+  return {
+    get,
+    range,
+    append: (value) => stage((stager) => stager.appendItem(declared, unwrap?.(value) ?? value)),
+    put: (key, value) => stage((stager) => stager.putItem(declared, key, unwrap?.(value) ?? value)),
+    delete: (key) => stage((stager) => stager.deleteItem(declared, key)),
+  };
+}
+
+export function createCollectionReader<T>(
+  items: () => Pick<ChangeStager, 'getItem' | 'readItems'>,
+  declared: Collection<T>,
+): { readonly [Method in keyof CollectionReader<T>]: CollectionReader<T>[Method] } {
   // This call throws if the argument is not a collection.
   collection(declared?.name);
   return {
-    get: async (key) => (await context.forReading().getItem(declared, key)) as T | undefined,
-    range: async (range) =>
-      (await context.forReading().readItems(declared, collectionRangeOptions.read(range))) as never,
-    append: (value) => context.stage((stager) => stager.appendItem(declared, value)),
-    put: (key, value) => context.stage((stager) => stager.putItem(declared, key, value)),
-    delete: (key) => context.stage((stager) => stager.deleteItem(declared, key)),
+    get: async (key) => (await items().getItem(declared, key)) as T | undefined,
+    range: async (range) => (await items().readItems(declared, collectionRangeOptions.read(range))) as never,
   };
 }
 

@@ -38,6 +38,18 @@ export function terminatedError(actor: string, why = 'has stopped', outcome: Out
   return new ActorError('ACTOR_TERMINATED', `${actor} ${why}.`, { details: { actor }, outcome });
 }
 
+/**
+ * Creates the error for a handler that has thrown the reason of its `ctx.signal`. A caller that gave up ignores this
+ * error, so it only needs to describe a stop or restart.
+ */
+export function handlerCancelledError(actor: string): ActorError {
+  return terminatedError(
+    actor,
+    'cancelled the handler because the actor is stopping or restarting',
+    'unknown',
+  );
+}
+
 /** Creates the error for a message to an actor that has stopped, including the cause if the actor failed. */
 export function stoppedError(actor: string, reason: StopReason | undefined): ActorError {
   if (reason?.kind !== 'failed') return terminatedError(actor);

@@ -100,6 +100,11 @@ export interface ReplySink extends Request {
    * from the queue.
    */
   readonly isQueued?: boolean | undefined;
+  /**
+   * Called if the handler has ended and the message is part of a write that has not finished, so that the next
+   * message may be delivered. The reply follows when that write ends. It must not throw.
+   */
+  onWriteQueued?(): void;
   resolve(value: unknown): void;
 }
 

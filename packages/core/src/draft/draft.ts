@@ -39,6 +39,7 @@ export class Draft implements BuildSource, SlotHolder {
   readonly #readOnlyReason: string | undefined;
   #state: unknown = absent;
   #isWritable: boolean;
+  #isSealed = false;
   /** False until something is written, or a leaf is handed out. */
   #mayHaveChanged = false;
   #committedOpaques: Set<unknown> | undefined;
@@ -102,6 +103,11 @@ export class Draft implements BuildSource, SlotHolder {
     return { state, growthBytes: Object.is(state, this.#base) ? 0 : builder.growthBytes };
   }
 
+  /** Makes every later write throw `endedError()`. Reads still work. */
+  seal(): void {
+    this.#isSealed = true;
+  }
+
   /** Makes every later use of the draft, or of a container that was read from it, throw `endedError()`. */
   close(): void {
     this.isClosed = true;
@@ -115,6 +121,7 @@ export class Draft implements BuildSource, SlotHolder {
 
   beginWrite(): void {
     this.checkOpen();
+    if (this.#isSealed) throw endedError();
     if (!this.#isWritable) throw this.#readOnlyError();
     this.#mayHaveChanged = true;
   }

@@ -10,6 +10,7 @@ import type { ActorRef } from '../contract/ref.ts';
 import type { Reminder, ReminderTime } from '../contract/reminder.ts';
 import type { ReplySink } from '../contract/reply.ts';
 import type { TakenMessage } from '../contract/taken-message.ts';
+import type { TransactionOwner, TransactionStore } from './transaction-store.ts';
 
 /**
  * Gives a running actor its identity as an entity: its id, its lease and its store. The cluster supplies one
@@ -39,6 +40,8 @@ export interface Tenure {
   readonly work?: WorkMeter | undefined;
   /** Returns the entity's staged changes. It is called only for an entity with a `keeper`. */
   stager?(): ChangeStager;
+  /** Returns the store for the transactions of a `durable()` entity. It is called once, and only with a `keeper`. */
+  openTransactions?(owner: TransactionOwner): TransactionStore;
   /**
    * Takes over a message that the entity hasn't started, because the entity is stopping or has lost its
    * lease.

@@ -1,9 +1,9 @@
 // Represents one invocation of a handler, hook or timer callback. The object is stored in the async context
 // to identify the running actor, and is also a link in the chain of asks that deadlock detection follows.
 
-import type { Headers } from '../contract/envelope.ts';
+import type { Envelope, Headers } from '../contract/envelope.ts';
 import type { Recipient } from '../contract/recipient.ts';
-import type { ActorRef } from '../contract/ref.ts';
+import type { ActorRef, SendResult } from '../contract/ref.ts';
 import type { StartupAsks } from './startup-asks.ts';
 import { causesMax, type Cause } from '../contract/reply.ts';
 import type { Tenure } from './ownership.ts';
@@ -28,7 +28,17 @@ export interface Caller {
   readonly pendingWork?: PendingWork | undefined;
   /** Aborts when the actor is about to stop or restart, or when the calling stream ends. */
   readonly stopping?: AbortSignal | undefined;
+  /** The gate through which the caller's messages leave. Only a `durable()` entity has one. */
+  readonly outputGate?: OutputGate | undefined;
   cause(): Run;
+}
+
+/** Keeps the messages of a transaction from showing changes that are not stored. */
+export interface OutputGate {
+  /** Sends a tell, or holds it until the calling handler is stored. */
+  sendTell(envelope: Envelope, recipient: Recipient): SendResult;
+  /** Returns the payload to send with a request. @throws if the calling handler may not send one. */
+  admitRequest(payload: unknown): unknown;
 }
 
 /** An ask or reliable tell that a handler has sent and that has not settled. Only the deadlock detector changes its links. */
@@ -60,7 +70,7 @@ export class Run implements Caller, Cause {
   lastProgressScanNumber = 0;
   /** An upper bound for the length of the chain of asks that ends with this invocation. */
   declare private readonly askChainLength: number;
-  declare private readonly actor: Pick<Caller, 'stopping'>;
+  declare private readonly actor: Pick<Caller, 'stopping' | 'outputGate'>;
 
   constructor(
     actor: Omit<Caller, 'cause'>,
@@ -85,6 +95,10 @@ export class Run implements Caller, Cause {
 
   get stopping(): AbortSignal | undefined {
     return this.actor.stopping;
+  }
+
+  get outputGate(): OutputGate | undefined {
+    return this.actor.outputGate;
   }
 
   get address(): string {

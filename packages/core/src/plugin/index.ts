@@ -61,6 +61,8 @@ export * from '../exchange/watching.ts';
 export * from '../kernel/bridge.ts';
 export * from '../kernel/deadlock-probe.ts';
 export type * from '../kernel/ownership.ts';
+export type * from '../kernel/transaction-store.ts';
+export { joinCommit } from '../contract/join-commit.ts';
 export { holdsLease } from './holds-lease.ts';
 export { type Complete, withoutGaps } from '../options/partial-options.ts';
 export { optionsError } from '../options/issue.ts';
@@ -104,6 +106,7 @@ export * from '../storage/state-row.ts';
 export {
   eventHeadBytes,
   type Fence,
+  type HistoryOptions,
   type LoadOptions,
   type AppendOptions,
   type SaveWriteOptions,

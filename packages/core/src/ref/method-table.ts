@@ -10,6 +10,7 @@ import { Envelope } from '../contract/envelope.ts';
 import { optionsError } from '../options/issue.ts';
 import type { Recipient } from '../contract/recipient.ts';
 import type { Kernel } from '../kernel/kernel.ts';
+import type { Caller } from '../kernel/run.ts';
 import type { MessageKind, Method } from '../contract/method.ts';
 import type { Protocol } from '../contract/protocol.ts';
 import type { AskOptions, ReliableOptions, SendResult, StreamOptions } from '../contract/ref.ts';
@@ -20,6 +21,9 @@ import { StreamCall } from './stream-call.ts';
 // Keeps one `Envelope` alive, so that V8 doesn't discard the optimized code for the class. The call is not in
 // envelope.ts, because that file is also part of the browser bundle.
 keepShape(Envelope);
+
+const admit = (caller: Caller | undefined, payload: unknown): unknown =>
+  caller?.outputGate === undefined ? payload : caller.outputGate.admitRequest(payload);
 
 export class MethodTable {
   // The fields are private because this object has one public method per message of the protocol, and a
@@ -39,6 +43,9 @@ export class MethodTable {
         const recipient = this.#recipient;
         const caller = kernel.caller();
         const sender = caller?.self;
+        const gate = caller?.outputGate;
+        if (gate !== undefined)
+          return gate.sendTell(new Envelope(method, payload, sender, undefined, caller?.headers), recipient);
         kernel.sentMessageCount += 1;
         if (caller?.ownership?.isHeld === false)
           return kernel.deferOrDrop(
@@ -63,14 +70,15 @@ export class MethodTable {
         const timeoutMs = options?.timeoutMs ?? kernel.askTimeoutMs;
         const signal = options?.signal ?? undefined;
         if (signal?.aborted === true) return Promise.reject(signal.reason);
+        const caller = kernel.caller();
+        const admitted = admit(caller, payload);
         return new Promise((resolve, reject) => {
-          const caller = kernel.caller();
           const cause = caller?.cause();
           const call = new PendingAsk(kernel, recipient, method, timeoutMs, cause, resolve, reject);
           if (cause?.startupAsks !== undefined) cause.startupAsks.add(call);
           if (signal !== undefined) call.cancelOn(signal);
           if (caller?.pendingWork !== undefined) call.trackIn(caller.pendingWork);
-          const envelope = new Envelope(method, payload, caller?.self, call, caller?.headers);
+          const envelope = new Envelope(method, admitted, caller?.self, call, caller?.headers);
           kernel.send(envelope, recipient, caller?.ownership);
         });
       },
@@ -87,6 +95,7 @@ export class MethodTable {
         // The sender is the actor that opens the stream, not the one that first iterates it.
         const caller = kernel.caller();
         const { self: sender, ownership, headers } = caller ?? {};
+        const admitted = admit(caller, payload);
         const cause = caller?.cause();
         const openWith = (value: unknown, limitMs: number): AsyncIterableIterator<unknown> => {
           const open = (sink: StreamCall): void =>
@@ -94,9 +103,9 @@ export class MethodTable {
           const limits = { aheadMax, timeoutMs: limitMs, signal };
           return new StreamCall({ kernel, recipient, method, cause, open, ...limits }).iterator();
         };
-        if (resume === undefined) return openWith(payload, timeoutMs ?? Infinity);
+        if (resume === undefined) return openWith(admitted, timeoutMs ?? Infinity);
         const limits = { timeoutMs: timeoutMs ?? Infinity, resumeTimeoutMs, signal };
-        return new ResumedStream(payload, {
+        return new ResumedStream(admitted, {
           kernel,
           recipient,
           ownership,
@@ -109,8 +118,10 @@ export class MethodTable {
     reliable: (method: Method) =>
       function reliable(this: MethodTable, payload: unknown, options?: ReliableOptions): Promise<void> {
         const kernel = this.#kernel;
-        const pendingWork = kernel.caller()?.pendingWork;
-        const sent = sendReliably({ kernel, recipient: this.#recipient, method, payload }, options);
+        const caller = kernel.caller();
+        const pendingWork = caller?.pendingWork;
+        const message = { kernel, recipient: this.#recipient, method, payload: admit(caller, payload) };
+        const sent = sendReliably(message, options);
         if (pendingWork === undefined) return sent;
         pendingWork.begin('other');
         return sent.finally(() => pendingWork.end('other'));

@@ -102,7 +102,7 @@ export interface StateStore extends Startable, CapacitySource {
         key: string,
         value: Uint8Array,
         fence: Fence,
-        options?: RowOptions & ChangeOptions,
+        options?: RowOptions & ChangeOptions & HistoryOptions,
       ) => Promise<void>)
     | undefined;
   /** Appends an event. The caller may reuse the bytes once this call returns. */
@@ -140,6 +140,12 @@ export interface StateStore extends Startable, CapacitySource {
    * @defaultValue the console shows the events since the last saved value
    */
   readonly eventsOf?: ((key: string, after: number) => Promise<readonly KeyEvent[]>) | undefined;
+  /**
+   * True if `save` and `saveWithin` support {@link HistoryOptions}. It matters only with `eventsAfter`, and is ignored
+   * for a wrapper around a store, which might not transform those events.
+   * @defaultValue false: a `durable()` handler can record one event, and can't also delete the entity or add statements
+   */
+  readonly savesHistory?: boolean | undefined;
 }
 
 /** An event in the history of a single key. */
@@ -148,7 +154,16 @@ export interface KeyEvent extends Pick<PastEvent, 'event' | 'recordedMs'> {
   readonly version: number;
 }
 
-export interface SaveWriteOptions extends RowOptions, ChangeOptions {
+export interface HistoryOptions {
+  /**
+   * Events that the saved value already includes, oldest first. The same write adds them to the key's history, as if
+   * each had been appended just before it. They use up one version each, so the version of the write is the stored one,
+   * plus their number, plus 1. Only a store with `savesHistory` gets this option.
+   */
+  readonly history?: readonly Uint8Array[] | undefined;
+}
+
+export interface SaveWriteOptions extends RowOptions, ChangeOptions, HistoryOptions {
   /**
    * The number of events that the value replaces. If it is 0, the store needn't look for events to remove.
    */

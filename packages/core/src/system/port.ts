@@ -105,7 +105,11 @@ export class SystemPort implements BridgePort {
     const isInvalid = method.payload !== undefined && conform(method.payload, payload).why !== undefined;
     const caller = kernel.caller();
     const envelope = new Envelope(method, payload, caller?.self, undefined, caller?.headers);
-    if (!isInvalid) return kernel.send(envelope, RefHandle.targetOf(to), caller?.ownership);
+    const target = RefHandle.targetOf(to);
+    if (!isInvalid)
+      return (
+        caller?.outputGate?.sendTell(envelope, target) ?? kernel.send(envelope, target, caller?.ownership)
+      );
     kernel.sentMessageCount += 1;
     kernel.discard(envelope, to.address, 'payload-invalid');
     return 'dropped';

@@ -1,0 +1,104 @@
+// The members that all contexts of a `durable()` entity share. None of them touches stored data, so they keep working
+// after a handler has ended.
+
+import type { CellContext } from '../cell/cell-context.ts';
+import type { EntityHandle } from '../contract/cluster-context.ts';
+import type { DurableBaseContext } from '../contract/durable.ts';
+import type { Headers } from '../contract/envelope.ts';
+import type { Messages, Protocol } from '../contract/protocol.ts';
+import type { ActorRef } from '../contract/ref.ts';
+import type { Topic } from '../contract/topic.ts';
+import { plainCopy, withoutDrafts } from '../draft/plain-copy.ts';
+import { ActorError } from '../errors.ts';
+import type { Logger } from '../runtime/logger.ts';
+
+export abstract class BaseContext implements DurableBaseContext<Messages, unknown> {
+  readonly #context: CellContext;
+
+  /** @param context - the cell's own context, bound to the message */
+  constructor(context: CellContext) {
+    this.#context = context;
+  }
+
+  get self(): ActorRef {
+    return this.#context.self;
+  }
+
+  get sender(): ActorRef | undefined {
+    return this.#context.sender;
+  }
+
+  get headers(): Headers | undefined {
+    return this.#context.headers;
+  }
+
+  get args(): unknown {
+    return this.#context.args;
+  }
+
+  get path(): string {
+    return this.#context.path;
+  }
+
+  get entityId(): string {
+    return this.#context.entityId as string;
+  }
+
+  get epoch(): number | undefined {
+    return this.#context.epoch;
+  }
+
+  get isOwner(): boolean {
+    return this.#context.isOwner;
+  }
+
+  get local(): unknown {
+    return this.#context.local;
+  }
+
+  get log(): Logger {
+    return this.#context.log;
+  }
+
+  get signal(): AbortSignal {
+    return this.#context.signal;
+  }
+
+  get stopping(): AbortSignal {
+    return this.#context.stopping;
+  }
+
+  now(): number {
+    return this.#context.now();
+  }
+
+  entities<P extends Protocol>(protocol: P): EntityHandle<P> {
+    return this.#context.entities(protocol);
+  }
+
+  copy<T>(value: T): T {
+    return plainCopy(value);
+  }
+
+  publish<T>(topic: Topic<T>, value: T): void {
+    this.#context.publish(topic, withoutDrafts(value));
+  }
+}
+
+const noStash = 'Put the request into the state, or refuse it.';
+
+/** The methods of `entity()` that code written for it may still call, each with what to do instead. */
+const absentMethods = {
+  save: 'The state is stored when the handler returns. In place of db.save(), use db.onCommit().',
+  stash: noStash,
+  unstashAll: noStash,
+  become: 'Put the mode into the state.',
+  work: 'Start background work with ctx.afterCommit().',
+};
+
+for (const [name, advice] of Object.entries(absentMethods))
+  Object.defineProperty(BaseContext.prototype, name, {
+    value: (): never => {
+      throw new ActorError('ACTOR_CONFIG_INVALID', `A durable() entity has no ctx.${name}(). ${advice}`);
+    },
+  });

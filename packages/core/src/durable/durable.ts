@@ -1,0 +1,105 @@
+// Defines `durable()`, an entity whose handlers are transactions.
+
+import { cellFactory } from '../cell/cell.ts';
+import type { CellInit } from '../cell/lifecycle.ts';
+import { actor, actorOptions, type DeclaresViews, type RequiresViews } from '../contract/actor.ts';
+import type { DurableDefinition } from '../contract/durable.ts';
+import type { Entity } from '../contract/entity.ts';
+import type { Migrations, MigrationsTo } from '../contract/migrations.ts';
+import type { Messages, Protocol } from '../contract/protocol.ts';
+import { resume } from '../contract/supervision.ts';
+import { Draft, toState } from '../draft/draft.ts';
+import { type OptionIssue, optionsError } from '../options/issue.ts';
+import * as rules from '../options/rules.ts';
+import { OptionTable } from '../options/table.ts';
+import { DurableCell } from './durable-cell.ts';
+import { type Apply, applyEvent } from './transaction.ts';
+
+type AnyDefinition = DurableDefinition<Messages, unknown, unknown, unknown, unknown>;
+
+/** The options of `entity()` that have no meaning here, each with what to do instead. */
+const absentOptions = {
+  supervise: 'remove it: a handler that throws is rolled back, and nothing restarts',
+  stored: 'make the state plain data, or use entity()',
+  stashMax: 'remove it: a durable() entity has no stash',
+  module: 'remove it: an entity never runs in a pool',
+} as const;
+
+const durableOptions = new OptionTable<Pick<AnyDefinition, 'runAhead'>>(
+  { runAhead: { rule: rules.flag, default: true } },
+  { others: Object.keys(actorOptions.rows) },
+);
+
+/**
+ * Defines an entity whose handlers are transactions. **If a handler returns, everything it did is stored in one write
+ * before its reply is sent. If it throws or refuses, nothing happened.** Asks, `fetch` and `ctx.local` are not rolled
+ * back. Pass the result to `cluster.entities` or `cluster.singleton`, with a `store`.
+ * @throws {@link ActorError} ACTOR_CONFIG_INVALID naming the invalid options or the missing handlers.
+ *
+ * @example
+ * ```ts
+ * import { ask, durable, protocol, refuse } from '@actor/core';
+ *
+ * const Account = protocol('account', { withdraw: ask<number, number, { tooLow: void }>() });
+ * export const account = durable(Account, {
+ *   state: () => ({ balance: 100 }),
+ *   on: {
+ *     withdraw(ctx, amount) {
+ *       ctx.state.balance -= amount;
+ *       if (ctx.state.balance < 0) throw refuse(Account, 'tooLow');
+ *       return ctx.state.balance;
+ *     },
+ *   },
+ * });
+ * ```
+ */
+export function durable<
+  M extends Messages,
+  S = undefined,
+  A = void,
+  const G extends Migrations = Migrations,
+  L = unknown,
+  E = never,
+  V extends string = never,
+>(
+  protocol: Protocol<M> & DeclaresViews<V>,
+  definition: DurableDefinition<M, S, A, L, E> &
+    RequiresViews<NoInfer<V>> & {
+      /** The migrations must produce the state. */
+      readonly migrate?: (G & MigrationsTo<G, NoInfer<S>>) | undefined;
+    },
+): Entity<M, S, A> {
+  const { runAhead } = durableOptions.read(definition);
+  rejectAbsentOptions(definition);
+  const { runAhead: _, ...shared } = definition as unknown as AnyDefinition;
+  const checked = actor<M, S, A>(protocol, shared as never).definition;
+  const { state, apply } = shared;
+  const settings = { runAhead, apply };
+  const created = {
+    protocol,
+    definition: {
+      ...checked,
+      supervise: resume(),
+      state: state && ((args: A) => toState(state(args)) as S),
+      apply: apply && ((before: S, event: unknown) => replayEvent(apply, before, event) as S),
+    },
+    isEntity: true,
+    isDurable: true,
+    [cellFactory]: (init: CellInit) => new DurableCell(init, settings),
+  } as const;
+  return created;
+}
+
+function rejectAbsentOptions(definition: object): void {
+  const issues = Object.entries(absentOptions)
+    .filter(([path]) => Reflect.get(definition, path) !== undefined)
+    .map(([path, hint]): OptionIssue => ({ path, message: 'is not an option of durable()', hint }));
+  if (issues.length > 0) throw optionsError(issues);
+}
+
+/** Replays an event through a draft, as it was applied at first, so that a load restores exactly the same state. */
+function replayEvent(apply: Apply, state: unknown, event: unknown): unknown {
+  const draft = new Draft(state);
+  applyEvent(apply, draft, event);
+  return draft.finish().state;
+}

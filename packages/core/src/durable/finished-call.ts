@@ -1,0 +1,72 @@
+// A message whose handler has ended, and whose outputs and reply wait until everything that the handler saw is stored.
+
+import { toCallerError } from '../contract/caller-errors.ts';
+import type { ReplySink } from '../contract/reply.ts';
+import { ActorError, isActorError } from '../errors.ts';
+import type { MessageCounts, Outcome } from '../kernel/counts.ts';
+import { storeDetails } from '../store-failure.ts';
+import { messageOf } from '../thrown.ts';
+import type { NotStored, WaitingCall } from './group-commit.ts';
+import type { Transaction } from './transaction.ts';
+
+/** How a handler has ended, as its caller and the counters see it. */
+export interface CallResult {
+  readonly outcome: Outcome;
+  readonly value?: unknown;
+  readonly error?: ActorError | undefined;
+}
+
+export class FinishedCall implements WaitingCall {
+  readonly #entity: { readonly address: string };
+  readonly #counts: MessageCounts;
+  readonly #reply: ReplySink | undefined;
+  readonly #result: CallResult;
+  readonly #transaction: Transaction | undefined;
+
+  /** @param transaction - undefined if the handler was rolled back or has not run */
+  constructor(
+    entity: { readonly address: string },
+    counts: MessageCounts,
+    reply: ReplySink | undefined,
+    result: CallResult,
+    transaction: Transaction | undefined,
+  ) {
+    this.#entity = entity;
+    this.#counts = counts;
+    this.#reply = reply;
+    this.#result = result;
+    this.#transaction = transaction;
+  }
+
+  release(notStored: NotStored | undefined): void {
+    const reply = this.#reply;
+    const { outcome, value, error } = this.#result;
+    this.#transaction?.end(notStored === undefined);
+    this.#counts[notStored === undefined ? outcome : 'failed'] += 1;
+    if (notStored !== undefined) reply?.reject(this.#errorFor(notStored));
+    else if (error !== undefined) reply?.reject(error);
+    // The sender of a reliable message only gets an acknowledgement.
+    else reply?.resolve(reply.key === undefined ? value : undefined);
+  }
+
+  #errorFor(notStored: NotStored): ActorError {
+    const { address } = this.#entity;
+    if (notStored.kind === 'skipped') return skippedError(address);
+    const { error } = notStored;
+    const { store, isValueTooLarge } = storeDetails(error);
+    const isOfStore = store !== undefined || isActorError(error, 'ACTOR_LEASE_LOST');
+    // The application's own statements and an oversized state fail the call, as an error of its handler would.
+    if (isValueTooLarge === true || (this.#transaction?.hasStatements === true && !isOfStore))
+      return toCallerError(address, this.#counts.name, error);
+    const why = `${address} failed to store "${this.#counts.name}": ${messageOf(error)}`;
+    if (!isActorError(error)) return new ActorError('ACTOR_STORAGE_IO', why, { cause: error });
+    const { code, outcome, retryable } = error;
+    const details = { ...error.details, ...(store && { store }) };
+    return new ActorError(code, why, { details, outcome, retryable, cause: error });
+  }
+}
+
+export function skippedError(actor: string): ActorError {
+  const why = `${actor} did not store the call, because an earlier write failed or the entity stopped. Retry the call.`;
+  return new ActorError('ACTOR_SHARD_MOVING', why, { details: { actor }, outcome: 'none' });
+}

@@ -1,0 +1,228 @@
+// The `ctx` of one transaction. Each method either stages a change that is stored with the transaction, or adds an output
+// that waits for the commit.
+
+import { requireDuration, shown } from '../argument-checks.ts';
+import { isAsync } from '../cell/behaviour.ts';
+import type { CellContext } from '../cell/cell-context.ts';
+import type { ContextOwner } from '../cell/context-owner.ts';
+import { createCollectionItems, createOutbox, type StagingContext } from '../cell/staging.ts';
+import { isThenable } from '../cell/thenable.ts';
+import type { Actor, EveryOptions, SpawnArguments } from '../contract/actor.ts';
+import { everyOptions } from '../contract/call-options.ts';
+import type { Collection, CollectionItems } from '../contract/collection.ts';
+import type { DurableContext, StoreTransactionRunner } from '../contract/durable.ts';
+import type { Message } from '../contract/envelope.ts';
+import type { Outbox } from '../contract/outbox.ts';
+import type { Messages, Protocol } from '../contract/protocol.ts';
+import type { ActorRef } from '../contract/ref.ts';
+import type { Reminder, ReminderTime, WakeOptions } from '../contract/reminder.ts';
+import type { Topic } from '../contract/topic.ts';
+import { plainCopy, withoutDrafts } from '../draft/plain-copy.ts';
+import type { Kernel } from '../kernel/kernel.ts';
+import type { ChangeStager } from '../kernel/ownership.ts';
+import type { Caller } from '../kernel/run.ts';
+import { optionsError } from '../options/issue.ts';
+import type { Timer } from '../runtime/runtime.ts';
+import { BaseContext } from './base-context.ts';
+import type { Transaction } from './transaction.ts';
+
+/** The entity in which a transaction runs. */
+export interface TransactionHost extends ContextOwner {
+  readonly kernel: Kernel;
+  readonly stager: ChangeStager;
+  /** Returns a sender for code that runs after the commit. It has the headers of the current message. */
+  createCaller(): Caller;
+}
+
+export class TransactionContext
+  extends BaseContext
+  implements DurableContext<Messages, unknown, unknown, unknown, unknown>
+{
+  readonly #host: TransactionHost;
+  readonly #context: CellContext;
+  readonly #transaction: Transaction;
+
+  constructor(host: TransactionHost, context: CellContext, transaction: Transaction) {
+    super(context);
+    this.#host = host;
+    this.#context = context;
+    this.#transaction = transaction;
+  }
+
+  get state(): unknown {
+    return this.#transaction.draft.state;
+  }
+
+  set state(state: unknown) {
+    this.#transaction.draft.state = state;
+  }
+
+  record(event: unknown): void {
+    this.#transaction.record(event);
+  }
+
+  outbox<N extends Messages>(protocol: Protocol<N>, id: string): Outbox<N, Messages> {
+    return createOutbox(this.#stagingContext(), protocol, id) as Outbox<N, Messages>;
+  }
+
+  collection<T>(collection: Collection<T>): CollectionItems<T> {
+    return createCollectionItems(this.#stagingContext(), collection);
+  }
+
+  remind(name: string, time: ReminderTime, message: Message): void {
+    this.#schedule({ remind: { name, time, message } });
+  }
+
+  forget(name: string): void {
+    this.#schedule({ remind: { name, time: null } });
+  }
+
+  deleteAfter(ms: number | null): void {
+    this.#schedule({ deleteAfterMs: requireGiven('ms', ms) });
+  }
+
+  deleteAt(time: Date | number | null): void {
+    this.#schedule({ deleteAt: requireGiven('time', time) });
+  }
+
+  reminders(): Promise<readonly Reminder[]> {
+    this.#transaction.requireAsync('reads its reminders');
+    return this.#context.reminders();
+  }
+
+  expiresAt(): Promise<number | undefined> {
+    this.#transaction.requireAsync('reads its expiry');
+    return this.#context.expiresAt();
+  }
+
+  delete(): void {
+    this.#transaction.requireRunning();
+    this.#transaction.deletes = true;
+  }
+
+  joinCommit<C>(runner: StoreTransactionRunner<C>, body: (connection: C) => unknown): void {
+    requireFunction(body);
+    this.#transaction.addStatements(runner, body as (connection: unknown) => unknown);
+  }
+
+  afterCommit(body: () => unknown): void {
+    requireFunction(body);
+    this.#transaction.addCallback(this.#guard(body));
+  }
+
+  override publish<T>(topic: Topic<T>, value: T): void {
+    if (!this.#transaction.isRunning) return super.publish(topic, value);
+    const copy = plainCopy(value);
+    this.#defer(() => super.publish(topic, copy));
+  }
+
+  after(ms: number, message: Message): Timer {
+    requireDuration('ms', ms, 0);
+    return this.#deferTimer(message, (copy) => this.#context.after(ms, copy));
+  }
+
+  every(ms: number, message: Message, options?: EveryOptions): Timer {
+    requireDuration('ms', ms, 1);
+    const checked = everyOptions.read(options);
+    return this.#deferTimer(message, (copy) => this.#context.every(ms, copy, checked));
+  }
+
+  spawn<N extends Messages, T, B>(
+    actor: Actor<N, T, B>,
+    ...options: SpawnArguments<B>
+  ): ActorRef<Protocol<N>> {
+    this.#transaction.requireRunning();
+    const child = this.#context.spawn(actor, ...withoutDrafts(options));
+    this.#transaction.addOutput({ onRollback: () => this.#context.stop(child) });
+    return child;
+  }
+
+  stop(child?: ActorRef): void {
+    this.#defer(() => this.#context.stop(child));
+    this.#transaction.stopsEntity ||= child === undefined;
+  }
+
+  watch(ref: ActorRef): void {
+    this.#defer(() => this.#context.watch(ref));
+  }
+
+  unwatch(ref: ActorRef): void {
+    this.#defer(() => this.#context.unwatch(ref));
+  }
+
+  #schedule(options: WakeOptions): void {
+    this.#transaction.requireRunning();
+    this.#transaction.store.schedule(withoutDrafts(options), this.headers);
+  }
+
+  #stagingContext(): StagingContext {
+    const [cell, transaction] = [this.#host, this.#transaction];
+    transaction.requireRunning();
+    return {
+      cell,
+      headers: this.headers,
+      unwrap: withoutDrafts,
+      forReading() {
+        transaction.requireAsync('reads a collection');
+        return cell.stager;
+      },
+      stage(body) {
+        transaction.requireRunning();
+        return body(cell.stager);
+      },
+    };
+  }
+
+  #deferTimer(message: Message, set: (copy: Message) => Timer): Timer {
+    if (typeof message?.name !== 'string') {
+      const hint = "a timer of a durable() entity sends a message, such as message('tick')";
+      throw optionsError([{ path: 'message', message: `must be a message, not ${shown(message)}`, hint }]);
+    }
+    const copy = plainCopy(message);
+    let timer: Timer | undefined;
+    let isCancelled = false;
+    this.#defer(() => {
+      if (!isCancelled) timer = set(copy);
+    });
+    return {
+      cancel() {
+        isCancelled = true;
+        timer?.cancel();
+      },
+    };
+  }
+
+  #defer(body: () => void): void {
+    this.#transaction.addOutput({ onCommit: this.#guard(body) });
+  }
+
+  /** Returns a function that runs `body` on behalf of this entity and message, and logs its failure. */
+  #guard(body: () => unknown): () => void {
+    const { kernel } = this.#host;
+    const caller = this.#host.createCaller();
+    const logFailure = (error: unknown): void =>
+      this.log.warn({ err: error }, 'a function that runs after the commit failed');
+    return () => {
+      const before = kernel.currentCaller;
+      kernel.currentCaller = caller;
+      try {
+        const result = isAsync(body) ? kernel.runAs(caller, body) : kernel.runIsolated(body);
+        if (isThenable(result)) this.#context.work(Promise.resolve(result).catch(logFailure));
+      } catch (error) {
+        logFailure(error);
+      } finally {
+        kernel.currentCaller = before;
+      }
+    };
+  }
+}
+
+function requireFunction(body: unknown): void {
+  if (typeof body !== 'function')
+    throw optionsError([{ path: 'body', message: `must be a function, not ${shown(body)}` }]);
+}
+
+function requireGiven<T>(path: string, value: T): T {
+  if (value !== undefined) return value;
+  throw optionsError([{ path, message: 'is required', hint: 'pass null to remove the expiry' }]);
+}

@@ -1,0 +1,195 @@
+// One run of a handler or hook of a `durable()` entity. It holds the handler's draft of the state, and the outputs that
+// must wait for the commit. It never changes the state that it started from, so a rollback only drops what it holds.
+
+import type { SaveOptions } from '../contract/actor.ts';
+import type { StoreTransactionRunner } from '../contract/durable.ts';
+import { Draft, endedError, toState } from '../draft/draft.ts';
+import { plainCopy, withoutDrafts } from '../draft/plain-copy.ts';
+import { ActorError } from '../errors.ts';
+import type { FinishedTransaction, TransactionStore } from '../kernel/transaction-store.ts';
+import { isError } from '../thrown.ts';
+
+export type Apply = (state: unknown, event: unknown) => unknown;
+
+/** What a transaction does outside the entity, once its outcome is known. */
+export interface Output {
+  readonly onCommit?: () => void;
+  readonly onRollback?: () => void;
+}
+
+interface JoinedStatements {
+  readonly runner: StoreTransactionRunner<unknown>;
+  readonly bodies: ((connection: unknown) => unknown)[];
+}
+
+const onlyApplyWrites =
+  'This entity has an apply function, so only apply may change its state. Call ctx.record() with an event.';
+
+export class Transaction {
+  readonly draft: Draft;
+  readonly store: TransactionStore;
+  /** True if the handler may see changes that are not stored yet, so that it must not act on the outside world. */
+  readonly runsAhead: boolean;
+  /** True if the entity stops after this transaction, so that no other handler may start. */
+  stopsEntity = false;
+  deletes = false;
+  readonly #apply: Apply | undefined;
+  #phase: 'running' | 'finished' | 'ended' = 'running';
+  #result: Pick<FinishedTransaction, 'state' | 'growthBytes'> | undefined;
+  #outputs: Output[] | undefined;
+  #statements: JoinedStatements | undefined;
+  /** True if application code runs at the commit, and may read the state. */
+  #hasCallbacks = false;
+  #applyFailure: { readonly error: unknown } | undefined;
+
+  constructor(state: unknown, store: TransactionStore, apply: Apply | undefined, runsAhead: boolean) {
+    this.draft = new Draft(state, apply && onlyApplyWrites);
+    this.store = store;
+    this.runsAhead = runsAhead;
+    this.#apply = apply;
+  }
+
+  get isRunning(): boolean {
+    return this.#phase === 'running';
+  }
+
+  get hasStatements(): boolean {
+    return this.#statements !== undefined;
+  }
+
+  requireRunning(): void {
+    if (!this.isRunning) throw endedError();
+  }
+
+  /** Throws if the handler runs ahead, because it can't await the result and its data may never be stored. */
+  requireAsync(action: string): void {
+    this.requireRunning();
+    if (this.runsAhead) throw notAsyncError(action);
+  }
+
+  addOutput(output: Output): void {
+    this.requireRunning();
+    (this.#outputs ??= []).push(output);
+  }
+
+  /** Adds an output that calls application code, which may read the state. */
+  addCallback(onCommit: () => void): void {
+    this.addOutput({ onCommit });
+    this.#hasCallbacks = true;
+  }
+
+  addStatements(runner: StoreTransactionRunner<unknown>, body: (connection: unknown) => unknown): void {
+    this.requireRunning();
+    const statements = (this.#statements ??= { runner, bodies: [] });
+    if (statements.runner !== runner)
+      throw new ActorError(
+        'ACTOR_CONFIG_INVALID',
+        "A handler can add statements only to one database, the one that holds the entity's state.",
+      );
+    statements.bodies.push(body);
+    this.#hasCallbacks = true;
+  }
+
+  record(event: unknown): void {
+    this.requireRunning();
+    const apply = this.#apply;
+    if (apply === undefined)
+      throw new ActorError(
+        'ACTOR_CONFIG_INVALID',
+        'ctx.record() requires an `apply` function. Add one to the definition.',
+      );
+    this.store.record(toState(event, 'event'));
+    try {
+      // `apply` gets a copy of its own, because it may put the event into the state and change it later.
+      this.draft.allowWrites(() => applyEvent(apply, this.draft, toState(event)));
+    } catch (error) {
+      // The event may be half applied, so the transaction fails even if the handler catches the error.
+      this.#applyFailure ??= { error };
+      throw error;
+    }
+  }
+
+  /**
+   * Ends a handler that has returned, and returns a copy of its result.
+   * @throws if the state is not plain data. The transaction is then rolled back.
+   */
+  finish(result: unknown): unknown {
+    try {
+      this.requireRunning();
+      if (this.#applyFailure !== undefined) throw this.#applyFailure.error;
+      const copy = plainCopy(result);
+      this.#result = this.draft.finish();
+      this.#phase = 'finished';
+      if (this.#hasCallbacks) this.draft.seal();
+      else this.draft.close();
+      return copy;
+    } catch (error) {
+      throw this.fail(error);
+    }
+  }
+
+  /** Rolls back a handler that has thrown. Returns the error, which then no longer refers to the draft. */
+  fail(error: unknown): unknown {
+    const detached = this.#phase === 'ended' ? error : detachError(error);
+    this.rollBack();
+    return detached;
+  }
+
+  /** Returns what must be stored, or undefined if the handler has not finished. */
+  resultFor(receipt: string | undefined): FinishedTransaction | undefined {
+    if (this.#phase !== 'finished' || this.#result === undefined) return undefined;
+    const { state, growthBytes } = this.#result;
+    const within = this.#statements && withinOf(this.#statements);
+    return { state, growthBytes, receipt, deletes: this.deletes, within };
+  }
+
+  /** Drops a transaction that the store has not accepted. Later calls do nothing. */
+  rollBack(): void {
+    if (this.#phase === 'ended') return;
+    this.store.discard();
+    this.end(false);
+  }
+
+  /** Runs the outputs in order, once it is known whether the transaction is stored. The outputs must not throw. */
+  end(isStored: boolean): void {
+    this.#phase = 'ended';
+    if (this.#outputs !== undefined)
+      for (const { onCommit, onRollback } of this.#outputs) (isStored ? onCommit : onRollback)?.();
+    this.#outputs = undefined;
+    this.draft.close();
+  }
+}
+
+export function applyEvent(apply: Apply, draft: Draft, event: unknown): void {
+  const replaced = apply(draft.state, event) ?? undefined;
+  if (replaced !== undefined) draft.state = replaced;
+}
+
+export function notAsyncError(action: string): ActorError {
+  const why = `A handler that ${action} must be declared async, so that it starts from stored data. Add "async". If a wrapper or your compiler removes it, set "runAhead: false" in the definition.`;
+  return new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'runAhead' } });
+}
+
+const withinOf =
+  ({ runner, bodies }: JoinedStatements): SaveOptions['within'] =>
+  async (save) => {
+    await runner(async (connection, transaction) => {
+      for (const body of bodies) await body(connection);
+      await save(transaction);
+    });
+  };
+
+/** Replaces the parts of the state in a thrown value, such as the details of a refusal, with copies. */
+function detachError(error: unknown): unknown {
+  try {
+    if (!isError(error)) return withoutDrafts(error);
+    for (const name of [...Object.keys(error), 'cause']) {
+      const value: unknown = Reflect.get(error, name);
+      const copy = withoutDrafts(value);
+      if (!Object.is(copy, value)) Reflect.set(error, name, copy);
+    }
+  } catch {
+    // Application code can throw an object whose getters throw.
+  }
+  return error;
+}

@@ -1,0 +1,81 @@
+// Defines how a `durable()` entity stores its transactions. The cluster implements these interfaces. The entity decides
+// when to write and what to release afterwards, and the store decides which transactions fit into one write.
+
+import type { Headers } from '../contract/envelope.ts';
+import type { SaveOptions } from '../contract/actor.ts';
+import type { Collection, CollectionPage, CollectionRange } from '../contract/collection.ts';
+import type { WakeOptions } from '../contract/reminder.ts';
+import type { ActorError } from '../errors.ts';
+
+/**
+ * The parts of an activation that its {@link TransactionStore} uses.
+ * @experimental
+ */
+export interface TransactionOwner {
+  /** The state that the entity has started with. */
+  readonly state: unknown;
+  /** The deduplication keys in memory, oldest first. Every snapshot stores them. */
+  readonly receipts: Iterable<string>;
+  readonly releaseReceipts: ((receipts: Iterable<string>) => void) | undefined;
+  addDeduplicationKey(receipt: string, isStored: boolean): void;
+}
+
+/**
+ * The result of one handler, apart from what it has staged.
+ * @experimental
+ */
+export interface FinishedTransaction {
+  /** The state after the handler. It is never mutated, and is the previous object if nothing has changed. */
+  readonly state: unknown;
+  /** An upper bound of how much the encoded state has grown, or Infinity if only encoding it can tell. */
+  readonly growthBytes: number;
+  /** The deduplication key of the message, or the receipt that removes it from its queue. */
+  readonly receipt: string | undefined;
+  /** The refusal of a queued message, which its sender must get. */
+  readonly refusal?: ActorError | undefined;
+  readonly deletes?: boolean | undefined;
+  readonly within?: SaveOptions['within'];
+}
+
+/**
+ * One write of one or more consecutive transactions. It stores all of them or none.
+ * @experimental
+ */
+export interface PendingWrite {
+  /** The state after its last transaction. */
+  readonly state: unknown;
+  /** True if the write may fail for a reason of its own. It has one transaction, and no handler may run ahead of it. */
+  readonly isExclusive: boolean;
+  /** Starts the write. Call it once, after all earlier writes have succeeded. If it rejects, the entity is reloaded. */
+  run(): Promise<void>;
+}
+
+/**
+ * Collects what the running handler stages, including the changes made through the entity's `ChangeStager`, and turns
+ * finished transactions into writes.
+ * @experimental
+ */
+export interface TransactionStore {
+  /** Stages changes to reminders or the expiry. @throws if an option is invalid. */
+  schedule(options: WakeOptions, headers: Headers | undefined): void;
+  /** Stages an event, which the caller no longer changes. @throws if it can't be stored. */
+  record(event: unknown): void;
+  /** Discards everything that was staged since the last commit. */
+  discard(): void;
+  /**
+   * Adds a transaction to `open` if it fits, and otherwise to a new write. Returns that write, or undefined if there
+   * is nothing to store.
+   * @param open - the newest write, unless it has started
+   * @throws if the transaction can't be stored. Nothing was added then, and the caller must call `discard`.
+   */
+  commit(transaction: FinishedTransaction, open: PendingWrite | undefined): PendingWrite | undefined;
+  /** Returns true if a write that has not ended contains this deduplication key. */
+  hasUnwrittenKey(receipt: string): boolean;
+  /** Reads an item, and ignores the changes that are not stored. */
+  getItem(collection: Collection<unknown>, key: string): Promise<unknown>;
+  /** Reads a page of items, and ignores the changes that are not stored. */
+  readItems(
+    collection: Collection<unknown>,
+    range: CollectionRange & { readonly limit: number; readonly reverse: boolean },
+  ): Promise<CollectionPage<unknown>>;
+}
