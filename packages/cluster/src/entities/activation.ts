@@ -17,6 +17,8 @@ import {
   type StateKeeper,
   type Tenant,
   type Tenure,
+  type TransactionOwner,
+  type TransactionStore,
   type GracePeriod,
   type WorkMeter,
 } from '@actor/core/plugin';
@@ -25,6 +27,7 @@ import type { EntityState } from '../persistence/entity-state.ts';
 import { Delivery } from '../reminders/delivery.ts';
 import type { EntityReminders } from '../reminders/entity-reminders.ts';
 import type { EntityLocation, Shard } from '../shards/shard.ts';
+import { EntityTransactions } from '../transactions/entity-transactions.ts';
 import { recordArrival } from './arrivals.ts';
 import type { EntityMail } from './entity-mail.ts';
 import { ExpiryGate, isExpiryCheck } from './expiry-gate.ts';
@@ -214,6 +217,20 @@ export class Activation implements Tenure {
 
   stager(): EntityMail['changes'] {
     return this.#ensureMail().changes;
+  }
+
+  openTransactions(owner: TransactionOwner): TransactionStore {
+    const state = this.#loadedState;
+    assert(state !== undefined, 'only an entity that has been loaded runs transactions');
+    const [changes, stager] = [() => this.mail?.changes, () => this.stager()];
+    return new EntityTransactions({
+      owner,
+      state,
+      reminders: this.reminders,
+      changes,
+      stager,
+      ...state.storage,
+    });
   }
 
   /** Records the result of a load. The entity may be loaded several times before it starts. */

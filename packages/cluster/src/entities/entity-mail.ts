@@ -50,7 +50,7 @@ export class EntityMail {
   /** Stops the inbox. Call it when the activation has ended. */
   stop(): void {
     this.inbox.stop();
-    if (this.changes.hasStaged)
+    if (this.changes.staged !== undefined)
       this.#outbox.logger.warn(
         { entity: this.#key },
         'discarded outbox messages or collection items that were never saved; call ctx.save() after you stage them in background work',

@@ -208,6 +208,12 @@ export function createEntityType<M extends Messages, S, A>(
     const message = "can't be combined with the actor's receiptsMax, which retains keys by count";
     throw optionsError([{ path: 'deduplicateForMs', message, hint: 'remove receiptsMax' }]);
   }
+  if (store === undefined && 'isDurable' in actor) {
+    const hint = 'use replicatedState() or postgres().state, or memoryStateStore() in a test';
+    throw optionsError([
+      { path: 'store', message: `is required, because "${name}" is defined with durable()`, hint },
+    ]);
+  }
   const opened = store && open(store, stateLoss === 'accepted');
   if (index !== undefined && opened?.indexed === undefined) {
     const hint = 'use replicatedState(), postgres().state or another built-in store';

@@ -36,6 +36,7 @@ import { decodeOutboxMarker, encodeOutboxMarker, type HandledMessage } from './o
 import type { QueueSearch } from './queue-search.ts';
 import { parseEntityKey } from './queue-source.ts';
 import type { QueuedDelivery } from './queued-delivery.ts';
+import { StagedChanges } from './staged-changes.ts';
 
 /** What all entities of one type share. */
 export interface EntityChangesContext {
@@ -64,17 +65,16 @@ const changeOverheadBytes = 64;
 const handledMessageOverheadBytes = 1_000;
 const appendedKeyDigits = 16;
 
-/** The changes since the last write. */
-class StagedChanges {
-  readonly messages: NewMessage[] = [];
-  readonly items = new Map<string, ItemChange>();
-  readonly appended = new Map<string, number>();
+/** What a write stores about a queued message that the entity has handled. */
+export interface MessageOutcome {
+  readonly delivery: QueuedDelivery;
   /**
-   * The receipts of the queued messages that the next write must remove from the queue, as requested with
-   * `consumeWithNextWrite`.
+   * True if the write deletes the message. Otherwise it records the message as handled, and a later queue update deletes
+   * the message or replaces it with the report of its failure.
    */
-  readonly receipts: string[] = [];
-  bytes = 0;
+  readonly isConsumed: boolean;
+  /** The encoded reason why the message was not applied, for that later update. */
+  readonly failure?: string | undefined;
 }
 
 interface HandledEntry {
@@ -96,6 +96,8 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
   /** The messages that the entity has handled but that may still be in their queues, by id. */
   readonly #handledMessagesById = new Map<string, HandledEntry>();
   readonly #appendCountsByCollection: Map<string, number>;
+  /** The append counts of the transactions that have finished, which may not be part of a write yet. */
+  #detachedAppendCounts: Map<string, number> | undefined;
   #itemGenerationId: string | undefined;
   #hasItems: boolean;
   #itemNames: ItemNames | undefined;
@@ -126,8 +128,8 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     this.movedKeys = new KeyArchive(archiveOptions, keys);
   }
 
-  get hasStaged(): boolean {
-    return this.#stagedChanges !== undefined;
+  get staged(): StagedChanges | undefined {
+    return this.#stagedChanges;
   }
 
   get outboxMarker(): string | undefined {
@@ -193,8 +195,8 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
 
   appendItem(collection: Collection<unknown>, value: unknown): string {
     const { name } = collection;
-    const count =
-      (this.#stagedChanges?.appended.get(name) ?? this.#appendCountsByCollection.get(name) ?? 0) + 1;
+    const unstored = this.#stagedChanges?.appended.get(name) ?? this.#detachedAppendCounts?.get(name);
+    const count = (unstored ?? this.#appendCountsByCollection.get(name) ?? 0) + 1;
     const key = String(count).padStart(appendedKeyDigits, '0');
     this.putItem(collection, key, value);
     this.#stagedChanges?.appended.set(name, count);
@@ -209,12 +211,12 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     this.#stageItem(collection.name, key, undefined);
   }
 
-  async getItem(collection: Collection<unknown>, key: string): Promise<unknown> {
+  async getItem(collection: Collection<unknown>, key: string, isStoredOnly = false): Promise<unknown> {
     const { items } = this.#requireQueueStore('ctx.collection()');
     requireItemKey('key', key);
     if (this.#itemGenerationId === undefined) return undefined;
     const name = this.#currentItemNames.of(collection.name, key);
-    const unsaved = this.#unsavedItems.get(toMapKey(name));
+    const unsaved = isStoredOnly ? undefined : this.#unsavedItems.get(toMapKey(name));
     const [value] = unsaved === undefined ? await items.get([name]) : [unsaved.value];
     return value && decodeItem(this.#context.payloads, collection, key, value);
   }
@@ -227,6 +229,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
       limit,
       reverse,
     }: CollectionRange & { readonly limit: number; readonly reverse: boolean },
+    isStoredOnly = false,
   ): Promise<CollectionPage<unknown>> {
     const { items } = this.#requireQueueStore('ctx.collection()');
     if (after !== undefined) requireItemKey('after', after);
@@ -235,7 +238,8 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     const names = this.#currentItemNames;
     const range = names.collectionRangeBetween(collection.name, after, before);
     const options = { limit, reverse, maxBytes: changesMaxBytes };
-    const page = await readPageWithChanges(items, range, options, [...this.#unsavedItems.values()]);
+    const unsaved = isStoredOnly ? [] : [...this.#unsavedItems.values()];
+    const page = await readPageWithChanges(items, range, options, unsaved);
     const { payloads } = this.#context;
     return {
       items: page.items.map(({ name, value }) => {
@@ -274,12 +278,37 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     this.#stagedChanges = undefined;
   }
 
+  /** Hands the staged changes over to the caller, which later passes them to `createCommit`. */
+  detachStaged(): void {
+    for (const [collection, count] of this.#stagedChanges?.appended ?? [])
+      (this.#detachedAppendCounts ??= new Map()).set(collection, count);
+    this.#stagedChanges = undefined;
+  }
+
+  /**
+   * Returns what a write must store about a queued message whose handler has ended. If the write deletes a refused
+   * message, it must also send the `report`.
+   * @param hasState - false if the write stores only a blank tombstone, which is removed once the recorded messages are
+   */
+  outcomeOf(
+    receipt: string,
+    refusal: ActorError | undefined,
+    hasState: boolean,
+  ): { readonly outcome: MessageOutcome; readonly report?: StagedChanges } {
+    const delivery = this.#deliveries.get(receipt);
+    if (delivery === undefined) throw deliveryEndedError();
+    const failure = refusal && this.#context.codec.encodeFailure(refusal);
+    if (!delivery.isInOwnStore || !hasState) return { outcome: { delivery, isConsumed: false, failure } };
+    const outcome = { delivery, isConsumed: true };
+    return failure === undefined ? { outcome } : { outcome, report: this.#createReport(delivery, failure) };
+  }
+
   take(all: Iterable<string>): Commit | undefined {
     const staged = this.#stagedChanges;
     if (staged === undefined && this.#deliveries.size === 0) return undefined;
     const receipts = [...all, ...(staged?.receipts ?? [])];
     const keys: string[] = [];
-    const consumed: QueuedDelivery[] = [];
+    const outcomes: MessageOutcome[] = [];
     for (const receipt of receipts) {
       if (!isOfQueuedMessage(receipt)) {
         keys.push(receipt);
@@ -287,11 +316,12 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
       }
       const delivery = this.#deliveries.get(receipt);
       // A handler that saves twice passes its receipt twice, and only the first write consumes the message.
-      if (delivery !== undefined && delivery.write === undefined) consumed.push(delivery);
+      if (delivery !== undefined && delivery.write === undefined)
+        outcomes.push({ delivery, isConsumed: delivery.isInOwnStore });
     }
     if (staged === undefined && keys.length === receipts.length) return undefined;
     this.#stagedChanges = undefined;
-    return this.#createCommit(staged, consumed, keys, undefined);
+    return this.createCommit(staged, outcomes, keys);
   }
 
   /**
@@ -299,10 +329,15 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
    * @param failure - the reason why the message was not applied, or undefined if it was
    */
   storeOutcome(delivery: QueuedDelivery, failure: string | undefined, initial: () => unknown): Promise<void> {
+    const { isInOwnStore } = delivery;
     const commit =
-      failure !== undefined && delivery.isInOwnStore && !this.#hasRoomFor(failure)
+      failure !== undefined && isInOwnStore && !this.#hasRoomFor(failure)
         ? this.#createReplacement(delivery, failure)
-        : this.#createCommit(undefined, [delivery], [], failure);
+        : this.createCommit(
+            undefined,
+            [{ delivery, isConsumed: isInOwnStore && failure === undefined, failure }],
+            [],
+          );
     return this.#state.commitToStoredState(commit, initial);
   }
 
@@ -315,9 +350,16 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
    * size limit. It needs no token: if the store drops it as a retry, the message is simply delivered again.
    */
   #createReplacement(delivery: QueuedDelivery, failure: string): Commit {
+    const report = this.#createReport(delivery, failure);
+    return { ...this.createCommit(report, [{ delivery, isConsumed: true }], []), token: undefined };
+  }
+
+  #createReport({ message }: QueuedDelivery, failure: string): StagedChanges {
     const staged = new StagedChanges();
-    staged.messages.push(createFailureMessage(delivery.message, failure, this.#context.runtime));
-    return { ...this.#createCommit(staged, [delivery], [], undefined), token: undefined };
+    const report = createFailureMessage(message, failure, this.#context.runtime);
+    staged.messages.push(report);
+    staged.bytes = report.content.length + changeOverheadBytes;
+    return staged;
   }
 
   /** Makes a deletion of the entity also remove the items that its damaged state no longer names. */
@@ -345,11 +387,11 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     };
   }
 
-  #createCommit(
+  /** Returns the commit for the write that starts next. From now on, `outboxMarker` includes its effects. */
+  createCommit(
     staged: StagedChanges | undefined,
-    deliveries: readonly QueuedDelivery[],
+    outcomes: readonly MessageOutcome[],
     receipts: readonly string[],
-    failure: string | undefined,
   ): Commit {
     const send = staged?.messages ?? [];
     const stagedItems = staged !== undefined && staged.items.size > 0 ? staged.items : undefined;
@@ -362,13 +404,10 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     }
     const consume: MessageRef[] = [];
     const handled: HandledEntry[] = [];
-    for (const delivery of deliveries) {
+    for (const { delivery, isConsumed, failure } of outcomes) {
       const { sequence, id } = delivery.message;
       delivery.startWrite();
-      // This write can delete a message only if the message succeeded and is in the entity's own store. Any
-      // other message is recorded as handled, and a later queue update deletes it or replaces it with a
-      // report of its failure.
-      if (delivery.isInOwnStore && failure === undefined) consume.push({ sequence, id });
+      if (isConsumed) consume.push({ sequence, id });
       else handled.push({ message: { source: delivery.source, sequence, id, failure }, isStored: false });
     }
     for (const entry of handled) this.#handledMessagesById.set(entry.message.id, entry);
@@ -384,10 +423,10 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
         if (stagedItems !== undefined) this.#itemsInFlight.delete(stagedItems);
         for (const entry of handled) entry.isStored = true;
         this.#context.onSent(send);
-        for (const delivery of deliveries) delivery.endWrite(undefined);
+        for (const { delivery } of outcomes) delivery.endWrite(undefined);
       },
       onFailed: (error) => {
-        for (const delivery of deliveries) delivery.endWrite({ error });
+        for (const { delivery } of outcomes) delivery.endWrite({ error });
       },
     };
   }
@@ -410,8 +449,8 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     const staged = this.#stagedChanges ?? new StagedChanges();
     const limitBytes = Math.min(changesMaxBytes, this.#state.valueMaxBytes);
     const total = staged.bytes + bytes + count * changeOverheadBytes;
-    if (total > limitBytes || staged.messages.length + staged.items.size + count > changesPerWriteMax) {
-      const why = `One write can carry at most ${changesPerWriteMax} outbox messages and collection items, with ${limitBytes} bytes in all. Make them smaller, or save in between.`;
+    if (total > limitBytes || staged.count + count > changesPerWriteMax) {
+      const why = `One write can carry at most ${changesPerWriteMax} outbox messages and collection items, with ${limitBytes} bytes in all. Make them smaller, or spread them over several writes.`;
       throw new ActorError('ACTOR_STORAGE_FULL', why, { details: { limitBytes, isValueTooLarge: true } });
     }
     staged.bytes = total;
@@ -431,7 +470,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
   }
 
   get #isHandlingQueuedMessage(): boolean {
-    return [...this.#deliveries.values()].some(({ stage, closed }) => stage === 'started' && !closed);
+    return [...this.#deliveries.values()].some(({ isInHandler }) => isInHandler);
   }
 
   #requireQueueStore(feature: string): QueueStore {

@@ -65,6 +65,8 @@ export class Inbox {
   /** The deliveries that the actor has stashed, each with the function that stops tracking it. */
   readonly #stashed = new Map<QueuedDelivery, () => void>();
   readonly #open = new OpenDeliveries();
+  /** The results of the current page's messages whose handlers have ended before their writes. They never reject. */
+  readonly #queuedWrites: Promise<{ readonly error: unknown } | undefined>[] = [];
   #isRunning = false;
   #onDeliveryOrIdle: (() => void) | undefined;
   #scheduledRetry: { readonly timer: Timer; readonly atMs: number } | undefined;
@@ -106,6 +108,7 @@ export class Inbox {
       try {
         if (await this.#deliverPageFromSource(source)) this.#sourcesToRead.add(source);
       } catch (error) {
+        await Promise.all(this.#queuedWrites.splice(0));
         // No retry is needed here, because the periodic queue scan will notify the entity again.
         // An outage passes and is reported elsewhere, but a state that is too large stays so.
         const isStuck = isActorError(error) && error.details['isValueTooLarge'] === true;
@@ -173,6 +176,7 @@ export class Inbox {
         )
           blockedSenders.add(message.sender);
       }
+      if (this.#queuedWrites.length > 0) await this.#awaitQueuedWrites();
       if (changes.outboxMarkerAfterDeletion !== undefined) await this.#dequeueHandledMessages(source);
       if (!acceptsMessages()) return deliveredCount < page.length || isPageFull(page);
       if (!isPageFull(page)) return false;
@@ -181,6 +185,12 @@ export class Inbox {
     }
     if (acceptsMessages()) this.#warnOfBlockedInbox(blockedSenders.size);
     return !acceptsMessages();
+  }
+
+  /** Waits until the delivered messages have left the queue, because the next read would find them again. */
+  async #awaitQueuedWrites(): Promise<void> {
+    for (const failure of await Promise.all(this.#queuedWrites.splice(0)))
+      if (failure !== undefined) throw failure.error;
   }
 
   #warnOfBlockedInbox(blockedSenders: number): void {
@@ -268,6 +278,11 @@ export class Inbox {
     handlerError: ActorError | undefined,
     untrack: () => void,
   ): boolean | Promise<boolean> {
+    if (delivery.isWriteQueued) {
+      const result = this.#handleDeliveryResult(delivery).finally(untrack);
+      this.#queuedWrites.push(result.then(noError, (error: unknown) => ({ error })));
+      return true;
+    }
     // This is the usual case. `#handleDeliveryResult` would reach the same result, but only after several more promises.
     if (delivery.closed && delivery.isStored && handlerError === undefined) {
       untrack();
@@ -365,6 +380,8 @@ export class Inbox {
 const isPageFull = (page: readonly QueuedMessage[]): boolean =>
   page.length === pageMessagesMax ||
   page.reduce((sum, { content }) => sum + content.length, 0) > changesMaxBytes;
+
+const noError = (): undefined => undefined;
 
 const toActorError = (cause: unknown): ActorError =>
   isActorError(cause) ? cause : new ActorError('ACTOR_REMOTE', messageOf(cause), { cause });

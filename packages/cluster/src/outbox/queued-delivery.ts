@@ -17,6 +17,7 @@ export class QueuedDelivery extends Delivery {
   readonly #handlerReleased = new LazyResult<ActorError | undefined>();
   #write: LazyResult<WriteResult> | undefined;
   #isStored = false;
+  #isWriteQueued = false;
   readonly #onUnconsumed: (delivery: QueuedDelivery) => void;
 
   /** @param onUnconsumed - called synchronously if the delivery ends before a write has consumed its message */
@@ -34,7 +35,7 @@ export class QueuedDelivery extends Delivery {
   }
 
   /**
-   * Resolves when the handler has finished or has stashed the message, or the delivery was cancelled. The value is
+   * Resolves when the handler has ended or has stashed the message, or the delivery was cancelled. The value is
    * the error of a delivery that has failed.
    */
   get handlerReleased(): Promise<ActorError | undefined> {
@@ -49,6 +50,20 @@ export class QueuedDelivery extends Delivery {
   /** True once the write that consumes the message has succeeded. */
   get isStored(): boolean {
     return this.#isStored;
+  }
+
+  /** True if the handler has ended, and the message belongs to a write that the actor finishes in the background. */
+  get isWriteQueued(): boolean {
+    return this.#isWriteQueued;
+  }
+
+  get isInHandler(): boolean {
+    return this.stage === 'started' && !this.closed && !this.#isWriteQueued;
+  }
+
+  onWriteQueued(): void {
+    this.#isWriteQueued = true;
+    this.#handlerReleased.settle(undefined);
   }
 
   /** Records that a write is about to consume the message. */

@@ -5,7 +5,9 @@
 // balance in memory and sent a credit message. The failed write loses the message, so the debit must be
 // discarded too.
 
+import type { SaveOptions } from '@actor/core';
 import type { WriteChanges } from '@actor/core/plugin';
+import type { ReminderWriteWrapper } from './contributors.ts';
 import type { FencedWriter } from './fenced-writer.ts';
 import type { MovedKeys } from './key-move.ts';
 import type { Markers } from './state-format.ts';
@@ -29,6 +31,12 @@ export interface Commit {
    * no state, and losing the whole write is harmless.
    */
   readonly token: string | undefined;
+  /** The reminder changes of the write, if they are not given as options. */
+  readonly carrier?: ReminderWriteWrapper | undefined;
+  /** The events that a snapshot or tombstone includes, for a store that retains them. */
+  readonly history?: readonly Uint8Array[] | undefined;
+  /** The application's transaction around a snapshot or tombstone, if it is not given as an option. */
+  readonly within?: SaveOptions['within'];
   /** Called once the write has been stored. */
   readonly onStored: () => void;
   /** Called if the write has failed, or its outcome is unknown. */

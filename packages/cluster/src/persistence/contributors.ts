@@ -56,6 +56,8 @@ export interface RowContributor<Fields = unknown> {
    * skip decoding the snapshot.
    */
   fieldsOf(state: unknown): Fields | undefined;
+  /** Throws if the state's fields can't be indexed. */
+  requireIndexable(state: unknown): void;
   /** Returns the index row for an encoded snapshot. */
   rowForSnapshot(value: Uint8Array, hint?: Fields): IndexRow | 'same';
   /**

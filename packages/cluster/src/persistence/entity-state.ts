@@ -24,7 +24,13 @@ import { FencedWriter, unknownStateError, type FencedWriteOptions } from './fenc
 import { isKeyMoveDue, type KeyArchivingWrite, type KeyMove, type MovedKeys } from './key-move.ts';
 import { loadInEpoch, reclaimEmptyKey } from './load-epoch.ts';
 import { blankTombstone, type Markers, type Tombstone } from './state-format.ts';
-import type { DeleteEntity, DeletionWrites, EntityStateOptions, LoadStateOptions } from './state-holder.ts';
+import type {
+  DeleteEntity,
+  DeletionWrites,
+  EntityStateOptions,
+  LoadStateOptions,
+  StateStorage,
+} from './state-holder.ts';
 import {
   growsBeyondLimit,
   isNearlyFull,
@@ -158,8 +164,11 @@ export class EntityState implements StateKeeper {
       : undefined;
   }
 
-  async save(state: KeptState, options?: KeepOptions): Promise<void> {
-    const commit = this.#options.holder?.changes?.take(state.receipts);
+  async save(
+    state: KeptState,
+    options?: KeepOptions,
+    commit: Commit | undefined = this.#options.holder?.changes?.take(state.receipts),
+  ): Promise<void> {
     if (commit === undefined) await this.#writer.enqueue(this.#prepareSave(state, options));
     else
       await this.#enqueueCommit(commit, () =>
@@ -169,8 +178,10 @@ export class EntityState implements StateKeeper {
 
   /** Encodes a snapshot now, because the actor may change its state while earlier writes finish. Returns the write. */
   #prepareSave(state: KeptState, options: KeepOptions | undefined, commit?: Commit): () => Promise<unknown> {
-    const within = options?.within;
-    const carrier = this.#options.reminders?.carrier(options, state.receipts);
+    const within = commit?.within ?? options?.within;
+    const carrier =
+      commit?.carrier ?? this.#options.reminders?.carrier(options ?? (within && { within }), state.receipts);
+    const history = commit?.history;
     const move = this.#planKeyMove({
       state,
       changes: commit?.changes,
@@ -191,14 +202,13 @@ export class EntityState implements StateKeeper {
         this.#rowContributor?.rowForSnapshot(whole, whole === value ? fields : undefined);
       this.#outboxMarker = marker;
       if (within !== undefined)
-        return this.#putInTransaction(whole, { within, row: row(), carrier, changes });
+        return this.#putInTransaction(whole, { within, row: row(), carrier, changes, history });
       // An empty state is normally stored by deleting its key. Don't do that if the store retains past
       // events, because they would be deleted too.
       const retainsEvents = this.#options.store.retainsEvents;
       if (isEmptyState && since.length === 0 && !retainsEvents) return this.#deleteStoredState(carrier);
-      return this.#putSnapshot(whole, changes === undefined ? { row: row() } : { row: row(), changes }, {
-        carrier,
-      });
+      const saved = changes === undefined ? { row: row() } : { row: row(), changes };
+      return this.#putSnapshot(whole, history === undefined ? saved : { ...saved, history }, { carrier });
     };
     return move?.track(write) ?? write;
   }
@@ -208,8 +218,10 @@ export class EntityState implements StateKeeper {
     state: KeptState,
     applyEvent: (event: unknown) => void,
     options?: KeepOptions,
+    commit: Commit | undefined = this.#options.holder?.changes?.take(
+      event.receipt === undefined ? [] : [event.receipt],
+    ),
   ): Promise<void> {
-    const commit = this.#options.holder?.changes?.take(event.receipt === undefined ? [] : [event.receipt]);
     if (commit === undefined)
       await this.#writer.enqueue(this.#prepareRecord(event, state, applyEvent, options));
     else
@@ -226,7 +238,7 @@ export class EntityState implements StateKeeper {
     commit?: Commit,
   ): () => Promise<void> {
     const { format } = this.#options;
-    const carrier = this.#options.reminders?.carrier(options, [event.receipt]);
+    const carrier = commit?.carrier ?? this.#options.reminders?.carrier(options, [event.receipt]);
     const move =
       event.receipt === undefined ? undefined : this.#planKeyMove({ state, changes: commit?.changes });
     const changes = (move ?? commit)?.changes;
@@ -285,7 +297,7 @@ export class EntityState implements StateKeeper {
    * Stores a commit together with the state that is already stored, and ignores the state in memory. An entity that
    * has no stored state gets a blank tombstone, so that it still doesn't exist for queries.
    */
-  commitToStoredState(commit: Commit, initial: () => unknown): Promise<void> {
+  commitToStoredState(commit: Commit, initial: () => unknown = this.#createInitialState): Promise<void> {
     const { format } = this.#options;
     const marker = this.#nextOutboxMarker;
     const markers = markersOf(marker, commit);
@@ -316,17 +328,17 @@ export class EntityState implements StateKeeper {
   }
 
   /** Makes all later writes fail, and has the entity loaded again. */
-  invalidate(): void {
-    this.#writer.markStateUnknown(unknownStateError());
+  invalidate(why: unknown = unknownStateError()): void {
+    this.#writer.markStateUnknown(why);
   }
 
   /**
    * Deletes the entity after all earlier writes have finished.
    * @param deleteEntity - performs a conditional deletion, which doesn't store the staged changes
    */
-  delete(receipts: Iterable<string>, deleteEntity?: DeleteEntity): Promise<void> {
+  delete(receipts: Iterable<string>, deleteEntity?: DeleteEntity, given?: Commit): Promise<void> {
     const { holder } = this.#options;
-    const commit = deleteEntity === undefined ? holder?.changes?.take(receipts) : undefined;
+    const commit = given ?? (deleteEntity === undefined ? holder?.changes?.take(receipts) : undefined);
     const copied = commit?.receipts ?? [...receipts];
     const writeWith = (keys: readonly string[]): Promise<void> => {
       const deletion = this.createDeletionWrites(commit);
@@ -344,7 +356,7 @@ export class EntityState implements StateKeeper {
    */
   createDeletionWrites(staged?: Commit): DeletionWrites {
     const { format, holder } = this.#options;
-    let commit = holder?.changes?.forDeletion(staged);
+    let commit = holder?.changes?.forDeletion(staged) ?? staged;
     const writeTombstone = async (tombstone: Tombstone, carrier?: ReminderWriteWrapper): Promise<void> => {
       const value = format.encodeTombstone(
         tombstone,
@@ -352,7 +364,10 @@ export class EntityState implements StateKeeper {
       );
       const changes = commit?.changes;
       if (changes !== undefined) await this.#options.store.requireOutboxSupport();
-      await this.#putSnapshot(value, { row: 'unlisted', ...(changes && { changes }) }, { carrier });
+      const { within, history } = (commit && staged) ?? {};
+      const save = { row: 'unlisted', ...(changes && { changes }), ...(history && { history }) } as const;
+      if (within === undefined) await this.#putSnapshot(value, save, { carrier });
+      else await this.#putInTransaction(value, { ...save, changes, within, carrier });
       this.#writer.close();
       commit?.onStored();
       commit = undefined;
@@ -434,6 +449,22 @@ export class EntityState implements StateKeeper {
   /** True if neither a snapshot nor events are stored. */
   get isEmpty(): boolean {
     return this.#stored.isEmpty;
+  }
+
+  /** False if nothing is stored, or only a tombstone. */
+  get hasState(): boolean {
+    return !this.isEmpty && this.tombstone === undefined;
+  }
+
+  /** Returns true if the event and its markers can be appended without a snapshot before it. */
+  hasRoomFor(event: Uint8Array, markersBytes: number): boolean {
+    return !this.#isSnapshotDue(event) && storedEventBytes(event) + markersBytes <= this.freeBytes;
+  }
+
+  /** The objects with which this state is encoded, indexed and stored. */
+  get storage(): StateStorage {
+    const { store, format } = this.#options;
+    return { store, format, index: this.#rowContributor };
   }
 
   /** The number of events since the last snapshot. */
@@ -557,7 +588,7 @@ export class EntityState implements StateKeeper {
     const undo = await this.#writer.write(
       ({ store, key }, fence, times) =>
         store.save(key, value, fence, { events, times, validJson, ...options }),
-      writing,
+      options.history === undefined ? writing : { ...writing, historyCount: options.history.length },
     );
     this.#recordSnapshotWritten(value, options.row);
     return undo;
@@ -579,7 +610,10 @@ export class EntityState implements StateKeeper {
   async #putInTransaction(value: Uint8Array, save: TransactionSave): Promise<void> {
     const write = prepareTransactionSave(this.#options, value, save);
     try {
-      await this.#writer.write((_, fence) => write(fence), { mayRepeat: () => false });
+      await this.#writer.write((_, fence) => write(fence), {
+        mayRepeat: () => false,
+        historyCount: save.history?.length,
+      });
     } catch (error) {
       throw this.#writer.markStateUnknown(error);
     }

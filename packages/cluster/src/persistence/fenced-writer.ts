@@ -19,6 +19,8 @@ export interface FencedWriteOptions {
   /** Adds the reminder changes that are committed with the write. */
   readonly carrier?: ReminderWriteWrapper | undefined;
   readonly mayRepeat?: RetryPolicy | undefined;
+  /** The number of events that the write adds to the history. Each uses up a version. */
+  readonly historyCount?: number | undefined;
 }
 
 export class FencedWriter {
@@ -114,12 +116,12 @@ export class FencedWriter {
    */
   async write(
     body: (target: WriteTarget, fence: Fence, times: StateTimes | undefined) => Promise<void>,
-    { carrier, mayRepeat }: FencedWriteOptions = {},
+    { carrier, mayRepeat, historyCount = 0 }: FencedWriteOptions = {},
     isRetry = false,
   ): Promise<ReminderWriteWrapper | undefined> {
     if (this.#isStateUnknown) throw unknownStateError();
     const { epoch, runtime } = this.#target;
-    const fence = { epoch, version: this.#version + 1 };
+    const fence = { epoch, version: this.#version + historyCount + 1 };
     const write = (times?: StateTimes): Promise<void> =>
       retryStoreCall(runtime, () => body(this.#target, fence, times), mayRepeat);
     let undo: ReminderWriteWrapper | undefined;
@@ -129,7 +131,7 @@ export class FencedWriter {
     } catch (error) {
       if (!isRetry && isActorError(error, 'ACTOR_LEASE_LOST') && (await this.#reclaimEmptyKey())) {
         this.#version = 0;
-        return this.write(body, { carrier, mayRepeat }, true);
+        return this.write(body, { carrier, mayRepeat, historyCount }, true);
       }
       throw isOutcomeUnknown(error) || isActorError(error, 'ACTOR_LEASE_LOST')
         ? this.markStateUnknown(error)

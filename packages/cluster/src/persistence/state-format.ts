@@ -141,6 +141,11 @@ export class StateFormat {
     });
   }
 
+  get hasBuiltInSerializer(): boolean {
+    const { serializer } = this.#options;
+    return serializer instanceof Msgpack || serializer instanceof TaggedJson;
+  }
+
   /**
    * Checks that this application version can read the stored data.
    * @throws {@link ActorError} as {@link StateUpgrade.requireReadable} does.
@@ -362,7 +367,7 @@ export class StateFormat {
     const { serializer } = this.#options;
     const { oldestReaderVersion, version } = this.#upgrade;
     const purpose = { root, verb: 'stored' } as const;
-    const isBuiltIn = serializer instanceof Msgpack || serializer instanceof TaggedJson;
+    const isBuiltIn = this.hasBuiltInSerializer;
     const problem = findProblem(stored[0], storedValueLimits, purpose);
     if (problem !== undefined && (isBuiltIn || !this.#canSerializerRestore(stored[0], problem.path, purpose)))
       throw unstorableError(stored[0], problem, purpose);

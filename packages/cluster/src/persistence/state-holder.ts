@@ -78,3 +78,9 @@ export interface DeletionWrites {
    */
   readonly drop: (carrier?: ReminderWriteWrapper) => Promise<void>;
 }
+
+/** What decides whether a state of an entity can be stored. */
+export interface StateStorage extends Pick<EntityStateOptions, 'store' | 'format'> {
+  /** Undefined if the entity type has no index. */
+  readonly index: Pick<RowContributor, 'requireIndexable'> | undefined;
+}

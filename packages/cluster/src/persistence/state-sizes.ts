@@ -66,6 +66,6 @@ export function growsBeyondLimit(
   }
 }
 
-export function stateTooLargeError({ store }: EntityStateOptions): ActorError {
+export function stateTooLargeError({ store }: Pick<EntityStateOptions, 'store'>): ActorError {
   return stateRefused('too-large', { valueMaxBytes: store.valueMaxBytes, totalMaxBytes: Infinity });
 }

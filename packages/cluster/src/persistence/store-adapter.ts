@@ -207,6 +207,10 @@ export class StoreAdapter implements StateStore {
     return this.#store.eventsAfter !== undefined;
   }
 
+  get savesHistory(): boolean {
+    return this.#store.savesHistory === true && !this.isWrapped;
+  }
+
   /**
    * Lets the store discard its ownership record for a key that was never written. Does nothing if the store
    * has no `forget` method.

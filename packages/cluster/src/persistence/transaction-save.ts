@@ -1,13 +1,13 @@
 // Writes a snapshot inside a transaction of the application, together with its reminders, messages and items.
 
 import { ActorError, type SaveOptions } from '@actor/core';
-import type { Fence, RowOptions, WriteChanges } from '@actor/core/plugin';
+import type { Fence, HistoryOptions, RowOptions, WriteChanges } from '@actor/core/plugin';
 import { saveWithCheckedChanges } from './change-check.ts';
 import { addRemindersToTransaction, type ReminderWriteWrapper } from './contributors.ts';
 import type { EntityStateOptions } from './state-holder.ts';
 
 /** The transaction, and everything that it stores besides the snapshot. */
-export interface TransactionSave {
+export interface TransactionSave extends HistoryOptions {
   readonly within: NonNullable<SaveOptions['within']>;
   readonly row: RowOptions['row'];
   readonly carrier: ReminderWriteWrapper | undefined;
@@ -21,7 +21,7 @@ export interface TransactionSave {
 export function prepareTransactionSave(
   { store, key }: EntityStateOptions,
   value: Uint8Array,
-  { within, row, carrier, changes }: TransactionSave,
+  { within, row, carrier, changes, history }: TransactionSave,
 ): (fence: Fence) => Promise<void> {
   const { saveWithin } = store;
   if (saveWithin === undefined) {
@@ -30,7 +30,9 @@ export function prepareTransactionSave(
     throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'store' } });
   }
   const save = (transaction: unknown, fence: Fence, options: RowOptions): Promise<void> =>
-    saveWithCheckedChanges(options, changes, (all) => saveWithin(transaction, key, value, fence, all));
+    saveWithCheckedChanges(history ? { ...options, history } : options, changes, (all) =>
+      saveWithin(transaction, key, value, fence, all),
+    );
   return (fence) =>
     carrier === undefined
       ? within((transaction) => save(transaction, fence, { row }))

@@ -204,8 +204,7 @@ export class IndexDefinition {
     const stamped: Record<string, IndexValue> = Object.assign({}, fields);
     stamped[this.stampFieldName] = checksumOf(fields);
     const fitsStamp = fitsRowSizeLimit(stamped);
-    if (!fitsStamp && !fitsRowSizeLimit(fields))
-      throw invalidFieldsError('', `returns more than ${rowMaxBytes} bytes as JSON`);
+    if (!fitsStamp) requireRowSize(fields);
     const byId = encodeSortKey([id]);
     const places: Record<string, Uint8Array> = {};
     for (const [name, list] of this.#namedCompositeIndexes)
@@ -279,4 +278,9 @@ export function areSameFields(ours: AnyFields, theirs: AnyFields): boolean {
 function invalidFieldsError(field: string, why: string, cause?: unknown): ActorError {
   const path = `index.fields${field}`;
   return new ActorError('ACTOR_NOT_SERIALIZABLE', `${path} ${why}.`, { details: { path }, cause });
+}
+
+export function requireRowSize(fields: AnyFields): void {
+  if (!fitsRowSizeLimit(fields))
+    throw invalidFieldsError('', `returns more than ${rowMaxBytes} bytes as JSON`);
 }

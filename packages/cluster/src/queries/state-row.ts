@@ -4,7 +4,7 @@
 
 import type { IndexRow, RowOptions } from '@actor/core/plugin';
 import type { RowContributor, StateDecoder } from '../persistence/contributors.ts';
-import { areSameFields, type IndexDefinition } from './index-definition.ts';
+import { areSameFields, type IndexDefinition, requireRowSize } from './index-definition.ts';
 import type { AnyFields } from './query.ts';
 
 export interface StateRowOptions extends StateDecoder {
@@ -46,6 +46,10 @@ export class StateRow implements RowContributor<AnyFields> {
       // `rowForSnapshot` reports the error if the stored state has the same problem.
       return undefined;
     }
+  }
+
+  requireIndexable(state: unknown): void {
+    requireRowSize(this.#options.index.fieldsOf(state));
   }
 
   /**

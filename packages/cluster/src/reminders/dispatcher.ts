@@ -265,7 +265,8 @@ export class Dispatcher {
     const { remote } = error.details as {
       readonly remote?: { readonly message?: string; readonly code?: unknown };
     };
-    const isStoreFailure = typeof remote?.code === 'string' && remote.code.startsWith('ACTOR_STORAGE_');
+    const code = remote?.code ?? error.code;
+    const isStoreFailure = typeof code === 'string' && code.startsWith('ACTOR_STORAGE_');
     const failure = (remote?.message ?? error.message).slice(0, failureMessageMaxLength);
     const next: ScheduleState = isActorError(error, 'ACTOR_UNKNOWN_MESSAGE')
       ? { ...course, failure, end: 'unknown' }

@@ -113,16 +113,35 @@ export class EntityReminders implements ReminderKeeper, ReminderContributor {
     options: KeepOptions | undefined,
     receipts: Iterable<string | undefined>,
   ): ReminderWriteWrapper | undefined {
-    const { stores, factory } = this.#context;
-    const given =
-      options === undefined
-        ? []
-        : factory.changesFromSaveOptions(this.#location.id, options, this.#isStarting);
+    const given = options === undefined ? [] : this.createChanges(options);
+    return this.carrierOf(given, receipts, options?.within !== undefined);
+  }
+
+  /** Returns the reminder changes in the options of a write. @throws {@link ActorError} naming the invalid option. */
+  createChanges(options: KeepOptions): readonly ReminderChange[] {
+    return this.#context.factory
+      .changesFromSaveOptions(this.#location.id, options, this.#isStarting)
+      .map((change) => this.#adjustIfSetByOwnHandler(change));
+  }
+
+  /**
+   * Returns true if a write can store `changes` after `earlier` ones, and false if only that write can tell.
+   * @throws {@link ActorError} ACTOR_STORAGE_FULL if the reminders would exceed a limit.
+   */
+  checkChanges(earlier: readonly ReminderChange[], changes: readonly ReminderChange[]): boolean {
+    const isIndexed = this.#context.stores.isKnownIndexed(this.#location.shard);
+    return isIndexed && this.#record?.checkChanges(earlier, changes) === true;
+  }
+
+  /** Like `carrier`, for changes that `createChanges` has returned. */
+  carrierOf(
+    given: readonly ReminderChange[],
+    receipts: Iterable<string | undefined>,
+    isInTransaction: boolean,
+  ): ReminderWriteWrapper | undefined {
+    const { stores } = this.#context;
     if (given.length > 0) {
-      const carrier = this.#createWriteWrapper([
-        ...this.#changesForHandledReminders(receipts),
-        ...given.map((one) => this.#adjustIfSetByOwnHandler(one)),
-      ]);
+      const carrier = this.#createWriteWrapper([...this.#changesForHandledReminders(receipts), ...given]);
       return (write) =>
         stores.isKnownIndexed(this.#location.shard)
           ? carrier(write)
@@ -131,7 +150,7 @@ export class EntityReminders implements ReminderKeeper, ReminderContributor {
     // A write normally also marks the reminders that the entity has handled as done. Skip that inside a
     // database transaction. The transaction's body may call `remind`, which would wait for this write and so
     // deadlock.
-    const handled = options?.within === undefined ? this.#changesForHandledReminders(receipts) : [];
+    const handled = isInTransaction ? [] : this.#changesForHandledReminders(receipts);
     if (handled.length === 0) return undefined;
     return (write) =>
       this.#createWriteWrapper(handled)(write).catch((error: unknown) => {

@@ -199,6 +199,20 @@ export class ReminderRecord implements EntityLocation {
     });
   }
 
+  /** See {@link EntityReminders.checkChanges}. */
+  checkChanges(earlier: readonly ReminderChange[], changes: readonly ReminderChange[]): boolean {
+    if (!this.#isInSync || this.#storedSnapshot.fault !== undefined) return false;
+    if (changes.some(({ set }) => set !== undefined))
+      this.#requireSpace(changes, this.#remindersAfter([...earlier, ...changes]));
+    return true;
+  }
+
+  #remindersAfter(changes: readonly ReminderChange[]): RemindersByName {
+    const reminders = new Map(this.#storedSnapshot.reminders);
+    for (const change of changes) applyChange(reminders, resolveReminderChange(reminders, change));
+    return reminders;
+  }
+
   get #maxBytes(): number {
     return this.#host.store.valueMaxBytes * remindersMaxFraction;
   }
@@ -243,8 +257,7 @@ export class ReminderRecord implements EntityLocation {
   #applyChanges(changes: readonly ReminderChange[]): ReminderSnapshot | undefined {
     const { revision, fault, wake: before } = this.#storedSnapshot;
     if (fault !== undefined && changes[0]?.name !== undefined) throw fault.error;
-    const reminders = new Map(this.#storedSnapshot.reminders);
-    for (const change of changes) applyChange(reminders, resolveReminderChange(reminders, change));
+    const reminders = this.#remindersAfter(changes);
     if (reminders.size === 0) return before && { revision: revision + 1, reminders, wake: undefined };
     if (isDeepStrictEqual(reminders, this.#storedSnapshot.reminders)) return undefined;
     const { store, runtime } = this.#host;

@@ -1,0 +1,195 @@
+// Turns the finished transactions of one `durable()` entity into writes. One transaction must not make the write of
+// others fail. So each is checked when it finishes, and gets a write of its own if only the store can judge it.
+
+import {
+  ActorError,
+  type Collection,
+  type CollectionPage,
+  type Headers,
+  type WakeOptions,
+} from '@actor/core';
+import {
+  assert,
+  type FinishedTransaction,
+  isOfQueuedMessage,
+  type PendingWrite,
+  type TransactionStore,
+} from '@actor/core/plugin';
+import { stateTooLargeError } from '../persistence/state-sizes.ts';
+import { GroupWrite, mustAppendEvents, type WriteTarget } from './group-write.ts';
+import { storedOverheadBytes, WriteContent } from './write-content.ts';
+
+export class EntityTransactions implements TransactionStore {
+  readonly #target: WriteTarget;
+  /** What the running transaction has staged here. Its messages and items are in `changes`. */
+  #running: WriteContent | undefined;
+  /** The writes that have not succeeded yet, oldest first. */
+  readonly #unwritten: GroupWrite[] = [];
+  /** The state after the newest transaction. */
+  #state: unknown;
+  /** An upper bound for the encoded size of that state. */
+  #stateBytes = Infinity;
+  /** An upper bound for the deduplication keys and markers of the last write. */
+  #storedOverheadBytes: number;
+  /** False while the entity has no stored state, and no transaction has changed anything. */
+  #hasState: boolean;
+
+  constructor(target: WriteTarget) {
+    this.#target = target;
+    this.#state = target.owner.state;
+    this.#hasState = target.state.hasState;
+    this.#storedOverheadBytes = storedOverheadBytes(target.state, target.owner.receipts);
+  }
+
+  schedule(options: WakeOptions, headers: Headers | undefined): void {
+    const { reminders } = this.#target;
+    assert(reminders !== undefined, 'an entity with a store has reminders');
+    for (const change of reminders.createChanges({ ...options, headers }))
+      (this.#running ??= new WriteContent()).addReminderChange(change);
+  }
+
+  record(event: unknown): void {
+    const { format, store } = this.#target;
+    const bytes = format.encodeEvent({ event });
+    if (bytes.length > store.valueMaxBytes) throw stateTooLargeError(this.#target);
+    (this.#running ??= new WriteContent()).addEvent({ event, bytes });
+  }
+
+  discard(): void {
+    this.#running = undefined;
+    this.#target.changes()?.discard();
+  }
+
+  commit(transaction: FinishedTransaction, open: PendingWrite | undefined): PendingWrite | undefined {
+    const { state, receipt, deletes = false, within } = transaction;
+    const changes = this.#target.changes();
+    const staged = changes?.staged;
+    const isStateChanged = !Object.is(state, this.#state);
+    const isChanged = isStateChanged || (this.#running ?? staged ?? within) !== undefined || deletes;
+    if (!isChanged && receipt === undefined) return undefined;
+    const hasState = this.#hasState || isChanged;
+    if (receipt !== undefined && !hasState && !isOfQueuedMessage(receipt)) {
+      // A message that changes nothing creates no entity, so its key stays in memory until the first write.
+      this.#target.owner.addDeduplicationKey(receipt, false);
+      return undefined;
+    }
+    const content = this.#running ?? new WriteContent();
+    if (staged !== undefined) content.addStaged(staged);
+    if (receipt !== undefined) this.#addReceipt(content, receipt, transaction.refusal, hasState);
+    const storesState = hasState && !deletes;
+    const stateBytes = storesState ? this.#checkState(transaction, content) : Infinity;
+    const isExclusive =
+      this.#needsStoreVerdict(content, transaction) ||
+      (storesState ? stateBytes : 0) + this.#overheadBytesWith(content) > this.#target.store.valueMaxBytes;
+
+    changes?.detachStaged();
+    const write = this.#writeFor(content, open, isExclusive, transaction);
+    this.#running = undefined;
+    this.#stateBytes = stateBytes;
+    this.#state = write.state = state;
+    this.#hasState = write.hasState = hasState;
+    return write;
+  }
+
+  hasUnwrittenKey(receipt: string): boolean {
+    return this.#unwritten.some(({ content }) => content.keys.includes(receipt));
+  }
+
+  getItem(collection: Collection<unknown>, key: string): Promise<unknown> {
+    return this.#target.stager().getItem(collection, key, true);
+  }
+
+  readItems(
+    ...[collection, range]: Parameters<TransactionStore['readItems']>
+  ): Promise<CollectionPage<unknown>> {
+    return this.#target.stager().readItems(collection, range, true);
+  }
+
+  #addReceipt(
+    content: WriteContent,
+    receipt: string,
+    refusal: ActorError | undefined,
+    hasState: boolean,
+  ): void {
+    if (!isOfQueuedMessage(receipt)) return content.addKey(receipt);
+    const { outcome, report } = this.#target.stager().outcomeOf(receipt, refusal, hasState);
+    content.addOutcome(outcome);
+    if (report !== undefined) content.addStaged(report);
+  }
+
+  /**
+   * Returns an upper bound for the size of the transaction's state, and encodes the state only if it may be too large.
+   * @throws if the state can't be stored or indexed.
+   */
+  #checkState({ state, growthBytes }: FinishedTransaction, content: WriteContent): number {
+    const { format, store, index } = this.#target;
+    index?.requireIndexable(state);
+    const bound = format.hasBuiltInSerializer ? this.#stateBytes + growthBytes : Infinity;
+    if (bound + this.#overheadBytesWith(content) <= store.valueMaxBytes) return bound;
+    const { length } = format.encode({ state, receipts: [] });
+    if (length > store.valueMaxBytes) throw stateTooLargeError(this.#target);
+    return length;
+  }
+
+  /**
+   * Returns true if only the store can tell whether it accepts the transaction.
+   * @throws if it is known not to.
+   */
+  #needsStoreVerdict(content: WriteContent, { deletes, within }: FinishedTransaction): boolean {
+    const { store, reminders } = this.#target;
+    const isSpecial = deletes === true || within !== undefined;
+    const { events, reminderChanges, staged } = content;
+    const needsAppend = events.length > 0 && mustAppendEvents(store);
+    if (needsAppend && (events.length > 1 || isSpecial)) throw tooMuchForOneEventError();
+    const earlier =
+      reminderChanges.length === 0 ? [] : this.#unwritten.flatMap((one) => one.content.reminderChanges);
+    const areRemindersKnown =
+      reminderChanges.length === 0 || reminders?.checkChanges(earlier, reminderChanges) === true;
+    return (
+      isSpecial ||
+      needsAppend ||
+      !areRemindersKnown ||
+      (staged !== undefined && !store.isKnownToAcceptChanges)
+    );
+  }
+
+  #writeFor(
+    content: WriteContent,
+    open: PendingWrite | undefined,
+    isExclusive: boolean,
+    { deletes = false, within }: FinishedTransaction,
+  ): GroupWrite {
+    const last = this.#unwritten.at(-1);
+    const { valueMaxBytes } = this.#target.store;
+    if (
+      last !== undefined &&
+      last === open &&
+      !isExclusive &&
+      last.content.hasRoomFor(content, valueMaxBytes)
+    ) {
+      last.content.merge(content);
+      return last;
+    }
+    const first = { content, stateBefore: this.#state, isExclusive, deletes, within };
+    const write = new GroupWrite(this.#target, first, this.#onStored);
+    this.#unwritten.push(write);
+    return write;
+  }
+
+  readonly #onStored = (): void => {
+    this.#unwritten.shift();
+    this.#storedOverheadBytes = storedOverheadBytes(this.#target.state, this.#target.owner.receipts);
+  };
+
+  #overheadBytesWith(content: WriteContent): number {
+    let bytes = this.#storedOverheadBytes + content.overheadBytes;
+    for (const write of this.#unwritten) bytes += write.content.overheadBytes;
+    return bytes;
+  }
+}
+
+function tooMuchForOneEventError(): ActorError {
+  const why =
+    'This store retains events, but is wrapped or lacks "savesHistory", so it stores one event for each write. A handler can then record only one event, and can\'t also delete the entity or add statements.';
+  return new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'store' } });
+}

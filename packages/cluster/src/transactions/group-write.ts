@@ -1,0 +1,139 @@
+// Performs one write of a `durable()` entity, in the formats that `entity()` uses. A lone event is appended. Anything
+// else is stored as a snapshot or a tombstone, and a store that retains events gets them in the same write.
+
+import type { SaveOptions } from '@actor/core';
+import type { KeptState, PendingWrite, TransactionOwner } from '@actor/core/plugin';
+import type { EntityChanges } from '../outbox/entity-changes.ts';
+import type { Commit } from '../persistence/commit.ts';
+import type { EntityState } from '../persistence/entity-state.ts';
+import type { StateStorage } from '../persistence/state-holder.ts';
+import type { StoreAdapter } from '../persistence/store-adapter.ts';
+import type { EntityReminders } from '../reminders/entity-reminders.ts';
+import { storedOverheadBytes, type WriteContent } from './write-content.ts';
+
+/** The entity that a write belongs to. */
+export interface WriteTarget extends StateStorage {
+  readonly owner: TransactionOwner;
+  readonly state: EntityState;
+  readonly reminders: EntityReminders | undefined;
+  /** Returns the entity's outbox and collections, or undefined if it has not used them. */
+  readonly changes: () => EntityChanges | undefined;
+  /** Like `changes`, but creates them if necessary. */
+  readonly stager: () => EntityChanges;
+}
+
+/** The first transaction of a write. */
+export interface FirstTransaction {
+  readonly content: WriteContent;
+  readonly stateBefore: unknown;
+  readonly isExclusive: boolean;
+  readonly deletes: boolean;
+  readonly within: SaveOptions['within'];
+}
+
+/** The most events that a load replays. Replaying one costs a copy of each container that it changes. */
+const eventsAfterSnapshotMax = 100;
+
+const noChanges: Omit<Commit, 'receipts'> = {
+  changes: undefined,
+  token: undefined,
+  onStored() {},
+  onFailed() {},
+};
+
+/** Returns true if the store retains events, but would lose those that a snapshot includes. */
+export const mustAppendEvents = (store: StoreAdapter): boolean => store.retainsEvents && !store.savesHistory;
+
+export class GroupWrite implements PendingWrite {
+  readonly content: WriteContent;
+  readonly isExclusive: boolean;
+  state: unknown;
+  /** False while the entity has no stored state, and no transaction has changed anything. */
+  hasState = false;
+  readonly #target: WriteTarget;
+  readonly #first: FirstTransaction;
+  readonly #onStored: () => void;
+
+  constructor(target: WriteTarget, first: FirstTransaction, onStored: () => void) {
+    this.content = first.content;
+    this.isExclusive = first.isExclusive;
+    this.#target = target;
+    this.#first = first;
+    this.#onStored = onStored;
+  }
+
+  async run(): Promise<void> {
+    try {
+      await this.#write();
+    } catch (error) {
+      // Later transactions have built on this one, so the state in memory is useless whatever the error was.
+      this.#target.state.invalidate(error);
+      throw error;
+    }
+    this.#onStored();
+  }
+
+  #write(): Promise<void> {
+    const { state, store, owner } = this.#target;
+    const { deletes, within } = this.#first;
+    const { events, keys, staged, outcomes } = this.content;
+    if (!this.hasState) return state.commitToStoredState(this.#createCommit([]));
+    const [event] = events;
+    const isLoneEvent = events.length === 1 && keys.length <= 1 && !deletes && within === undefined;
+    if (event !== undefined && isLoneEvent && this.#shouldAppend(event.bytes))
+      return this.#append(event.event);
+    // The keys are added first, because the write may move them out of the state.
+    this.#addKeys();
+    const receipts = [...owner.receipts];
+    const history = event !== undefined && store.retainsEvents ? events.map(({ bytes }) => bytes) : undefined;
+    if (deletes && (staged ?? outcomes[0] ?? history ?? within) === undefined) return state.delete(receipts);
+    const commit = this.#createCommit(receipts, history);
+    if (deletes) return state.delete(receipts, undefined, commit);
+    return state.save(this.#keptState(this.state), undefined, commit);
+  }
+
+  #shouldAppend(event: Uint8Array): boolean {
+    const { state, store } = this.#target;
+    if (mustAppendEvents(store)) return true;
+    const markersBytes = storedOverheadBytes(state, []) + this.content.overheadBytes;
+    return state.eventCount < eventsAfterSnapshotMax && state.hasRoomFor(event, markersBytes);
+  }
+
+  async #append(event: unknown): Promise<void> {
+    const commit = this.#createCommit(this.content.keys);
+    // A snapshot may precede the event, and must contain neither its change nor its key.
+    const before = this.#keptState(this.#first.stateBefore);
+    await this.#target.state.record({ event }, before, () => {}, undefined, commit);
+    this.#addKeys();
+  }
+
+  #keptState(state: unknown): KeptState {
+    const { owner } = this.#target;
+    return {
+      state,
+      get receipts() {
+        return owner.receipts;
+      },
+      releaseReceipts: owner.releaseReceipts,
+    };
+  }
+
+  #addKeys(): void {
+    for (const key of this.content.keys) this.#target.owner.addDeduplicationKey(key, true);
+  }
+
+  #createCommit(receipts: readonly string[], history?: readonly Uint8Array[]): Commit {
+    const { reminders, stager } = this.#target;
+    const { staged, outcomes, reminderChanges } = this.content;
+    const { within } = this.#first;
+    const usesOutbox = staged !== undefined || outcomes.length > 0;
+    const {
+      changes: writeChanges,
+      token,
+      onStored,
+      onFailed,
+    } = usesOutbox ? stager().createCommit(staged, outcomes, receipts) : noChanges;
+    const carrier = reminders?.carrierOf(reminderChanges, receipts, within !== undefined);
+    return { changes: writeChanges, receipts, token, onStored, onFailed, carrier, history, within };
+  }
+}
