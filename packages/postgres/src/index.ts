@@ -4,4 +4,4 @@ export type { Connection, Pool, QueryResult, Row } from './connection/pool.ts';
 export type { OnceOptions } from './once.ts';
 export type { PostgresOptions } from './options.ts';
 export type { Enqueue, Queryable, SqlOutbox, SqlOutboxOptions } from './outbox.ts';
-export { Postgres, postgres, type Savable } from './postgres.ts';
+export { type Committable, Postgres, postgres, type Savable } from './postgres.ts';

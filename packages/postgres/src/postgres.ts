@@ -4,13 +4,15 @@
 import {
   ActorError,
   type Context,
+  type DurableContext,
   type MessageOf,
   type Messages,
   type Protocol,
   type SaveOptions,
   type StateStoreFactory,
+  type StoreTransactionRunner,
 } from '@actor/core';
-import { type ConsensusFactory, type DiscoveryFactory } from '@actor/core/plugin';
+import { type ConsensusFactory, type DiscoveryFactory, joinCommit } from '@actor/core/plugin';
 
 import { guardPool } from './connection/connection-guard.ts';
 import { assertConnectionString } from './connection/connection-string.ts';
@@ -28,6 +30,9 @@ import type { Connection } from './connection/pool.ts';
 
 /** The part of an entity handler's context that `Postgres.save` needs. */
 export type Savable<M extends Messages = Messages> = Pick<Context<M, unknown, unknown>, 'save'>;
+
+/** The part of a `durable()` handler's context that `Postgres.onCommit` needs. */
+export type Committable = Pick<DurableContext<Messages, unknown, unknown>, 'joinCommit'>;
 
 /**
  * The response timeout for store statements. It is shorter than the cluster's store timeout, so the
@@ -138,7 +143,27 @@ export class Postgres {
   }
 
   /**
-   * Saves an entity's state and the application's own changes in one transaction. The state is saved as it is
+   * Adds the application's own statements to the transaction of a `durable()` handler. They run after the handler has
+   * returned, and are committed with everything else that it did. If they fail, nothing is stored and the caller gets
+   * the error. Such a handler doesn't share its write with other calls.
+   * @param body - Runs the statements on `tx`, and can read `ctx.state`. It may be retried, so it must have no other
+   * side effects. It can throw a refusal.
+   *
+   * @example
+   * ctx.state.paid = true;
+   * db.onCommit(ctx, (tx) => tx.query('insert into invoice (order_id) values ($1)', [ctx.entityId]));
+   */
+  onCommit(ctx: Committable, body: (tx: Connection) => Promise<unknown>): void {
+    joinCommit(ctx, this.#runEntityTransaction, body);
+  }
+
+  readonly #runEntityTransaction: StoreTransactionRunner<Connection> = (body) =>
+    this.#database.transaction('saving an entity in a transaction', (run, connection) =>
+      body(connection, new Transaction(this, run)),
+    );
+
+  /**
+   * Saves the state of an `entity()` and the application's own changes in one transaction. The state is saved as it is
    * at the time of the call. If the call rejects, the entity restarts from its previously saved state.
    * @param body - Runs the application's statements on `tx`. It may be retried, so it must have no other side
    * effects.
@@ -158,9 +183,9 @@ export class Postgres {
     await ctx.save({
       ...options,
       within: async (save) => {
-        await this.#database.transaction('saving an entity in a transaction', async (run, connection) => {
+        await this.#runEntityTransaction(async (connection, transaction) => {
           result = await body(connection);
-          await save(new Transaction(this, run));
+          await save(transaction);
         });
       },
     });

@@ -5,6 +5,7 @@
 import {
   ActorError,
   type Context,
+  type DurableContext,
   type Headers,
   memoryStateStore,
   type MessageOf,
@@ -13,8 +14,10 @@ import {
   type SaveOptions,
   type StateStore,
   type StateStoreFactory,
+  type StoreTransactionRunner,
 } from '@actor/core';
 import {
+  joinCommit,
   messageOf,
   optionRules as rules,
   OptionTable,
@@ -62,8 +65,8 @@ interface Transaction {
 }
 
 /**
- * Creates a fake database for testing actors that call `db.save`, `db.once` or `db.outbox`. It can be passed wherever
- * `Pick<Postgres, 'save' | 'once' | 'outbox'>` is expected.
+ * Creates a fake database for testing actors that call `db.onCommit`, `db.save`, `db.once` or `db.outbox`. It can be passed wherever
+ * `Pick<Postgres, 'onCommit' | 'save' | 'once' | 'outbox'>` is expected.
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID, which names the invalid option.
  *
  * @example
@@ -107,6 +110,21 @@ export class FakePostgres {
     return [...this.#committedStatements];
   }
 
+  /** Runs `body` in the transaction that stores a `durable()` handler, like `onCommit` of `postgres()`. */
+  onCommit(
+    ctx: Pick<DurableContext<Messages, unknown, unknown>, 'joinCommit'>,
+    body: (tx: FakeConnection) => Promise<unknown>,
+  ): void {
+    joinCommit(ctx, this.#runEntityTransaction, body);
+  }
+
+  readonly #runEntityTransaction: StoreTransactionRunner<FakeConnection> = async (body) => {
+    const { transaction } = await this.#runTransaction((tx, requireSuccess) =>
+      body(tx, new EntityTransaction(this, requireSuccess)),
+    );
+    await this.#commit(transaction);
+  };
+
   /** Saves the entity's state and runs `body` in one transaction, like `save` of `postgres()`. */
   async save<T, M extends Messages = Messages>(
     ctx: Pick<Context<M, unknown, unknown>, 'save'>,
@@ -117,10 +135,10 @@ export class FakePostgres {
     await ctx.save({
       ...options,
       within: async (save) => {
-        const done = await this.#runTransaction(body);
-        await save(this);
-        await this.#commit(done.transaction);
-        result = done.result;
+        await this.#runEntityTransaction(async (tx, transaction) => {
+          result = await body(tx);
+          await save(transaction);
+        });
       },
     });
     return result;
@@ -131,7 +149,7 @@ export class FakePostgres {
     rejectUndoneKey('db.once', key);
     const earlier = this.#onceResults.get(key);
     if (earlier !== undefined) return earlier.then(decodeResult<T>, () => this.once(key, body));
-    const result = this.#runTransaction(body).then(async (done) => {
+    const result = this.#runTransaction((tx) => body(tx)).then(async (done) => {
       const bytes = encodeResult(done.result);
       await this.#commit(done.transaction);
       return bytes;
@@ -173,7 +191,7 @@ export class FakePostgres {
 
   /** Runs a transaction. A failed statement fails the transaction, even if `body` catches its error. */
   async #runTransaction<T>(
-    body: (tx: FakeConnection) => Promise<T>,
+    body: (tx: FakeConnection, requireSuccess: () => Promise<unknown>) => Promise<T>,
   ): Promise<{ result: T; transaction: Transaction }> {
     const transaction: Transaction = { statements: [], messages: [], hasEnded: false };
     const answers: Promise<unknown>[] = [];
@@ -191,13 +209,27 @@ export class FakePostgres {
     };
     const connection = { query, on() {}, off() {}, release() {} };
     this.#transactions.set(connection, transaction);
+    const requireSuccess = (): Promise<unknown> =>
+      Promise.all(answers).catch((cause: unknown) => Promise.reject(rolledBackError(cause)));
     try {
-      const result = await body(connection);
-      await Promise.all(answers).catch((cause: unknown) => Promise.reject(rolledBackError(cause)));
+      const result = await body(connection, requireSuccess);
+      await requireSuccess();
       return { result, transaction };
     } finally {
       transaction.hasEnded = true;
     }
+  }
+}
+
+/** A transaction as the store sees it. */
+class EntityTransaction {
+  readonly database: object;
+  /** Rejects if a statement of the transaction has failed. */
+  readonly requireSuccess: () => Promise<unknown>;
+
+  constructor(database: object, requireSuccess: () => Promise<unknown>) {
+    this.database = database;
+    this.requireSuccess = requireSuccess;
   }
 }
 
@@ -211,7 +243,8 @@ function createSharedStore(database: object): StateStore {
     stop,
     [Symbol.asyncDispose]: stop,
     saveWithin: async (transaction, ...write) => {
-      if (transaction === database) return memory.save(...write);
+      if (transaction instanceof EntityTransaction && transaction.database === database)
+        return transaction.requireSuccess().then(() => memory.save(...write));
       const message =
         "store: the entity stores its state in a different database, so the state and the statements can't share a transaction";
       throw new ActorError('ACTOR_CONFIG_INVALID', message, { details: { path: 'store' } });

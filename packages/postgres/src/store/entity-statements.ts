@@ -4,6 +4,7 @@
 
 import type { Statement } from '../connection/database.ts';
 import { buildChangeCalls, type EntityChanges } from './change-calls.ts';
+import type { ContentColumns } from './content.ts';
 import type { KeyColumns } from './index-names.ts';
 import {
   type ArrayElement,
@@ -64,6 +65,8 @@ export interface Write {
   readonly listing: (typeof keyListingLevels)[keyof typeof keyListingLevels];
   readonly extras: OptionalWriteColumns | undefined;
   readonly changes?: EntityChanges | undefined;
+  /** The events that a save adds to the history, with the versions just below its own. Such a save is not batched. */
+  readonly history?: readonly ContentColumns[] | undefined;
   readonly sentBytes: number;
 }
 
@@ -72,6 +75,8 @@ interface StatementShape {
   readonly kind: Write['kind'];
   readonly hasEvents: boolean;
   readonly hasExtras: boolean;
+  /** The SQL for the version that the entity must have before the write. */
+  readonly previousVersion: string;
 }
 
 export class EntityStatements {
@@ -191,11 +196,13 @@ export class EntityStatements {
     const kind = first?.kind ?? 'save';
     const hasEvents = writes.some((write) => write.hasEvents);
     const hasExtras = this.#hasIndexTables && writes.some((write) => write.extras !== undefined);
-    if (first?.kind === 'save' && writes.length === 1 && !hasEvents && !hasExtras)
+    const history = first?.history;
+    if (first?.kind === 'save' && writes.length === 1 && !hasEvents && !hasExtras && history === undefined)
       return this.#withOutboxAndItemChanges(this.#singleSaveStatement(first), first);
-    const form = { kind, hasEvents, hasExtras };
     const values: unknown[] = [];
     const parameter: AddParameter = (value) => `$${values.push(value)}`;
+    const previousVersion = `given.version - ${history ? `${parameter(history.length + 1)}::bigint` : 1}`;
+    const form = { kind, hasEvents, hasExtras, previousVersion };
     const given = buildWritesTableSql(writes, hasExtras ? allColumns : baseColumns, parameter);
     const { set, where } = this.#buildUpdateClauses(form, kind === 'append' ? parameter(valueMaxBytes) : '');
     const calls = hasExtras
@@ -205,12 +212,12 @@ export class EntityStatements {
     const events =
       kind === 'delete' && retentionMs > 0
         ? this.#retainEventsSql(parameter(retentionMs))
-        : this.#eventChangesSql(form);
+        : this.#eventChangesSql(form) + (history ? this.#addHistorySql(history, parameter) : '');
     // Returns SQL for a column's value before the update. This relies on a subquery seeing the row as it was
     // when the statement started.
     const before = (column: string): string =>
       `(select ${column} from ${this.#entityTable} where id = given.id)`;
-    const oldest = `, given.version - ${before('events')} as oldest`;
+    const oldest = `, ${previousVersion} + 1 - ${before('events')} as oldest`;
     const more = {
       save: hasEvents ? oldest : '',
       delete: `${oldest}, entity.cluster, ${before('key')} as key`,
@@ -260,7 +267,7 @@ export class EntityStatements {
 
   /** Returns the SET clauses and conditions for updating the entity's row. */
   #buildUpdateClauses(
-    { kind, hasExtras }: StatementShape,
+    { kind, hasExtras, previousVersion }: StatementShape,
     valueMaxBytes: string,
   ): { set: string[]; where: string[] } {
     const named = [
@@ -278,7 +285,7 @@ export class EntityStatements {
     set.push('epoch = given.epoch', 'version = given.version', contentAssignmentsSql[kind]);
     // Accept the write only if it directly follows the stored version, which proves that the writer has seen
     // all earlier writes.
-    where.push('entity.version = given.version - 1');
+    where.push(`entity.version = ${previousVersion}`);
     if (kind === 'append') where.push(`entity.bytes + given.bytes <= ${valueMaxBytes}`);
     if (!this.#hasIndexTables) return { set, where };
     if (kind === 'delete') return { set: [...set, mark, 'exact_key = null'], where };
@@ -299,6 +306,21 @@ export class EntityStatements {
     if (kind !== 'save' || !hasEvents) return '';
     return `, dropped as (${this.#deleteEventsSql} and ${isEventSinceSnapshotSql}
       and (event.position is null or (written.is_marked and event.version = written.version - 1)))`;
+  }
+
+  /** Returns the SQL that inserts the events which an accepted save includes, as retained ones. */
+  #addHistorySql(history: readonly ContentColumns[], parameter: AddParameter): string {
+    const list = (type: ElementType, column: keyof ContentColumns): string => {
+      const items = history.map((event) => event[column]);
+      return `${parameter(encodeArray(type, items))}::${type}[]`;
+    };
+    return `, retained as (
+      insert into ${this.#eventTable} (id, version, program, event, content, position)
+      select written.id, written.version - 1 - ${parameter(history.length)}::bigint + nth, program, json::json, content, -nextval(${this.#eventSequence})
+      from written, unnest(${list('bigint', 'program')}, ${list('text', 'json')}, ${list('bytea', 'content')})
+        with ordinality as event (program, json, content, nth)
+      order by nth
+    )`;
   }
 
   /**

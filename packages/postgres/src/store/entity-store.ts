@@ -14,6 +14,7 @@ import {
   type ChangeOptions,
   demandEpoch,
   type Fence,
+  type HistoryOptions,
   type IndexRow,
   judgeWrite,
   type LoadOptions,
@@ -94,6 +95,7 @@ const frequent: QueryOptions = { isFrequent: true };
 export class EntityStore implements StateStore {
   readonly scope = 'cluster';
   readonly format = 'json';
+  readonly savesHistory = true;
   readonly valueMaxBytes: number;
   readonly index: StateIndex;
   readonly queue: StateQueue;
@@ -240,7 +242,7 @@ export class EntityStore implements StateStore {
     key: string,
     value: Uint8Array,
     fence: Fence,
-    options?: RowOptions & ChangeOptions,
+    options?: RowOptions & ChangeOptions & HistoryOptions,
   ): Promise<void> {
     if (!(transaction instanceof Transaction) || transaction.owner !== this.#options.owner) {
       const message =
@@ -308,15 +310,15 @@ export class EntityStore implements StateStore {
     const maxBytes = (overflows ? 2 : 1) * this.valueMaxBytes;
     for (let attempt = 1; ; attempt += 1) {
       // A statement applies one size limit to all its writes, so a write that is allowed to exceed the normal
-      // limit is sent on its own.
+      // limit is sent on its own. So is a write with a history.
       if (
-        overflows
+        overflows || write.history !== undefined
           ? (await this.#writeBatch([write], maxBytes))[0] === true
           : await this.#writeBatchers[write.kind].add(write)
       )
         return;
       const found = await this.#readRows(database, write.id);
-      const verdict = judgeWrite(toStateMark(found[0]), change, fence, maxBytes);
+      const verdict = judgeWrite(markAfterHistory(toStateMark(found[0]), write), change, fence, maxBytes);
       if (
         verdict === 'repeated' &&
         matchesLastStoredWrite(found, write) &&
@@ -408,6 +410,14 @@ export class EntityStore implements StateStore {
 
 const isNextRevision = (row: Row | undefined, { extras }: Write): boolean =>
   typeof extras?.revision !== 'number' || extras.revision === Number(row?.['revision']) + 1;
+
+/** Counts the history of a write as stored if it directly follows the stored version, because the write follows it. */
+function markAfterHistory(mark: StateMark, { version, history }: Write): StateMark {
+  const follows = history !== undefined && mark.fence.version + history.length + 1 === version;
+  if (follows) return { ...mark, fence: { ...mark.fence, version: version - 1 } };
+  // Any other version is outdated, including the one that a write without a history would follow.
+  return history !== undefined && mark.fence.version !== version ? { ...mark, owner: 0 } : mark;
+}
 
 function toStateMark(row: Row | undefined): StateMark {
   const [owner, epoch, version, bytes] = ['owner', 'epoch', 'version', 'size'].map((column) =>

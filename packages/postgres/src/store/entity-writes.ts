@@ -63,6 +63,8 @@ export class EntityWrites {
   ): Write {
     const { kind } = change;
     const { withdraws = false, events, row, times, validJson, changes } = options;
+    const history = kind === 'save' ? options.history?.map((event) => toContentColumns(event)) : undefined;
+    const isFirst = version === 1 + (history?.length ?? 0);
     if (!isPositiveInteger(epoch) || !isPositiveInteger(version)) throw this.refusalError('outdated');
     if (kind !== 'delete' && change.bytes.length > this.#options.valueMaxBytes)
       throw this.refusalError('too-large');
@@ -71,7 +73,7 @@ export class EntityWrites {
       kind === 'delete' ? emptyContent : toContentColumns(change.bytes, change.bytes === validJson);
     const isMarked = kind === 'save' ? withdraws : this.#options.keepsEvents && key.includes('/');
     const hasEvents = withdraws || events !== 0;
-    const listing = kind === 'delete' ? keyListingLevels.nothing : keyListingLevelOf(key, row, version);
+    const listing = kind === 'delete' ? keyListingLevels.nothing : keyListingLevelOf(key, row, isFirst);
     const extras = this.#buildOptionalColumns(
       key,
       listing === keyListingLevels.row && typeof row === 'object' ? row : undefined,
@@ -94,11 +96,17 @@ export class EntityWrites {
       listing,
       extras,
       changes: changes && { clusterName: this.#indexNames.clusterName, key, ...changes },
+      history,
       sentBytes,
     };
+    // Readers of the events need the key, even if the same write deletes the entity.
+    if (history !== undefined)
+      return row === 'unlisted'
+        ? withTombstoneKey(withEntityKey(write, key), key)
+        : withEntityKey(write, key);
     if (kind === 'delete') this.recordDeletion(key);
     else if (row === 'unlisted' && entityTypeOf(key) !== undefined) return withTombstoneKey(write, key);
-    return listing !== keyListingLevels.nothing && (this.#deletedKeys.delete(key) || version === 1)
+    return listing !== keyListingLevels.nothing && (this.#deletedKeys.delete(key) || isFirst)
       ? withEntityKey(write, key)
       : write;
   }
@@ -205,10 +213,10 @@ const isPositiveInteger = (count: number): boolean => Number.isSafeInteger(count
 const optionalColumnsSizeBytes = ({ row, wake }: OptionalWriteColumns = emptyOptionalColumns): number =>
   (row === null ? 0 : 2 * row.entry.length + row.places.length) + (wake?.notes.length ?? 0);
 
-function keyListingLevelOf(key: string, row: SaveWriteOptions['row'], version: number): Write['listing'] {
+function keyListingLevelOf(key: string, row: SaveWriteOptions['row'], isFirst: boolean): Write['listing'] {
   if (row === 'unlisted' || entityTypeOf(key) === undefined) return keyListingLevels.nothing;
   // Decide whether the entity has only its key in the table
   // `entity_key`, or secondary index data as well. `row === 'same'` means that the write keeps the existing
-  // index data. An entity's first write (version 1) has none to keep, so only its key is stored.
-  return row === undefined || (row === 'same' && version === 1) ? keyListingLevels.key : keyListingLevels.row;
+  // index data. An entity's first write has none to keep, so only its key is stored.
+  return row === undefined || (row === 'same' && isFirst) ? keyListingLevels.key : keyListingLevels.row;
 }
