@@ -174,7 +174,7 @@ export class TransactionContext
   }
 
   #deferTimer(message: Message, set: (copy: Message) => Timer): Timer {
-    if (typeof message?.name !== 'string') {
+    if (typeof message !== 'object' || typeof message?.name !== 'string') {
       const hint = "a timer of a durable() entity sends a message, such as message('tick')";
       throw optionsError([{ path: 'message', message: `must be a message, not ${shown(message)}`, hint }]);
     }
