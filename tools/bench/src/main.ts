@@ -4,6 +4,7 @@ import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { cluster, failoverWithDefaults } from './cluster/section.ts';
+import { durableSection } from './durable/section.ts';
 import { local } from './local/section.ts';
 import { load, machine } from './machine.ts';
 import { outbox } from './outbox/section.ts';
@@ -35,6 +36,7 @@ const sections: Readonly<Record<string, readonly Section[]>> = {
   index: [indexedSaves],
   find: [pages],
   outbox: [outbox],
+  durable: [durableSection],
   threads: [threads],
   web: [web, views],
   workflow: [workflow, jobs],
@@ -54,6 +56,7 @@ const sections: Readonly<Record<string, readonly Section[]>> = {
     indexedSaves,
     pages,
     outbox,
+    durableSection,
     threads,
     web,
     views,
@@ -63,7 +66,7 @@ const sections: Readonly<Record<string, readonly Section[]>> = {
 };
 
 const usage =
-  'Usage: pnpm bench [request|startup|idle|local|remote|raft|storage|cluster|failover|postgres|index|find|outbox|threads|web|workflow|all] [--quick] [--only <workload>] [--column <name>]… [--rounds <n>] [--round-ms <ms>] [--processor-time] [--against <folder>] [--profile <folder>]';
+  'Usage: pnpm bench [request|startup|idle|local|remote|raft|storage|cluster|failover|postgres|index|find|outbox|durable|threads|web|workflow|all] [--quick] [--only <workload>] [--column <name>]… [--rounds <n>] [--round-ms <ms>] [--processor-time] [--against <folder>] [--profile <folder>]';
 
 function parseCommandLine() {
   try {

@@ -1,25 +1,10 @@
 // The entry point of a contender's process in the outbox benchmark. One node hosts 100 accounts, each with one
 // caller. A round of transfers ends only when every credit is stored.
-import { ClusterManager, replicatedState } from '@actor/cluster';
-import {
-  ask,
-  entity,
-  memoryStateStore,
-  protocol,
-  silentLogger,
-  type StateStoreFactory,
-  tell,
-} from '@actor/core';
-import { postgres } from '@actor/postgres';
-import { fileStorage, raft } from '@actor/raft';
-import { lmdbStateStore } from '@actor/storage-lmdb';
-import { memory, memoryFabric } from '@actor/transport-memory';
+import { ask, entity, protocol, tell } from '@actor/core';
 import { serveBenchmark } from '../contender-process.ts';
 import { withDataDir } from '../on-disk.ts';
-import { connectionsMax } from '../postgres/order.ts';
-import { Server } from '../postgres/server.ts';
 import { inParallel, type Sample } from '../workload.ts';
-import { StoreCounter } from './store-counter.ts';
+import { startStoreNode } from './store-node.ts';
 
 const accountCount = 100;
 const timeoutMs = 20_000;
@@ -46,31 +31,11 @@ const account = entity(Account, {
   },
 });
 
-function createStore(name: string, dir: string, server: Server | undefined): StateStoreFactory {
-  // One connection is reserved for the cluster.
-  if (server !== undefined)
-    return postgres({ connectionString: server.connectionString, connectionsMax: connectionsMax + 1 }).state;
-  if (name === 'memory') return memoryStateStore();
-  if (name === 'lmdb') return lmdbStateStore({ dir });
-  if (name === 'raft') return replicatedState();
-  throw new Error(`Unknown store "${name}".`);
-}
-
 serveBenchmark(({ contender, workload, warmUpMs }) =>
   withDataDir(async (dir) => {
-    const server = workload === 'postgres' ? await Server.start(dir) : undefined;
-    const cluster = new ClusterManager({
-      clusterName: 'bank',
-      nodeName: 'a',
-      transport: memory({ fabric: memoryFabric() }),
-      logger: silentLogger,
-      ...(workload === 'raft' && { consensus: raft({ storage: fileStorage({ dir }), bootstrapExpect: 1 }) }),
-    });
-    await cluster.start();
-    const counter = new StoreCounter();
-    const store = createStore(workload, dir, server);
+    const { cluster, store, counter, stop } = await startStoreNode(workload, dir);
     const accounts = cluster.entities(account, {
-      store: (context) => counter.attach(store(context)),
+      store,
       stateLoss: 'accepted',
     });
     const isTransferring = contender === 'transfers';
@@ -105,10 +70,7 @@ serveBenchmark(({ contender, workload, warmUpMs }) =>
         const [writes, reads] = [counter.writes - before.writes, counter.reads - before.reads];
         return { perSecond, cpuUs, writes: writes / count, reads: reads / count };
       },
-      async stop() {
-        await cluster.stop();
-        await server?.stop();
-      },
+      stop,
     };
   }),
 );
