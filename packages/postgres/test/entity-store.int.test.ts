@@ -55,6 +55,31 @@ describe.skipIf(!hasPostgres)('entities in PostgreSQL', () => {
     await after.stop();
   });
 
+  test('a save with a history can be retried, and is rejected unless its first event follows the stored version', async () => {
+    const db = postgres({ connectionString: server.connectionString, schema: 'history', keepEvents: true });
+    const store = db.state({ runtime, clusterName: 'test', logger: silentLogger } as never);
+    await store.start();
+    const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
+    const history = [bytes('["first"]'), bytes('not JSON')];
+    const save = (version: number) =>
+      store.save('cart/7', bytes('["both"]'), { epoch: 1, version }, { history });
+    await store.load('cart/7', 1);
+    await store.append('cart/7', bytes('["before"]'), { epoch: 1, version: 1 });
+    for (const version of [2, 3, 5])
+      await expect(save(version)).rejects.toMatchObject({ code: 'ACTOR_LEASE_LOST' });
+    await save(4);
+    await save(4);
+    const events = (await store.eventsOf?.('cart/7', 0))?.map(({ version, event }) => [version, event]);
+    expect(events).toEqual([
+      [1, bytes('["before"]')],
+      [2, history[0]],
+      [3, history[1]],
+    ]);
+    expect(await store.load('cart/7', 2)).toMatchObject({ value: bytes('["both"]'), events: [] });
+    await expect(save(7)).rejects.toMatchObject({ code: 'ACTOR_LEASE_LOST' });
+    await store.stop();
+  });
+
   test("forget() deletes an entity's row, unless the row was written or taken over by another owner in the meantime", async () => {
     const db = postgres({ connectionString: server.connectionString, schema: 'forgotten' });
     const store = db.state({ runtime, clusterName: 'test', logger: silentLogger } as never);

@@ -1,0 +1,108 @@
+// Tests event sourcing with durable().
+
+import { memoryStateStore, refuse, reliable, type StateStore } from '@actor/core';
+import { expect, test } from 'vitest';
+import { Box, open, type Setup, type State } from './harness.ts';
+
+const apply = (state: State, event: any): void => {
+  state.list.push(event);
+  if (event === 'invalid') throw new Error('invalid event');
+  if (typeof event === 'number') state.n += event;
+};
+const openSourced = (setup?: Setup) => open({ ...setup, definition: { apply, ...setup?.definition } });
+
+test('an event is applied at once, and a lone one is appended', async () => {
+  const { act, control, stored } = await openSourced();
+  expect(await act(({ state }) => state.n)).toBe(0);
+  const result = await act((ctx) => {
+    const { state } = ctx;
+    ctx.record(2);
+    return state.n;
+  });
+  expect([result, control.writes, await stored()]).toEqual([2, ['append x'], { n: 2, list: [2] }]);
+});
+
+test('the events of several calls are one write, without those of a refused call', async () => {
+  const { call, all, act, control, stored } = await openSourced();
+  await act((ctx) => ctx.record(1));
+  await all(
+    call((ctx) => (ctx.record(2), ctx.record(3))),
+    call((ctx) => {
+      ctx.record(100);
+      throw refuse(Box, 'no', {});
+    }),
+    call((ctx) => ctx.record(4)),
+  );
+  await act((ctx) => ctx.record(5));
+  expect(control.writes).toEqual(['append x', 'save x', 'append x']);
+  expect(await stored()).toEqual({ n: 15, list: [1, 2, 3, 4, 5] });
+});
+
+test('only apply may change the state', async () => {
+  const { call, all } = await openSourced();
+  const [error] = await all(call((ctx) => ctx.state.list.push(1)));
+  expect(error.message).toContain('only apply may change its state');
+});
+
+test('a handler that catches an error of apply still fails, because the event may be half applied', async () => {
+  const { call, all, stored } = await openSourced();
+  const [error] = await all(call((ctx) => expect(() => ctx.record('invalid')).toThrow()));
+  expect([error.message, await stored()]).toEqual([
+    expect.stringContaining('invalid event'),
+    { n: 0, list: [] },
+  ]);
+});
+
+test('an event is stored as it was recorded, and a load gives the state that the handlers saw', async () => {
+  const aliasing = (state: State, event: any): void => {
+    if (event === 'bump') (state.list[0] as { n: number }).n += 1;
+    else state.list.push(event, event);
+  };
+  const { act, stored } = await openSourced({ definition: { apply: aliasing } });
+  await act((ctx) => {
+    const event = { n: 1 };
+    ctx.record(event);
+    event.n = 50;
+  });
+  const seen = await act((ctx) => (ctx.record('bump'), ctx.state));
+  expect([seen.list, await stored()]).toEqual([[{ n: 2 }, { n: 1 }], seen]);
+});
+
+test('a load replays at most 100 events, and duplicates of all of them are recognized', async () => {
+  const { boxes, settle, stored, store } = await openSourced();
+  for (const at of [...Array(250).keys(), ...Array(250).keys()])
+    await settle(reliable(boxes.get('x')).tell.add(1, { key: `k${at}` }));
+  expect((await store.read?.('box/x'))?.events.length).toBeLessThanOrEqual(100);
+  expect((await stored()).n).toBe(250);
+});
+
+test('the index follows appended and grouped events', async () => {
+  const { act, call, all, boxes, settle } = await openSourced({
+    options: { index: { fields: ({ n }) => ({ n }), lists: [['n']] } },
+  });
+  const count = (n: number) => settle(boxes.count({ where: { n } }));
+  await act((ctx) => ctx.record(1));
+  expect(await count(1)).toBe(1);
+  await all(
+    call((ctx) => ctx.record(1)),
+    call((ctx) => ctx.record(1)),
+  );
+  expect(await count(3)).toBe(1);
+  await act((ctx) => ctx.record(1));
+  expect(await count(4)).toBe(1);
+});
+
+test('a store that retains only appended events gets each in a write of its own', async () => {
+  const eventsAfter = async () => ({ events: [], position: 0 });
+  const store: StateStore = Object.assign(memoryStateStore()(), { eventsAfter, savesHistory: true });
+  const { call, all, control, stored } = await openSourced({ store });
+  const results = await all(
+    call((ctx) => ctx.record(1)),
+    call((ctx) => (ctx.record(10), ctx.record(10))),
+    call((ctx) => (ctx.record(10), ctx.delete())),
+    call((ctx) => ctx.record(2)),
+  );
+  const rejected = { message: expect.stringContaining('can then record only one event') };
+  expect(results).toMatchObject([undefined, rejected, rejected, undefined]);
+  expect([control.writes, (await stored()).n]).toEqual([['append x', 'append x'], 3]);
+});
