@@ -40,6 +40,8 @@ export interface ActivationHost {
   refOf(id: string): ActorRef;
   /** Connects an entity whose state has been loaded to the outbox. */
   createMail(activation: Activation, state: EntityState): EntityMail;
+  /** Resolves with true if an outbox message that was sent before the deadline may still wait for the entity. */
+  mayHaveEarlierMessage(activation: Activation, deadlineMs: number): Promise<boolean>;
   /** Rejects a message because the entity can't be activated before the sender's deadline. */
   refuse(id: string, envelope: Envelope, why: unknown): void;
   /**
@@ -208,6 +210,7 @@ export class Activation implements Tenure {
         runtime: this.#host.runtime,
         isHandling: () => !tenant.isIdle,
         isEnding: () => this.isEnding,
+        mayHaveEarlierMessage: () => this.mayHaveEarlierMessage(),
         send: (passed) => void tenant.send(passed),
         refuse: (held, why) => this.#host.refuse(this.entityId, held, why),
       });
@@ -257,6 +260,17 @@ export class Activation implements Tenure {
     this.#pendingQueueSources = undefined;
     this.#isInboxOpen = true;
     for (const source of sources) this.notifyOfQueuedMessages(source);
+  }
+
+  /** True if a queue has reported messages that the entity is not ready to read. */
+  get hasUnreadQueues(): boolean {
+    return this.#pendingQueueSources !== undefined;
+  }
+
+  /** Resolves with true if an outbox message that was sent before the entity's `deleteAt` may still wait for it. */
+  async mayHaveEarlierMessage(): Promise<boolean> {
+    const deadlineMs = this.reminders?.expiry?.deadlineMs;
+    return deadlineMs !== undefined && this.#host.mayHaveEarlierMessage(this, deadlineMs);
   }
 
   /** True while outbox messages may be delivered to the entity. */
@@ -424,7 +438,7 @@ export class Activation implements Tenure {
   /** True if the entity has work to do, or a timer keeps it active. */
   get isBusy(): boolean {
     const tenant = this.#actor;
-    if (this.mail?.inbox.isBusy === true) return true;
+    if (this.mail?.inbox.isBusy === true || this.#expiryGate?.hasDelayedForStash === true) return true;
     return tenant?.isIdle !== true || tenant.isWorking || tenant.isKeptAlive === true || this.waiting > 0;
   }
 

@@ -207,6 +207,7 @@ export class Entities {
       channel: context.channel('outbox', 'user'),
       ref: (...to) => localSystem.ref(...to),
       requireEntityId: (id) => void entityAddress({ kind: '', id }),
+      isHosted: (kind) => this.#hosts.has(kind),
       wake: (kind, id, shard, source) => {
         if (this.#typeStores.has(kind)) this.#hosts.get(kind)?.notifyOfQueuedMessages(id, shard, source);
         else if (this.#hosts.has(kind)) void this.outbox.failMessages(`${kind}/${id}`, source);

@@ -247,6 +247,15 @@ export class EntityHost implements LocalEntities, ActivationHost {
     });
   }
 
+  async mayHaveEarlierMessage({ entityId, mail }: Activation, deadlineMs: number): Promise<boolean> {
+    const { kind, outbox } = this.#options;
+    // A stashed message delays a deletion only for a limited time, like any other. See expiry-gate.ts.
+    const stashedIds = mail?.inbox.stashedIds ?? [];
+    if (outbox === undefined || stashedIds === 'full') return false;
+    const exceptIds = [...stashedIds, ...(mail?.changes.handled.map(({ id }) => id) ?? [])];
+    return outbox.mayHaveEarlierMessage(`${kind}/${entityId}`, deadlineMs, exceptIds);
+  }
+
   /**
    * Makes an entity read its outbox messages from the queue named `source`, and loads the entity if
    * necessary. It does nothing if this node doesn't own the entity's shard.

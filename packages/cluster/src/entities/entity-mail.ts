@@ -34,7 +34,7 @@ export class EntityMail {
     this.inbox = new Inbox(outbox, {
       ...owner,
       changes: this.changes,
-      dropIfBlank: () => state.dropBlankTombstone(),
+      state,
     });
   }
 

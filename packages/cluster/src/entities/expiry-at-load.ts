@@ -41,7 +41,13 @@ export async function expireAtLoad(
   const isOnTime = (envelope: Envelope): boolean => expiry.isOnTime(envelope, arrivalTimeOf(envelope));
   const startMs = runtime.monotonicMs();
   while (isNeeded()) {
-    const verdict = expiry.decideExpiry();
+    let verdict = expiry.decideExpiry();
+    if (verdict === 'expired' && !activation.hasWaitingMessage(isOnTime)) {
+      if (await activation.mayHaveEarlierMessage()) verdict = 'undecided';
+      if (!isNeeded()) break;
+      // The entity must read its queues, because only that removes the earlier message.
+      if (verdict === 'undecided' && activation.hasUnreadQueues) return undefined;
+    }
     if (verdict !== 'alive' && activation.hasWaitingMessage(isOnTime)) return undefined;
     if (verdict === 'expired') {
       const isExpired = (): boolean =>

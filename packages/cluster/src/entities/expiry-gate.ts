@@ -1,7 +1,7 @@
 // Holds back messages that reach an active entity after its `deleteAt` deadline. The entity first handles the
 // messages that arrived in time, which may move the deadline. It is then either deleted or kept, and the held
 // messages are released. So a late message never sees an expired state, unless the entity has stashed a
-// message that arrived in time.
+// message that arrived in time. An outbox message counts as arrived from the time at which it was sent.
 //
 // The deletion is triggered by an expiry check: a `$delete` message that waits in the mailbox like any other,
 // so it never runs during a handler.
@@ -25,6 +25,8 @@ export interface GatedEntity {
   /** Returns true if a handler is running or a message is waiting in the mailbox. */
   readonly isHandling: () => boolean;
   readonly isEnding: () => boolean;
+  /** Resolves with true if an outbox message that was sent before the deadline may still be in a queue. */
+  readonly mayHaveEarlierMessage: () => Promise<boolean>;
   readonly send: (envelope: Envelope) => void;
   readonly refuse: (envelope: Envelope, why: unknown) => void;
 }
@@ -43,6 +45,8 @@ const stashGracePeriodMs = 60_000;
 
 export const isExpiryCheck = ({ method, reply }: Envelope): boolean =>
   reply instanceof Delivery && isDeletion(method);
+
+const isOutboxMessage = ({ reply }: Envelope): boolean => reply?.kind === 'ask' && reply.isQueued === true;
 
 export class ExpiryGate {
   readonly #expiry: EntityExpiry;
@@ -64,6 +68,15 @@ export class ExpiryGate {
 
   get heldMessageCount(): number {
     return this.#heldMessages.length;
+  }
+
+  /**
+   * True if stashed messages have delayed the deletion. The entity must then stay active, or each of its next
+   * activations would stash its outbox messages again and start another grace period.
+   */
+  get hasDelayedForStash(): boolean {
+    const stash = this.#stashGracePeriod;
+    return stash !== undefined && stash.deadlineMs === this.#expiry.deadlineMs;
   }
 
   /**
@@ -104,7 +117,20 @@ export class ExpiryGate {
         deadlineMs: expiry.deadlineMs,
         untilMs: this.#entity.runtime.monotonicMs() + stashGracePeriodMs,
       };
-    return hasStash && this.#isInStashGracePeriod() ? false : deleteIf(isExpired);
+    if (hasStash && this.#isInStashGracePeriod()) return false;
+    if (!(await this.#entity.mayHaveEarlierMessage())) return deleteIf(isExpired);
+    this.#returnHeldOutboxMessages();
+    return false;
+  }
+
+  /**
+   * Leaves the late outbox messages in their queues, without using up an attempt. The inbox would otherwise
+   * wait for them, and never deliver the earlier message that they are waiting for.
+   */
+  #returnHeldOutboxMessages(): void {
+    for (const envelope of this.takeHeldMessages())
+      if (isOutboxMessage(envelope)) this.#entity.refuse(envelope, undecidedExpiryError('undecided'));
+      else this.#heldMessages.push(envelope);
   }
 
   /** Removes and returns the held messages. */

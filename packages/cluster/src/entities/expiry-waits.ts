@@ -51,7 +51,7 @@ const undecidedReasons: Partial<Record<ExpiryVerdict, string>> = {
 export function undecidedExpiryError(verdict: ExpiryVerdict): ActorError {
   const why =
     undecidedReasons[verdict] ??
-    'its node is still waiting for an earlier reminder, another node or the store. Try again';
+    'its node is still waiting for an earlier reminder or outbox message, another node or the store. Try again';
   return new ActorError(
     'ACTOR_SHARD_MOVING',
     `The entity is past its deleteAt, but can't be deleted yet: ${why}.`,

@@ -210,12 +210,25 @@ export class StateLoader {
         if (!isNeeded() || isActorError(error, 'ACTOR_LEASE_LOST')) return 'unneeded';
         // An error or timeout from an application's own store may be temporary, so it is retried too.
         const isTransient = !isActorError(error) || error.retryable || error.code === 'ACTOR_STORAGE_IO';
-        if (!isTransient) return { fault: error };
+        if (!isTransient) return this.#failLoad(activation, error);
         if (loads < loadAttemptsMax || activation.isLoadedForCleanup) continue;
         // A thrown value that is not an Error is a bug in the store, so the caller should not retry.
         return { fault: isError(error) ? notLoadedError(error) : error };
       }
     }
+  }
+
+  /** Returns the outcome for a lasting load error. It is logged if outbox messages caused the load, because no caller receives it. */
+  #failLoad({ entityId: entity, isNotified }: Activation, err: ActorError): LoadOutcome {
+    const { outbox, logger } = this.#options;
+    if (isNotified)
+      outbox?.stuckLog.run(err.code, (suppressed) =>
+        logger.error(
+          { err, entity, suppressed },
+          'failed to load an entity, so its outbox messages are waiting',
+        ),
+      );
+    return { fault: err };
   }
 
   /** Returns the store call that the next load of the entity must wait for. */

@@ -8,18 +8,28 @@
 // - A single loop reads and delivers, so no other reader can consume a message after the loop has read it.
 
 import { ActorError, isActorError, type Logger, type Timer } from '@actor/core';
-import { type MessageContent, messageOf, type QueuedMessage } from '@actor/core/plugin';
+import { type LogThrottle, type MessageContent, messageOf, type QueuedMessage } from '@actor/core/plugin';
+import type { EntityState } from '../persistence/entity-state.ts';
 import { changesMaxBytes, type EntityChanges } from './entity-changes.ts';
 import type { MessageCodec } from './message-codec.ts';
 import { OpenDeliveries } from './open-deliveries.ts';
+import { storeOutcomeInQueue } from './queue-outcome.ts';
 import { QueuedDelivery } from './queued-delivery.ts';
-import { attemptsMax, countsAsAttempt, isInvalidWorkflowInput, retryDelayMs } from './retry-policy.ts';
+import {
+  attemptsMax,
+  countsAsAttempt,
+  isInvalidWorkflowInput,
+  isOutage,
+  retryDelayMs,
+} from './retry-policy.ts';
 import { type DequeueContext, dequeueHandledMessages } from './settle.ts';
 
 /** What the inboxes of one entity type share. */
 export interface InboxContext extends DequeueContext {
   readonly codec: MessageCodec;
   readonly logger: Logger;
+  /** Limits the errors about stuck inboxes, which the periodic queue scan would repeat every few seconds. */
+  readonly stuckLog: LogThrottle;
   /** Returns the queues (sources) to read when the entity is notified of a message in `source`. */
   readonly sourcesToRead: (source: string) => readonly string[];
   /**
@@ -44,10 +54,7 @@ export interface InboxOwner {
   readonly acceptsMessages: () => boolean;
   readonly deliver: (content: MessageContent, delivery: QueuedDelivery) => void;
   readonly initialState: () => unknown;
-  /**
-   * Removes the entity's stored record if it has no state, and was only written to remember handled messages.
-   */
-  readonly dropIfBlank: () => Promise<void>;
+  readonly state: Pick<EntityState, 'canCommitToStoredState' | 'confirmOwnership' | 'dropBlankTombstone'>;
 }
 
 const pageMessagesMax = 100;
@@ -83,6 +90,12 @@ export class Inbox {
     return this.#isRunning;
   }
 
+  /** The ids of the stashed messages, or `full` if the inbox delivers nothing until one of them is handled. */
+  get stashedIds(): readonly string[] | 'full' {
+    const ids = [...this.#stashed.keys()].flatMap(({ isStashed, key }) => (isStashed ? key : []));
+    return ids.length >= blockedSendersOrStashedMax ? 'full' : ids;
+  }
+
   notify(source: string): void {
     for (const one of this.#context.sourcesToRead(source)) this.#sourcesToRead.add(one);
     if (!this.#isRunning) void this.#run();
@@ -110,17 +123,22 @@ export class Inbox {
       } catch (error) {
         await Promise.all(this.#queuedWrites.splice(0));
         // No retry is needed here, because the periodic queue scan will notify the entity again.
-        // An outage passes and is reported elsewhere, but a state that is too large stays so.
-        const isStuck = isActorError(error) && error.details['isValueTooLarge'] === true;
-        this.#context.logger[isStuck ? 'error' : 'debug'](
-          { err: error, entity: this.#owner.key, source },
-          'failed to process queued messages',
-        );
+        this.#logFailure(error, source);
       }
     }
     this.#isRunning = false;
     this.#onDeliveryOrIdle?.();
     if (!this.#owner.acceptsMessages()) this.#renotifyUnreadSources();
+  }
+
+  #logFailure(err: unknown, source: string): void {
+    const { logger, stuckLog } = this.#context;
+    const fields = { err, entity: this.#owner.key, source };
+    const message = 'failed to process queued messages';
+    // An outage passes and is reported elsewhere. Any other error will occur again.
+    const error = toActorError(err);
+    if (isOutage(error)) logger.debug(fields, message);
+    else stuckLog.run(error.code, (suppressed) => logger.error({ ...fields, suppressed }, message));
   }
 
   /**
@@ -213,10 +231,10 @@ export class Inbox {
    * deliveries from `source`, so that this list of ids can't grow without limit.
    */
   async #dequeueHandledMessages(source: string): Promise<void> {
-    const { key, changes, dropIfBlank } = this.#owner;
+    const { key, changes, state } = this.#owner;
     const errors = await dequeueHandledMessages(this.#context, key, changes);
     if (errors.has(source)) throw errors.get(source);
-    if (this.#owner.acceptsMessages()) await dropIfBlank();
+    if (this.#owner.acceptsMessages()) await state.dropBlankTombstone();
   }
 
   /** Returns true if the message must wait for its next attempt, and schedules a read for that time. */
@@ -330,7 +348,7 @@ export class Inbox {
   }
 
   async #handleFailure(delivery: QueuedDelivery, error: ActorError): Promise<boolean> {
-    const { runtime, logger, queueOf, finalErrors } = this.#context;
+    const { runtime, logger, queueOf } = this.#context;
     const { source, message, stage, write } = delivery;
     const isRefused = error.code === 'ACTOR_REFUSED';
     if (!isRefused && !countsAsAttempt(error, stage === 'started' || write !== undefined)) throw error;
@@ -338,10 +356,8 @@ export class Inbox {
     const isFinal = isRefused || isInvalidWorkflowInput(error) || attempts >= attemptsMax;
     if (isFinal && write === undefined && this.#owner.acceptsMessages())
       return this.#storeOutcome(delivery, error);
-    if (isFinal) {
-      if (finalErrors.size >= cachedFinalErrorsMax) finalErrors.clear();
-      finalErrors.set(message.id, error);
-    } else {
+    if (isFinal) this.#cacheFinalError(message.id, error);
+    else {
       const { sequence, id, receiver, sender } = message;
       const dueMs = Math.floor(runtime.wallMs()) + retryDelayMs(attempts);
       logger.warn(
@@ -356,6 +372,12 @@ export class Inbox {
     return false;
   }
 
+  #cacheFinalError(id: string, error: ActorError): void {
+    const { finalErrors } = this.#context;
+    if (finalErrors.size >= cachedFinalErrorsMax) finalErrors.clear();
+    finalErrors.set(id, error);
+  }
+
   /**
    * Stores that a message was handled, without changing the state. If `error` is given, the message is
    * recorded as failed.
@@ -363,11 +385,15 @@ export class Inbox {
   async #storeOutcome(delivery: QueuedDelivery, error: ActorError | undefined): Promise<true> {
     const { codec, logger, finalErrors } = this.#context;
     const { id, receiver, sender } = delivery.message;
-    await this.#owner.changes.storeOutcome(
-      delivery,
-      error && codec.encodeFailure(error),
-      this.#owner.initialState,
-    );
+    const { changes, state, initialState } = this.#owner;
+    const failure = error && codec.encodeFailure(error);
+    if (state.canCommitToStoredState(initialState))
+      await changes.storeOutcome(delivery, failure, initialState);
+    else {
+      // If this is interrupted, the queue records only that the message has failed, and not why.
+      if (error !== undefined) this.#cacheFinalError(id, error);
+      await storeOutcomeInQueue(this.#context, delivery, failure, () => state.confirmOwnership());
+    }
     finalErrors.delete(id);
     this.#hasMadeProgress = true;
     if (error !== undefined && error.code !== 'ACTOR_REFUSED')

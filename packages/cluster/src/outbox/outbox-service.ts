@@ -3,7 +3,7 @@
 // waiting for it. It also runs a periodic scanner for each store that has a queue.
 
 import { ActorError, type Logger, type NodeId, type Runtime } from '@actor/core';
-import { type BridgePort, shardOf } from '@actor/core/plugin';
+import { type BridgePort, LogThrottle, shardOf } from '@actor/core/plugin';
 import { outsideAsyncContext } from '../async-context.ts';
 import type { OwnershipSelector } from '../ownership/ownership-selector.ts';
 import type { StateFormat } from '../persistence/state-format.ts';
@@ -33,27 +33,40 @@ export interface OutboxServiceOptions extends RpcContext {
   readonly nodeId: NodeId;
   readonly runtime: Runtime;
   readonly logger: Logger;
-  readonly ownerships: Pick<OwnershipSelector, 'of'>;
+  readonly ownerships: Pick<OwnershipSelector, 'of' | 'entityTypes'>;
   readonly gate: WorkGate;
   readonly peers: () => readonly NodeId[];
   readonly ref: BridgePort['ref'];
   readonly requireEntityId: (id: string) => void;
+  /** Returns true if this node hosts the entity type, with or without a store. */
+  readonly isHosted: (kind: string) => boolean;
   /** Makes an entity that this node owns read its outbox messages from the queue named `source`. */
   readonly wake: (kind: string, id: string, shard: number, source: string) => void;
 }
 
 /** What the entities of one type need to send and receive queued messages. */
-export interface EntityTypeOutbox extends EntityChangesContext, InboxContext {}
+export interface EntityTypeOutbox extends EntityChangesContext, InboxContext {
+  /** Resolves with true if a message that was sent before `sentBeforeMs` may wait for the entity in any queue. */
+  readonly mayHaveEarlierMessage: (
+    receiver: string,
+    sentBeforeMs: number,
+    exceptIds: readonly string[],
+  ) => Promise<boolean>;
+}
 
 interface QueueWorkers {
   readonly scanner: QueueScanner;
   readonly backlog: BacklogGuard;
 }
 
+/** The shortest time between two log lines about the same recurring failure. */
+const logIntervalMs = 60_000;
+
 export class OutboxService {
   readonly #options: OutboxServiceOptions;
   readonly #channel: OutboxChannel;
   readonly #codec: MessageCodec;
+  readonly #searchLog: LogThrottle;
   readonly #stopping = new AbortController();
   /** The store of each hosted entity type that has one. */
   readonly #stores = new Map<string, StoreAdapter>();
@@ -67,6 +80,7 @@ export class OutboxService {
   constructor(options: OutboxServiceOptions) {
     this.#options = options;
     this.#codec = new MessageCodec(options.ref);
+    this.#searchLog = new LogThrottle(options.runtime, logIntervalMs);
     this.#channel = new OutboxChannel({
       ...options,
       onNotification: (receiver, source) => this.#wakeReceiver(receiver, source),
@@ -110,13 +124,23 @@ export class OutboxService {
     return {
       runtime,
       logger: logger.child({ entities: kind }),
+      stuckLog: new LogThrottle(runtime, logIntervalMs),
       codec: this.#codec,
       payloads,
       requireEntityId,
       finalErrors: new Map(),
       keyPolicy: new KeyArchivePolicy({ ...keys, store, runtime, logger: logger.child({ entities: kind }) }),
       queueStore: () => store.queueStore,
-      searchQueues: (search) => this.#searchQueues(search),
+      searchQueues: async (search) => {
+        const sources = await this.#searchQueues(search, this.#options.peers());
+        for (const source of sources ?? []) this.#notify(search.receiver, source);
+        return sources?.length !== 0;
+      },
+      // The receiver is not notified: the message may be waiting for a retry, and each load would search again.
+      mayHaveEarlierMessage: async (receiver, sentBeforeMs, exceptIds) => {
+        const peers = this.#canReadAllQueues ? [] : this.#options.peers();
+        return (await this.#searchQueues({ receiver, sentBeforeMs, exceptIds }, peers))?.length !== 0;
+      },
       isBacklogFull: (receiver) => this.#workers.get(store)?.backlog.isFull(receiver) === true,
       onSent: (messages) => {
         const workers = this.#workers.get(store);
@@ -199,26 +223,34 @@ export class OutboxService {
     );
   }
 
+  /** True if this node hosts every entity type of the cluster, and none of them has a store on each node. */
+  get #canReadAllQueues(): boolean {
+    const { ownerships, isHosted } = this.#options;
+    return ownerships
+      .entityTypes()
+      .every((kind) => isHosted(kind) && this.#stores.get(kind)?.scope !== 'node');
+  }
+
   /**
-   * Resolves with true if any queue in the cluster may hold a matching message, and notifies the receiver of
-   * the queues that do. A peer searches only the stores that this node can't read.
+   * Resolves with the queues that may hold a matching message, or with undefined if one could not be searched.
+   * A peer searches only the stores that this node can't read.
    */
-  async #searchQueues(search: QueueSearch): Promise<boolean> {
-    const { peers, logger } = this.#options;
+  async #searchQueues(search: QueueSearch, peers: readonly NodeId[]): Promise<readonly string[] | undefined> {
     const exceptSources = [...this.#stores].flatMap(([kind, store]) =>
       this.#workers.has(store) ? this.#queueSourceOf(kind, store) : [],
     );
     const searches = [
       this.#searchLocalQueues(search, []),
-      ...peers().map((nodeId) => this.#channel.search(nodeId, { search, exceptSources })),
+      ...peers.map((nodeId) => this.#channel.search(nodeId, { search, exceptSources })),
     ];
     try {
-      const sources = (await Promise.all(searches)).flat();
-      for (const source of sources) this.#notify(search.receiver, source);
-      return sources.length > 0;
+      return (await Promise.all(searches)).flat();
     } catch (error) {
-      logger.warn({ err: error, receiver: search.receiver }, 'failed to search the outbox queues');
-      return true;
+      const fields = { err: error, receiver: search.receiver };
+      this.#searchLog.run('search', (suppressed) =>
+        this.#options.logger.warn({ ...fields, suppressed }, 'failed to search the outbox queues'),
+      );
+      return undefined;
     }
   }
 

@@ -1,16 +1,17 @@
-// Searches an outbox queue for the messages with a given name that wait for one entity. It only reads, so it
-// may run beside the entity's inbox.
+// Searches an outbox queue for messages that wait for one entity. It only reads, so it may run beside the
+// entity's inbox.
 
+import type { QueuedMessage } from '@actor/core/plugin';
 import type { MessageCodec } from './message-codec.ts';
 import type { SourceQueue } from './queue-source.ts';
 
-export interface QueueSearch {
+/** Matches messages by their name, or by the time of sending. Earlier releases find nothing for the latter. */
+export type QueueSearch = {
   /** The entity's key, `type/id`. */
   readonly receiver: string;
-  readonly name: string;
-  /** The messages that the entity has handled, but that may still be in their queues. */
+  /** The messages to skip, such as those that the entity has handled but that may still be in their queues. */
   readonly exceptIds: readonly string[];
-}
+} & ({ readonly name: string } | { readonly sentBeforeMs: number });
 
 const messagesMax = 100;
 const maxBytes = 2_000_000;
@@ -19,17 +20,37 @@ const maxBytes = 2_000_000;
 export async function searchQueue(
   queue: SourceQueue,
   codec: MessageCodec,
-  { receiver, name, exceptIds }: QueueSearch,
+  search: QueueSearch,
 ): Promise<boolean> {
+  const { receiver, exceptIds } = search;
+  if ('sentBeforeMs' in search) {
+    // Only the first message counts. The others were stored after it, whatever their senders' clocks say.
+    const first = await readFirstExcept(queue, receiver, exceptIds);
+    return first !== undefined && first.sentMs < search.sentBeforeMs;
+  }
   const page = await queue.read(receiver, { limit: messagesMax, maxBytes });
   const bytes = page.reduce((sum, { content }) => sum + content.length, 0);
   if (page.length === messagesMax || bytes > maxBytes / 2) return true;
   return page.some(({ id, content }) => {
     try {
-      return !exceptIds.includes(id) && codec.decode(content).name === name;
+      return !exceptIds.includes(id) && codec.decode(content).name === search.name;
     } catch {
       // A message that can't be decoded never reaches a handler.
       return false;
     }
   });
+}
+
+async function readFirstExcept(
+  queue: SourceQueue,
+  receiver: string,
+  exceptIds: readonly string[],
+): Promise<QueuedMessage | undefined> {
+  const limit = Math.min(exceptIds.length + 1, messagesMax);
+  for (let after: number | undefined; ;) {
+    const page = await queue.read(receiver, { after, limit, maxBytes });
+    const first = page.find(({ id }) => !exceptIds.includes(id));
+    if (first !== undefined || page.length === 0) return first;
+    after = page.at(-1)?.sequence;
+  }
 }

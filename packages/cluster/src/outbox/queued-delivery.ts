@@ -27,7 +27,7 @@ export class QueuedDelivery extends Delivery {
     isInOwnStore: boolean,
     onUnconsumed: (delivery: QueuedDelivery) => void,
   ) {
-    super(message.id);
+    super(message.id, message.sentMs);
     this.message = message;
     this.source = source;
     this.isInOwnStore = isInOwnStore;

@@ -33,8 +33,13 @@ const outageCodes: ReadonlySet<ActorErrorCode> = new Set([
  */
 export function countsAsAttempt(error: ActorError, wasStarted: boolean): boolean {
   if (!wasStarted) return error.code === 'ACTOR_UNKNOWN_MESSAGE' || error.code === 'ACTOR_PAYLOAD_INVALID';
-  if (error.details['isValueTooLarge'] === true) return true;
-  return !outageCodes.has(error.code) && storeFailureOf(error) === undefined;
+  return !isOutage(error);
+}
+
+/** Returns true if the error says that the receiver or a store is temporarily unavailable. */
+export function isOutage(error: ActorError): boolean {
+  if (error.details['isValueTooLarge'] === true) return false;
+  return outageCodes.has(error.code) || storeFailureOf(error) !== undefined;
 }
 
 /** Returns true if a workflow's schema has rejected the input of a start. That fails the message at once, as it fails `start()`. */

@@ -43,7 +43,8 @@ export async function dequeueHandledMessages(
   return errors;
 }
 
-async function dequeueFromSource(
+/** Deletes handled messages from one queue, and replaces the failed ones with their reports. */
+export async function dequeueFromSource(
   { runtime, queueOf, notify }: DequeueContext,
   receiver: string,
   source: string,

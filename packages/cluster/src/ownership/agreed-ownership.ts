@@ -392,6 +392,10 @@ export class AgreedOwnership implements Ownership, LockOwnership {
     return receipt?.kind === 'committed' ? decode(receipt.result) : null;
   }
 
+  entityTypes(): readonly string[] {
+    return [...this.#table.kinds.keys()];
+  }
+
   shardsOf(kind: string): number | undefined {
     return this.#table.kinds.get(kind)?.shards;
   }

@@ -162,6 +162,12 @@ export class ObservedOwnership implements Ownership {
     return kinds;
   }
 
+  entityTypes(): readonly string[] {
+    return this.#options.membership
+      .members()
+      .flatMap((member) => [...this.#entityTypesHostedBy(member).keys()]);
+  }
+
   shardsOf(kind: string): number | undefined {
     for (const member of this.#options.membership.members()) {
       const hosting = this.#entityTypesHostedBy(member).get(kind);

@@ -39,6 +39,11 @@ export class OwnershipSelector {
     return (isExclusive ? this.#agreedOwnership : undefined) ?? this.#observedOwnership;
   }
 
+  /** See {@link Ownership.entityTypes}. */
+  entityTypes(): readonly string[] {
+    return this.#allOwnerships.flatMap((ownership) => ownership.entityTypes?.() ?? []);
+  }
+
   onChange(listener: (kinds: ChangedKinds) => void): Unsubscribe {
     const subscriptions = this.#allOwnerships.map((ownership) => ownership.onChange(listener));
     return () => {

@@ -52,6 +52,8 @@ export interface Ownership {
    * @defaultValue problems are reported only by `host`
    */
   admit?(kind: EntityTypeSpec, stateVersion: number): void;
+  /** Returns the names of the entity types that any node is known to host. A name may occur more than once. */
+  entityTypes?(): readonly string[];
   /** Returns the entity type's shard count, or undefined if this node knows no host of that type. */
   shardsOf(kind: string): number | undefined;
   /** Returns the shard's owner, or undefined if this node knows of none. */

@@ -22,7 +22,7 @@ import type { ReminderWriteWrapper, RowContributor, RowOption } from './contribu
 import { EventDryRun } from './event-dry-run.ts';
 import { FencedWriter, unknownStateError, type FencedWriteOptions } from './fenced-writer.ts';
 import { isKeyMoveDue, type KeyArchivingWrite, type KeyMove, type MovedKeys } from './key-move.ts';
-import { loadInEpoch, reclaimEmptyKey } from './load-epoch.ts';
+import { confirmEpoch, loadInEpoch, reclaimEmptyKey } from './load-epoch.ts';
 import { blankTombstone, type Markers, type Tombstone } from './state-format.ts';
 import type {
   DeleteEntity,
@@ -31,13 +31,7 @@ import type {
   LoadStateOptions,
   StateStorage,
 } from './state-holder.ts';
-import {
-  growsBeyondLimit,
-  isNearlyFull,
-  isSnapshotDue,
-  stateTooLargeError,
-  storedEventBytes,
-} from './state-sizes.ts';
+import { fitsInSnapshot, isSnapshotDue, requireRoomForEvent, storedEventBytes } from './state-sizes.ts';
 import { StoredParts } from './stored-parts.ts';
 import { prepareTransactionSave, type TransactionSave } from './transaction-save.ts';
 
@@ -252,7 +246,9 @@ export class EntityState implements StateKeeper {
     this.#pendingEvents.add(recording);
     const write = async (): Promise<void> => {
       try {
-        if (this.#wouldOutgrowStore(bytes, state)) throw stateTooLargeError(this.#options);
+        requireRoomForEvent(this.#options, this.#stored, state, (old) =>
+          this.#encodeReplayedState(old, [bytes]),
+        );
         if (commit === undefined)
           await this.#writeEvent(bytes, state, apply, carrier, changes && { changes });
         else {
@@ -314,6 +310,16 @@ export class EntityState implements StateKeeper {
       this.#outboxMarker = marker;
       this.#needsSnapshot = needsSnapshot;
     });
+  }
+
+  /** Returns false if `commitToStoredState` would fail, because the stored events yield no snapshot that the store accepts. */
+  canCommitToStoredState(initial: () => unknown): boolean {
+    return this.#stored.events.length === 0 || fitsInSnapshot(this.#options, this.#stored, initial);
+  }
+
+  /** Rejects if the entity has been loaded again since this state was, on any node. */
+  confirmOwnership(): Promise<void> {
+    return this.#writer.enqueue(() => confirmEpoch(this.#options, this.epoch));
   }
 
   /** Removes a tombstone that was only stored to remember handled outbox messages, once none are left. */
@@ -649,18 +655,6 @@ export class EntityState implements StateKeeper {
       value,
       { ...options, row: this.#rowContributor?.rowForSnapshot(value) },
       { carrier },
-    );
-  }
-
-  /**
-   * Returns true if the event would grow the state beyond the store's size limit. A small event can do that,
-   * because `apply` may expand it. Rejecting it keeps the remaining space for events that shrink the state.
-   */
-  #wouldOutgrowStore(event: Uint8Array, state: KeptState): boolean {
-    const storedBytes = this.#stored.snapshotBytes + this.#stored.eventsBytes;
-    return (
-      isNearlyFull(this.#options, storedBytes) &&
-      growsBeyondLimit(this.#options, state, (before) => this.#encodeReplayedState(before, [event]))
     );
   }
 

@@ -2,6 +2,7 @@
 
 import { isActorError } from '@actor/core';
 import type { StoredState } from '@actor/core/plugin';
+import { unknownStateError } from './fenced-writer.ts';
 import type { EntityStateOptions, LoadStateOptions } from './state-holder.ts';
 
 /**
@@ -31,6 +32,15 @@ export function loadInEpoch<T>(
     if (typeof last === 'number') return loadIn(last + 1);
     throw error;
   });
+}
+
+/**
+ * Checks that nothing has taken over a key, by loading it again in the same epoch.
+ * @throws {@link ActorError} ACTOR_LEASE_LOST if another node, or a later activation on this one, may have loaded it.
+ */
+export async function confirmEpoch({ store, key, holder }: EntityStateOptions, epoch: number): Promise<void> {
+  await store.load(key, epoch);
+  if (holder?.isActive?.() === false) throw unknownStateError();
 }
 
 /**

@@ -45,14 +45,42 @@ export function isSnapshotDue(
   return isFull || (!isList && isDue);
 }
 
-export const isNearlyFull = ({ store, isList }: EntityStateOptions, storedBytes: number): boolean =>
+/**
+ * Throws if an event would grow the state beyond the store's size limit. A small event can do that, because
+ * `apply` may expand it. Rejecting it keeps the remaining space for events that shrink the state.
+ * @param change - receives the encoded state, and returns it with the event applied
+ */
+export function requireRoomForEvent(
+  options: EntityStateOptions,
+  { snapshotBytes, eventsBytes }: { readonly snapshotBytes: number; readonly eventsBytes: number },
+  state: KeptState,
+  change: (before: Uint8Array) => Uint8Array,
+): void {
+  if (isNearlyFull(options, snapshotBytes + eventsBytes) && growsBeyondLimit(options, state, change))
+    throw stateTooLargeError(options);
+}
+
+/** Returns true if a stored snapshot and its events yield a new snapshot that the store accepts. */
+export function fitsInSnapshot(
+  { format, store }: EntityStateOptions,
+  { snapshot, events }: { readonly snapshot: Uint8Array | undefined; readonly events: readonly Uint8Array[] },
+  initial: () => unknown,
+): boolean {
+  try {
+    return format.encode(format.replay(snapshot, events, initial)).length <= store.valueMaxBytes;
+  } catch {
+    return false;
+  }
+}
+
+const isNearlyFull = ({ store, isList }: EntityStateOptions, storedBytes: number): boolean =>
   isList !== true && storedBytes >= store.valueMaxBytes * nearlyFullFraction;
 
 /**
  * Returns true if a change makes the state larger, and larger than the store allows.
  * @param change - receives the encoded state, and returns it with the change applied
  */
-export function growsBeyondLimit(
+function growsBeyondLimit(
   { format, store }: EntityStateOptions,
   state: KeptState,
   change: (before: Uint8Array) => Uint8Array,

@@ -9,6 +9,8 @@ export class Delivery implements ReplySink {
   readonly kind = 'ask';
   readonly cause: undefined = undefined;
   readonly key: string;
+  /** The time at which an outbox message was sent, by its sender's clock. Undefined for a reminder. */
+  readonly sentMs: number | undefined;
   /** The delivery's deadline, which is infinite because a reminder's handler has no timeout. */
   readonly deadlineMs: number = Infinity;
   stage: Stage = 'queued';
@@ -20,8 +22,9 @@ export class Delivery implements ReplySink {
   readonly #failure = new LazyResult<ActorError | undefined>();
   #wasStashed = false;
 
-  constructor(key: string) {
+  constructor(key: string, sentMs?: number) {
     this.key = key;
+    this.sentMs = sentMs;
   }
 
   /** Resolves with the error, or with undefined if the reminder was handled or withdrawn. */

@@ -65,7 +65,8 @@ export class EntityExpiry {
   }
 
   /**
-   * Returns whether the message has to be handled before a deletion: it arrived before the deadline, or is a reminder that was due by then.
+   * Returns whether the message has to be handled before a deletion: it arrived before the deadline, is an
+   * outbox message that was sent before it, or is a reminder that was due by then.
    * @param arrivalMs - on the monotonic clock; undefined for a message that has just arrived
    */
   isOnTime({ reply }: Envelope, arrivalMs: number | undefined): boolean {
@@ -73,6 +74,7 @@ export class EntityExpiry {
     if (deadlineMs === undefined || reply?.closed === true) return false;
     if (!(reply instanceof Delivery))
       return arrivalMs !== undefined && this.#context.expiries.wasBeforeDeadline(arrivalMs, deadlineMs);
+    if (reply.sentMs !== undefined) return reply.sentMs < deadlineMs;
     return remindersDueByDeadline(this.#record.storedSnapshot.reminders, deadlineMs).some(
       (one) => occurrenceKeyOf(one) === reply.key,
     );
