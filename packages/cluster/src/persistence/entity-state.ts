@@ -184,7 +184,8 @@ export class EntityState implements StateKeeper {
     const changes = (move ?? commit)?.changes;
     const marker = this.#nextOutboxMarker;
     const markers = markersOf(marker, commit ?? move);
-    const value = this.#options.format.encode(move ? { ...state, receipts: move.remaining } : state, markers);
+    const kept = move ? { ...state, receipts: move.remaining } : state;
+    const value = this.#options.format.encode(kept, markers, this.#stored.snapshot);
     const fields = this.#rowContributor?.fieldsOf(state.state);
     const isEmptyState =
       state.state === undefined && markers === undefined && [...state.receipts].length === 0;
@@ -545,7 +546,8 @@ export class EntityState implements StateKeeper {
       const stored = isReplayed
         ? format.replay(this.#stored.snapshot, this.#stored.events, this.#createInitialState)
         : state;
-      value = format.encode({ state: stored.state, receipts: state.receipts }, markersOf(this.#outboxMarker));
+      const kept = { state: stored.state, receipts: state.receipts };
+      value = format.encode(kept, markersOf(this.#outboxMarker), this.#stored.snapshot);
     } catch (error) {
       // If the state can't be encoded, skip the snapshot. A load can still rebuild the state from its events,
       // until they reach the size limit.
@@ -562,7 +564,7 @@ export class EntityState implements StateKeeper {
     markers: Markers | undefined = markersOf(this.#outboxMarker),
   ): Uint8Array {
     const { format } = this.#options;
-    return format.encode(format.replay(value, events, this.#createInitialState), markers);
+    return format.encode(format.replay(value, events, this.#createInitialState), markers, value);
   }
 
   /** Returns whether a snapshot must be written before this event. */
@@ -643,7 +645,7 @@ export class EntityState implements StateKeeper {
     const isReplayed = state.hasUnfinishedChanges === true;
     const before = isReplayed
       ? this.#encodeReplayedState(this.#stored.snapshot, this.#stored.events)
-      : format.encode(state);
+      : format.encode(state, undefined, this.#stored.snapshot);
     const value = this.#encodeReplayedState(before, [event]);
     const fits = value.length <= store.valueMaxBytes;
     if (!fits && value.length >= before.length) throw full;

@@ -25,6 +25,13 @@ import {
 import { type PayloadReader, createPayloadReader } from '../remoting/payload-codec.ts';
 import { asBuffer } from '../remoting/wire.ts';
 import { type LostMethods, findLostMethods, methodsOf } from './lost-methods.ts';
+import {
+  decodeNewerFields,
+  encodeNewerFields,
+  findUnknownFields,
+  type NewerFields,
+  trackFields,
+} from './newer-fields.ts';
 import { StateUpgrade } from './state-upgrade.ts';
 
 /** The parts of an actor definition that determine how its state is stored. */
@@ -80,8 +87,11 @@ const tombstoneMarker = '$deleted';
  * The string that marks stored data as readable by older application versions too. It takes the place of the
  * record's last deduplication key, in the form `$since OLDEST_READER_VERSION WRITER_VERSION`. An older
  * library release treats it as an ordinary deduplication key.
+ *
+ * In a snapshot, a space and the fields of a newer application version may follow (see newer-fields.ts).
  */
 const readableSinceMarker = '$since';
+const newerFieldsPattern = /^\$since \d+ (\d+) (.+)$/s;
 
 /** The start of the marker that holds an entity's outbox bookkeeping. It is stored after the deduplication keys. */
 export const outboxMarkerPrefix = '$outbox ';
@@ -125,6 +135,11 @@ export class StateFormat {
    * decode a large state twice.
    */
   readonly #decodeCache = new WeakMap<Uint8Array, StoredEntry>();
+  /**
+   * For each snapshot that stems from a newer application version, a function that returns the fields which the
+   * next snapshot must preserve.
+   */
+  readonly #newerFields = new WeakMap<Uint8Array, () => NewerFields>();
   #hasWarnedOfSnapshot = false;
   /**
    * The result of the round-trip check, by the prototype of the state: an error, or undefined if such states
@@ -183,14 +198,23 @@ export class StateFormat {
 
   /**
    * Encodes a snapshot.
+   * @param previous - the snapshot that it replaces, which this format has replayed or encoded. The fields that
+   * a newer application version has added to it are preserved.
    * @throws {@link ActorError} ACTOR_NOT_SERIALIZABLE for a state that would lose data, or that is itself an
    * instance with methods.
    */
-  encode({ state, receipts }: KeptState, markers: Markers = noMarkers): Uint8Array {
+  encode({ state, receipts }: KeptState, markers: Markers = noMarkers, previous?: Uint8Array): Uint8Array {
     const { stored } = this.#options;
-    if (stored !== undefined) return this.#encode('state', [stored.encode(state), ...receipts, ...markers]);
-    const bytes = this.#encode('state', [state, ...receipts, ...markers]);
-    this.#requireRoundTrip(state, bytes);
+    const content = stored === undefined ? state : stored.encode(state);
+    const before = previous && this.#newerFields.get(previous)?.();
+    const newer = before && trackFields(before, content);
+    const bytes = this.#encode(
+      'state',
+      [content, ...receipts, ...markers],
+      newer && this.#encodeNewerFields(newer),
+    );
+    if (stored === undefined) this.#requireRoundTrip(state, bytes);
+    if (newer !== undefined) this.#newerFields.set(bytes, () => newer);
     return bytes;
   }
 
@@ -324,7 +348,7 @@ export class StateFormat {
     const isNew = value === undefined || tombstone !== undefined;
     const [saved, ...receipts]: StoredEntry = isNew
       ? [undefined, ...(tombstone?.receipts ?? [])]
-      : this.#decode('state', value);
+      : this.#decode('state', value, initial);
     let state = saved;
     // An entity that saved `undefined` and recorded nothing since restarts with its initial state.
     const isEmptyState = saved === undefined && stored === undefined && events.length === 0;
@@ -363,7 +387,7 @@ export class StateFormat {
    * Validates and encodes a state, an event or a payload. Every write uses this method, so all stores reject
    * the same values with the same error.
    */
-  #encode(root: EncodingPurpose['root'], stored: StoredEntry): Uint8Array {
+  #encode(root: EncodingPurpose['root'], stored: StoredEntry, newerFields = ''): Uint8Array {
     const { serializer } = this.#options;
     const { oldestReaderVersion, version } = this.#upgrade;
     const purpose = { root, verb: 'stored' } as const;
@@ -373,7 +397,9 @@ export class StateFormat {
       throw unstorableError(stored[0], problem, purpose);
     try {
       const marks =
-        oldestReaderVersion < version ? [`${readableSinceMarker} ${oldestReaderVersion} ${version}`] : [];
+        oldestReaderVersion < version || newerFields !== ''
+          ? [`${readableSinceMarker} ${oldestReaderVersion} ${version}${newerFields}`]
+          : [];
       const encoded = serializer.encode([...stored, ...marks]);
       // Copy the output of a custom serializer, because it may reuse its buffer.
       return withVersion({ version, bytes: isBuiltIn ? encoded : new Uint8Array(encoded) });
@@ -424,9 +450,63 @@ export class StateFormat {
     throw storageCorrupt('a stored state or event of an entity has an invalid format');
   }
 
-  #decode(kind: 'state' | 'event', stored: Uint8Array): [content: unknown, ...receipts: string[]] {
-    const [content, ...receipts] = this.#readWithoutMarkers(stored);
-    return [this.#upgrade.apply(kind, content, readVersion(stored).version), ...receipts];
+  /** @param initial - creates the initial state. Pass it for a snapshot that a later one may replace. */
+  #decode(
+    kind: 'state' | 'event',
+    stored: Uint8Array,
+    initial?: () => unknown,
+  ): [content: unknown, ...receipts: string[]] {
+    const entry = this.#readWithMarkers(stored);
+    const { version } = readVersion(stored);
+    const newer = kind === 'state' ? this.#readNewerFields(entry, version) : undefined;
+    // The fields are decoded again when they are needed, because the actor may mutate this copy.
+    if (
+      initial !== undefined &&
+      Math.max(version, newer?.version ?? 0) > this.#upgrade.version &&
+      !this.#newerFields.has(stored)
+    )
+      this.#newerFields.set(stored, () => this.#findNewerFields(stored, initial));
+    const [content, ...receipts] = withoutMarkers(entry);
+    return [this.#upgrade.apply(kind, content, version, newer), ...receipts];
+  }
+
+  /** Returns the fields of a snapshot that may belong to a newer application version. */
+  #findNewerFields(snapshot: Uint8Array, initial: () => unknown): NewerFields {
+    const entry = this.#readWithMarkers(snapshot);
+    const { version } = readVersion(snapshot);
+    const listed = this.#readNewerFields(entry, version) ?? { version, fields: [] };
+    if (version <= this.#upgrade.version) return listed;
+    const unknown = findUnknownFields(entry[0], this.#initialContent(initial));
+    return { ...listed, fields: [...listed.fields.filter(({ isDropped }) => isDropped), ...unknown] };
+  }
+
+  #initialContent(initial: () => unknown): unknown {
+    const { stored } = this.#options;
+    try {
+      return stored === undefined ? initial() : stored.encode(initial());
+    } catch {
+      // An entity that has a stored state doesn't need the initial one. All its fields are then tracked.
+      return undefined;
+    }
+  }
+
+  #readNewerFields(entry: StoredEntry, version: number): NewerFields | undefined {
+    const [, writer, text] = (entry.length > 1 && newerFieldsPattern.exec(entry.at(-1) as string)) || [];
+    if (text === undefined || Number(writer) !== version) return undefined;
+    return decodeNewerFields(new TaggedJson(this.#options.ref), text, entry[0]);
+  }
+
+  /** Returns the suffix of the `$since` marker. */
+  #encodeNewerFields(newer: NewerFields): string {
+    try {
+      return ` ${encodeNewerFields(newer)}`;
+    } catch (error) {
+      this.#options.logger.warn(
+        { err: error },
+        'failed to preserve the fields of a newer application version',
+      );
+      return '';
+    }
   }
 }
 

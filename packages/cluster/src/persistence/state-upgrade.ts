@@ -2,6 +2,7 @@
 
 import { ActorError, type Migrations } from '@actor/core';
 import { readableSince, versionAfter } from '@actor/core/plugin';
+import { type NewerFields, restoreFields } from './newer-fields.ts';
 
 /** The migration steps from each earlier state version to the current one. */
 export class StateUpgrade {
@@ -33,8 +34,11 @@ export class StateUpgrade {
     throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path, version, known } });
   }
 
-  /** Returns the content migrated to the current version. A step may mutate its input. */
-  apply(kind: 'state' | 'event', content: unknown, since: number): unknown {
+  /**
+   * Returns the content migrated to the current version. A step may mutate its input.
+   * @param newer - the fields that an older version has stored beside the state
+   */
+  apply(kind: 'state' | 'event', content: unknown, since: number, newer?: NewerFields): unknown {
     let upgraded = content;
     for (let version = since; version < this.version; version += 1) {
       const { [kind]: step, additive } = this.#migrations[version] ?? {};
@@ -43,6 +47,8 @@ export class StateUpgrade {
       const before = additive === true ? withMissingFields(upgraded, undefined) : undefined;
       const after = (step as (old: unknown) => unknown)(upgraded) ?? upgraded;
       upgraded = additive === true ? withMissingFields(before, after) : after;
+      if (additive === true && newer !== undefined && version < newer.version)
+        restoreFields(newer, before, upgraded);
     }
     return upgraded;
   }
