@@ -460,7 +460,8 @@ export class Entities {
   }
 
   #createHost(kind: EntityTypeConfig, ownership: Ownership, shards: ShardSet<Activation>): EntityHost {
-    const { runtime, logger, localSystem, load, isInMaintenance } = this.#options;
+    const { runtime, localSystem, load, isInMaintenance } = this.#options;
+    const logger = this.#options.logger.child({ entities: kind.name });
     const { name, actor, args, passivateAfterMs, store, isRemembered, singletonId } = kind;
     const typeStore = store && this.#createTypeStore(kind, store, ownership);
     const routing = {
@@ -492,7 +493,7 @@ export class Entities {
       isInMaintenance,
       ownership,
       runtime,
-      logger: logger.child({ entities: name }),
+      logger,
       meter: kind.balanceBy === 'count' ? undefined : load && ((shard) => load.meter(name, shard)),
       settle: (...settled) => localSystem.settle(...settled),
       refOf: (id) => this.#refOf(kind, id),

@@ -86,7 +86,7 @@ export async function* entityEvents(
     if (deletions && page.deletions === undefined) throw noDeletionsError(kind);
     if (prunedThrough > Math.max(from, knownPruned ?? Infinity))
       logger.warn(
-        { kind, after: from, prunedThrough },
+        { kind, entities: kind, after: from, prunedThrough },
         'a follower of events() has missed events of deleted entities: their retention time has passed',
       );
     knownPruned = prunedThrough;

@@ -6,6 +6,7 @@ import type { MessageContent } from '@actor/core/plugin';
 import { EntityChanges } from '../outbox/entity-changes.ts';
 import { Inbox } from '../outbox/inbox.ts';
 import type { EntityTypeOutbox } from '../outbox/outbox-service.ts';
+import { parseEntityKey } from '../outbox/queue-source.ts';
 import type { QueuedDelivery } from '../outbox/queued-delivery.ts';
 import { dequeueHandledMessages } from '../outbox/settle.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
@@ -52,7 +53,7 @@ export class EntityMail {
     this.inbox.stop();
     if (this.changes.staged !== undefined)
       this.#outbox.logger.warn(
-        { entity: this.#key },
+        { entity: parseEntityKey(this.#key).id },
         'discarded outbox messages or collection items that were never saved; call ctx.save() after you stage them in background work',
       );
   }

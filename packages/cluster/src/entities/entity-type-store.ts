@@ -83,6 +83,7 @@ export class EntityTypeStore {
     this.store = store;
     this.#options = options;
     this.#serializer = store.format === 'json' ? new TaggedJson(ref) : serializer;
+    this.#logger = logger.child({ entities: kind });
     this.eventFormat = this.#createFormat({ migrate: actor.definition.migrate });
     this.payloadFormat = this.#createFormat({});
     this.#stateFormat = this.createStateFormat();
@@ -91,7 +92,6 @@ export class EntityTypeStore {
       deleted: this.#createFormat({ apply: addDeletion }),
       reminders: this.#createFormat(reminderListRules),
     };
-    this.#logger = logger.child({ entities: kind });
     this.#missingFields = isDevelopment() ? new MissingFieldCheck(this.#logger) : undefined;
     this.#reminderMigration = new ReminderMigration(this.#logger);
   }
@@ -267,7 +267,11 @@ export class EntityTypeStore {
   }
 
   #createFormat(rules: StateRules): StateFormat {
-    const { logger, ref } = this.#options;
-    return new StateFormat({ ...rules, serializer: this.#serializer, logger, ref });
+    return new StateFormat({
+      ...rules,
+      serializer: this.#serializer,
+      logger: this.#logger,
+      ref: this.#options.ref,
+    });
   }
 }

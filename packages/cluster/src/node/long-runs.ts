@@ -2,6 +2,7 @@
 // periodically, and measures a handler's duration from the first sample in which it appeared.
 
 import type { ActorSystem, Logger, Running, Runtime, Timer } from '@actor/core';
+import { aboutEntity } from '@actor/core/plugin';
 import { TrendRecorder } from './trend.ts';
 
 /** A handler that has been running for several seconds. */
@@ -92,7 +93,7 @@ export class LongRunMonitor {
       run.isReported = true;
       warnings += 1;
       logger.warn(
-        toLongRun(running, nowMs - run.sinceMs),
+        { ...toLongRun(running, nowMs - run.sinceMs), ...aboutEntity(running.address) },
         'a handler has been running for a long time and is blocking the mailbox of its actor',
       );
     }

@@ -14,6 +14,7 @@ import { changesMaxBytes, type EntityChanges } from './entity-changes.ts';
 import type { MessageCodec } from './message-codec.ts';
 import { OpenDeliveries } from './open-deliveries.ts';
 import { storeOutcomeInQueue } from './queue-outcome.ts';
+import { parseEntityKey } from './queue-source.ts';
 import { QueuedDelivery } from './queued-delivery.ts';
 import {
   attemptsMax,
@@ -131,9 +132,13 @@ export class Inbox {
     if (!this.#owner.acceptsMessages()) this.#renotifyUnreadSources();
   }
 
+  get #entityId(): string {
+    return parseEntityKey(this.#owner.key).id;
+  }
+
   #logFailure(err: unknown, source: string): void {
     const { logger, stuckLog } = this.#context;
-    const fields = { err, entity: this.#owner.key, source };
+    const fields = { err, entity: this.#entityId, source };
     const message = 'failed to process queued messages';
     // An outage passes and is reported elsewhere. Any other error will occur again.
     const error = toActorError(err);
@@ -216,7 +221,7 @@ export class Inbox {
     this.#hasWarnedOfBlockedInbox = true;
     this.#context.logger.warn(
       {
-        entity: this.#owner.key,
+        entity: this.#entityId,
         blockedSenders,
         stashed: this.#stashed.size,
         max: blockedSendersOrStashedMax,
@@ -342,7 +347,7 @@ export class Inbox {
 
   #logLateRefusal({ message: { receiver, sender } }: QueuedDelivery, err: ActorError): void {
     this.#context.logger.error(
-      { err, receiver, sender },
+      { err, entity: this.#entityId, receiver, sender },
       'a handler refused an outbox message after its write had applied it, so the sender is not told; refuse before you save or record',
     );
   }
@@ -361,7 +366,7 @@ export class Inbox {
       const { sequence, id, receiver, sender } = message;
       const dueMs = Math.floor(runtime.wallMs()) + retryDelayMs(attempts);
       logger.warn(
-        { err: error, receiver, sender, attempts },
+        { err: error, entity: this.#entityId, receiver, sender, attempts },
         'failed to handle an outbox message; it will be retried',
       );
       await queueOf(source).update(receiver, [{ kind: 'postpone', sequence, id, attempts, dueMs }]);
@@ -397,7 +402,7 @@ export class Inbox {
     finalErrors.delete(id);
     this.#hasMadeProgress = true;
     if (error !== undefined && error.code !== 'ACTOR_REFUSED')
-      logger.error({ err: error, receiver, sender }, 'gave up on an outbox message');
+      logger.error({ err: error, entity: this.#entityId, receiver, sender }, 'gave up on an outbox message');
     return true;
   }
 }

@@ -3,7 +3,7 @@
 // waiting for it. It also runs a periodic scanner for each store that has a queue.
 
 import { ActorError, type Logger, type NodeId, type Runtime } from '@actor/core';
-import { type BridgePort, LogThrottle, shardOf } from '@actor/core/plugin';
+import { aboutEntity, type BridgePort, LogThrottle, shardOf } from '@actor/core/plugin';
 import { outsideAsyncContext } from '../async-context.ts';
 import type { OwnershipSelector } from '../ownership/ownership-selector.ts';
 import type { StateFormat } from '../persistence/state-format.ts';
@@ -246,7 +246,7 @@ export class OutboxService {
     try {
       return (await Promise.all(searches)).flat();
     } catch (error) {
-      const fields = { err: error, receiver: search.receiver };
+      const fields = { err: error, ...aboutReceiver(search.receiver) };
       this.#searchLog.run('search', (suppressed) =>
         this.#options.logger.warn({ ...fields, suppressed }, 'failed to search the outbox queues'),
       );
@@ -360,13 +360,18 @@ export class OutboxService {
         message: createFailureMessage(one, failure, runtime),
       }));
       await queue.update(receiver, updates);
-      logger.error({ err: error, receiver, count: page.length }, 'gave up on an outbox message');
+      logger.error(
+        { err: error, ...aboutReceiver(receiver), count: page.length },
+        'gave up on an outbox message',
+      );
       for (const { message } of updates) this.#notify(message.receiver, source);
     } catch (cause) {
-      logger.debug({ err: cause, receiver, source }, 'failed to process queued messages');
+      logger.debug({ err: cause, ...aboutReceiver(receiver), source }, 'failed to process queued messages');
     }
   }
 }
+
+const aboutReceiver = (receiver: string): object => ({ receiver, ...aboutEntity(`entity://${receiver}`) });
 
 const isSameStore = (a: StoreAdapter, b: StoreAdapter): boolean =>
   a === b || (a.group !== undefined && a.group === b.group);

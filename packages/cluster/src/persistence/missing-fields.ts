@@ -28,7 +28,7 @@ export class MissingFieldCheck {
     if (missing.length === 0) return;
     this.#fields = this.#fields.filter((name) => !missing.includes(name));
     this.#logger.warn(
-      { key, fields: missing },
+      { key, entity: key.slice(key.indexOf('/') + 1), fields: missing },
       'a stored state lacks fields of the initial state; if they are new, add a "migrate" step that sets them, or delete the development data',
     );
   }

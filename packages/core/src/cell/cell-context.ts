@@ -270,7 +270,7 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
     const failed = (error: unknown): void =>
       cell.kernel.log(
         'warn',
-        { actor: cell.path, err: error },
+        { ...cell.logFields, err: error },
         'background work registered with ctx.work() failed',
       );
     const stop = (): void => {
@@ -520,8 +520,8 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
    * the same promise.
    */
   #logRejection<T>(promise: Promise<T>, failure: string): Promise<T> {
-    const { kernel, path } = this.#cell;
-    promise.catch((error: unknown) => kernel.log('warn', { actor: path, err: error }, failure));
+    const cell = this.#cell;
+    promise.catch((error: unknown) => cell.kernel.log('warn', { ...cell.logFields, err: error }, failure));
     return promise;
   }
 

@@ -88,7 +88,7 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
   }
 
   get log(): Logger {
-    return (this.ensureLazyFields().log ??= this.kernel.logger.child({ actor: this.path }));
+    return (this.ensureLazyFields().log ??= this.kernel.logger.child(this.logFields));
   }
 
   get isIdle(): boolean {

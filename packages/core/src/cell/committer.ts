@@ -97,7 +97,7 @@ export abstract class Committer extends RunLoop {
     unit.overtakenRunId = 0;
     this.kernel.log(
       'warn',
-      { actor: this.path, method: this.messageName },
+      { ...this.logFields, method: this.messageName },
       'background work saved the state while a slow handler had not yet staged its message or item, so a crash could have separated the two; change the state and stage without an await in between',
     );
   }
@@ -140,7 +140,7 @@ export abstract class Committer extends RunLoop {
     if (isAfterFailure && !hasFailed)
       this.kernel.log(
         'warn',
-        { actor: this.path },
+        this.logFields,
         'discarded the outbox messages and collection changes of onStop, because the state is not saved automatically after a failure',
       );
     if (hasFailed || isAfterFailure || context === undefined) {
@@ -205,7 +205,7 @@ export abstract class Committer extends RunLoop {
     definitionsWarnedOfSecondWrite.add(this.blueprint.definition);
     this.kernel.log(
       'warn',
-      { actor: this.path, method: this.messageName },
+      { ...this.logFields, method: this.messageName },
       'a handler staged a message or an item after it had saved, so a crash can separate the two writes; stage before you save or record, or call ctx.save() again if two writes are intended',
     );
   }

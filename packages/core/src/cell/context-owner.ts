@@ -27,6 +27,7 @@ export interface ContextOwner {
   readonly self: ActorRef;
   readonly address: string;
   readonly path: string;
+  readonly logFields: object;
   readonly args: unknown;
   readonly log: Logger;
   /**

@@ -21,7 +21,7 @@ const displacedKeyRetentionMs = 600_000;
  */
 const displacedKeysMax = 50_000;
 
-type KeyOwner = Pick<ContextOwner, 'definition' | 'kernel' | 'path'>;
+type KeyOwner = Pick<ContextOwner, 'definition' | 'kernel' | 'logFields'>;
 
 export class DeduplicationKeys implements Iterable<string> {
   readonly #owner: KeyOwner;
@@ -121,7 +121,7 @@ class DisplacedKeys {
     this.#hasWarned = true;
     this.#owner.kernel.log(
       'warn',
-      { actor: this.#owner.path, keysMax: displacedKeysMax, retentionMs: displacedKeyRetentionMs },
+      { ...this.#owner.logFields, keysMax: displacedKeysMax, retentionMs: displacedKeyRetentionMs },
       'an actor receives so many reliable messages that it drops their deduplication keys early, so a late retry may run twice; use an entity that saves to a store, or spread the messages over more actors',
     );
   }

@@ -75,7 +75,7 @@ export abstract class Lifecycle extends Committer {
     const onFailure = (error: unknown, view: string): void => {
       if (this.logIfRefusal(error)) return;
       this.recordFailure(error, view);
-      kernel.log('warn', { actor: this.path, view, err: error }, 'a view failed');
+      kernel.log('warn', { ...this.logFields, view, err: error }, 'a view failed');
     };
     const [initialState, memory] = [() => this.initialState(), () => this.context];
     return new Views(this, blueprint, {
@@ -167,7 +167,7 @@ export abstract class Lifecycle extends Committer {
     this.setInvocationTimeout(stopTimeoutMs, () => {
       this.kernel.log(
         'warn',
-        { actor: this.path, stopTimeoutMs },
+        { ...this.logFields, stopTimeoutMs },
         'abandoned a handler or hook that did not finish within stopTimeoutMs',
       );
       // The handler may have changed the state for a message that it hasn't staged yet, so `onStop` must not save.
@@ -260,7 +260,7 @@ export abstract class Lifecycle extends Committer {
    */
   protected logIfRefusal(error: unknown): boolean {
     if (!isActorError(error, 'ACTOR_REFUSED')) return false;
-    this.kernel.log('debug', { actor: this.path, refusal: error.refusal?.name }, 'refused');
+    this.kernel.log('debug', { ...this.logFields, refusal: error.refusal?.name }, 'refused');
     return true;
   }
 
@@ -297,7 +297,7 @@ export abstract class Lifecycle extends Committer {
     supervisionDecisionCounts.set(kind, (supervisionDecisionCounts.get(kind) ?? 0) + 1);
     this.recordFailure(error, circumstances?.message);
     kernel.publishEvent({ kind: 'failed', actor: this.address, uid: this.uid, error, decision: kind });
-    kernel.log('warn', { actor: this.path, err: error, decision: kind }, 'actor failed');
+    kernel.log('warn', { ...this.logFields, err: error, decision: kind }, 'actor failed');
     return decision;
   }
 
@@ -352,7 +352,7 @@ export abstract class Lifecycle extends Committer {
       if (isLate)
         kernel.log(
           'warn',
-          { actor: this.path, stopTimeoutMs },
+          { ...this.logFields, stopTimeoutMs },
           'stopping the actor although its pending work did not finish within stopTimeoutMs',
         );
       if (!this.isStopped) body();
@@ -406,7 +406,7 @@ export abstract class Lifecycle extends Committer {
       isAsync(definition.onStop),
       (failure) => {
         if (failure !== undefined) {
-          this.kernel.log('error', { actor: this.path, err: failure.error }, 'onStop failed');
+          this.kernel.log('error', { ...this.logFields, err: failure.error }, 'onStop failed');
         }
         this.afterOnStop();
       },

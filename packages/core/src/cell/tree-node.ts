@@ -5,6 +5,7 @@ import { ChildList, type Child } from './child-list.ts';
 import type { Recipient, Watcher } from '../contract/recipient.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { ActorRef } from '../contract/ref.ts';
+import { aboutEntity } from '../runtime/logger.ts';
 import { Watches } from './watches.ts';
 
 export abstract class TreeNode extends Activity<TreeNode> implements Watcher, Child<TreeNode> {
@@ -54,6 +55,11 @@ export abstract class TreeNode extends Activity<TreeNode> implements Watcher, Ch
 
   get address(): string {
     return `${this.kernel.origin}/${this.path}`;
+  }
+
+  /** The fields that identify this actor in a log line. The path of an entity is only its id. */
+  get logFields(): Record<string, unknown> {
+    return { actor: this.path, ...aboutEntity(this.address) };
   }
 
   child(name: string): TreeNode | undefined {

@@ -8,7 +8,7 @@ import type { Envelope } from '../contract/envelope.ts';
 import type { Recipient } from '../contract/recipient.ts';
 import type { SendResult } from '../contract/ref.ts';
 import { ActorError, type ActorErrorCode, isActorError, type Outcome } from '../errors.ts';
-import type { Logger } from '../runtime/logger.ts';
+import { aboutEntity, type Logger } from '../runtime/logger.ts';
 import type { AskingLine, OpenRequest } from './line.ts';
 import { OpenRequests } from './open-requests.ts';
 
@@ -177,7 +177,10 @@ export class Asking<To extends Recipient> {
     // Only problems with the message itself are logged. Other reasons, such as a full queue, affect many
     // messages at once.
     if (reason === 'not-serializable' || reason === 'too-large')
-      this.#options.logger.warn({ code, recipient: address, method: envelope.method.name }, message);
+      this.#options.logger.warn(
+        { code, recipient: address, method: envelope.method.name, ...aboutEntity(address) },
+        message,
+      );
     this.#options.discard(envelope, address, reason);
     envelope.reply?.reject(error);
     return reason === 'queue-full' ? 'rejected' : 'dropped';

@@ -14,7 +14,7 @@ import { FeedSource } from '../feed.ts';
 import type { Recipient } from '../contract/recipient.ts';
 import type { Bridge } from './bridge.ts';
 import type { Interceptor } from '../contract/interceptor.ts';
-import type { Logger } from '../runtime/logger.ts';
+import { aboutEntity, type Logger } from '../runtime/logger.ts';
 import { DurationMeter } from './meter.ts';
 import type { Metrics } from '../runtime/metrics.ts';
 import type { Protocol } from '../contract/protocol.ts';
@@ -221,7 +221,11 @@ export class Kernel {
     this.deadLetterCounts.set(reason, (this.deadLetterCounts.get(reason) ?? 0) + 1);
     if (this.deadLetters.readers > 0) this.deadLetters.publish(letter);
     this.onDeadLetter?.(letter);
-    this.log('debug', { method: message.name, recipient, sender, reason }, 'dead letter');
+    this.log(
+      'debug',
+      { method: message.name, recipient, sender, reason, ...aboutEntity(recipient) },
+      'dead letter',
+    );
   }
 
   /** Writes a log line on behalf of the system. */

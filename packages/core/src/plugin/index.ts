@@ -132,7 +132,7 @@ export * from '../runtime/ancestors.ts';
 export * from '../runtime/datagram.ts';
 export { Deadlines, type Pending } from '../runtime/deadlines.ts';
 export * from '../runtime/file-system.ts';
-export { aboutPeer, steadyLogger } from '../runtime/logger.ts';
+export { aboutEntity, aboutPeer, steadyLogger } from '../runtime/logger.ts';
 export { noMetrics } from '../runtime/metrics.ts';
 export * from '../runtime/moment.ts';
 export type { PeerIdentity } from '../runtime/node.ts';

@@ -9,6 +9,7 @@ import type { ActorRef } from '../contract/ref.ts';
 import { fromWire } from '../contract/wire-value.ts';
 import * as rules from '../options/rules.ts';
 import { OptionTable } from '../options/table.ts';
+import { aboutEntity } from '../runtime/logger.ts';
 import { RefHandle } from './ref-handle.ts';
 import { ViewReader } from './view-reader.ts';
 
@@ -85,7 +86,7 @@ function liveViewOf(
     onListenerError: (error) =>
       RefHandle.kernelOf(ref).log(
         'error',
-        { err: error, actor: ref.address, view: method.name },
+        { err: error, actor: ref.address, ...aboutEntity(ref.address), view: method.name },
         'a subscriber of a view threw an error',
       ),
   });

@@ -20,6 +20,7 @@ import { ActorError, isActorError } from '../errors.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import { hasLostLease } from '../kernel/ownership.ts';
 import type { Caller } from '../kernel/run.ts';
+import { aboutEntity } from '../runtime/logger.ts';
 import { PendingAsk } from './ask.ts';
 import { Group } from './group.ts';
 import { RefHandle } from './ref-handle.ts';
@@ -154,6 +155,7 @@ export class ViewReader {
     const fields = {
       err: error,
       actor: this.#recipient.address,
+      ...aboutEntity(this.#recipient.address),
       view: declaredNameOf(this.#methods.watch.name),
     };
     this.#kernel.log(

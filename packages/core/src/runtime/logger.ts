@@ -33,6 +33,19 @@ export function aboutPeer({ nodeId, incarnation }: Pick<PeerIdentity, 'nodeId' |
   return { peer: nodeId, peerIncarnation: incarnation };
 }
 
+/**
+ * Returns the log fields for a line about an entity or a workflow run: its type as `entities`, and its id as
+ * `entity`. The result is empty for the address of any other actor.
+ * @experimental
+ */
+export function aboutEntity(address: string | undefined): {
+  readonly entities?: string;
+  readonly entity?: string;
+} {
+  const [, entities, entity] = /^entity:\/\/([^/]*)\/(.*)$/s.exec(address ?? '') ?? [];
+  return entities === undefined || entity === undefined ? {} : { entities, entity };
+}
+
 const noop = (): void => {};
 
 /**

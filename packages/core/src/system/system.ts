@@ -25,7 +25,7 @@ import type { Failure } from '../kernel/failures.ts';
 import { Kernel } from '../kernel/kernel.ts';
 import type { Running } from '../kernel/actor-list.ts';
 import type { CapacityUsage } from '../runtime/capacity.ts';
-import { silentLogger, steadyLogger, type Logger } from '../runtime/logger.ts';
+import { aboutEntity, silentLogger, steadyLogger, type Logger } from '../runtime/logger.ts';
 import { MailboxSampler } from './mailboxes.ts';
 import { type Metrics, noMetrics } from '../runtime/metrics.ts';
 import type { StopOptions, Unsubscribe } from '../runtime/startable.ts';
@@ -284,7 +284,7 @@ export class ActorSystem implements AsyncDisposable {
         } catch (error) {
           this.#kernel.log(
             'error',
-            { err: error, actor: ref.address },
+            { err: error, actor: ref.address, ...aboutEntity(ref.address) },
             'a system.watch() callback threw an error',
           );
         }

@@ -3,6 +3,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import {
   ActorError,
+  type ActorRef,
   type AskOptions,
   isActorError,
   reliable,
@@ -34,6 +35,8 @@ export interface HttpCall extends RequestWithBody {
   readonly exposed: ExposedMessage;
   /** Aborts the call. The abort reason is the error that the client receives. */
   readonly controller: AbortController;
+  /** Called with the actor that `to` has returned. */
+  readonly onAuthorized: (ref: ActorRef) => void;
   /**
    * Called when an event stream opens. The argument is a function that checks the user's permission again,
    * and rejects if it was revoked.
@@ -84,6 +87,7 @@ async function runCall(context: ViewsContext, call: HttpCall, budget: BodyBudget
   const parsed = parsePayload(method, body, false);
   const deadlineMs = context.runtime.monotonicMs() + allowedMs;
   const reached = await authorizer.authorizeCall(exposed, user, key);
+  call.onAuthorized(reached);
   signal.throwIfAborted();
   if ((user.expiresAtMs ?? Infinity) <= context.runtime.wallMs()) throw tokenExpiredError('none');
   const timeoutMs = Math.ceil(deadlineMs - context.runtime.monotonicMs());

@@ -2,6 +2,7 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type ActorError, isActorError } from '@actor/core';
+import { aboutEntity } from '@actor/core/plugin';
 import {
   badFrameError,
   toFailure,
@@ -18,7 +19,7 @@ import type { ViewsContext } from '../views/shared-views.ts';
 import { respond, respondWithFailure, waitUntilFlushed, toHttpStatus } from './responses.ts';
 import type { RequestWithBody } from './body.ts';
 import { askToReconnect, isEventSource, requireGetAllowed } from './event-source.ts';
-import { serveCall } from './http-call.ts';
+import { type HttpCall, serveCall } from './http-call.ts';
 import { buildOpenApiDocument } from './openapi.ts';
 import { RequestQuotas } from './quotas.ts';
 import { closeWhenIdle, isServerClosing } from './server-close.ts';
@@ -68,6 +69,7 @@ export class HttpRequests {
     if (request.socket.destroyed) return;
     const [, verb, name = '', message = ''] = callPathPattern.exec(route.path) ?? [];
     closeWhenIdle(request.socket, response);
+    let address: string | undefined;
     try {
       if (this.#isShuttingDown(request)) response.shouldKeepAlive = false;
       if (this.#respondWithoutAuth(request, response, route)) return;
@@ -81,6 +83,7 @@ export class HttpRequests {
         isStream: verb === 'stream',
         name,
         message,
+        onAuthorized: (ref) => void (address = ref.address),
       });
     } catch (error) {
       if (response.destroyed || response.writableEnded) return;
@@ -88,7 +91,10 @@ export class HttpRequests {
       // Log unexpected errors, except those that a handler threw (ACTOR_REMOTE). The actor's node has already
       // logged them.
       if (toHttpStatus(failure) === 500 && !isActorError(error, 'ACTOR_REMOTE'))
-        this.#context.clientLog.warn({ err: error, name, message }, 'an HTTP call failed');
+        this.#context.clientLog.warn(
+          { err: error, name, message, ...aboutEntity(address) },
+          'an HTTP call failed',
+        );
       if (failure.retryable && isEventSource(request))
         askToReconnect(response, failure, this.#context.runtime);
       else respondWithFailure(response, failure);
@@ -210,7 +216,11 @@ export class HttpRequests {
       isStream,
       name,
       message,
-    }: { readonly isStream: boolean; readonly name: string; readonly message: string },
+      onAuthorized,
+    }: { readonly isStream: boolean; readonly name: string; readonly message: string } & Pick<
+      HttpCall,
+      'onAuthorized'
+    >,
   ): Promise<void> {
     const { authenticator, exposures, settings } = this.#context;
     if (this.#authenticatingCount >= settings.handshakesMax) {
@@ -244,7 +254,16 @@ export class HttpRequests {
       const query = new URLSearchParams(route.query);
       const onStream = (check: () => Promise<void>): void =>
         void this.#permissionChecks.set(controller, check);
-      await serveCall(this.#context, { ...upload, response, query, user, exposed, controller, onStream });
+      await serveCall(this.#context, {
+        ...upload,
+        response,
+        query,
+        user,
+        exposed,
+        controller,
+        onStream,
+        onAuthorized,
+      });
       // The response uses memory until it is flushed, so the request counts as open until then.
       await waitUntilFlushed(response, controller.signal);
     } finally {

@@ -3,6 +3,7 @@
 import { toWire, weightOf } from '@actor/client/wire';
 import { ActorError, type ActorRef, type User } from '@actor/core';
 import {
+  aboutEntity,
   type AnsweredRequest,
   type Deadlines,
   Envelope,
@@ -108,6 +109,7 @@ export class SessionCalls implements ServingLine {
     const { exposures, authorizer, settings, clientLog } = this.#context;
     const { user } = this.#caller;
     let exposed: ExposedMessage | undefined;
+    let ref: ActorRef | undefined;
     try {
       const view =
         kind === 'ask' && hasViewPrefix(fields['m'])
@@ -128,7 +130,7 @@ export class SessionCalls implements ServingLine {
       const once = kind === 'tell' && id !== null ? toDeduplicationKey(user, fields['once']) : undefined;
       const payload = parsePayload(exposed.method, fields['p'], true);
       this.#throwIfExpired(call);
-      const ref = await authorizer.authorizeCall(exposed, user, key);
+      ref = await authorizer.authorizeCall(exposed, user, key);
       if (call.isCancelled) return;
       this.#throwIfExpired(call);
       if (this.#caller.isDisconnected && isPresenceJoin(exposed.method)) throw disconnectedError();
@@ -140,7 +142,10 @@ export class SessionCalls implements ServingLine {
     } catch (error) {
       // The client gets only the code of any other error, so the log is the only place that shows the cause.
       if (!isForClient(error))
-        clientLog.warn({ err: error, name: exposed?.protocol.name }, 'a WebSocket call failed');
+        clientLog.warn(
+          { err: error, name: exposed?.protocol.name, ...aboutEntity(ref?.address) },
+          'a WebSocket call failed',
+        );
       if (!call.isCancelled) this.#sendError(id, error, exposed);
     }
   }

@@ -1,6 +1,7 @@
 // The views that one session watches.
 
 import type { User } from '@actor/core';
+import { aboutEntity } from '@actor/core/plugin';
 import { requireShortString } from '../access/authorizer.ts';
 import { type ExposedMessage, hasViewPrefix } from '../access/exposures.ts';
 import { isForClient, publicError, toFailure } from '../access/failures.ts';
@@ -43,6 +44,7 @@ export class Watches implements WatchOwner {
     const { head, fields } = call.frame;
     const { user } = this.#session;
     const id = head as number;
+    let address: string | undefined;
     try {
       if (this.#watchesById.size >= settings.viewsMax) {
         const reason = `This client already watches ${settings.viewsMax} views (viewsMax).`;
@@ -51,6 +53,7 @@ export class Watches implements WatchOwner {
       const key = requireShortString('key', fields['key'] ?? '');
       const params = parsePayload(exposed.method, fields['p'], true);
       const ref = await authorizer.authorizeCall(exposed, user, key);
+      address = ref.address;
       if (call.isCancelled) return;
       // The watch doesn't retain the parameters, because only their shared copy is bounded by `subjectViewsMax`.
       const access = { exposed, key, ref, subject: user.subject };
@@ -60,7 +63,11 @@ export class Watches implements WatchOwner {
       this.#watchesById.set(id, new Watch(this, { id, access, takesPatches, credit }, join));
     } catch (error) {
       // The client gets only the code of any other error, so the log is the only place that shows the cause.
-      if (!isForClient(error)) clientLog.warn({ err: error, name: exposed.protocol.name }, 'a watch failed');
+      if (!isForClient(error))
+        clientLog.warn(
+          { err: error, name: exposed.protocol.name, ...aboutEntity(address) },
+          'a watch failed',
+        );
       if (!call.isCancelled) this.#sendError(id, error, exposed);
     }
   }

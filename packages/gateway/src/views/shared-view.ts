@@ -1,7 +1,7 @@
 // One view with fixed parameters, and the single stream from its actor that all watchers on this node share.
 
 import { isActorError, type Timer } from '@actor/core';
-import { PatchSource, type ViewPosition, type ViewReader } from '@actor/core/plugin';
+import { aboutEntity, PatchSource, type ViewPosition, type ViewReader } from '@actor/core/plugin';
 import { isForClient } from '../access/failures.ts';
 import type { GatewayContext } from '../context.ts';
 import { Barriers } from './barriers.ts';
@@ -33,6 +33,7 @@ export class SharedView {
   isStale = false;
   /** True once the view has failed. It takes no new watchers, while the existing ones are leaving. */
   hasFailed = false;
+  readonly #address: string;
   readonly #context: GatewayContext;
   readonly #reader: ViewReader;
   /** Updates `value` if it is not simply the reader's value. */
@@ -47,8 +48,9 @@ export class SharedView {
   #updateTimer: Timer | undefined;
   #updatedAtMs = -Infinity;
 
-  constructor(context: GatewayContext, { id, createReader, applySchema }: ViewSource) {
+  constructor(context: GatewayContext, { id, address, createReader, applySchema }: ViewSource) {
     this.id = id;
+    this.#address = address;
     this.#context = context;
     const { source } = (this.#reader = createReader());
     const exposedSource = applySchema === undefined ? source : new PatchSource();
@@ -170,7 +172,7 @@ export class SharedView {
   #fail(error: unknown): void {
     // Clients get only the code of the error. The actor's node has logged the errors of the view's function.
     if (!isForClient(error) && !isActorError(error, 'ACTOR_REMOTE'))
-      this.#context.clientLog.warn({ err: error }, 'a view failed');
+      this.#context.clientLog.warn({ err: error, ...aboutEntity(this.#address) }, 'a view failed');
     // Replies that are released while the watchers leave must not count on the last value.
     this.isStale = this.hasFailed = true;
     for (const watcher of this.#watchers) watcher.onFailure(error);

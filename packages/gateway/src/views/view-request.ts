@@ -27,6 +27,8 @@ export interface ViewRequest extends ViewAccess {
 export interface ViewSource {
   /** Requests with the same id get the same values. */
   readonly id: string;
+  /** The address of the actor whose view it is. */
+  readonly address: string;
   readonly createReader: () => ViewReader;
   /**
    * Applies the exposed schema to a value in wire form. Undefined if there is no such schema, or if the actor
@@ -50,6 +52,7 @@ export function toViewSource(request: ViewRequest, authorizer: Authorizer): View
   const identity = [protocol.name, method.name, request.ref.address, subject, toWire(request.params.input)];
   return {
     id: createHash('sha256').update(JSON.stringify(identity)).digest('base64url'),
+    address: request.ref.address,
     createReader: () => new ViewReader(ref, method, payload, { isShared: true }),
     applySchema: isSchemaApplied
       ? undefined
