@@ -27,8 +27,9 @@ export class MissingFieldCheck {
     const missing = this.#fields.filter((name) => !Object.hasOwn(stored, name));
     if (missing.length === 0) return;
     this.#fields = this.#fields.filter((name) => !missing.includes(name));
-    this.#logger.warn(
-      { key, entity: key.slice(key.indexOf('/') + 1), fields: missing },
+    const logger = this.#logger.child({ entity: key.slice(key.indexOf('/') + 1) });
+    logger.warn(
+      { key, fields: missing },
       'a stored state lacks fields of the initial state; if they are new, add a "migrate" step that sets them, or delete the development data',
     );
   }

@@ -1,6 +1,6 @@
 // Tests that the fields of an additive migration step survive the saves of an older application version.
 
-import { ask, entity, memoryStateStore, protocol, type StateStore } from '@actor/core';
+import { ask, durable, entity, memoryStateStore, protocol, type StateStore } from '@actor/core';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { World } from '../world.ts';
 
@@ -140,5 +140,19 @@ test('fields are preserved if the `stored` codec of the old version omits them',
 test("fields are preserved in the snapshot that replaces the old version's events", async () => {
   await run(second, grant);
   await run(first, 'record', keep);
+  expect(await run(second)).toEqual(granted);
+});
+
+test('fields are preserved if the old version is a durable() entity', async () => {
+  await run(second, grant);
+  const cart = durable(Cart, {
+    ...first,
+    on: { change: (ctx) => (ctx.state = { items: [], profile: { name: 'Ada' } }), record() {} },
+  });
+  const node = await world.start('durable', { joinAddresses: [] });
+  const carts = node.entities(cart, { store: () => store, stateLoss: 'accepted' });
+  await world.simulation.settle(carts.get('ada').ask.change());
+  await world.simulation.settle(node.stop());
+  expect(await run(first)).toEqual(replace({}));
   expect(await run(second)).toEqual(granted);
 });
