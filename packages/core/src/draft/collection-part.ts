@@ -18,7 +18,6 @@ type Collection = Map<unknown, unknown> | Set<unknown>;
 export class CollectionPart extends Part implements Entries {
   readonly facade: object;
   readonly #base: Collection;
-  readonly #innerNesting: Nesting;
   /** Has the current keys, and the values of those that are not in `#slots`. */
   #source: Collection;
   /** False while `#source` belongs to a committed tree. */
@@ -31,7 +30,6 @@ export class CollectionPart extends Part implements Entries {
   constructor(owner: PartOwner, kind: 'map' | 'set', nesting: Nesting, base: object) {
     super(owner, kind, nesting);
     this.#base = this.#source = base as Collection;
-    this.#innerNesting = nestingInside(nesting, kind);
     this.facade = createCollectionFacade(kind, this);
   }
 
@@ -50,13 +48,14 @@ export class CollectionPart extends Part implements Entries {
     if (this.kind === 'set') return key;
     if (this.#slots.has(key)) return this.#slots.get(key);
     const committed = this.#valueIn(this.#source, key);
-    const value = this.owner.handOut(committed, this.#innerNesting);
+    const value = this.handOut(committed);
     if (!Object.is(value, committed)) this.#slots.set(key, value);
     return value;
   }
 
   set(key: unknown, value: unknown): void {
     this.owner.beginWrite();
+    if (isObject(key)) this.#ownSource();
     if (!this.#source.has(key)) this.#put(this.#ownSource(), key, value);
     this.#slots.set(key, value);
     if (isObject(key) || isObject(value)) this.owner.noteAssigned(this, key);
@@ -110,6 +109,7 @@ export class CollectionPart extends Part implements Entries {
   }
 
   build(builder: PartBuilder): object {
+    const nesting = nestingInside(this.nesting, this.kind);
     const built = new Map<unknown, readonly [key: unknown, value: unknown]>();
     let hasChanged = false;
     let hasObjectKeys = false;
@@ -117,8 +117,8 @@ export class CollectionPart extends Part implements Entries {
       const committedKey = this.#committedKeys?.get(key) ?? key;
       const isOld = this.#base.has(committedKey);
       const before = isOld ? this.#valueIn(this.#base, committedKey) : absent;
-      const newKey = builder.buildSlot(keySlot, key, isOld ? committedKey : absent, this.#innerNesting);
-      const after = this.kind === 'set' ? newKey : builder.buildSlot(key, value, before, this.#innerNesting);
+      const newKey = builder.buildSlot(keySlot, key, isOld ? committedKey : absent, nesting);
+      const after = this.kind === 'set' ? newKey : builder.buildSlot(key, value, before, nesting);
       built.set(key, [newKey, after]);
       hasObjectKeys ||= isObject(key);
       if (Object.is(after, before) && Object.is(newKey, committedKey)) continue;
@@ -154,11 +154,11 @@ export class CollectionPart extends Part implements Entries {
     const source = this.#source;
     const copy = this.#create();
     for (const [committedKey, committed] of source.entries()) {
-      const key = this.owner.handOut(committedKey, this.#innerNesting);
+      const key = this.handOut(committedKey);
       this.#put(copy, key, committed);
       if (Object.is(key, committedKey)) continue;
       (this.#committedKeys ??= new Map()).set(key, committedKey);
-      this.#slots.set(key, this.kind === 'set' ? key : this.owner.handOut(committed, this.#innerNesting));
+      this.#slots.set(key, this.kind === 'set' ? key : this.handOut(committed));
     }
     this.#ownsSource = true;
     return (this.#source = copy);
@@ -169,7 +169,9 @@ export class CollectionPart extends Part implements Entries {
   }
 
   #copySource(): Collection {
-    return this.kind === 'map' ? new Map(this.#source as Map<unknown, unknown>) : new Set(this.#source);
+    const copy = this.#create();
+    this.#source.forEach((value, key) => this.#put(copy, key, value));
+    return copy;
   }
 
   #valueIn(collection: Collection, key: unknown): unknown {

@@ -47,6 +47,8 @@ export class Draft implements BuildSource, SlotHolder {
   #expectedLeaves: Map<object, object> | undefined;
   /** In a read-only draft: the slots that have received an object in the current `allowWrites`. */
   #assigned: [holder: SlotHolder, key: unknown][] | undefined;
+  /** In a read-only draft: what was handed out for each object of an adopted value. */
+  #adopted: Map<object, object> | undefined;
 
   /** @param readOnlyReason - if given, a write outside `allowWrites` throws an error with this message */
   constructor(base: unknown, readOnlyReason?: string) {
@@ -91,7 +93,7 @@ export class Draft implements BuildSource, SlotHolder {
    * Returns the next committed state, which is the base if nothing has changed. The draft stays open.
    *
    * `growthBytes` is an upper bound for the growth of the encoded state, or Infinity if only the encoder can
-   * tell whether the state is storable.
+   * tell whether the state is storable. `size-bounds.ts` states its limits.
    * @throws ACTOR_NOT_SERIALIZABLE if the handler has put anything but plain data into the state.
    */
   finish(): { state: unknown; growthBytes: number } {
@@ -128,8 +130,15 @@ export class Draft implements BuildSource, SlotHolder {
 
   handOut(value: unknown, nesting: Nesting): unknown {
     if (!isObject(value) && typeof value !== 'function') return value;
-    const isAdopted = nesting.startsWith(adoptedNesting);
-    if (isAdopted && this.#isGuarded(value)) return value;
+    if (!nesting.startsWith(adoptedNesting)) return this.#wrap(value, nesting, true);
+    if (this.#isGuarded(value)) return value;
+    // Unlike the committed tree, an adopted value may have a cycle, which `finish` detects by identity.
+    const wrapped = this.#adopted?.get(value) ?? this.#wrap(value, nesting, false);
+    (this.#adopted ??= new Map()).set(value, wrapped);
+    return wrapped;
+  }
+
+  #wrap(value: object, nesting: Nesting, isCommitted: boolean): object {
     const kind = typeof value === 'function' ? 'opaque' : dataKind(value);
     switch (kind) {
       case 'object':
@@ -145,7 +154,7 @@ export class Draft implements BuildSource, SlotHolder {
         return copy;
       }
       case 'opaque':
-        if (!isAdopted) (this.#committedOpaques ??= new Set()).add(value);
+        if (isCommitted) (this.#committedOpaques ??= new Set()).add(value);
         return value;
       case 'ref':
         return value;

@@ -68,6 +68,15 @@ export abstract class Part implements SlotHolder {
   /** Returns the next committed value, which is the previous one if nothing has changed. */
   abstract build(builder: PartBuilder): object;
   abstract adoptSlot(key: unknown, adopt: (value: unknown) => unknown): void;
+
+  /** Returns what the handler gets for a committed value in this container. */
+  protected handOut(committed: unknown): unknown {
+    const value = this.owner.handOut(committed, nestingInside(this.nesting, this.kind));
+    // If this part is already in the tree that is being built, then so is the value.
+    const child = this.placedBy === undefined ? undefined : partOf(value);
+    if (child !== undefined) child.placedBy = this.placedBy;
+    return value;
+  }
 }
 
 /** Returns the part behind a facade, even if its draft is closed. */
@@ -83,3 +92,10 @@ export function inspectFacade(this: unknown): unknown {
   if (part === undefined) return this;
   return part.owner.isClosed ? '[state of a handler that has ended]' : part.content();
 }
+
+// `console.log('%o', facade)` shows the handler of a proxy, which is its part.
+Object.defineProperty(Part.prototype, inspectKey, {
+  value(this: Part): unknown {
+    return inspectFacade.call(this.facade);
+  },
+});

@@ -3,6 +3,7 @@
 
 import { partOf } from './part.ts';
 import { copyLeaf, dataKind, type Fields, isObject, setField } from './plain-data.ts';
+import { valuesMax } from './size-bounds.ts';
 
 /** Returns a deep copy in which each draft is replaced with its current content. */
 export function plainCopy<T>(value: T): T {
@@ -66,11 +67,18 @@ export function copyExcept(root: object, isKept?: (value: object) => boolean): u
 
 function fill(content: object, copy: object, copyOf: (value: unknown) => unknown): void {
   if (Array.isArray(copy)) {
-    (content as unknown[]).forEach((item, at) => (copy[at] = copyOf(item)));
-    copy.length = (content as unknown[]).length;
+    const items = content as unknown[];
+    // A sparse array may be too long to visit every index.
+    if (items.length < valuesMax) items.forEach((item, at) => (copy[at] = copyOf(item)));
+    else fillFields(items, copy, copyOf);
+    copy.length = items.length;
   } else if (copy instanceof Map) {
     for (const [key, value] of content as Map<unknown, unknown>) copy.set(copyOf(key), copyOf(value));
   } else if (copy instanceof Set) {
     for (const member of content as Set<unknown>) copy.add(copyOf(member));
-  } else for (const key of Object.keys(content)) setField(copy, key, copyOf((content as Fields)[key]));
+  } else fillFields(content, copy, copyOf);
+}
+
+function fillFields(content: object, copy: object, copyOf: (value: unknown) => unknown): void {
+  for (const key of Object.keys(content)) setField(copy, key, copyOf((content as Fields)[key]));
 }

@@ -1,6 +1,7 @@
 // The draft of an object or an array. The part is the handler of the proxy that the application sees.
 
 import { ActorError } from '../errors.ts';
+import { arrayMethods, type MovableElements } from './array-moves.ts';
 import {
   absent,
   inspectFacade,
@@ -13,7 +14,7 @@ import {
   type PartOwner,
 } from './part.ts';
 import { type Fields, isObject, setField } from './plain-data.ts';
-import { containerBytes, keysBytes, primitiveBytes, slotBytes } from './size-bounds.ts';
+import { containerBytes, keysBytes, primitiveBytes, slotBytes, valuesMax } from './size-bounds.ts';
 
 type Key = string | symbol;
 
@@ -28,7 +29,12 @@ const unsupported = (action: string): ActorError =>
     `Can't ${action} the state, which is plain data. Do that to the result of ctx.copy() instead.`,
   );
 
-export class RecordPart extends Part implements ProxyHandler<object> {
+function toIndex(key: Key): number | undefined {
+  const at = typeof key === 'string' ? Number(key) >>> 0 : 0;
+  return String(at) === key && at < 2 ** 32 - 1 ? at : undefined;
+}
+
+export class RecordPart extends Part implements ProxyHandler<object>, MovableElements {
   readonly facade: object;
   readonly #base: Fields;
   /** Has the current keys, and the values of those that are not in `#slots`. */
@@ -36,6 +42,8 @@ export class RecordPart extends Part implements ProxyHandler<object> {
   /** False while `#source` belongs to a committed tree. */
   #ownsSource = false;
   #mayHaveOtherKeys = false;
+  /** True if an index may lead to another committed element than it does in the base. */
+  #hasMovedElements = false;
   /** The values that were written, and the objects that were handed out. */
   #slots: Map<Key, unknown> | undefined;
 
@@ -50,15 +58,17 @@ export class RecordPart extends Part implements ProxyHandler<object> {
     this.owner.checkOpen();
     if (Object.hasOwn(this.#source, key)) return this.#read(key);
     // `state.byName[name].count = 1` must not write to Object.prototype, whatever the name is.
-    return key === '__proto__' ? undefined : (this.#prototype() as Fields)[key];
+    if (key === '__proto__') return undefined;
+    return ((this.kind === 'array' ? arrayMethods : Object.prototype) as Fields)[key];
   }
 
-  set(_target: object, key: Key, value: unknown): boolean {
+  set(_target: object, key: Key, value: unknown, receiver: unknown = this.facade): boolean {
+    // The write is meant for an object that inherits from the facade.
+    if (receiver !== this.facade) return Reflect.set({}, key, value, receiver);
     this.owner.beginWrite();
     if (this.#isLength(key)) return this.#setLength(value as number);
     if (!Object.hasOwn(this.#source, key)) setField(this.#changeKeys(), key, value);
-    (this.#slots ??= new Map()).set(key, value);
-    if (isObject(value)) this.owner.noteAssigned(this, key);
+    this.#write(key, value);
     return true;
   }
 
@@ -96,7 +106,7 @@ export class RecordPart extends Part implements ProxyHandler<object> {
 
   getPrototypeOf(): object {
     this.owner.checkOpen();
-    return this.#prototype();
+    return this.kind === 'array' ? Array.prototype : Object.prototype;
   }
 
   setPrototypeOf(): never {
@@ -122,31 +132,48 @@ export class RecordPart extends Part implements ProxyHandler<object> {
     if (slots?.has(key as Key) === true) slots.set(key as Key, adopt(slots.get(key as Key)));
   }
 
+  moveElements(start: number, count: number, items: readonly unknown[]): unknown[] {
+    this.owner.beginWrite();
+    const removed = Array.prototype.slice.call(this.facade, start, start + count) as unknown[];
+    (this.#changeKeys() as unknown as unknown[]).splice(start, count, ...items);
+    this.#hasMovedElements = true;
+    const slots = this.#slots ?? [];
+    this.#slots = new Map();
+    for (const [key, value] of slots) {
+      const at = toIndex(key);
+      if (at === undefined || at < start) this.#slots.set(key, value);
+      else if (at >= start + count) this.#write(String(at - count + items.length), value);
+    }
+    items.forEach((item, at) => this.#write(String(start + at), item));
+    return removed;
+  }
+
   build(builder: PartBuilder): object {
     const base = this.#base;
     if (this.#slots === undefined && !this.#mayHaveOtherKeys) return base;
-    // A store turns a hole into `undefined`.
-    if (this.#mayHaveOtherKeys && this.kind === 'array')
-      for (const at of builder.findHoles(this.#source as unknown as unknown[]))
-        (this.#slots ??= new Map()).set(String(at), (this.#ownSource()[at] = undefined));
     const nesting = nestingInside(this.nesting, this.kind);
     const built: [Key, unknown][] = [];
-    let hasChanged = false;
-    for (const [key, value] of this.#slots ?? []) {
-      const before = Object.hasOwn(base, key) ? base[key] : absent;
+    let hasChanged = this.#hasMovedElements;
+    const buildSlot = (value: unknown, key: Key): void => {
+      const before = !this.#hasMovedElements && Object.hasOwn(base, key) ? base[key] : absent;
       if (before === absent) this.#checkNewKey(key, builder);
       const after = builder.buildSlot(key, value, before, nesting);
       built.push([key, after]);
-      if (Object.is(after, before)) continue;
+      if (Object.is(after, before)) return;
       hasChanged = true;
       // JSON omits a field whose value is undefined, so even an old key may be new to it.
       builder.grow(slotBytes + (this.kind === 'object' ? primitiveBytes(key) : 0));
-    }
+    };
+    const mayHaveHoles = this.#mayHaveOtherKeys && this.kind === 'array';
+    const holes = mayHaveHoles ? builder.findHoles(this.#source as unknown as unknown[]) : [];
+    // A store turns a hole into `undefined`.
+    for (const at of holes) buildSlot(undefined, String(at));
+    this.#slots?.forEach(buildSlot);
     if (this.#mayHaveOtherKeys && this.#countNewKeys(builder)) hasChanged = true;
     if (!hasChanged) return base;
     builder.grow(containerBytes);
     // The source moves into the new tree, which saves a copy. `#slots` still hides the built values.
-    const result = this.#ownSource();
+    const result = this.#ownsSource && holes.length === 0 ? this.#source : this.#copySource();
     this.#ownsSource = false;
     for (const [key, value] of built) setField(result, key, value);
     return result;
@@ -154,7 +181,7 @@ export class RecordPart extends Part implements ProxyHandler<object> {
 
   #checkNewKey(key: Key, builder: PartBuilder): void {
     if (typeof key === 'symbol') builder.reject(`it has the key ${String(key)}, which is not a string`);
-    if (this.kind === 'array' && !(String(Number(key) >>> 0) === key && Number(key) < this.#length()))
+    if (this.kind === 'array' && toIndex(key) === undefined)
       builder.reject(`it is an array, and "${key}" is not an index`);
   }
 
@@ -177,9 +204,14 @@ export class RecordPart extends Part implements ProxyHandler<object> {
     }
     const committed = this.#source[key];
     if (typeof committed !== 'object' && typeof committed !== 'function') return committed;
-    const value = this.owner.handOut(committed, nestingInside(this.nesting, this.kind));
+    const value = this.handOut(committed);
     if (value !== committed) (this.#slots ??= new Map()).set(key, value);
     return value;
+  }
+
+  #write(key: Key, value: unknown): void {
+    (this.#slots ??= new Map()).set(key, value);
+    if (isObject(value)) this.owner.noteAssigned(this, key);
   }
 
   #setLength(length: number): boolean {
@@ -207,7 +239,12 @@ export class RecordPart extends Part implements ProxyHandler<object> {
 
   #copySource(): Fields {
     const source = this.#source;
-    return this.kind === 'array' ? (Array.prototype.slice.call(source) as unknown as Fields) : { ...source };
+    if (this.kind === 'object') return { ...source };
+    const length = this.#length();
+    // A sparse array may be too long to visit every index.
+    const copy =
+      length < valuesMax ? Array.prototype.slice.call(source) : Object.assign([], source, { length });
+    return copy as unknown as Fields;
   }
 
   #length(): number {
@@ -216,9 +253,5 @@ export class RecordPart extends Part implements ProxyHandler<object> {
 
   #isLength(key: Key): boolean {
     return key === 'length' && this.kind === 'array';
-  }
-
-  #prototype(): object {
-    return this.kind === 'array' ? Array.prototype : Object.prototype;
   }
 }

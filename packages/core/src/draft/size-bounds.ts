@@ -1,5 +1,10 @@
 // Upper bounds for the encoded size of plain data, which hold in both MessagePack and tagged JSON. A bound is
 // Infinity if a store might reject the value, so that only its encoder can decide.
+//
+// Two properties of MessagePack depend on the whole state, so no bound on a change covers them:
+// - It remembers the last 32 lists of keys. In a state with more, a change can make it repeat the keys of
+//   unchanged objects.
+// - It allows `valuesMax` values. Each takes a byte or more, so a state of up to that many bytes is safe.
 
 import { isBytes } from './plain-data.ts';
 
