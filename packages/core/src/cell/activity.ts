@@ -179,7 +179,7 @@ export abstract class Activity<C extends Child<C>> implements Caller {
       kernel.currentCaller = before;
       this.lazyFields?.views?.touch();
       const unit = this.lazyFields?.unitOfWork;
-      if (unit?.hasWaitingWrites === true && this.runId !== runId) this.resumeWaitingWrites(unit);
+      if (unit?.waitingWrites.isEmpty === false && this.runId !== runId) this.resumeWaitingWrites(unit);
       this.scheduleIfReady();
     };
     const fail = (error: unknown): void => settle({ error });
@@ -197,7 +197,7 @@ export abstract class Activity<C extends Child<C>> implements Caller {
     if (unit?.isOpen === true) {
       this.ownership?.stager?.().abandon();
       unit.closeAfterRollback();
-    } else unit?.rejectWaitingWrites();
+    } else unit?.waitingWrites.reject();
     this.abort();
     if (this.isAwaitingHandler) this.kernel.awaitingActors.remove(this);
     this.isAwaitingHandler = false;

@@ -8,6 +8,7 @@ import type { Supervision } from '../contract/supervision.ts';
 import type { ProtocolCounts } from '../kernel/counts.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import { Behaviour, type HandlerInterceptors, type Definition } from './behaviour.ts';
+import { StagingHistory } from './staging-history.ts';
 import { viewRequestsOf, type ViewRequestType } from './view-function.ts';
 
 type BlueprintKernel = Pick<Kernel, 'interceptors' | 'protocols' | 'counts'>;
@@ -66,11 +67,7 @@ export class Blueprint {
   declare readonly isEntity: boolean;
   /** How long a handler waits for a reply, without other activity, before the deadlock detector counts it as blocked. */
   declare readonly blockedAfterMs: number;
-  /**
-   * The names of the messages whose handlers have used the outbox or changed a collection in this system. All timer
-   * callbacks share the entry `undefined`.
-   */
-  readonly stagingHandlers: Set<string | undefined> = new Set();
+  declare readonly stagingHistory: StagingHistory;
 
   constructor(actor: Actor, { interceptors: systemWide, counts }: BlueprintKernel, cache: BlueprintCache) {
     this.cache = cache;
@@ -82,6 +79,7 @@ export class Blueprint {
     this.#actor = actor;
     this.protocol = actor.protocol;
     this.isEntity = 'isEntity' in actor && actor.isEntity === true;
+    this.stagingHistory = new StagingHistory(this.isEntity);
     this.blockedAfterMs = chooseBlockedAfterMs(definition.detectDeadlocks, this.isEntity);
     this.definition = definition as unknown as Definition;
     this.initialBehaviour = new Behaviour(actor, definition.on, this.counts, handlerInterceptors);
@@ -99,14 +97,6 @@ export class Blueprint {
     this.timersMax = definition.timersMax ?? rows.timersMax.default;
     this.stopTimeoutMs = definition.stopTimeoutMs ?? rows.stopTimeoutMs.default;
     this.interceptors = handlerInterceptors.length === 0 ? undefined : handlerInterceptors;
-  }
-
-  /**
-   * True if a handler is expected to use the outbox or a collection. A definition made with `actor()` counts only once
-   * it has done so, which leaves the writes of all other actors undelayed.
-   */
-  get mayStage(): boolean {
-    return this.isEntity || this.stagingHandlers.size > 0;
   }
 
   /** Returns the initial handlers with the given ones replaced. */

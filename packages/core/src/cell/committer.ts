@@ -1,19 +1,17 @@
 // The layer of a cell that stores a handler's changes all-or-nothing. It saves when a handler that uses the outbox
-// or a collection returns, rolls the state back when it throws, and holds back the writes of background work in
-// between. unit-of-work.ts tracks the running invocation for it.
+// or a collection returns, and rolls the state back when it throws.
+// unit-of-work.ts tracks the running invocation for it.
 
 import type { SaveOptions } from '../contract/actor.ts';
-import type { StopReason } from '../contract/event.ts';
 import { ActorError } from '../errors.ts';
+import { BackgroundWriteGuard } from './background-write-guard.ts';
 import type { CellContext } from './cell-context.ts';
-import { RunLoop } from './run-loop.ts';
-import { handlerFailedError, UnitOfWork } from './unit-of-work.ts';
+import type { UnitOfWork } from './unit-of-work.ts';
 
 const definitionsWarnedOfSecondWrite = new WeakSet<object>();
 
-export abstract class Committer extends RunLoop {
+export abstract class Committer extends BackgroundWriteGuard {
   protected abstract context: CellContext | undefined;
-  abstract get stopReason(): StopReason | undefined;
   /** True if the running invocation is a message handler, and not a hook or timer callback. */
   protected abstract get isHandlingMessage(): boolean;
   protected abstract initialState(): unknown;
@@ -29,8 +27,7 @@ export abstract class Committer extends RunLoop {
       return body();
     }
     unit.hasStagedChanges = true;
-    if (this.phase === 'running') this.blueprint.stagingHandlers.add(this.messageName);
-    if (unit.overtakenRunId === this.runId) this.warnOfOvertakingWrite(unit);
+    this.recordStaging(unit);
     try {
       return body();
     } catch (error) {
@@ -50,56 +47,6 @@ export abstract class Committer extends RunLoop {
     lazy.lastWriterRunId = this.runId;
     unit?.close();
     return undefined;
-  }
-
-  private beforeBackgroundWrite(unit: UnitOfWork | undefined): Promise<void> | undefined {
-    const { runId, messageName, blueprint } = this;
-    if (blueprint.mayStage && this.isAfterFailure) return Promise.reject(handlerFailedError());
-    const hasWaited = unit?.isReleasingWrites === true || unit?.overtakenRunId === runId;
-    if (unit?.isOpen !== true && (hasWaited || !this.mayStillStage)) return undefined;
-    return this.unitOfWork().untilClosed(this.kernel.runtime, runId, () =>
-      blueprint.stagingHandlers.has(messageName),
-    );
-  }
-
-  /** True if a handler or timer callback is awaiting something, and may stage a message afterwards. */
-  protected get mayStillStage(): boolean {
-    return this.isAwaitingHandler && this.phase === 'running' && this.blueprint.mayStage;
-  }
-
-  /** True if the actor is stopping or restarting because it has failed. */
-  private get isAfterFailure(): boolean {
-    return this.stopReason?.kind === 'restarting' || this.stopReason?.kind === 'failed';
-  }
-
-  get hasUnfinishedChanges(): boolean {
-    const lazy = this.lazyFields;
-    if (this.blueprint.mayStage && this.isAfterFailure) return true;
-    return lazy?.unitOfWork?.isOpen === true || (this.mayStillStage && lazy?.lastWriterRunId !== this.runId);
-  }
-
-  protected override resumeWaitingWrites(unit: UnitOfWork): void {
-    const { pendingWork } = this;
-    if (this.phase !== 'running' || pendingWork === undefined) {
-      unit.rejectWaitingWrites();
-      return;
-    }
-    // The writes start in the next microtasks. Until then, no other handler may change the state.
-    pendingWork.isYielding = true;
-    unit.releaseWaitingWrites();
-    void Promise.resolve().then(() => {
-      pendingWork.isYielding = false;
-      this.scheduleIfReady();
-    });
-  }
-
-  private warnOfOvertakingWrite(unit: UnitOfWork): void {
-    unit.overtakenRunId = 0;
-    this.kernel.log(
-      'warn',
-      { ...this.logFields, method: this.messageName },
-      'background work saved the state while a slow handler had not yet staged its message or item, so a crash could have separated the two; change the state and stage without an await in between',
-    );
   }
 
   /** Returns true if the code that stages or writes belongs to the running invocation, and false for background work. */
@@ -125,10 +72,6 @@ export abstract class Committer extends RunLoop {
         unit.invocationInTransaction = undefined;
       }
     };
-  }
-
-  protected unitOfWork(): UnitOfWork {
-    return (this.ensureLazyFields().unitOfWork ??= new UnitOfWork());
   }
 
   protected override endUnitOfWork(unit: UnitOfWork, hasFailed: boolean): Promise<void> | undefined {

@@ -1,6 +1,6 @@
 // Implements the lifecycle of an actor: start, failure, restart and stop. The other layers of a cell are
 // activity.ts (the current run), tree-node.ts (children and watches), run-loop.ts (scheduling),
-// committer.ts (all-or-nothing writes), and receiver.ts and cell.ts (messages).
+// background-write-guard.ts and committer.ts (all-or-nothing writes), and receiver.ts and cell.ts (messages).
 //
 // ```
 //   new ──run──▶ starting ──onStart──▶ running ──fails──▶ restarting ──onStop, backoff──▶ new
@@ -170,8 +170,7 @@ export abstract class Lifecycle extends Committer {
         { ...this.logFields, stopTimeoutMs },
         'abandoned a handler or hook that did not finish within stopTimeoutMs',
       );
-      // The handler may have changed the state for a message that it hasn't staged yet, so `onStop` must not save.
-      if (this.mayStillStage && this.blueprint.stagingHandlers.size > 0) this.ownership?.stager?.().abandon();
+      this.blockWritesIfHandlerMayStage();
       this.abandonMessage();
       this.abandonInvocation();
       if (this.isTearingDown()) this.afterOnStop();
@@ -313,9 +312,7 @@ export abstract class Lifecycle extends Committer {
 
   private applyDecision(decision: SupervisionDecision, error: unknown): void {
     if (decision.kind === 'resume') return;
-    // The failed handler may have changed the state for a message that it hadn't staged yet, and `onStop` may save.
-    const { definition, stagingHandlers } = this.blueprint;
-    if (definition.onStop !== undefined && stagingHandlers.size > 0) this.rollBack();
+    if (this.mayOnStopSaveUnfinishedChanges) this.rollBack();
     if (decision.kind === 'restart') {
       this.ensureLazyFields().restarts = {
         history: decision.history,

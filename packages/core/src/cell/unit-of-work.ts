@@ -6,21 +6,9 @@
 //   queue in the same write as the state.
 //
 // The actor saves when such an invocation returns, and rolls its state back when the invocation throws.
-//
-// A handler may also change the state, await something, and stage its message only then. A write from background
-// work therefore also waits for a handler that may still stage.
 
-import { ActorError } from '../errors.ts';
 import type { Caller } from '../kernel/run.ts';
-import type { Runtime } from '../runtime/runtime.ts';
-
-/** The longest time that a write from background work waits for the running handler's write. */
-const backgroundWaitMaxMs = 30_000;
-/**
- * How long such a write waits for a handler that has never staged anything. The write then starts anyway, because
- * the handler may be awaiting it.
- */
-const unknownHandlerWaitMs = 2_000;
+import { WaitingWrites } from './waiting-writes.ts';
 
 export class UnitOfWork {
   /** True if the running handler has added an outbox message or changed a collection since its last write. */
@@ -46,12 +34,7 @@ export class UnitOfWork {
   hasBackgroundChanges = false;
   /** The invocations that were rolled back. Parts of them may still run, such as the other branches of a `Promise.all`. */
   readonly rolledBackRuns: WeakSet<Caller> = new WeakSet();
-  /** The id of the last invocation during which a write from background work has started without waiting any longer. */
-  overtakenRunId = 0;
-  /** True for the few microtasks in which the writes that were waiting start. They don't wait again. */
-  isReleasingWrites = false;
-  /** The writes from background work that wait until the invocation has written or has been rolled back. */
-  readonly #waitingWrites = new Set<(error?: ActorError) => void>();
+  readonly waitingWrites: WaitingWrites = new WaitingWrites();
 
   /**
    * True while the running handler has changes that must be stored together and are not being written yet. A
@@ -59,10 +42,6 @@ export class UnitOfWork {
    */
   get isOpen(): boolean {
     return this.hasStagedChanges || this.hasQueuedMessage;
-  }
-
-  get hasWaitingWrites(): boolean {
-    return this.#waitingWrites.size > 0;
   }
 
   /** Records that an invocation begins to handle a queued message. */
@@ -77,67 +56,17 @@ export class UnitOfWork {
    */
   close(): void {
     this.#reset();
-    this.releaseWaitingWrites();
+    this.waitingWrites.release();
   }
 
   /** Records that the handler failed and the state was rolled back, and rejects the writes that were waiting for it. */
   closeAfterRollback(): void {
     this.#reset();
-    this.rejectWaitingWrites();
-  }
-
-  releaseWaitingWrites(): void {
-    if (!this.hasWaitingWrites) return;
-    this.isReleasingWrites = true;
-    for (const settle of this.#waitingWrites) settle();
-    void Promise.resolve().then(() => (this.isReleasingWrites = false));
-  }
-
-  /** Rejects the waiting writes, because the changes that they were going to store are lost with those of the handler. */
-  rejectWaitingWrites(): void {
-    for (const settle of this.#waitingWrites) settle(handlerFailedError());
-  }
-
-  /**
-   * Resolves when the running handler has started its own write, or has ended. Background work must await this
-   * before it saves. Rejects if the handler's changes are discarded, or if a handler that stages takes too long.
-   * @param isKnownToStage - returns true if this or an earlier invocation of the handler has staged something
-   */
-  untilClosed(runtime: Pick<Runtime, 'after'>, runId: number, isKnownToStage: () => boolean): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const settle = (error?: ActorError): void => {
-        timer.cancel();
-        this.#waitingWrites.delete(settle);
-        if (error === undefined) resolve();
-        else reject(error);
-      };
-      let timer = runtime.after(unknownHandlerWaitMs, () => {
-        if (this.isOpen || isKnownToStage())
-          timer = runtime.after(backgroundWaitMaxMs - unknownHandlerWaitMs, () =>
-            settle(waitedTooLongError()),
-          );
-        else {
-          this.overtakenRunId = runId;
-          this.releaseWaitingWrites();
-        }
-      });
-      this.#waitingWrites.add(settle);
-    });
+    this.waitingWrites.reject();
   }
 
   #reset(): void {
     this.hasStagedChanges = this.hasQueuedMessage = false;
     this.stagingFailure = undefined;
   }
-}
-
-export function handlerFailedError(): ActorError {
-  const why =
-    "A handler failed before its write, so the entity's unsaved changes were rolled back, including those of this save.";
-  return new ActorError('ACTOR_TERMINATED', why, { outcome: 'none' });
-}
-
-function waitedTooLongError(): ActorError {
-  const why = `A save from background work waited ${backgroundWaitMaxMs} ms for a handler that uses the outbox or a collection. That handler must save first, so it must not wait for the background work.`;
-  return new ActorError('ACTOR_ASK_TIMEOUT', why, { outcome: 'none' });
 }
