@@ -330,14 +330,12 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
    */
   storeOutcome(delivery: QueuedDelivery, failure: string | undefined, initial: () => unknown): Promise<void> {
     const { isInOwnStore } = delivery;
+    // An entity without a state records the message as handled instead, so that its blank tombstone is removed afterwards.
+    const isConsumed = isInOwnStore && failure === undefined && this.#state.hasState;
     const commit =
       failure !== undefined && isInOwnStore && !this.#hasRoomFor(failure)
         ? this.#createReplacement(delivery, failure)
-        : this.createCommit(
-            undefined,
-            [{ delivery, isConsumed: isInOwnStore && failure === undefined, failure }],
-            [],
-          );
+        : this.createCommit(undefined, [{ delivery, isConsumed, failure }], []);
     return this.#state.commitToStoredState(commit, initial);
   }
 

@@ -11,6 +11,7 @@ import {
   type KeptEvent,
   type KeptState,
   type SaveWriteOptions,
+  type StateComparer,
   type StateKeeper,
   type StateTimes,
   type StoredState,
@@ -19,10 +20,11 @@ import type { RetryPolicy } from '../store-calls.ts';
 import { type Commit, enqueueCommit, markersOf } from './commit.ts';
 import { CommittedCopy } from './committed-copy.ts';
 import type { ReminderWriteWrapper, RowContributor, RowOption } from './contributors.ts';
-import { EventDryRun } from './event-dry-run.ts';
+import { applyThenWrite, EventDryRun } from './event-dry-run.ts';
 import { FencedWriter, unknownStateError, type FencedWriteOptions } from './fenced-writer.ts';
 import { isKeyMoveDue, type KeyArchivingWrite, type KeyMove, type MovedKeys } from './key-move.ts';
-import { confirmEpoch, loadInEpoch, reclaimEmptyKey } from './load-epoch.ts';
+import { confirmEpoch, loadInEpoch, reclaimEmptyKey, reloadUnlessLost } from './load-epoch.ts';
+import { createStateComparer } from './state-comparer.ts';
 import { blankTombstone, type Markers, type Tombstone } from './state-format.ts';
 import type {
   DeleteEntity,
@@ -66,6 +68,8 @@ export class EntityState implements StateKeeper {
    */
   #needsSnapshot = false;
   #isKeyRegistered = false;
+  /** Saves `hasState` from decoding each snapshot to look for a tombstone. */
+  #isKnownNotDeleted = false;
   #createInitialState: () => unknown = () => undefined;
   /**
    * Tests each event on a copy of the state before it is written. Undefined for a per-shard list, whose
@@ -142,6 +146,11 @@ export class EntityState implements StateKeeper {
     const copy = new CommittedCopy(this.#options.format, initial, this.#stored);
     this.#writer.afterEachCall(() => copy.advance(this.#stored) && onCommit());
     return copy;
+  }
+
+  comparer(): StateComparer {
+    const stored = this.#writer.canWrite ? this.#stored : undefined;
+    return createStateComparer(this.#options.format, stored, this.#createInitialState);
   }
 
   findReceipt(...lookup: Parameters<MovedKeys['find']>): ReturnType<MovedKeys['find']> {
@@ -279,7 +288,9 @@ export class EntityState implements StateKeeper {
     try {
       if (this.#isSnapshotDue(bytes)) await this.#writeSnapshot(state);
       if (this.#eventDryRun?.failsToApply(bytes, state.state) === true)
-        await this.#applyThenWrite(() => this.#appendEvent(bytes, carrier, options), apply);
+        await applyThenWrite(this.#eventDryRun, this.#writer, apply, () =>
+          this.#appendEvent(bytes, carrier, options),
+        );
       else await this.#writeThenApply(() => this.#appendEvent(bytes, carrier, options), apply);
     } catch (error) {
       if (!isActorError(error, 'ACTOR_STORAGE_FULL') || this.#writer.isStateUnknown) throw error;
@@ -394,8 +405,7 @@ export class EntityState implements StateKeeper {
   }
 
   get #nextOutboxMarker(): string | undefined {
-    const changes = this.#options.holder?.changes;
-    return changes === undefined ? this.#outboxMarker : changes.outboxMarker;
+    return (this.#options.holder?.changes ?? this).outboxMarker;
   }
 
   #enqueueCommit<T>(commit: Commit, prepare: () => () => Promise<T>): Promise<T> {
@@ -426,11 +436,8 @@ export class EntityState implements StateKeeper {
    * Earlier releases stored only a hash of each key.
    */
   async registerKey(): Promise<void> {
-    const { store, key } = this.#options;
     if (this.#isKeyRegistered || this.isEmpty) return;
-    await store.load(key, this.epoch).catch((error: unknown) => {
-      if (!isActorError(error, 'ACTOR_LEASE_LOST')) throw error;
-    });
+    await reloadUnlessLost(this.#options, this.epoch);
     this.#isKeyRegistered = true;
   }
 
@@ -460,7 +467,7 @@ export class EntityState implements StateKeeper {
 
   /** False if nothing is stored, or only a tombstone. */
   get hasState(): boolean {
-    return !this.isEmpty && this.tombstone === undefined;
+    return !this.isEmpty && (this.#isKnownNotDeleted ||= this.tombstone === undefined);
   }
 
   /** Returns true if the event and its markers can be appended without a snapshot before it. */
@@ -516,21 +523,6 @@ export class EntityState implements StateKeeper {
         { carrier: undo, mayRepeat: this.#retryWhileOwned },
       );
       throw error;
-    }
-  }
-
-  /**
-   * Applies an event to the actor's state before writing it. This order is used when
-   * `apply` has thrown on a copy of the state. Usually `apply` throws again, and nothing is written.
-   */
-  async #applyThenWrite(write: () => Promise<unknown>, apply: () => void): Promise<void> {
-    apply();
-    this.#eventDryRun?.disable();
-    try {
-      await write();
-    } catch (error) {
-      // The event was applied in memory but may not be stored, so the entity must be reloaded.
-      throw this.#writer.markStateUnknown(error);
     }
   }
 

@@ -63,6 +63,11 @@ export class FencedWriter {
     return this.#isStateUnknown;
   }
 
+  /** False once all further writes fail. */
+  get canWrite(): boolean {
+    return !this.#isStateUnknown && !this.#isClosed;
+  }
+
   /** True if the key is known never to have been written. */
   get isUnwritten(): boolean {
     return this.#version === 0 && !this.isBusy && !this.#isStateUnknown;

@@ -12,7 +12,11 @@ import {
   type ReminderTime,
 } from '@actor/core';
 import { type KeepOptions, type ReminderKeeper, requireText } from '@actor/core/plugin';
-import type { ReminderWriteWrapper, ReminderContributor } from '../persistence/contributors.ts';
+import type {
+  ReminderWriteWrapper,
+  ReminderContributor,
+  WriteWithReminders,
+} from '../persistence/contributors.ts';
 import { isOutcomeUnknown } from '../store-calls.ts';
 import type { EntityLocation } from '../shards/shard.ts';
 import { EntityExpiry, type EntityExpiryContext } from './entity-expiry.ts';
@@ -26,7 +30,7 @@ export interface EntityRemindersContext extends EntityExpiryContext {
   readonly stores: ReminderStores;
   readonly factory: ReminderFactory;
   isRunning(token: string): boolean;
-  list(location: EntityLocation): Promise<readonly Reminder[]>;
+  list(location: EntityLocation, staged: readonly ReminderChange[]): Promise<readonly Reminder[]>;
   expiresAt(location: EntityLocation): Promise<number | undefined>;
 }
 
@@ -72,6 +76,8 @@ export class EntityReminders implements ReminderKeeper, ReminderContributor {
    */
   #loadEpoch: number | undefined;
   #isReleased = false;
+  /** The changes of an all-or-nothing handler, which the next write of the state stores. */
+  #stagedChanges: ReminderChange[] | undefined;
 
   constructor(context: EntityRemindersContext, location: EntityLocation, entity: RemindedEntity | undefined) {
     this.#entity = entity;
@@ -95,8 +101,29 @@ export class EntityReminders implements ReminderKeeper, ReminderContributor {
     await this.#storeChange({ id: this.#location.id, name });
   }
 
+  stageSet(name: string, time: ReminderTime, message: Message, headers?: Headers): void {
+    const request = { name, time, message };
+    const change = this.#context.factory.createSetChange(
+      this.#location.id,
+      request,
+      headers,
+      this.#isStarting,
+    );
+    (this.#stagedChanges ??= []).push(change);
+  }
+
+  stageForget(name: string): void {
+    requireText('name', name);
+    (this.#stagedChanges ??= []).push({ id: this.#location.id, name });
+  }
+
+  discardStaged(): void {
+    this.#stagedChanges = undefined;
+  }
+
   list(): Promise<readonly Reminder[]> {
-    return this.#context.list(this.#location);
+    const staged = (this.#stagedChanges ?? []).map((one) => this.#adjustIfSetByOwnHandler(one));
+    return this.#context.list(this.#location, staged);
   }
 
   expiresAt(): Promise<number | undefined> {
@@ -113,8 +140,17 @@ export class EntityReminders implements ReminderKeeper, ReminderContributor {
     options: KeepOptions | undefined,
     receipts: Iterable<string | undefined>,
   ): ReminderWriteWrapper | undefined {
+    const staged = this.#stagedChanges?.map((change) => this.#adjustIfSetByOwnHandler(change));
+    this.#stagedChanges = undefined;
     const given = options === undefined ? [] : this.createChanges(options);
-    return this.carrierOf(given, receipts, options?.within !== undefined);
+    const changes = staged === undefined ? given : [...staged, ...given];
+    const carrier = this.carrierOf(changes, receipts, options?.within !== undefined);
+    if (staged === undefined || given.length > 0 || carrier === undefined) return carrier;
+    // Unlike the options of a save, `ctx.remind` also works in a store without an index.
+    return async (write) =>
+      (await this.#context.stores.isIndexed(this.#location.shard))
+        ? carrier(write)
+        : this.#storeBeforeWrite(staged, write);
   }
 
   /** Returns the reminder changes in the options of a write. @throws {@link ActorError} naming the invalid option. */
@@ -209,6 +245,19 @@ export class EntityReminders implements ReminderKeeper, ReminderContributor {
         this.#entity?.onOwnershipLost(error);
       throw error;
     }
+  }
+
+  /**
+   * Stores staged changes in a shard's reminder list, which can't share a write with the state. They go first, because a
+   * queued message is delivered again after a crash in between.
+   */
+  async #storeBeforeWrite(
+    changes: readonly ReminderChange[],
+    write: WriteWithReminders,
+  ): Promise<ReminderWriteWrapper> {
+    for (const change of changes)
+      await this.#context.stores.change(this.#location.shard, change, this.#loadEpoch);
+    return writeWithoutReminders(write);
   }
 
   #createWriteWrapper(changes: readonly ReminderChange[]): ReminderWriteWrapper {

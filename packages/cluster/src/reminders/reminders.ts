@@ -11,7 +11,14 @@ import { Dispatcher, type DispatcherOptions } from './dispatcher.ts';
 import { ExpiryChecker, type ExpiryContext } from './expiry-checker.ts';
 import { deadlineOf } from './expiry-rule.ts';
 import { EntityReminders, type EntityRemindersContext, type RemindedEntity } from './entity-reminders.ts';
-import { type RemindersByName, type ReminderCounts, expiryReminder } from './reminder.ts';
+import { resolveReminderChange } from './occurrence.ts';
+import {
+  applyChange,
+  type ReminderChange,
+  type RemindersByName,
+  type ReminderCounts,
+  expiryReminder,
+} from './reminder.ts';
 import { ReminderStores, type ReminderStoresOptions } from './reminder-stores.ts';
 import { ReminderFactory, type ReminderFactoryOptions, type SetReminderAttempt } from './reminder-factory.ts';
 import { canSendMessage } from './reminder-message.ts';
@@ -64,7 +71,7 @@ export class Reminders {
       isRunning: (token) => this.#scheduler.isRunning(token),
       isStashed: (token) => this.#scheduler.isStashed(token),
       expedite: (token) => this.#scheduler.sendNowIfQueued(token),
-      list: (entity) => this.list(entity),
+      list: (entity, staged) => this.list(entity, staged),
       expiresAt: (entity) => this.expiresAt(entity),
     };
     this.#dispatcher = new Dispatcher({
@@ -155,9 +162,14 @@ export class Reminders {
     await this.#stores.change(shard, { id, name });
   }
 
-  /** Resolves with the entity's reminders, earliest first. */
-  async list({ id, shard }: EntityLocation): Promise<readonly Reminder[]> {
-    return this.#toPublicReminders(await (await this.#stores.open(shard)).read(id));
+  /** Resolves with the entity's reminders, earliest first, as they are after the `staged` changes. */
+  async list(
+    { id, shard }: EntityLocation,
+    staged: readonly ReminderChange[] = [],
+  ): Promise<readonly Reminder[]> {
+    const reminders = new Map(await (await this.#stores.open(shard)).read(id));
+    for (const change of staged) applyChange(reminders, resolveReminderChange(reminders, change));
+    return this.#toPublicReminders(reminders);
   }
 
   /** Resolves with the entity's `deleteAt`, or undefined if it has none. */

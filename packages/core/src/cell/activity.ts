@@ -105,6 +105,12 @@ export abstract class Activity<C extends Child<C>> implements Caller {
    */
   protected abstract endUnitOfWork(unit: UnitOfWork, hasFailed: boolean): Promise<void> | undefined;
 
+  /**
+   * Called before `endUnitOfWork`. Rolls back an invocation that is not all-or-nothing, if it was cut short. If the
+   * result is a promise, the caller must await it as part of the invocation, and call this method again.
+   */
+  protected abstract rollBackIfCutShort(failure: RunFailure): Promise<void> | undefined;
+
   /** Ends the wait of the background writes that were waiting for an invocation, after it has ended. */
   protected abstract resumeWaitingWrites(unit: UnitOfWork): void;
 
@@ -131,6 +137,11 @@ export abstract class Activity<C extends Child<C>> implements Caller {
     done: (failure: RunFailure) => void,
   ): void {
     const onSettled = (failure: RunFailure): void => {
+      const writes = failure && this.rollBackIfCutShort(failure);
+      if (writes !== undefined) {
+        this.awaitInvocation(writes, () => onSettled(failure));
+        return;
+      }
       const unit = this.lazyFields?.unitOfWork;
       const saving = unit && this.endUnitOfWork(unit, failure !== undefined);
       if (saving !== undefined) {

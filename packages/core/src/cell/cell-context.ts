@@ -72,6 +72,7 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
   #messageScope: ContextScope | MessageOrigin | undefined;
   #state: unknown;
   #local: unknown;
+  #lastUserRunId = 0;
   /** The deduplication keys of reliable messages. It is undefined until the first such message. */
   #deduplicationKeys: DeduplicationKeys | undefined;
 
@@ -138,15 +139,31 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
   }
 
   get state(): unknown {
-    return this.root.#state;
+    return this.#useRoot().#state;
   }
 
   set state(state: unknown) {
-    this.root.#state = state;
+    this.#useRoot().#state = state;
   }
 
   get local(): unknown {
-    return this.root.#local;
+    return this.#useRoot().#local;
+  }
+
+  /** The id of the invocation during which `state` or `local` was last accessed, or 0 if there was none. */
+  get lastUserRunId(): number {
+    return this.root.#lastUserRunId;
+  }
+
+  /** Returns the state without counting as an access. */
+  peekState(): unknown {
+    return this.root.#state;
+  }
+
+  #useRoot(): CellContext {
+    const root = this.#root ?? this;
+    root.#lastUserRunId = this.#cell.runId;
+    return root;
   }
 
   /** Runs the definition's `local` function. The cell calls this once, on the root context. */
@@ -219,9 +236,11 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
     const waiting = this.#beforeWrite();
     if (waiting !== undefined) return this.#deferBackgroundWrite(waiting, () => this.save(options));
     const { ownReceipt } = this.#cell;
-    const { state, receipts, releaseReceipts } = this.root;
+    const state = this.peekState();
+    const { receipts, releaseReceipts } = this.root;
     const all = ownReceipt === undefined ? receipts : [...receipts, ownReceipt];
-    return this.#persist((keeper) => {
+    const { runId } = this.#cell;
+    const written = this.#trackStoreWrite((keeper) => {
       const guarded = options?.within
         ? { ...options, within: this.#cell.guardTransaction(options.within) }
         : options;
@@ -230,6 +249,7 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
         ? saved
         : saved.then(() => this.root.addDeduplicationKey(ownReceipt, true));
     });
+    return this.#logRejection(written, "failed to persist the entity's state", runId);
   }
 
   record(event: unknown, rawOptions?: WakeOptions): Promise<void> {
@@ -327,11 +347,19 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
 
   remind(name: string, time: ReminderTime, message: Message): Promise<void> {
     const { headers } = this;
-    return this.#withReminders((reminders) => reminders.set(name, time, message, headers));
+    return this.#withReminders(async (reminders) =>
+      reminders.stageSet !== undefined && this.#cell.stagesReminder(this.#belongsToRunningHandler())
+        ? reminders.stageSet(name, time, message, headers)
+        : reminders.set(name, time, message, headers),
+    );
   }
 
   forget(name: string): Promise<void> {
-    return this.#withReminders((reminders) => reminders.forget(name));
+    return this.#withReminders(async (reminders) =>
+      reminders.stageForget !== undefined && this.#cell.stagesReminder(this.#belongsToRunningHandler())
+        ? reminders.stageForget(name)
+        : reminders.forget(name),
+    );
   }
 
   reminders(): Promise<readonly Reminder[]> {
@@ -518,10 +546,14 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
   /**
    * Logs a rejection of the promise, so that it can't crash the process as an unhandled rejection. Returns
    * the same promise.
+   * @param savingRunId - for a save, the id of the invocation during which it has started
    */
-  #logRejection<T>(promise: Promise<T>, failure: string): Promise<T> {
+  #logRejection<T>(promise: Promise<T>, failure: string, savingRunId?: number): Promise<T> {
     const cell = this.#cell;
-    promise.catch((error: unknown) => cell.kernel.log('warn', { ...cell.logFields, err: error }, failure));
+    promise.catch((error: unknown) => {
+      if (savingRunId !== undefined) cell.onSaveRejected(savingRunId);
+      cell.kernel.log('warn', { ...cell.logFields, err: error }, failure);
+    });
     return promise;
   }
 

@@ -199,7 +199,7 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
   ): void {
     const { reply } = mailbox;
     const { counts, returnsPromise: knownAsync } = entry;
-    if (reply?.kind === 'ask' && reply.isQueued === true) this.unitOfWork().openForQueuedMessage();
+    if (reply?.kind === 'ask' && reply.isQueued === true) this.openForQueuedMessage();
     this.beginInvocation();
     const stopTiming =
       counts.ok < counts.nextSampleAtOkCount ? undefined : this.kernel.meter?.startTiming(counts);
@@ -391,7 +391,7 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
         if (reply.key === undefined) reply.resolve(result);
         else {
           // The sender of a reliable message only gets an acknowledgement, not the result.
-          if (!isDuplicate && reply.isQueued !== true) this.context?.addDeduplicationKey(mailbox.receipt);
+          if (!isDuplicate && reply.isQueued !== true) this.confirmReliableMessage(mailbox.receipt);
           reply.resolve(undefined);
         }
       }
@@ -411,7 +411,9 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
     // queue, so the save is skipped.
     if (mailbox.isStashed && !unit.hasStagedChanges) unit.close();
     // A handler that has lost its lease may have skipped its work, so its message must stay in the queue too.
-    const saving = this.endUnitOfWork(unit, unit.hasQueuedMessage && hasLostLease(this.ownership));
+    const saving =
+      this.rollBackIfCutShort(undefined) ??
+      this.endUnitOfWork(unit, unit.hasQueuedMessage && hasLostLease(this.ownership));
     if (saving === undefined) return false;
     this.awaitHandlerResult(result === undefined ? saving : saving.then(() => result), mailbox, counts);
     return true;
@@ -420,6 +422,11 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
   private onHandlerError(mailbox: Mailbox, counts: MessageCounts, error: unknown): void {
     const isHeld = this.ownership?.isHeld !== false;
     if (!isHeld && this.waitForLease(() => this.onHandlerError(mailbox, counts, error))) return;
+    const writes = this.rollBackIfCutShort({ error });
+    if (writes !== undefined) {
+      this.awaitInvocation(writes, () => this.onHandlerError(mailbox, counts, error));
+      return;
+    }
     const { method, reply, isStashed } = mailbox;
     const unit = this.lazyFields?.unitOfWork;
     if (unit !== undefined) void this.endUnitOfWork(unit, true);

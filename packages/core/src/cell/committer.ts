@@ -4,6 +4,7 @@
 
 import type { SaveOptions } from '../contract/actor.ts';
 import { ActorError } from '../errors.ts';
+import { FeedSource } from '../feed.ts';
 import { BackgroundWriteGuard } from './background-write-guard.ts';
 import type { CellContext } from './cell-context.ts';
 import type { UnitOfWork } from './unit-of-work.ts';
@@ -36,13 +37,44 @@ export abstract class Committer extends BackgroundWriteGuard {
     }
   }
 
+  stagesReminder(usesHandlerContext: boolean): boolean {
+    const lateError = this.reloadIfCallerWasRolledBack();
+    if (lateError !== undefined) throw lateError;
+    const unit = this.lazyFields?.unitOfWork;
+    if (unit?.isOpen !== true || !this.isOwnChange(usesHandlerContext)) return false;
+    unit.hasStagedChanges = true;
+    return true;
+  }
+
+  onSaveRejected(runId: number): void {
+    if (runId === this.runId && runId === this.lazyFields?.lastWriterRunId)
+      this.unitOfWork().rejectedSaveRunId = runId;
+  }
+
+  /** Makes the handler that is about to start all-or-nothing, because its message comes from an outbox queue. */
+  protected openForQueuedMessage(): void {
+    const { context, ownership } = this;
+    const lastUserRunId = context?.lastUserRunId ?? 0;
+    // In a series of queued messages, each has written the state. The stored state can then stand in for a copy.
+    const isWritten = lastUserRunId !== 0 && lastUserRunId <= (this.lazyFields?.lastWriterRunId ?? 0);
+    const needsCopy = !isWritten || this.pendingWork?.isWriting === true;
+    this.unitOfWork().openForQueuedMessage(
+      needsCopy
+        ? this.kernel.runIsolated(() => ownership?.keeper?.comparer?.().remember(context?.peekState()))
+        : undefined,
+    );
+  }
+
   beforeWrite(usesHandlerContext: boolean): Promise<void> | undefined {
     if (this.ownership === undefined) return undefined;
     const lazy = this.ensureLazyFields();
     const unit = lazy.unitOfWork;
     const error = unit && this.reloadIfCallerWasRolledBack();
     if (error !== undefined) return Promise.reject(error);
-    if (unit !== undefined) unit.hasBackgroundChanges = false;
+    if (unit !== undefined) {
+      unit.hasBackgroundChanges = false;
+      unit.unsavedConfirmedMessageName = undefined;
+    }
     if (!this.isOwnChange(usesHandlerContext)) return this.beforeBackgroundWrite(unit);
     lazy.lastWriterRunId = this.runId;
     unit?.close();
@@ -87,22 +119,69 @@ export abstract class Committer extends BackgroundWriteGuard {
         'discarded the outbox messages and collection changes of onStop, because the state is not saved automatically after a failure',
       );
     if (hasFailed || isAfterFailure || context === undefined) {
-      unit.rolledBackRuns.add(this.getRun());
-      this.rollBack();
-      // The rollback has also discarded what background work had staged, so that work's save must not succeed.
-      if (unit.hasBackgroundChanges) this.ownership?.stager?.().abandon();
-      unit.closeAfterRollback();
-      this.restartIfRollbackAffectsOthers();
+      if (this.isStateUnchanged(unit) && !unit.hasBackgroundChanges) this.discardStagedChanges(unit);
+      else this.rollBackInvocation(unit);
       return undefined;
     }
     if (unit.stagingFailure !== undefined) return Promise.reject(unit.stagingFailure.error);
     if (this.lazyFields?.lastWriterRunId === this.runId) this.warnOfSecondWrite();
-    return context.save();
+    if (!this.wouldOnlyCreateEntity(unit)) return context.save();
+    unit.close();
+    return undefined;
+  }
+
+  /**
+   * Returns true if a save would store nothing but the initial state of a new entity. The inbox then removes the queued
+   * message with a write of its own. It can't do that for an entity that is about to stop.
+   */
+  private wouldOnlyCreateEntity(unit: UnitOfWork): boolean {
+    if (unit.hasStagedChanges || unit.hasBackgroundChanges || this.lazyFields?.commands !== undefined)
+      return false;
+    return this.ownership?.keeper?.hasState === false && this.isStateSaved;
+  }
+
+  /** Returns whether the state in memory equals the stored one, or undefined if that can't be determined. */
+  protected isStateStored(): boolean | undefined {
+    const { ownership, context } = this;
+    return (
+      context && this.kernel.runIsolated(() => ownership?.keeper?.comparer?.().isStored(context.peekState()))
+    );
+  }
+
+  /** True if the state in memory equals the stored one, and no write is about to change that. */
+  private get isStateSaved(): boolean {
+    return this.pendingWork?.isWriting !== true && this.isStateStored() === true;
+  }
+
+  private isStateUnchanged({ equalsStateAtStart }: UnitOfWork): boolean {
+    return (
+      this.kernel.runIsolated(() => equalsStateAtStart?.(this.context?.peekState())) === true ||
+      this.isStateSaved
+    );
+  }
+
+  /** Undoes an invocation that has not changed the state. */
+  private discardStagedChanges(unit: UnitOfWork): void {
+    unit.rolledBackRuns.add(this.getRun());
+    this.ownership?.stager?.().discard?.();
+    this.ownership?.reminders?.discardStaged?.();
+    unit.close();
+  }
+
+  /** Undoes the running invocation, together with all other unsaved changes. */
+  protected rollBackInvocation(unit: UnitOfWork): void {
+    unit.rolledBackRuns.add(this.getRun());
+    this.rollBack();
+    // The rollback has also discarded what background work had staged, so that work's save must not succeed.
+    if (unit.hasBackgroundChanges) this.ownership?.stager?.().abandon();
+    unit.closeAfterRollback();
+    this.restartIfRollbackAffectsOthers();
   }
 
   /** Discards the staged changes, and replaces the state with the one that was stored last. */
   protected rollBack(): void {
     const { ownership, context } = this;
+    ownership?.reminders?.discardStaged?.();
     try {
       const stored = this.kernel.runIsolated(() => ownership?.keeper?.restore(this.initialState.bind(this)));
       if (stored !== undefined) context?.root.restore(stored);
@@ -125,18 +204,20 @@ export abstract class Committer extends BackgroundWriteGuard {
       return undefined;
     this.ownership?.stager?.().abandon();
     const why =
-      'The handler that started this code has failed and was rolled back, so the code can no longer save, use the outbox or change a collection.';
+      'The handler that started this code has failed and was rolled back, so the code can no longer save, use the outbox or change a collection or a reminder.';
     return new ActorError('ACTOR_TERMINATED', why, { outcome: 'none' });
   }
 
   /**
    * Restarts the actor after a rollback if it has an `onStart` hook or background work. The rollback may have
    * undone their unsaved changes too. The restart runs `onStart` again, and keeps the background work from
-   * relying on the lost changes.
+   * relying on the lost changes. The actor also restarts if `ctx.local` may refer to objects of the replaced state.
    */
   private restartIfRollbackAffectsOthers(): void {
     const isAffected =
-      this.blueprint.definition.onStart !== undefined || this.pendingWork?.hasBackgroundWork === true;
+      this.blueprint.definition.onStart !== undefined ||
+      this.pendingWork?.hasBackgroundWork === true ||
+      mayReferToState(this.context?.local);
     if (this.phase !== 'running' || !isAffected) return;
     const error = new ActorError('ACTOR_TERMINATED', 'The actor restarts because its state was rolled back.');
     const history = this.lazyFields?.restarts?.history ?? [];
@@ -152,6 +233,14 @@ export abstract class Committer extends BackgroundWriteGuard {
       'a handler staged a message or an item after it had saved, so a crash can separate the two writes; stage before you save or record, or call ctx.save() again if two writes are intended',
     );
   }
+}
+
+/** Returns false if `ctx.local` consists only of primitives and feeds, and so can't hold a part of the state. */
+function mayReferToState(local: unknown): boolean {
+  const isPlain =
+    typeof local === 'object' && local !== null && Object.getPrototypeOf(local) === Object.prototype;
+  const values: unknown[] = isPlain ? Object.values(local) : [local];
+  return values.some((value) => Object(value) === value && !(value instanceof FeedSource));
 }
 
 function stagedInTransactionError(): ActorError {

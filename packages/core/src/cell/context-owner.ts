@@ -84,6 +84,15 @@ export interface ContextOwner {
    * The method then returns a promise. The caller must await the promise and call this method again.
    */
   beforeWrite(usesHandlerContext: boolean): Promise<void> | undefined;
+  /**
+   * Returns true if the calling code belongs to an all-or-nothing invocation, so that its reminder change must be staged.
+   * @throws {@link ActorError} ACTOR_TERMINATED if that invocation has been rolled back.
+   */
+  stagesReminder(usesHandlerContext: boolean): boolean;
+  /** Called when a save that started during the invocation with this id has been rejected. */
+  onSaveRejected(runId: number): void;
+  /** The id of the running invocation, or 0 if the actor is idle. */
+  readonly runId: number;
   /** True if the running handler has staged something since its last write, or may still do so. */
   readonly hasUnfinishedChanges: boolean;
   /**

@@ -1,6 +1,7 @@
 // Implements the lifecycle of an actor: start, failure, restart and stop. The other layers of a cell are
 // activity.ts (the current run), tree-node.ts (children and watches), run-loop.ts (scheduling),
-// background-write-guard.ts and committer.ts (all-or-nothing writes), and receiver.ts and cell.ts (messages).
+// background-write-guard.ts, committer.ts and unsaved-change-guard.ts (all-or-nothing writes), and
+// receiver.ts and cell.ts (messages).
 //
 // ```
 //   new ──run──▶ starting ──onStart──▶ running ──fails──▶ restarting ──onStop, backoff──▶ new
@@ -24,7 +25,7 @@ import type { Tenure } from '../kernel/ownership.ts';
 import { RefHandle } from '../ref/ref-handle.ts';
 import type { TreeNode } from './tree-node.ts';
 import { isGracefulStop, type SystemCommand } from './system-command.ts';
-import { Committer } from './committer.ts';
+import { UnsavedChangeGuard } from './unsaved-change-guard.ts';
 import { Views } from './views.ts';
 
 /** Describes a failure that occurred in a message handler. */
@@ -48,7 +49,7 @@ export interface CellInit {
   readonly ownership?: Tenure | undefined;
 }
 
-export abstract class Lifecycle extends Committer {
+export abstract class Lifecycle extends UnsavedChangeGuard {
   declare readonly parent: Lifecycle | undefined;
   declare readonly args: unknown;
   declare readonly self: ActorRef;
@@ -423,6 +424,7 @@ export abstract class Lifecycle extends Committer {
   }
 
   private finishTeardown(): void {
+    this.warnIfConfirmedChangeIsUnsaved();
     this.context = undefined;
     if (this.phase === 'stopping') {
       this.completeStop();

@@ -51,6 +51,10 @@ export class Timers {
     this.#options = options;
   }
 
+  get isEmpty(): boolean {
+    return this.#activeTimers.size === 0;
+  }
+
   get hasDueTimers(): boolean {
     return this.#dueTimers.size > 0;
   }

@@ -11,7 +11,7 @@ import type { Caller } from '../kernel/run.ts';
 import { WaitingWrites } from './waiting-writes.ts';
 
 export class UnitOfWork {
-  /** True if the running handler has added an outbox message or changed a collection since its last write. */
+  /** True if the running handler has staged an outbox message, an item or a reminder since its last write. */
   hasStagedChanges = false;
   /**
    * True if the running handler is processing a message from the store's outbox queue, and has not saved or
@@ -34,6 +34,16 @@ export class UnitOfWork {
   hasBackgroundChanges = false;
   /** The invocations that were rolled back. Parts of them may still run, such as the other branches of a `Promise.all`. */
   readonly rolledBackRuns: WeakSet<Caller> = new WeakSet();
+  /** Tells whether a state equals the one with which the handler of the current queued message has started. */
+  equalsStateAtStart: ((state: unknown) => boolean) | undefined = undefined;
+  /** The id of the last invocation whose `ctx.save()` was rejected. */
+  rejectedSaveRunId = 0;
+  /** The id of the last invocation that was cut short and has waited for the writes in flight. */
+  writesAwaitedRunId = 0;
+  /** The name of the last reliable message or reminder whose handler has used the state, if no write has followed. */
+  unsavedConfirmedMessageName: string | undefined = undefined;
+  hasCheckedConfirmedChange = false;
+  loggedWarnings: Set<string> | undefined = undefined;
   readonly waitingWrites: WaitingWrites = new WaitingWrites();
 
   /**
@@ -45,7 +55,8 @@ export class UnitOfWork {
   }
 
   /** Records that an invocation begins to handle a queued message. */
-  openForQueuedMessage(): void {
+  openForQueuedMessage(equalsStateAtStart: UnitOfWork['equalsStateAtStart']): void {
+    this.equalsStateAtStart = equalsStateAtStart;
     this.hasQueuedMessage = true;
     this.takenOverMessageReceipt = undefined;
   }
@@ -67,6 +78,6 @@ export class UnitOfWork {
 
   #reset(): void {
     this.hasStagedChanges = this.hasQueuedMessage = false;
-    this.stagingFailure = undefined;
+    this.stagingFailure = this.equalsStateAtStart = undefined;
   }
 }

@@ -290,6 +290,11 @@ export class DurableCell extends Cell implements GroupCommitOwner, OutputGate, T
       );
   }
 
+  /** A hook that is cut short is rolled back like any other transaction. */
+  protected override rollBackIfCutShort(): undefined {
+    return undefined;
+  }
+
   protected override abandonInvocation(): void {
     this.#transaction?.rollBack();
     this.#transaction = undefined;

@@ -107,7 +107,13 @@ export interface ReminderKeeper {
    */
   set(name: string, time: ReminderTime, message: Message, headers?: Headers): Promise<void>;
   forget(name: string): Promise<void>;
+  /** Returns the reminders as they will be once the staged changes are stored. */
   list(): Promise<readonly Reminder[]>;
+  /** Like `set`, but only validates the reminder. The next write of the state stores it. */
+  stageSet?(name: string, time: ReminderTime, message: Message, headers?: Headers): void;
+  /** Like `forget`, but the next write of the state removes the reminder. */
+  stageForget?(name: string): void;
+  discardStaged?(): void;
   /** Returns the entity's stored `deleteAt`, or undefined if it has none. */
   expiresAt?(): Promise<number | undefined>;
 }
@@ -197,6 +203,24 @@ export interface StateKeeper {
    * @param onCommit - called when a write has changed that state, before the write's promise settles
    */
   followCommits?(initial: () => unknown, onCommit: () => void): CommittedState;
+  /** Returns a comparer for the data that is stored at the time of the call. */
+  comparer?(): StateComparer;
+  /** False if the entity has no stored state, because it has never written one or was deleted. */
+  readonly hasState?: boolean;
+}
+
+/**
+ * Compares states by their encoded form. Each call costs about as much as encoding the state, or a small multiple.
+ * @experimental
+ */
+export interface StateComparer {
+  /** Returns a function that tells whether a later state is known to equal this one, as it is now. */
+  remember(state: unknown): (later: unknown) => boolean;
+  /**
+   * Returns whether the state equals the one that a load would restore. Returns undefined if the stored state is
+   * unknown or can't be encoded, or if the entity was deleted.
+   */
+  isStored(state: unknown): boolean | undefined;
 }
 
 /**
@@ -233,6 +257,8 @@ export interface ChangeStager {
    * may change the state.
    */
   abandon(): void;
+  /** Discards the staged messages and items. */
+  discard?(): void;
   /** Returns the queued message with this receipt, for a handler that takes it over. */
   takeOver(receipt: string): TakenMessage;
   /** Resolves with false if no outbox queue holds an unhandled message with this name for the entity. */
