@@ -18,6 +18,7 @@ import {
   optionRules as rules,
   OptionTable,
   queueNotEnabled,
+  storedNameOf,
   systemCode,
   TaggedJson,
 } from '@actor/core/plugin';
@@ -116,7 +117,10 @@ export function sqlOutbox<M extends Messages>(
   const { clusterName, headers } = outboxOptions.read(options);
   const enqueue = (name: string) => async (payload: unknown) => {
     assertValidPayload(protocol, name, payload);
-    const content = encodeContent({ name, payload, headers }, target.contentMaxBytes);
+    const content = encodeContent(
+      { name: storedNameOf(protocol, name), payload, headers },
+      target.contentMaxBytes,
+    );
     await insertMessage(target, clusterName, `${protocol.name}/${id}`, content);
   };
   const tells = [...protocol.methods.values()].filter(({ kind }) => kind === 'tell');

@@ -302,6 +302,13 @@ describe.skipIf(!hasPostgres)('the queue and the items in PostgreSQL', () => {
       expect(await queue.heads('', 9)).toMatchObject([{ receiver: 'mail/bob\0', count: 3 }]);
     });
 
+    test('a message is queued with its version', async () => {
+      const NewMail = protocol('mail', { paid: tell({ version: 2, migrate: (sum: number) => ({ sum }) }) });
+      const query = vi.fn((_: string, __: unknown[]) => Promise.resolve({ rows: [{ is_enabled: true }] }));
+      await postgres({}).outbox({ query }, NewMail, 'bob').tell.paid({ sum: 5 });
+      expect(String(query.mock.lastCall?.[1].at(-1))).toBe('{"name":"paid@2","payload":{"sum":5}}');
+    });
+
     test('an invalid argument or payload is rejected before any statement is sent', async () => {
       const [db, client] = [postgres({ valueMaxBytes: 100 }), { query: vi.fn() }];
       const { tell: mail } = db.outbox(client, Mail, 'bob');

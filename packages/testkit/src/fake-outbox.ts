@@ -9,7 +9,7 @@ import {
   type StateStore,
   type TellSpec,
 } from '@actor/core';
-import { conform, messageOf, type NewMessage, TaggedJson } from '@actor/core/plugin';
+import { conform, messageOf, type NewMessage, storedNameOf, TaggedJson } from '@actor/core/plugin';
 
 /** Queues messages for one entity or workflow run, like `SqlOutbox` from @actor/postgres. */
 export type FakeOutbox<M extends Messages> = {
@@ -69,7 +69,7 @@ function encodeContent(
   }
   try {
     return contentSerializer.encode({
-      name,
+      name: storedNameOf(protocol, name),
       ...(payload !== undefined && { payload }),
       ...(headers && { headers }),
     });

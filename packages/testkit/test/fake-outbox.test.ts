@@ -46,6 +46,14 @@ test('db.outbox delivers the messages of committed transactions in order, includ
   expect(await simulation.settle(mails.get('bob').ask.sent())).toEqual(['first', 'second', 3n, 'saved']);
 });
 
+test('db.outbox stores the version of a message', async () => {
+  const db = fakePostgres();
+  const NewMail = protocol('mail', { send: tell({ version: 2, migrate: (text: string) => ({ text }) }) });
+  await db.outbox({}, NewMail, 'bob').tell.send({ text: 'a' });
+  const [stored] = (await db.state({} as never).queue?.read('mail/bob', { limit: 1, maxBytes: 100 })) ?? [];
+  expect(new TextDecoder().decode(stored?.content)).toBe('{"name":"send@2","payload":{"text":"a"}}');
+});
+
 test('db.outbox rejects a payload that is not plain data, and a transaction that has ended', async () => {
   const db = fakePostgres();
   let outbox = db.outbox({}, Mail, 'bob');

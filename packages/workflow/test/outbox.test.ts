@@ -194,6 +194,15 @@ describe.each([1, 2])('with %i store(s)', (stores) => {
     expect(await world.settle(runs.get('1').run('a'))).toBe('a!b!');
   });
 
+  test('a message of an earlier version is migrated before the run stores it', async () => {
+    const world = new ShopWorld(stores);
+    const note = tell({ version: 2, migrate: (text: string) => ({ text }) });
+    const NewJob = protocol('job', { run: ask<string, string>(), note });
+    const runs = await world.open(workflow(NewJob, async (run) => (await run.until('note')).payload.text));
+    await world.send(['start', '1', 'a'], ['note', '1', 'b']);
+    expect(await world.settle(runs.get('1').result())).toBe('b');
+  });
+
   test('with keepMs 0, a run id can be started twice through the outbox, and no data remains afterwards', async () => {
     const world = new ShopWorld(stores);
     await world.open(world.job, { keepMs: 0 });

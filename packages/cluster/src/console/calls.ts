@@ -86,6 +86,7 @@ export async function setOperatorReminder(
   const { id, name, time, operator = 'console' } = question;
   const get = (of: string): ActorRef => withHeaders(entities.get(of), { operator });
   await entityHandle({
+    protocol: kind.actor.protocol,
     get,
     queryTargets: queryTargets,
     events: (options) => entities.events(options),

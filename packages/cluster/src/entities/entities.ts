@@ -24,7 +24,7 @@ import {
 } from '@actor/core/plugin';
 import type { NodeLoad } from '../load/node-load.ts';
 import { keyRetentionOf } from '../outbox/key-archive-policy.ts';
-import { OutboxService } from '../outbox/outbox-service.ts';
+import { OutboxService, type OutboxServiceOptions } from '../outbox/outbox-service.ts';
 import { QueuedDelivery } from '../outbox/queued-delivery.ts';
 import type { Ownership } from '../ownership/ownership.ts';
 import type { OwnershipSelector } from '../ownership/ownership-selector.ts';
@@ -89,7 +89,7 @@ export interface EntityTypeConfig extends EntityTypeSpec {
   readonly deduplicateForMs?: number | undefined;
 }
 
-export interface EntitiesOptions {
+export interface EntitiesOptions extends Pick<OutboxServiceOptions, 'protocolOf'> {
   readonly ownerships: OwnershipSelector;
   readonly runtime: Runtime;
   readonly logger: Logger;
@@ -205,6 +205,7 @@ export class Entities {
       peers,
       gate: options.isInMaintenance ? closedGate : options.gate,
       channel: context.channel('outbox', 'user'),
+      protocolOf: options.protocolOf,
       ref: (...to) => localSystem.ref(...to),
       requireEntityId: (id) => void entityAddress({ kind: '', id }),
       isHosted: (kind) => this.#hosts.has(kind),

@@ -16,6 +16,7 @@ import { EntityProtocol, shardOf } from '@actor/core/plugin';
 
 import { type QueryTargets, createFinder } from '../queries/finder.ts';
 import type { AnyFields, EntityFinder, NoFields } from '../queries/query.ts';
+import { toListedReminder, toStoredMessage } from '../reminders/reminder-message.ts';
 import type { EntityEvent, EntityEventsOptions } from './entity-events.ts';
 
 export type { EntityHandle };
@@ -94,12 +95,15 @@ export interface FindableEntities<P extends Protocol, F = NoFields> extends Enti
 }
 
 export interface EntityHandleOptions<P extends Protocol> {
+  /** The caller's protocol, which gives the version of the reminders that it sets and lists. */
+  readonly protocol: P;
   readonly get: (id: string) => ActorRef<P>;
   readonly events: EntitiesOf<P>['events'];
   readonly queryTargets: () => QueryTargets;
 }
 
 export function entityHandle<P extends Protocol>({
+  protocol,
   get,
   events,
   queryTargets,
@@ -119,9 +123,17 @@ export function entityHandle<P extends Protocol>({
     ...createFinder(queryTargets, get),
     delete: (id, options) => systemCall(id, (ask) => ask.$delete(undefined, options)),
     remind: (id, name, time, message, options) =>
-      systemCall(id, (ask) => ask.$remind({ name, time: withNumericTime(time), message }, options)),
+      systemCall(id, (ask) =>
+        ask.$remind(
+          { name, time: withNumericTime(time), message: toStoredMessage(protocol, message) },
+          options,
+        ),
+      ),
     forget: (id, name, options) => systemCall(id, (ask) => ask.$forget(name, options)),
-    reminders: (id, options) => systemCall(id, (ask) => ask.$reminders(undefined, options)),
+    reminders: async (id, options) =>
+      (await systemCall(id, (ask) => ask.$reminders(undefined, options))).map((one) =>
+        toListedReminder(protocol, one),
+      ),
     expiresAt: async (id, options) =>
       (await systemCall(id, (ask) => ask.$expiresAt(undefined, options))) ?? undefined,
     async *allReminders(options) {
@@ -139,7 +151,8 @@ export function entityHandle<P extends Protocol>({
           const page = await systemCall(id, (ask) => ask.$allReminders({ after }, options));
           shards = page.shards;
           after = page.last;
-          yield* page.reminders.filter((reminder) => !yieldedIds.has(reminder.id));
+          for (const reminder of page.reminders)
+            if (!yieldedIds.has(reminder.id)) yield toListedReminder(protocol, reminder);
           for (const reminder of page.reminders) yieldedIds.add(reminder.id);
         } while (after !== undefined);
         seen.add(shardOf(id, shards));

@@ -220,6 +220,7 @@ export class ClusterNode<Facade extends MonitoredFacade> {
       system: this.system,
       config: () => this.settings.config,
       kinds: () => this.registry.kinds.values(),
+      protocolOf: (kind) => this.registry.protocolOf(kind),
       services: this.services,
       pause: this.pause,
       inspect: () => this.#facade.inspect(),

@@ -169,6 +169,7 @@ export class Components {
       load: this.load,
       gate: this.#options.pause,
       isReached: (origin) => remoting.reaches(origin),
+      protocolOf: this.#options.protocolOf,
     });
     this.membership = membership;
     this.directorySync = this.#options.services.createDirectorySync({

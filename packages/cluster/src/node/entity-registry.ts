@@ -28,6 +28,8 @@ export class EntityRegistry {
   /** The registered entity types, by name. */
   readonly kinds: Map<string, EntityTypeConfig> = new Map();
   readonly #options: EntityRegistryOptions;
+  /** The protocols that the application has passed to `entities()`, by name. */
+  readonly #protocols = new Map<string, Protocol>();
 
   constructor(options: EntityRegistryOptions) {
     this.#options = options;
@@ -37,7 +39,15 @@ export class EntityRegistry {
   entities(target: Actor | Protocol, options: EntityOptions<unknown>): UntypedHandle {
     const protocol = 'definition' in target ? target.protocol : target;
     if ('definition' in target) this.#register(createEntityType(target, options, this.#options.openStore));
+    // A tool may use a part of a protocol, which must not hide the declarations of the other messages.
+    const known = this.#protocols.get(protocol.name) ?? protocol;
+    this.#protocols.set(protocol.name, known === protocol ? protocol : mergeProtocols(known, protocol));
     return this.createHandle(protocol, protocol.name);
+  }
+
+  /** Returns the protocol of an entity type that this node hosts, or has a handle for. */
+  protocolOf(kind: string): Protocol | undefined {
+    return this.kinds.get(kind)?.actor.protocol ?? this.#protocols.get(kind);
   }
 
   /** See {@link ClusterManager.singleton}. */
@@ -52,6 +62,7 @@ export class EntityRegistry {
   createHandle(protocol: Protocol, kind: string): UntypedHandle {
     const { system, requireIncarnation } = this.#options;
     return entityHandle({
+      protocol,
       get: (id) => system.ref(protocol, entityAddress({ kind, id })),
       events: (options) => this.#readEvents(kind, options),
       queryTargets: () => requireIncarnation().entities.queryTargets(kind),
@@ -75,3 +86,9 @@ export class EntityRegistry {
     incarnation?.hostEntityType(kind);
   }
 }
+
+const mergeProtocols = (earlier: Protocol, later: Protocol): Protocol => ({
+  name: later.name,
+  messages: { ...earlier.messages, ...later.messages },
+  methods: new Map([...earlier.methods, ...later.methods]),
+});

@@ -16,7 +16,7 @@ import { outsideAsyncContext } from '../async-context.ts';
 import type { ClusterEvent } from './cluster-event.ts';
 import type { CompleteConfig } from '../config/config.ts';
 import { Coordination } from './coordination.ts';
-import type { EntityTypeConfig } from '../entities/entities.ts';
+import type { EntitiesOptions, EntityTypeConfig } from '../entities/entities.ts';
 import type { DeathNotice } from './death-notice.ts';
 import { Incarnation } from './incarnation.ts';
 import type { IncarnationOptions } from './incarnation-options.ts';
@@ -37,6 +37,7 @@ export interface IncarnationManagerOptions {
   readonly report: (event: ClusterEvent) => void;
   /** Returns the entity types that this node hosts. */
   readonly kinds: () => Iterable<EntityTypeConfig>;
+  readonly protocolOf: EntitiesOptions['protocolOf'];
   readonly services: Services;
   readonly pause: Pause;
   /** Returns this node's `inspect()` snapshot, for other nodes that request it. */
@@ -289,6 +290,7 @@ export class IncarnationManager {
       signal: this.#closeController.signal,
       attachCoordination: (context) => this.#attachCoordination(context),
       kinds: this.#options.kinds,
+      protocolOf: this.#options.protocolOf,
       services: this.#options.services,
       pause: this.#options.pause,
       inspect: this.#options.inspect,

@@ -3,7 +3,7 @@
 import type { ActorSystem, MembershipEvent, NodeAddress } from '@actor/core';
 import type { PluginContext, Timing } from '@actor/core/plugin';
 import type { CompleteConfig } from '../config/config.ts';
-import type { EntityTypeConfig } from '../entities/entities.ts';
+import type { EntitiesOptions, EntityTypeConfig } from '../entities/entities.ts';
 import type { Services } from '../services/services.ts';
 import type { ConsoleChannelOptions } from './console-channel.ts';
 import type { Coordination } from './coordination.ts';
@@ -27,6 +27,7 @@ export interface IncarnationOptions {
   readonly attachCoordination: (context: PluginContext) => Coordination | undefined;
   /** Returns the entity types that this node hosts. */
   readonly kinds: () => Iterable<EntityTypeConfig>;
+  readonly protocolOf: EntitiesOptions['protocolOf'];
   readonly services: Services;
   readonly pause: Pause;
   /** Returns this node's `inspect()` snapshot, for other nodes that request it. */

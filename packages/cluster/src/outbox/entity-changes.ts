@@ -32,6 +32,7 @@ import { KeyArchive } from './key-archive.ts';
 import type { KeyArchivePolicy } from './key-archive-policy.ts';
 import { findLostItems } from './lost-items.ts';
 import { createFailureMessage, type MessageCodec } from './message-codec.ts';
+import type { MessageVersions } from './message-versions.ts';
 import { decodeOutboxMarker, encodeOutboxMarker, type HandledMessage } from './outbox-marker.ts';
 import type { QueueSearch } from './queue-search.ts';
 import { parseEntityKey } from './queue-source.ts';
@@ -42,6 +43,7 @@ import { StagedChanges } from './staged-changes.ts';
 export interface EntityChangesContext {
   readonly runtime: Runtime;
   readonly codec: MessageCodec;
+  readonly versions: MessageVersions;
   /** The format of collection items. */
   readonly payloads: StateFormat;
   /** Returns the queue and items of the entity's store, or undefined if the store has none. */
@@ -187,7 +189,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     // The handler of a queued message may exceed the backlog limit. Otherwise two entities with full backlogs
     // that send to each other could never work off their messages.
     if (isBacklogFull(receiver) && !this.#isHandlingQueuedMessage) throw backlogFullError(receiver);
-    const content = codec.encode(message);
+    const content = codec.encode(this.#context.versions.toStored(type, message));
     const sentMs = Math.floor(runtime.wallMs());
     const staged = this.#reserveWriteCapacity(1, content.length + receiver.length + this.#entityKey.length);
     staged.messages.push({ id: newMessageId(runtime), receiver, sender: this.#entityKey, sentMs, content });

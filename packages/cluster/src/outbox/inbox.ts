@@ -12,6 +12,7 @@ import { type LogThrottle, type MessageContent, messageOf, type QueuedMessage } 
 import type { EntityState } from '../persistence/entity-state.ts';
 import { changesMaxBytes, type EntityChanges } from './entity-changes.ts';
 import type { MessageCodec } from './message-codec.ts';
+import type { MessageVersions } from './message-versions.ts';
 import { OpenDeliveries } from './open-deliveries.ts';
 import { storeOutcomeInQueue } from './queue-outcome.ts';
 import { parseEntityKey } from './queue-source.ts';
@@ -28,6 +29,7 @@ import { type DequeueContext, dequeueHandledMessages } from './settle.ts';
 /** What the inboxes of one entity type share. */
 export interface InboxContext extends DequeueContext {
   readonly codec: MessageCodec;
+  readonly versions: MessageVersions;
   readonly logger: Logger;
   /** Limits the errors about stuck inboxes, which the periodic queue scan would repeat every few seconds. */
   readonly stuckLog: LogThrottle;
@@ -192,12 +194,10 @@ export class Inbox {
         if (this.#open.blocks(message.sender)) blockedSenders.add(message.sender);
         if (skippedIds.has(message.id) || blockedSenders.has(message.sender)) continue;
         const isDue = !this.#retryLater(message, source);
-        if (isDue) deliveredCount += 1;
-        if (
-          !isDue ||
-          !(await this.#deliver(new QueuedDelivery(message, source, isInOwnStore, this.#open.withdrawAfter)))
-        )
-          blockedSenders.add(message.sender);
+        const delivered =
+          isDue && this.#deliver(new QueuedDelivery(message, source, isInOwnStore, this.#open.withdrawAfter));
+        if (delivered !== false) deliveredCount += 1;
+        if (delivered === false || !(await delivered)) blockedSenders.add(message.sender);
       }
       if (this.#queuedWrites.length > 0) await this.#awaitQueuedWrites();
       if (changes.outboxMarkerAfterDeletion !== undefined) await this.#dequeueHandledMessages(source);
@@ -267,19 +267,28 @@ export class Inbox {
     return true;
   }
 
-  /** Passes a message to the actor. Resolves with false if the later messages of its sender must wait. */
-  #deliver(delivery: QueuedDelivery): Promise<boolean> {
-    const { codec, finalErrors } = this.#context;
+  /**
+   * Passes a message to the actor. Resolves with false if the later messages of its sender must wait. Returns false,
+   * without an attempt, if the message needs a newer application version.
+   */
+  #deliver(delivery: QueuedDelivery): Promise<boolean> | false {
+    const { codec, versions, finalErrors } = this.#context;
     const { id, attempts, content } = delivery.message;
     const finalError =
       finalErrors.get(id) ?? (attempts >= attemptsMax ? attemptsExhaustedError() : undefined);
     if (finalError !== undefined) return this.#storeOutcome(delivery, finalError);
-    let decoded: MessageContent;
+    let decoded: MessageContent | undefined;
     try {
       decoded = codec.decode(content);
     } catch (error) {
       return this.#storeOutcome(delivery, toActorError(error));
     }
+    try {
+      decoded = versions.toCurrent(delivery.message, decoded);
+    } catch (error) {
+      return this.#handleFailure(delivery, toActorError(error));
+    }
+    if (decoded === undefined) return false;
     const untrack = this.#track(delivery);
     this.#owner.deliver(decoded, delivery);
     this.#onDeliveryOrIdle?.();

@@ -8,6 +8,7 @@ import {
   messageOf,
   type NewMessage,
   newMessageId,
+  parseStoredName,
   type QueuedMessage,
   TaggedJson,
   toTaggedJson,
@@ -49,12 +50,12 @@ export class MessageCodec {
   }
 
   /** @throws {@link ActorError} ACTOR_NOT_SERIALIZABLE if the payload would not arrive unchanged. */
-  encode({ name, payload, headers, onFailure }: MessageContent): Uint8Array {
+  encode({ name, payload, headers, onFailure, wasInvalid }: MessageContent): Uint8Array {
     const problem = findProblem(payload, payloadLimits, encodingPurpose);
     if (problem !== undefined) throw toNotSerializableError(problem, encodingPurpose);
     try {
       // Undefined fields are omitted. For short strings, `Buffer.from` is four times as fast as a `TextEncoder`.
-      return Buffer.from(toTaggedJson({ name, payload, headers, onFailure }));
+      return Buffer.from(toTaggedJson({ name, payload, headers, onFailure, wasInvalid }));
     } catch (error) {
       throw notSerializable(payload, error, payloadLimits, encodingPurpose);
     }
@@ -121,7 +122,10 @@ export function createFailureMessage(message: QueuedMessage, failure: string, ru
       content: toJson({ ...original, receiver, failure: reason }),
     };
   const payload = { to: parseEntityKey(receiver).id, payload: original.payload, failure: reason };
-  const content = toJson({ name: onFailure, payload, headers: original.headers });
+  // The name of a versioned message is already part of `onFailure`.
+  const needsName = parseStoredName(original.name).version === 1 && original.wasInvalid !== true;
+  const failedName = needsName ? original.name : undefined;
+  const content = toJson({ name: onFailure, payload, headers: original.headers, failedName });
   return { ...fresh, receiver: sender, sender: receiver, content };
 }
 

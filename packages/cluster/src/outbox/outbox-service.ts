@@ -16,6 +16,7 @@ import type { InboxContext } from './inbox.ts';
 import { cleanupReceiver } from './item-cleanup.ts';
 import { KeyArchivePolicy, type KeyRetention } from './key-archive-policy.ts';
 import { MessageCodec, createFailureMessage } from './message-codec.ts';
+import { MessageVersions, type MessageVersionsOptions } from './message-versions.ts';
 import { type Notification, OutboxChannel } from './outbox-channel.ts';
 import { inspectQueue, type OutboxInspection, outboxWarnings } from './outbox-inspection.ts';
 import { removeProbe } from './probe-cleanup.ts';
@@ -29,7 +30,7 @@ import {
   type SourceQueue,
 } from './queue-source.ts';
 
-export interface OutboxServiceOptions extends RpcContext {
+export interface OutboxServiceOptions extends RpcContext, Pick<MessageVersionsOptions, 'protocolOf'> {
   readonly nodeId: NodeId;
   readonly runtime: Runtime;
   readonly logger: Logger;
@@ -67,6 +68,7 @@ export class OutboxService {
   readonly #channel: OutboxChannel;
   readonly #codec: MessageCodec;
   readonly #searchLog: LogThrottle;
+  readonly #versions: MessageVersions;
   readonly #stopping = new AbortController();
   /** The store of each hosted entity type that has one. */
   readonly #stores = new Map<string, StoreAdapter>();
@@ -81,6 +83,7 @@ export class OutboxService {
     this.#options = options;
     this.#codec = new MessageCodec(options.ref);
     this.#searchLog = new LogThrottle(options.runtime, logIntervalMs);
+    this.#versions = new MessageVersions(options);
     this.#channel = new OutboxChannel({
       ...options,
       onNotification: (receiver, source) => this.#wakeReceiver(receiver, source),
@@ -126,6 +129,7 @@ export class OutboxService {
       logger: logger.child({ entities: kind }),
       stuckLog: new LogThrottle(runtime, logIntervalMs),
       codec: this.#codec,
+      versions: this.#versions,
       payloads,
       requireEntityId,
       finalErrors: new Map(),

@@ -1,7 +1,7 @@
 // Searches an outbox queue for messages that wait for one entity. It only reads, so it may run beside the
 // entity's inbox.
 
-import type { QueuedMessage } from '@actor/core/plugin';
+import { parseStoredName, type QueuedMessage } from '@actor/core/plugin';
 import type { MessageCodec } from './message-codec.ts';
 import type { SourceQueue } from './queue-source.ts';
 
@@ -33,7 +33,7 @@ export async function searchQueue(
   if (page.length === messagesMax || bytes > maxBytes / 2) return true;
   return page.some(({ id, content }) => {
     try {
-      return !exceptIds.includes(id) && codec.decode(content).name === search.name;
+      return !exceptIds.includes(id) && parseStoredName(codec.decode(content).name).name === search.name;
     } catch {
       // A message that can't be decoded never reaches a handler.
       return false;

@@ -18,8 +18,8 @@ export interface DispatcherOptions {
    * deliver a reminder.
    */
   readonly mayActivate: (shard: number) => boolean;
-  /** Returns whether the actor has a message with this name. */
-  readonly hasMessage: (message: string) => boolean;
+  /** Returns why the actor can't handle a message with this stored name, or undefined if it can. */
+  readonly whyUnknown: (message: string) => string | undefined;
   /** Returns whether the entity may be deleted now, as far as is known without loading it. */
   readonly hasExpired: (alarm: Alarm) => boolean;
   readonly send: (id: string, reminder: StoredReminder, delivery: Delivery) => void;
@@ -211,11 +211,9 @@ export class Dispatcher {
    */
   async #deliver(alarm: Alarm, reminder: StoredReminder): Promise<ActorError | undefined> {
     const { id, shard } = alarm;
-    const { hasMessage, send } = this.#options;
-    if (!hasMessage(reminder.message)) {
-      const why = `the actor has no message "${reminder.message}"`;
-      return new ActorError('ACTOR_UNKNOWN_MESSAGE', why);
-    }
+    const { whyUnknown, send } = this.#options;
+    const why = whyUnknown(reminder.message);
+    if (why !== undefined) return new ActorError('ACTOR_UNKNOWN_MESSAGE', why);
     const delivery = new Delivery(occurrenceKeyOf(reminder));
     alarm.delivery = delivery;
     const sent = this.#pendingDeliveries.get(shard) ?? new Set();

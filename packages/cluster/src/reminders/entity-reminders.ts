@@ -11,7 +11,7 @@ import {
   type Reminder,
   type ReminderTime,
 } from '@actor/core';
-import { type KeepOptions, type ReminderKeeper, requireText } from '@actor/core/plugin';
+import { type KeepOptions, parseStoredName, type ReminderKeeper, requireText } from '@actor/core/plugin';
 import type {
   ReminderWriteWrapper,
   ReminderContributor,
@@ -281,7 +281,7 @@ export class EntityReminders implements ReminderKeeper, ReminderContributor {
     if (stores.get(this.#location.shard.number) === undefined) return [];
     const storedKeys = new Set(receipts);
     const isHandled = (reminder: StoredReminder): boolean =>
-      storedKeys.has(`${reminder.message} ${occurrenceKeyOf(reminder)}`);
+      storedKeys.has(`${parseStoredName(reminder.message).name} ${occurrenceKeyOf(reminder)}`);
     return [...stored.reminders]
       .filter(([, reminder]) => isHandled(reminder))
       .map(([name, reminder]) => factory.createChangeForHandledReminder(this.#location.id, name, reminder));

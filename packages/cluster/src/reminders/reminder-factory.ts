@@ -12,7 +12,7 @@ import type { Calendar } from './calendar.ts';
 import { scheduleAfterSuccess, initialSchedule, type Recurrence } from './schedule-state.ts';
 import { readDeadline } from './deadline.ts';
 import { type ReminderChange, expiryReminder, type StoredReminder } from './reminder.ts';
-import { requireMessage } from './reminder-message.ts';
+import { requireMessage, toStoredMessage } from './reminder-message.ts';
 
 export interface ReminderFactoryOptions {
   readonly protocol: Protocol;
@@ -61,7 +61,7 @@ export class ReminderFactory {
   }
 
   /**
-   * Returns the change that sets a reminder.
+   * Returns the change that sets a reminder of this node's application.
    * @throws {@link ActorError} naming the invalid argument.
    */
   createSetChange(
@@ -69,15 +69,32 @@ export class ReminderFactory {
     request: ReminderRequest,
     headers: Headers | undefined,
     isStarting: boolean,
-    attempt: SetReminderAttempt = this.createSetAttempt(),
+  ): ReminderChange {
+    const message = toStoredMessage(this.#options.protocol, request.message);
+    return this.createStoredSetChange(
+      id,
+      { ...request, message },
+      headers,
+      isStarting,
+      this.createSetAttempt(),
+    );
+  }
+
+  /** Like `createSetChange`, for a message that already has its stored name, because any node may have sent it. */
+  createStoredSetChange(
+    id: string,
+    request: ReminderRequest,
+    headers: Headers | undefined,
+    isStarting: boolean,
+    attempt: SetReminderAttempt,
   ): ReminderChange {
     const { protocol, calendar } = this.#options;
     const { name, time, message } = request;
     requireText('name', name);
-    requireMessage(protocol, message);
+    const method = requireMessage(protocol, message);
     const course = initialSchedule(time, attempt.askedMs, calendar);
     const { cron, timezone }: Recurrence = time;
-    const { name: method, payload } = message;
+    const { payload } = message;
     // Omit undefined fields, to keep the stored reminder small.
     const set = {
       token: attempt.token,

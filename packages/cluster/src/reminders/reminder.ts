@@ -13,6 +13,7 @@ export interface StoredReminder extends Recurrence {
    * deletion survives.
    */
   readonly renewal?: string | undefined;
+  /** The stored name of the message, which includes its version. */
   readonly message: string;
   readonly payload?: unknown;
   /** The headers of the message whose handler set the reminder. */

@@ -21,7 +21,7 @@ import {
 } from './reminder.ts';
 import { ReminderStores, type ReminderStoresOptions } from './reminder-stores.ts';
 import { ReminderFactory, type ReminderFactoryOptions, type SetReminderAttempt } from './reminder-factory.ts';
-import { canSendMessage } from './reminder-message.ts';
+import { toCurrentMessage, toListedReminder, whyUndeliverable } from './reminder-message.ts';
 
 export interface RemindersOptions
   extends
@@ -51,8 +51,9 @@ export class Reminders {
     this.#options = options;
     const { gate, protocol, runtime, logger } = options;
     const mayActivate = (shard: number): boolean => gate.isOpen && options.mayActivate(shard);
-    const hasMessage = (message: string): boolean =>
-      message === expiryReminder.message || canSendMessage(protocol, message);
+    const whyUnknown = (message: string): string | undefined =>
+      message === expiryReminder.message ? undefined : whyUndeliverable(protocol, message);
+    const hasMessage = (message: string): boolean => whyUnknown(message) === undefined;
     const calendar = new Calendar();
     const stores = new ReminderStores({
       ...options,
@@ -71,19 +72,24 @@ export class Reminders {
       isRunning: (token) => this.#scheduler.isRunning(token),
       isStashed: (token) => this.#scheduler.isStashed(token),
       expedite: (token) => this.#scheduler.sendNowIfQueued(token),
-      list: (entity, staged) => this.list(entity, staged),
+      list: async (entity, staged) =>
+        (await this.list(entity, staged)).map((one) => toListedReminder(protocol, one)),
       expiresAt: (entity) => this.expiresAt(entity),
     };
     this.#dispatcher = new Dispatcher({
       ...common,
-      hasMessage,
+      whyUnknown,
       hasExpired: ({ shard, id }) =>
         expiries.decideExpiry(shard, stores.get(shard)?.of(id) ?? new Map()) === 'expired',
       onOutcomeStored: options.onOutcomeStored,
       send: (id, reminder, delivery) => {
         // The handler gets a copy, because it may modify the payload and the reminder may be sent again.
-        const { payload } = reminder;
-        options.send(id, { ...reminder, payload: payload && options.copy(payload).copy }, delivery);
+        const stored = {
+          name: reminder.message,
+          payload: reminder.payload && options.copy(reminder.payload).copy,
+        };
+        const { name: message, payload } = toCurrentMessage(protocol, stored);
+        options.send(id, { ...reminder, message, payload }, delivery);
       },
     });
     this.#scheduler = new ReminderScheduler({ ...common, hasMessage, dispatcher: this.#dispatcher });
@@ -153,7 +159,10 @@ export class Reminders {
     request: ReminderRequest & SetReminderAttempt,
     headers: Headers | undefined,
   ): Promise<void> {
-    await this.#stores.change(shard, this.#factory.createSetChange(id, request, headers, false, request));
+    await this.#stores.change(
+      shard,
+      this.#factory.createStoredSetChange(id, request, headers, false, request),
+    );
   }
 
   /** Removes a reminder without activating the entity. */
@@ -162,7 +171,10 @@ export class Reminders {
     await this.#stores.change(shard, { id, name });
   }
 
-  /** Resolves with the entity's reminders, earliest first, as they are after the `staged` changes. */
+  /**
+   * Resolves with the entity's reminders, earliest first, as they are after the `staged` changes. Their messages are as
+   * stored, and the caller migrates them.
+   */
   async list(
     { id, shard }: EntityLocation,
     staged: readonly ReminderChange[] = [],

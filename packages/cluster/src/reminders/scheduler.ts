@@ -11,7 +11,9 @@ import type { ReminderEntry, StoredReminder } from './reminder.ts';
 import type { ReminderStore } from './reminder-store.ts';
 import type { ReminderStores } from './reminder-stores.ts';
 
-export interface ReminderSchedulerOptions extends Pick<DispatcherOptions, 'mayActivate' | 'hasMessage'> {
+export interface ReminderSchedulerOptions extends Pick<DispatcherOptions, 'mayActivate'> {
+  /** Returns whether the actor can handle a message with this stored name. */
+  readonly hasMessage: (message: string) => boolean;
   readonly stores: ReminderStores;
   readonly calendar: Calendar;
   readonly dispatcher: Dispatcher;

@@ -16,6 +16,7 @@ import type { OutboxOptions } from '../contract/outbox.ts';
 import type { Protocol } from '../contract/protocol.ts';
 import type { Recipient } from '../contract/recipient.ts';
 import { conform } from '../contract/standard-schema.ts';
+import { formatStoredName, messageVersionOf } from '../contract/stored-name.ts';
 import { ActorError } from '../errors.ts';
 import type { ChangeStager } from '../kernel/ownership.ts';
 import { InterceptedRecipient } from '../ref/intercepted-recipient.ts';
@@ -47,7 +48,13 @@ export function createOutbox(context: StagingContext, protocol: Protocol, id: st
         const why = method.payload && conform(method.payload, payload).why;
         if (why !== undefined) throw invalidPayloadError(address, method, why);
         const headers = interceptedHeaders(context, address, method, payload);
-        stager.send(protocol.name, id, { name: method.name, payload, headers, onFailure });
+        const version = messageVersionOf(protocol, method.name);
+        stager.send(protocol.name, id, {
+          name: formatStoredName({ name: method.name, version }),
+          payload,
+          headers,
+          onFailure: onFailure && formatStoredName({ name: onFailure, failedName: method.name, version }),
+        });
       });
   const tell: Record<string, OutboxSendFunction> = {};
   for (const method of protocol.methods.values())

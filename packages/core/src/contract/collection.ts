@@ -3,7 +3,7 @@
 
 import { shown } from '../argument-checks.ts';
 import { ActorError } from '../errors.ts';
-import { optionsError } from '../options/issue.ts';
+import { readVersionOptions } from './version-options.ts';
 
 declare const itemType: unique symbol;
 
@@ -83,24 +83,6 @@ export interface CollectionItems<T> extends CollectionReader<T> {
   delete(key: string): void;
 }
 
-/** Doesn't use an `OptionTable`, which would add 2 KB to each page that imports a file with a collection. */
-function readOptions<T>(options: CollectionOptions<T>): CollectionOptions<T> {
-  const invalid = (path: string, message: string): ActorError => optionsError([{ path, message }]);
-  if (typeof options !== 'object' || options === null)
-    throw invalid('options', `must be an object, not ${shown(options)}`);
-  const { version = 1, migrate, ...others } = options;
-  // Ignoring a misspelled name would return items of the wrong type.
-  const [unknown] = Object.keys(others);
-  if (unknown !== undefined) throw invalid(unknown, 'is not an option (valid options: version, migrate)');
-  if (!Number.isInteger(version) || version < 1 || version > 1_000_000)
-    throw invalid('version', `must be a whole number from 1 to 1000000, not ${shown(version)}`);
-  if (version === 1 && migrate !== undefined)
-    throw invalid('version', 'must be at least 2, or migrate is never called');
-  if (version > 1 && typeof migrate !== 'function')
-    throw invalid('migrate', 'is required to read the items of earlier versions, and must be a function');
-  return { version, migrate };
-}
-
 /**
  * Declares a collection. Each entity has its own items of it, which it reaches through `ctx.collection`.
  * @param name - 1 to 64 letters, digits, "-" or "_". The items are stored under this name, so it must not change.
@@ -113,7 +95,7 @@ export function collection<T>(name: string, options?: CollectionOptions<T>): Col
   if (typeof name === 'string' && /^[\w-]{1,64}$/.test(name))
     return Object.freeze({
       name,
-      ...(options !== undefined && readOptions(options)),
+      ...(options !== undefined && readVersionOptions(options)),
     }) as Collection<T>;
   const why = `The name of a collection must be 1 to 64 letters, digits, "-" or "_", not ${shown(name)}.`;
   throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'name', value: name } });

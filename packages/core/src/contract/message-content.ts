@@ -8,15 +8,19 @@ import type { Runtime } from '../runtime/runtime.ts';
 
 /** The decoded content of a queued message. Encode it with `TaggedJson`. */
 export interface MessageContent {
-  /** The name of the message in the receiver's protocol. */
+  /** The name of the message in the receiver's protocol, with its version. See {@link storedNameOf}. */
   readonly name: string;
   readonly payload?: unknown;
   readonly headers?: Headers | undefined;
   /**
    * The name of the tell that the sender receives if this message is refused or can't be handled. Without it,
-   * such a message becomes a dead letter.
+   * such a message becomes a dead letter. It is a stored name too.
    */
   readonly onFailure?: string | undefined;
+  /** In an `onFailure` message, the name of the message that failed, if that has version 1. Otherwise `name` has it. */
+  readonly failedName?: string | undefined;
+  /** True if the schema on the sender's node rejected the payload when it was sent. `onFailure` then returns it unchecked. */
+  readonly wasInvalid?: true | undefined;
 }
 
 /** Returns a random id for a queued message. */

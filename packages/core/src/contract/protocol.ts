@@ -5,6 +5,7 @@ import { requireText } from '../argument-checks.ts';
 import { ActorError } from '../errors.ts';
 import { Method, type MessageKind } from './method.ts';
 import type { StandardSchema } from './standard-schema.ts';
+import { readVersionOptions } from './version-options.ts';
 
 declare const payloadType: unique symbol;
 declare const replyType: unique symbol;
@@ -36,8 +37,23 @@ export interface Described {
   readonly description?: string | undefined;
 }
 
+/**
+ * The options of {@link tell}. Set both when you change the payload type of a message that is stored, as an outbox
+ * message or a reminder. They don't apply to messages that are sent through a ref.
+ */
+export interface TellOptions<P> {
+  /**
+   * The version of the payload type, which is stored with each message. A message of a higher version waits for a node
+   * that declares it.
+   * @defaultValue 1
+   */
+  readonly version?: number | undefined;
+  /** Converts a stored payload of any earlier version to the current type. It runs on delivery, before the schema. */
+  readonly migrate?: ((payload: never, version: number) => P) | undefined;
+}
+
 /** The declaration of a message without a reply. */
-export interface TellSpec<P, F = NoRefusals> extends Refusing<F>, Described {
+export interface TellSpec<P, F = NoRefusals> extends Refusing<F>, Described, TellOptions<unknown> {
   readonly kind: 'tell';
   readonly payload: StandardSchema | undefined;
   readonly [payloadType]?: P;
@@ -129,18 +145,32 @@ export function withDescription<T extends MessageSpec | Protocol>(description: s
 /**
  * Declares a one-way message. The type arguments are the payload and the refusals. If you pass a schema
  * instead, the receiver validates every payload with it: the handler gets the parsed value, and an invalid
- * payload becomes a dead letter.
+ * payload becomes a dead letter. The last argument may be {@link TellOptions}.
+ * @throws {@link ActorError} ACTOR_CONFIG_INVALID if an option is invalid.
  * @example
  * const Counter = protocol('counter', { add: tell<number>(), reset: tell() });
+ * const add = tell<{ by: number }>({ version: 2, migrate: (by: number) => ({ by }) });
  */
 export function tell(): TellSpec<void>;
+export function tell<P, F extends Refusals<F> = NoRefusals>(
+  options: TellOptions<P> & { readonly '~standard'?: undefined },
+): TellSpec<P, F>;
 export function tell<P, F extends Refusals<F>>(
   payload: StandardSchema<P> | undefined,
   refused: Refusing<F>,
+  options?: TellOptions<NoInfer<P>>,
+): TellSpec<P, F>;
+export function tell<P, F extends Refusals<F> = NoRefusals>(
+  payload: StandardSchema<P>,
+  options: TellOptions<NoInfer<P>>,
 ): TellSpec<P, F>;
 export function tell<P, F extends Refusals<F> = NoRefusals>(payload?: StandardSchema<P>): TellSpec<P, F>;
-export function tell(payload?: StandardSchema, refused?: Refusing<unknown>): TellSpec<unknown, unknown> {
-  return { ...refused, kind: 'tell', payload };
+export function tell(...args: (object | undefined)[]): TellSpec<unknown, unknown> {
+  const last = Object(args.at(-1)) as object;
+  const hasOptions = !('~standard' in last) && ('version' in last || 'migrate' in last);
+  const options = hasOptions && readVersionOptions(args.pop() as TellOptions<unknown>);
+  const [payload, refused] = args as [StandardSchema?, Refusing<unknown>?];
+  return { ...refused, ...options, kind: 'tell', payload };
 }
 
 /**

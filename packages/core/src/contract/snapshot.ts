@@ -27,7 +27,10 @@ export function withSnapshot(envelope: Envelope, instances: 'flatten' | 'keep'):
   return Object.is(copy, payload) ? envelope : new Envelope(method, copy, sender, reply, headers);
 }
 
-/** Returns a copy of a value, as `withSnapshot` makes of a payload. */
+/**
+ * Returns a copy of a value, as `withSnapshot` makes of a payload.
+ * @experimental
+ */
 export function snapshotOf(value: unknown, instances: 'flatten' | 'keep' = 'keep'): unknown {
   if (typeof value !== 'object' || value === null) return value;
   try {

@@ -95,6 +95,7 @@ export * from '../storage/state-items.ts';
 export * from '../storage/state-queue.ts';
 export * from '../storage/write-changes.ts';
 export * from '../contract/message-content.ts';
+export * from '../contract/stored-name.ts';
 export { stateLimits, type StateLimits, stateStoreOptions } from '../storage/state-limits.ts';
 export {
   type Listing,
@@ -144,7 +145,7 @@ export * from '../runtime/system-files.ts';
 export * from '../runtime/system-rejections.ts';
 export * from '../runtime/system-undo.ts';
 export * from '../runtime/threads.ts';
-export { withCopiedBytes, withSnapshot } from '../contract/snapshot.ts';
+export { snapshotOf, withCopiedBytes, withSnapshot } from '../contract/snapshot.ts';
 export { keepShape } from '../shapes.ts';
 export * from '../thrown.ts';
 export { lineEndVariants } from './line-ends.ts';

@@ -1,0 +1,140 @@
+// Converts a stored outbox message to the form that this node's handlers expect. It follows three rules:
+// - A payload of an earlier version is migrated.
+// - A payload of a newer version is never delivered. Its message waits for a node that can read it.
+// - An `onFailure` message has the version of the message that failed, whose declaration converts the returned payload.
+
+import { isDeepStrictEqual } from 'node:util';
+
+import { ActorError, type Logger, type Protocol, type StandardSchema, type Undelivered } from '@actor/core';
+import {
+  conform,
+  type MessageContent,
+  messageVersionOf,
+  parseStoredName,
+  type QueuedMessage,
+  snapshotOf,
+} from '@actor/core/plugin';
+import { describeNewerVersion, migratePayload } from '../persistence/message-migration.ts';
+import { parseEntityKey } from './queue-source.ts';
+
+export interface MessageVersionsOptions {
+  readonly logger: Logger;
+  /** Returns the protocol of an entity type that this node hosts, or has passed to `cluster.entities()`. */
+  readonly protocolOf: (kind: string) => Protocol | undefined;
+}
+
+const reportedWaitsMax = 1_000;
+
+export class MessageVersions {
+  readonly #options: MessageVersionsOptions;
+  /** The ids of the waiting messages that have been logged. */
+  readonly #reportedWaits = new Set<string>();
+
+  constructor(options: MessageVersionsOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Returns what to store for a message that an entity is staging for the entity type `kind`.
+   * @throws {@link ActorError} ACTOR_CONFIG_INVALID if this node could not read the `onFailure` message. Without the
+   * check, that would show only when the first message fails.
+   */
+  toStored(kind: string, message: MessageContent): MessageContent {
+    if (message.onFailure === undefined) return message;
+    const { failedName, version } = parseStoredName(message.onFailure);
+    const protocol = this.#options.protocolOf(kind);
+    if (failedName === undefined) {
+      // The sender may use a protocol without the node's schema. A payload that is invalid from the start is not
+      // outdated, so its sender must still get it back.
+      const schema = protocol && schemaOf(protocol, message.name);
+      const isValid = schema === undefined || conform(schema, message.payload).why === undefined;
+      return isValid ? message : { ...message, wasInvalid: true };
+    }
+    if (protocol !== undefined && messageVersionOf(protocol, failedName) === version) return message;
+    const why = `onFailure: this node needs the protocol with version ${version} of ${kind}.${failedName} to migrate returned payloads. Pass that protocol to cluster.entities() before you host the sender.`;
+    throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'onFailure', kind, version } });
+  }
+
+  /**
+   * Returns the message to deliver, or undefined if it must wait for a newer application version.
+   * @param content - the decoded content of `queued`, which this method may modify
+   * @throws {@link ActorError} ACTOR_PAYLOAD_INVALID if the payload can't be converted.
+   */
+  toCurrent(queued: QueuedMessage, content: MessageContent): MessageContent | undefined {
+    const { protocolOf } = this.#options;
+    const { name, version, failedName = content.failedName } = parseStoredName(content.name);
+    const own = protocolOf(parseEntityKey(queued.receiver).kind);
+    if (own?.methods.has(name) !== true) return { ...content, name };
+    if (failedName === undefined) {
+      if (version > messageVersionOf(own, name))
+        return this.#reportWait(queued, describeNewerVersion(own, name, version));
+      if (messageVersionOf(own, name) === 1) this.#rejectUnnamedFailure(queued, content);
+      return { ...content, name, payload: migratePayload(own, name, version, content.payload) };
+    }
+    // The sender of an `onFailure` message is the receiver of the message that failed.
+    const { kind } = parseEntityKey(queued.sender);
+    const protocol = protocolOf(kind);
+    if (protocol?.methods.has(failedName) !== true) {
+      const why = `this node has no protocol that declares ${kind}.${failedName}; pass it to cluster.entities()`;
+      return version === 1 ? content : this.#reportWait(queued, why);
+    }
+    if (version > messageVersionOf(protocol, failedName))
+      return this.#reportWait(queued, describeNewerVersion(protocol, failedName, version));
+    const undelivered = content.payload as Undelivered<unknown>;
+    const migrated = migratePayload(protocol, failedName, version, undelivered.payload);
+    const payload = convertBySchema(protocol, failedName, migrated);
+    return {
+      ...content,
+      name,
+      payload: payload === undelivered.payload ? undelivered : { ...undelivered, payload },
+    };
+  }
+
+  /**
+   * Rejects an `onFailure` message of an earlier release if its payload may be outdated. Those releases didn't store
+   * which message had failed, so only the `migrate` of the `onFailure` message itself can convert it.
+   */
+  #rejectUnnamedFailure({ sender }: QueuedMessage, { name, payload }: MessageContent): void {
+    const { to, failure } = (payload ?? {}) as Partial<Undelivered<unknown>>;
+    if (failure === undefined) return;
+    const { kind, id } = parseEntityKey(sender);
+    const protocol = to === id ? this.#options.protocolOf(kind) : undefined;
+    if (protocol === undefined) return;
+    if ([...protocol.methods.keys()].every((one) => messageVersionOf(protocol, one) === 1)) return;
+    const why = `An earlier release stored "${name}" without the name of the "${kind}" message that failed, so its payload can't be migrated. Give "${name}" a version and a migrate that converts it.`;
+    throw new ActorError('ACTOR_PAYLOAD_INVALID', why, { details: { path: 'migrate', method: name } });
+  }
+
+  #reportWait({ id, receiver, sender }: QueuedMessage, why: string): undefined {
+    if (this.#reportedWaits.has(id)) return;
+    if (this.#reportedWaits.size >= reportedWaitsMax) this.#reportedWaits.clear();
+    this.#reportedWaits.add(id);
+    const { kind: entities, id: entity } = parseEntityKey(receiver);
+    this.#options.logger.warn(
+      { entities, entity, sender, why },
+      'an outbox message waits for an application version that can read it',
+    );
+  }
+}
+
+function schemaOf({ methods }: Protocol, name: string): StandardSchema | undefined {
+  const declared = methods.get(name)?.payload;
+  // A workflow run wraps the application's schema of its input.
+  return (declared as { readonly checksFor?: StandardSchema } | undefined)?.checksFor ?? declared;
+}
+
+/**
+ * Returns a failed message's payload as its schema converts it. If the schema would change its own output again, it
+ * computes a value for the receiver, such as cents from dollars. The sender then gets its own value back.
+ */
+function convertBySchema(protocol: Protocol, name: string, payload: unknown): unknown {
+  const schema = schemaOf(protocol, name);
+  if (schema === undefined) return payload;
+  const once = conform(schema, snapshotOf(payload));
+  if (once.why !== undefined) {
+    const why = `The schema of ${protocol.name}.${name} rejects the payload that an onFailure message returns: ${once.why}`;
+    throw new ActorError('ACTOR_PAYLOAD_INVALID', why, { details: { why: once.why } });
+  }
+  const twice = conform(schema, snapshotOf(once.value));
+  return twice.why === undefined && isDeepStrictEqual(twice.value, once.value) ? once.value : payload;
+}
