@@ -1,7 +1,17 @@
 // An application whose message `credit` changes its payload type: a number in version 1, `{ amount }` in version 2 and
 // `{ cents }` in version 3. A handler that gets another version's payload makes a balance NaN.
 
-import { ask, durable, entity, message, protocol, refuse, tell, type TellSpec, type Undelivered } from '@actor/core';
+import {
+  ask,
+  durable,
+  entity,
+  message,
+  protocol,
+  refuse,
+  tell,
+  type TellSpec,
+  type Undelivered,
+} from '@actor/core';
 
 type Returned = Undelivered<unknown, { closed: void }>;
 
