@@ -197,15 +197,11 @@ export class Entities {
       ],
     });
     this.outbox = new OutboxService({
+      ...options,
       nodeId,
-      features,
-      runtime,
-      logger,
-      ownerships,
       peers,
       gate: options.isInMaintenance ? closedGate : options.gate,
       channel: context.channel('outbox', 'user'),
-      protocolOf: options.protocolOf,
       ref: (...to) => localSystem.ref(...to),
       requireEntityId: (id) => void entityAddress({ kind: '', id }),
       isHosted: (kind) => this.#hosts.has(kind),

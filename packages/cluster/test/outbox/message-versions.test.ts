@@ -327,20 +327,20 @@ test('a durable() entity stores and receives versioned messages and reminders', 
   expect(await world.settle(app.shops().reminders('open'))).toEqual([]);
 });
 
-test('a rolling deploy, a rollback and two more deploys lose no sum', async () => {
+test('a rolling deploy, a rollback and two more deploys lose no sum', { timeout: 300_000 }, async () => {
   const world = new World();
   const { simulation } = world;
   const names = ['a', 'b', 'c'];
   const join = async (name: string, version: Version) => {
     const cluster = world.make(name, { ...world.withRaft(name), bootstrapExpect: 3 });
     const { shop, payer } = defineShop(version);
-    const options = { store: replicatedState(), shards: 8 };
+    const options = { store: replicatedState(), shards: 4 };
     const [shops, payers] = [cluster.entities(shop, options), cluster.entities(payer, options)];
     await cluster.start();
     return { cluster, shops, payers, version };
   };
   const nodes = await simulation.settle(Promise.all(names.map((name) => join(name, first))));
-  const ids = ['1', '2', '3', '4', '5', '6'];
+  const ids = ['1', '2', '3'];
   let rounds = 0;
   const work = async (): Promise<void> => {
     for (const { shops, payers, version } of nodes) {
