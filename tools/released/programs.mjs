@@ -117,7 +117,7 @@ export const released = (release, file) =>
   brotliDecompressSync(readFileSync(join(folder, 'releases', release, file)));
 
 /** Unpacks a bundle into `directory`, next to the native modules that it needs, and imports it. */
-function importBundle(release, name, directory) {
+export function importBundle(release, name, directory) {
   const bundleDir = mkdtempSync(join(directory, `${release}-`));
   symlinkSync(join(folder, '../../packages/storage-lmdb/node_modules'), join(bundleDir, 'node_modules'));
   // Vitest doesn't transform the files of a `node_modules` folder, which saves many seconds.

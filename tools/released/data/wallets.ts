@@ -16,7 +16,7 @@ import {
 import type { Environment, profile } from './application.ts';
 import { Refund } from './orders.ts';
 
-export interface Payment {
+interface Payment {
   readonly amount: number;
   /**
    * How the receiver reacts. Before version 3 it throws for `flaky` and refuses `early`. It always refuses `invalid`.

@@ -1,19 +1,18 @@
 // A cluster of two nodes on this machine, one running a release and one the current code. Each has a gateway and a room, and clients of either version
 // connect to either node.
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { pathToFileURL } from 'node:url';
 import type { ClientOptions } from '@actor/client';
 import { type ActorRef, FeedSource, type Logger } from '@actor/core';
 import { onTestFinished, vi } from 'vitest';
 import { WebSocket } from 'ws';
 import { z } from 'zod';
 import * as current from '../gateway.mjs';
-import { released } from '../programs.mjs';
+import { importBundle } from '../programs.mjs';
 
 export type Version = 'released' | 'current';
 type Packages = typeof current;
@@ -106,9 +105,11 @@ export type GatewayCluster = Awaited<ReturnType<typeof startCluster>>;
 
 export async function startCluster(release: string) {
   const folder = mkdtempSync(join(tmpdir(), 'released-gateway-'));
-  const file = join(folder, 'gateway.mjs');
-  writeFileSync(file, released(release, 'gateway.mjs.br'));
-  const first = await startNode((await import(pathToFileURL(file).href)) as Packages, 'released', []);
+  const first = await startNode(
+    (await importBundle(release, 'gateway.mjs', folder)) as Packages,
+    'released',
+    [],
+  );
   const nodes = { released: first, current: await startNode(current, 'current', [first.cluster.address]) };
   const all = Object.values(nodes);
   for (const { cluster, rooms, Room } of all) {

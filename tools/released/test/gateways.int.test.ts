@@ -156,14 +156,22 @@ describe.for(releases().filter((release) => !releasesWithoutGateway.includes(rel
       });
     });
 
-    test('recheck() rejects if a gateway runs an older release, and end() still succeeds', async () => {
-      const user = newUser();
-      await expect(testCluster.nodes.current.web.recheck(user)).rejects.toMatchObject({
-        code: 'ACTOR_UNKNOWN_MESSAGE',
-        message: expect.stringContaining('older release'),
-      });
-      await testCluster.nodes.current.web.end(user);
+    const hasRecheck = release !== '7561df54';
+    test.runIf(hasRecheck).for(versions)('recheck() succeeds on the %s node', async (node) => {
+      await expect(testCluster.nodes[node].web.recheck(newUser())).resolves.toBeUndefined();
     });
+
+    test.skipIf(hasRecheck)(
+      'recheck() rejects if a gateway runs an older release, and end() still succeeds',
+      async () => {
+        const user = newUser();
+        await expect(testCluster.nodes.current.web.recheck(user)).rejects.toMatchObject({
+          code: 'ACTOR_UNKNOWN_MESSAGE',
+          message: expect.stringContaining('older release'),
+        });
+        await testCluster.nodes.current.web.end(user);
+      },
+    );
 
     test.for(versions)(
       "an actor without a schema on the %s node gets the schema's output",

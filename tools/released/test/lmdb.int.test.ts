@@ -7,7 +7,11 @@ import { type StateStore, systemFiles, systemRuntime } from '@actor/core';
 import { realTime, stateIndexSuite, stateQueueSuite } from '@actor/core/testkit';
 import { lmdbStateStore } from '@actor/storage-lmdb';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { releasedLmdbStore } from '../programs.mjs';
+import { releasedLmdbStore, releases } from '../programs.mjs';
+
+const releasesWithoutIndex = ['e5a0424', '7e99e9b5'];
+const releasesWithIndex = releases().filter((release) => !releasesWithoutIndex.includes(release));
+const releasesWithQueue = releasesWithIndex.filter((release) => release !== '7561df54');
 
 const context = { runtime: systemRuntime(), files: systemFiles(), clusterName: 'test' };
 const openCurrent = (dir: string) => lmdbStateStore({ dir })(context);
@@ -33,7 +37,7 @@ async function save(
   await store.save(key, value, fenceAt(fence.version + 1), options);
 }
 
-describe.each(['e5a0424', '7e99e9b5'])('the LMDB state file of release %s, which has no index', (release) => {
+describe.each(releasesWithoutIndex)('the LMDB state file of release %s, which has no index', (release) => {
   const root = mkdtempSync(join(tmpdir(), 'lmdb-states-'));
   const newDir = (): string => mkdtempSync(join(root, 'states-'));
   let openReleased: (dir: string) => StateStore;
@@ -99,35 +103,36 @@ describe.each(['e5a0424', '7e99e9b5'])('the LMDB state file of release %s, which
   });
 });
 
-test('release 7561df54 reads the states and index rows that the current store adds to its file', async ({
-  onTestFinished,
-}) => {
-  const root = mkdtempSync(join(tmpdir(), 'lmdb-states-'));
-  onTestFinished(() => rmSync(root, { recursive: true }));
-  const openReleased: typeof openCurrent = await releasedLmdbStore('7561df54', root);
-  const dir = join(root, 'states');
-  await withStore(openReleased(dir), (store) => save(store, 'k/1', Buffer.of(1), { row }));
-  await withStore(openCurrent(dir), async (store) => {
-    await save(store, 'k/2', Buffer.of(2), { row: { ...row, places: { by: Buffer.of(2) } } });
-    // This call also writes the marker that says all keys are indexed.
-    expect(await store.index.countUnnamed?.()).toBe(0);
-  });
-  await withStore(openReleased(dir), async (store) => {
-    expect([...((await store.load('k/2', 1)).value ?? [])]).toEqual([2]);
-    const range = {
-      kind: 'k',
-      list: 'by',
-      fields: ['at'],
-      behindMax: 9,
-      from: Buffer.of(),
-      before: Buffer.of(255),
-    };
-    expect(await store.index.find(range, { limit: 9 })).toMatchObject({
-      hits: [{ key: 'k/1' }, { key: 'k/2' }],
-      behind: [],
+test.for(releasesWithIndex)(
+  'release %s reads the states and index rows that the current store adds to its file',
+  async (release, { onTestFinished }) => {
+    const root = mkdtempSync(join(tmpdir(), 'lmdb-states-'));
+    onTestFinished(() => rmSync(root, { recursive: true }));
+    const openReleased: typeof openCurrent = await releasedLmdbStore(release, root);
+    const dir = join(root, 'states');
+    await withStore(openReleased(dir), (store) => save(store, 'k/1', Buffer.of(1), { row }));
+    await withStore(openCurrent(dir), async (store) => {
+      await save(store, 'k/2', Buffer.of(2), { row: { ...row, places: { by: Buffer.of(2) } } });
+      // This call also writes the marker that says all keys are indexed.
+      expect(await store.index.countUnnamed?.()).toBe(0);
     });
-  });
-});
+    await withStore(openReleased(dir), async (store) => {
+      expect([...((await store.load('k/2', 1)).value ?? [])]).toEqual([2]);
+      const range = {
+        kind: 'k',
+        list: 'by',
+        fields: ['at'],
+        behindMax: 9,
+        from: Buffer.of(),
+        before: Buffer.of(255),
+      };
+      expect(await store.index.find(range, { limit: 9 })).toMatchObject({
+        hits: [{ key: 'k/1' }, { key: 'k/2' }],
+        behind: [],
+      });
+    });
+  },
+);
 
 describe('release 7561df54, which has no queue and no items', () => {
   const root = mkdtempSync(join(tmpdir(), 'lmdb-states-'));
@@ -200,3 +205,28 @@ describe('release 7561df54, which has no queue and no items', () => {
     await expectRefusal(dir);
   });
 });
+
+test.for(releasesWithQueue)(
+  'release %s and the current store read each other’s messages and items',
+  async (release, { onTestFinished }) => {
+    const root = mkdtempSync(join(tmpdir(), 'lmdb-states-'));
+    onTestFinished(() => rmSync(root, { recursive: true }));
+    const openReleased: typeof openCurrent = await releasedLmdbStore(release, root);
+    const written: number[] = [];
+    for (const open of [openReleased, openCurrent, openReleased])
+      await withStore(open(join(root, 'states')), async (store) => {
+        const number = written.length + 1;
+        written.push(number);
+        const bytes = Buffer.of(number);
+        const send = [{ id: `m${number}`, receiver: 'k/2', sender: 'k/1', sentMs: 5, content: bytes }];
+        await save(store, 'k/1', bytes, {
+          changes: { send, consume: [], items: [{ name: bytes, value: bytes }] },
+        });
+        const limits = { limit: 9, maxBytes: 1_000 };
+        const messages = await store.queue.read('k/2', limits);
+        const { items } = await store.items.range({ from: Buffer.of(0), to: Buffer.of(255) }, limits);
+        expect(messages.map(({ content }) => content[0])).toEqual(written);
+        expect(items.map(({ value }) => value[0])).toEqual(written);
+      });
+  },
+);

@@ -25,6 +25,7 @@ function withErrorLog(program: string, path: string): string {
 describe.each(releases())('the replicated states of release %s', { timeout: 180_000 }, (release) => {
   const releasedProgram = join(folder, `${release}.mjs`);
   const hasIndex = !['e5a0424', '7e99e9b5'].includes(release);
+  const hasQueue = hasIndex && release !== '7561df54';
   let world: EntityWorld;
   beforeAll(async () => {
     writeFileSync(releasedProgram, released(release, 'node.mjs.br'));
@@ -83,40 +84,46 @@ describe.each(releases())('the replicated states of release %s', { timeout: 180_
     await rollingRestart(present);
     if (hasIndex) expect(await ask(0, 'keys', '')).toHaveLength(keys.length);
     else expect(await world.ask(0, 'keys')).toMatchObject({ code: 'ACTOR_CONFIG_INVALID' });
-    expect(await ask(0, 'is-queue-enabled', '')).toBe(false);
+    expect(await ask(0, 'is-queue-enabled', '')).toBe(hasQueue);
+    if (hasQueue) await ask(0, 'send', '', 'before-snapshot');
     await put('second');
     await writeUntilSnapshot();
     await ask(0, 'put', 'one', 'third');
+    if (hasQueue) await ask(0, 'send', '', 'after-snapshot');
     await rollingRestart(releasedProgram);
     expect(await values(1)).toEqual(['third', 'second', 'second']);
+    if (hasQueue) expect(await ask(1, 'queued', '')).toEqual(['before-snapshot', 'after-snapshot']);
   });
 
-  test.runIf(hasIndex)('upgrade() enables the queue only once no member runs the release', async () => {
-    const upgradeNode = async (node: number): Promise<void> => {
-      await world.stop(node);
-      await world.start(node, '1.0.0', present);
-      await ask(node, 'get', 'one');
-    };
-    for (const node of [0, 1]) await upgradeNode(node);
-    expect((await world.ask(0, 'upgrade')).value).toMatchObject({ blockedBy: ['node-2'] });
-    expect(await world.ask(0, 'send', '', 'early')).toMatchObject({ code: 'ACTOR_PROTOCOL_MISMATCH' });
-    await put('mixed');
-    expect(await values(2)).toEqual(keys.map(() => 'mixed'));
-    await upgradeNode(2);
-    expect(await ask(2, 'is-queue-enabled', '')).toBe(false);
-    expect((await world.ask(0, 'upgrade')).value).toEqual({ stores: expect.any(Array), unnamed: 0 });
-    await ask(0, 'send', '', 'first');
-    const reason = /the node has failed: .*version 6 of its shard table, and this node knows 4/;
-    await world.stop(2);
-    await expectReleasedNodeToFail(2, reason);
-    await world.start(2, '1.0.0', present);
-    await writeUntilSnapshot();
-    await ask(0, 'send', '', 'second');
-    await world.stop(2);
-    await expectReleasedNodeToFail(2, reason);
-    await world.start(2, '1.0.0', present);
-    expect(await ask(2, 'queued', '')).toEqual(['first', 'second']);
-  });
+  test.runIf(hasIndex && !hasQueue)(
+    'upgrade() enables the queue only once no member runs the release',
+    async () => {
+      const upgradeNode = async (node: number): Promise<void> => {
+        await world.stop(node);
+        await world.start(node, '1.0.0', present);
+        await ask(node, 'get', 'one');
+      };
+      for (const node of [0, 1]) await upgradeNode(node);
+      expect((await world.ask(0, 'upgrade')).value).toMatchObject({ blockedBy: ['node-2'] });
+      expect(await world.ask(0, 'send', '', 'early')).toMatchObject({ code: 'ACTOR_PROTOCOL_MISMATCH' });
+      await put('mixed');
+      expect(await values(2)).toEqual(keys.map(() => 'mixed'));
+      await upgradeNode(2);
+      expect(await ask(2, 'is-queue-enabled', '')).toBe(false);
+      expect((await world.ask(0, 'upgrade')).value).toEqual({ stores: expect.any(Array), unnamed: 0 });
+      await ask(0, 'send', '', 'first');
+      const reason = /the node has failed: .*version 6 of its shard table, and this node knows 4/;
+      await world.stop(2);
+      await expectReleasedNodeToFail(2, reason);
+      await world.start(2, '1.0.0', present);
+      await writeUntilSnapshot();
+      await ask(0, 'send', '', 'second');
+      await world.stop(2);
+      await expectReleasedNodeToFail(2, reason);
+      await world.start(2, '1.0.0', present);
+      expect(await ask(2, 'queued', '')).toEqual(['first', 'second']);
+    },
+  );
 
   // The remaining tests are about the upgrade that adds the index.
   if (hasIndex) return;

@@ -1,0 +1,136 @@
+// Tests one application on a node of a release and a current node in the same cluster. `releasedPackages` supplies the release.
+// @module-tag long
+
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Undelivered } from '@actor/core';
+import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { hasPostgres, PostgresServer } from '../../../packages/postgres/test/server.int.ts';
+import * as current from '../packages.mjs';
+import { releasedPackages, releasesWith } from '../programs.mjs';
+
+type Packages = typeof current;
+
+const root = mkdtempSync(join(tmpdir(), 'released-packages-'));
+afterAll(() => rmSync(root, { recursive: true }));
+
+/** Each node builds the application from its own packages, as it does in a rolling deploy. */
+function walletEntity(
+  { core: { ask, collection, entity, message, protocol, refuse, tell } }: Packages,
+  nodeName: string,
+) {
+  const Wallet = protocol('wallet', {
+    pay: tell<{ to: string; amount: number }>(),
+    credit: tell<number, { tooLarge: void }>(),
+    bounced: tell<Undelivered<number, { tooLarge: void }>>(),
+    creditLater: ask<number, void>(),
+    read: ask<void, { balance: number; log: string[] }>(),
+    owner: ask<void, string>(),
+  });
+  const Log = collection<string>('log');
+  return entity(Wallet, {
+    state: () => ({ balance: 0 }),
+    apply: (state, amount: number) => void (state.balance += amount),
+    on: {
+      async pay(ctx, { to, amount }) {
+        ctx.outbox(Wallet, to).tell.credit(amount, { onFailure: 'bounced' });
+        ctx.collection(Log).append(`paid ${amount}`);
+        await ctx.record(-amount);
+      },
+      async credit(ctx, amount) {
+        if (amount > 100) throw refuse(Wallet, 'tooLarge');
+        await ctx.record(amount);
+      },
+      async bounced(ctx, { payload, failure }) {
+        ctx.collection(Log).append(`${failure.reason} ${payload}`);
+        await ctx.record(payload);
+      },
+      creditLater: (ctx, amount) =>
+        ctx.save({ remind: { name: 'credit', time: { afterMs: 100 }, message: message('credit', amount) } }),
+      read: async (ctx) => ({
+        balance: ctx.state.balance,
+        log: (await ctx.collection(Log).range()).items.map(({ value }) => value),
+      }),
+      owner: () => nodeName,
+    },
+  });
+}
+
+async function startNode(
+  packages: Packages,
+  nodeName: string,
+  connectionString?: string,
+  joinAddress?: string,
+) {
+  const db = connectionString === undefined ? undefined : packages.postgres.postgres({ connectionString });
+  const cluster = new packages.cluster.ClusterManager({
+    clusterName: 'bank',
+    nodeName,
+    host: '127.0.0.1',
+    port: 0,
+    joinAddresses: joinAddress === undefined ? [] : [joinAddress],
+    transport: packages.transportTcp.tcp({ insecure: true }),
+    consensus:
+      db?.consensus ??
+      packages.raft.raft({ storage: packages.raft.fileStorage({ dir: mkdtempSync(join(root, 'log-')) }) }),
+    ...(db && { discovery: db.discovery }),
+    logger: packages.core.silentLogger,
+  });
+  onTestFinished(() => cluster.stop({ deadlineMs: 2_000 }));
+  await cluster.start();
+  const store = db?.state ?? packages.cluster.replicatedState();
+  return { cluster, host: () => cluster.entities(walletEntity(packages, nodeName), { store, shards: 6 }) };
+}
+
+async function startPostgres(): Promise<string> {
+  const server = new PostgresServer();
+  onTestFinished(() => server.remove());
+  await server.start();
+  return server.connectionString;
+}
+
+describe.each(releasesWith('packages.mjs.br'))('a node of release %s and a current node', (release) => {
+  test.for(['Raft', 'PostgreSQL'])(
+    'exchange outbox messages on %s, and the current node takes over states, items and deduplication keys',
+    async (backend, { skip }) => {
+      skip(backend === 'PostgreSQL' && !hasPostgres);
+      const connectionString = backend === 'PostgreSQL' ? await startPostgres() : undefined;
+      const old = await startNode(await releasedPackages(release, root), 'old', connectionString);
+      const fresh = await startNode(current, 'new', connectionString, old.cluster.address);
+      // Raft needs three voters to survive the loss of one.
+      if (backend === 'Raft') (await startNode(current, 'third', undefined, old.cluster.address)).host();
+      old.host();
+      const wallets = fresh.host();
+      const waitFor = <T>(check: () => Promise<T>) => vi.waitFor(check, { timeout: 40_000, interval: 50 });
+      const ids = await waitFor(async () => {
+        const candidates = Array.from({ length: 24 }, (_, index) => `wallet-${index}`);
+        const owners = await Promise.all(candidates.map((id) => wallets.get(id).ask.owner()));
+        return ['old', 'new'].map((name) => candidates[owners.indexOf(name)] ?? expect.unreachable());
+      });
+      const pay = async (): Promise<void> => {
+        for (const [index, id] of ids.entries())
+          for (const amount of [index + 1, 500])
+            await current.core
+              .reliable(wallets.get(id))
+              .tell.pay({ to: ids[1 - index] ?? '', amount }, { key: `pay-${amount}` });
+      };
+      const read = () => Promise.all(ids.map((id) => wallets.get(id).ask.read()));
+      const expected = [
+        { balance: 11, log: ['paid 1', 'paid 500', 'refused 500'] },
+        { balance: 9, log: ['paid 2', 'paid 500', 'refused 500'] },
+      ];
+
+      await pay();
+      for (const id of ids) await wallets.get(id).ask.creditLater(10);
+      await waitFor(async () => expect(await read()).toEqual(expected));
+      if (backend === 'Raft')
+        await waitFor(async () =>
+          expect(fresh.cluster.inspect().groups.map(({ voters }) => voters.length)).toEqual([3, 3]),
+        );
+      await old.cluster.stop();
+      await pay();
+      expect(await read()).toEqual(expected);
+    },
+  );
+});
