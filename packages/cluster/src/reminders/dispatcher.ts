@@ -109,13 +109,16 @@ export class Dispatcher {
       : this.#deliverReminder(alarm);
   }
 
-  /** Sends the reminder until it reaches its entity. */
+  /** Sends the occurrence that is due until it reaches its entity. */
   async #deliverReminder(alarm: Alarm): Promise<void> {
     const { runtime, stores } = this.#options;
+    const due = stores.findReminder(alarm);
+    if (due === undefined) return;
     for (;;) {
       const done = await this.#acquirePermit(alarm);
       const reminder = this.#findDeliverableReminder(alarm);
-      if (reminder === undefined) return done();
+      // The entity's own write or another owner may have completed the occurrence. The next one is not due yet.
+      if (reminder === undefined || occurrenceKeyOf(reminder) !== occurrenceKeyOf(due)) return done();
       const releasePermit = this.#releasePermitAfterTimeout(alarm, done);
       const failure = await this.#deliver(alarm, reminder);
       const isMissed = failure !== undefined && isUndelivered(failure);

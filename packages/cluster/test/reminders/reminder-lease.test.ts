@@ -7,7 +7,7 @@ import { Reminders } from '../../src/reminders/reminders.ts';
 import { ownedShards } from '../shards/owned-shards.ts';
 import { openGate } from '../open-gate.ts';
 
-test('a queued reminder delivery is aborted while its node has no lease, and is sent again afterwards', async () => {
+function setUp() {
   const simulation = new Simulation({ seed: 1 });
   const table = new Map();
   const kept = {
@@ -33,12 +33,34 @@ test('a queued reminder delivery is aborted while its node has no lease, and is 
     open: async () => new ReminderList(kept),
     send: (_, __, delivery) => void sent.push(delivery),
   });
-  await simulation.settle(
-    reminders.forEntity({ id: '7', shard: shards.acquire(0, 1) }).set('a', { afterMs: 1 }, message('ring')),
-  );
+  const entity = reminders.forEntity({ id: '7', shard: shards.acquire(0, 1) });
+  return { simulation, table, ownership, sent, reminders, entity };
+}
+
+test('a queued reminder delivery is aborted while its node has no lease, and is sent again afterwards', async () => {
+  const { simulation, ownership, sent, reminders, entity } = setUp();
+  await simulation.settle(entity.set('a', { afterMs: 1 }, message('ring')));
   await simulation.advance(100);
   for (ownership.isHeld of [false, true]) reminders.handleOwnerChange(0);
   await simulation.advance(6_000);
   expect(sent.map(({ closed }) => closed)).toEqual([true, false]);
+  reminders.stop();
+});
+
+test('the retry of an aborted delivery does not send the next occurrence early', async () => {
+  const { simulation, table, ownership, sent, reminders, entity } = setUp();
+  await simulation.settle(entity.set('a', { cron: '* * * * *' }, message('ring')));
+  while (sent.length === 0) await simulation.advance(1_000);
+  ownership.isHeld = false;
+  reminders.handleOwnerChange(0);
+  // Meanwhile, another owner handles the occurrence.
+  const { course, ...reminder } = table.get('7').get('a');
+  table.get('7').set('a', { ...reminder, course: { dueMs: course.dueMs + 60_000, lastMs: course.dueMs } });
+  ownership.isHeld = true;
+  reminders.handleOwnerChange(0);
+  await simulation.advance(50_000);
+  expect(sent).toHaveLength(1);
+  await simulation.advance(11_000);
+  expect(sent).toHaveLength(2);
   reminders.stop();
 });
