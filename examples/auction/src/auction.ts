@@ -1,11 +1,11 @@
-// The auction entity. It rejects bids that are too low or too late, closes on a timer, and streams each bid
+// The auction entity. It rejects bids that are too low or too late, closes with a reminder, and streams each bid
 // to its watchers.
 
 import {
   type ActorRef,
-  entity,
-  type EntityContext,
+  durable,
   FeedSource,
+  message,
   protocol,
   refuse,
   reliable,
@@ -29,6 +29,8 @@ export interface Bid {
 export const Auction = protocol('auction', {
   open: tell<{ lowest: number; forMs: number }, { alreadyOpened: void }>(),
   bid: tell<{ bidder: string; amount: number }, { tooLow: { atLeast: number }; closed: void }>(),
+  /** The auction's reminder sends this message when the time is up. */
+  close: tell(),
   /**
    * Streams the bids, starting at sequence number `from`. The stream ends when the auction closes, so the
    * last bid is the winner.
@@ -37,45 +39,39 @@ export const Auction = protocol('auction', {
 });
 
 interface State {
-  readonly terms?: Terms;
-  readonly bids: readonly Bid[];
-  readonly isOver: boolean;
-}
-
-interface Local {
-  /** Notifies the `watch` streams of state changes. */
-  readonly changes: FeedSource<void>;
+  terms?: Terms;
+  bids: Bid[];
+  isOver: boolean;
 }
 
 interface Options {
   readonly catalogue: ActorRef<typeof Catalogue>;
 }
 
-export const auction = entity(Auction, {
+export const auction = durable(Auction, {
   state: (_: Options): State => ({ bids: [], isOver: false }),
-  local: (): Local => ({ changes: new FeedSource() }),
-  apply(state, event: Terms | Bid) {
-    return 'bidder' in event ? { ...state, bids: [...state.bids, event] } : { ...state, terms: event };
-  },
-  onStart(ctx) {
-    // Timers are not persisted, so set the closing timer again whenever the auction is activated.
-    if (ctx.state.terms !== undefined) ctx.work(scheduleAndList(ctx, ctx.state.terms));
-  },
+  local: () => ({ changes: new FeedSource<void>() }), // wakes the `watch` streams
   on: {
     async open(ctx, { lowest, forMs }) {
       if (ctx.state.terms !== undefined) throw refuse(Auction, 'alreadyOpened');
-      const terms = { lowest, endsAtMs: ctx.now() + forMs };
-      await ctx.record(terms);
-      await scheduleAndList(ctx, terms);
+      const endsAtMs = ctx.now() + forMs;
+      ctx.state.terms = { lowest, endsAtMs };
+      ctx.remind('close', { afterMs: forMs }, message('close'));
+      // This call is not rolled back. That does no harm, because a retry replaces the entry, and entries expire.
+      await reliable(ctx.args.catalogue).tell.add({ id: ctx.entityId, endsAtMs });
     },
-    async bid(ctx, { bidder, amount }) {
+    bid(ctx, { bidder, amount }) {
       const { terms, bids, isOver } = ctx.state;
       if (terms === undefined || isOver || ctx.now() >= terms.endsAtMs) throw refuse(Auction, 'closed');
       const best = bids.at(-1);
       const atLeast = best === undefined ? terms.lowest : best.amount + 1;
       if (amount < atLeast) throw refuse(Auction, 'tooLow', { atLeast });
-      await ctx.record({ number: bids.length, bidder, amount });
-      ctx.local.changes.publish();
+      bids.push({ number: bids.length, bidder, amount });
+      ctx.afterCommit(() => ctx.local.changes.publish());
+    },
+    close(ctx) {
+      ctx.state.isOver = true;
+      ctx.afterCommit(() => ctx.local.changes.publish());
     },
     async *watch(ctx, { from }) {
       const changes = ctx.local.changes.open({ signal: ctx.signal });
@@ -89,14 +85,3 @@ export const auction = entity(Auction, {
     },
   },
 });
-
-type Context = EntityContext<(typeof Auction)['messages'], State, Options, Local>;
-
-/** Sets the timer that closes the auction, and adds the auction to the catalogue. */
-async function scheduleAndList(ctx: Context, { endsAtMs }: Terms): Promise<void> {
-  ctx.after(Math.max(0, endsAtMs - ctx.now()), () => {
-    ctx.state = { ...ctx.state, isOver: true };
-    ctx.local.changes.publish();
-  });
-  await reliable(ctx.args.catalogue).tell.add({ id: ctx.entityId, endsAtMs });
-}

@@ -15,9 +15,7 @@ export interface House {
 export function openHouse(cluster: ClusterManager): House {
   const store = replicatedState();
   const catalogue = cluster.singleton(list, { name: 'house', store });
-  // With `remember`, an auction restarts on another node after a failure without waiting for a message, so it
-  // closes on time.
-  const auctions = cluster.entities(auction, { store, remember: true, args: () => ({ catalogue }) });
+  const auctions = cluster.entities(auction, { store, args: () => ({ catalogue }) });
   return { auctions, catalogue };
 }
 

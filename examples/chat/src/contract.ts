@@ -26,6 +26,9 @@ export type Post = z.infer<typeof post>;
 export const Room = protocol('room', {
   post: tell(post, refusals<{ botIsBusy: void }>()),
   stop: tell(z.object({ id: count })),
+  /** The bot sends these two messages while it answers. The gateway does not expose them. */
+  extendAnswer: ask(z.object({ id: count, text: z.string() }), z.void()),
+  endAnswer: ask(line.pick({ id: true, status: true }), z.void()),
   /** The most recent lines, including the answers that the bot is still writing. */
   recent: view(undefined, z.array(line)),
   /** Returns the page of lines that precedes an id, oldest first. */
@@ -45,6 +48,4 @@ export const Reader = protocol('reader', {
   read: tell(z.object({ room: z.enum(roomNames), id: count })),
   /** The id of the last line that this user has read in each room, on any device. */
   marks: view(undefined, marks),
-  /** Deletes the entity. Only its own reminder sends this message; the gateway does not expose it. */
-  forget: tell(),
 });

@@ -62,7 +62,7 @@ async function startSingleNode(word = ' la', storedLines: Line[] = []) {
     const ids = (await history(before)).map(({ id }) => id);
     return ids.length === 0 ? [] : [...(await allIds(ids[0])), ...ids];
   };
-  return { simulation, lobby, post, history, allIds, calls };
+  return { simulation, cluster, lobby, post, history, allIds, calls };
 }
 
 const idsUpTo = (last: number): number[] => Array.from({ length: last }, (_, index) => index + 1);
@@ -124,6 +124,14 @@ test(
     await post('@bot sing');
   },
 );
+
+test('an answer that is being written does not delay a graceful shutdown', async () => {
+  const { simulation, cluster, post, calls } = await startSingleNode();
+  await post('@bot sing');
+  await simulation.advance(550);
+  await simulation.settle(cluster.stop(), { withinMs: 1_000 });
+  expect(calls.map(({ aborted }) => aborted)).toEqual([true]);
+});
 
 test('a model error marks the answer as failed and keeps the words written so far', async () => {
   const { simulation, post, history } = await startSingleNode();

@@ -1,6 +1,6 @@
 // The order entity. An order expires if its checkout doesn't start in time.
 
-import { entity, message } from '@actor/core';
+import { durable, message } from '@actor/core';
 import { Checkout, Order } from './protocols.ts';
 
 interface OrderState {
@@ -20,34 +20,28 @@ export const orderIndex = {
 } as const;
 export type OrderFields = ReturnType<typeof orderIndex.fields>;
 
-export const order = entity(Order, {
+export const order = durable(Order, {
   state: (): OrderState => ({ status: 'empty', customer: '', cents: 0, placedMs: 0 }),
   on: {
-    async place(ctx, { customer, cents, payWithinMs }) {
+    place(ctx, { customer, cents, payWithinMs }) {
       if (ctx.state.status !== 'empty') return;
       ctx.state = { status: 'placed', customer, cents, placedMs: ctx.now() };
-      // Save the order and its deadline in one write, so that an order never exists without a deadline.
-      await ctx.save({
-        remind: { name: 'payment', time: { afterMs: payWithinMs }, message: message('expire') },
-      });
+      ctx.remind('payment', { afterMs: payWithinMs }, message('expire'));
     },
-    async checkOut(ctx) {
+    checkOut(ctx) {
       if (ctx.state.status !== 'placed') return;
       ctx.state.status = 'accepted';
+      ctx.forget('payment');
+      // The handler is one transaction, so a crash can't leave an accepted order without a checkout.
       ctx.outbox(Checkout, ctx.entityId).start({ cents: ctx.state.cents });
-      // One write accepts the order, removes its deadline and queues the start of its checkout. A crash therefore
-      // can't leave an accepted order without a checkout.
-      await ctx.save({ remind: { name: 'payment', time: null } });
     },
-    async close(ctx, status) {
-      if (ctx.state.status !== 'accepted') return;
-      ctx.state.status = status;
-      await ctx.save();
+    close(ctx, status) {
+      if (ctx.state.status === 'accepted') ctx.state.status = status;
     },
-    async expire(ctx) {
+    expire(ctx) {
       if (ctx.state.status !== 'placed') return;
       ctx.state.status = 'expired';
-      await ctx.save({ deleteAfterMs: expiredRetentionMs });
+      ctx.deleteAfter(expiredRetentionMs);
     },
   },
 });

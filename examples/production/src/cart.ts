@@ -1,15 +1,15 @@
 // A shopping cart entity that persists each added item before it replies.
 
-import { ask, entity, protocol } from '@actor/core';
+import { ask, durable, protocol } from '@actor/core';
 
 export const Cart = protocol('cart', { add: ask<string, number>(), items: ask<void, readonly string[]>() });
 
-export const cart = entity(Cart, {
+export const cart = durable(Cart, {
   state: () => ({ items: [] as string[] }),
   apply: (state, item: string) => void state.items.push(item),
   on: {
-    async add(ctx, item) {
-      await ctx.record(item);
+    add(ctx, item) {
+      ctx.record(item);
       return ctx.state.items.length;
     },
     items: (ctx) => ctx.state.items,

@@ -1,22 +1,22 @@
 // A room's history: a collection that can grow far beyond the size limit of a state, and is read in pages. Each line
 // starts in the room's state, and moves here once it is old and complete.
 
-import { collection, type HandlerContext } from '@actor/core';
+import { collection, type DurableContext } from '@actor/core';
 import type { Line, Room } from '../contract.ts';
 import { pageLines } from '../rules.ts';
 
 const History = collection<Line>('history');
 
 type Context = Pick<
-  HandlerContext<(typeof Room)['messages'], readonly Line[], unknown>,
+  DurableContext<(typeof Room)['messages'], readonly Line[], unknown>,
   'state' | 'collection'
 >;
 
 /** Keys are ordered as strings, so the id is padded. */
 const keyOf = (id: number): string => String(id).padStart(16, '0');
 
-/** Adds the state's old lines to the room's next write, and returns their number. */
-export function stageOldLines(ctx: Context): number {
+/** Copies the state's old lines to the history, and returns their number. */
+export function archiveOldLines(ctx: Context): number {
   // An unfinished answer stays in the state, and so does its question, which is needed to resume it.
   const answerAt = ctx.state.findIndex(({ status }) => status === 'writing');
   const old = ctx.state.slice(0, -pageLines).slice(0, answerAt < 0 ? undefined : answerAt - 1);

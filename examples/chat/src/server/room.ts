@@ -1,9 +1,9 @@
 // The room entity. Its views show only what the store has acknowledged, so displayed text survives a node failure.
 
-import { actor, type HandlerContext, refuse } from '@actor/core';
+import { durable, type DurableContext, refuse } from '@actor/core';
 import { type Line, Room } from '../contract.ts';
 import { bot, mentionsBot } from '../rules.ts';
-import { readPageBefore, stageOldLines } from './history.ts';
+import { archiveOldLines, readPageBefore } from './history.ts';
 import type { Model } from './model.ts';
 import { applyEvent, lastIdOf, type RoomEvent } from './transcript.ts';
 
@@ -19,9 +19,15 @@ interface Options {
 
 /** `calls` holds the model calls in flight, by line id. */
 const local = () => ({ node: '', calls: new Map<number, AbortController>() });
-type Context = HandlerContext<(typeof Room)['messages'], readonly Line[], Options, ReturnType<typeof local>>;
+type Context = DurableContext<
+  (typeof Room)['messages'],
+  readonly Line[],
+  Options,
+  ReturnType<typeof local>,
+  RoomEvent
+>;
 
-export const room = actor(Room, {
+export const room = durable(Room, {
   state: (_: Options): readonly Line[] => [],
   local,
   apply: applyEvent,
@@ -33,49 +39,59 @@ export const room = actor(Room, {
   onStart(ctx) {
     ctx.local.node = ctx.args.node;
     // Resume the answers that were interrupted when the room's previous node was killed or replaced.
-    for (const line of ctx.state) if (line.status === 'writing') ctx.work(writeAnswer(ctx, line));
+    for (const answer of openAnswers(ctx.state)) ctx.afterCommit(() => writeAnswer(ctx, answer));
   },
   on: {
-    async post(ctx, { key, text }) {
+    post(ctx, { key, text }) {
       const id = lastIdOf(ctx.state) + 1;
       const atMs = ctx.now();
-      const line: Line = { id, key, by: ctx.headers?.['subject'] ?? '', atMs, text, status: 'done' };
-      const answer: Line = { id: id + 1, by: bot, atMs, text: '', status: 'writing' };
-      const isQuestion = mentionsBot(text);
-      if (isQuestion && ctx.local.calls.size >= answersMax) throw refuse(Room, 'botIsBusy');
-      // This is one write, so a crash can't leave a question without an answer, or lose an old line.
-      const lines = isQuestion ? [line, answer] : [line];
-      await ctx.record({ kind: 'posted', lines, archived: stageOldLines(ctx) } satisfies RoomEvent);
-      if (isQuestion) ctx.work(writeAnswer(ctx, answer));
-      for (const old of ctx.state.slice(0, -linesAfterAnswerMax)) await endAnswer(ctx, old.id, 'stopped');
+      const lines: Line[] = [{ id, key, by: ctx.headers?.['subject'] ?? '', atMs, text, status: 'done' }];
+      if (mentionsBot(text)) {
+        if (openAnswers(ctx.state).length >= answersMax) throw refuse(Room, 'botIsBusy');
+        const answer: Line = { id: id + 1, by: bot, atMs, text: '', status: 'writing' };
+        lines.push(answer);
+        ctx.afterCommit(() => writeAnswer(ctx, answer));
+      }
+      ctx.record({ kind: 'posted', lines, archived: archiveOldLines(ctx) });
+      for (const old of openAnswers(ctx.state.slice(0, -linesAfterAnswerMax)))
+        endAnswer(ctx, old.id, 'stopped');
     },
+    extendAnswer: (ctx, { id, text }) => ctx.record({ kind: 'wrote', id, text }),
+    endAnswer: (ctx, { id, status }) => endAnswer(ctx, id, status),
     stop: (ctx, { id }) => endAnswer(ctx, id, 'stopped'),
-    history: (ctx, { before }) => readPageBefore(ctx, before),
+    history: async (ctx, { before }) => readPageBefore(ctx, before),
   },
 });
 
-/** Records the rest of an answer. It runs in the background, so the room handles posts and `stop` meanwhile. */
+const openAnswers = (lines: readonly Line[]) => lines.filter(({ status }) => status === 'writing');
+
+/** Sends the room the rest of an answer. It runs in the background, so the room handles posts and `stop` meanwhile. */
 async function writeAnswer(ctx: Context, { id, text: written }: Line): Promise<void> {
   const call = new AbortController();
   ctx.local.calls.set(id, call);
+  // A room that is moving handles no more messages. Its answer stays unfinished, and the next node resumes it.
   const signal = AbortSignal.any([call.signal, ctx.stopping]);
   const question = ctx.state.find((line) => line.id === id - 1)?.text ?? '';
   let [length, status]: [number, Line['status']] = [written.length, 'done'];
   try {
     for await (const text of ctx.args.model({ question, written, signal })) {
       if ((length += text.length) > answerMaxLength) status = 'stopped';
-      if (signal.aborted || status === 'stopped') break;
-      await ctx.record({ kind: 'wrote', id, text } satisfies RoomEvent);
+      if (status === 'stopped') break;
+      await ctx.self.ask.extendAnswer({ id, text }, { signal });
     }
   } catch (error) {
-    if (!signal.aborted) ctx.log.warn({ err: error }, 'the answer failed');
+    if (signal.aborted) return;
+    ctx.log.warn({ err: error }, 'the answer failed');
     status = 'failed';
   }
-  // If the room is moving, the answer stays unfinished, and the next node resumes it.
-  if (!signal.aborted) await endAnswer(ctx, id, status);
+  await ctx.self.ask.endAnswer({ id, status }, { signal: ctx.stopping });
 }
 
-async function endAnswer(ctx: Context, id: number, status: Line['status']): Promise<void> {
-  ctx.local.calls.get(id)?.abort();
-  if (ctx.local.calls.delete(id)) await ctx.record({ kind: 'ended', id, status } satisfies RoomEvent);
+function endAnswer(ctx: Context, id: number, status: Line['status']): void {
+  if (!openAnswers(ctx.state).some((answer) => answer.id === id)) return;
+  ctx.record({ kind: 'ended', id, status });
+  ctx.afterCommit(() => {
+    ctx.local.calls.get(id)?.abort();
+    ctx.local.calls.delete(id);
+  });
 }

@@ -1,6 +1,8 @@
 // A cart is an entity: the cluster runs one instance per id, which handles one message at a time.
+// Each handler is a transaction. If it returns, everything it did is stored in one write before its reply is sent.
+// If it throws or refuses, nothing happened.
 
-import { entity, message, refuse } from '@actor/core';
+import { durable, message, refuse } from '@actor/core';
 import type { Postgres } from '@actor/postgres'; // #if postgres
 import { Cart, type Item, Product, type Receipt } from './protocol.ts'; // #if !workflow
 import { Cart, type Item, Order, Product, type Receipt } from './protocol.ts'; // #if workflow
@@ -14,32 +16,26 @@ interface State {
 // #if postgres
 /** The dependencies in `ctx.args`. */
 interface Args {
-  db: Pick<Postgres, 'save'>;
+  db: Pick<Postgres, 'onCommit'>;
 }
 
 // #end
 const itemsMax = 20;
 const expireAfterMs = 15 * 60_000;
 
-export const cart = entity(Cart, {
+export const cart = durable(Cart, {
   state: (): State => ({ items: [], orderCount: 0, lastReceipt: null }), // #if !postgres
   state: (_: Args): State => ({ items: [], orderCount: 0, lastReceipt: null }), // #if postgres
   views: { items: ({ state }) => state.items },
   on: {
-    async add(ctx, item) {
-      if (ctx.state.items.length >= itemsMax) throw refuse(Cart, 'full', { atMost: itemsMax });
+    add(ctx, item) {
       ctx.state.items.push(item);
-      // The reminder is saved with the state, and replaces any earlier reminder with the same name.
-      const time = { afterMs: expireAfterMs };
+      if (ctx.state.items.length > itemsMax) throw refuse(Cart, 'full', { atMost: itemsMax });
+      ctx.remind('abandoned', { afterMs: expireAfterMs }, message('clear')); // replaces the earlier reminder
       // #if postgres
-      // The state and the row are committed in one transaction.
+      // The row is committed together with the state.
       const insert = 'insert into public.addition (cart_id, product) values ($1, $2)';
-      await ctx.args.db.save(ctx, (tx) => tx.query(insert, [ctx.entityId, item.product]), {
-        remind: { name: 'abandoned', time, message: message('clear') },
-      });
-      // #else
-      // Save before replying, so that a crash can't lose a confirmed item.
-      await ctx.save({ remind: { name: 'abandoned', time, message: message('clear') } });
+      ctx.args.db.onCommit(ctx, (tx) => tx.query(insert, [ctx.entityId, item.product]));
       // #end
       return ctx.state.items;
     },
@@ -49,24 +45,22 @@ export const cart = entity(Cart, {
       // A caller that retries after a lost reply gets its receipt here, instead of a second order.
       if (items.length === 0) throw refuse(Cart, 'empty', { lastReceipt });
 
-      // To read from another entity, ask it.
+      // To read from another entity, ask it. An ask leaves at once, and is never rolled back.
       let cents = 0;
       for (const { product } of items) cents += await ctx.entities(Product).get(product).ask.price();
 
-      // To change another entity, use the outbox. One write stores the state and the messages, so a crash
-      // can neither lose nor repeat them.
+      // To change another entity, use the outbox. A crash can neither lose nor repeat its messages.
       const orderCount = ctx.state.orderCount + 1;
       const receipt = { orderId: `${ctx.entityId}-${orderCount}`, cents };
       ctx.state = { items: [], orderCount, lastReceipt: receipt };
       for (const { product } of items) ctx.outbox(Product, product).tell.sold();
       ctx.outbox(Order, receipt.orderId).start(receipt); // #if workflow
-      await ctx.save({ remind: { name: 'abandoned', time: null } });
+      ctx.forget('abandoned');
       return receipt;
     },
 
-    async clear(ctx) {
+    clear(ctx) {
       ctx.state.items = [];
-      await ctx.save();
     },
   },
 });
