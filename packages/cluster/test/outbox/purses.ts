@@ -25,7 +25,7 @@ const Limit = protocol('limit', { check: ask<void, void, { tooMuch: void }>() })
 
 export interface PurseState {
   balance: number;
-  lines: { count: number }[];
+  lines: [{ count: number }];
 }
 export type Context = HandlerContext<typeof messages, PurseState, void> & { readonly local: never };
 type Action = (ctx: Context) => unknown;

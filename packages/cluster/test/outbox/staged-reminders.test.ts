@@ -16,7 +16,7 @@ function storeWithoutIndex(): StateStore {
   const store = memoryStateStore()();
   return {
     start: (...call) => store.start(...call),
-    stop: (...call) => store.stop(...call),
+    stop: () => store.stop(),
     load: (...call) => store.load(...call),
     save: (...call) => store.save(...call),
     append: (...call) => store.append(...call),

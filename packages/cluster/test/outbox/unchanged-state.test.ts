@@ -16,7 +16,7 @@ test.each<[string, (ctx: Context) => unknown]>([
 ])('an index in ctx.local reaches the state after the refusal of a handler that %s', async (_, handler) => {
   const { act, receive, simulation } = await openPurse({ local: () => ({ line: undefined }) });
   const add = (ctx: Context): Promise<void> => {
-    const local = ctx.local as { line?: PurseState['lines'][0] | undefined };
+    const local = ctx.local as { line?: PurseState['lines'][0] };
     (local.line ??= ctx.state.lines[0]).count += 1;
     return ctx.save();
   };
