@@ -481,6 +481,11 @@ export class EntityState implements StateKeeper {
     return { store, format, index: this.#rowContributor };
   }
 
+  /** The snapshot and events that the store has acknowledged. */
+  get stored(): Pick<StoredParts, 'snapshot' | 'snapshotBytes' | 'events'> {
+    return this.#stored;
+  }
+
   /** The number of events since the last snapshot. */
   get eventCount(): number {
     return this.#stored.events.length;

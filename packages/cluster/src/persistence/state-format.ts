@@ -156,9 +156,19 @@ export class StateFormat {
     });
   }
 
-  get hasBuiltInSerializer(): boolean {
+  /**
+   * The size up to which a state of plain data is known to be encodable. MessagePack limits the number of values, each
+   * of which takes a byte or more, and nothing is known about a custom serializer.
+   */
+  get safeStateBytes(): number {
     const { serializer } = this.#options;
-    return serializer instanceof Msgpack || serializer instanceof TaggedJson;
+    if (serializer instanceof TaggedJson) return Infinity;
+    return serializer instanceof Msgpack ? defaultRemotingLimits.elementsMax : 0;
+  }
+
+  /** Returns true if a snapshot needs no migration. */
+  isCurrent(snapshot: Uint8Array): boolean {
+    return readVersion(snapshot).version >= this.#upgrade.version;
   }
 
   /**
@@ -391,7 +401,7 @@ export class StateFormat {
     const { serializer } = this.#options;
     const { oldestReaderVersion, version } = this.#upgrade;
     const purpose = { root, verb: 'stored' } as const;
-    const isBuiltIn = this.hasBuiltInSerializer;
+    const isBuiltIn = serializer instanceof Msgpack || serializer instanceof TaggedJson;
     const problem = findProblem(stored[0], storedValueLimits, purpose);
     if (problem !== undefined && (isBuiltIn || !this.#canSerializerRestore(stored[0], problem.path, purpose)))
       throw unstorableError(stored[0], problem, purpose);

@@ -28,7 +28,7 @@ export class EntityTransactions implements TransactionStore {
   /** The state after the newest transaction. */
   #state: unknown;
   /** An upper bound for the encoded size of that state. */
-  #stateBytes = Infinity;
+  #stateBytes: number;
   /** An upper bound for the deduplication keys and markers of the last write. */
   #storedOverheadBytes: number;
   /** False while the entity has no stored state, and no transaction has changed anything. */
@@ -38,6 +38,9 @@ export class EntityTransactions implements TransactionStore {
     this.#target = target;
     this.#state = target.owner.state;
     this.#hasState = target.state.hasState;
+    const { snapshot, events } = target.state.stored;
+    const isAsLoaded = this.#hasState && snapshot && events.length === 0 && target.format.isCurrent(snapshot);
+    this.#stateBytes = isAsLoaded === true ? target.state.stored.snapshotBytes : Infinity;
     this.#storedOverheadBytes = storedOverheadBytes(target.state, target.owner.receipts);
   }
 
@@ -124,8 +127,9 @@ export class EntityTransactions implements TransactionStore {
   #checkState({ state, growthBytes }: FinishedTransaction, content: WriteContent): number {
     const { format, store, index } = this.#target;
     index?.requireIndexable(state);
-    const bound = format.hasBuiltInSerializer ? this.#stateBytes + growthBytes : Infinity;
-    if (bound + this.#overheadBytesWith(content) <= store.valueMaxBytes) return bound;
+    const bound = this.#stateBytes + growthBytes;
+    const limit = Math.min(store.valueMaxBytes, format.safeStateBytes);
+    if (bound + this.#overheadBytesWith(content) <= limit) return bound;
     const { length } = format.encode({ state, receipts: [] });
     if (length > store.valueMaxBytes) throw stateTooLargeError(this.#target);
     return length;
@@ -178,6 +182,8 @@ export class EntityTransactions implements TransactionStore {
 
   readonly #onStored = (): void => {
     this.#unwritten.shift();
+    // MessagePack shares lists of keys between objects, so a change can also make unchanged objects larger.
+    this.#stateBytes = Math.max(this.#stateBytes, this.#target.state.stored.snapshotBytes);
     this.#storedOverheadBytes = storedOverheadBytes(this.#target.state, this.#target.owner.receipts);
   };
 
