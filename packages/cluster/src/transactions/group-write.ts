@@ -62,6 +62,10 @@ export class GroupWrite implements PendingWrite {
     this.#onStored = onStored;
   }
 
+  get deletes(): boolean {
+    return this.#first.deletes;
+  }
+
   async run(): Promise<void> {
     try {
       await this.#write();
@@ -108,14 +112,8 @@ export class GroupWrite implements PendingWrite {
   }
 
   #keptState(state: unknown): KeptState {
-    const { owner } = this.#target;
-    return {
-      state,
-      get receipts() {
-        return owner.receipts;
-      },
-      releaseReceipts: owner.releaseReceipts,
-    };
+    const { receipts, releaseReceipts } = this.#target.owner;
+    return { state, receipts, releaseReceipts };
   }
 
   #addKeys(): void {

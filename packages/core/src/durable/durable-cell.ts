@@ -1,7 +1,7 @@
 // The cell of a `durable()` entity. It runs each handler as a transaction, and passes the finished ones to group commit.
 //
 // Only a handler that can't act on the outside world starts while earlier ones are still being stored. Everything else
-// waits until they are. The cell's root context therefore holds the stored state, and `#state` the newest one.
+// waits until they are. The cell's root context holds the stored state, and `Transactions` the newest one.
 
 import type { Handler, HandlerEntry } from '../cell/behaviour.ts';
 import type { CellContext } from '../cell/cell-context.ts';
@@ -18,23 +18,22 @@ import {
   toCallerError,
 } from '../contract/caller-errors.ts';
 import { isDeletion } from '../contract/entity-protocol.ts';
-import { Envelope, isOfReminder } from '../contract/envelope.ts';
+import { isOfReminder } from '../contract/envelope.ts';
 import type { Method } from '../contract/method.ts';
-import type { Recipient } from '../contract/recipient.ts';
-import type { SendResult } from '../contract/ref.ts';
 import type { ReplySink } from '../contract/reply.ts';
 import { endedError } from '../draft/draft.ts';
-import { plainCopy, withoutDrafts } from '../draft/plain-copy.ts';
 import { ActorError } from '../errors.ts';
 import { type MessageCounts, outcomeOf } from '../kernel/counts.ts';
 import { type ChangeStager, hasLostLease, type Tenure } from '../kernel/ownership.ts';
 import { type Caller, type OutputGate, Run } from '../kernel/run.ts';
-import type { FinishedTransaction, PendingWrite, TransactionStore } from '../kernel/transaction-store.ts';
+import type { PendingWrite } from '../kernel/transaction-store.ts';
 import { type CallResult, FinishedCall, skippedError } from './finished-call.ts';
 import { GroupCommit, type GroupCommitOwner, type NotStored } from './group-commit.ts';
+import { type GatedEntity, TransactionGate } from './output-gate.ts';
 import { plainValuesOf, ReadContext } from './read-context.ts';
 import { TransactionContext, type TransactionHost } from './transaction-context.ts';
-import { type Apply, notAsyncError, Transaction } from './transaction.ts';
+import { type Apply, notAsyncError, type Transaction } from './transaction.ts';
+import { type Committed, nothingCommitted, Transactions } from './transactions.ts';
 
 /** The parts of a definition that only `durable()` has. */
 export interface DurableSettings {
@@ -44,18 +43,15 @@ export interface DurableSettings {
 
 const noSender = { sender: undefined, headers: undefined };
 
-export class DurableCell extends Cell implements GroupCommitOwner, OutputGate, TransactionHost {
+export class DurableCell extends Cell implements GatedEntity, GroupCommitOwner, TransactionHost {
   declare readonly ownership: Tenure & Required<Pick<Tenure, 'stager' | 'openTransactions'>>;
+  readonly outputGate: OutputGate = new TransactionGate(this);
   readonly #settings: DurableSettings;
   readonly #groups: GroupCommit = new GroupCommit(this);
-  #store!: TransactionStore;
-  #state: unknown;
-  /** The transaction of the running handler or hook. */
-  #transaction: Transaction | undefined;
+  /** Set when the state has been loaded. The entity never restarts, so that happens once. */
+  #transactions!: Transactions;
   /** True if no message may start until all finished calls are stored. */
   #waitsForStore = false;
-  /** The write that deletes the entity. */
-  #deletion: PendingWrite | undefined;
 
   constructor(init: CellInit, settings: DurableSettings) {
     if (init.ownership?.openTransactions === undefined || init.ownership.keeper === undefined) {
@@ -68,10 +64,6 @@ export class DurableCell extends Cell implements GroupCommitOwner, OutputGate, T
 
   get stager(): ChangeStager {
     return this.ownership.stager();
-  }
-
-  get outputGate(): OutputGate {
-    return this;
   }
 
   override get isIdle(): boolean {
@@ -91,8 +83,8 @@ export class DurableCell extends Cell implements GroupCommitOwner, OutputGate, T
 
   protected override createState(context: CellContext): boolean {
     if (!super.createState(context)) return false;
-    this.#state = context.state;
-    this.#store = this.ownership.openTransactions(context);
+    const store = this.ownership.openTransactions(context);
+    this.#transactions = new Transactions(context.state, store, this.#groups, this.#settings.apply);
     return true;
   }
 
@@ -115,7 +107,7 @@ export class DurableCell extends Cell implements GroupCommitOwner, OutputGate, T
   }
 
   protected override hasHandled(context: CellContext, receipt: string): boolean {
-    return super.hasHandled(context, receipt) || this.#store.hasUnwrittenKey(receipt);
+    return super.hasHandled(context, receipt) || this.#transactions.store.hasUnwrittenKey(receipt);
   }
 
   protected override acknowledgeDuplicate(mailbox: Mailbox, counts: MessageCounts): void {
@@ -155,7 +147,7 @@ export class DurableCell extends Cell implements GroupCommitOwner, OutputGate, T
     this.#endHandler(mailbox, counts, undefined, result);
   }
 
-  /** Runs `body` in a new transaction. An interceptor may do that late, or more than once, and only the last run counts. */
+  /** Runs `body` in a new transaction. It throws if an interceptor calls it after the message has been answered. */
   #transact(
     context: CellContext,
     scope: MessageScope,
@@ -164,9 +156,7 @@ export class DurableCell extends Cell implements GroupCommitOwner, OutputGate, T
   ): unknown {
     if (!scope.isRunning) throw endedError();
     const { kernel } = this;
-    this.#transaction?.rollBack();
-    const transaction = new Transaction(this.#state, this.#store, this.#settings.apply, runsAhead);
-    this.#transaction = transaction;
+    const transaction = this.#transactions.begin(runsAhead);
     const before = kernel.currentCaller;
     kernel.currentCaller = this;
     try {
@@ -191,53 +181,27 @@ export class DurableCell extends Cell implements GroupCommitOwner, OutputGate, T
     if (!isHeld && this.waitForLease(() => this.#endHandler(mailbox, counts, failure, value))) return;
     const { receipt } = mailbox;
     const reply = mailbox.reply as ReplySink | undefined;
-    const transaction = this.#transaction;
-    this.#transaction = undefined;
-    let finished = isHeld && failure === undefined ? transaction?.resultFor(receipt) : undefined;
-    if (finished === undefined) transaction?.rollBack();
-    let write: PendingWrite | undefined;
+    let committed = nothingCommitted;
     let result: CallResult = { outcome: 'ok', value };
     try {
       if (failure !== undefined) throw failure.error;
-      if (isHeld) write = this.#commit(finished ?? this.#unchanged(receipt));
+      if (isHeld) committed = this.#transactions.commit(receipt);
     } catch (error) {
-      transaction?.rollBack();
-      finished = undefined;
       result = this.#reportFailure(error, counts.name);
     }
+    this.#transactions.rollBack();
     if (!isHeld) result = { outcome: 'failed', error: leaseLostError(this.address, 'unknown') };
     else if (reply?.isQueued === true && result.outcome === 'refused') {
-      write = this.#commitRefusal(receipt, result.error);
+      committed = this.#transactions.commitRefusal(receipt, result.error);
       // That write also tells the sender, so the inbox has nothing left to do.
-      if (write !== undefined) result = { outcome: 'refused' };
+      if (committed.write !== undefined) result = { outcome: 'refused' };
     }
+    const { transaction, write } = committed;
     this.endInvocation();
-    this.#groups.add(new FinishedCall(this, counts, reply, result, finished && transaction), write);
+    this.#groups.add(new FinishedCall(this, counts, reply, result, transaction), write);
     if (write !== undefined) reply?.onWriteQueued?.();
-    if (finished !== undefined && transaction?.stopsEntity === true)
-      this.#waitsForStore = !this.#groups.isIdle;
+    if (transaction?.stopsEntity === true) this.#waitsForStore = !this.#groups.isIdle;
     if (!this.isScheduled) this.#groups.flush();
-  }
-
-  #unchanged(receipt: string | undefined): FinishedTransaction {
-    return { state: this.#state, growthBytes: 0, receipt };
-  }
-
-  #commit(finished: FinishedTransaction): PendingWrite | undefined {
-    const write = this.#store.commit(finished, this.#groups.openWrite);
-    this.#state = finished.state;
-    if (finished.deletes === true) this.#deletion = write;
-    return write;
-  }
-
-  /** Returns the write that removes a refused outbox message, or undefined if the inbox must store the refusal. */
-  #commitRefusal(receipt: string | undefined, refusal: ActorError | undefined): PendingWrite | undefined {
-    try {
-      return this.#commit({ ...this.#unchanged(receipt), refusal });
-    } catch {
-      // The state that the entity has loaded is too large or can't be indexed, so it can't be written again.
-      return undefined;
-    }
   }
 
   /** Logs the error of a handler, and returns what its caller gets. The entity continues, because nothing has happened. */
@@ -253,26 +217,22 @@ export class DurableCell extends Cell implements GroupCommitOwner, OutputGate, T
     const hook = (definition[name] as Handler).bind(definition);
     const scope = new MessageScope(this, this.runId, noSender);
     return this.kernel.runAs(this.getRun(), async () => {
-      if (!this.#groups.isIdle) await this.#untilStored(undefined);
-      if (name === 'onStop') return hook(new ReadContext(context, this.#store), argument);
+      if (!this.#groups.isIdle) await this.#untilStored(nothingCommitted);
+      if (name === 'onStop') return hook(new ReadContext(context, this.#transactions.store), argument);
       await this.#transact(context, scope, false, (ctx) => hook(ctx, argument));
-      const transaction = this.#transaction;
-      const finished = transaction?.resultFor(undefined);
-      if (!scope.isRunning || transaction === undefined || finished === undefined) return undefined;
-      this.#transaction = undefined;
-      let write: PendingWrite | undefined;
+      let committed: Committed;
       try {
-        write = this.#commit(finished);
-      } catch (error) {
-        throw transaction.fail(error);
+        committed = this.#transactions.commit(undefined);
+      } finally {
+        this.#transactions.rollBack();
       }
-      const notStored = await this.#untilStored(write, transaction);
+      const notStored = await this.#untilStored(committed);
       if (notStored === undefined) return undefined;
       throw notStored.kind === 'failed' ? notStored.error : skippedError(this.address);
     });
   }
 
-  #untilStored(write: PendingWrite | undefined, transaction?: Transaction): Promise<NotStored | undefined> {
+  #untilStored({ transaction, write }: Committed): Promise<NotStored | undefined> {
     return new Promise((resolve) => {
       const release = (notStored: NotStored | undefined): void => {
         transaction?.end(notStored === undefined);
@@ -286,7 +246,10 @@ export class DurableCell extends Cell implements GroupCommitOwner, OutputGate, T
   protected override streamHandlerOf(handler: Handler): Handler {
     return (context, payload) =>
       plainValuesOf(
-        handler(new ReadContext(context as CellContext, this.#store), payload) as AsyncIterable<unknown>,
+        handler(
+          new ReadContext(context as CellContext, this.#transactions.store),
+          payload,
+        ) as AsyncIterable<unknown>,
       );
   }
 
@@ -296,8 +259,7 @@ export class DurableCell extends Cell implements GroupCommitOwner, OutputGate, T
   }
 
   protected override abandonInvocation(): void {
-    this.#transaction?.rollBack();
-    this.#transaction = undefined;
+    this.#transactions?.rollBack();
     super.abandonInvocation();
   }
 
@@ -311,28 +273,8 @@ export class DurableCell extends Cell implements GroupCommitOwner, OutputGate, T
     return new Run(this, this.kernel.nextRunId(), undefined);
   }
 
-  sendTell({ method, payload, sender, headers }: Envelope, recipient: Recipient): SendResult {
-    const { kernel, ownership } = this;
-    const transaction = this.#callersTransaction;
-    const copy = transaction === undefined ? withoutDrafts(payload) : plainCopy(payload);
-    const send = (): SendResult =>
-      kernel.send(new Envelope(method, copy, sender, undefined, headers), recipient, ownership);
-    if (transaction === undefined) return send();
-    transaction.addOutput({ onCommit: send });
-    return 'accepted';
-  }
-
-  admitRequest(payload: unknown): unknown {
-    this.#callersTransaction?.requireAsync('sends an ask, a reliable tell or a stream request');
-    return withoutDrafts(payload);
-  }
-
-  /** The running transaction, if the calling code belongs to it and is not background work. */
-  get #callersTransaction(): Transaction | undefined {
-    const transaction = this.#transaction;
-    return transaction?.isRunning === true && this.isCalledFromCurrentRun() === true
-      ? transaction
-      : undefined;
+  get callersTransaction(): Transaction | undefined {
+    return this.isCalledFromCurrentRun() === true ? this.#transactions?.running : undefined;
   }
 
   mayWrite(): boolean {
@@ -346,7 +288,7 @@ export class DurableCell extends Cell implements GroupCommitOwner, OutputGate, T
   onWritten(write: PendingWrite, notStored: NotStored | undefined): void {
     if (notStored?.kind === 'failed')
       this.log.warn({ err: notStored.error }, "failed to persist the entity's state");
-    else if (write === this.#deletion) this.enqueueCommand({ kind: 'stop', reason: { kind: 'deleted' } });
+    else if (write.deletes) this.enqueueCommand({ kind: 'stop', reason: { kind: 'deleted' } });
     else if (this.context !== undefined) this.context.state = write.state;
   }
 

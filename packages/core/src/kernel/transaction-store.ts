@@ -44,6 +44,8 @@ export interface FinishedTransaction {
 export interface PendingWrite {
   /** The state after its last transaction. */
   readonly state: unknown;
+  /** True if the write deletes the entity. */
+  readonly deletes: boolean;
   /** True if the write may fail for a reason of its own. It has one transaction, and no handler may run ahead of it. */
   readonly isExclusive: boolean;
   /** Starts the write. Call it once, after all earlier writes have succeeded. If it rejects, the entity is reloaded. */

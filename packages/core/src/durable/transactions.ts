@@ -1,0 +1,79 @@
+// The transactions of one activation, in order. Each starts from the state that the previous one has committed, which
+// may not be stored yet.
+
+import type { ActorError } from '../errors.ts';
+import type { FinishedTransaction, PendingWrite, TransactionStore } from '../kernel/transaction-store.ts';
+import type { GroupCommit } from './group-commit.ts';
+import { type Apply, Transaction } from './transaction.ts';
+
+/** What a handler has left to store. */
+export interface Committed {
+  /** Undefined if the handler was rolled back or has not run. */
+  readonly transaction: Transaction | undefined;
+  /** Undefined if there is nothing to store. */
+  readonly write: PendingWrite | undefined;
+}
+
+export const nothingCommitted: Committed = { transaction: undefined, write: undefined };
+
+export class Transactions {
+  readonly store: TransactionStore;
+  readonly #groups: GroupCommit;
+  readonly #apply: Apply | undefined;
+  #state: unknown;
+  #current: Transaction | undefined;
+
+  constructor(state: unknown, store: TransactionStore, groups: GroupCommit, apply: Apply | undefined) {
+    this.store = store;
+    this.#state = state;
+    this.#groups = groups;
+    this.#apply = apply;
+  }
+
+  /** The transaction whose handler has not ended. */
+  get running(): Transaction | undefined {
+    return this.#current?.isRunning === true ? this.#current : undefined;
+  }
+
+  /** Starts a transaction. An interceptor may call a handler more than once, and only the last run counts. */
+  begin(runsAhead: boolean): Transaction {
+    this.rollBack();
+    return (this.#current = new Transaction(this.#state, this.store, this.#apply, runsAhead));
+  }
+
+  rollBack(): void {
+    this.#current?.rollBack();
+    this.#current = undefined;
+  }
+
+  /**
+   * Adds the current transaction to a write. If its handler has not returned, as when an interceptor has answered
+   * instead, only the message's receipt is stored.
+   * @throws if the transaction can't be stored. The caller must then roll it back.
+   */
+  commit(receipt: string | undefined): Committed {
+    const finished = this.#current?.resultFor(receipt);
+    if (finished === undefined) this.rollBack();
+    const write = this.#add(finished ?? { state: this.#state, growthBytes: 0, receipt });
+    const transaction = this.#current;
+    this.#current = undefined;
+    return { transaction, write };
+  }
+
+  /** Adds the removal of a refused outbox message to a write. Commits nothing if the inbox must store the refusal. */
+  commitRefusal(receipt: string | undefined, refusal: ActorError | undefined): Committed {
+    try {
+      const write = this.#add({ state: this.#state, growthBytes: 0, receipt, refusal });
+      return { transaction: undefined, write };
+    } catch {
+      // The state that the entity has loaded is too large or can't be indexed, so it can't be written again.
+      return nothingCommitted;
+    }
+  }
+
+  #add(finished: FinishedTransaction): PendingWrite | undefined {
+    const write = this.store.commit(finished, this.#groups.openWrite);
+    this.#state = finished.state;
+    return write;
+  }
+}
