@@ -33,16 +33,16 @@ const messages = {
   add: tell<number>(),
   failed: tell<unknown>(),
   follow: stream<number, unknown>(),
-  n: view<number>(),
+  n: view<void, number>(),
 };
 export const Box = protocol('box', messages);
 export const Witness = protocol('witness', { note: tell<unknown>(), echo: ask<unknown, unknown>() });
 export const Log = collection<unknown>('log');
 
-export type Context = DurableContext<typeof messages, State, void, Record<string, any>, any>;
-type StreamContext = DurableReadContext<typeof messages, State, void, Record<string, any>>;
+export type Context = DurableContext<typeof messages, State, void, any, any>;
+type StreamContext = DurableReadContext<typeof messages, State, void, any>;
 type Body = (ctx: Context) => unknown;
-type Definition = DurableDefinition<typeof messages, State, void, Record<string, any>, any>;
+type Definition = DurableDefinition<typeof messages, State, void, any, any>;
 
 export interface Setup {
   readonly definition?: Partial<Definition>;
@@ -89,7 +89,7 @@ export async function open({ definition, options, store = memoryStateStore()() }
   const seen = { notes: [] as unknown[], failures: [] as unknown[], starts: 0 };
   const box = durable(Box, {
     state: (): State => ({ n: 0, list: [] }),
-    local: (): Record<string, any> => ((seen.starts += 1), {}),
+    local: () => ((seen.starts += 1), {}),
     views: { n: ({ state }) => state.n },
     on: {
       act: (ctx, at) => bodies[at]?.(ctx),
@@ -102,7 +102,7 @@ export async function open({ definition, options, store = memoryStateStore()() }
     ...definition,
   } as Definition & { views: object });
   const settings = { store: () => store, stateLoss: 'accepted', passivateAfterMs: 5_000, ...options };
-  const boxes = cluster.entities(box, settings as EntityOptions<void> & { index: IndexOptions<State, any> });
+  const boxes = cluster.entities(box, settings as EntityOptions<void, false> & { index: IndexOptions<State, State> });
   const witness = cluster
     .entities(entity(Witness, { on: { note: (_, note) => void seen.notes.push(note), echo: (_, v) => v } }))
     .get('w');
