@@ -2,7 +2,6 @@
 // throws must not reach the store. If the node crashed before a second write removed that event, the entity
 // could never be loaded again.
 
-import type { FencedWriter } from './fenced-writer.ts';
 import type { StateFormat } from './state-format.ts';
 
 export class EventDryRun {
@@ -59,25 +58,5 @@ export class EventDryRun {
       this.reset();
       return false;
     }
-  }
-}
-
-/**
- * Applies an event to the actor's state before writing it. This order is used when `apply` has thrown in the dry run.
- * Usually `apply` throws again, and nothing is written.
- */
-export async function applyThenWrite(
-  dryRun: EventDryRun,
-  writer: FencedWriter,
-  apply: () => void,
-  write: () => Promise<unknown>,
-): Promise<void> {
-  apply();
-  dryRun.disable();
-  try {
-    await write();
-  } catch (error) {
-    // The event was applied in memory but may not be stored, so the entity must be reloaded.
-    throw writer.markStateUnknown(error);
   }
 }

@@ -1,0 +1,134 @@
+// The record that a store holds under one key, and the single writes that change it. It knows what the store has
+// acknowledged. Its callers decide what to write, and run each write through `writer.enqueue`.
+
+import type { AppendOptions, SaveWriteOptions, StoredState } from '@actor/core/plugin';
+import { markersOf } from './commit.ts';
+import type { ReminderWriteWrapper, RowContributor, RowOption } from './contributors.ts';
+import { EventDryRun } from './event-dry-run.ts';
+import { FencedWriter, type FencedWriteOptions } from './fenced-writer.ts';
+import { reclaimEmptyKey } from './load-epoch.ts';
+import type { Markers } from './state-format.ts';
+import type { EntityStateOptions } from './state-holder.ts';
+import { isSnapshotDue } from './state-sizes.ts';
+import { StoredParts } from './stored-parts.ts';
+import { prepareTransactionSave, type TransactionSave } from './transaction-save.ts';
+
+export class StateRecord {
+  readonly options: EntityStateOptions;
+  readonly writer: FencedWriter;
+  /** Computes the index row for each write. Undefined if the entity type has no index. */
+  readonly rows: RowContributor | undefined;
+  /** Tests each event before it is written. Undefined for a per-shard list, whose events never fail to apply. */
+  readonly dryRun: EventDryRun | undefined;
+  parts: StoredParts;
+  /** The outbox metadata of the last stored snapshot or event. Later writes must include it, or it would be lost. */
+  outboxMarker: string | undefined;
+  /**
+   * True if a snapshot must be written before the next event. That is the case when the store still holds an
+   * event that failed to apply, and after the stored state was removed.
+   */
+  needsSnapshot = false;
+  createInitialState: () => unknown = () => undefined;
+
+  constructor(options: EntityStateOptions, epoch: number, loaded: StoredState) {
+    const { store, key, runtime, format, holder } = options;
+    this.options = options;
+    this.dryRun = options.isList === true ? undefined : new EventDryRun(format);
+    this.rows = options.row?.({
+      applyEvent: (state, event) => format.applyEvent(state, event),
+      replay: (...parts) => format.replay(...parts, this.createInitialState).state,
+    });
+    this.writer = new FencedWriter(
+      { store, key, epoch, runtime },
+      loaded.fence,
+      (why) => holder?.onLost?.(why),
+      () => reclaimEmptyKey(options, epoch, this.parts.isEmpty),
+    );
+    this.parts = StoredParts.fromLoad(loaded);
+  }
+
+  /** Encodes the state that results from a snapshot and events, which are the stored ones by default. */
+  encodeReplayed(
+    { snapshot, events }: Pick<StoredParts, 'snapshot' | 'events'> = this.parts,
+    markers: Markers | undefined = markersOf(this.outboxMarker),
+  ): Uint8Array {
+    const { format } = this.options;
+    return format.encode(format.replay(snapshot, events, this.createInitialState), markers, snapshot);
+  }
+
+  /** Returns whether a snapshot must be written before this event. */
+  isSnapshotDue(event: Uint8Array): boolean {
+    const { parts, needsSnapshot } = this;
+    if (needsSnapshot || parts.events.length === 0) return needsSnapshot;
+    return isSnapshotDue(this.options, parts, parts.events.length, event);
+  }
+
+  /** Writes a snapshot. Resolves with a function that can undo the reminder changes of this write, if it had any. */
+  async putSnapshot(
+    value: Uint8Array,
+    options: SaveWriteOptions,
+    writing?: FencedWriteOptions,
+  ): Promise<ReminderWriteWrapper | undefined> {
+    const events = this.parts.events.length;
+    const validJson = this.#bytesIfJsonStore(value);
+    const undo = await this.writer.write(
+      ({ store, key }, fence, times) =>
+        store.save(key, value, fence, { events, times, validJson, ...options }),
+      options.history === undefined ? writing : { ...writing, historyCount: options.history.length },
+    );
+    this.#recordSnapshotWritten(value, options.row);
+    return undo;
+  }
+
+  /** Writes a snapshot in a transaction of the application. After a failure the entity is reloaded, to undo its changes in memory. */
+  async putInTransaction(value: Uint8Array, save: TransactionSave): Promise<void> {
+    const write = prepareTransactionSave(this.options, value, save);
+    try {
+      await this.writer.write((_, fence) => write(fence), {
+        mayRepeat: () => false,
+        historyCount: save.history?.length,
+      });
+    } catch (error) {
+      throw this.writer.markStateUnknown(error);
+    }
+    this.#recordSnapshotWritten(value, save.row);
+  }
+
+  async appendEvent(
+    event: Uint8Array,
+    carrier?: ReminderWriteWrapper,
+    options?: AppendOptions,
+  ): Promise<ReminderWriteWrapper | undefined> {
+    const row = this.rows?.rowForEvent(this.parts.snapshot, this.parts.events, event);
+    const validJson = this.#bytesIfJsonStore(event);
+    const undo = await this.writer.write(
+      ({ store, key }, fence, times) =>
+        store.append(key, event, fence, { row, times, validJson, ...options }),
+      { carrier },
+    );
+    this.rows?.recordWrittenRow(row);
+    this.parts.append(event);
+    return undo;
+  }
+
+  /** Removes the stored state. The entity may write again afterwards. */
+  async delete(carrier?: ReminderWriteWrapper): Promise<void> {
+    await this.writer.write(({ store, key }, fence, times) => store.delete(key, fence, { times }), {
+      carrier,
+    });
+    this.#recordSnapshotWritten(undefined, undefined);
+    this.needsSnapshot = this.options.isList !== true;
+  }
+
+  #bytesIfJsonStore(bytes: Uint8Array): Uint8Array | undefined {
+    return this.options.store.format === 'json' ? bytes : undefined;
+  }
+
+  /** Records that the store now holds this snapshot and no events. */
+  #recordSnapshotWritten(value: Uint8Array | undefined, row: RowOption): void {
+    this.rows?.recordWrittenRow(row);
+    this.parts = new StoredParts(value);
+    this.needsSnapshot = false;
+    this.dryRun?.reset();
+  }
+}
