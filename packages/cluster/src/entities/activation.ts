@@ -128,6 +128,8 @@ export class Activation implements Tenure {
   readonly #host: ActivationHost;
   #actor: Tenant | undefined;
   #waitingMessages: Map<Envelope, Timer | undefined> | undefined;
+  /** The waiting messages that come from the mailbox. They are older than those that arrived during the stop. */
+  #leftInMailbox: Set<Envelope> | undefined;
   /**
    * Holds back messages that arrive after the entity's `deleteAt` deadline. It is created for the first such
    * message.
@@ -447,7 +449,8 @@ export class Activation implements Tenure {
     return this.#actor;
   }
 
-  inherit(envelope: Envelope): void {
+  inherit(envelope: Envelope, isFromMailbox = false): void {
+    if (isFromMailbox) (this.#leftInMailbox ??= new Set()).add(envelope);
     // This message comes from the mailbox of the entity's previous activation, so its arrival time is
     // unknown. That activation had already checked it against the entity's `deleteAt` deadline and accepted
     // it. So treat the message as having arrived before the deadline.
@@ -467,7 +470,8 @@ export class Activation implements Tenure {
   }
 
   ended(): void {
-    this.#host.ended(this, this.takeWaitingMessages());
+    const older = this.takeMatchingWaiting((envelope) => this.#leftInMailbox?.has(envelope) === true);
+    this.#host.ended(this, [...older, ...this.takeWaitingMessages()]);
     this.onEnd?.();
   }
 

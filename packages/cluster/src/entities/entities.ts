@@ -465,7 +465,7 @@ export class Entities {
       handled: () => localSystem.handled(),
       resend: (id: string, envelope: Envelope) => {
         if (!(envelope.reply instanceof QueuedDelivery))
-          return void this.#router.send({ kind: name, id }, envelope);
+          return this.#router.resend({ kind: name, id }, envelope);
         // An outbox message is not routed again. It is still in the sender's stored queue, and the entity's
         // next activation reads it from there.
         envelope.reply.withdraw();

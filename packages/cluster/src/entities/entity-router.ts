@@ -111,6 +111,8 @@ interface BufferedMessage extends Pending {
   readonly name: Destination;
   readonly envelope: Envelope;
   readonly epoch: number;
+  /** True if the message was delivered here before. It is then older than the others for its entity. */
+  readonly isResent: boolean;
 }
 
 export class EntityRouter {
@@ -135,12 +137,21 @@ export class EntityRouter {
    * message
    */
   send(name: Destination, envelope: Envelope, epoch = 0): SendResult {
+    return this.#route(name, envelope, epoch, false);
+  }
+
+  /** Routes a message that a local entity has not handled, ahead of the messages that were buffered since. */
+  resend(name: Destination, envelope: Envelope): void {
+    this.#route(name, envelope, 0, true);
+  }
+
+  #route(name: Destination, envelope: Envelope, epoch: number, isResent: boolean): SendResult {
     // A stopped router rejects all messages. Even if the node owns the entity again, it does so in a later
     // incarnation, which has its own router.
     if (this.#isStopped) return this.#rejectMessage(name, envelope, 'terminated');
     return this.#tryDeliver(name, envelope, epoch)
       ? 'accepted'
-      : this.#bufferMessage(name, withCopiedBytes(envelope), epoch);
+      : this.#bufferMessage(name, withCopiedBytes(envelope), epoch, isResent);
   }
 
   /**
@@ -195,7 +206,8 @@ export class EntityRouter {
   /** Retries the buffered messages, after an owner has changed or this node has regained its lease. */
   retryBuffered(kinds?: ChangedKinds): void {
     // Iterate over a copy, so that messages that are buffered during the loop are not tried a second time.
-    for (const buffered of [...this.#bufferedMessages]) {
+    const resentFirst = [...this.#bufferedMessages].sort((a, b) => Number(b.isResent) - Number(a.isResent));
+    for (const buffered of resentFirst) {
       const { name, envelope, epoch } = buffered;
       // Skip the message if the owners of its entity type have not changed. The exception is an ask that
       // another handler sent. That handler's entity may have begun to stop since then, and it can't finish
@@ -309,7 +321,7 @@ export class EntityRouter {
     return owner && { ownership, owner, shard };
   }
 
-  #bufferMessage(name: Destination, envelope: Envelope, epoch: number): SendResult {
+  #bufferMessage(name: Destination, envelope: Envelope, epoch: number, isResent: boolean): SendResult {
     const { ownerships, runtime } = this.#options;
     const { reply } = envelope;
     // A reminder delivery is rejected instead of buffered, because it could not be cancelled once its shard
@@ -329,6 +341,7 @@ export class EntityRouter {
       name,
       envelope,
       epoch,
+      isResent,
       before: undefined,
       after: undefined,
       deadlineMs: nowMs + Math.min(bufferTimeoutMs, leftMs * callerTimeoutFractionMax),

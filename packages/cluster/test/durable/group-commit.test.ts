@@ -223,6 +223,27 @@ describe.each(['none', 'unknown'] as const)('after a write has failed with the o
   });
 });
 
+test.each(['a failed write', 'ctx.stop()'])(
+  'calls that arrive while the entity stops after %s stay behind those in its mailbox',
+  async (cause) => {
+    let onStop = (): Promise<void> => Promise.resolve();
+    const box = await openWarm({ definition: { onStop: () => onStop() } });
+    const push = (name: string) => box.callAsync((ctx) => ctx.state.list.push(name));
+    const later = new Promise((resolve) => {
+      onStop = async () => {
+        box.control.failure = undefined;
+        onStop = () => Promise.resolve();
+        resolve(box.pause(1).then(() => push('second')));
+        await box.pause(5);
+      };
+    });
+    if (cause === 'a failed write') box.control.failure = 'none';
+    await box.startWrite((ctx) => (cause === 'ctx.stop()' && ctx.stop(), add(ctx)));
+    await box.all(push('first'), later);
+    expect((await box.stored()).list).toEqual(['first', 'second']);
+  },
+);
+
 test('a graceful stop stores and answers every call that has run', async () => {
   const { call, all, cluster, startWrite, simulation } = await openWarm();
   const { reply } = await startWrite();

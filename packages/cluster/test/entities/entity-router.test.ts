@@ -53,7 +53,7 @@ function routerWithoutOwner() {
     router.invalidateRoutes();
     router.retryBuffered();
   };
-  return { seen, ask, found: assignOwner };
+  return { seen, ask, router, found: assignOwner };
 }
 
 test('the cost of buffering an ask does not grow with the number of buffered asks', () => {
@@ -63,6 +63,15 @@ test('the cost of buffering an ask does not grow with the number of buffered ask
   expect(seen.owners).toBeLessThan(20_000);
   expect(seen.taken).toHaveLength(2_000);
   expect(seen.taken.slice(0, 2)).toEqual(['cart-0', 'cart-1']);
+});
+
+test('messages that a stopped entity has left in its mailbox are delivered before those that were buffered meanwhile', () => {
+  const { seen, ask, router, found: assignOwner } = routerWithoutOwner();
+  ask('third');
+  for (const id of ['first', 'second'])
+    router.resend({ kind: 'cart', id }, new Envelope(new Method('add', 'tell'), 1, undefined));
+  assignOwner();
+  expect(seen.taken).toEqual(['first', 'second', 'third']);
 });
 
 test('an aborted ask frees its slot in the router’s buffer', () => {

@@ -157,7 +157,7 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
     if (this.ownership?.isHeld === false) {
       const envelope = mailbox.releaseCurrent();
       if (this.waitForLease()) mailbox.unshift(envelope);
-      else if (!isMarker(method)) this.ownership.inherit(envelope);
+      else if (!isMarker(method)) this.ownership.inherit(envelope, true);
       return;
     }
     if (entry === undefined || context === undefined || reply?.closed === true) {

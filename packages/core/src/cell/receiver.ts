@@ -142,9 +142,9 @@ export abstract class Receiver extends Lifecycle implements Recipient, WaitingAc
     return this.ownership === undefined ? super.path : this.self.path;
   }
 
-  private rejectAfterStop(envelope: Envelope): SendResult {
+  private rejectAfterStop(envelope: Envelope, isFromMailbox = false): SendResult {
     if (this.ownership !== undefined) {
-      this.ownership.inherit(envelope);
+      this.ownership.inherit(envelope, isFromMailbox);
       return 'accepted';
     }
     this.kernel.discard(envelope, this.address, 'terminated');
@@ -295,7 +295,7 @@ export abstract class Receiver extends Lifecycle implements Recipient, WaitingAc
     const { mailbox } = this;
     this.mailbox = undefined;
     for (let left = mailbox?.shift(); left !== undefined; left = mailbox?.shift()) {
-      if (!isMarker(left.method)) this.rejectAfterStop(left);
+      if (!isMarker(left.method)) this.rejectAfterStop(left, true);
     }
     for (const left of this.lazyFields?.views?.takeWaiting() ?? []) this.rejectAfterStop(left);
   }

@@ -45,8 +45,9 @@ export interface Tenure {
   /**
    * Takes over a message that the entity hasn't started, because the entity is stopping or has lost its
    * lease.
+   * @param isFromMailbox - true if the message has waited in the mailbox, and so is older than any that hasn't
    */
-  inherit(envelope: Envelope): void;
+  inherit(envelope: Envelope, isFromMailbox?: boolean): void;
   /**
    * Called when the entity reaches a `$delete` message in its mailbox. Returns undefined if the message is an
    * ordinary request to delete the entity.
