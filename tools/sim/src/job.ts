@@ -1,6 +1,7 @@
 // The plain-data jobs and outcomes exchanged with the workers. An outcome's job is sufficient to reproduce
 // the run.
 import type { FaultSchedule, TimedFault } from '@actor/core/testkit';
+import type { MutatedSources } from './mutated-sources.ts';
 
 export const simulations = ['cluster', 'gossip', 'ledger', 'postgres', 'raft'] as const;
 export type SimulationName = (typeof simulations)[number];
@@ -15,6 +16,8 @@ export interface Job {
   readonly isTold?: boolean;
   /** The folder of a copy of the package under test with an injected bug. */
   readonly mutant?: string;
+  /** The files with an injected bug that are loaded instead of the built ones. */
+  readonly sources?: MutatedSources;
 }
 
 export interface Size {
@@ -39,6 +42,8 @@ export interface Size {
   readonly workflows?: boolean;
   /** True to run only the workload of money transfers, which uses the outbox and collections. */
   readonly transfers?: boolean;
+  /** True to run only the money transfers on `durable()`, with deploys from and to `entity()`. */
+  readonly durable?: boolean;
   /** True to start a node twice, and to restart it with a clock that is behind. Requires PostgreSQL. */
   readonly duplicates?: boolean;
   /** The features that the ledger simulation leaves out. */
@@ -58,6 +63,8 @@ export interface Outcome {
   };
   /** The number of occurrences of each kind of event. The report sums them over all runs. */
   readonly counts?: Readonly<Record<string, number>>;
+  /** The names in `counts` that must not stay at zero over many runs. */
+  readonly expected?: readonly string[];
   /** The failure message with the command to reproduce it, or undefined if no guarantee was violated. */
   readonly failure: string | undefined;
   readonly story?: readonly string[];
@@ -75,7 +82,8 @@ export function replayCommand({ simulation, seed, size }: Job): string {
   const subscriptions = size?.subscriptions === true ? ' --subscriptions' : '';
   const workflows = size?.workflows === true ? ' --workflows' : '';
   const transfers = size?.transfers === true ? ' --transfers' : '';
+  const durable = size?.durable === true ? ' --durable' : '';
   const duplicates = size?.duplicates === true ? ' --duplicates' : '';
   const without = size?.without === undefined ? '' : ` --without ${size.without.join(',')}`;
-  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${renewals}${images}${tickets}${subscriptions}${workflows}${transfers}${duplicates}${without}`;
+  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${renewals}${images}${tickets}${subscriptions}${workflows}${transfers}${durable}${duplicates}${without}`;
 }

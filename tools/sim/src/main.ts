@@ -22,6 +22,7 @@ const usage = `Usage:
   pnpm sim cluster | postgres --tickets  only indexed entities with reminders (default: some runs)
   pnpm sim cluster | postgres --subscriptions   only entities that expire, under load balancing, rollbacks and a wrong clock (default: some runs)
   pnpm sim cluster | postgres --transfers   only money transfers through the outbox (default: some runs)
+  pnpm sim cluster | postgres --durable     only money transfers on durable(), with deploys from and to entity() (default: some runs)
   pnpm sim cluster --workflows           only workflows with a limit, children and cancellation (default: some runs)
   pnpm sim ledger [--seeds N] [--first-seed S | --fresh] [--minutes m]   generated workflows under retries, cancels, deploys and crashes
   pnpm sim ledger --without a,b          disables features: ${features.join(', ')}
@@ -50,6 +51,7 @@ const options = {
   tickets: { type: 'boolean' },
   subscriptions: { type: 'boolean' },
   transfers: { type: 'boolean' },
+  durable: { type: 'boolean' },
   duplicates: { type: 'boolean' },
   without: { type: 'string' },
   grid: { type: 'boolean' },
@@ -134,6 +136,7 @@ const sizeOf = (
     subscriptions,
     workflows,
     transfers,
+    durable,
     duplicates,
     without,
   }: Omit<Size, 'nodes' | 'without'> & {
@@ -148,6 +151,7 @@ const sizeOf = (
   ...(subscriptions === undefined ? {} : { subscriptions }),
   ...(workflows === undefined ? {} : { workflows }),
   ...(transfers === undefined ? {} : { transfers }),
+  ...(durable === undefined ? {} : { durable }),
   ...(duplicates === undefined ? {} : { duplicates }),
   ...(without === undefined ? {} : { without: parseFeatures(without) }),
 });

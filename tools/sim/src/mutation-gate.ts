@@ -1,8 +1,9 @@
 // Injects each known bug into a copy of the built package, and counts the seeds needed to find it.
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { Job, Outcome, SimulationName, Size } from './job.ts';
+import type { MutatedSources } from './mutated-sources.ts';
 import { runAll } from './pool.ts';
 
 /**
@@ -17,6 +18,10 @@ export interface Mutation extends Pick<Job, 'size' | 'schedule'> {
   readonly file: string;
   readonly text: string;
   readonly replacement: string;
+  /** True to inject the bug while its file is loaded, because other packages import the mutated one. */
+  readonly isInPlace?: boolean;
+  /** The replacements in other files that disable a second safeguard against the bug. Requires `isInPlace`. */
+  readonly also?: readonly Required<Pick<Mutation, 'built' | 'file' | 'text' | 'replacement'>>[];
 }
 
 /** A known bug that is covered by a test instead of the simulator. */
@@ -61,10 +66,11 @@ export async function runMutations(
   try {
     for (const mutation of mutations.filter(isAsked)) {
       const mutant = join(copies, `${mutation.row}-${mutations.indexOf(mutation)}`);
-      writeMutant(mutation, mutation.built ?? built, mutant);
-      const { schedule } = mutation;
+      const { schedule, isInPlace = false } = mutation;
+      if (!isInPlace) writeMutant(mutation, mutation.built ?? built, mutant);
+      const injected = isInPlace ? { sources: mutatedSources(mutation, built) } : { mutant };
       const given = { size: mutation.size ?? size, ...(schedule && { schedule }) };
-      const first = { simulation, seed: firstSeed, mutant, ...given };
+      const first = { simulation, seed: firstSeed, ...injected, ...given };
       const found = await firstFailure(jobs(first, seeds), workers);
       areFound &&= found !== undefined;
       const how =
@@ -87,8 +93,18 @@ function writeMutant(mutation: Mutation, built: string, folder: string): void {
   writeFileSync(join(folder, mutation.file), mutatedFile(mutation, built));
 }
 
+/** Returns every file that the mutation changes. */
+export function mutatedSources(mutation: Mutation, built: string): MutatedSources {
+  return Object.fromEntries(
+    [mutation, ...(mutation.also ?? [])].map(({ built: folder = built, file, text, replacement }) => [
+      pathToFileURL(join(folder, file)).href,
+      mutatedFile({ ...mutation, file, text, replacement }, folder),
+    ]),
+  );
+}
+
 /** Returns the content of the mutation's file with the bug in it. Throws unless the text to replace occurs exactly once. */
-export function mutatedFile({ row, file, text, replacement }: Mutation, built: string): string {
+function mutatedFile({ row, file, text, replacement }: Mutation, built: string): string {
   const [before, after, ...others] = readFileSync(join(built, file), 'utf8').split(text);
   if (after === undefined || others.length > 0)
     throw new TypeError(

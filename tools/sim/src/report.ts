@@ -9,7 +9,10 @@ export interface ReportOptions {
   readonly isJson: boolean;
 }
 
-/** Prints the outcomes, and returns true if all runs passed. */
+/** The number of runs within which an expected situation must occur. */
+const expectedWithinRuns = 20;
+
+/** Prints the outcomes, and returns true if all runs passed and exercised what they should. */
 export async function report(
   outcomes: AsyncIterable<Outcome>,
   { isShrinking, isJson }: ReportOptions,
@@ -17,12 +20,14 @@ export async function report(
   const startedMs = performance.now();
   const totals = { runs: 0, failures: 0, virtualMs: 0, events: 0 };
   const counts = new Map<string, number>();
+  const expectingRuns = new Map<string, number>();
   for await (const outcome of outcomes) {
     totals.runs += 1;
     totals.virtualMs += outcome.stats.virtualMs;
     totals.events += outcome.stats.events;
     for (const [name, count] of Object.entries(outcome.counts ?? {}))
       counts.set(name, (counts.get(name) ?? 0) + count);
+    for (const name of outcome.expected ?? []) expectingRuns.set(name, (expectingRuns.get(name) ?? 0) + 1);
     const isFailure = outcome.failure !== undefined;
     if (isFailure) totals.failures += 1;
     const { story = [], ...printable } = isFailure && isShrinking ? await shrink(outcome) : outcome;
@@ -40,5 +45,9 @@ export async function report(
         `${rate(totals.virtualMs / 1_000)} virtual seconds per second, ${rate(totals.events)} events/s.`,
     );
   }
-  return totals.failures === 0;
+  const missing = [...expectingRuns].filter(
+    ([name, runs]) => runs >= expectedWithinRuns && (counts.get(name) ?? 0) === 0,
+  );
+  for (const [name, runs] of missing) console.error(`The workload is too weak: ${runs} runs had no ${name}.`);
+  return totals.failures === 0 && missing.length === 0;
 }

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { clientBugs } from '../src/clients/mutations.ts';
 import { clusterBugs } from '../src/cluster/mutations.ts';
 import { gossipBugs } from '../src/gossip/mutations.ts';
-import { mutatedFile } from '../src/mutation-gate.ts';
+import { mutatedSources } from '../src/mutation-gate.ts';
 import { postgresBugs } from '../src/postgres/mutations.ts';
 import { raftBugs } from '../src/raft/mutations.ts';
 
@@ -13,6 +13,6 @@ test.each([{ ...clientBugs, simulation: 'clients' }, clusterBugs, gossipBugs, po
   ({ built, mutations }) => {
     expect(mutations).not.toEqual([]);
     for (const mutation of mutations)
-      expect(mutatedFile(mutation, mutation.built ?? built)).toContain(mutation.replacement);
+      expect(Object.values(mutatedSources(mutation, built))[0]).toContain(mutation.replacement);
   },
 );

@@ -25,6 +25,28 @@ describe('pnpm sim cluster', () => {
     expect(status).toBe(0);
   });
 
+  test('--durable finds a reply that is released before its write', () => {
+    const { status, stdout } = sim(
+      'cluster',
+      '--mutations',
+      '--row',
+      'D1',
+      '--seeds',
+      '1',
+      '--first-seed',
+      '2',
+    );
+    expect(stdout).toMatch(/^D1 .*\n +1 seeds: .* transfer \d+ was booked as \[\] instead of/);
+    expect(status).toBe(0);
+  });
+
+  test('--durable passes with calls that share writes', () => {
+    const { status, stdout } = sim('cluster', '--durable', '--seeds', '1', '--first-seed', '2');
+    expect(stdout).toMatch(/^ +[1-9]\d* debits that shared a write$/m);
+    expect(stdout).toMatch(/^1 seeds, 0 failed\./m);
+    expect(status).toBe(0);
+  });
+
   test('a failing run prints the reason and exits with code 1', () => {
     const folder = mkdtempSync(join(tmpdir(), 'sim-'));
     try {

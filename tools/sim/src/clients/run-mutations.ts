@@ -1,13 +1,12 @@
 // Runs the view seeds of the gateway and client simulation with each known bug. That simulation is a Vitest file, so
 // it runs in a child process, in which a loader hook replaces the source of one built file.
 import { spawnSync } from 'node:child_process';
-import { join } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
-import { type GateOptions, mutatedFile, type Mutation } from '../mutation-gate.ts';
+import { fileURLToPath } from 'node:url';
+import { type GateOptions, mutatedSources, type Mutation } from '../mutation-gate.ts';
+import { injectorOf } from '../mutated-sources.ts';
 import { clientBugs } from './mutations.ts';
 
 const root = fileURLToPath(new URL('../../../..', import.meta.url));
-const toDataUrl = (source: string): string => `data:text/javascript,${encodeURIComponent(source)}`;
 
 interface TestResult {
   readonly status: string;
@@ -30,15 +29,6 @@ export function runClientMutations({ row, firstSeed, seeds }: Omit<GateOptions, 
 
 /** Runs the seeds in order, until one fails. */
 function runSeeds(mutation: Mutation, firstSeed: number, seeds: number): readonly TestResult[] {
-  const built = mutation.built ?? clientBugs.built;
-  const url = JSON.stringify(pathToFileURL(join(built, mutation.file)).href);
-  const loaded = JSON.stringify({
-    format: 'module',
-    source: mutatedFile(mutation, built),
-    shortCircuit: true,
-  });
-  const hooks = `export const load = (url, context, next) => url === ${url} ? ${loaded} : next(url, context);`;
-  const preload = `import { register } from 'node:module'; register(${JSON.stringify(toDataUrl(hooks))});`;
   const options = '--config vitest.long.config.ts --project unit --bail 1 --reporter json -t views.*seed.\\d';
   const { stdout, stderr } = spawnSync(
     process.execPath,
@@ -51,7 +41,7 @@ function runSeeds(mutation: Mutation, firstSeed: number, seeds: number): readonl
         ...process.env,
         SEED: String(firstSeed),
         RUNS: String(seeds),
-        NODE_OPTIONS: `--import=${toDataUrl(preload)}`,
+        NODE_OPTIONS: `--import=${injectorOf(mutatedSources(mutation, clientBugs.built))}`,
       },
     },
   );

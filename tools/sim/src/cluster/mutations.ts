@@ -2,6 +2,7 @@
 // no simulation can expose names the test that covers it, and the reason.
 import { fileURLToPath } from 'node:url';
 import type { Catalogue, Mutation, TestedBug } from '../mutation-gate.ts';
+import { durableBugs } from '../transfers/mutations.ts';
 import { built } from './subject.ts';
 
 /**
@@ -429,6 +430,7 @@ const mutations: readonly Mutation[] = [
     replacement: 'true',
     ...inWorkflows,
   },
+  ...durableBugs({ mode: 'alone' }),
 ];
 
 const testedBugs: readonly TestedBug[] = [

@@ -5,9 +5,11 @@ import { fileStorage, raft } from '@actor/raft';
 import type { SimulatedConfig } from '@actor/testkit';
 import { type Job, type Outcome, replayCommand } from '../job.ts';
 import { eagerBalancing } from '../subscriptions/subscription.ts';
+import { Deploys } from '../transfers/deploys.ts';
+import { situations } from '../transfers/transfer.ts';
 import { load } from './subject.ts';
 import { subscriptionRun, withOneWrongClock } from './subscription-run.ts';
-import { ticketRun } from './ticket-run.ts';
+import { type Program, ticketRun } from './ticket-run.ts';
 import { transferRun } from './transfer-run.ts';
 import { withValues } from './value-run.ts';
 import { workflowRun } from './workflow-run.ts';
@@ -32,6 +34,9 @@ function chooseMode(seed: number, needsConsensus: boolean): string {
   return needsConsensus && modes[mode]?.consensus === undefined ? 'raft' : mode;
 }
 
+/** Gossip makes a run much slower, and has no part in a transaction. */
+const chooseModeWithoutGossip = (seed: number): string => (seed % 2 === 0 ? 'alone' : 'raft');
+
 /** The fault-free time of a run, for the cluster to form before the faults and to recover afterwards. */
 const faultFreeMs = 18_500;
 /** The fault-free time with gossip, which takes longer to recover. */
@@ -46,11 +51,16 @@ const deployIntervalMs = 3_000;
  * Plans a rolling deploy combined with faults that stop no node. Random faults rarely let a node return with
  * an empty or copied disk, because all other nodes must be ready at that moment.
  */
-function planRollingDeploy(seed: number, count: number, faultsMs: number): FaultSchedule {
+function planRollingDeploy(
+  seed: number,
+  count: number,
+  faultsMs: number,
+  intervalMs = deployIntervalMs,
+): FaultSchedule {
   const nodes = nodeNames(count);
-  const leaves = Array.from({ length: Math.floor(faultsMs / deployIntervalMs) }, (_, turn): Fault => ({
+  const leaves = Array.from({ length: Math.floor(faultsMs / intervalMs) }, (_, turn): Fault => ({
     kind: 'leave',
-    atMs: faultsStartMs + (turn + 0.5) * deployIntervalMs,
+    atMs: faultsStartMs + (turn + 0.5) * intervalMs,
     forMs: 1_000,
     node: `node-${1 + (turn % count)}`,
   }));
@@ -79,24 +89,22 @@ function subscriptionFaults(seed: number, count: number, faultsMs: number): Faul
   return withOneWrongClock({ faults }, seed, count);
 }
 
-let testkit: ReturnType<typeof load> | undefined;
-
-export async function simulateCluster(job: Job): Promise<Outcome> {
+/** Returns the cluster, workload and faults of a run. The seed decides whatever the job leaves open. */
+function planOf(job: Job) {
   const { seed, size = {}, schedule } = job;
-  // In a workflow run, the injected bug is in the workflow package rather than the cluster.
-  testkit ??= load(size.workflows === true ? undefined : job.mutant);
-  const { describeFailure, simulate } = await testkit;
   const mode =
-    size.mode ?? chooseMode(seed, [size.workflows, size.subscriptions, size.images].includes(true));
+    size.mode ??
+    (size.durable === true ? chooseModeWithoutGossip(seed) : undefined) ??
+    chooseMode(seed, [size.workflows, size.subscriptions, size.images].includes(true));
   const config = modes[mode];
   if (config === undefined) throw new TypeError(`Unknown mode "${mode}". Use one of: ${names.join(', ')}.`);
   // In half of the runs, nodes that leave are replaced as in a rolling deploy.
   const quarter = Math.floor(Math.abs(seed) / (2 * modesBySeed.length)) % 4;
   const isChosenBySeed =
     job.mutant === undefined &&
-    ![size.tickets, size.subscriptions, size.workflows, size.transfers].includes(true);
+    ![size.tickets, size.subscriptions, size.workflows, size.transfers, size.durable].includes(true);
   const {
-    nodes = size.transfers === true ? 3 : 5,
+    nodes = size.transfers === true || size.durable === true ? 3 : 5,
     faultsMs = 11_500,
     // A single node can't be replaced, because losing its disk loses the whole cluster.
     renewals = nodes > 1 &&
@@ -112,25 +120,59 @@ export async function simulateCluster(job: Job): Promise<Outcome> {
       config.consensus !== undefined &&
       seed % 7 === 6,
     transfers = isChosenBySeed && !tickets && !subscriptions && !workflows && seed % 11 === 7,
+    durable = isChosenBySeed && !tickets && !subscriptions && !workflows && seed % 11 === 9,
   } = size;
+  const deploys = durable ? new Deploys(seed, nodes) : undefined;
   // Random faults rarely leave an opportunity to restore a disk image.
   const isDeploy = renewals && (quarter === 3 || (images && quarter !== 1));
   // A given schedule comes from a file, and `simulate` validates it.
   const faults =
     (schedule as FaultSchedule | undefined) ??
+    (deploys?.isRolling === true
+      ? planRollingDeploy(seed, nodes, faultsMs, Math.floor(faultsMs / (2 * nodes + 0.5)))
+      : undefined) ??
     (subscriptions ? subscriptionFaults : isDeploy ? planRollingDeploy : undefined)?.(seed, nodes, faultsMs);
   const durationMs = faultsMs + (config.gossip === undefined ? faultFreeMs : gossipFaultFreeMs);
-  const program = workflows
-    ? await workflowRun(job.mutant)
-    : tickets
-      ? await ticketRun(config.consensus !== undefined, job.mutant === undefined)
-      : subscriptions && faults !== undefined
-        ? await subscriptionRun(faults, nodes)
-        : transfers
-          ? await transferRun(config.consensus !== undefined)
-          : undefined;
+  return {
+    config,
+    nodes,
+    faultsMs,
+    durationMs,
+    faults,
+    renewals,
+    images,
+    reconfigure,
+    tickets,
+    subscriptions,
+    workflows,
+    deploys,
+    transfers: transfers || durable,
+  };
+}
+
+/** Returns the test application of a run, or undefined for the default workload. */
+async function programOf({ mutant }: Job, plan: ReturnType<typeof planOf>): Promise<Program | undefined> {
+  const { config, nodes, faults, faultsMs, deploys } = plan;
+  const hasConsensus = config.consensus !== undefined;
+  if (plan.workflows) return workflowRun(mutant);
+  if (plan.tickets) return ticketRun(hasConsensus, mutant === undefined);
+  if (plan.subscriptions && faults !== undefined) return subscriptionRun(faults, nodes);
+  if (!plan.transfers) return undefined;
+  return transferRun(hasConsensus, deploys && { deploys, callsMs: faultsStartMs + faultsMs + 1_000 });
+}
+
+let testkit: ReturnType<typeof load> | undefined;
+
+export async function simulateCluster(job: Job): Promise<Outcome> {
+  const { seed, size = {} } = job;
+  // In a workflow run, the injected bug is in the workflow package rather than the cluster.
+  testkit ??= load(size.workflows === true ? undefined : job.mutant);
+  const { describeFailure, simulate } = await testkit;
+  const plan = planOf(job);
+  const { config, nodes, durationMs, faults, renewals, images, reconfigure, subscriptions, deploys } = plan;
+  const program = await programOf(job, plan);
   const hasValues =
-    program !== undefined && !transfers && config.consensus !== undefined && job.mutant === undefined;
+    program !== undefined && !plan.transfers && config.consensus !== undefined && job.mutant === undefined;
   const { workload, check, judged } = hasValues ? withValues(program) : (program ?? {});
   const ran = await simulate({
     seed,
@@ -155,5 +197,6 @@ export async function simulateCluster(job: Job): Promise<Outcome> {
     stats,
     failure,
     ...(program?.counts && { counts: program.counts }),
+    ...(deploys && { expected: situations }),
   };
 }

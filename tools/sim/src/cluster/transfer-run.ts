@@ -3,29 +3,41 @@
 import { isActorError } from '@actor/core';
 import type { SimulatedProcess, Violation } from '@actor/testkit';
 import { hostAccounts } from '../transfers/accounts.ts';
-import { TransferClients, type TransferNode } from '../transfers/transfer-clients.ts';
-import { UnreliableDatabase } from '../transfers/unreliable-database.ts';
+import type { Deploys } from '../transfers/deploys.ts';
+import { TransferClients } from '../transfers/transfer-clients.ts';
+import type { TransferNode } from '../transfers/transfer.ts';
+import { defaultRates, UnreliableDatabase } from '../transfers/unreliable-database.ts';
 import type { Program } from './ticket-run.ts';
 
 /** The mean interval between one process's calls. */
 const callMs = 350;
 
-export async function transferRun(hasConsensus: boolean): Promise<Program> {
+export interface DurableRun {
+  readonly deploys: Deploys;
+  /** The virtual time at which the clients stop. Calls after the last fault cost time and find little. */
+  readonly callsMs: number;
+}
+
+export async function transferRun(hasConsensus: boolean, durable?: DurableRun): Promise<Program> {
   // Import lazily, because the package may have been replaced by a copy with an injected bug.
   const { replicatedState } = await import('@actor/cluster');
   const violations: Violation[] = [];
   const broken = (text: string): void => void violations.push({ promise: 'check', text });
   let nowMs = (): number => 0;
+  let hasClients = true;
   let databases: readonly UnreliableDatabase[] = [];
-  const clients = new TransferClients({ nowMs: () => nowMs(), broken });
+  const hasDurable = durable !== undefined;
+  const rates = { ...defaultRates, ...(hasDurable && { rejected: 0.01 }) };
+  const clients = new TransferClients({ nowMs: () => nowMs(), broken, hasDurable });
   const nodes = new Map<SimulatedProcess, TransferNode>();
   return {
     counts: clients.counts,
     outside(simulation) {
       const clock = simulation.runtime('true clock');
       nowMs = () => clock.wallMs();
+      if (hasDurable) clock.after(durable.callsMs, () => (hasClients = false));
       databases = ['first', 'second'].map(
-        (name) => new UnreliableDatabase(clock, simulation.random(`${name} database`)),
+        (name) => new UnreliableDatabase(clock, simulation.random(`${name} database`), rates),
       );
     },
     async workload(process) {
@@ -38,24 +50,30 @@ export async function transferRun(hasConsensus: boolean): Promise<Program> {
           () => second.connect(runtime, calm),
         ],
         hostsAllTypes,
+        definition: durable?.deploys.next(nodeId),
+        processName: process.id,
         runtime,
         nowMs,
+        observe: (observation) => clients.observe(observation),
         broken,
       });
       const node = { hostsAllTypes, callAccounts };
       nodes.set(process, node);
       await process.started;
-      process.every(callMs, () =>
-        clients.step(node, random).catch((error: unknown) => {
-          if (!isActorError(error)) throw error;
-        }),
+      process.every(
+        callMs,
+        () =>
+          hasClients &&
+          clients.step(node, random).catch((error: unknown) => {
+            if (!isActorError(error)) throw error;
+          }),
       );
     },
     async check({ processes }) {
       const running = [...processes.values()];
       const [{ runtime }] = running as [SimulatedProcess];
-      // An expired wallet receives nothing while the clocks disagree.
-      const latestMs = Math.max(...running.map((process) => process.runtime.wallMs()));
+      // An expired wallet receives nothing while the clocks disagree, and reminders are set by the true clock.
+      const latestMs = Math.max(nowMs(), ...running.map((process) => process.runtime.wallMs()));
       for (const process of running) process.runtime.jump(latestMs - process.runtime.wallMs());
       await clients.finish(
         running.flatMap((process) => nodes.get(process) ?? []),

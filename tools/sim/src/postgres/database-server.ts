@@ -17,7 +17,7 @@ interface PostgresInstallation {
 
 /**
  * SQL that offsets the server's clock by a value from a table, because the system clock is shared with other
- * programs. It also creates the table that `db.save` writes to.
+ * programs. It also creates the application's own tables.
  */
 const setupSql = `
   alter function pg_catalog.clock_timestamp() rename to system_clock;
@@ -29,7 +29,14 @@ const setupSql = `
     as 'select pg_catalog.system_clock() + (select ahead from sim.clock)';
   create function pg_catalog.now() returns timestamptz language sql stable
     as 'select pg_catalog.system_now() + (select ahead from sim.clock)';
-  create table sim.written (key text not null, value bigint not null)`;
+  create table sim.written (key text not null, value bigint not null);
+  create table sim.entry (account text not null, kind text not null, transfer integer not null);
+  create table sim.rejection (rate float not null);
+  insert into sim.rejection values (0);
+  create function sim.reject() returns trigger language plpgsql as $$ begin
+    if random() < (select rate from sim.rejection) then raise 'This write is rejected on purpose.'; end if;
+    return new;
+  end $$`;
 
 /**
  * The server settings. The machine never crashes, so fsync is off. A server crash loses commits that didn't
@@ -132,6 +139,18 @@ export class DatabaseServer {
   /** Moves the server's clock. This fails while the server is down or has no free connection. */
   async setClock(byMs: number): Promise<void> {
     await this.query(`update sim.clock set ahead = ahead + interval '${byMs} ms'`);
+  }
+
+  /** Makes the server reject this fraction of the collection items, and so the writes that contain them. */
+  async rejectItems(rate: number): Promise<void> {
+    await this.query(`update sim.rejection set rate = ${rate}`);
+    if (rate === 0) return;
+    for (const { schemaname } of await this.query(
+      "select schemaname from pg_tables where tablename = 'entity_item'",
+    ))
+      await this.query(
+        `create trigger reject before insert on ${String(schemaname)}.entity_item for each row execute function sim.reject()`,
+      );
   }
 
   /** Runs one statement and returns its rows. */

@@ -1,6 +1,9 @@
 // Manages the nodes and the database of a run, and applies faults to them.
 import { setTimeout as pause } from 'node:timers/promises';
 import type { RandomStream } from '@actor/core/testkit';
+import type { MutatedSources } from '../mutated-sources.ts';
+import type { Deploys } from '../transfers/deploys.ts';
+import type { Observation } from '../transfers/transfer.ts';
 import { DatabaseServer } from './database-server.ts';
 import type { DatabaseFault } from './faults.ts';
 import type { NodeOptions, Report } from './messages.ts';
@@ -11,9 +14,13 @@ import { FaultProxy } from './fault-proxy.ts';
 export interface GroupOptions extends Pick<NodeOptions, 'subscriptions'> {
   readonly names: readonly string[];
   readonly hasTransfers: boolean;
+  /** Set if the transfers run on `durable()`. */
+  readonly deploys: Deploys | undefined;
+  readonly observe: (observation: Observation) => void;
   readonly random: RandomStream;
   readonly invariants: Invariants;
   readonly mutant: string | undefined;
+  readonly sources: MutatedSources | undefined;
   readonly tell: (line: string) => void;
 }
 
@@ -46,6 +53,10 @@ export class Group {
       proxy: new FaultProxy(this.server.socket, random.fork(`way of ${name}`)),
     });
     this.#members = new Map(names.map((name) => [name, memberOf(name)]));
+  }
+
+  get names(): readonly string[] {
+    return this.#options.names;
   }
 
   /** The running nodes. */
@@ -149,7 +160,7 @@ export class Group {
   }
 
   #startNode(member: Member): NodeProcess {
-    const { invariants, subscriptions, hasTransfers, mutant, random } = this.#options;
+    const { invariants, subscriptions, hasTransfers, deploys, mutant, sources, random } = this.#options;
     const { name, proxy, aheadMs } = member;
     const onReport = (report: Report): void => this.#handleReport(name, report);
     const after = invariants.lastPosition(name);
@@ -163,19 +174,23 @@ export class Group {
         after,
         program,
         subscriptions,
-        transfers: hasTransfers ? { hostsAllTypes: name !== 'node-3' } : undefined,
+        transfers: hasTransfers
+          ? { hostsAllTypes: name !== 'node-3', definition: deploys?.next(name) }
+          : undefined,
         mutant,
       },
       onReport,
+      sources,
     );
     return member.process;
   }
 
   #handleReport(name: string, report: Report): void {
-    const { invariants, tell } = this.#options;
+    const { invariants, tell, observe } = this.#options;
     if (report.kind === 'holding') invariants.held(report.holding);
     else if (report.kind === 'event') invariants.read(name, report.event);
     else if (report.kind === 'broken') invariants.broken(report.why);
+    else if (report.kind === 'observed') observe(report.observation);
     else if (report.kind === 'said') tell(report.text);
     else tell(`${name} has started`);
   }

@@ -1,7 +1,8 @@
 // The IPC messages between the simulation and its node processes.
 import type { SubscriptionCall } from '../subscriptions/subscription.ts';
 import type { Program, TicketCall } from '../tickets/ticket.ts';
-import type { TransferCall } from '../transfers/transfer.ts';
+import type { AccountsOptions } from '../transfers/protocols.ts';
+import type { Observation, TransferCall } from '../transfers/transfer.ts';
 
 /** An operation that a node performs for a client. */
 export type Task =
@@ -64,6 +65,7 @@ export type Report =
   | { readonly kind: 'answer'; readonly id: number; readonly value?: unknown; readonly failure?: Failure }
   | { readonly kind: 'holding'; readonly holding: LockInterval }
   | { readonly kind: 'event'; readonly event: ReadEvent }
+  | { readonly kind: 'observed'; readonly observation: Observation }
   | { readonly kind: 'broken'; readonly why: string }
   | { readonly kind: 'said'; readonly text: string };
 
@@ -78,7 +80,7 @@ export interface NodeOptions {
   /** Set in runs with subscriptions, in which shards are rebalanced at the slightest load. */
   readonly subscriptions: { readonly earlyMaxMs: number } | undefined;
   /** Set in runs with money transfers. */
-  readonly transfers: { readonly hostsAllTypes: boolean } | undefined;
+  readonly transfers: Pick<AccountsOptions, 'hostsAllTypes' | 'definition'> | undefined;
   readonly leaseMs?: number | undefined;
   /** Set if several processes use this node's name. They all advertise this port. */
   readonly sharedPort?: number | undefined;

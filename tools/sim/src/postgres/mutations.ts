@@ -1,6 +1,7 @@
 // Known bugs that are injected into PostgreSQL consensus and storage, to check that the simulation finds
 // them.
 import type { Catalogue, Mutation } from '../mutation-gate.ts';
+import { durableBugs } from '../transfers/mutations.ts';
 import type { DatabaseFault } from './faults.ts';
 import { built } from './subject.ts';
 
@@ -65,6 +66,7 @@ const mutations: readonly Mutation[] = [
     size: { tickets: true },
     schedule: { faults: kills },
   },
+  ...durableBugs({}).map((bug) => ({ ...bug, schedule: { faults: calm } })),
 ];
 
 export const postgresBugs: Catalogue = { simulation: 'postgres', built, mutations, testedBugs: [] };

@@ -15,6 +15,7 @@ import { type Command, decode, encode, Registers, type RegisterResult as Held } 
 import { eagerBalancing, hostSubscriptions } from '../subscriptions/subscription.ts';
 import { hostTickets } from '../tickets/ticket.ts';
 import { hostAccounts } from '../transfers/accounts.ts';
+import type { EntryTable } from '../transfers/protocols.ts';
 import type { Failure, NodeOptions, Report, Request, EntityReply, Task } from './messages.ts';
 import { load } from './subject.ts';
 
@@ -120,6 +121,16 @@ const callSubscriptions =
     },
     broken: (why) => report({ kind: 'broken', why }),
   });
+const insertEntrySql = 'insert into sim.entry (account, kind, transfer) values ($1, $2, $3)';
+const table: EntryTable = {
+  save: (ctx, account, { kind, transfer }) =>
+    db.save(ctx, async (tx) => void (await tx.query(insertEntrySql, [account, kind, transfer]))),
+  onCommit: (ctx, account, { kind, transfer }, fails) =>
+    db.onCommit(ctx, async (tx) => {
+      await tx.query(insertEntrySql, [account, kind, transfer]);
+      if (fails) await tx.query('select 1 / 0');
+    }),
+};
 const callAccounts =
   transfers &&
   hostAccounts(cluster, {
@@ -127,7 +138,9 @@ const callAccounts =
     stores: [db.state, postgres({ connectionString, schema: 'second' }).state],
     runtime,
     nowMs: Date.now,
-    transact: (ctx) => db.save(ctx, async (tx) => void (await tx.query('select 1'))),
+    processName: `${nodeName}#${process.pid}`,
+    table,
+    observe: (observation) => report({ kind: 'observed', observation }),
     broken: (why) => report({ kind: 'broken', why }),
   });
 

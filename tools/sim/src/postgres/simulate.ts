@@ -6,7 +6,10 @@ import { drawFaults, type FaultSchedule, RandomStream } from '@actor/core/testki
 import type { Job, Outcome } from '../job.ts';
 import { SubscriptionClients } from '../subscriptions/subscription-clients.ts';
 import { TicketClients } from '../tickets/ticket-clients.ts';
+import { Deploys } from '../transfers/deploys.ts';
+import type { Row } from '../transfers/durable-model.ts';
 import { TransferClients } from '../transfers/transfer-clients.ts';
+import { type Observation, situations } from '../transfers/transfer.ts';
 import { consensusKinds, allKinds, Clients, ticketKinds } from './clients.ts';
 import { simulateDuplicates } from './duplicate-run.ts';
 import { type DatabaseFault, habits } from './faults.ts';
@@ -21,13 +24,20 @@ const startMaxMs = 60_000;
  * 5 s.
  */
 const recoveryMaxMs = 20_000;
+/** The fraction of collection items that the server rejects during the faults of a run with `durable()`. */
+const rejectedItemRate = 0.01;
+/** What runs with `durable()` must exercise. A caller usually times out before the node gives up on an unconfirmed write. */
+const expected = [
+  ...situations.filter((situation) => situation !== 'calls whose write failed with outcome unknown'),
+  ...['SQL rows', 'retained events'],
+];
 
 export async function simulatePostgres(job: Job): Promise<Outcome> {
-  const { seed, size = {}, isTold, mutant } = job;
+  const { seed, size = {}, isTold, mutant, sources } = job;
   if (size.duplicates === true) return simulateDuplicates(job);
   const { nodes = 3, clients: count = 6, faultsMs = 12_000 } = size;
   const names = Array.from({ length: nodes }, (_, at) => `node-${at + 1}`);
-  const { hasSubscriptions, hasTransfers, schedule } = planOf(job, names, faultsMs);
+  const { hasSubscriptions, hasTransfers, deploys, schedule } = planOf(job, names, faultsMs);
   const errors = clockErrorsOf(schedule, names);
   const story: string[] = [];
   const startedMs = performance.now();
@@ -36,9 +46,13 @@ export async function simulatePostgres(job: Job): Promise<Outcome> {
   const random = new RandomStream(seed);
   const invariants = new Invariants();
   const expiry = hasSubscriptions ? errors : undefined;
-  const group = new Group({ names, random, invariants, mutant, tell, subscriptions: expiry, hasTransfers });
   const broken = (why: string): void => invariants.broken(why);
-  const transfers = new TransferClients({ nowMs: Date.now, broken });
+  const readRows = async () => (await group.server.query('select * from sim.entry')) as readonly Row[];
+  const hasDurable = deploys !== undefined;
+  const transfers = new TransferClients({ nowMs: Date.now, broken, hasDurable, readRows });
+  const observe = (observation: Observation): void => transfers.observe(observation);
+  const workload = { subscriptions: expiry, hasTransfers, deploys, observe };
+  const group: Group = new Group({ names, random, invariants, mutant, sources, tell, ...workload });
   let calls = 0;
   try {
     await group.start();
@@ -59,14 +73,7 @@ export async function simulatePostgres(job: Job): Promise<Outcome> {
       largeShare: random.chance(0.2) ? 0.2 : 0,
       nodes: () => group.nodes,
     });
-    await waitForAllKinds(clients, 0, startMaxMs, 'after the start');
-    tell('all kinds of call succeed');
-    await injectFaults(group, schedule);
-    tell('all faults are over');
-    await waitForAllKinds(clients, performance.now(), withinMs, 'after the last fault');
-    tell('all kinds of call succeed again');
-    await clients.stop();
-    tell('the clients have stopped');
+    await runClients(clients, () => injectFaults(group, schedule, deploys), withinMs, tell);
     ({ calls } = clients);
     await until(() => invariants.areAllRead, withinMs, 'the followers have not read all recorded events');
     // Reset the clocks, because a node with a wrong clock deletes nothing.
@@ -90,9 +97,27 @@ export async function simulatePostgres(job: Job): Promise<Outcome> {
     traceHash: '',
     stats,
     counts: transfers.counts,
+    ...(deploys && { expected }),
     failure: violations.length === 0 ? undefined : describeViolations(job, violations, faults),
     ...(isTold === true ? { story } : {}),
   };
+}
+
+/** Lets the clients run until the faults are over and the cluster has recovered. */
+async function runClients(
+  clients: Clients,
+  inject: () => Promise<void>,
+  withinMs: number,
+  tell: (line: string) => void,
+): Promise<void> {
+  await waitForAllKinds(clients, 0, startMaxMs, 'after the start');
+  tell('all kinds of call succeed');
+  await inject();
+  tell('all faults are over');
+  await waitForAllKinds(clients, performance.now(), withinMs, 'after the last fault');
+  tell('all kinds of call succeed again');
+  await clients.stop();
+  tell('the clients have stopped');
 }
 
 /**
@@ -104,24 +129,48 @@ function drawKinds(random: RandomStream): typeof allKinds {
 
 /** Returns the workload and faults of a run. The seed decides whatever the job leaves open. */
 function planOf({ seed, size, mutant, schedule }: Job, nodes: readonly string[], faultsMs: number) {
-  const isDrawn = mutant === undefined && size?.tickets !== true && size?.transfers !== true;
+  const isDrawn = mutant === undefined && ![size?.tickets, size?.transfers, size?.durable].includes(true);
   const hasSubscriptions = size?.subscriptions ?? (isDrawn && seed % 3 === 1);
-  const hasTransfers = !hasSubscriptions && (size?.transfers ?? (isDrawn && seed % 6 === 3));
+  const hasDurable = !hasSubscriptions && (size?.durable ?? (isDrawn && seed % 6 === 5));
+  const hasTransfers = hasDurable || (!hasSubscriptions && (size?.transfers ?? (isDrawn && seed % 6 === 3)));
+  const deploys = hasDurable ? new Deploys(seed, nodes.length) : undefined;
   const drawn = drawFaults(habits, { seed, nodes, fromMs: 500, untilMs: faultsMs });
-  const own = hasSubscriptions ? withOneWrongClock(drawn, seed, nodes) : drawn;
+  // A rolling deploy does its own restarts.
+  const mild = { faults: drawn.faults.filter(({ kind }) => kind === 'mishaps' || kind === 'node-clock') };
+  const own = hasSubscriptions
+    ? withOneWrongClock(drawn, seed, nodes)
+    : deploys?.isRolling === true
+      ? mild
+      : drawn;
   return {
     hasSubscriptions,
     hasTransfers,
+    deploys,
     schedule: (schedule as FaultSchedule<DatabaseFault> | undefined) ?? own,
   };
 }
 
 /** Injects the faults on schedule, and resolves when they have ended and all nodes are running again. */
-async function injectFaults(group: Group, { faults }: FaultSchedule<DatabaseFault>): Promise<void> {
+async function injectFaults(
+  group: Group,
+  { faults }: FaultSchedule<DatabaseFault>,
+  deploys: Deploys | undefined,
+): Promise<void> {
+  if (deploys !== undefined) await group.server.rejectItems(rejectedItemRate);
   const injected = faults.map(async (fault) => {
     await pause(fault.atMs);
     await group.injectFault(fault);
   });
-  await Promise.all(injected);
+  await Promise.all([...injected, deploys?.isRolling === true && deployAndRollBack(group)]);
   await until(() => group.areAllRunning, startMaxMs, 'not all nodes have restarted');
+  if (deploys !== undefined) await group.server.rejectItems(0);
+}
+
+/** Restarts the nodes one after another, twice. */
+async function deployAndRollBack(group: Group): Promise<void> {
+  for (const node of [...group.names, ...group.names]) {
+    await pause(500);
+    await group.injectFault({ kind: 'leave', node, atMs: 0, forMs: 1_000 });
+    await until(() => group.areAllRunning, startMaxMs, `${node} has not restarted`);
+  }
 }

@@ -1,26 +1,33 @@
 // The clients of the transfer workload. They remember every transfer, and finally check all accounts against the model.
+import { isDeepStrictEqual } from 'node:util';
 import { isActorError } from '@actor/core';
 import type { RandomStream } from '@actor/core/testkit';
+import { DurableCalls, type Route } from './durable-calls.ts';
+import { checkDurable, checkRows, missingReminders, type Row, situationsIn } from './durable-model.ts';
 import { checkStatement, checkTransfers, keyOf, type RequestedTransfer } from './transfer-model.ts';
 import {
   accountTypes,
   type Address,
+  type Effect,
+  type Entry,
+  failsAtSender,
+  type Observation,
+  situations,
   type Statement,
   type StoreContents,
   type Transfer,
-  type TransferCall,
+  type TransferNode,
+  type TransferResult,
 } from './transfer.ts';
-
-export interface TransferNode {
-  /** False if the node hosts only `checking` and `legacy`. */
-  readonly hostsAllTypes: boolean;
-  readonly callAccounts: (call: TransferCall) => Promise<unknown>;
-}
 
 export interface TransferClientsOptions {
   /** Returns the true date, in milliseconds. */
   readonly nowMs: () => number;
   readonly broken: (why: string) => void;
+  /** True if some processes define the entities with `durable()`. */
+  readonly hasDurable?: boolean;
+  /** Reads the application's SQL table. If it is given, the first store must also retain events. */
+  readonly readRows?: () => Promise<readonly Row[]>;
 }
 
 const accounts: readonly Address[] = accountTypes.flatMap((type) => ['a', 'b'].map((id) => ({ type, id })));
@@ -47,11 +54,26 @@ function drawMishap(random: RandomStream): Transfer['mishap'] {
 export class TransferClients {
   readonly #options: TransferClientsOptions;
   readonly #transfers: RequestedTransfer[] = [];
-  /** The number of entries of each kind in the final statements, and of the messages that needed the operator. */
+  readonly #effects: Effect[] = [];
+  readonly #durableCalls: DurableCalls | undefined;
+  /** The number of entries of each kind in the final statements, and of each other situation. */
   readonly counts: Record<string, number> = {};
 
   constructor(options: TransferClientsOptions) {
     this.#options = options;
+    if (options.hasDurable !== true) return;
+    for (const situation of situations) this.counts[situation] = 0;
+    this.#durableCalls = new DurableCalls({
+      request: (...all) => this.#request(...all),
+      count: (situation) => this.#count(situation),
+    });
+  }
+
+  /** Records what a node has reported. */
+  observe(observation: Observation): void {
+    if ('situation' in observation) return this.#count(observation.situation);
+    this.#effects.push(observation);
+    this.#count(`${observation.effect}s`);
   }
 
   /**
@@ -75,8 +97,11 @@ export class TransferClients {
       const saver = random.pick([from, hosted.includes(to) ? to : account]);
       calls.push(node.callAccounts({ f: 'save in background', account: saver, afterMs: random.below(80) }));
     }
-    for (let left = random.pick([1, 1, 2, 4]); left > 0; left -= 1)
-      calls.push(this.#transfer(node, { from, to, via }, random));
+    if (this.#durableCalls !== undefined)
+      calls.push(this.#durableCalls.burst(node, { from, to, via }, random));
+    else
+      for (let left = random.pick([1, 1, 2, 4]); left > 0; left -= 1)
+        calls.push(this.#transfer(node, { from, to, via }, random));
     for (const result of await Promise.allSettled(calls))
       if (result.status === 'rejected') throw result.reason;
   }
@@ -121,12 +146,15 @@ export class TransferClients {
       }
       const violations = checkTransfers(this.#transfers, statements);
       for (const why of violations) this.#options.broken(why);
+      const unfinished = await this.#checkDurable(node, statements);
+      if (unfinished !== undefined && violations.length === 0) return unfinished;
       const logs = [...statements].flatMap(([key, one]) => (key.startsWith('legacy/') ? [] : one.entries));
       const extra = (await inspect()).itemCount - logs.length;
       if (extra !== 0 && violations.length === 0)
         return `the stores hold ${extra} items that belong to no account`;
       if (entries.length === 0) return 'no transfer has succeeded';
-      for (const { kind } of entries) this.counts[`${kind}s`] = (this.counts[`${kind}s`] ?? 0) + 1;
+      for (const { kind } of entries) this.#count(`${kind}s`);
+      if (this.#durableCalls !== undefined) this.#countDurable(statements);
       this.counts['exhausted'] = entries.filter(
         ({ kind, transfer }) => kind === 'refund' && this.#transfers[transfer]?.mishap === 'always throws',
       ).length;
@@ -134,9 +162,43 @@ export class TransferClients {
     }
   }
 
+  /** Runs the checks for `durable()`, and returns what is still left. */
+  async #checkDurable(
+    node: TransferNode,
+    statements: ReadonlyMap<string, Statement>,
+  ): Promise<string | undefined> {
+    if (this.#durableCalls === undefined) return undefined;
+    const { broken, readRows } = this.#options;
+    const { sightings } = this.#durableCalls;
+    const history = { transfers: this.#transfers, sightings, effects: this.#effects, statements };
+    for (const why of checkDurable(history)) broken(why);
+    const missing = missingReminders(history);
+    if (missing.length > 0) return `the reminders of the transfers ${missing.join(', ')} have not fired`;
+    if (readRows === undefined) return undefined;
+    const rows = await readRows();
+    for (const why of checkRows(statements, rows)) broken(why);
+    const events = (await node.callAccounts({ f: 'read events' })) as Record<string, readonly Entry[]>;
+    for (const account of accounts.filter(({ type }) => type === 'payroll'))
+      if (!isDeepStrictEqual(events[account.id] ?? [], statements.get(keyOf(account))?.entries))
+        return `the retained events of ${keyOf(account)} differ from its log`;
+    this.counts['SQL rows'] = rows.length;
+    this.counts['retained events'] = Object.values(events).flat().length;
+    return undefined;
+  }
+
+  #countDurable(statements: ReadonlyMap<string, Statement>): void {
+    for (const situation of situationsIn(this.#transfers, statements)) this.#count(situation);
+    if (this.counts['debits by synchronous handlers'] === 0)
+      this.#options.broken('no synchronous handler of durable() has stored a transfer');
+  }
+
+  #count(name: string, count = 1): void {
+    this.counts[name] = (this.counts[name] ?? 0) + count;
+  }
+
   async #actAsOperator(node: TransferNode): Promise<void> {
     const retried = (await node.callAccounts({ f: 'retry dead letters' })) as number;
-    this.counts['dead letters retried'] = (this.counts['dead letters retried'] ?? 0) + retried;
+    this.#count('dead letters retried', retried);
     const { receivers } = (await node.callAccounts({ f: 'inspect stores' })) as StoreContents;
     const waiting = accounts.filter((account) => receivers.includes(keyOf(account)));
     await Promise.all(waiting.map((account) => node.callAccounts({ f: 'retry failing messages', account })));
@@ -148,11 +210,7 @@ export class TransferClients {
     return statement;
   }
 
-  async #transfer(
-    node: TransferNode,
-    route: Pick<Transfer, 'from' | 'to' | 'via'>,
-    random: RandomStream,
-  ): Promise<void> {
+  #request(route: Route, random: RandomStream, extras?: Partial<Transfer>): RequestedTransfer {
     const transfer: Transfer = {
       ...route,
       id: this.#transfers.length,
@@ -161,15 +219,22 @@ export class TransferClients {
       slowMs: random.chance(0.25) ? 1 + random.below(40) : 0,
       mishap: drawMishap(random),
       mishapUntilMs: Math.floor(this.#options.nowMs()) + random.below(500),
+      ...extras,
     };
-    const requested = { ...transfer, isCommitted: transfer.mishap === 'sender refuses' ? false : undefined };
+    const requested = { ...transfer, isCommitted: failsAtSender(transfer) ? false : undefined };
     this.#transfers.push(requested);
+    return requested;
+  }
+
+  async #transfer(node: TransferNode, route: Route, random: RandomStream): Promise<void> {
+    const requested = this.#request(route, random);
+    const { isCommitted: _, ...transfer } = requested;
     try {
-      await node.callAccounts({ f: 'transfer', transfer });
-      requested.isCommitted = true;
+      const { kind } = (await node.callAccounts({ f: 'transfer', transfer })) as TransferResult;
+      requested.isCommitted = kind !== 'refused';
     } catch (error) {
       if (isActorError(error) && error.outcome === 'none') requested.isCommitted = false;
-      if (!isActorError(error, 'ACTOR_REFUSED')) throw error;
+      throw error;
     }
   }
 }

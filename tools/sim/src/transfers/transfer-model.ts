@@ -1,15 +1,24 @@
 // Checks the accounts' statements against the transfers that the clients have requested.
-import type { Address, Entry, Statement, Transfer } from './transfer.ts';
+import { type Address, advance, type Entry, type Statement, type Transfer } from './transfer.ts';
 
 export interface RequestedTransfer extends Transfer {
   /** Whether the sender has stored the transfer, or undefined if the client doesn't know. */
   isCommitted: boolean | undefined;
+  /** The caller and the owner that handled the call. Undefined if the entity may have moved while it was in flight. */
+  channel?: string;
 }
 
 export const keyOf = ({ type, id }: Address): string => `${type}/${id}`;
 
-/** Returns the violation if an account's log doesn't add up to its balance. */
-export function checkStatement(account: string, { balance, entries }: Statement): readonly string[] {
+/** Returns the violation if an account's log doesn't add up to its state. */
+export function checkStatement(
+  account: string,
+  { balance, position, entries }: Statement,
+): readonly string[] {
+  if (entries.reduce(advance, { count: 0, digest: 0 }).digest !== position.digest)
+    return [
+      `the ${position.count} entries in the state of ${account} are not the ${entries.length} in its log`,
+    ];
   const logged = entries.reduce((sum, { change }) => sum + change, 0);
   return logged === balance
     ? []
@@ -26,7 +35,7 @@ export function checkTransfers(
   for (const [account, { balance, entries }] of statements) {
     total += balance;
     for (const [position, { kind, transfer }] of entries.entries())
-      bookings[transfer]?.push({ account, kind, position });
+      if (kind !== 'reminder') bookings[transfer]?.push({ account, kind, position });
   }
   return [
     ...transfers.flatMap((transfer) => checkOutcome(transfer, bookings[transfer.id] ?? [])),

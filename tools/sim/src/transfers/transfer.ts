@@ -7,6 +7,12 @@
 export const accountTypes = ['checking', 'payroll', 'savings', 'legacy'] as const;
 export type AccountType = (typeof accountTypes)[number];
 
+/** The types that store every change as an event in a run with `durable()`. */
+export const eventSourcedTypes: readonly AccountType[] = ['payroll', 'savings'];
+
+/** The function with which a version of the application defines its entities. */
+export type Definition = 'entity' | 'durable';
+
 export interface Address {
   readonly type: AccountType;
   readonly id: string;
@@ -14,6 +20,9 @@ export interface Address {
 
 /** How a handler stores its changes. With `implicit`, it just returns. */
 type WriteStyle = 'implicit' | 'save' | 'record' | 'transaction';
+
+/** The mishaps that make the sender fail after its changes. With `statement fails`, its own SQL statement does. */
+export const senderMishaps = ['sender refuses', 'sender throws', 'statement fails'] as const;
 
 export interface Transfer {
   readonly id: number;
@@ -31,7 +40,7 @@ export interface Transfer {
    * there is no `onFailure`, so an operator must retry it. With `always throws`, it uses up all its attempts.
    */
   readonly mishap:
-    | 'sender refuses'
+    | (typeof senderMishaps)[number]
     | 'wallet refuses'
     | 'refuses'
     | 'throws'
@@ -41,17 +50,107 @@ export interface Transfer {
     | undefined;
   /** A date on the true clock. */
   readonly mishapUntilMs: number;
+  /** True if `durable()` handles the debit and the credit without `async`. */
+  readonly isSync?: boolean;
+  /** True if a `durable()` sender also sets a reminder, sends a plain tell and calls `afterCommit`. */
+  readonly hasEffects?: boolean;
 }
+
+export const failsAtSender = ({ mishap }: Transfer): boolean => senderMishaps.some((one) => one === mishap);
 
 /** One change to an account's balance. */
 export interface Entry {
-  readonly kind: 'debit' | 'credit' | 'refund';
+  readonly kind: 'debit' | 'credit' | 'refund' | 'reminder';
   readonly transfer: number;
   readonly change: number;
+  /** True if a `durable()` handler has booked the entry. */
+  readonly isDurable?: boolean;
+  /** True if the same write has inserted a row into the application's table. */
+  readonly hasRow?: boolean;
 }
+
+export const entryOf = (kind: Entry['kind'], { id, sum }: Pick<Transfer, 'id' | 'sum'>): Entry => ({
+  kind,
+  transfer: id,
+  change: kind === 'debit' ? -sum : sum,
+});
+
+/** Identifies the entries that an account's state includes, by their number and a hash of their sequence. */
+export interface Position {
+  readonly count: number;
+  readonly digest: number;
+}
+
+export const advance = ({ count, digest }: Position, { kind, transfer }: Entry): Position => ({
+  count: count + 1,
+  digest: (digest * 65_599 + transfer * 256 + kind.charCodeAt(2)) % 1_000_000_007,
+});
+
+/** The reply to a transfer: the position after its debit, and the process and epoch that handled it. */
+export interface Receipt {
+  readonly position: Position;
+  readonly owner: string;
+}
+
+export type TransferResult =
+  | ({ readonly kind: 'replied' } & Receipt)
+  | { readonly kind: 'acknowledged' }
+  | { readonly kind: 'cancelled' }
+  | { readonly kind: 'refused'; readonly position: Position };
+
+/** How a client sends a transfer. By default, it asks and waits for seconds. */
+export interface Delivery {
+  /** True to send a reliable tell, with the transfer's id as its key. */
+  readonly isReliable?: boolean;
+  readonly timeoutMs?: number;
+  readonly cancelAfterMs?: number;
+}
+
+/** What runs with `durable()` count. Each must occur in a long enough series of runs. */
+export const situations = [
+  'afterCommit calls',
+  'calls that failed otherwise with outcome none',
+  'calls that failed otherwise with outcome unknown',
+  'calls that threw',
+  'calls that timed out',
+  'calls that were cancelled',
+  'calls that were refused',
+  'calls whose write failed with outcome none',
+  'calls whose write failed with outcome unknown',
+  'debits by async handlers',
+  'debits by synchronous handlers',
+  'debits checked for their order',
+  'debits stored as events',
+  'debits that ran ahead of a write',
+  'debits that shared a write',
+  'messages from durable() to entity()',
+  'messages from entity() to durable()',
+  'moves from durable() to entity()',
+  'moves from entity() to durable()',
+  'plain tells',
+  'reads',
+  'reads that ran ahead of a write',
+  'refunds',
+  'reliable tells that were sent again',
+  'reminders',
+  'rollbacks that ran ahead of a write',
+  'unknown outcomes that were not stored',
+  'unknown outcomes that were stored',
+] as const;
+export type Situation = (typeof situations)[number];
+
+/** Something that a debit has caused outside its entity. */
+export interface Effect {
+  readonly effect: 'plain tell' | 'afterCommit call';
+  readonly transfer: number;
+}
+
+/** What a node reports to the clients. */
+export type Observation = Effect | { readonly situation: Situation };
 
 export interface Statement {
   readonly balance: number;
+  readonly position: Position;
   readonly entries: readonly Entry[];
 }
 
@@ -63,10 +162,19 @@ export interface StoreContents {
 }
 
 export type TransferCall =
-  | { readonly f: 'transfer'; readonly transfer: Transfer }
-  | { readonly f: 'statement'; readonly account: Address }
+  | { readonly f: 'transfer'; readonly transfer: Transfer; readonly delivery?: Delivery }
+  | { readonly f: 'statement' | 'position'; readonly account: Address }
   | { readonly f: 'save in background'; readonly account: Address; readonly afterMs: number }
   | { readonly f: 'delete wallet'; readonly id: string }
   | { readonly f: 'retry dead letters' }
   | { readonly f: 'retry failing messages'; readonly account: Address }
-  | { readonly f: 'inspect stores' };
+  | { readonly f: 'inspect stores' }
+  /** Returns the retained events of the `payroll` accounts, by id. */
+  | { readonly f: 'read events' }
+  | { readonly f: 'wait'; readonly ms: number };
+
+export interface TransferNode {
+  /** False if the node hosts only `checking` and `legacy`. */
+  readonly hostsAllTypes: boolean;
+  readonly callAccounts: (call: TransferCall) => Promise<unknown>;
+}

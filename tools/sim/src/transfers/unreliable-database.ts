@@ -3,11 +3,14 @@
 import { ActorError, memoryStateStore, type Runtime, type StateStore } from '@actor/core';
 import type { RandomStream } from '@actor/core/testkit';
 
-/** The fractions of calls that fail once, and of writes that are applied late. */
+/** The fractions of calls that fail once, of writes that are applied late, and of writes that are rejected. */
 export interface FaultRates {
   readonly failure: number;
   readonly late: number;
+  readonly rejected?: number;
 }
+
+export const defaultRates: FaultRates = { failure: 0.02, late: 0.004 };
 
 const latencyMs = 2;
 /** The longest delay of a late write. It exceeds the time for which a node retries a write. */
@@ -17,6 +20,9 @@ const connectionError = (): ActorError =>
   new ActorError('ACTOR_STORAGE_IO', 'The connection to the simulated database was lost.', {
     outcome: 'unknown',
   });
+
+const rejectionError = (): ActorError =>
+  new ActorError('ACTOR_STORAGE_IO', 'The simulated database has rejected the write.', { outcome: 'none' });
 
 export class UnreliableDatabase {
   /** The number of writes that were applied after their caller had given up. */
@@ -31,7 +37,7 @@ export class UnreliableDatabase {
   readonly #lateWrites = new Map<string, () => void>();
 
   /** @param clock - a runtime that belongs to no node, so that a call outlives the process that made it */
-  constructor(clock: Runtime, random: RandomStream, rates: FaultRates = { failure: 0.02, late: 0.004 }) {
+  constructor(clock: Runtime, random: RandomStream, rates = defaultRates) {
     this.#rates = rates;
     this.#clock = clock;
     this.#random = random;
@@ -60,6 +66,9 @@ export class UnreliableDatabase {
     const lateFences = new WeakSet<object>();
     const write = (key: string, fence: object, body: () => Promise<void>): Promise<void> => {
       if (!lateFences.has(fence)) {
+        const { rejected } = this.#rates;
+        if (rejected !== undefined && !calm.aborted && random.chance(rejected))
+          return call(() => Promise.reject(rejectionError()));
         if (calm.aborted || this.#lateWrites.has(key) || !random.chance(this.#rates.late)) return call(body);
         lateFences.add(fence);
         this.#delayWrite(key, body);

@@ -1,0 +1,133 @@
+// What the `entity()` and `durable()` versions of the transfer application share: protocols, stored data and options.
+import {
+  ask,
+  collection,
+  type CollectionReader,
+  type Context,
+  type DurableContext,
+  type Messages,
+  protocol,
+  type Runtime,
+  type StateStoreFactory,
+  tell,
+} from '@actor/core';
+import {
+  type AccountType,
+  advance,
+  type Definition,
+  type Entry,
+  type Observation,
+  type Position,
+  type Receipt,
+  type Statement,
+  type Transfer,
+} from './transfer.ts';
+
+/** The application's own SQL table, which has a row for each entry that was booked in a database transaction. */
+export interface EntryTable {
+  save(ctx: Pick<Context<Messages, unknown, unknown>, 'save'>, account: string, entry: Entry): Promise<void>;
+  /** @param fails - true to follow the insert with a statement that fails */
+  onCommit(
+    ctx: Pick<DurableContext<Messages, unknown, unknown>, 'joinCommit'>,
+    account: string,
+    entry: Entry,
+    fails: boolean,
+  ): void;
+}
+
+export interface AccountsOptions {
+  readonly stores: readonly [first: StateStoreFactory, second: StateStoreFactory];
+  /** False if this node hosts only `checking` and `legacy`, and so must reach the second store through other nodes. */
+  readonly hostsAllTypes: boolean;
+  /** How this process defines the entities. Undefined in a run in which no process uses `durable()`. */
+  readonly definition: Definition | undefined;
+  /** A name that no other process of the run has. */
+  readonly processName: string;
+  readonly runtime: Runtime;
+  /** Returns the true date in milliseconds, whatever this node's clock shows. */
+  readonly nowMs: () => number;
+  /** The table in the database of the first store. Undefined if that store has no transactions. */
+  readonly table?: EntryTable;
+  readonly observe: (observation: Observation) => void;
+  readonly broken: (why: string) => void;
+}
+
+export interface AccountState {
+  balance: number;
+  position: Position;
+  /** The log of an account whose store has no collections. */
+  entries: Entry[];
+}
+
+export const walletLifeMs = 200;
+
+export const receiving = {
+  credit: tell<Transfer, { declined: void }>(),
+  refund: tell<{ payload: Transfer }>(),
+};
+/** `durable()` handles the messages that end in `Sync` without `async`, so that they run ahead of earlier writes. */
+export const messages = {
+  ...receiving,
+  credit: tell<Transfer, { declined: Position }>(),
+  creditSync: tell<Transfer, { declined: Position }>(),
+  transfer: ask<Transfer, Receipt, { declined: Position }>(),
+  transferSync: ask<Transfer, Receipt, { declined: Position }>(),
+  pay: tell<Transfer, { declined: Position }>(),
+  paySync: tell<Transfer, { declined: Position }>(),
+  remind: tell<number>(),
+  position: ask<void, Position>(),
+  statement: ask<void, Statement>(),
+  saveInBackground: ask<number>(),
+};
+export const Accounts = {
+  checking: protocol('checking', messages),
+  payroll: protocol('payroll', messages),
+  savings: protocol('savings', messages),
+  legacy: protocol('legacy', messages),
+};
+export const Wallet = protocol('wallet', receiving);
+/** An entity without a store, which reports the plain tells that it receives. */
+export const Auditor = protocol('auditor', { debited: tell<number>() });
+export const Log = collection<Entry>('log');
+export const Passed = collection<number>('passed');
+
+export const emptyAccount = (): AccountState => ({
+  balance: 0,
+  position: { count: 0, digest: 0 },
+  entries: [],
+});
+
+export function applyEntry(type: AccountType, state: AccountState, entry: Entry): void {
+  state.balance += entry.change;
+  Object.assign(state.position, advance(state.position, entry));
+  if (type === 'legacy') state.entries.push(entry);
+}
+
+export const refunded = { onFailure: 'refund' } as const;
+export const creditOptions = ({ mishap }: Transfer): Partial<typeof refunded> =>
+  mishap === 'dead letter' ? {} : refunded;
+export const creditName = ({ isSync }: Transfer): 'credit' | 'creditSync' =>
+  isSync === true ? 'creditSync' : 'credit';
+
+/** Returns how the receiver fails after it has booked a credit, or undefined if it succeeds. */
+export function creditFailure({ mishap, mishapUntilMs }: Transfer, nowMs: number) {
+  const isActive = nowMs < mishapUntilMs;
+  if (mishap === 'always throws' || (mishap === 'throws' && isActive)) return 'throws';
+  return mishap === 'refuses' || (mishap === 'dead letter' && isActive) ? 'refuses' : undefined;
+}
+
+export const plannedError = (): Error => new Error('This handler fails on purpose.');
+
+export const pause = (runtime: Runtime, ms: number): Promise<void> =>
+  new Promise((resolve) => runtime.after(ms, resolve));
+
+export async function readAll<T>(reader: CollectionReader<T>): Promise<T[]> {
+  const values: T[] = [];
+  for (let after: string | undefined, hasMore = true; hasMore;) {
+    const page = await reader.range({ after });
+    values.push(...page.items.map(({ value }) => value));
+    after = page.items.at(-1)?.key ?? after;
+    ({ hasMore } = page);
+  }
+  return values;
+}
