@@ -197,7 +197,7 @@ const mutations: readonly Mutation[] = [
   {
     row: 'C22',
     bug: 'deleting an entity leaves its stored state behind',
-    file: 'persistence/entity-state.js',
+    file: 'persistence/state-record.js',
     text: 'store.delete(key, fence, { times })',
     replacement: 'Promise.resolve()',
   },
@@ -273,7 +273,7 @@ const mutations: readonly Mutation[] = [
   {
     row: 'C34',
     bug: 'recording an event does not update the index row',
-    file: 'persistence/entity-state.js',
+    file: 'persistence/state-record.js',
     text: 'store.append(key, event, fence, { row, times, validJson, ...options })',
     replacement: "store.append(key, event, fence, { row: 'same', times, validJson, ...options })",
     ...withTickets,
@@ -369,9 +369,9 @@ const mutations: readonly Mutation[] = [
   {
     row: 'O8',
     bug: 'an event is stored without its messages and items',
-    file: 'persistence/entity-state.js',
-    text: '{ changes, mayOverflow:',
-    replacement: '{ mayOverflow:',
+    file: 'persistence/event-write.js',
+    text: '{ changes: options?.changes, mayOverflow }',
+    replacement: '{ mayOverflow }',
     ...withTransfers,
   },
   {
