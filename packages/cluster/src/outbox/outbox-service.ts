@@ -245,7 +245,7 @@ export class OutboxService {
     );
     const searches = [
       this.#searchLocalQueues(search, []),
-      ...peers.map((nodeId) => this.#channel.search(nodeId, { search, exceptSources })),
+      ...peers.map((nodeId) => this.#searchPeer(nodeId, search, exceptSources)),
     ];
     try {
       return (await Promise.all(searches)).flat();
@@ -256,6 +256,21 @@ export class OutboxService {
       );
       return undefined;
     }
+  }
+
+  async #searchPeer(
+    nodeId: NodeId,
+    search: QueueSearch,
+    exceptSources: readonly string[],
+  ): Promise<readonly string[]> {
+    const sources = await this.#channel.search(nodeId, { search, exceptSources });
+    if ('name' in search) return sources;
+    // An earlier release can't search by time, and reports every long queue. Late messages would then delay an expiry
+    // for ever, while they wait for that expiry themselves.
+    const checks = sources.map(async (source) =>
+      (await searchQueue(this.#channel.remoteQueue(nodeId, source), this.#codec, search)) ? [source] : [],
+    );
+    return (await Promise.all(checks)).flat();
   }
 
   async #searchLocalQueues(search: QueueSearch, exceptSources: readonly string[]): Promise<string[]> {

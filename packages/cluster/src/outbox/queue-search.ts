@@ -5,7 +5,7 @@ import { parseStoredName, type QueuedMessage } from '@actor/core/plugin';
 import type { MessageCodec } from './message-codec.ts';
 import type { SourceQueue } from './queue-source.ts';
 
-/** Matches messages by their name, or by the time of sending. Earlier releases find nothing for the latter. */
+/** Matches messages by their name, or by the time of sending. */
 export type QueueSearch = {
   /** The entity's key, `type/id`. */
   readonly receiver: string;
