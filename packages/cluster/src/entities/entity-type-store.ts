@@ -272,6 +272,7 @@ export class EntityTypeStore {
       serializer: this.#serializer,
       logger: this.#logger,
       ref: this.#options.ref,
+      valueMaxBytes: this.store.valueMaxBytes,
     });
   }
 }

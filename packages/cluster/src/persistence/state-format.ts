@@ -48,6 +48,8 @@ export interface StateFormatOptions extends StateRules {
   readonly logger: Logger;
   /** Recreates the refs in a decoded state from their addresses. */
   readonly ref: BridgePort['ref'];
+  /** The store's limit. A snapshot that would exceed it omits the fields of a newer application version. */
+  readonly valueMaxBytes?: number | undefined;
 }
 
 /**
@@ -218,13 +220,11 @@ export class StateFormat {
     const content = stored === undefined ? state : stored.encode(state);
     const before = previous && this.#newerFields.get(previous)?.();
     const newer = before && trackFields(before, content);
-    const bytes = this.#encode(
-      'state',
-      [content, ...receipts, ...markers],
-      newer && this.#encodeNewerFields(newer),
-    );
+    const entry = [content, ...receipts, ...markers] as const;
+    const preserving = newer && this.#encodeWithNewerFields(entry, newer);
+    const bytes = preserving ?? this.#encode('state', entry);
     if (stored === undefined) this.#requireRoundTrip(state, bytes);
-    if (newer !== undefined) this.#newerFields.set(bytes, () => newer);
+    if (newer !== undefined && preserving !== undefined) this.#newerFields.set(bytes, () => newer);
     return bytes;
   }
 
@@ -506,16 +506,16 @@ export class StateFormat {
     return decodeNewerFields(new TaggedJson(this.#options.ref), text, entry[0]);
   }
 
-  /** Returns the suffix of the `$since` marker. */
-  #encodeNewerFields(newer: NewerFields): string {
+  /** Returns undefined if the fields can't be stored. They must not make a save fail that would succeed without them. */
+  #encodeWithNewerFields(entry: StoredEntry, newer: NewerFields): Uint8Array | undefined {
+    const { logger, valueMaxBytes = Infinity } = this.#options;
     try {
-      return ` ${encodeNewerFields(newer)}`;
-    } catch (error) {
-      this.#options.logger.warn(
-        { err: error },
-        'failed to preserve the fields of a newer application version',
-      );
-      return '';
+      const bytes = this.#encode('state', entry, ` ${encodeNewerFields(newer)}`);
+      if (bytes.length <= valueMaxBytes) return bytes;
+      throw new RangeError(`the state would exceed the store's limit of ${valueMaxBytes} bytes`);
+    } catch (err) {
+      logger.warn({ err }, 'failed to preserve the fields of a newer application version');
+      return undefined;
     }
   }
 }

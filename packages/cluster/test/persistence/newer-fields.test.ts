@@ -131,6 +131,13 @@ test('the fields of two newer versions are preserved through each older one', as
   expect(await run(third)).toEqual({ ...granted, credit: 60, bonus: 7 });
 });
 
+test('dropped fields do not make a save of the old version exceed the size limit', async () => {
+  const page = 'x'.repeat(600_000);
+  await run(second, (state) => ({ ...state, pages: { one: page } }));
+  const state = await run(first, (old) => ({ ...old, pages: { two: page } }));
+  expect(Object.keys(state['pages'])).toEqual(['two']);
+});
+
 test('fields are preserved if the `stored` codec of the old version omits them', async () => {
   await run(second, grant);
   await run({ ...first, stored: { encode: replace, decode: replace } }, keep);
