@@ -7,6 +7,7 @@ import {
   type CollectionPage,
   type CollectionRange,
   type Runtime,
+  type Protocol,
 } from '@actor/core';
 import {
   type ChangeStager,
@@ -181,7 +182,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     return () => void this.#deliveries.delete(receipt);
   }
 
-  send(type: string, id: string, message: MessageContent): void {
+  send(type: string, id: string, message: MessageContent, protocol?: Protocol): void {
     const { runtime, codec, requireEntityId, isBacklogFull } = this.#context;
     this.#requireQueueStore('ctx.outbox()');
     requireEntityId(id);
@@ -189,7 +190,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     // The handler of a queued message may exceed the backlog limit. Otherwise two entities with full backlogs
     // that send to each other could never work off their messages.
     if (isBacklogFull(receiver) && !this.#isHandlingQueuedMessage) throw backlogFullError(receiver);
-    const content = codec.encode(this.#context.versions.toStored(type, message));
+    const content = codec.encode(this.#context.versions.toStored(type, message, protocol));
     const sentMs = Math.floor(runtime.wallMs());
     const staged = this.#reserveWriteCapacity(1, content.length + receiver.length + this.#entityKey.length);
     staged.messages.push({ id: newMessageId(runtime), receiver, sender: this.#entityKey, sentMs, content });

@@ -50,12 +50,12 @@ export class MessageCodec {
   }
 
   /** @throws {@link ActorError} ACTOR_NOT_SERIALIZABLE if the payload would not arrive unchanged. */
-  encode({ name, payload, headers, onFailure, wasInvalid }: MessageContent): Uint8Array {
+  encode({ name, payload, headers, onFailure, isNormalized }: MessageContent): Uint8Array {
     const problem = findProblem(payload, payloadLimits, encodingPurpose);
     if (problem !== undefined) throw toNotSerializableError(problem, encodingPurpose);
     try {
       // Undefined fields are omitted. For short strings, `Buffer.from` is four times as fast as a `TextEncoder`.
-      return Buffer.from(toTaggedJson({ name, payload, headers, onFailure, wasInvalid }));
+      return Buffer.from(toTaggedJson({ name, payload, headers, onFailure, isNormalized }));
     } catch (error) {
       throw notSerializable(payload, error, payloadLimits, encodingPurpose);
     }
@@ -123,9 +123,9 @@ export function createFailureMessage(message: QueuedMessage, failure: string, ru
     };
   const payload = { to: parseEntityKey(receiver).id, payload: original.payload, failure: reason };
   // The name of a versioned message is already part of `onFailure`.
-  const needsName = parseStoredName(original.name).version === 1 && original.wasInvalid !== true;
-  const failedName = needsName ? original.name : undefined;
-  const content = toJson({ name: onFailure, payload, headers: original.headers, failedName });
+  const failedName = parseStoredName(original.name).version === 1 ? original.name : undefined;
+  const { headers, isNormalized } = original;
+  const content = toJson({ name: onFailure, payload, headers, failedName, isNormalized });
   return { ...fresh, receiver: sender, sender: receiver, content };
 }
 

@@ -1,7 +1,7 @@
 // Converts a stored outbox message to the form that this node's handlers expect. It follows three rules:
 // - A payload of an earlier version is migrated.
 // - A payload of a newer version is never delivered. Its message waits for a node that can read it.
-// - An `onFailure` message has the version of the message that failed, whose declaration converts the returned payload.
+// - An `onFailure` message has the version of the message that failed, whose `migrate` converts the returned payload.
 
 import { isDeepStrictEqual } from 'node:util';
 
@@ -36,23 +36,25 @@ export class MessageVersions {
 
   /**
    * Returns what to store for a message that an entity is staging for the entity type `kind`.
-   * @throws {@link ActorError} ACTOR_CONFIG_INVALID if this node could not read the `onFailure` message. Without the
-   * check, that would show only when the first message fails.
+   * @param given - the protocol that the handler has passed to `ctx.outbox`
+   * @throws {@link ActorError} ACTOR_CONFIG_INVALID if this node could not read the `onFailure` message. `given` doesn't
+   * count for that: after a restart, an `onFailure` message can arrive before any handler has passed it again.
    */
-  toStored(kind: string, message: MessageContent): MessageContent {
+  toStored(kind: string, message: MessageContent, given: Protocol | undefined): MessageContent {
     if (message.onFailure === undefined) return message;
     const { failedName, version } = parseStoredName(message.onFailure);
-    const protocol = this.#options.protocolOf(kind);
-    if (failedName === undefined) {
-      // The sender may use a protocol without the node's schema. A payload that is invalid from the start is not
-      // outdated, so its sender must still get it back.
-      const schema = protocol && schemaOf(protocol, message.name);
-      const isValid = schema === undefined || conform(schema, message.payload).why === undefined;
-      return isValid ? message : { ...message, wasInvalid: true };
+    const known = this.#options.protocolOf(kind);
+    if (
+      failedName !== undefined &&
+      (known === undefined || messageVersionOf(known, failedName) !== version)
+    ) {
+      const why = `onFailure: this node needs the protocol with version ${version} of ${kind}.${failedName} to migrate returned payloads. Pass that protocol to cluster.entities() before you host the sender.`;
+      throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'onFailure', kind, version } });
     }
-    if (protocol !== undefined && messageVersionOf(protocol, failedName) === version) return message;
-    const why = `onFailure: this node needs the protocol with version ${version} of ${kind}.${failedName} to migrate returned payloads. Pass that protocol to cluster.entities() before you host the sender.`;
-    throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'onFailure', kind, version } });
+    const protocol = known ?? given;
+    const schema = protocol && schemaOf(protocol, failedName ?? message.name);
+    const isNormalized = schema === undefined || acceptsUnchanged(schema, message.payload);
+    return isNormalized ? { ...message, isNormalized } : message;
   }
 
   /**
@@ -82,7 +84,7 @@ export class MessageVersions {
       return this.#reportWait(queued, describeNewerVersion(protocol, failedName, version));
     const undelivered = content.payload as Undelivered<unknown>;
     const migrated = migratePayload(protocol, failedName, version, undelivered.payload);
-    const payload = convertBySchema(protocol, failedName, migrated);
+    const payload = content.isNormalized === true ? normalize(protocol, failedName, migrated) : migrated;
     return {
       ...content,
       name,
@@ -95,8 +97,8 @@ export class MessageVersions {
    * which message had failed, so only the `migrate` of the `onFailure` message itself can convert it.
    */
   #rejectUnnamedFailure({ sender }: QueuedMessage, { name, payload }: MessageContent): void {
-    const { to, failure } = (payload ?? {}) as Partial<Undelivered<unknown>>;
-    if (failure === undefined) return;
+    const { to, failure } = (payload ?? {}) as { to?: unknown; failure?: { reason?: unknown } };
+    if (failure?.reason !== 'refused' && failure?.reason !== 'failed') return;
     const { kind, id } = parseEntityKey(sender);
     const protocol = to === id ? this.#options.protocolOf(kind) : undefined;
     if (protocol === undefined) return;
@@ -123,18 +125,18 @@ function schemaOf({ methods }: Protocol, name: string): StandardSchema | undefin
   return (declared as { readonly checksFor?: StandardSchema } | undefined)?.checksFor ?? declared;
 }
 
+function acceptsUnchanged(schema: StandardSchema, payload: unknown): boolean {
+  const result = conform(schema, snapshotOf(payload));
+  return result.why === undefined && isDeepStrictEqual(result.value, payload);
+}
+
 /**
- * Returns a failed message's payload as its schema converts it. If the schema would change its own output again, it
- * computes a value for the receiver, such as cents from dollars. The sender then gets its own value back.
+ * Takes a payload that its schema accepted unchanged when it was sent, and returns it in the form that today's schema
+ * accepts unchanged. If there is no such form, the sender gets back what it sent, so that it can still compensate.
  */
-function convertBySchema(protocol: Protocol, name: string, payload: unknown): unknown {
+function normalize(protocol: Protocol, name: string, payload: unknown): unknown {
   const schema = schemaOf(protocol, name);
   if (schema === undefined) return payload;
-  const once = conform(schema, snapshotOf(payload));
-  if (once.why !== undefined) {
-    const why = `The schema of ${protocol.name}.${name} rejects the payload that an onFailure message returns: ${once.why}`;
-    throw new ActorError('ACTOR_PAYLOAD_INVALID', why, { details: { why: once.why } });
-  }
-  const twice = conform(schema, snapshotOf(once.value));
-  return twice.why === undefined && isDeepStrictEqual(twice.value, once.value) ? once.value : payload;
+  const result = conform(schema, snapshotOf(payload));
+  return result.why === undefined && acceptsUnchanged(schema, result.value) ? result.value : payload;
 }

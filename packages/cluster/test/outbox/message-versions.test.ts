@@ -1,6 +1,16 @@
 // Tests outbox messages and reminders that one application version stores and another receives.
 
-import { type Logger, message, silentLogger, type StandardSchema, tell, type Undelivered } from '@actor/core';
+import {
+  entity,
+  type Logger,
+  memoryStateStore,
+  message,
+  protocol,
+  silentLogger,
+  type StandardSchema,
+  tell,
+  type Undelivered,
+} from '@actor/core';
 import { describe, expect, test } from 'vitest';
 import { type ClusterManager, replicatedState } from '../../src/index.ts';
 import { World } from '../world.ts';
@@ -75,8 +85,8 @@ describe('an outbox message', () => {
     await (await world.deploy(first, 'sender')).pay('open', 1);
     await (await world.deploy(second, 'sender')).pay('open', 10);
     expect(await world.contents('shop/open')).toEqual([
-      '{"name":"credit","payload":1,"onFailure":"refund"}',
-      '{"name":"credit@2","payload":{"amount":10},"onFailure":"refund:credit@2"}',
+      '{"name":"credit","payload":1,"onFailure":"refund","isNormalized":true}',
+      '{"name":"credit@2","payload":{"amount":10},"onFailure":"refund:credit@2","isNormalized":true}',
     ]);
     const app = await world.deploy(third);
     await app.pay('open', 100);
@@ -177,22 +187,25 @@ describe('the payload inside Undelivered', () => {
     expect(await app.payerBalance()).toBe(0);
   });
 
-  test('stays as sent if the schema computes another value each time it runs', async () => {
+  const toCents = schemaOf((value) => ({ value: 100 * Number(value) }));
+  const capped = schemaOf((value) => ({ value: Math.min(Number(value), 10) }));
+  test.each([
+    ['computes another unit', toCents, toCents],
+    ['normalizes it', capped, capped],
+    ['has started to compute another unit', undefined, toCents],
+    ['has started to reject it', undefined, amountSchema],
+  ])('stays as sent if the schema %s', async (_, before, after) => {
     const world = new Deploys();
-    const toCents = schemaOf((value) => ({ value: 100 * Number(value) }));
-    const app = await world.deploy({ ...first, credit: tell(toCents) });
-    await app.pay('closed', 30);
+    await world.storeRefund({ ...first, credit: tell(before) });
+    const app = await world.deploy({ ...first, credit: tell(after) });
     await world.simulation.advance(10_000);
     expect(await app.payerBalance()).toBe(0);
   });
 
-  test.each([
-    ['the schema rejects it', { ...second, credit: tell(amountSchema) }],
-    ['migrate throws', broken],
-  ] as [string, Version][])('becomes a dead letter if %s', async (_, version) => {
+  test('becomes a dead letter if migrate throws', async () => {
     const world = new Deploys();
     await world.storeRefund(first);
-    const app = await world.deploy(version);
+    const app = await world.deploy(broken);
     await world.simulation.advance(hourMs);
     expect(await app.payerBalance()).toBe(-30);
     expect(await world.contents('$dead')).toEqual([expect.stringContaining('"failedName":"credit"')]);
@@ -237,6 +250,22 @@ describe('the payload inside Undelivered', () => {
     await world.simulation.advance(60_000);
     expect(await app.payerBalance()).toBe(0);
   });
+});
+
+test('a payload with the fields `to` and `failure` is not taken for an Undelivered', async () => {
+  const world = new World();
+  const cluster = await world.start('a', { joinAddresses: [] });
+  const Mailer = protocol('mailer', { send: second.credit, report: tell<object>() });
+  const reports: object[] = [];
+  const mailer = entity(Mailer, {
+    on: {
+      send: (ctx) => ctx.outbox(Mailer, 'log').tell.report({ to: ctx.entityId, failure: 'bounced' }),
+      report: (_, report) => void reports.push(report),
+    },
+  });
+  cluster.entities(mailer, { store: memoryStateStore(), stateLoss: 'accepted' }).get('ada').tell.send(1);
+  await world.simulation.advance(10_000);
+  expect(reports).toEqual([{ to: 'ada', failure: 'bounced' }]);
 });
 
 describe('a reminder', () => {

@@ -49,12 +49,13 @@ export function createOutbox(context: StagingContext, protocol: Protocol, id: st
         if (why !== undefined) throw invalidPayloadError(address, method, why);
         const headers = interceptedHeaders(context, address, method, payload);
         const version = messageVersionOf(protocol, method.name);
-        stager.send(protocol.name, id, {
+        const content = {
           name: formatStoredName({ name: method.name, version }),
           payload,
           headers,
           onFailure: onFailure && formatStoredName({ name: onFailure, failedName: method.name, version }),
-        });
+        };
+        stager.send(protocol.name, id, content, protocol);
       });
   const tell: Record<string, OutboxSendFunction> = {};
   for (const method of protocol.methods.values())

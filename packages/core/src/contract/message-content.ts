@@ -19,8 +19,11 @@ export interface MessageContent {
   readonly onFailure?: string | undefined;
   /** In an `onFailure` message, the name of the message that failed, if that has version 1. Otherwise `name` has it. */
   readonly failedName?: string | undefined;
-  /** True if the schema on the sender's node rejected the payload when it was sent. `onFailure` then returns it unchecked. */
-  readonly wasInvalid?: true | undefined;
+  /**
+   * True if the sender's schema, if any, accepted the payload unchanged when it was sent. Only then does a later schema
+   * convert the payload that `onFailure` returns.
+   */
+  readonly isNormalized?: true | undefined;
 }
 
 /** Returns a random id for a queued message. */

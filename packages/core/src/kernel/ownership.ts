@@ -6,6 +6,7 @@ import type { Envelope, Headers, Message } from '../contract/envelope.ts';
 import type { SaveOptions } from '../contract/actor.ts';
 import type { Collection, CollectionPage, CollectionRange } from '../contract/collection.ts';
 import type { MessageContent } from '../contract/message-content.ts';
+import type { Protocol } from '../contract/protocol.ts';
 import type { ActorRef } from '../contract/ref.ts';
 import type { Reminder, ReminderTime } from '../contract/reminder.ts';
 import type { ReplySink } from '../contract/reply.ts';
@@ -241,8 +242,8 @@ export interface CommittedState {
  * @experimental
  */
 export interface ChangeStager {
-  /** Stages a message for the entity with this type and id. */
-  send(type: string, id: string, message: MessageContent): void;
+  /** Stages a message for the entity with this type and id. `protocol` is the sender's declaration of that type. */
+  send(type: string, id: string, message: MessageContent, protocol?: Protocol): void;
   /** Stages a new item, and returns its key. */
   appendItem(collection: Collection<unknown>, value: unknown): string;
   putItem(collection: Collection<unknown>, key: string, value: unknown): void;
