@@ -26,13 +26,16 @@ export function createStateComparer(
     const other = tryEncode(() => state);
     return other !== undefined && Buffer.compare(bytes, other) === 0;
   };
+  const replay = ({ snapshot, events }: StoredParts): unknown =>
+    format.replay(snapshot, events, initial).state;
   return {
-    remember(state) {
+    remember(state, maxBytes = Infinity) {
       const bytes = tryEncode(() => state);
-      return (later) => bytes !== undefined && equals(bytes, later);
+      return bytes === undefined || bytes.length > maxBytes ? undefined : (later) => equals(bytes, later);
     },
+    isRememberedStored: (isEqual) => stored !== undefined && isEqual(replay(stored)),
     isStored(state) {
-      const bytes = stored && tryEncode(() => format.replay(stored.snapshot, stored.events, initial).state);
+      const bytes = stored && tryEncode(() => replay(stored));
       return bytes && equals(bytes, state);
     },
   };

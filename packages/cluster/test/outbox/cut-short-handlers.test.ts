@@ -58,6 +58,33 @@ describe.each<[string, (ctx: Context, pause: Pause) => Promise<void>]>([
     expect(await act((ctx) => ctx.state.balance)).toBe(101);
   });
 
+  test('keeps the unsaved changes of earlier handlers, without a warning, if it has only read the state', async () => {
+    const { act, pause, warnings } = await open();
+    await act((ctx) => (ctx.state.balance += 1));
+    await act((ctx) => ctx.state.balance > 0 && interrupt(ctx, pause), 300);
+    expect([await act((ctx) => ctx.state.balance), warnings()]).toEqual([101, []]);
+  });
+
+  test('is rolled back if earlier handlers have only read the state', async () => {
+    const { act, debit } = await open();
+    await act((ctx) => ctx.state.balance);
+    await debit();
+    expect(await act((ctx) => ctx.state.balance)).toBe(100);
+  });
+
+  test.each([
+    ['a small state', ''],
+    ['a state that is too large to copy', 'x'.repeat(5_000)],
+  ])('only causes a warning if earlier handlers have unsaved changes in %s', async (__, note) => {
+    const { act, debit, warnings } = await open();
+    await act((ctx) => void Object.assign(ctx.state, { balance: 101, note }));
+    await debit();
+    expect([await act((ctx) => ctx.state.balance), warnings()]).toEqual([
+      71,
+      [expect.stringContaining('are kept')],
+    ]);
+  });
+
   test.each<[string, Record<string, unknown>]>([
     ['onStop', { onStop: save }],
     ['a timer', { onStart: (ctx: Context) => void ctx.every(5_000, () => ctx.save()) }],

@@ -72,7 +72,7 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
   #messageScope: ContextScope | MessageOrigin | undefined;
   #state: unknown;
   #local: unknown;
-  #lastUserRunId = 0;
+  #lastUserRunId: number | undefined;
   /** The deduplication keys of reliable messages. It is undefined until the first such message. */
   #deduplicationKeys: DeduplicationKeys | undefined;
 
@@ -152,7 +152,7 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
 
   /** The id of the invocation during which `state` or `local` was last accessed, or 0 if there was none. */
   get lastUserRunId(): number {
-    return this.root.#lastUserRunId;
+    return this.root.#lastUserRunId ?? 0;
   }
 
   /** Returns the state without counting as an access. */
@@ -162,7 +162,10 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
 
   #useRoot(): CellContext {
     const root = this.#root ?? this;
+    const earlierRunId = root.#lastUserRunId;
     root.#lastUserRunId = this.#cell.runId;
+    if (earlierRunId !== undefined && earlierRunId !== root.#lastUserRunId)
+      this.#cell.beforeStateUse(earlierRunId);
     return root;
   }
 

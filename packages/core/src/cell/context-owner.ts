@@ -91,6 +91,8 @@ export interface ContextOwner {
   stagesReminder(usesHandlerContext: boolean): boolean;
   /** Called when a save that started during the invocation with this id has been rejected. */
   onSaveRejected(runId: number): void;
+  /** Called before an invocation first accesses the state, with the id of the last one that did, or 0 for other code. */
+  beforeStateUse(earlierRunId: number): void;
   /** The id of the running invocation, or 0 if the actor is idle. */
   readonly runId: number;
   /** True if the running handler has staged something since its last write, or may still do so. */

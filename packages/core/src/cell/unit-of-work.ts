@@ -42,6 +42,9 @@ export class UnitOfWork {
   writesAwaitedRunId = 0;
   /** The name of the last reliable message or reminder whose handler has used the state, if no write has followed. */
   unsavedConfirmedMessageName: string | undefined = undefined;
+  /** Tells whether a state equals the one that the running handler found, if that may have had unsaved changes. */
+  equalsStateAtFirstUse: ((state: unknown) => boolean) | undefined = undefined;
+  isStateTooLargeToCopy = false;
   hasCheckedConfirmedChange = false;
   loggedWarnings: Set<string> | undefined = undefined;
   readonly waitingWrites: WaitingWrites = new WaitingWrites();

@@ -2,15 +2,45 @@
 // - A handler that was cut short is rolled back, so that a later save doesn't store half of its change.
 // - A change that was confirmed to a reliable sender, or used up a reminder, is logged if it isn't saved.
 //
-// It compares the state with the stored one only in these cases, so other handlers pay nothing. The comparison can't
-// tell which handler has made a change, because that would take a copy of the state before every handler.
+// It compares the state with the stored one only in these cases. A rollback must not drop the unsaved changes of earlier
+// handlers, so an async handler that may find such changes copies a small state before it uses it.
 
 import type { Supervision } from '../contract/supervision.ts';
 import { isActorError } from '../errors.ts';
 import type { RunFailure } from './activity.ts';
 import { Committer } from './committer.ts';
+import type { UnitOfWork } from './unit-of-work.ts';
+
+/** Bounds the time that a copy adds to a handler. A larger state is encoded only once in each activation. */
+const copyMaxBytes = 4_096;
 
 export abstract class UnsavedChangeGuard extends Committer {
+  /** The id of the last invocation that found a state which other code had used since the last write. */
+  private inheritingRunId = 0;
+
+  beforeStateUse(earlierRunId: number): void {
+    const keeper = this.ownership?.keeper;
+    if (keeper === undefined) return;
+    const lastWriterRunId = this.lazyFields?.lastWriterRunId ?? 0;
+    const existing = this.lazyFields?.unitOfWork;
+    if (existing !== undefined) existing.equalsStateAtFirstUse = undefined;
+    if (
+      earlierRunId !== 0 &&
+      earlierRunId <= lastWriterRunId &&
+      existing?.rejectedSaveRunId !== lastWriterRunId
+    )
+      return;
+    this.inheritingRunId = this.runId;
+    // Only an async handler can be cut short, and only such a handler has an async context.
+    if (this.isCalledFromCurrentRun() !== true || this.mayRelyOnUnsavedState) return;
+    const unit = this.unitOfWork();
+    if (unit.isOpen || unit.isStateTooLargeToCopy) return;
+    unit.equalsStateAtFirstUse = this.kernel.runIsolated(() =>
+      keeper.comparer?.().remember(this.context?.peekState(), copyMaxBytes),
+    );
+    unit.isStateTooLargeToCopy = unit.equalsStateAtFirstUse === undefined;
+  }
+
   protected override rollBackIfCutShort(failure: RunFailure): Promise<void> | undefined {
     if (this.ownership?.keeper === undefined || this.phase !== 'running') return undefined;
     const { runId, pendingWork } = this;
@@ -29,7 +59,12 @@ export abstract class UnsavedChangeGuard extends Committer {
       });
     }
     if (this.isStateStored() !== false) return undefined;
-    if (!isSaveRejected && this.mayRelyOnUnsavedState)
+    const { equalsStateAtFirstUse } = unit;
+    const isUnchanged =
+      this.lazyFields?.lastWriterRunId !== runId &&
+      this.kernel.runIsolated(() => equalsStateAtFirstUse?.(this.context?.peekState())) === true;
+    if (isUnchanged) return undefined;
+    if (!isSaveRejected && (this.mayRelyOnUnsavedState || this.mayHaveEarlierChanges(unit)))
       this.warnOnce(
         "a handler was cancelled or passed on another actor's refusal, and the entity has unsaved changes; they are kept, so a later save may store half of that handler's change; use durable(), which rolls back only that handler",
       );
@@ -40,6 +75,15 @@ export abstract class UnsavedChangeGuard extends Committer {
       this.rollBackInvocation(unit);
     }
     return undefined;
+  }
+
+  /** Returns false if the state is known to have had no unsaved changes when the running invocation first used it. */
+  private mayHaveEarlierChanges({ equalsStateAtFirstUse: equals }: UnitOfWork): boolean {
+    if (this.inheritingRunId !== this.runId || this.lazyFields?.lastWriterRunId === this.runId) return false;
+    if (equals === undefined) return true;
+    return (
+      this.kernel.runIsolated(() => this.ownership?.keeper?.comparer?.().isRememberedStored(equals)) !== true
+    );
   }
 
   /** Returns true if the error has ended the running invocation at an `await`, without counting as its failure. */

@@ -216,8 +216,13 @@ export interface StateKeeper {
  * @experimental
  */
 export interface StateComparer {
-  /** Returns a function that tells whether a later state is known to equal this one, as it is now. */
-  remember(state: unknown): (later: unknown) => boolean;
+  /**
+   * Returns a function that tells whether a later state is known to equal this one, as it is now. Returns
+   * undefined if the state can't be encoded in `maxBytes`.
+   */
+  remember(state: unknown, maxBytes?: number): ((later: unknown) => boolean) | undefined;
+  /** Like `isStored`, for a state that `remember` has copied. */
+  isRememberedStored(equals: (later: unknown) => boolean): boolean;
   /**
    * Returns whether the state equals the one that a load would restore. Returns undefined if the stored state is
    * unknown or can't be encoded, or if the entity was deleted.
