@@ -11,14 +11,16 @@ import * as current from '../packages.mjs';
 import { releasedPackages, releasesWith } from '../programs.mjs';
 
 type Packages = typeof current;
+type Form = 'entity' | 'durable';
 
 const root = mkdtempSync(join(tmpdir(), 'released-packages-'));
 afterAll(() => rmSync(root, { recursive: true }));
 
 /** Each node builds the application from its own packages, as it does in a rolling deploy. */
 function walletEntity(
-  { core: { ask, collection, entity, message, protocol, refuse, tell } }: Packages,
+  { core: { ask, collection, durable, entity, message, protocol, refuse, tell } }: Packages,
   nodeName: string,
+  form: Form,
 ) {
   const Wallet = protocol('wallet', {
     pay: tell<{ to: string; amount: number }>(),
@@ -29,6 +31,34 @@ function walletEntity(
     owner: ask<void, string>(),
   });
   const Log = collection<string>('log');
+  if (form === 'durable')
+    return durable(Wallet, {
+      state: () => ({ balance: 0 }),
+      apply: (state, amount: number) => void (state.balance += amount),
+      on: {
+        pay(ctx, { to, amount }) {
+          ctx.outbox(Wallet, to).tell.credit(amount, { onFailure: 'bounced' });
+          ctx.collection(Log).append(`paid ${amount}`);
+          // Several events are stored differently from a lone one.
+          ctx.record(-amount - 1);
+          ctx.record(1);
+        },
+        credit(ctx, amount) {
+          ctx.record(amount);
+          if (amount > 100) throw refuse(Wallet, 'tooLarge');
+        },
+        bounced(ctx, { payload, failure }) {
+          ctx.collection(Log).append(`${failure.reason} ${payload}`);
+          ctx.record(payload);
+        },
+        creditLater: (ctx, amount) => ctx.remind('credit', { afterMs: 100 }, message('credit', amount)),
+        read: async (ctx) => ({
+          balance: ctx.state.balance,
+          log: (await ctx.collection(Log).range()).items.map(({ value }) => value),
+        }),
+        owner: () => nodeName,
+      },
+    });
   return entity(Wallet, {
     state: () => ({ balance: 0 }),
     apply: (state, amount: number) => void (state.balance += amount),
@@ -60,10 +90,13 @@ function walletEntity(
 async function startNode(
   packages: Packages,
   nodeName: string,
-  connectionString?: string,
+  { connectionString, dir }: { connectionString: string | undefined; dir: string },
   joinAddress?: string,
 ) {
-  const db = connectionString === undefined ? undefined : packages.postgres.postgres({ connectionString });
+  const db =
+    connectionString === undefined
+      ? undefined
+      : packages.postgres.postgres({ connectionString, keepEvents: true });
   const cluster = new packages.cluster.ClusterManager({
     clusterName: 'bank',
     nodeName,
@@ -73,14 +106,22 @@ async function startNode(
     transport: packages.transportTcp.tcp({ insecure: true }),
     consensus:
       db?.consensus ??
-      packages.raft.raft({ storage: packages.raft.fileStorage({ dir: mkdtempSync(join(root, 'log-')) }) }),
+      packages.raft.raft({ storage: packages.raft.fileStorage({ dir: join(dir, nodeName) }) }),
     ...(db && { discovery: db.discovery }),
     logger: packages.core.silentLogger,
   });
   onTestFinished(() => cluster.stop({ deadlineMs: 2_000 }));
   await cluster.start();
   const store = db?.state ?? packages.cluster.replicatedState();
-  return { cluster, host: () => cluster.entities(walletEntity(packages, nodeName), { store, shards: 6 }) };
+  const host = (form: Form = 'entity') =>
+    cluster.entities(walletEntity(packages, nodeName, form), { store, shards: 6 });
+  /** Replicates the store without hosting wallets. */
+  const joinStore = () =>
+    cluster.entities(packages.core.entity(packages.core.protocol('other', {}), { on: {} }), {
+      store,
+      shards: 1,
+    });
+  return { cluster, host, joinStore };
 }
 
 async function startPostgres(): Promise<string> {
@@ -91,27 +132,34 @@ async function startPostgres(): Promise<string> {
 }
 
 describe.each(releasesWith('packages.mjs.br'))('a node of release %s and a current node', (release) => {
-  test.for(['Raft', 'PostgreSQL'])(
-    'exchange outbox messages on %s, and the current node takes over states, items and deduplication keys',
-    async (backend, { skip }) => {
+  test.for([
+    ['Raft', 'entity'],
+    ['Raft', 'durable'],
+    ['PostgreSQL', 'entity'],
+    ['PostgreSQL', 'durable'],
+  ] as const)(
+    'exchange outbox messages on %s with %s(), and each takes over the states, items and deduplication keys of the other',
+    async ([backend, form], { skip }) => {
       skip(backend === 'PostgreSQL' && !hasPostgres);
       const connectionString = backend === 'PostgreSQL' ? await startPostgres() : undefined;
-      const old = await startNode(await releasedPackages(release, root), 'old', connectionString);
-      const fresh = await startNode(current, 'new', connectionString, old.cluster.address);
+      const place = { connectionString, dir: mkdtempSync(join(root, 'logs-')) };
+      const released = await releasedPackages(release, root);
+      const old = await startNode(released, 'old', place);
+      const fresh = await startNode(current, 'new', place, old.cluster.address);
       // Raft needs three voters to survive the loss of one.
-      if (backend === 'Raft') (await startNode(current, 'third', undefined, old.cluster.address)).host();
+      if (backend === 'Raft') (await startNode(current, 'third', place, old.cluster.address)).joinStore();
       old.host();
-      const wallets = fresh.host();
+      let wallets = fresh.host(form);
       const waitFor = <T>(check: () => Promise<T>) => vi.waitFor(check, { timeout: 40_000, interval: 50 });
       const ids = await waitFor(async () => {
         const candidates = Array.from({ length: 24 }, (_, index) => `wallet-${index}`);
         const owners = await Promise.all(candidates.map((id) => wallets.get(id).ask.owner()));
         return ['old', 'new'].map((name) => candidates[owners.indexOf(name)] ?? expect.unreachable());
       });
-      const pay = async (): Promise<void> => {
+      const pay = async ({ core }: Packages = current): Promise<void> => {
         for (const [index, id] of ids.entries())
           for (const amount of [index + 1, 500])
-            await current.core
+            await core
               .reliable(wallets.get(id))
               .tell.pay({ to: ids[1 - index] ?? '', amount }, { key: `pay-${amount}` });
       };
@@ -130,6 +178,13 @@ describe.each(releasesWith('packages.mjs.br'))('a node of release %s and a curre
         );
       await old.cluster.stop();
       await pay();
+      expect(await read()).toEqual(expected);
+
+      const rolledBack = await startNode(released, 'old', place, fresh.cluster.address);
+      wallets = rolledBack.host();
+      await waitFor(read);
+      await fresh.cluster.stop();
+      await pay(released);
       expect(await read()).toEqual(expected);
     },
   );
