@@ -102,7 +102,7 @@ test('transfers are transactions on Raft', () => checkTransfers('raft', replicat
 describe.runIf(hasPostgres)('on PostgreSQL', () => {
   const connect = (options = {}) => postgres({ connectionString: server?.connectionString, ...options });
   const messages = {
-    act: ask<number, unknown, { taken: void }>(),
+    act: ask<number, unknown, { taken: { state: object } }>(),
     run: tell<number>(),
     failed: tell<unknown>(),
   };
@@ -173,9 +173,10 @@ describe.runIf(hasPostgres)('on PostgreSQL', () => {
     const { db, Sum, act, register, stored, failures } = await open('refusals');
     const refusing = (ctx: Context): void => {
       ctx.record(1);
-      db.onCommit(ctx, () => Promise.reject(refuse(Sum, 'taken')));
+      db.onCommit(ctx, () => Promise.reject(refuse(Sum, 'taken', { state: ctx.state })));
     };
-    await expect(act(refusing)).rejects.toMatchObject({ code: 'ACTOR_REFUSED', outcome: 'none' });
+    const details = { state: { sum: 1 } };
+    await expect(act(refusing)).rejects.toMatchObject({ code: 'ACTOR_REFUSED', outcome: 'none', details });
     await act((ctx) => ctx.outbox(Sum, 'x').tell.run(register(refusing), { onFailure: 'failed' }), 'sender');
     await expect.poll(() => failures, eventually).toMatchObject([{ failure: { name: 'taken' } }]);
     expect(await stored()).toBe(0);

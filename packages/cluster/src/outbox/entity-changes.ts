@@ -435,6 +435,8 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
   #stageItem(collection: string, key: string, value: Uint8Array | undefined): void {
     this.#requireQueueStore('ctx.collection()');
     requireItemKey('key', key);
+    // An entity that has never had an item has none to delete.
+    if (value === undefined && this.#itemGenerationId === undefined) return;
     const name = this.#currentItemNames.of(collection, key);
     const earlier = this.#stagedChanges?.items.get(toMapKey(name));
     const growth =

@@ -169,6 +169,17 @@ export class EntityReminders implements ReminderKeeper, ReminderContributor {
     return isIndexed && this.#record?.checkChanges(earlier, changes) === true;
   }
 
+  /** The size of the stored reminders. A write that changes one stores them all. */
+  get storedBytes(): number {
+    return this.#record?.storedSnapshot.wake?.notes.length ?? 0;
+  }
+
+  /** Returns true if the entity is known to have no stored reminder of this name. */
+  lacks(name: string | undefined): boolean {
+    const isIndexed = this.#context.stores.isKnownIndexed(this.#location.shard);
+    return isIndexed && name !== undefined && this.#record?.lacks(name) === true;
+  }
+
   /** Like `carrier`, for changes that `createChanges` has returned. */
   carrierOf(
     given: readonly ReminderChange[],

@@ -207,6 +207,11 @@ export class ReminderRecord implements EntityLocation {
     return true;
   }
 
+  lacks(name: string): boolean {
+    const { fault, reminders } = this.#storedSnapshot;
+    return this.#isInSync && fault === undefined && !reminders.has(name);
+  }
+
   #remindersAfter(changes: readonly ReminderChange[]): RemindersByName {
     const reminders = new Map(this.#storedSnapshot.reminders);
     for (const change of changes) applyChange(reminders, resolveReminderChange(reminders, change));

@@ -56,7 +56,11 @@ export function unsupportedCommandError(): ActorError {
 
 function entryTooLargeError(cause: ActorError, outcome: Outcome): ActorError {
   const message = `A state or event, with its index fields and reminders, must fit in one log entry together with the outbox messages and collection items of the same write. ${cause.message}`;
-  return new ActorError('ACTOR_STORAGE_FULL', message, { details: cause.details, cause, outcome });
+  return new ActorError('ACTOR_STORAGE_FULL', message, {
+    details: { ...cause.details, isValueTooLarge: true },
+    cause,
+    outcome,
+  });
 }
 
 /**

@@ -47,8 +47,16 @@ export class EntityTransactions implements TransactionStore {
   schedule(options: WakeOptions, headers: Headers | undefined): void {
     const { reminders } = this.#target;
     assert(reminders !== undefined, 'an entity with a store has reminders');
-    for (const change of reminders.createChanges({ ...options, headers }))
-      (this.#running ??= new WriteContent()).addReminderChange(change);
+    for (const change of reminders.createChanges({ ...options, headers })) {
+      const isPending = (content: WriteContent | undefined): boolean =>
+        content?.changesReminder(change.name) === true;
+      const removesNothing =
+        change.set === undefined &&
+        reminders.lacks(change.name) &&
+        !isPending(this.#running) &&
+        !this.#unwritten.some(({ content }) => isPending(content));
+      if (!removesNothing) (this.#running ??= new WriteContent()).addReminderChange(change);
+    }
   }
 
   record(event: unknown): void {
@@ -187,9 +195,10 @@ export class EntityTransactions implements TransactionStore {
     this.#storedOverheadBytes = storedOverheadBytes(this.#target.state, this.#target.owner.receipts);
   };
 
+  /** Returns an upper bound for all that a write carries besides the state. Some stores limit their sum. */
   #overheadBytesWith(content: WriteContent): number {
-    let bytes = this.#storedOverheadBytes + content.overheadBytes;
-    for (const write of this.#unwritten) bytes += write.content.overheadBytes;
+    let bytes = this.#storedOverheadBytes + (this.#target.reminders?.storedBytes ?? 0) + content.writeBytes;
+    for (const write of this.#unwritten) bytes += write.content.writeBytes;
     return bytes;
   }
 }

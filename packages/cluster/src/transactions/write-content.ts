@@ -49,9 +49,19 @@ export class WriteContent {
   /** An upper bound for what the content adds to the stored value. */
   overheadBytes = 0;
   #eventBytes = 0;
+  #reminderBytes = 0;
+
+  /** An upper bound for what the content adds to the write, in the stored value and beside it. */
+  get writeBytes(): number {
+    return this.overheadBytes + this.#bytes + this.#reminderBytes;
+  }
 
   get reminderChanges(): readonly ReminderChange[] {
     return this.#reminders === undefined ? [] : [...this.#reminders.values()].flat();
+  }
+
+  changesReminder(name: string | undefined): boolean {
+    return this.#reminders?.has(name) === true;
   }
 
   addKey(key: string): void {
@@ -78,6 +88,7 @@ export class WriteContent {
 
   addReminderChange(change: ReminderChange): void {
     const reminders = (this.#reminders ??= new Map<string | undefined, readonly ReminderChange[]>());
+    this.#reminderBytes += change.set?.bytes ?? 0;
     // A removal stays, because a recurring reminder that is set without one keeps its schedule.
     const [first] = change.set === undefined ? [] : (reminders.get(change.name) ?? []);
     reminders.set(change.name, first === undefined || first.set !== undefined ? [change] : [first, change]);

@@ -1,6 +1,6 @@
 // Tests that the calls of a durable() entity share writes, without seeing or harming each other's unstored changes.
 
-import { live, memoryStateStore, message, refuse, reliable } from '@actor/core';
+import { ActorError, live, memoryStateStore, message, refuse, reliable } from '@actor/core';
 import { describe, expect, test } from 'vitest';
 import { Box, type Context, Log, open, writeMs } from './harness.ts';
 
@@ -11,7 +11,8 @@ const times = <T>(count: number, create: (at: number) => T): T[] =>
 /** Opens an entity that is loaded, and whose store is known to accept items and reminders. */
 async function openWarm(setup?: Parameters<typeof open>[0]) {
   const box = await open(setup);
-  await box.act((ctx) => (ctx.collection(Log).delete('none'), ctx.forget('none')));
+  await box.act((ctx) => (ctx.outbox(Box, 'x').tell.add(0), ctx.deleteAfter(1e9)));
+  await box.simulation.advance(100);
   box.control.writes.length = 0;
   /** Starts a call, and returns when its write is in flight. */
   const startWrite = async (body = add) => {
@@ -95,6 +96,24 @@ test('reminders that together pass their limit fail from the first one that does
     'ACTOR_REMOTE',
   ]);
   expect(await settle(boxes.reminders('x'))).toHaveLength(4);
+});
+
+test('a call whose state, reminders and items may not fit into one write together is written alone', async () => {
+  const store = memoryStateStore({ valueMaxBytes: 100_000 })();
+  const save = store.save.bind(store);
+  store.save = (key, value, fence, options) =>
+    value.length + (options?.times?.wake?.notes.length ?? 0) > 100_000
+      ? Promise.reject(
+          new ActorError('ACTOR_STORAGE_FULL', 'too large', { details: { isValueTooLarge: true } }),
+        )
+      : save(key, value, fence, options);
+  const { call, all, stored } = await openWarm({ store });
+  const large = (ctx: Context): void => {
+    ctx.state.list.push('x'.repeat(90_000));
+    ctx.remind('r', { afterMs: 1 }, message('failed', 'x'.repeat(11_000)));
+  };
+  expect(await all(call(add), call(large), call(add))).toMatchObject([1, { code: 'ACTOR_REMOTE' }, 2]);
+  expect(await stored()).toEqual({ n: 2, list: [] });
 });
 
 test('reads, refusals and duplicates wait until what they saw is stored', async () => {
@@ -197,6 +216,20 @@ describe.each(['none', 'unknown'] as const)('after a write has failed with the o
     // The async handler had not started, so it runs in the next activation.
     expect(results).toMatchObject([{ code: 'ACTOR_STORAGE_UNAVAILABLE', outcome }, ranAhead, ranAhead, n]);
     expect([seen.notes, seen.starts, (await stored()).n]).toEqual([[], 2, n]);
+  });
+
+  test('its plain tells, and those that ran ahead, become dead letters', async () => {
+    const { boxes, cluster, control, simulation } = await openWarm();
+    const reasons: string[] = [];
+    void (async () => {
+      for await (const { reason } of cluster.system.deadLetters()) reasons.push(reason);
+    })();
+    control.failure = outcome;
+    boxes.get('x').tell.add(1);
+    await simulation.advance(1);
+    boxes.get('x').tell.add(2);
+    await simulation.advance(10_000);
+    expect(reasons).toEqual([outcome === 'none' ? 'terminated' : 'stop-timeout', 'terminated']);
   });
 
   test('outbox messages, reminders and reliable tells take effect once, and use up no attempt', async () => {

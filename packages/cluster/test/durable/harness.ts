@@ -18,7 +18,7 @@ import {
   tell,
   view,
 } from '@actor/core';
-import type { EntityOptions, IndexOptions } from '../../src/index.ts';
+import type { ClusterConfig, EntityOptions, IndexOptions } from '../../src/index.ts';
 import { World } from '../world.ts';
 
 export interface State {
@@ -48,6 +48,7 @@ export interface Setup {
   readonly definition?: Partial<Definition>;
   readonly options?: Partial<EntityOptions<void>> & { readonly index?: IndexOptions<State, any> };
   readonly store?: StateStore;
+  readonly config?: Partial<ClusterConfig>;
 }
 
 export const writeMs = 10;
@@ -76,11 +77,11 @@ function recordingLogger(lines: Record<string, any>[], bound: object = {}): Logg
   return { trace() {}, debug() {}, info() {}, warn: log, error: log, child };
 }
 
-export async function open({ definition, options, store = memoryStateStore()() }: Setup = {}) {
+export async function open({ definition, options, config, store = memoryStateStore()() }: Setup = {}) {
   const world = new World();
   const { simulation } = world;
   const warnings: Record<string, any>[] = [];
-  const cluster = await world.start('a', { joinAddresses: [], logger: recordingLogger(warnings) });
+  const cluster = await world.start('a', { joinAddresses: [], logger: recordingLogger(warnings), ...config });
   const pause = (ms: number): Promise<void> =>
     new Promise((resolve) => world.seat('a').runtime.after(ms, resolve));
   const control = controlWrites(store, pause);
@@ -102,7 +103,10 @@ export async function open({ definition, options, store = memoryStateStore()() }
     ...definition,
   } as Definition & { views: object });
   const settings = { store: () => store, stateLoss: 'accepted', passivateAfterMs: 5_000, ...options };
-  const boxes = cluster.entities(box, settings as EntityOptions<void, false> & { index: IndexOptions<State, State> });
+  const boxes = cluster.entities(
+    box,
+    settings as EntityOptions<void, false> & { index: IndexOptions<State, State> },
+  );
   const witness = cluster
     .entities(entity(Witness, { on: { note: (_, note) => void seen.notes.push(note), echo: (_, v) => v } }))
     .get('w');
@@ -123,7 +127,7 @@ export async function open({ definition, options, store = memoryStateStore()() }
     all: (...calls: Promise<unknown>[]): Promise<any[]> =>
       settle(Promise.all(calls.map((one) => one.catch((error: unknown) => error)))),
     /** Returns the state that the entity loads after it was passivated. */
-    async stored(id = 'x'): Promise<State> {
+    stored: async (id = 'x'): Promise<State> => {
       await simulation.advance(20_000);
       return settle(call((ctx) => ctx.state, id));
     },

@@ -1,6 +1,16 @@
 // Tests that the state of a durable() entity behaves like ordinary data, and that each misuse gets a clear error.
 
-import { durable, memoryStateStore, message, protocol, reliable, resume, tell, topic } from '@actor/core';
+import {
+  actor,
+  durable,
+  memoryStateStore,
+  message,
+  protocol,
+  reliable,
+  resume,
+  tell,
+  topic,
+} from '@actor/core';
 import { expect, test } from 'vitest';
 import { Box, type Context, Log, open, Witness } from './harness.ts';
 
@@ -77,6 +87,9 @@ test.each<[string, (ctx: Context) => unknown]>([
   ['returns a promise', (ctx) => Promise.resolve().then(() => (ctx.state.n += 1))],
   ['sends an ask', (ctx) => void ctx.entities(Witness).get('w').ask.echo(1)],
   ['sends an ask, a reliable tell', (ctx) => void reliable(ctx.entities(Witness).get('w')).tell.note(1)],
+  ['reads a collection', (ctx) => void ctx.collection(Log).get('a')],
+  ['sends an ask', (ctx) => void (async () => ctx.entities(Witness).get('w').ask.echo(1))().catch(() => {})],
+  ['spawns a child', (ctx) => void ctx.spawn(actor(Counter, { on: { add() {} } }))],
   ['reads its reminders', (ctx) => void ctx.reminders()],
 ])('a handler that %s without being async fails, and works with runAhead: false', async (action, body) => {
   const changing = (ctx: Context): unknown => (ctx.state.list.push(1), body(ctx));
@@ -94,6 +107,8 @@ test.each<[(ctx: any) => unknown, string]>([
   [(ctx) => ctx.stash(), 'has no ctx.stash()'],
   [(ctx) => ctx.work(Promise.resolve()), 'ctx.afterCommit()'],
   [(ctx) => ctx.after(1, () => {}), "such as message('tick')"],
+  [(ctx) => ctx.watch(5), 'must be a ref'],
+  [(ctx) => ctx.publish(undefined, 1), 'must be a topic'],
   [(ctx) => ctx.record(1), 'requires an `apply` function'],
   [(ctx) => ctx.afterCommit(Promise.resolve()), 'must be a function'],
 ])('code written for entity() is told what to do instead: %s', async (body, advice) => {

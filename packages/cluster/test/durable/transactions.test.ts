@@ -1,6 +1,16 @@
 // Tests the rule of durable(): a handler that returns is stored, and one that throws has done nothing.
 
-import { actor, ask, message, protocol, refuse, reliable, topic, withHeaders } from '@actor/core';
+import {
+  actor,
+  ask,
+  type Interceptor,
+  message,
+  protocol,
+  refuse,
+  reliable,
+  topic,
+  withHeaders,
+} from '@actor/core';
 import { describe, expect, test } from 'vitest';
 import { Box, type Context, Log, open, Witness } from './harness.ts';
 
@@ -101,6 +111,8 @@ test('an error is logged and returned, and restarts nothing', async () => {
 test('a handler that changes nothing writes nothing and creates no entity', async () => {
   const { act, boxes, settle, control, register, simulation, store } = await open();
   await act((ctx) => (ctx.state.n = 0));
+  await simulation.advance(1_000);
+  await act((ctx) => (ctx.forget('none'), ctx.deleteAfter(null), ctx.collection(Log).delete('none')));
   await settle(reliable(boxes.get('x')).tell.add(0));
   expect(control.writes).toEqual([]);
   const refusing = register(() => {
@@ -264,6 +276,40 @@ describe('work after the commit', () => {
     expect((await stored()).n).toBe(0);
   });
 
+  test('the cancellation of a timer is rolled back, or takes effect before the next message', async () => {
+    const { act, call, all, stored } = await open();
+    await act(
+      (ctx) => void (ctx.local.timers = [ctx.after(5, message('add', 1)), ctx.after(5, message('add', 10))]),
+    );
+    await all(
+      call((ctx) => (ctx.local.timers[0].cancel(), JSON.parse('{'))),
+      call((ctx) => (ctx.local.timers[1].cancel(), ctx.state.list.push('written after the timer is due'))),
+    );
+    expect((await stored()).n).toBe(1);
+  });
+
+  test('a tell from code that outlives its handler is sent only if that handler is stored', async () => {
+    const { callAsync, all, pause, witness, simulation, seen, warnings } = await open();
+    const tellLater = (note: string): void => void pause(1).then(() => witness.tell.note(note));
+    await all(
+      callAsync((ctx) => ((ctx.state.n += 1), tellLater('stored'))),
+      callAsync(() => (tellLater('rolled back'), Promise.reject(refuse(Box, 'no', {})))),
+    );
+    await simulation.advance(100);
+    expect(seen.notes).toEqual(['stored']);
+    expect(warnings).toMatchObject([{ message: expect.stringContaining('dropped a tell') }]);
+  });
+
+  test('a reminder that a handler sets and a later one cancels in the same write is not stored', async () => {
+    const { act, call, all, stored } = await open();
+    await act((ctx) => ctx.remind('first', { afterMs: 1 }, message('add', 1)));
+    await all(
+      call((ctx) => ctx.remind('r', { afterMs: 100 }, message('add', 10))),
+      call((ctx) => ctx.forget('r')),
+    );
+    expect((await stored()).n).toBe(1);
+  });
+
   test('no handler runs in an activation that an unwritten handler has stopped', async () => {
     const { call, all, seen } = await open();
     const results = await all(
@@ -274,15 +320,15 @@ describe('work after the commit', () => {
   });
 
   test('a child stops if its transaction is rolled back, and onTerminated is a transaction', async () => {
-    const { call, all, act, stored, simulation } = await open({
+    const { callAsync, all, act, actAsync, stored, simulation } = await open({
       definition: { onTerminated: (ctx) => void ctx.state.list.push('terminated') },
     });
     const child = actor(protocol('child', { ping: ask() }), { on: { ping() {} } });
     const spawn = (ctx: Context) => ctx.watch((ctx.local.child = ctx.spawn(child, { name: 'only' })));
-    await all(call((ctx) => (spawn(ctx), JSON.parse('{'))));
+    await all(callAsync((ctx) => (spawn(ctx), JSON.parse('{'))));
     await simulation.advance(10);
     // The name is free again.
-    await act(spawn);
+    await actAsync(spawn);
     await act((ctx) => ctx.stop(ctx.local.child));
     expect((await stored()).list).toEqual(['terminated']);
   });
@@ -333,6 +379,20 @@ describe('hooks', () => {
 });
 
 describe('interceptors', () => {
+  test("those of a tell run inside its handler, where they can read the handler's context", async () => {
+    let tenant = 'none';
+    const send: Interceptor['send'] = (sent, next) => next({ ...sent.headers, tenant });
+    const { act, boxes, register, stored } = await open({ config: { interceptors: [{ send }] } });
+    const note = register((ctx: Context) => ctx.state.list.push(ctx.headers));
+    await act((ctx) => {
+      tenant = 't1';
+      withHeaders(boxes.get('x'), { own: 'yes' }).tell.run(note);
+      tenant = 'none';
+      ctx.state.n += 1;
+    });
+    expect((await stored()).list).toEqual([{ own: 'yes', tenant: 't1' }]);
+  });
+
   test('a retry starts from the state before the failed attempt', async () => {
     const handle = (_: unknown, next: () => unknown): unknown => {
       try {

@@ -41,6 +41,8 @@ export interface DurableSettings {
   readonly apply: Apply | undefined;
 }
 
+/** The transactions of asynchronous handlers, by the `Run` that their async context carries. */
+const transactionsByRun = new WeakMap<Caller, Transaction>();
 const noSender = { sender: undefined, headers: undefined };
 
 export class DurableCell extends Cell implements GatedEntity, GroupCommitOwner, TransactionHost {
@@ -111,7 +113,7 @@ export class DurableCell extends Cell implements GatedEntity, GroupCommitOwner, 
   }
 
   protected override acknowledgeDuplicate(mailbox: Mailbox, counts: MessageCounts): void {
-    const call = new FinishedCall(this, counts, mailbox.reply as ReplySink, { outcome: 'ok' }, undefined);
+    const call = new FinishedCall(this, counts, mailbox.envelope(), { outcome: 'ok' }, undefined);
     this.endInvocation();
     this.#groups.add(call, undefined);
   }
@@ -157,6 +159,7 @@ export class DurableCell extends Cell implements GatedEntity, GroupCommitOwner, 
     if (!scope.isRunning) throw endedError();
     const { kernel } = this;
     const transaction = this.#transactions.begin(runsAhead);
+    if (!runsAhead) transactionsByRun.set(this.getRun(), transaction);
     const before = kernel.currentCaller;
     kernel.currentCaller = this;
     try {
@@ -197,8 +200,9 @@ export class DurableCell extends Cell implements GatedEntity, GroupCommitOwner, 
       if (committed.write !== undefined) result = { outcome: 'refused' };
     }
     const { transaction, write } = committed;
+    const call = new FinishedCall(this, counts, mailbox.envelope(), result, transaction);
     this.endInvocation();
-    this.#groups.add(new FinishedCall(this, counts, reply, result, transaction), write);
+    this.#groups.add(call, write);
     if (write !== undefined) reply?.onWriteQueued?.();
     if (transaction?.stopsEntity === true) this.#waitsForStore = !this.#groups.isIdle;
     if (!this.isScheduled) this.#groups.flush();
@@ -274,7 +278,8 @@ export class DurableCell extends Cell implements GatedEntity, GroupCommitOwner, 
   }
 
   get callersTransaction(): Transaction | undefined {
-    return this.isCalledFromCurrentRun() === true ? this.#transactions?.running : undefined;
+    const caller = this.kernel.caller();
+    return caller === this ? this.#transactions?.current : caller && transactionsByRun.get(caller);
   }
 
   mayWrite(): boolean {
@@ -286,9 +291,10 @@ export class DurableCell extends Cell implements GatedEntity, GroupCommitOwner, 
   }
 
   onWritten(write: PendingWrite, notStored: NotStored | undefined): void {
-    if (notStored?.kind === 'failed')
-      this.log.warn({ err: notStored.error }, "failed to persist the entity's state");
-    else if (write.deletes) this.enqueueCommand({ kind: 'stop', reason: { kind: 'deleted' } });
+    if (notStored?.kind === 'failed') {
+      if (!this.logIfRefusal(notStored.error))
+        this.log.warn({ err: notStored.error }, "failed to persist the entity's state");
+    } else if (write.deletes) this.enqueueCommand({ kind: 'stop', reason: { kind: 'deleted' } });
     else if (this.context !== undefined) this.context.state = write.state;
   }
 

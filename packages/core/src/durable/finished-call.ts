@@ -1,9 +1,11 @@
 // A message whose handler has ended, and whose outputs and reply wait until everything that the handler saw is stored.
 
 import { toCallerError } from '../contract/caller-errors.ts';
+import type { Envelope } from '../contract/envelope.ts';
 import type { ReplySink } from '../contract/reply.ts';
 import { ActorError, isActorError } from '../errors.ts';
-import type { MessageCounts, Outcome } from '../kernel/counts.ts';
+import { type MessageCounts, type Outcome, outcomeOf } from '../kernel/counts.ts';
+import type { Kernel } from '../kernel/kernel.ts';
 import { storeDetails } from '../store-failure.ts';
 import { messageOf } from '../thrown.ts';
 import type { NotStored, WaitingCall } from './group-commit.ts';
@@ -16,37 +18,51 @@ export interface CallResult {
   readonly error?: ActorError | undefined;
 }
 
+interface CalledEntity {
+  readonly address: string;
+  readonly kernel: Kernel;
+}
+
 export class FinishedCall implements WaitingCall {
-  readonly #entity: { readonly address: string };
+  readonly #entity: CalledEntity;
   readonly #counts: MessageCounts;
-  readonly #reply: ReplySink | undefined;
+  readonly #message: Envelope;
   readonly #result: CallResult;
   readonly #transaction: Transaction | undefined;
 
   /** @param transaction - undefined if the handler was rolled back or has not run */
   constructor(
-    entity: { readonly address: string },
+    entity: CalledEntity,
     counts: MessageCounts,
-    reply: ReplySink | undefined,
+    message: Envelope,
     result: CallResult,
     transaction: Transaction | undefined,
   ) {
     this.#entity = entity;
     this.#counts = counts;
-    this.#reply = reply;
+    this.#message = message;
     this.#result = result;
     this.#transaction = transaction;
   }
 
   release(notStored: NotStored | undefined): void {
-    const reply = this.#reply;
+    const reply = this.#message.reply as ReplySink | undefined;
     const { outcome, value, error } = this.#result;
     this.#transaction?.end(notStored === undefined);
-    this.#counts[notStored === undefined ? outcome : 'failed'] += 1;
-    if (notStored !== undefined) reply?.reject(this.#errorFor(notStored));
-    else if (error !== undefined) reply?.reject(error);
+    if (notStored !== undefined) return this.#reportNotStored(reply, this.#errorFor(notStored));
+    this.#counts[outcome] += 1;
+    if (error !== undefined) reply?.reject(error);
     // The sender of a reliable message only gets an acknowledgement.
     else reply?.resolve(reply.key === undefined ? value : undefined);
+  }
+
+  /** Tells the caller. A plain tell has no caller to tell, so it becomes a dead letter. */
+  #reportNotStored(reply: ReplySink | undefined, error: ActorError): void {
+    const { kernel, address } = this.#entity;
+    const reason = error.outcome === 'none' ? 'terminated' : 'stop-timeout';
+    if (reply === undefined) return kernel.discard(this.#message, address, reason, error.message);
+    this.#counts[outcomeOf(error)] += 1;
+    reply.reject(error);
   }
 
   #errorFor(notStored: NotStored): ActorError {

@@ -14,7 +14,7 @@ import type { DurableContext, StoreTransactionRunner } from '../contract/durable
 import type { Message } from '../contract/envelope.ts';
 import type { Outbox } from '../contract/outbox.ts';
 import type { Messages, Protocol } from '../contract/protocol.ts';
-import type { ActorRef } from '../contract/ref.ts';
+import { type ActorRef, isActorRef } from '../contract/ref.ts';
 import type { Reminder, ReminderTime, WakeOptions } from '../contract/reminder.ts';
 import type { Topic } from '../contract/topic.ts';
 import { plainCopy, withoutDrafts } from '../draft/plain-copy.ts';
@@ -30,6 +30,7 @@ import type { Transaction } from './transaction.ts';
 export interface TransactionHost extends ContextOwner {
   readonly kernel: Kernel;
   readonly stager: ChangeStager;
+  readonly callersTransaction: Transaction | undefined;
   /** Returns a sender for code that runs after the commit. It has the headers of the current message. */
   createCaller(): Caller;
 }
@@ -66,7 +67,14 @@ export class TransactionContext
   }
 
   collection<T>(collection: Collection<T>): CollectionItems<T> {
-    return createCollectionItems(this.#stagingContext(), collection);
+    const items = createCollectionItems(this.#stagingContext(), collection);
+    // These checks throw. A rejection could go unnoticed in a handler that can't await it.
+    const requireAsync = (): void => this.#transaction.requireAsync('reads a collection');
+    return {
+      ...items,
+      get: (key) => (requireAsync(), items.get(key)),
+      range: (range) => (requireAsync(), items.range(range)),
+    };
   }
 
   remind(name: string, time: ReminderTime, message: Message): void {
@@ -112,6 +120,7 @@ export class TransactionContext
 
   override publish<T>(topic: Topic<T>, value: T): void {
     if (!this.#transaction.isRunning) return super.publish(topic, value);
+    requireArgument('topic', typeof topic?.name === 'string', 'a topic', topic);
     const copy = plainCopy(value);
     this.#defer(() => super.publish(topic, copy));
   }
@@ -131,22 +140,26 @@ export class TransactionContext
     actor: Actor<N, T, B>,
     ...options: SpawnArguments<B>
   ): ActorRef<Protocol<N>> {
-    this.#transaction.requireRunning();
+    this.#transaction.requireAsync('spawns a child');
     const child = this.#context.spawn(actor, ...withoutDrafts(options));
     this.#transaction.addOutput({ onRollback: () => this.#context.stop(child) });
     return child;
   }
 
   stop(child?: ActorRef): void {
+    // This call throws if the ref is not a child.
+    if (child !== undefined) this.#host.childAt(child);
     this.#defer(() => this.#context.stop(child));
     this.#transaction.stopsEntity ||= child === undefined;
   }
 
   watch(ref: ActorRef): void {
+    requireArgument('ref', isActorRef(ref), 'a ref', ref);
     this.#defer(() => this.#context.watch(ref));
   }
 
   unwatch(ref: ActorRef): void {
+    requireArgument('ref', isActorRef(ref), 'a ref', ref);
     this.#defer(() => this.#context.unwatch(ref));
   }
 
@@ -162,10 +175,7 @@ export class TransactionContext
       cell,
       headers: this.headers,
       unwrap: withoutDrafts,
-      forReading() {
-        transaction.requireAsync('reads a collection');
-        return cell.stager;
-      },
+      forReading: () => cell.stager,
       stage(body) {
         transaction.requireRunning();
         return body(cell.stager);
@@ -184,15 +194,22 @@ export class TransactionContext
     this.#defer(() => {
       if (!isCancelled) timer = set(copy);
     });
+    const cancel = (): void => {
+      isCancelled = true;
+      timer?.cancel();
+    };
     return {
-      cancel() {
-        isCancelled = true;
-        timer?.cancel();
+      cancel: () => {
+        // No timer fires during a handler, so a cancellation can wait until that handler has returned.
+        const canceller = this.#host.callersTransaction;
+        if (canceller?.isRunning === true) canceller.addOutput({ onAccept: cancel });
+        else cancel();
       },
     };
   }
 
   #defer(body: () => void): void {
+    this.#transaction.requireRunning();
     this.#transaction.addOutput({ onCommit: this.#guard(body) });
   }
 
@@ -217,10 +234,13 @@ export class TransactionContext
   }
 }
 
-function requireFunction(body: unknown): void {
-  if (typeof body !== 'function')
-    throw optionsError([{ path: 'body', message: `must be a function, not ${shown(body)}` }]);
+/** Checks an argument at once, because an error after the commit could only be logged. */
+function requireArgument(path: string, isValid: boolean, expected: string, value: unknown): void {
+  if (!isValid) throw optionsError([{ path, message: `must be ${expected}, not ${shown(value)}` }]);
 }
+
+const requireFunction = (body: unknown): void =>
+  requireArgument('body', typeof body === 'function', 'a function', body);
 
 function requireGiven<T>(path: string, value: T): T {
   if (value !== undefined) return value;

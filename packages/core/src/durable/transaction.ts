@@ -13,6 +13,8 @@ export type Apply = (state: unknown, event: unknown) => unknown;
 
 /** What a transaction does outside the entity, once its outcome is known. */
 export interface Output {
+  /** Called when the transaction has joined a write. If that write fails, the activation ends. */
+  readonly onAccept?: () => void;
   readonly onCommit?: () => void;
   readonly onRollback?: () => void;
 }
@@ -33,14 +35,16 @@ export class Transaction {
   /** True if the entity stops after this transaction, so that no other handler may start. */
   stopsEntity = false;
   deletes = false;
+  /** Undefined until it is known whether the transaction is stored. */
+  outcome: 'stored' | 'rolled-back' | undefined;
   readonly #apply: Apply | undefined;
-  #phase: 'running' | 'finished' | 'ended' = 'running';
   #result: Pick<FinishedTransaction, 'state' | 'growthBytes'> | undefined;
   #outputs: Output[] | undefined;
   #statements: JoinedStatements | undefined;
   /** True if application code runs at the commit, and may read the state. */
   #hasCallbacks = false;
-  #applyFailure: { readonly error: unknown } | undefined;
+  /** An error that fails the transaction, even if the handler catches it or never sees it. */
+  #failure: { readonly error: unknown } | undefined;
 
   constructor(state: unknown, store: TransactionStore, apply: Apply | undefined, runsAhead: boolean) {
     this.draft = new Draft(state, apply && onlyApplyWrites);
@@ -50,7 +54,7 @@ export class Transaction {
   }
 
   get isRunning(): boolean {
-    return this.#phase === 'running';
+    return this.#result === undefined && this.outcome === undefined;
   }
 
   get hasStatements(): boolean {
@@ -64,16 +68,17 @@ export class Transaction {
   /** Throws if the handler runs ahead, because it can't await the result and its data may never be stored. */
   requireAsync(action: string): void {
     this.requireRunning();
-    if (this.runsAhead) throw notAsyncError(action);
+    if (this.runsAhead) throw this.#failWith(notAsyncError(action));
   }
 
+  /** Adds an output. The transaction must not have an outcome yet. */
   addOutput(output: Output): void {
-    this.requireRunning();
     (this.#outputs ??= []).push(output);
   }
 
   /** Adds an output that calls application code, which may read the state. */
   addCallback(onCommit: () => void): void {
+    this.requireRunning();
     this.addOutput({ onCommit });
     this.#hasCallbacks = true;
   }
@@ -103,10 +108,14 @@ export class Transaction {
       // `apply` gets a copy of its own, because it may put the event into the state and change it later.
       this.draft.allowWrites(() => applyEvent(apply, this.draft, toState(event)));
     } catch (error) {
-      // The event may be half applied, so the transaction fails even if the handler catches the error.
-      this.#applyFailure ??= { error };
-      throw error;
+      // The event may be half applied.
+      throw this.#failWith(error);
     }
+  }
+
+  #failWith(error: unknown): unknown {
+    this.#failure ??= { error };
+    return error;
   }
 
   /**
@@ -116,10 +125,9 @@ export class Transaction {
   finish(result: unknown): unknown {
     try {
       this.requireRunning();
-      if (this.#applyFailure !== undefined) throw this.#applyFailure.error;
+      if (this.#failure !== undefined) throw this.#failure.error;
       const copy = plainCopy(result);
       this.#result = this.draft.finish();
-      this.#phase = 'finished';
       if (this.#hasCallbacks) this.draft.seal();
       else this.draft.close();
       return copy;
@@ -130,29 +138,33 @@ export class Transaction {
 
   /** Rolls back a handler that has thrown. Returns the error, which then no longer refers to the draft. */
   fail(error: unknown): unknown {
-    const detached = this.#phase === 'ended' ? error : detachError(error);
+    const detached = this.outcome === undefined ? detachError(error) : error;
     this.rollBack();
     return detached;
   }
 
   /** Returns what must be stored, or undefined if the handler has not finished. */
   resultFor(receipt: string | undefined): FinishedTransaction | undefined {
-    if (this.#phase !== 'finished' || this.#result === undefined) return undefined;
+    if (this.outcome !== undefined || this.#result === undefined) return undefined;
     const { state, growthBytes } = this.#result;
     const within = this.#statements && withinOf(this.#statements);
     return { state, growthBytes, receipt, deletes: this.deletes, within };
   }
 
+  accept(): void {
+    if (this.#outputs !== undefined) for (const { onAccept } of this.#outputs) onAccept?.();
+  }
+
   /** Drops a transaction that the store has not accepted. Later calls do nothing. */
   rollBack(): void {
-    if (this.#phase === 'ended') return;
+    if (this.outcome !== undefined) return;
     this.store.discard();
     this.end(false);
   }
 
   /** Runs the outputs in order, once it is known whether the transaction is stored. The outputs must not throw. */
   end(isStored: boolean): void {
-    this.#phase = 'ended';
+    this.outcome = isStored ? 'stored' : 'rolled-back';
     if (this.#outputs !== undefined)
       for (const { onCommit, onRollback } of this.#outputs) (isStored ? onCommit : onRollback)?.();
     this.#outputs = undefined;
@@ -174,7 +186,11 @@ const withinOf =
   ({ runner, bodies }: JoinedStatements): SaveOptions['within'] =>
   async (save) => {
     await runner(async (connection, transaction) => {
-      for (const body of bodies) await body(connection);
+      try {
+        for (const body of bodies) await body(connection);
+      } catch (error) {
+        throw detachError(error);
+      }
       await save(transaction);
     });
   };

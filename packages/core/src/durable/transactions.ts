@@ -30,9 +30,9 @@ export class Transactions {
     this.#apply = apply;
   }
 
-  /** The transaction whose handler has not ended. */
-  get running(): Transaction | undefined {
-    return this.#current?.isRunning === true ? this.#current : undefined;
+  /** The transaction of the running handler or hook. */
+  get current(): Transaction | undefined {
+    return this.#current;
   }
 
   /** Starts a transaction. An interceptor may call a handler more than once, and only the last run counts. */
@@ -57,6 +57,7 @@ export class Transactions {
     const write = this.#add(finished ?? { state: this.#state, growthBytes: 0, receipt });
     const transaction = this.#current;
     this.#current = undefined;
+    transaction?.accept();
     return { transaction, write };
   }
 

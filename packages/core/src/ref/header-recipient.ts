@@ -27,9 +27,13 @@ export class HeaderRecipient implements Recipient {
     return this.inner.uid;
   }
 
-  send({ method, payload, sender, reply, headers }: Envelope): SendResult {
+  send(envelope: Envelope): SendResult {
+    return this.inner.send(this.addHeaders(envelope));
+  }
+
+  addHeaders({ method, payload, sender, reply, headers }: Envelope): Envelope {
     const all = headers === undefined ? this.#headers : { ...headers, ...this.#headers };
-    return this.inner.send(new Envelope(method, payload, sender, reply, all));
+    return new Envelope(method, payload, sender, reply, all);
   }
 
   watch(watcher: Watcher): void {

@@ -15,9 +15,9 @@ const bugs: readonly Mutation[] = [
     file: 'durable/finished-call.js',
     text: 'this.#result = result;',
     replacement: `this.#result = result;
-      if (reply?.key === undefined && result.value?.owner !== undefined) {
-        reply?.resolve(result.value);
-        this.#reply = undefined;
+      if (message.reply?.key === undefined && result.value?.owner !== undefined) {
+        message.reply?.resolve(result.value);
+        this.#message = { ...message, reply: { resolve() {}, reject() {} } };
       }`,
   },
   {
