@@ -20,6 +20,7 @@ export default defineConfig({
   plugins: [ignoreWording],
   test: {
     exclude: ['**/*.int.test.ts', '**/node_modules/**', testsThatReadSources],
+    tags: [{ name: 'long' }],
     testTimeout: 60_000,
     hookTimeout: 60_000,
     // Node loads the built packages directly and only once per worker, which saves seconds for each file.
