@@ -92,7 +92,7 @@ describe.each(layouts)('with the message in %s', (layout) => {
 
   test('the deletion waits while the queue cannot be read', async () => {
     const { simulation, senderStore, start, send, notes } = await open(layout);
-    const { queue } = senderStore as Required<StateStore>;
+    const queue = senderStore.queue ?? expect.unreachable();
     const read = queue.read.bind(queue);
     const down = new ActorError('ACTOR_STORAGE_UNAVAILABLE', 'no connection');
     queue.read = (key, options) => (key === 'plan/ada' ? Promise.reject(down) : read(key, options));
