@@ -11,7 +11,7 @@ function create(receiptsMax?: number) {
   const keys = new DeduplicationKeys({
     definition: receiptsMax === undefined ? {} : { receiptsMax },
     kernel: kernel as never,
-    path: '/till',
+    logFields: { actor: '/till' },
   });
   const add = (from: number, to: number): void => {
     for (let key = from; key < to; key += 1) keys.add(`pay ${key}`, false);
