@@ -157,7 +157,11 @@ export function unpack(release) {
       .filter(isWanted)
       .map((path) => `src/${path}`);
   const pages = pathsWhere((path) => path.includes('/src/page/'));
-  const withReact = pathsWhere((path) => /from '(@actor\/client\/)?react/.test(programs[path]));
+  const reactImporters = pathsWhere((path) =>
+    /from '(@actor\/client\/|@ai-sdk\/)?react/.test(programs[path]),
+  );
+  // The code blocks of a documentation page import each other, so they stay in one project.
+  const withReact = reactImporters.map((path) => (path.startsWith('src/pages/') ? dirname(path) : path));
   const writeConfig = (name, config) =>
     writeFileSync(
       join(target, name),

@@ -4,7 +4,8 @@ import { type Patches, patchSource, releasedPath } from './wording/patch-source.
 import patches from './wording/patches.json' with { type: 'json' };
 
 /** The tests that read sources or fixtures of their release, which users don't have. */
-const testsThatReadSources = '**/{browser,page-script,recipes,released,size}.test.ts';
+const testsThatReadSources =
+  '**/{browser,cluster-manager-reference,page-script,recipes,released,size}.test.ts';
 
 const patchesByFile: Readonly<Record<string, Patches>> = patches;
 const ignoreWording: Plugin = {
