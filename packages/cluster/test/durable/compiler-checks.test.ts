@@ -60,8 +60,12 @@ export const mistakes = () => [
   durable(Tally, { on: { add() {} }, supervise: resume() }),
   // @ts-expect-error the view has no function
   durable(Cart, { on: cart.definition.on as never }),
-  // @ts-expect-error the migration doesn't produce the state
-  durable(Tally, { state: () => ({ sum: 0 }), migrate: { 1: { state: () => ({ total: 0 }) } }, on: { add() {} } }),
+  durable(Tally, {
+    state: () => ({ sum: 0 }),
+    // @ts-expect-error the migration doesn't produce the state
+    migrate: { 1: { state: () => ({ total: 0 }) } },
+    on: { add() {} },
+  }),
 ];
 
 test('the definitions that the compiler accepts are valid at run time', () => {

@@ -105,7 +105,7 @@ export async function open({ definition, options, config, store = memoryStateSto
   const settings = { store: () => store, stateLoss: 'accepted', passivateAfterMs: 5_000, ...options };
   const boxes = cluster.entities(
     box,
-    settings as EntityOptions<void, false> & { index: IndexOptions<State, State> },
+    settings as EntityOptions<void, false> & { index: IndexOptions<State, Pick<State, 'n'>> },
   );
   const witness = cluster
     .entities(entity(Witness, { on: { note: (_, note) => void seen.notes.push(note), echo: (_, v) => v } }))
