@@ -111,8 +111,11 @@ describe.runIf(hasPostgres)('on PostgreSQL', () => {
   async function query(text: string): Promise<unknown[]> {
     const client = new pg.Client({ connectionString: server?.connectionString });
     await client.connect();
-    const { rows } = await client.query({ text, rowMode: 'array' }).finally(() => client.end());
-    return rows.flat();
+    try {
+      return (await client.query({ text, rowMode: 'array' })).rows.flat();
+    } finally {
+      await client.end();
+    }
   }
 
   async function open(kind: string) {
@@ -139,7 +142,7 @@ describe.runIf(hasPostgres)('on PostgreSQL', () => {
         db.onCommit(ctx, (tx) => tx.query(`insert into ${kind} values ($1)`, [ctx.state.sum])),
       rows: () => query(`select n from ${kind} order by n`),
       stored: async (id?: string) => (await act((ctx) => ctx.stop(), id), act((ctx) => ctx.state.sum, id)),
-      async feed(count: number) {
+      feed: async (count: number) => {
         const entries = [];
         for await (const entry of sums.events({ deletions: true })) if (entries.push(entry) === count) break;
         expect(new Set(entries.map(({ position }) => position)).size).toBe(count);

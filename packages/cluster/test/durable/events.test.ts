@@ -4,7 +4,7 @@ import { memoryStateStore, refuse, reliable, type StateStore } from '@actor/core
 import { expect, test } from 'vitest';
 import { Box, open, type Setup, type State } from './harness.ts';
 
-const apply = (state: State, event: any): void => {
+const apply = (state: State, event: unknown): void => {
   state.list.push(event);
   if (event === 'invalid') throw new Error('invalid event');
   if (typeof event === 'number') state.n += event;
@@ -46,7 +46,7 @@ test('only apply may change the state', async () => {
 
 test('a handler that catches an error of apply still fails, because the event may be half applied', async () => {
   const { call, all, stored } = await openSourced();
-  const [error] = await all(call((ctx) => expect(() => ctx.record('invalid')).toThrow()));
+  const [error] = await all(call((ctx) => expect(() => ctx.record('invalid')).toThrow('invalid event')));
   expect([error.message, await stored()]).toEqual([
     expect.stringContaining('invalid event'),
     { n: 0, list: [] },
@@ -54,7 +54,7 @@ test('a handler that catches an error of apply still fails, because the event ma
 });
 
 test('an event is stored as it was recorded, and a load gives the state that the handlers saw', async () => {
-  const aliasing = (state: State, event: any): void => {
+  const aliasing = (state: State, event: unknown): void => {
     if (event === 'bump') (state.list[0] as { n: number }).n += 1;
     else state.list.push(event, event);
   };

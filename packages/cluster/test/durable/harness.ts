@@ -1,5 +1,7 @@
 // One simulated node with a durable() entity whose handlers the test supplies, and a store whose writes it controls.
 
+/* oxlint-disable typescript/no-explicit-any -- each test passes its own handlers, events and results */
+
 import {
   ActorError,
   ask,

@@ -102,6 +102,7 @@ test.each<[string, (ctx: Context) => unknown]>([
   expect((await waiting.stored()).list).toEqual([1]);
 });
 
+// oxlint-disable-next-line typescript/no-explicit-any -- the types reject these calls
 test.each<[(ctx: any) => unknown, string]>([
   [(ctx) => ctx.save(), 'The state is stored when the handler returns'],
   [(ctx) => ctx.stash(), 'has no ctx.stash()'],

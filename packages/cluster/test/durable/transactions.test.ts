@@ -32,7 +32,7 @@ async function openWithEverything() {
     ctx.publish(News, 'published');
     ctx.afterCommit(() => seen.notes.push('callback'));
   };
-  const effects = async () => [await box.stored(), await box.items(), seen.notes.toSorted()];
+  const effects = async () => [await box.stored(), await box.items(), seen.notes.map(String).toSorted()];
   return { ...box, doEverything, effects };
 }
 

@@ -208,7 +208,7 @@ export interface StateKeeper {
   /** Returns a comparer for the data that is stored at the time of the call. */
   comparer?(): StateComparer;
   /** False if the entity has no stored state, because it has never written one or was deleted. */
-  readonly hasState?: boolean;
+  readonly hasState?: boolean | undefined;
 }
 
 /**

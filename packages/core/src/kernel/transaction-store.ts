@@ -34,7 +34,7 @@ export interface FinishedTransaction {
   /** The refusal of a queued message, which its sender must get. */
   readonly refusal?: ActorError | undefined;
   readonly deletes?: boolean | undefined;
-  readonly within?: SaveOptions['within'];
+  readonly within?: SaveOptions['within'] | undefined;
 }
 
 /**

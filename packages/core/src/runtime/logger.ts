@@ -39,8 +39,8 @@ export function aboutPeer({ nodeId, incarnation }: Pick<PeerIdentity, 'nodeId' |
  * @experimental
  */
 export function aboutEntity(address: string | undefined): {
-  readonly entities?: string;
-  readonly entity?: string;
+  readonly entities?: string | undefined;
+  readonly entity?: string | undefined;
 } {
   const [, entities, entity] = /^entity:\/\/([^/]*)\/(.*)$/s.exec(address ?? '') ?? [];
   return entities === undefined || entity === undefined ? {} : { entities, entity };
