@@ -68,7 +68,7 @@ const changeOverheadBytes = 64;
 const handledMessageOverheadBytes = 1_000;
 const appendedKeyDigits = 16;
 
-/** What a write stores about a queued message that the entity has handled. */
+/** The stored outcome of a queued message that the entity has handled. */
 export interface MessageOutcome {
   readonly delivery: QueuedDelivery;
   /**

@@ -24,7 +24,7 @@ export async function searchQueue(
 ): Promise<boolean> {
   const { receiver, exceptIds } = search;
   if ('sentBeforeMs' in search) {
-    // Only the first message counts. The others were stored after it, whatever their senders' clocks say.
+    // Only the first message counts. The others were stored after it, regardless of their senders' clocks.
     const first = await readFirstExcept(queue, receiver, exceptIds);
     return first !== undefined && first.sentMs < search.sentBeforeMs;
   }

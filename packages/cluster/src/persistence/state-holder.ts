@@ -79,7 +79,7 @@ export interface DeletionWrites {
   readonly drop: (carrier?: ReminderWriteWrapper) => Promise<void>;
 }
 
-/** What decides whether a state of an entity can be stored. */
+/** The settings that decide whether a state of an entity can be stored. */
 export interface StateStorage extends Pick<EntityStateOptions, 'store' | 'format'> {
   /** Undefined if the entity type has no index. */
   readonly index: Pick<RowContributor, 'requireIndexable'> | undefined;

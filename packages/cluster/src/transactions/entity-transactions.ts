@@ -21,7 +21,7 @@ import { storedOverheadBytes, WriteContent } from './write-content.ts';
 
 export class EntityTransactions implements TransactionStore {
   readonly #target: WriteTarget;
-  /** What the running transaction has staged here. Its messages and items are in `changes`. */
+  /** The events and reminders of the running transaction. Its messages and items are in `changes`. */
   #running: WriteContent | undefined;
   /** The writes that have not succeeded yet, oldest first. */
   readonly #unwritten: GroupWrite[] = [];

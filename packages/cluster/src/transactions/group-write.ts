@@ -70,7 +70,7 @@ export class GroupWrite implements PendingWrite {
     try {
       await this.#write();
     } catch (error) {
-      // Later transactions have built on this one, so the state in memory is useless whatever the error was.
+      // Later transactions have built on this one, so the state in memory is invalid after any error.
       this.#target.state.invalidate(error);
       throw error;
     }

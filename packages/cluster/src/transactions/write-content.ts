@@ -1,4 +1,4 @@
-// What one or more consecutive transactions of a `durable()` entity store besides the state. A group's content is the
+// Holds what consecutive transactions of a `durable()` entity store besides the state. A group's content is the
 // contents of its transactions, merged in order.
 
 import type { MessageOutcome } from '../outbox/entity-changes.ts';

@@ -19,7 +19,7 @@ export type Nesting = string;
 export const nestingInside = (nesting: Nesting, kind: ContainerKind): Nesting =>
   nesting + (kind === 'map' ? 'm' : kind === 'set' ? 's' : 'o');
 
-/** What the parts of one draft share. */
+/** The draft that a part belongs to. */
 export interface PartOwner {
   readonly isClosed: boolean;
   /** Throws if the draft is closed. */
@@ -37,7 +37,7 @@ export interface SlotHolder {
   adoptSlot(key: unknown, adopt: (value: unknown) => unknown): void;
 }
 
-/** What a part needs in order to build its next committed value. */
+/** The operations with which a part builds its next committed value. */
 export interface PartBuilder {
   /** Returns the next committed value of a slot, which is `before` if the slot is unchanged. */
   buildSlot(key: unknown, value: unknown, before: unknown, nesting: Nesting): unknown;

@@ -57,7 +57,7 @@ export class RecordPart extends Part implements ProxyHandler<object>, MovableEle
     if (key === partKey) return this;
     this.owner.checkOpen();
     if (Object.hasOwn(this.#source, key)) return this.#read(key);
-    // `state.byName[name].count = 1` must not write to Object.prototype, whatever the name is.
+    // `state.byName[name].count = 1` must not write to Object.prototype, for any name.
     if (key === '__proto__') return undefined;
     return ((this.kind === 'array' ? arrayMethods : Object.prototype) as Fields)[key];
   }

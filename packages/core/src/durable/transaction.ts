@@ -11,7 +11,7 @@ import { isError } from '../thrown.ts';
 
 export type Apply = (state: unknown, event: unknown) => unknown;
 
-/** What a transaction does outside the entity, once its outcome is known. */
+/** An effect outside the entity, which waits for the outcome of its transaction. */
 export interface Output {
   /** Called when the transaction has joined a write. If that write fails, the activation ends. */
   readonly onAccept?: () => void;

@@ -6,7 +6,7 @@ import type { FinishedTransaction, PendingWrite, TransactionStore } from '../ker
 import type { GroupCommit } from './group-commit.ts';
 import { type Apply, Transaction } from './transaction.ts';
 
-/** What a handler has left to store. */
+/** The transaction of a handler that has ended, and its write. */
 export interface Committed {
   /** Undefined if the handler was rolled back or has not run. */
   readonly transaction: Transaction | undefined;
