@@ -1,9 +1,10 @@
 // Tests that background work without an async context can't store half of the running invocation's changes.
 
-import { ask, entity, type HandlerContext, protocol, resume, tell } from '@actor/core';
+import { ask, entity, type HandlerContext, protocol, reliable, resume, tell } from '@actor/core';
 import { expect, test } from 'vitest';
 import { World } from '../world.ts';
 import { observedStore } from './bank.ts';
+import { openPurse } from './purses.ts';
 
 const messages = {
   saveSoon: ask(),
@@ -62,4 +63,20 @@ test('a non-async handler that returns a promise can save without deadlocking', 
   await simulation.settle(from.ask.saveWithoutAsync());
   await simulation.advance(100);
   expect(received).toEqual(['to']);
+});
+
+test("a background save keeps the deduplication key of a handler's save that is still in flight", async () => {
+  const { act, faults, pause, purses, script, simulation, storedBalance } = await openPurse();
+  const send = () => simulation.settle(reliable(purses.get('ada')).tell.receive(undefined, { key: 'k' }));
+  script.receive = async (ctx) => {
+    ctx.state.balance += 1;
+    await pause(80);
+    await ctx.save();
+  };
+  faults.delayMs = 100;
+  await act((ctx) => ctx.work(pause(50).then(() => ctx.save())));
+  await send();
+  expect(await storedBalance()).toBe(101);
+  await send();
+  expect(await storedBalance()).toBe(101);
 });

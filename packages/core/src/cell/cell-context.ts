@@ -188,9 +188,11 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
   /** Records that the reliable message with this deduplication key has been applied to the state. */
   addDeduplicationKey(receipt: string | undefined, isStored = false): void {
     if (receipt === undefined || isOfQueuedMessage(receipt)) return;
-    const { root } = this;
-    root.#deduplicationKeys ??= new DeduplicationKeys(this.#cell);
-    root.#deduplicationKeys.add(receipt, isStored);
+    this.#ensureKeys().add(receipt, isStored);
+  }
+
+  #ensureKeys(): DeduplicationKeys {
+    return (this.root.#deduplicationKeys ??= new DeduplicationKeys(this.#cell));
   }
 
   get self(): ActorRef {
@@ -250,7 +252,7 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
       const saved = keeper.save({ state, receipts: all, releaseReceipts }, this.#withHeaders(guarded));
       return ownReceipt === undefined || isOfQueuedMessage(ownReceipt)
         ? saved
-        : saved.then(() => this.root.addDeduplicationKey(ownReceipt, true));
+        : this.#ensureKeys().addWhenSaved(ownReceipt, saved);
     });
     return this.#logRejection(written, "failed to persist the entity's state", runId);
   }

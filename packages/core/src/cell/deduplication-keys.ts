@@ -30,6 +30,8 @@ export class DeduplicationKeys implements Iterable<string> {
   /** The message keys whose handlers have stored nothing. */
   #unsavedKeys: Set<string> | undefined;
   #displacedKeys: DisplacedKeys | undefined;
+  /** The keys of the saves in flight, oldest first. */
+  #savingKeys: string[] | undefined;
 
   constructor(owner: KeyOwner, stored: Iterable<string> = []) {
     this.#owner = owner;
@@ -50,6 +52,18 @@ export class DeduplicationKeys implements Iterable<string> {
     if (isOfReminder(receipt)) addKeyEvictingOldest(this.#reminderKeys, receipt, reminderKeysMax);
     else if (receiptsMax !== undefined) addKeyEvictingOldest(this.#messageKeys, receipt, receiptsMax);
     else this.#addRetainedByAge(receipt, isStored);
+  }
+
+  /** Adds a key once its save has succeeded. A save that starts meanwhile has the same change, so it gets the key too. */
+  async addWhenSaved(receipt: string, saved: Promise<void>): Promise<void> {
+    const saving = (this.#savingKeys ??= []);
+    saving.push(receipt);
+    try {
+      await saved;
+      this.add(receipt, true);
+    } finally {
+      saving.splice(saving.indexOf(receipt), 1);
+    }
   }
 
   #addRetainedByAge(receipt: string, isStored: boolean): void {
@@ -77,10 +91,11 @@ export class DeduplicationKeys implements Iterable<string> {
     this.#unsavedKeys?.delete(receipt);
   }
 
-  /** Yields the keys to store with the state: the message keys and then the reminder keys, each oldest first. */
+  /** Yields the keys to store with the state: the message keys and then the reminder keys, each oldest first, and those of saves in flight. */
   *[Symbol.iterator](): Iterator<string> {
     yield* this.#messageKeys;
     yield* this.#reminderKeys;
+    if (this.#savingKeys !== undefined) for (const key of this.#savingKeys) if (!this.has(key)) yield key;
   }
 }
 
