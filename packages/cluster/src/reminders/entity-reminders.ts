@@ -88,11 +88,8 @@ export class EntityReminders implements ReminderKeeper, ReminderContributor {
   }
 
   async set(name: string, time: ReminderTime, message: Message, headers?: Headers): Promise<void> {
-    const request = { name, time, message };
     await this.#storeChange(
-      this.#adjustIfSetByOwnHandler(
-        this.#context.factory.createSetChange(this.#location.id, request, headers, this.#isStarting),
-      ),
+      this.#adjustIfSetByOwnHandler(this.#createSetChange(name, time, message, headers)),
     );
   }
 
@@ -102,14 +99,13 @@ export class EntityReminders implements ReminderKeeper, ReminderContributor {
   }
 
   stageSet(name: string, time: ReminderTime, message: Message, headers?: Headers): void {
-    const request = { name, time, message };
-    const change = this.#context.factory.createSetChange(
-      this.#location.id,
-      request,
-      headers,
-      this.#isStarting,
-    );
+    const change = this.#createSetChange(name, time, message, headers);
     (this.#stagedChanges ??= []).push(change);
+  }
+
+  #createSetChange(name: string, time: ReminderTime, message: Message, headers?: Headers): ReminderChange {
+    const request = { name, time, message };
+    return this.#context.factory.createSetChange(this.#location.id, request, headers, this.#isStarting);
   }
 
   stageForget(name: string): void {

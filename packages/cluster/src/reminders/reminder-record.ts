@@ -201,15 +201,18 @@ export class ReminderRecord implements EntityLocation {
 
   /** See {@link EntityReminders.checkChanges}. */
   checkChanges(earlier: readonly ReminderChange[], changes: readonly ReminderChange[]): boolean {
-    if (!this.#isInSync || this.#storedSnapshot.fault !== undefined) return false;
+    if (!this.#areRemindersKnown) return false;
     if (changes.some(({ set }) => set !== undefined))
       this.#requireSpace(changes, this.#remindersAfter([...earlier, ...changes]));
     return true;
   }
 
   lacks(name: string): boolean {
-    const { fault, reminders } = this.#storedSnapshot;
-    return this.#isInSync && fault === undefined && !reminders.has(name);
+    return this.#areRemindersKnown && !this.#storedSnapshot.reminders.has(name);
+  }
+
+  get #areRemindersKnown(): boolean {
+    return this.#isInSync && this.#storedSnapshot.fault === undefined;
   }
 
   #remindersAfter(changes: readonly ReminderChange[]): RemindersByName {

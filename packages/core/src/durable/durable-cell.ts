@@ -196,7 +196,7 @@ export class DurableCell extends Cell implements GatedEntity, GroupCommitOwner, 
     if (!isHeld) result = { outcome: 'failed', error: leaseLostError(this.address, 'unknown') };
     else if (reply?.isQueued === true && result.outcome === 'refused') {
       committed = this.#transactions.commitRefusal(receipt, result.error);
-      // That write also tells the sender, so the inbox has nothing left to do.
+      // The write also stores the failure report for the sender, so the inbox must not get the error.
       if (committed.write !== undefined) result = { outcome: 'refused' };
     }
     const { transaction, write } = committed;

@@ -1,4 +1,4 @@
-// One run of a handler or hook of a `durable()` entity. It holds the handler's draft of the state, and the outputs that
+// Holds the draft of the state for a single run of a `durable()` handler or hook, and the outputs that
 // must wait for the commit. It never changes the state that it started from, so a rollback only drops what it holds.
 
 import type { SaveOptions } from '../contract/actor.ts';

@@ -38,7 +38,7 @@ export interface FinishedTransaction {
 }
 
 /**
- * One write of one or more consecutive transactions. It stores all of them or none.
+ * A write that stores a group of consecutive transactions atomically.
  * @experimental
  */
 export interface PendingWrite {
