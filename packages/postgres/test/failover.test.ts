@@ -106,12 +106,3 @@ test.each([
   await simulation.advance(15_000);
   expect(await other.locateAll()).toEqual(before);
 });
-
-test('the rows of stopped processes and of processes that crashed long ago are deleted', async () => {
-  const { simulation, database, follower } = await startCluster();
-  await simulation.settle(follower.cluster.stop());
-  expect(database.heartbeatCount).toBe(2);
-  database.addAbandonedHeartbeat();
-  await simulation.advance(70_000);
-  expect(database.heartbeatCount).toBe(2);
-});

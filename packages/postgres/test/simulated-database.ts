@@ -5,7 +5,6 @@ import { ActorError, type ConsensusFactory, type Runtime } from '@actor/core';
 import type { ConsensusContext } from '@actor/core/plugin';
 import type { RandomStream, SimulatedRuntime, Simulation } from '@actor/core/testkit';
 
-import type { HeartbeatRow } from '../src/heartbeat-lease/heartbeat-table.ts';
 import type { ClusterStore } from '../src/log/cluster-tables.ts';
 import { PostgresConsensus, type PostgresGuarantees } from '../src/log/consensus.ts';
 import { decodeEntries } from '../src/log/entries.ts';
@@ -26,7 +25,6 @@ interface Content {
   readonly logs: ReadonlyMap<string, LogRow>;
   readonly chunks: ReadonlyMap<string, Uint8Array>;
   readonly members: ReadonlyMap<string, SimulatedMember>;
-  readonly heartbeats: ReadonlyMap<string, HeartbeatRow>;
   readonly changes: number;
 }
 
@@ -53,7 +51,6 @@ export class SimulatedDatabase {
     logs: new Map(),
     chunks: new Map(),
     members: new Map(),
-    heartbeats: new Map(),
     changes: 0,
   };
   #server = 1;
@@ -92,16 +89,6 @@ export class SimulatedDatabase {
     }
     if (faults.losses === true)
       simulation.after(2_000 + random.below(8_000), () => this.#failOver(random.below(4_000)));
-  }
-
-  get heartbeatCount(): number {
-    return this.#content.heartbeats.size;
-  }
-
-  /** Adds the heartbeat row of a process that crashed long ago. */
-  addAbandonedHeartbeat(): void {
-    const row = { processId: 'old', nodeId: 'old', leaseMs: 3_000, beat: 7, witnesses: [] };
-    this.#content = { ...this.#content, heartbeats: new Map(this.#content.heartbeats).set('old', row) };
   }
 
   stop(forMs: number): void {
@@ -187,12 +174,6 @@ export class SimulatedDatabase {
       const members = new Map(this.#content.members);
       change(members);
       this.#content = { ...this.#content, members, changes: this.#content.changes + 1 };
-    };
-    const setHeartbeat = (processId: string, row: HeartbeatRow | undefined): void => {
-      const heartbeats = new Map(this.#content.heartbeats);
-      if (row === undefined) heartbeats.delete(processId);
-      else heartbeats.set(processId, row);
-      this.#content = { ...this.#content, heartbeats };
     };
     /** Returns the key and snapshot id of each chunk of a log. */
     const chunksOf = (log: string): readonly (readonly string[])[] =>
@@ -338,34 +319,6 @@ export class SimulatedDatabase {
             const row = rowOf('');
             if (row?.leaderKey === key && row.term === term)
               this.#change('', () => ({ leader: undefined, leaderKey: undefined, leaderUntilMs: 0 }));
-          }),
-      },
-      heartbeats: {
-        insert: (row) =>
-          run(() => {
-            if (this.#content.heartbeats.has(row.processId)) return;
-            setHeartbeat(row.processId, { ...row, beat: 0, witnesses: [] });
-          }),
-        renew: (next, confirmed) =>
-          run(() => {
-            const head = rowOf('');
-            if (!isWritable(head)) return undefined;
-            const row = this.#content.heartbeats.get(next.processId);
-            const others = [...this.#content.heartbeats.values()].filter((other) => other !== row);
-            const { beat = 0, floor = head.floor } = confirmed ?? {};
-            const isRenewed =
-              row !== undefined && row.beat >= beat && row.beat <= next.beat && floor === head.floor;
-            if (isRenewed) setHeartbeat(next.processId, { ...row, ...next });
-            return { isRenewed, floor: head.floor, others };
-          }),
-        delete: ({ processId, beat }, floor) =>
-          run(() => {
-            const isDue =
-              isWritable(rowOf('')) &&
-              (floor === undefined || floor === rowOf('')?.floor) &&
-              (this.#content.heartbeats.get(processId)?.beat ?? Infinity) <= beat;
-            if (isDue) setHeartbeat(processId, undefined);
-            return isDue;
           }),
       },
       members: {

@@ -46,11 +46,6 @@ export interface Host {
    * process was alive after that host had registered. Earlier releases don't set this field, but preserve it.
    */
   readonly supersedes?: number | undefined;
-  /**
-   * The `processId` of the node's `HeartbeatLease`, if its consensus has one. Earlier releases don't set this
-   * field, but preserve it.
-   */
-  readonly heartbeatId?: string | undefined;
 }
 
 export function stateVersionOf({ stateVersions }: Pick<Host, 'stateVersions'>, kind: string): number {

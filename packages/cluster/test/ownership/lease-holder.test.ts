@@ -1,5 +1,4 @@
 import { ActorError, type Consensus, silentLogger } from '@actor/core';
-import type { HeartbeatLeaseListener } from '@actor/core/plugin';
 import { Simulation } from '@actor/core/testkit';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { decodeLease, type LeaseMessage } from '../../src/ownership/lease-message.ts';
@@ -7,7 +6,6 @@ import type { RegistrationResult } from '../../src/ownership/shard-table.ts';
 import type { EntityTypeSpec } from '../../src/ownership/entity-type-spec.ts';
 import { decode, encode, type TableCommand } from '../../src/ownership/table-command.ts';
 import { initialSettingsState } from '../../src/ownership/agreement.ts';
-import { deferredSendsMax } from '../../src/ownership/grace-period.ts';
 import { LeaseHolder } from '../../src/ownership/lease-holder.ts';
 
 const leaseMs = 1_000;
@@ -30,17 +28,10 @@ class HostHarness {
   committed: Promise<void> = Promise.resolve();
   /** Returns the result of a registration, or throws if the proposal fails. */
   enterResult = (): RegistrationResult => ({ host: 7 });
-  heartbeatListener: HeartbeatLeaseListener | undefined;
-  readonly heartbeatLease = {
-    remainingMs: Infinity,
-    graceRemainingMs: Infinity,
-    subscribe: (listener: HeartbeatLeaseListener) => void (this.heartbeatListener = listener),
-  };
 
   constructor() {
     const consensus = {
       leader: () => 'b',
-      heartbeatLease: this.heartbeatLease,
       propose: async (bytes: Uint8Array) => {
         const command = decode<TableCommand>(bytes);
         this.commands.push(command);
@@ -119,56 +110,6 @@ describe('the lease holder', () => {
     await harness.simulation.advance(leaseMs / 5 + 1);
     harness.grant();
     expect(harness.changes).toEqual([false, true]);
-  });
-
-  test('a host holds no lease while its heartbeat lease is expired', () => {
-    harness.grant();
-    harness.changes.length = 0;
-    for (const remainingMs of [0, 100]) {
-      harness.heartbeatLease.remainingMs = harness.heartbeatLease.graceRemainingMs = remainingMs;
-      harness.heartbeatListener?.onChange();
-    }
-    expect(harness.changes).toEqual([false, true]);
-  });
-
-  test.each([
-    ['regains its lease', 1, true],
-    ['loses its lease', deferredSendsMax, false],
-  ])('a host %s after it has deferred %i messages in a grace period', (_, count, isKept) => {
-    const { leaseHolder, heartbeatLease, changes } = harness;
-    harness.grant();
-    changes.length = 0;
-    heartbeatLease.remainingMs = 0;
-    let sentCount = 0;
-    for (let at = 0; at < count; at += 1) leaseHolder.gracePeriod?.defer(() => (sentCount += 1));
-    expect([leaseHolder.isHeld, leaseHolder.gracePeriod !== undefined, sentCount]).toEqual([
-      false,
-      isKept,
-      0,
-    ]);
-    heartbeatLease.remainingMs = 100;
-    harness.heartbeatListener?.onChange();
-    expect([changes, sentCount]).toEqual([[isKept], count]);
-    expect(harness.warnings).toEqual(isKept ? [] : [{ deferredSendsMax }]);
-  });
-
-  test('a grace period ends with the lease from the leader', async () => {
-    harness.grant();
-    harness.changes.length = 0;
-    harness.heartbeatLease.remainingMs = 0;
-    await harness.simulation.settle(harness.leaseHolder.gracePeriod!.ended);
-    expect(harness.changes).toEqual([false]);
-  });
-
-  test('after its heartbeat lease was revoked, a host uses only a lease that it requested afterwards', () => {
-    harness.grant();
-    harness.leaseHolder.renew();
-    const earlier = harness.requests.at(-1)!;
-    harness.heartbeatListener?.onRevoked();
-    harness.leaseHolder.handleReply({ ...earlier, kind: 'granted' });
-    expect(harness.leaseHolder.isHeld).toBe(false);
-    harness.grant();
-    expect(harness.leaseHolder.isHeld).toBe(true);
   });
 
   test('a host that stops before its registration is confirmed has no host id', async () => {
