@@ -19,10 +19,8 @@ import {
   type Tenure,
   type TransactionOwner,
   type TransactionStore,
-  type GracePeriod,
   type WorkMeter,
 } from '@actor/core/plugin';
-import { isHeldOrInGrace } from '../ownership/ownership.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
 import { Delivery } from '../reminders/delivery.ts';
 import type { EntityReminders } from '../reminders/entity-reminders.ts';
@@ -35,7 +33,6 @@ import { ExpiryGate, isExpiryCheck } from './expiry-gate.ts';
 /** The host that an activation belongs to. */
 export interface ActivationHost {
   readonly isHeld: boolean;
-  readonly gracePeriod?: GracePeriod | undefined;
   readonly runtime: Runtime;
   refOf(id: string): ActorRef;
   /** Connects an entity whose state has been loaded to the outbox. */
@@ -185,14 +182,6 @@ export class Activation implements Tenure {
     return this.#stopReason?.kind !== 'lease-lost' && this.#host.isHeld;
   }
 
-  get gracePeriod(): GracePeriod | undefined {
-    return this.#stopReason?.kind === 'lease-lost' ? undefined : this.#host.gracePeriod;
-  }
-
-  forfeit(): void {
-    if (this.gracePeriod !== undefined) this.end({ kind: 'lease-lost' });
-  }
-
   send(envelope: Envelope): void {
     const tenant = this.#actor;
     if (tenant === undefined || this.#stopReason !== undefined) {
@@ -278,11 +267,7 @@ export class Activation implements Tenure {
   /** True while outbox messages may be delivered to the entity. */
   get acceptsQueuedMessages(): boolean {
     return (
-      !this.#isRemoved &&
-      !this.isEnding &&
-      !this.isDraining &&
-      !this.#isStoppingAfterWork &&
-      isHeldOrInGrace(this)
+      !this.#isRemoved && !this.isEnding && !this.isDraining && !this.#isStoppingAfterWork && this.isHeld
     );
   }
 

@@ -35,7 +35,7 @@ import { maintenanceError } from './maintenance.ts';
 import type { EntityTypeOutbox } from '../outbox/outbox-service.ts';
 import type { QueuedDelivery } from '../outbox/queued-delivery.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
-import { isHeldOrInGrace, type Owner, type Ownership } from '../ownership/ownership.ts';
+import type { Owner, Ownership } from '../ownership/ownership.ts';
 import { RememberedEntities, type RememberedEntitiesOptions } from './remembered-entities.ts';
 import type { Reminders } from '../reminders/reminders.ts';
 import type { Shard } from '../shards/shard.ts';
@@ -173,10 +173,6 @@ export class EntityHost implements LocalEntities, ActivationHost {
     this.#options = { ...this.#options, passivateAfterMs };
     this.#timer?.cancel();
     this.#scheduleIdleScan();
-  }
-
-  get gracePeriod(): Ownership['gracePeriod'] {
-    return this.#options.ownership.gracePeriod;
   }
 
   get isHeld(): boolean {
@@ -332,8 +328,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
   }
 
   #stopDisplacedActivations(number: number): void {
-    const isKept = isHeldOrInGrace(this);
-    const isOverdue = this.gracePeriod?.isOverdue === true;
+    const { isHeld } = this;
     // Look up the shard and its owner only now, because stopping the entities of a previous shard may have
     // changed the ownership.
     const shard = this.#shards.latest(number);
@@ -342,12 +337,11 @@ export class EntityHost implements LocalEntities, ActivationHost {
     const isStaying = this.#shardDrains.isMoveDelayed(shard) || (owner?.isHere === true && !owner.isLeaving);
     // Skip the shard if its status is unchanged since the last check. Most ownership changes concern other
     // shards, and this one may have very many entities.
-    const status = `${isKept} ${isOverdue} ${shard.isClosed} ${isStaying}`;
+    const status = `${isHeld} ${shard.isClosed} ${isStaying}`;
     if (shard.lastCheckedOwnershipStatus === status) return;
     shard.lastCheckedOwnershipStatus = status;
     for (const activation of [...shard.activations.values()]) {
-      if (!isHeldOrInGrace(this) || activation.shard.isClosed) activation.end({ kind: 'lease-lost' });
-      else if (isOverdue && activation.present?.isInert === false) activation.forfeit();
+      if (!this.isHeld || activation.shard.isClosed) activation.end({ kind: 'lease-lost' });
       else if (!isStaying && activation.isInLeavingShard && activation.present?.isIdle !== true) {
         shard.lastCheckedOwnershipStatus = undefined;
         this.#scheduleOwnershipCheck();

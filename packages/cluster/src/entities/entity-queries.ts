@@ -68,8 +68,7 @@ export class EntityQueries {
       unnamed: typeStore?.createUnnamedStatesCheck(),
       holdsState: (stored) => typeStore?.isEntityState(stored) === true,
       stateOf: (id, stored) => typeStore?.decodeState(stored, () => initial(id)),
-      // A query is not fenced, so a lease in its grace period is not enough.
-      stayingShard: (number) => (ownerships.of(kind).isHeld ? shardSet.acquireIfStaying(number) : undefined),
+      stayingShard: (number) => shardSet.acquireIfStaying(number),
       markRowStale: (id) => {
         const keeper = keeperOf(id, shardOf(id, shards()));
         return !(keeper instanceof EntityState) || keeper.markRowStale();

@@ -2,7 +2,6 @@
 // owners. Without one, each node computes them from its own view of the membership.
 
 import type { ActorError, NodeId, Unsubscribe } from '@actor/core';
-import type { GracePeriod } from '@actor/core/plugin';
 import type { ChangedKinds, EntityTypeSpec } from './entity-type-spec.ts';
 
 export interface Owner {
@@ -30,14 +29,6 @@ export interface Owner {
   readonly announcedEpoch?: number;
 }
 
-/**
- * Returns true if the node keeps its entities and locks. That permits only work that a store fences with the
- * epoch. Everything else needs `isHeld`.
- */
-export function isHeldOrInGrace(ownership: Pick<Ownership, 'isHeld' | 'gracePeriod'>): boolean {
-  return ownership.isHeld || ownership.gracePeriod !== undefined;
-}
-
 export interface Ownership {
   /**
    * Registers an additional entity type that this node can host.
@@ -63,8 +54,6 @@ export interface Ownership {
    * cheap.
    */
   readonly isHeld: boolean;
-  /** Defined while `isHeld` is false but the lease may still be renewed. Listeners are not told of its start. */
-  readonly gracePeriod?: GracePeriod | undefined;
   /** Returns true if the consensus lists another node as a host, whether or not the membership knows that node. */
   hasHostOtherThan?(nodeId: NodeId): boolean;
   /** The reason why no shard can get an owner right now, or undefined if shards can be assigned. */

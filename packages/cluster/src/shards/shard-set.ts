@@ -1,7 +1,6 @@
 // The `Shard` objects of one entity type on this node. A `Shard` is created on first use in each epoch in
 // which this node owns the shard.
 
-import { isHeldOrInGrace } from '../ownership/ownership.ts';
 import { Shard, type ShardOwnership } from './shard.ts';
 
 /**
@@ -36,15 +35,13 @@ export class ShardSet<A = unknown> {
   /** Returns the shard if this node owns it and holds its lease. */
   getIfOwned(number: number): Shard<A> | undefined {
     const owner = this.#ownership.ownerOf(this.#kind, number);
-    return owner?.isHere === true && isHeldOrInGrace(this.#ownership)
-      ? this.acquire(number, owner.epoch)
-      : undefined;
+    return owner?.isHere === true && this.#ownership.isHeld ? this.acquire(number, owner.epoch) : undefined;
   }
 
   /** Returns the shard if this node owns it, holds its lease, and is not handing it over. */
   acquireIfStaying(number: number): Shard<A> | undefined {
     const owner = this.#ownership.ownerOf(this.#kind, number);
-    const isStaying = owner?.isHere === true && !owner.isLeaving && isHeldOrInGrace(this.#ownership);
+    const isStaying = owner?.isHere === true && !owner.isLeaving && this.#ownership.isHeld;
     return isStaying ? this.acquire(number, owner.epoch) : undefined;
   }
 

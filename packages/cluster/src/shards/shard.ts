@@ -5,12 +5,12 @@
 // A `Shard` is closed when its epoch ends, and is never reopened. If the node's lease expires, the object is
 // only suspended (`isOwned` is false). The lease may be renewed in the same epoch, and new writes must then
 // stay ordered after the earlier ones. Without a consensus there are no epochs, so a shard that moves away
-// and back is suspended in the same way. In this folder, a lease in its grace period counts as held.
+// and back is suspended in the same way.
 
-import { isHeldOrInGrace, type Owner, type Ownership } from '../ownership/ownership.ts';
+import type { Owner, Ownership } from '../ownership/ownership.ts';
 
 /** The part of an {@link Ownership} that says which shards this node owns. */
-export type ShardOwnership = Pick<Ownership, 'isHeld' | 'gracePeriod' | 'ownerOf'>;
+export type ShardOwnership = Pick<Ownership, 'isHeld' | 'ownerOf'>;
 
 /** An entity's id, and the `Shard` object through which this node owns the entity. */
 export interface EntityLocation {
@@ -82,7 +82,7 @@ export class Shard<A = unknown> {
   /** The shard's owner record if this node owns the shard and holds its lease. Otherwise undefined. */
   get owner(): Owner | undefined {
     const owner = this.refresh();
-    return !this.#isClosed && owner?.isHere === true && isHeldOrInGrace(this.#ownership) ? owner : undefined;
+    return !this.#isClosed && owner?.isHere === true && this.#ownership.isHeld ? owner : undefined;
   }
 
   /** True if this node currently owns the shard in this epoch and holds its lease. */

@@ -38,10 +38,6 @@ export class LocalPath implements Recipient {
     return `${this.#system.origin}/${this.#path}`;
   }
 
-  get sharesPayloads(): boolean {
-    return this.currentActor()?.sharesPayloads === true;
-  }
-
   /** Returns the actor at this path, or undefined if none is running or its `uid` differs. */
   currentActor(): LocalActor | undefined {
     const path = this.#path;

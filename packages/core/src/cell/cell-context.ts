@@ -224,13 +224,6 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
   }
 
   get isOwner(): boolean {
-    if (this.holdsLease) return true;
-    // The application may now skip work or end a loop, so this instance must not continue after a renewal.
-    this.#cell.ownership?.forfeit?.();
-    return false;
-  }
-
-  get holdsLease(): boolean {
     return this.#cell.ownership?.isHeld !== false;
   }
 

@@ -30,7 +30,6 @@ import { type Method, methodFor } from '../contract/method.ts';
 import { ParsedMethod } from '../contract/parsed-method.ts';
 import type { Protocol } from '../contract/protocol.ts';
 import type { ReplySink, StreamSink } from '../contract/reply.ts';
-import { snapshotOf } from '../contract/snapshot.ts';
 import { conform } from '../contract/standard-schema.ts';
 import { isActorError } from '../errors.ts';
 import { requireAvailableName } from './child-list.ts';
@@ -38,7 +37,7 @@ import { MessageScope, type RunSignals } from './message-scope.ts';
 import { timerMarker, terminatedMarker, isMarker } from './marker-methods.ts';
 import type { TenantView } from '../kernel/bridge.ts';
 import { type MessageCounts, outcomeOf } from '../kernel/counts.ts';
-import { hasLostLease, type Tenure } from '../kernel/ownership.ts';
+import type { Tenure } from '../kernel/ownership.ts';
 import type { CellInit } from './lifecycle.ts';
 import { Mailbox } from './mailbox.ts';
 import { Receiver } from './receiver.ts';
@@ -113,13 +112,6 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
     return !this.isStopped && this.lazyFields?.pendingWork?.hasBackgroundWork === true;
   }
 
-  get isInert(): boolean {
-    if (this.phase === 'new') return true;
-    const observesStop =
-      this.definition.onStop !== undefined || this.lazyFields?.stoppingController !== undefined;
-    return this.isIdle && !this.isWorking && !observesStop && this.children().length === 0;
-  }
-
   announceStop(): void {
     if (!this.isStopped) this.signalStopping();
   }
@@ -156,8 +148,7 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
     const entry = this.behaviour.entryFor(method);
     if (this.ownership?.isHeld === false) {
       const envelope = mailbox.releaseCurrent();
-      if (this.waitForLease()) mailbox.unshift(envelope);
-      else if (!isMarker(method)) this.ownership.inherit(envelope, true);
+      if (!isMarker(method)) this.ownership.inherit(envelope, true);
       return;
     }
     if (entry === undefined || context === undefined || reply?.closed === true) {
@@ -378,15 +369,8 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
     if (unit !== undefined && this.saveBeforeReply(unit, mailbox, counts, result)) return;
     const { reply } = mailbox;
     if (!mailbox.isStashed) {
-      const isHeld = this.ownership?.isHeld !== false;
-      // `bind` avoids a closure, whose scope would be allocated for every message.
-      if (
-        !isHeld &&
-        this.waitForLease(this.onHandlerSuccess.bind(this, mailbox, counts, snapshotOf(result), isDuplicate))
-      )
-        return;
       counts.ok += 1;
-      if (!isHeld) reply?.reject(leaseLostError(this.address, 'unknown'));
+      if (this.ownership?.isHeld === false) reply?.reject(leaseLostError(this.address, 'unknown'));
       else if (reply?.kind === 'ask') {
         if (reply.key === undefined) reply.resolve(result);
         else {
@@ -413,15 +397,13 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
     // A handler that has lost its lease may have skipped its work, so its message must stay in the queue too.
     const saving =
       this.rollBackIfCutShort(undefined) ??
-      this.endUnitOfWork(unit, unit.hasQueuedMessage && hasLostLease(this.ownership));
+      this.endUnitOfWork(unit, unit.hasQueuedMessage && this.ownership?.isHeld === false);
     if (saving === undefined) return false;
     this.awaitHandlerResult(result === undefined ? saving : saving.then(() => result), mailbox, counts);
     return true;
   }
 
   private onHandlerError(mailbox: Mailbox, counts: MessageCounts, error: unknown): void {
-    const isHeld = this.ownership?.isHeld !== false;
-    if (!isHeld && this.waitForLease(() => this.onHandlerError(mailbox, counts, error))) return;
     const writes = this.rollBackIfCutShort({ error });
     if (writes !== undefined) {
       this.awaitInvocation(writes, () => this.onHandlerError(mailbox, counts, error));
@@ -436,7 +418,7 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
     if (!isStashed) {
       counts[outcomeOf(error, wasCancelled)] += 1;
       const { address } = this;
-      if (!isHeld) reply?.reject(leaseLostError(address, 'unknown'));
+      if (this.ownership?.isHeld === false) reply?.reject(leaseLostError(address, 'unknown'));
       else if (wasCancelled) reply?.reject(handlerCancelledError(address));
       else reply?.reject(toCallerError(address, method?.name ?? '', error));
     }

@@ -413,12 +413,6 @@ export abstract class Lifecycle extends UnsavedChangeGuard {
   }
 
   private afterOnStop(): void {
-    // Held-back messages must be sent before the shard is released or the node leaves.
-    const isWaiting = this.waitForLease(() => {
-      this.endInvocation();
-      this.afterOnStop();
-    });
-    if (isWaiting) return;
     // Pending writes must finish first, because the next start loads what they store.
     this.afterPendingWork('isWriting', () => this.finishTeardown());
   }

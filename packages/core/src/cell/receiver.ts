@@ -39,10 +39,6 @@ export abstract class Receiver extends Lifecycle implements Recipient, WaitingAc
     this.mailbox = undefined;
   }
 
-  get sharesPayloads(): boolean {
-    return true;
-  }
-
   /** The number of queued and running messages. A pool balances its workers by this number. */
   get backlog(): number {
     return (this.mailbox?.length ?? 0) + (this.runId === 0 ? 0 : 1);

@@ -12,9 +12,6 @@ import { type ActorTimer, type TimerSpec, Timers } from './timers.ts';
 
 type Phase = 'new' | 'starting' | 'running' | 'restarting' | 'stopping' | 'stopped';
 
-/** Ends an entity's wait for its lease early. Few actors ever wait, so this is not a field. */
-const leaseWaits = new WeakMap<RunLoop, () => void>();
-
 export abstract class RunLoop extends TreeNode implements Runnable {
   protected abstract readonly blueprint: Blueprint;
   declare protected phase: Phase;
@@ -105,7 +102,7 @@ export abstract class RunLoop extends TreeNode implements Runnable {
       if (lazyFields?.commands !== undefined) this.runNextCommand(lazyFields.commands);
       else if (this.phase !== 'running') {
         if (this.phase !== 'new') break;
-        if (!this.waitForLease()) this.beginStart();
+        this.beginStart();
       } else if (lazyFields?.timers === undefined || !this.runDueTimer(lazyFields.timers)) {
         if (!this.acceptsMessages || !this.handleNext()) break;
       }
@@ -124,7 +121,6 @@ export abstract class RunLoop extends TreeNode implements Runnable {
     (this.ensureLazyFields().commands ??= new RingBuffer()).push(order);
     if (!this.isScheduled && !this.isAwaitingHandler) this.schedule();
     if (order.kind === 'stop' || order.kind === 'retire') this.signalStopping();
-    if (order.kind === 'stop' && order.reason.kind === 'lease-lost') leaseWaits.get(this)?.();
     const setsDeadline = order.kind === 'stop' ? order.hasDeadline !== false : order.kind === 'verdict';
     if (setsDeadline && this.runId !== 0 && !this.isTearingDown()) {
       if (!isGracefulStop(order)) this.abort();
@@ -146,25 +142,7 @@ export abstract class RunLoop extends TreeNode implements Runnable {
       this.schedule();
   }
 
-  /**
-   * Makes an entity wait for the end of its lease's grace period. Returns false if there is no such period.
-   * @param finish - continues the current invocation, and ends it
-   */
-  protected waitForLease(finish?: () => void): boolean {
-    const gracePeriod = this.ownership?.gracePeriod;
-    if (gracePeriod === undefined) return false;
-    if (this.runId === 0) this.beginInvocation();
-    const ended = new Promise<void>((resolve) => {
-      leaseWaits.set(this, resolve);
-      void gracePeriod.ended.then(resolve);
-    });
-    this.awaitInvocation(ended, finish ?? (() => this.endInvocation()));
-    return true;
-  }
-
   private runNextCommand(commands: RingBuffer<SystemCommand>): void {
-    // A command may run `onStop`, which must be able to act if the lease is renewed.
-    if (this.waitForLease()) return;
     const order = commands.shift();
     if (commands.length === 0) this.ensureLazyFields().commands = undefined;
     if (order !== undefined) this.handleCommand(order);
@@ -173,11 +151,9 @@ export abstract class RunLoop extends TreeNode implements Runnable {
   /** Runs a due timer. Returns false if no timer is due or a message has priority. */
   private runDueTimer(timers: Timers): boolean {
     if (!timers.hasDueTimers || this.isPaused) return false;
-    const isHeld = this.ownership?.isHeld !== false;
-    if (!isHeld && this.waitForLease()) return true;
     const spec = timers.next(this.acceptsMessages && this.hasMessages());
     if (spec === undefined) return false;
-    if (isHeld) this.handleTimer(spec);
+    if (this.ownership?.isHeld !== false) this.handleTimer(spec);
     return true;
   }
 

@@ -9,7 +9,6 @@ import { leaseLostError } from '../contract/caller-errors.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { ActorRef } from '../contract/ref.ts';
 import type { StreamSink } from '../contract/reply.ts';
-import { snapshotOf } from '../contract/snapshot.ts';
 import { Run, type Caller } from '../kernel/run.ts';
 import type { Tenure } from '../kernel/ownership.ts';
 
@@ -106,15 +105,13 @@ export class StreamRun implements Runnable, Caller {
       return 1;
     }
     try {
-      this.#awaitResult(Promise.resolve(this.#kernel.runAs(this, () => iterator.next())));
+      Promise.resolve(this.#kernel.runAs(this, () => iterator.next()))
+        .then((result) => this.#onResult(result))
+        .catch((error: unknown) => this.#fail(error));
     } catch (error) {
       this.#fail(error);
     }
     return 1;
-  }
-
-  #awaitResult(next: Promise<IteratorResult<unknown>>): void {
-    next.then((result) => this.#onResult(result)).catch((error: unknown) => this.#fail(error));
   }
 
   // An iterator that violates the iterator protocol makes this method throw, which fails the stream.
@@ -123,7 +120,7 @@ export class StreamRun implements Runnable, Caller {
     if (this.#hasEnded) return;
     if (typeof result !== 'object')
       throw new TypeError("The stream handler's iterator returned a result that is not an object.");
-    if (this.ownership?.isHeld === false) this.#deferOrStop(result);
+    if (this.ownership?.isHeld === false) this.stop(leaseLostError(this.self.address, 'unknown'));
     else if (result.done === true) {
       this.#consumer.end();
       this.#end(undefined);
@@ -132,14 +129,6 @@ export class StreamRun implements Runnable, Caller {
       this.#consumer.next(result.value);
       this.#schedule();
     }
-  }
-
-  #deferOrStop(result: IteratorResult<unknown>): void {
-    const gracePeriod = this.ownership?.gracePeriod;
-    if (gracePeriod === undefined) return this.stop(leaseLostError(this.self.address, 'unknown'));
-    this.#isPulling = true;
-    const copy = result.done === true ? result : { value: snapshotOf(result.value) };
-    this.#awaitResult(gracePeriod.ended.then(() => copy));
   }
 
   #fail(error: unknown): void {

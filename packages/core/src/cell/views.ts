@@ -64,10 +64,7 @@ export class Views {
 
   /** Serves a request that `handles` accepts, as soon as the actor has started. */
   send(envelope: Envelope): SendResult {
-    return this.#isServing ? this.#serve(envelope) : this.#enqueue(envelope);
-  }
-
-  #enqueue(envelope: Envelope): SendResult {
+    if (this.#isServing) return this.#serve(envelope);
     const { viewStreamsMax } = this.#blueprint;
     if (this.#waiting.length >= viewStreamsMax)
       this.#waiting = this.#waiting.filter((one) => !this.#discardIfClosed(one));
@@ -104,11 +101,6 @@ export class Views {
     const { reply } = envelope;
     if (type === undefined || reply === undefined || this.#discardIfClosed(envelope)) return 'dropped';
     if (ownership?.isHeld === false) {
-      const { gracePeriod } = ownership;
-      if (gracePeriod !== undefined) {
-        void gracePeriod.ended.then(() => this.#isServing && this.start());
-        return this.#enqueue(envelope);
-      }
       ownership.inherit(envelope);
       return 'accepted';
     }
@@ -174,15 +166,13 @@ export class Views {
         return controller.signal;
       },
     };
-    const readFrame = (): unknown => {
+    const read = this.#intercept(request, query, call, () => {
       const unavailable = this.#unavailableError();
-      if (unavailable !== undefined)
-        return this.#owner.ownership?.gracePeriod?.ended.then(readFrame) ?? reply.reject(unavailable);
+      if (unavailable !== undefined) return reply.reject(unavailable);
       const { series, release } = this.#values.acquire(query);
       release();
       return series.frameFrom(undefined);
-    };
-    const read = this.#intercept(request, query, call, readFrame);
+    });
     try {
       reply.resolve(await kernel.runIsolated(read));
       counts.getOrCreate(name).ok += 1;

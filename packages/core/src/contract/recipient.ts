@@ -37,7 +37,7 @@ export interface Recipient {
    * has ended. Code that cached the recipient must resolve the address again.
    */
   readonly isStale?: boolean | undefined;
-  /** True if the actor always receives the sender's own payload object, and never a copy. */
+  /** @deprecated It is ignored. */
   readonly sharesPayloads?: boolean | undefined;
   /**
    * Accepts a message or returns the reason why not. It preserves call order, never blocks and never throws.

@@ -24,7 +24,7 @@ import type { ReplySink } from '../contract/reply.ts';
 import { endedError } from '../draft/draft.ts';
 import { ActorError } from '../errors.ts';
 import { type MessageCounts, outcomeOf } from '../kernel/counts.ts';
-import { type ChangeStager, hasLostLease, type Tenure } from '../kernel/ownership.ts';
+import type { ChangeStager, Tenure } from '../kernel/ownership.ts';
 import { type Caller, type OutputGate, Run } from '../kernel/run.ts';
 import type { PendingWrite } from '../kernel/transaction-store.ts';
 import { type CallResult, FinishedCall, skippedError } from './finished-call.ts';
@@ -181,7 +181,6 @@ export class DurableCell extends Cell implements GatedEntity, GroupCommitOwner, 
 
   #endHandler(mailbox: Mailbox, counts: MessageCounts, failure: RunFailure, value: unknown): void {
     const { isHeld } = this.ownership;
-    if (!isHeld && this.waitForLease(() => this.#endHandler(mailbox, counts, failure, value))) return;
     const { receipt } = mailbox;
     const reply = mailbox.reply as ReplySink | undefined;
     let committed = nothingCommitted;
@@ -283,7 +282,7 @@ export class DurableCell extends Cell implements GatedEntity, GroupCommitOwner, 
   }
 
   mayWrite(): boolean {
-    return !this.isStopped && !hasLostLease(this.ownership);
+    return !this.isStopped && this.ownership.isHeld;
   }
 
   onBusy(): void {

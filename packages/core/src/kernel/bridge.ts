@@ -94,7 +94,7 @@ export interface Tenant extends Pick<Recipient, 'send' | 'watch' | 'unwatch'> {
   readonly isHandling?: boolean;
   /** True while a promise passed to `ctx.work` is pending. */
   readonly hasBackgroundWork?: boolean;
-  /** True if the entity has no work, child, stop listener or `onStop` hook, so that it can't act while it is paused. */
+  /** @deprecated It is never set. */
   readonly isInert?: boolean;
   /** True if a timer or a watched view prevents passivation. The entity can still move. */
   readonly isKeptAlive?: boolean;

@@ -19,7 +19,6 @@ import { DurationMeter } from './meter.ts';
 import type { Metrics } from '../runtime/metrics.ts';
 import type { Protocol } from '../contract/protocol.ts';
 import type { SendResult } from '../contract/ref.ts';
-import { withSnapshot } from '../contract/snapshot.ts';
 import type { Caller } from './run.ts';
 import type { AsyncContext, Runtime } from '../runtime/runtime.ts';
 import { ActorList } from './actor-list.ts';
@@ -192,26 +191,15 @@ export class Kernel {
   /** Sends a message, unless the sender is an entity that has lost its lease. */
   send(envelope: Envelope, recipient: Recipient, ownership: Tenure | undefined): SendResult {
     this.sentMessageCount += 1;
-    if (ownership?.isHeld === false) return this.deferOrDrop(envelope, recipient, ownership);
+    if (ownership?.isHeld === false) return this.dropAfterLeaseLoss(envelope, recipient.address);
     return recipient.send(envelope);
   }
 
-  /** Holds back a message from an entity whose lease is in its grace period, or drops it if the lease is lost. */
-  deferOrDrop(envelope: Envelope, recipient: Recipient, ownership: Tenure): SendResult {
-    const { gracePeriod } = ownership;
-    const { reply } = envelope;
-    if (gracePeriod === undefined) {
-      this.discard(envelope, recipient.address, 'lease-lost');
-      reply?.reject(leaseLostError(recipient.address, 'none'));
-      return 'dropped';
-    }
-    const copy = recipient.sharesPayloads === true ? envelope : withSnapshot(envelope, 'keep');
-    gracePeriod.defer(() => {
-      if (reply?.closed === true) this.discard(copy, recipient.address, reply.withdrawn ?? 'cancelled');
-      else if (ownership.isHeld) recipient.send(copy);
-      else this.deferOrDrop(copy, recipient, ownership);
-    });
-    return 'accepted';
+  /** Drops a message from an entity that has lost its lease, and rejects its reply. */
+  dropAfterLeaseLoss(envelope: Envelope, recipient: string): SendResult {
+    this.discard(envelope, recipient, 'lease-lost');
+    envelope.reply?.reject(leaseLostError(recipient, 'none'));
+    return 'dropped';
   }
 
   deadLetter(letter: DeadLetter): void {

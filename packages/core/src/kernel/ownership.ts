@@ -29,9 +29,9 @@ export interface Tenure {
    * reply.
    */
   readonly isHeld: boolean;
-  /** Defined while `isHeld` is false but may become true again. The entity then waits instead of failing. */
+  /** @deprecated It is ignored. An entity acts only while `isHeld` is true. */
   readonly gracePeriod?: GracePeriod | undefined;
-  /** Stops this instance as if its lease were lost. It does nothing outside a grace period. */
+  /** @deprecated It is never called. */
   forfeit?(): void;
   /** The entity's persistence, or undefined if it has no store. */
   readonly keeper: StateKeeper | undefined;
@@ -65,23 +65,15 @@ export interface Tenure {
   ended(): void;
 }
 
-/**
- * A bounded time in which a node doesn't know whether it still owns its entities.
- * @experimental
- */
+/** @deprecated A lease has no grace period. */
 export interface GracePeriod {
-  /** Resolves when the lease has been renewed or lost. */
   readonly ended: Promise<void>;
-  /** True once another node may soon take over. Work that can't be paused must stop then. */
   readonly isOverdue: boolean;
-  /** Calls `send` when the period ends, in call order and before any entity continues. It must not throw. */
   defer(send: () => void): void;
 }
 
-/** Returns true if the actor is an entity that can never send again. */
-export function hasLostLease(ownership: Tenure | undefined): boolean {
-  return ownership?.isHeld === false && ownership.gracePeriod === undefined;
-}
+/** @deprecated Only the type of this function is exported. Read `Tenure.isHeld` instead. */
+export declare function hasLostLease(ownership: Tenure | undefined): boolean;
 
 /**
  * Measures an entity's load. `begin` and `end` are called around each turn, which is a period in which the

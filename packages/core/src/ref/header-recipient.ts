@@ -19,10 +19,6 @@ export class HeaderRecipient implements Recipient {
     return this.inner.address;
   }
 
-  get sharesPayloads(): boolean {
-    return this.inner.sharesPayloads === true;
-  }
-
   get uid(): number | undefined {
     return this.inner.uid;
   }

@@ -33,8 +33,9 @@ export class InterceptedRecipient implements Recipient {
     return this.inner.address;
   }
 
+  /** @deprecated It is always false. */
   get sharesPayloads(): boolean {
-    return this.inner.sharesPayloads === true;
+    return false;
   }
 
   get uid(): number | undefined {

@@ -48,11 +48,7 @@ export class MethodTable {
           return gate.sendTell(new Envelope(method, payload, sender, undefined, caller?.headers), recipient);
         kernel.sentMessageCount += 1;
         if (caller?.ownership?.isHeld === false)
-          return kernel.deferOrDrop(
-            new Envelope(method, payload, sender, undefined, caller.headers),
-            recipient,
-            caller.ownership,
-          );
+          return kernel.dropAfterLeaseLoss(new Envelope(method, payload, sender), recipient.address);
         const headers = caller?.headers;
         return recipient.tell === undefined || headers !== undefined
           ? recipient.send(new Envelope(method, payload, sender, undefined, headers))

@@ -8,7 +8,6 @@ import { ActorError, isActorError, type Outcome } from '../errors.ts';
 import { unacknowledgedError } from '../contract/caller-errors.ts';
 import type { Recipient } from '../contract/recipient.ts';
 import type { Kernel } from '../kernel/kernel.ts';
-import { hasLostLease } from '../kernel/ownership.ts';
 import type { Method } from '../contract/method.ts';
 import type { ReliableOptions } from '../contract/ref.ts';
 import { copyIfContainsBytes } from '../contract/snapshot.ts';
@@ -56,7 +55,7 @@ export async function sendReliably(
       if (error.outcome === 'unknown') outcome = 'unknown';
       if (remainingMs() === 0)
         throw unacknowledgedError(recipient.address, method, { timeoutMs, tries, outcome, cause: error });
-      const maySend = !kernel.stopped && !hasLostLease(ownership);
+      const maySend = !kernel.stopped && ownership?.isHeld !== false;
       if (!maySend || !mayFareBetter(error, recipient)) throw withOutcome(error, outcome);
     }
     await waitBeforeRetry(kernel, tries, remainingMs(), signal);

@@ -5,7 +5,7 @@ import { isActorError } from '../errors.ts';
 import type { Recipient } from '../contract/recipient.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import { mayFareBetter, waitBeforeRetry, retryDelayMaxMs } from './retry.ts';
-import { hasLostLease, type Tenure } from '../kernel/ownership.ts';
+import type { Tenure } from '../kernel/ownership.ts';
 
 export interface ResumedStreamOptions {
   readonly kernel: Kernel;
@@ -97,7 +97,7 @@ export class ResumedStream implements AsyncIterableIterator<unknown> {
     }
     const remainingMs = (): number =>
       Math.min(untilMs, (this.#failingSinceMs ?? 0) + resumeTimeoutMs) - runtime.monotonicMs();
-    const maySend = (): boolean => !kernel.stopped && !hasLostLease(ownership);
+    const maySend = (): boolean => !kernel.stopped && ownership?.isHeld !== false;
     const isPermanent = signal?.aborted === true || !isActorError(error) || !mayFareBetter(error, recipient);
     if (isPermanent || !maySend() || remainingMs() <= 0) this.#fail(error);
     this.#attemptCount += 1;

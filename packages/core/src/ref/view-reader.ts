@@ -18,7 +18,6 @@ import {
 } from '../contract/view-frame.ts';
 import { ActorError, isActorError } from '../errors.ts';
 import type { Kernel } from '../kernel/kernel.ts';
-import { hasLostLease } from '../kernel/ownership.ts';
 import type { Caller } from '../kernel/run.ts';
 import { aboutEntity } from '../runtime/logger.ts';
 import { PendingAsk } from './ask.ts';
@@ -147,7 +146,7 @@ export class ViewReader {
       await waitBeforeRetry(this.#kernel, (failures += 1), Infinity, signal);
       if (signal.aborted) return;
       if (this.#kernel.stopped) throw terminatedError(this.#kernel.origin);
-      if (self !== undefined && hasLostLease(ownership)) throw leaseLostError(self.address, 'none');
+      if (self !== undefined && ownership?.isHeld === false) throw leaseLostError(self.address, 'none');
     }
   }
 
@@ -205,7 +204,7 @@ export class ViewReader {
   }
 
   #mayRetry(error: unknown): boolean {
-    const maySend = !this.#kernel.stopped && !hasLostLease(this.#caller.ownership);
+    const maySend = !this.#kernel.stopped && this.#caller.ownership?.isHeld !== false;
     return maySend && isActorError(error) && mayFareBetter(error, this.#recipient);
   }
 }

@@ -148,10 +148,6 @@ class Pool extends Cell {
     this.#workers = this.children();
   }
 
-  override get sharesPayloads(): boolean {
-    return this.children().every((worker) => worker.sharesPayloads);
-  }
-
   override tell(method: Method, payload: unknown, sender: ActorRef | undefined): SendResult {
     return this.send(new Envelope(method, payload, sender));
   }

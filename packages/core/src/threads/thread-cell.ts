@@ -76,10 +76,6 @@ export class ThreadCell extends Cell implements ThreadOwner {
     return cell;
   }
 
-  override get sharesPayloads(): boolean {
-    return false;
-  }
-
   constructor(init: CellInit, actor: Actor, options: ThreadCellOptions) {
     super(init);
     this.#actor = actor;

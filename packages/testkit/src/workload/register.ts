@@ -13,26 +13,21 @@ import {
   tell,
   type TellSpec,
 } from '@actor/core';
-import { holdsLease } from '@actor/core/plugin';
 import type { ActorLife } from '../history.ts';
 import type { SimulatedProcess } from '../simulated-process.ts';
 import { type RegisterValue, Register, type RegisterMessages } from './contract.ts';
 import { createCountHandler } from './count-streams.ts';
 import { sleep } from './sleep.ts';
 
-type ScribeMessages = { readonly hear: TellSpec<(() => void) | undefined> };
+type ScribeMessages = { readonly hear: TellSpec<void> };
 
-const Scribe: Protocol<ScribeMessages> = protocol('testkit-scribe', {
-  hear: tell<(() => void) | undefined>(),
-});
+const Scribe: Protocol<ScribeMessages> = protocol('testkit-scribe', { hear: tell<void>() });
 
 /**
- * A local actor that calls the function in a message, if there is one. An entity sends a message to it to
- * find out whether the entity can still send.
+ * A local actor that discards its messages. An entity sends a message to it to find out whether the entity's
+ * node still holds its lease: without the lease, the send is rejected.
  */
-export const scribe: Actor<ScribeMessages, undefined, void> = actor(Scribe, {
-  on: { hear: (_, onHeard) => onHeard?.() },
-});
+export const scribe: Actor<ScribeMessages, undefined, void> = actor(Scribe, { on: { hear: () => {} } });
 
 export interface RegisterArgs {
   readonly id: string;
@@ -183,11 +178,9 @@ function recordActionAsOwner({ args, epoch }: RegisterContext): void {
   process.record({ kind: 'acted', entity, epoch, life });
 }
 
-/** Sends a message. One that is sent without the lease may be held back, so it counts when it arrives. */
-function recordIfSent(ctx: RegisterContext & { readonly isOwner: boolean }): void {
-  const { scribe: ref } = ctx.args;
-  if (!holdsLease(ctx)) ref.tell.hear(() => recordActionAsOwner(ctx));
-  else if (ref.tell.hear(undefined) === 'accepted') recordActionAsOwner(ctx);
+/** Sends a message. If it is accepted, this instance still considers itself the owner. */
+function recordIfSent(ctx: RegisterContext): void {
+  if (ctx.args.scribe.tell.hear() === 'accepted') recordActionAsOwner(ctx);
 }
 
 function recordReceived(ctx: RegisterContext, id: number): void {

@@ -4,7 +4,6 @@
 // only when it has work to do.
 
 import type { Headers, Logger, Timer, Unsubscribe } from '@actor/core';
-import { holdsLease } from '@actor/core/plugin';
 import { type Scheduler, replayTimeoutMs } from '../history/scheduler.ts';
 import type { Task } from '../history/scheduler-types.ts';
 import {
@@ -133,7 +132,7 @@ export class Runner implements StepOwner {
   }
 
   get isOwner(): boolean {
-    return holdsLease(this.#ctx);
+    return this.#ctx.isOwner;
   }
 
   /** The trace context of the message that is being handled. */

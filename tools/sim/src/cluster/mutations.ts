@@ -144,8 +144,8 @@ const mutations: readonly Mutation[] = [
     row: 'C14',
     bug: 'a lock holder does not recheck the lock after a pause',
     file: 'ownership/locks.js',
-    text: 'const isLeaseHeld = this.#ownership.isHeld;',
-    replacement: 'const isLeaseHeld = true;',
+    text: 'return this.#heldLocks.has(lock.ticket) && this.#ownership.isHeld;',
+    replacement: 'return this.#heldLocks.has(lock.ticket);',
   },
   {
     row: 'C15',
