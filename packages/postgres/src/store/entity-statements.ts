@@ -2,6 +2,7 @@
 // takes one array per column. The SQL for index rows, reminders, messages and items is included only if a
 // write in the batch needs it.
 
+import { confirmingLockSql } from '../connection/confirming-lock.ts';
 import type { Statement } from '../connection/database.ts';
 import { buildChangeCalls, type EntityChanges } from './change-calls.ts';
 import type { ContentColumns } from './content.ts';
@@ -158,12 +159,14 @@ export class EntityStatements {
 
   /**
    * Builds the statement that reads an entity's row, followed by one row per event, from a single snapshot.
+   * @param isConfirming - Whether the statement waits until what it has read is as durable as a write.
    */
-  read(id: Buffer): Statement {
+  read(id: Buffer, isConfirming = false): Statement {
+    const row = `select * from ${this.#entityTable} where id = $1 ${isConfirming ? confirmingLockSql : ''}`;
     return {
       text: `
         select owner, epoch, version, bytes as size, events, program, state::text as json, content as bytes, 0 as place${this.#indexAndReminderColumns('read')}
-        from ${this.#entityTable} where id = $1
+        from (${row}) as entity
         union all
         select null, null, event.version, null, null, event.program, event.event::text, event.content, event.version${this.#sqlIfIndexTablesExist(', null, null')}
         from ${this.#eventTable} as event join ${this.#entityTable} as entity using (id)
