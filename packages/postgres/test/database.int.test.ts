@@ -78,9 +78,10 @@ describe.skipIf(!hasPostgres)('transactions', () => {
     expect(await items()).toEqual([]);
     const unheard = database.transaction('saving', async (run, tx) => {
       void tx.query('rollback');
-      await run({ text: 'select 1' });
+      await run({ text: "insert into line values ('tea', 5)" });
     });
-    await expect(unheard).rejects.toMatchObject({ outcome: 'unknown', code: 'ACTOR_STORAGE_IO' });
+    await expect(unheard).rejects.toMatchObject({ outcome: 'none', code: 'ACTOR_STORAGE_IO' });
+    expect(await items()).toEqual([]);
   });
 
   test("a transaction that fails because of the application's statements is not a failure of the store", async () => {
@@ -140,7 +141,8 @@ describe.skipIf(!hasPostgres)('transactions', () => {
       await tx.query('select 1');
       return (tx as unknown as Counted).count();
     });
-    expect(counted).toBe(2);
+    // The statements are the status check, BEGIN and the application's own.
+    expect(counted).toBe(3);
   });
 
   test('a transaction is retried after a deadlock', async () => {

@@ -91,7 +91,7 @@ describe.skipIf(!hasPostgres)('the queue and the items in PostgreSQL', () => {
     const [client, statements] = [await connect(), [] as string[]];
     let previous: Promise<unknown> = Promise.resolve();
     const query = (text: string, values: unknown[]) => {
-      statements.push(text);
+      if (!text.endsWith('as is_idle')) statements.push(text);
       const result = previous.then(() => client.query(text, values));
       previous = result.catch(() => {});
       return result;

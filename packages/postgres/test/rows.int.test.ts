@@ -56,7 +56,9 @@ describe.skipIf(!hasPostgres)('index rows and reminders in PostgreSQL', () => {
       said.push([text, values]),
       client.query(text, values)
     );
-    const connection = { query, on() {}, off() {}, release() {} };
+    // The connection claims to be idle, so that a test can measure a write inside its own transaction.
+    const idle = { readyForQuery: true, getTransactionStatus: () => 'I' };
+    const connection = { ...idle, query, on() {}, off() {}, release() {} };
     const db = postgres({ pool: { connect: async () => connection }, schema });
     const store = db.state({ runtime, clusterName: 'test', logger: silentLogger } as never) as Store;
     stores.push(store);

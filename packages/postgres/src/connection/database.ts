@@ -2,10 +2,9 @@
 // error says whether the statement may have taken effect. No session state is required, so PgBouncer in
 // transaction mode is supported.
 
-import type { Outcome, Runtime } from '@actor/core';
+import type { Logger, Outcome, Runtime } from '@actor/core';
 import { pause, withTimeout } from '@actor/core/plugin';
 
-import { checkOutConnection } from './connection-guard.ts';
 import {
   commitError,
   databaseError,
@@ -20,11 +19,17 @@ import {
 } from './database-error.ts';
 import { queryPrepared } from './prepared-statements.ts';
 import { TransactionConnection } from './transaction-connection.ts';
+import {
+  checkOutIdleConnection,
+  readTransactionStatus,
+  type TransactionStatus,
+} from './transaction-status.ts';
 import type { Connection, Pool, QueryResult } from './pool.ts';
 
 export interface DatabaseOptions {
   readonly pool: Pool;
   readonly runtime: Runtime;
+  readonly logger?: Logger | undefined;
   /**
    * The time after which an unresponsive connection is abandoned, because the server's machine may be down.
    */
@@ -97,23 +102,27 @@ export class Database {
     return this.#retryConflicts(() =>
       this.#withSession(operation, async (session) => {
         const borrowed = new TransactionConnection(session.connection);
+        const readStatus = async (): Promise<TransactionStatus> =>
+          borrowed.wasUsed ? session.readTransactionStatus() : 'open';
         // If a statement fails, its error has `outcome: 'none'`, meaning that it certainly had no effect.
         // That holds because nothing in a transaction takes effect before the commit.
         const run: RunStatement = async (statement) => {
-          session.assertInTransaction('none');
+          if ((await readStatus()) === 'idle') throw transactionEndedError(operation, 'none');
           return session.run(statement, 'none');
         };
         await session.run({ text: this.#beginSql }, 'none');
         let result: T;
         try {
           result = await session.awaitResponse(body(run, borrowed.connection));
-          session.assertInTransaction('unknown');
+          borrowed.end();
+          const status = await readStatus();
+          if (status === 'idle') throw transactionEndedError(operation, 'unknown');
+          if (status === 'failed') throw rolledBackError(operation, borrowed.lastStatementError);
         } catch (error) {
+          borrowed.end();
           if (!session.isLost) await session.run({ text: 'rollback' }, 'none').catch(() => {});
           if (error instanceof ResponseTimeoutError) throw databaseError(error, operation, 'none');
           throw isTransactionAborted(error) ? rolledBackError(operation, borrowed.lastStatementError) : error;
-        } finally {
-          borrowed.end();
         }
         const { command } = await session.run({ text: 'commit' }, 'unknown').catch((error: unknown) => {
           throw commitError(error);
@@ -159,7 +168,10 @@ export class Database {
   }
 
   async #connect(operation: string): Promise<Connection> {
-    const connecting = checkOutConnection(this.#options.pool);
+    const connecting = checkOutIdleConnection(this.#options.pool, {
+      logger: this.#options.logger,
+      withTimeout: (response) => withResponseTimeout(this.#options, response),
+    });
     try {
       return await withResponseTimeout(this.#options, connecting);
     } catch (error) {
@@ -189,14 +201,12 @@ class Session {
     return this.#connectionError !== undefined;
   }
 
-  /**
-   * Checks that the transaction is still open. The check is skipped with older versions of `pg`, which don't
-   * report the transaction status.
-   * @throws {@link ActorError} if the application has ended the transaction.
-   */
-  assertInTransaction(outcome: Outcome): void {
-    if (this.connection.getTransactionStatus?.() === 'I')
-      throw transactionEndedError(this.#operation, outcome);
+  async readTransactionStatus(): Promise<TransactionStatus> {
+    try {
+      return await this.awaitResponse(readTransactionStatus(this.connection));
+    } catch (error) {
+      throw this.#toActorError(error, 'none');
+    }
   }
 
   /**
@@ -214,9 +224,14 @@ class Session {
         : this.connection.query(text, values);
       return await this.awaitResponse(response.then(assertPrimary));
     } catch (error) {
-      if (!wasRejectedWithoutEffect(error)) this.#onError(error as Error);
-      throw databaseError(error, this.#operation, outcomeIfLost);
+      throw this.#toActorError(error, outcomeIfLost);
     }
+  }
+
+  /** Converts a driver error, and marks the connection as lost unless the server has rejected the statement. */
+  #toActorError(error: unknown, outcomeIfLost: Outcome): Error {
+    if (!wasRejectedWithoutEffect(error)) this.#onError(error as Error);
+    return databaseError(error, this.#operation, outcomeIfLost);
   }
 
   /**

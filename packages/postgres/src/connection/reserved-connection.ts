@@ -56,7 +56,11 @@ export class ReservedConnection implements Pool {
       connection.off('error', onError);
       connection.release(error);
     };
-    return {
+    const reserved: Connection & { readonly readyForQuery: unknown } = {
+      get readyForQuery(): unknown {
+        return 'readyForQuery' in connection && connection.readyForQuery;
+      },
+      getTransactionStatus: () => connection.getTransactionStatus?.() ?? null,
       query: (text, values) => connection.query(text, values),
       on: (event, listener) => connection.on(event, listener),
       off: (event, listener) => connection.off(event, listener),
@@ -66,5 +70,6 @@ export class ReservedConnection implements Pool {
         this.#waitingCallers.shift()?.();
       },
     };
+    return reserved;
   }
 }

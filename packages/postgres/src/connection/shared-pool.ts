@@ -48,7 +48,7 @@ export class SharedPool {
       given === undefined
         ? (this.#internalPool ??= new InternalPool(this.#options))
         : this.#wrapApplicationPool(given);
-    const database = new Database({ pool, runtime, timeoutMs });
+    const database = new Database({ pool, runtime, logger, timeoutMs });
     try {
       await openSchema(database, schema, logger);
       this.#database = database;

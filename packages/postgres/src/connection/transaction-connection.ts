@@ -12,6 +12,7 @@ export class TransactionConnection {
   readonly connection: Connection;
   #lastStatementError: unknown;
   #hasEnded = false;
+  #wasUsed = false;
 
   constructor(target: Connection) {
     const query = (...given: Parameters<Connection['query']>): ReturnType<Connection['query']> => {
@@ -27,6 +28,7 @@ export class TransactionConnection {
     const overrides = { query, release: () => {} };
     this.connection = new Proxy(target, {
       get: (_, name): unknown => {
+        this.#wasUsed = true;
         if (Object.hasOwn(overrides, name)) return Reflect.get(overrides, name);
         const value: unknown = Reflect.get(target, name);
         // Bind methods to the real connection, which may have private fields that the proxy lacks.
@@ -41,6 +43,11 @@ export class TransactionConnection {
    */
   get lastStatementError(): unknown {
     return this.#lastStatementError;
+  }
+
+  /** Whether the application has accessed the connection, and so may have ended or failed the transaction. */
+  get wasUsed(): boolean {
+    return this.#wasUsed;
   }
 
   /** Makes all further queries from the application reject. */
