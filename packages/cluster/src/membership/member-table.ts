@@ -60,6 +60,23 @@ export class MemberTable {
   }
 
   /**
+   * Returns true if another node's table comes from the side of a partition that must restart. Its own side
+   * consists of its live members, and the other side of its dead members that are alive here.
+   *
+   * An even split counts only if this node suspects the sender. Otherwise this node was merely paused.
+   */
+  isFromLosingSide(records: readonly Member[], by: NodeId): boolean {
+    const ours = records.filter(({ nodeId, incarnation, status }) => {
+      const known = this.get(nodeId);
+      return status === 'dead' && known?.status === 'alive' && known.incarnation === incarnation;
+    });
+    if (ours.length === 0) return false;
+    const theirs = records.filter((each) => !isDeadOrLeft(each));
+    if (theirs.length === ours.length && this.get(by)?.status !== 'suspect') return false;
+    return !this.#losesTo(theirs, ours, by);
+  }
+
+  /**
    * Returns true if this node's side of a healed partition must restart. During the partition, each side has
    * declared the other dead, so one of them has to rejoin. The smaller side restarts. If both have the same
    * size, the side that contains the lowest node id stays.
@@ -68,12 +85,8 @@ export class MemberTable {
    * @param by - The node that sent that table.
    */
   mustRestartAfterPartition(records: readonly Member[], by: NodeId): boolean {
-    const theirs = records.filter((each) => !isDeadOrLeft(each)).map((each) => each.nodeId);
-    const ours = this.liveMembers().map((each) => each.nodeId);
-    if (theirs.length !== ours.length) return theirs.length > ours.length;
-    const [theirLowest = by] = theirs.sort();
-    const [ourLowest = this.#self.nodeId] = ours;
-    return theirLowest === ourLowest ? by < this.#self.nodeId : theirLowest < ourLowest;
+    const theirs = records.filter((each) => !isDeadOrLeft(each));
+    return this.#losesTo(theirs, this.liveMembers(), by);
   }
 
   /**
@@ -157,6 +170,13 @@ export class MemberTable {
     const member = this.#records.get(nodeId);
     if (member?.status !== 'suspect') return undefined;
     return { kind: 'member-reachable', member: this.#put({ ...member, status: 'alive' }) };
+  }
+
+  #losesTo(theirs: readonly Member[], ours: readonly Member[], by: NodeId): boolean {
+    if (theirs.length !== ours.length) return theirs.length > ours.length;
+    const [theirLowest = by] = theirs.map((each) => each.nodeId).sort();
+    const [ourLowest = this.#self.nodeId] = ours.map((each) => each.nodeId).sort();
+    return theirLowest === ourLowest ? by < this.#self.nodeId : theirLowest < ourLowest;
   }
 
   #mergeSameIncarnation(known: Member, record: Member): readonly MembershipEvent[] {

@@ -1,0 +1,68 @@
+// Sweeps the length of a network cut, to cover every order in which the two sides can reach their verdicts.
+import { describe, expect, test } from 'vitest';
+import { Mesh } from './mesh.ts';
+
+type Direction = 'both ways' | 'from the first side' | 'to the first side';
+
+/** Cuts and heals the network, restarts each node that is declared dead, and returns those nodes. */
+function restartsAfterCut(sides: string, direction: Direction, cutMs: number, openLinks: string): string {
+  const [first = '', second = ''] = sides.split('|');
+  const ids = [...first, ...second].sort();
+  const mesh = Mesh.of(ids.join(''));
+  // A node waits longer for a suspect whose link is still open, so its verdicts come at different times.
+  for (const { protocol } of mesh.nodes.values())
+    for (const id of openLinks) protocol.recordLinkChange(mesh.get(id).identity, true);
+  if (direction !== 'to the first side') mesh.cut(first, second, false);
+  if (direction !== 'from the first side') mesh.cut(second, first, false);
+  mesh.run(cutMs);
+  mesh.heal();
+  const restarted: string[] = [];
+  const isWhole = (): boolean =>
+    ids.every((id) => ids.every((other) => mesh.get(id).protocol.members.isLive(mesh.get(other).identity)));
+  for (let ms = 0; ms < 1_500 || !isWhole(); ms += 250) {
+    expect(ms, `the cluster is whole again after a cut of ${cutMs} ms`).toBeLessThan(15_000);
+    mesh.run(250);
+    for (const id of ids) {
+      const { eventLog, identity, view } = mesh.get(id);
+      const isDead = eventLog.includes('declared-dead');
+      if (isDead) {
+        restarted.push(id);
+        mesh.add(id, identity.incarnation + 1);
+      }
+      if (!isDead && ms % 1_000 !== 750) continue;
+      for (const other of ids) if (other !== id && (isDead || !view.includes(other))) mesh.request(id, other);
+    }
+  }
+  return restarted.join('');
+}
+
+describe.each<Direction>(['both ways', 'from the first side', 'to the first side'])(
+  'a cut %s',
+  (direction) => {
+    function sweep(sides: string, isWrong: (restarted: string) => boolean): string[] {
+      const wrong: string[] = [];
+      for (const openLinks of ['', 'b', sides.replace('|', '')])
+        for (let cutMs = 2_000; cutMs < 8_000; cutMs += 170) {
+          const restarted = restartsAfterCut(sides, direction, cutMs, openLinks);
+          if (isWrong(restarted))
+            wrong.push(`${restarted} after ${cutMs} ms with open links to "${openLinks}"`);
+        }
+      return wrong;
+    }
+    const hasNodeOf = (side: string, restarted: string): boolean =>
+      [...side].some((id) => restarted.includes(id));
+
+    test.each(['a|bc', 'c|ab', 'a|bcd', 'ad|bce', 'de|abc'])(
+      'never restarts the larger side of %s',
+      (sides) => {
+        expect(sweep(sides, (restarted) => hasNodeOf(sides.split('|')[1] ?? '', restarted))).toEqual([]);
+      },
+    );
+
+    test.each(['a|b', 'ab|cd', 'bc|ad'])('restarts at most one side of %s', (sides) => {
+      const isWrong = (restarted: string): boolean =>
+        sides.split('|').every((side) => hasNodeOf(side, restarted));
+      expect(sweep(sides, isWrong)).toEqual([]);
+    });
+  },
+);
