@@ -412,6 +412,7 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
       const place = formatMemberAddress({ nodeId, address: addresses.own() });
       const owner = new MemberIdResolver({ disk, context, peers });
       const reports = new PeerReports({
+        nodeId: this.#context.nodeId,
         runtime,
         logger,
         own: () => buildOwnReport(disk, owner.memberIdClaim, this.#groupHost?.buildGroupReports() ?? []),

@@ -1,5 +1,5 @@
 // Stores the latest status report (member id, log positions and leaders) from each connected peer. It also
-// decides which peers to poll for a new report, and detects peers that follow a different leader.
+// decides which peers to poll for a new report, and detects a group with two leaders.
 import { ActorError, type Logger, type NodeId, type Runtime } from '@actor/core';
 import type { PeerIdentity } from '@actor/core/plugin';
 import type { PeerId } from '../core/peer.ts';
@@ -17,6 +17,7 @@ export interface PeerReport extends PeerLogSummary {
 }
 
 export interface PeerReportsOptions {
+  readonly nodeId: NodeId;
   readonly runtime: Runtime;
   readonly logger: Logger;
   /** Returns this node's own report. */
@@ -87,7 +88,7 @@ export class PeerReports {
   }
 
   /**
-   * The error to report while a peer has followed a different leader for longer than an election can take.
+   * The error to report while a group has had two leaders for longer than an election can take.
    */
   get conflict(): ActorError | undefined {
     const expiredMs = this.#options.runtime.monotonicMs() - conflictExpiryMs;
@@ -161,11 +162,26 @@ export class PeerReports {
       peer.differed = forked.length > 0 || disagreeOnTermOrLeader(own, report);
       peer.conflict = this.#updateLeaderConflict(
         nodeId,
-        describeConflict(own, nodeId, report),
+        this.#describeConflict(own, nodeId, report),
         peer.conflict,
       );
     }
     return report;
+  }
+
+  #describeConflict(own: GroupReports, nodeId: NodeId, peer: GroupReports): string | undefined {
+    // A name that no running node has may be the former name of the other leader.
+    const isRunning = (leader: NodeId | undefined): leader is NodeId =>
+      leader !== undefined && (leader === this.#options.nodeId || this.#peers.has(leader));
+    for (const [ours, theirs] of pairReportsByGroup(own, peer)) {
+      if (ours.leader === theirs.leader || !mustHaveSameLeader(ours, theirs)) continue;
+      if (isRunning(ours.leader) && isRunning(theirs.leader))
+        return (
+          `Raft group ${ours.group} has two leaders: this node follows "${ours.leader}", and node "${nodeId}" follows "${theirs.leader}". ` +
+          'One of them was probably started from a disk image. Stop that side and move its data directories away.'
+        );
+    }
+    return undefined;
   }
 
   #updateLeaderConflict(
@@ -206,12 +222,12 @@ const disagreeOnTermOrLeader = (own: GroupReports, peer: GroupReports): boolean 
     ([ours, theirs]) => ours.term !== theirs.term || ours.leader !== theirs.leader,
   );
 
-function describeConflict(own: GroupReports, nodeId: NodeId, peer: GroupReports): string | undefined {
-  for (const [{ group, leader: ours }, { leader: theirs }] of pairReportsByGroup(own, peer))
-    if (ours !== undefined && theirs !== undefined && ours !== theirs)
-      return (
-        `Raft group ${group} has two leaders: this node follows "${ours}", and node "${nodeId}" follows "${theirs}". ` +
-        'One of them was probably started from a disk image. Stop that side and move its data directories away.'
-      );
-  return undefined;
+/**
+ * Returns true if one Raft history can't explain that two reports name different leaders. A term has one leader,
+ * and a sole voter is one node. In all other cases, one of the nodes may just have missed an election.
+ */
+function mustHaveSameLeader(ours: GroupReport, theirs: GroupReport): boolean {
+  const hasSameSoleVoter =
+    ours.voters.length === 1 && theirs.voters.length === 1 && ours.voters[0] === theirs.voters[0];
+  return ours.term === theirs.term || hasSameSoleVoter;
 }
