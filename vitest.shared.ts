@@ -63,6 +63,7 @@ export const nightlyFiles = [
   'tools/bench/test/bench.long.int.test.ts',
   'tools/bench/test/trials.long.int.test.ts',
   'tools/checks/all.long.int.test.ts',
+  'tools/nemesis/test/nightly.long.int.test.ts',
   'tools/readme/test/ai-chat.long.int.test.ts',
   'tools/readme/test/existing-app.long.int.test.ts',
   'tools/readme/test/generated-app.long.int.test.ts',
@@ -70,7 +71,6 @@ export const nightlyFiles = [
   'tools/released/test/outbox-postgres.long.int.test.ts',
   'tools/released/test/tombstones.long.int.test.ts',
   'tools/sim/test/seeds.long.int.test.ts',
-  'tools/soak/test/soak.long.int.test.ts',
 ];
 
 /**

@@ -1,0 +1,97 @@
+// Reads what a finished round has stored, checks it against the round's calls, and deletes it.
+import { checkCounter } from './checks/counters.ts';
+import { checkTransfers } from './checks/transfers.ts';
+import { checkWorkflows, type WorkflowHistory } from './checks/workflows.ts';
+import { nowMs, pollUntil } from './clock.ts';
+import type { Cluster } from './cluster/cluster.ts';
+import type { History } from './history.ts';
+import type { AccountState, Input, Output, RequestName } from './messages.ts';
+import type { Counter, Round } from './round.ts';
+
+/** The limit for one audit. Faults continue meanwhile, so it covers several of them. */
+const auditTimeoutMs = 180_000;
+const retryMs = 500;
+
+export class Audit {
+  readonly #round: Round;
+  readonly #cluster: Cluster;
+  readonly #history: History;
+  readonly #endMs = nowMs() + auditTimeoutMs;
+
+  constructor(round: Round, cluster: Cluster, history: History) {
+    this.#round = round;
+    this.#cluster = cluster;
+    this.#history = history;
+  }
+
+  async run(): Promise<void> {
+    await this.#round.settled();
+    const counters = this.#round.counters.map((counter) => this.#auditCounter(counter));
+    await Promise.all([...counters, this.#auditTransfers(), this.#auditWorkflows()]);
+  }
+
+  async #auditCounter({ type, key, calls }: Counter): Promise<void> {
+    const stored = await this.#require('listAdds', { type, key });
+    if (stored === undefined) return;
+    await this.#require('deleteCounter', { type, key });
+    const afterDeletion = await this.#require('listAdds', { type, key });
+    this.#history.violate(
+      ...checkCounter({ key, calls, stored: stored.value, afterDeletion: afterDeletion?.value ?? [] }),
+    );
+  }
+
+  async #auditTransfers(): Promise<void> {
+    const { accounts, transfers } = this.#round;
+    const states = new Map<string, AccountState>();
+    const readAll = async (): Promise<void> => {
+      for (const key of accounts) {
+        const state = await this.#require('closeAccount', key);
+        if (state !== undefined) states.set(key, state.value);
+      }
+    };
+    const isDelivered = (): boolean => {
+      const credited = new Set([...states.values()].flatMap(({ received }) => received));
+      return [...states.values()].every(({ sent }) => sent.every((id) => credited.has(id)));
+    };
+    // The first pass closes the accounts, so that the debits are final in every later one.
+    await readAll();
+    await pollUntil(() => readAll().then(isDelivered), this.#endMs - nowMs(), 1_000);
+    if (states.size < accounts.length) return;
+    this.#history.violate(...checkTransfers(transfers, states));
+    for (const key of accounts) await this.#require('deleteAccount', key);
+  }
+
+  async #auditWorkflows(): Promise<void> {
+    const runs: WorkflowHistory[] = [];
+    for (const key of this.#round.runs) {
+      const result = await this.#retry('workflowResult', key);
+      runs.push({ key, result: result?.value, effects: this.#history.effects.get(key) ?? [] });
+    }
+    this.#history.violate(...checkWorkflows(runs));
+    for (const { key } of runs) this.#history.effects.delete(key);
+  }
+
+  /** Like `#retry`, but a timeout is a violation. */
+  async #require<N extends RequestName>(name: N, input: Input<N>): Promise<{ value: Output<N> } | undefined> {
+    const response = await this.#retry(name, input);
+    if (response === undefined)
+      this.#history.violate({
+        rule: 'progress',
+        details: `${name} of ${JSON.stringify(input)} keeps failing`,
+      });
+    return response;
+  }
+
+  /** Repeats an idempotent request until it succeeds. Returns undefined if the audit times out first. */
+  async #retry<N extends RequestName>(name: N, input: Input<N>): Promise<{ value: Output<N> } | undefined> {
+    let success: { value: Output<N> } | undefined;
+    const attempt = async (): Promise<boolean> => {
+      const response = await this.#cluster.request(name, input);
+      this.#history.write(name, { input, response });
+      if (response.isOk) success = response;
+      return response.isOk;
+    };
+    await pollUntil(attempt, this.#endMs - nowMs(), retryMs);
+    return success;
+  }
+}

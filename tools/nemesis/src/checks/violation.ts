@@ -1,0 +1,13 @@
+// The rules that a run can violate. docs/reference/testing.md explains them.
+
+type Rule =
+  | ('lost' | 'repeated' | 'forked' | 'stale' | 'refused-but-applied' | 'not-deleted')
+  | ('unbalanced' | 'reordered')
+  | ('two-holders' | 'token-order')
+  | ('unfinished' | 'wrong-result' | 'step-repeated' | 'step-key')
+  | ('crash' | 'progress' | 'too-few' | 'growth');
+
+export interface Violation {
+  readonly rule: Rule;
+  readonly details: string;
+}

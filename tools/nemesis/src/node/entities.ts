@@ -1,0 +1,102 @@
+// The entity types of the test application.
+import { randomUUID } from 'node:crypto';
+import type { AccountState, CounterType, Transfer } from '../messages.ts';
+import type { Packages } from './packages.ts';
+import { sampleIf } from './report.ts';
+
+const beaconIntervalMs = 250;
+
+export function counterEntity({ core }: Packages, type: CounterType, isSabotaged: boolean) {
+  const Counter = core.protocol(type, {
+    add: core.ask<number, number>(),
+    read: core.ask<void, number>(),
+    list: core.ask<void, number[]>(),
+  });
+  return core.entity(Counter, {
+    state: () => ({ adds: [] as number[] }),
+    apply: (state, id: number) => void state.adds.push(id),
+    on: {
+      async add(ctx, id) {
+        if (type === 'journal') {
+          await ctx.record(id);
+        } else {
+          ctx.state.adds.push(id);
+          if (!isSabotaged) await ctx.save();
+        }
+        return ctx.state.adds.length;
+      },
+      read: (ctx) => ctx.state.adds.length,
+      list: (ctx) => [...ctx.state.adds],
+    },
+  });
+}
+
+function debit(state: AccountState, { id, cents }: Transfer): void {
+  state.cents -= cents;
+  state.sent.push(id);
+}
+
+function credit(state: AccountState, { id, cents }: Transfer): void {
+  state.cents += cents;
+  state.received.push(id);
+}
+
+/** Uses `durable()`, or `entity()` in a release without it. Both forms store the same data. */
+export function accountEntity({ core }: Packages) {
+  const Account = core.protocol('account', {
+    transfer: core.ask<Transfer, void>(),
+    credit: core.tell<Transfer>(),
+    close: core.ask<void, AccountState>(),
+  });
+  const state = (): AccountState => ({ cents: 0, sent: [], received: [], isClosed: false });
+  if (Object.hasOwn(core, 'durable'))
+    return core.durable(Account, {
+      state,
+      on: {
+        transfer(ctx, transfer) {
+          if (ctx.state.isClosed) return;
+          debit(ctx.state, transfer);
+          ctx.outbox(Account, transfer.to).tell.credit(transfer);
+        },
+        credit: (ctx, transfer) => credit(ctx.state, transfer),
+        close(ctx) {
+          ctx.state.isClosed = true;
+          return ctx.state;
+        },
+      },
+    });
+  return core.entity(Account, {
+    state,
+    on: {
+      async transfer(ctx, transfer) {
+        if (ctx.state.isClosed) return;
+        debit(ctx.state, transfer);
+        ctx.outbox(Account, transfer.to).tell.credit(transfer);
+        await ctx.save();
+      },
+      credit: (ctx, transfer) => credit(ctx.state, transfer),
+      async close(ctx) {
+        ctx.state.isClosed = true;
+        await ctx.save();
+        return structuredClone(ctx.state);
+      },
+    },
+  });
+}
+
+/** Samples `ctx.isOwner` from a plain timer, which the lease doesn't hold back, like code after an `await`. */
+export function beaconEntity({ core }: Packages) {
+  const holder = randomUUID();
+  return core.entity(core.protocol('beacon', { ping: core.ask<void, void>() }), {
+    state: () => ({}),
+    onStart(ctx) {
+      const claim = { source: 'entity', resource: ctx.entityId, holder, token: ctx.epoch ?? 0 } as const;
+      const timer = setInterval(() => {
+        if (!sampleIf(claim, () => ctx.isOwner)) clearInterval(timer);
+      }, beaconIntervalMs);
+      // `isOwner` follows only the node's lease, so it stays true after the entity has moved gracefully.
+      ctx.stopping.addEventListener('abort', () => clearInterval(timer));
+    },
+    on: { ping: () => {} },
+  });
+}

@@ -1,0 +1,72 @@
+// Parses the command line.
+import { randomInt } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { parseArgs } from 'node:util';
+
+export const usage = `Usage: pnpm nemesis raft|postgres [options]
+  --minutes N, --seconds N  how long to start new faults (default: 3 minutes)
+  --seed N                  fixes the faults, but not the timing (default: random)
+  --release NAME            deploys from this release to the current code and back, repeatedly
+  --lease-ms N              the cluster's leaseMs
+  --faults A,B              injects only these faults
+  --rate N                  client calls per second (default: 20)
+  --external-store          with raft, stores half of the counters in PostgreSQL
+  --check-growth            fails a run of at least 10 minutes if memory or disk usage keeps growing
+  --sabotage                skips saves, to show that the run then fails
+  --keep                    keeps the logs and the history of a run that passes`;
+
+export interface Options {
+  readonly consensus: 'raft' | 'postgres';
+  readonly hasDatabase: boolean;
+  readonly durationMs: number;
+  readonly seed: number;
+  readonly release: string | undefined;
+  readonly leaseMs: number | undefined;
+  /** Undefined for all faults that apply. */
+  readonly faultNames: readonly string[] | undefined;
+  readonly callsPerSecond: number;
+  readonly checksGrowth: boolean;
+  readonly isSabotaged: boolean;
+  readonly keepsFiles: boolean;
+}
+
+const string = { type: 'string' } as const;
+const flag = { type: 'boolean', default: false } as const;
+const flags = {
+  ...{ minutes: string, seconds: string, seed: string, release: string, 'lease-ms': string, faults: string },
+  ...{ rate: string, 'external-store': flag, 'check-growth': flag, sabotage: flag, keep: flag },
+};
+
+/** @throws TypeError if the arguments are invalid. */
+export function parseOptions(args: string[]): Options {
+  const { values, positionals } = parseArgs({ args, options: flags, allowPositionals: true });
+  const numberOf = (name: 'minutes' | 'seconds' | 'seed' | 'lease-ms' | 'rate'): number | undefined => {
+    const text = values[name];
+    if (text === undefined) return undefined;
+    if (!/^\d+(\.\d+)?$/.test(text)) throw new TypeError(`--${name} must be a number, but is "${text}".`);
+    return Number(text);
+  };
+  const [consensus] = positionals;
+  if (positionals.length > 1 || (consensus !== 'raft' && consensus !== 'postgres'))
+    throw new TypeError('Pass either raft or postgres.');
+  if (values.minutes !== undefined && values.seconds !== undefined)
+    throw new TypeError('Pass either --minutes or --seconds.');
+  const { release } = values;
+  const bundle = new URL(`../../released/releases/${release}/packages.mjs.br`, import.meta.url);
+  if (release !== undefined && !existsSync(bundle))
+    throw new TypeError(`The release "${release}" has no packages.mjs.br in tools/released/releases.`);
+  const durationMs = (numberOf('seconds') ?? (numberOf('minutes') ?? 3) * 60) * 1_000;
+  return {
+    consensus,
+    hasDatabase: consensus === 'postgres' || values['external-store'],
+    durationMs,
+    seed: numberOf('seed') ?? randomInt(1_000_000),
+    release,
+    leaseMs: numberOf('lease-ms'),
+    faultNames: values.faults?.split(','),
+    callsPerSecond: numberOf('rate') ?? 20,
+    checksGrowth: values['check-growth'] && durationMs >= 600_000,
+    isSabotaged: values.sabotage,
+    keepsFiles: values.keep,
+  };
+}

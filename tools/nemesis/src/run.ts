@@ -1,0 +1,138 @@
+// One run: starts the cluster and its load, injects faults until the time is over or a rule is violated, and audits.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { RandomStream } from '@actor/core/testkit';
+import { checkCoverage } from './checks/coverage.ts';
+import { checkGrowth } from './checks/growth.ts';
+import { checkProgress } from './checks/progress.ts';
+import { nowMs } from './clock.ts';
+import { Cluster } from './cluster/cluster.ts';
+import { restart } from './faults.ts';
+import type { History } from './history.ts';
+import { Load } from './load.ts';
+import type { Options } from './options.ts';
+import { RollingDeploy } from './rolling-deploy.ts';
+import { callMix } from './round.ts';
+import type { Schedule } from './schedule.ts';
+
+const operations = [...new Set(callMix), 'lock'];
+/** The cluster has recovered when every node is ready, and this many operations of each kind have succeeded. */
+const recoveryOperations = 3;
+const recoveryTimeoutMs = 120_000;
+
+export class Run {
+  readonly #options: Options;
+  readonly #schedule: Schedule;
+  readonly #history: History;
+  readonly #cluster: Cluster;
+  readonly #load: Load;
+  readonly #deploy: RollingDeploy | undefined;
+
+  constructor(options: Options, schedule: Schedule, history: History) {
+    this.#options = options;
+    this.#schedule = schedule;
+    this.#history = history;
+    this.#cluster = new Cluster(options, history);
+    this.#load = new Load(this.#cluster, history, new RandomStream(options.seed).fork('load'));
+    const { release } = options;
+    this.#deploy = release === undefined ? undefined : new RollingDeploy(release, this.#cluster, history);
+  }
+
+  /** Records the violations in the history. Rejects only if the test itself fails. */
+  async execute(): Promise<void> {
+    const [cluster, history] = [this.#cluster, this.#history];
+    await cluster.open(this.#schedule.needsStandby);
+    if (!(await this.#waitUntilReady('the start'))) return;
+    if (!cluster.network.isUsed) throw new Error('The nodes bypass the proxies. Adapt node/routes.ts.');
+    this.#load.start(this.#options.callsPerSecond);
+    await this.#recover('the start');
+    await this.#injectFaults();
+    this.#load.stop();
+    if (history.hasFailed) return;
+    // Killing all nodes makes the last audits read what is stored.
+    await restart(cluster, cluster.nodes, 'SIGKILL');
+    if (!(await this.#waitUntilReady('the last restart'))) return;
+    await this.#load.auditAll();
+    history.violate(...history.holders.check());
+    this.#checkCoverage();
+    if (this.#options.checksGrowth) history.violate(...checkGrowth(history.usages));
+  }
+
+  async close(): Promise<void> {
+    this.#load.stop();
+    await this.#cluster.close();
+  }
+
+  async #injectFaults(): Promise<void> {
+    const endMs = nowMs() + this.#options.durationMs;
+    while (!this.#history.hasFailed && (nowMs() < endMs || this.#deploy?.hasRolledBack === false)) {
+      if (this.#deploy !== undefined) {
+        await this.#deploy.step();
+        await this.#recover('a deploy');
+        if (this.#history.hasFailed) return;
+      }
+      if (nowMs() < endMs) await this.#injectFault();
+      this.#history.violate(...this.#history.holders.check());
+    }
+  }
+
+  async #injectFault(): Promise<void> {
+    const [cluster, history] = [this.#cluster, this.#history];
+    const { name, fault, durationMs, random } = this.#schedule.next();
+    for (const node of cluster.nodes) await node.request('releaseLocks', undefined);
+    await sleep(random.between(500, 2_000));
+    const victim = random.pick(cluster.nodes);
+    const others = random.shuffle(cluster.nodes.filter((node) => node !== victim));
+    history.faults.add(name);
+    history.write('fault', { name, victim: victim.name, durationMs, leader: (await cluster.leader())?.name });
+    const recover = (): Promise<void> => this.#recover(name);
+    const { hasDatabase } = this.#options;
+    await fault.inject({ cluster, victim, others, durationMs, random, hasDatabase, recover });
+    history.write('fault-ended', { name });
+    await recover();
+    if (this.#options.checksGrowth) await this.#measureUsage();
+  }
+
+  async #recover(cause: string): Promise<void> {
+    if (!(await this.#waitUntilReady(cause))) return;
+    const { acknowledged } = this.#history;
+    const before = new Map(acknowledged.counts);
+    const missing = (): string[] =>
+      operations.filter((name) => acknowledged.of(name) < (before.get(name) ?? 0) + recoveryOperations);
+    if (!(await this.#waitUntilNone(missing, `these operations don't succeed after ${cause}`))) return;
+    // A node may have noticed the fault only in the meantime.
+    if (!(await this.#waitUntilReady(cause))) return;
+    this.#history.write('recovered', { cause });
+    await this.#deploy?.observeLeader();
+  }
+
+  #waitUntilReady(cause: string): Promise<boolean> {
+    return this.#waitUntilNone(() => this.#cluster.unreadyNodes(), `nodes are not ready after ${cause}`);
+  }
+
+  /** Returns false if the run has failed. */
+  async #waitUntilNone(findProblems: () => string[] | Promise<string[]>, summary: string): Promise<boolean> {
+    const unlessFailed = () => (this.#history.hasFailed ? [] : findProblems());
+    this.#history.violate(...(await checkProgress(summary, unlessFailed, recoveryTimeoutMs)));
+    return !this.#history.hasFailed;
+  }
+
+  async #measureUsage(): Promise<void> {
+    for (const node of this.#cluster.nodes) {
+      const response = await node.request('usage', undefined);
+      if (!response.isOk) continue;
+      this.#history.usages.push(response.value);
+      this.#history.write('usage', { node: node.name, ...response.value });
+    }
+  }
+
+  #checkCoverage(): void {
+    const { acknowledged, observed } = this.#history;
+    const minimum = Math.max(recoveryOperations, Math.floor(this.#options.durationMs / 10_000));
+    const samples = ['entity', 'lock.isHeld', 'lock.signal'].map((source) => `samples of ${source}`);
+    const minimums = [
+      ...[...operations, ...samples].map((event) => [event, minimum] as const),
+      ...(this.#deploy?.requiredEvents ?? []).map((event) => [event, 1] as const),
+    ];
+    this.#history.violate(...checkCoverage(new Map([...acknowledged.counts, ...observed.counts]), minimums));
+  }
+}

@@ -1,0 +1,15 @@
+// Runs of `pnpm nemesis` that take too long for `.ci/run`.
+import { expect, test } from 'vitest';
+import { hasPostgres } from '../../../packages/postgres/test/server.int.ts';
+import { nemesis, timeoutMs } from './command.int.ts';
+
+test
+  .skipIf(!hasPostgres)
+  .for([
+    'raft --minutes 1 --rate 100 --external-store --faults wipe,replace,database-restart,disk-full,drop-connections',
+    'raft --minutes 1 --release da64e3d6',
+    'postgres --minutes 1 --release da64e3d6',
+  ])('pnpm nemesis %s finds no violation', { timeout: timeoutMs }, async (args, context) => {
+  const { status, output } = await nemesis(args, context);
+  expect(status, output).toBe(0);
+});
