@@ -87,6 +87,11 @@ export class ReminderRecord implements EntityLocation {
    * that no write has had an unknown outcome.
    */
   #isInSync = false;
+  /**
+   * True from a write with an unknown outcome until the next successful write or load. A read can return such a
+   * write before it is durable, so a change is written even if the store seems to have it already.
+   */
+  #hasUnconfirmedWrite = false;
   #referenceCount = 0;
   /** The tail of the operation queue. Undefined while the queue is empty. */
   #queueTail: Promise<unknown> | undefined;
@@ -118,6 +123,7 @@ export class ReminderRecord implements EntityLocation {
     return this.#enqueue(async () => {
       const loaded = await load();
       this.#claimEpoch = loaded.epoch;
+      this.#hasUnconfirmedWrite = false;
       this.#adoptStoredReminders(loaded.times, true);
       return loaded;
     });
@@ -208,7 +214,7 @@ export class ReminderRecord implements EntityLocation {
   }
 
   lacks(name: string): boolean {
-    return this.#areRemindersKnown && !this.#storedSnapshot.reminders.has(name);
+    return this.#areRemindersKnown && !this.#hasUnconfirmedWrite && !this.#storedSnapshot.reminders.has(name);
   }
 
   get #areRemindersKnown(): boolean {
@@ -245,15 +251,20 @@ export class ReminderRecord implements EntityLocation {
 
   async #write(changes: readonly ReminderChange[], write: WriteWithReminders): Promise<void> {
     const before = this.#storedSnapshot;
-    const next = this.#applyChanges(changes);
+    const unchanged = this.#hasUnconfirmedWrite ? { ...before, revision: before.revision + 1 } : undefined;
+    const next = this.#applyChanges(changes) ?? unchanged;
     try {
       await write(next && { revision: next.revision, wake: next.wake });
     } catch (error) {
       if (isOutcomeUnknown(error) || isActorError(error, 'ACTOR_LEASE_LOST')) this.#isInSync = false;
-      if (isOutcomeUnknown(error) && next !== undefined) this.#host.onUnknownOutcome(this);
+      if (isOutcomeUnknown(error) && next !== undefined) {
+        this.#hasUnconfirmedWrite = true;
+        this.#host.onUnknownOutcome(this);
+      }
       throw error;
     }
     if (next === undefined) return;
+    this.#hasUnconfirmedWrite = false;
     this.#storedSnapshot = next;
     this.#host.onRemindersChanged(this, before, true);
   }

@@ -151,6 +151,20 @@ test('a reminder whose write was applied but not acknowledged still fires, and t
   expect([fired, world.node('a').inspect().entities]).toMatchObject([['7'], [{ reminders: 1 }]]);
 });
 
+test('a retried change of reminders needs a write of its own, although the unacknowledged one is visible', async () => {
+  await start();
+  await settle(remind('7', day));
+  const putTimes = store.index.putTimes.bind(store.index);
+  store.index.putTimes = (...all) => putTimes(...all).then(() => Promise.reject(new Error('ECONNRESET')));
+  const cancel = () => settle(bells.forget('7', 'a'));
+  // A busy entity keeps its record of the reminders between the calls.
+  await run(async (ctx) => ctx.work(sleep(minute)));
+  await expect(cancel()).rejects.toThrow('ECONNRESET');
+  await expect(cancel()).rejects.toThrow('ECONNRESET');
+  store.index.putTimes = putTimes;
+  await cancel();
+});
+
 test('the migration of reminders to the new storage format ends when the node stops', async () => {
   let [isUpgraded, writes] = [false, 0];
   const putTimes = store.index.putTimes.bind(store.index);
