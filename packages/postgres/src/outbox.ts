@@ -7,6 +7,7 @@ import {
   ActorError,
   type AskSpec,
   type Headers,
+  type Logger,
   type Messages,
   type Protocol,
   type TellSpec,
@@ -23,7 +24,9 @@ import {
   TaggedJson,
 } from '@actor/core/plugin';
 
-import type { Row } from './connection/pool.ts';
+import { rejectCancelledWait } from './connection/cancelled-wait.ts';
+import type { Pool, Row } from './connection/pool.ts';
+import { checkOutIdleConnection } from './connection/transaction-status.ts';
 import { quoteIdentifier } from './schema/schema.ts';
 import { receiverHash } from './store/message-columns.ts';
 
@@ -68,6 +71,7 @@ export type SqlOutbox<M extends Messages> = {
 
 interface OutboxTarget {
   readonly client: Queryable;
+  readonly logger: Logger | undefined;
   readonly schema: string;
   readonly contentMaxBytes: number;
 }
@@ -167,11 +171,12 @@ function encodeContent({ name, payload, headers }: MessageContent, maxBytes: num
 
 /** Inserts a message if exactly one cluster matches and that cluster is enabled, and throws otherwise. */
 async function insertMessage(
-  { client, schema }: OutboxTarget,
+  target: OutboxTarget,
   clusterName: string | undefined,
   receiver: string,
   content: Buffer,
 ): Promise<void> {
+  const { schema } = target;
   const name = quoteIdentifier(schema);
   const text = `
     with clusters as (
@@ -187,7 +192,7 @@ async function insertMessage(
   const names = [receiverHash(receiver), Buffer.from(receiver), Buffer.from(sqlTransactionSenderKey)];
   let clusters: readonly Row[];
   try {
-    clusters = (await client.query(text, [clusterName ?? null, ...names, content])).rows as readonly Row[];
+    clusters = await runStatement(target, text, [clusterName ?? null, ...names, content]);
   } catch (cause) {
     // Other errors stay as the driver threw them, so that the application's own retry logic recognizes them.
     if (!missingTableSqlStates.has(systemCode(cause))) throw cause;
@@ -200,6 +205,36 @@ async function insertMessage(
   }
   if (clusters.length !== 1) throw unknownClusterError(schema, clusterName, clusters.length);
   if (clusters[0]?.['is_enabled'] !== true) throw queueNotEnabled();
+}
+
+/**
+ * Returns whether a client is a `pg.Pool` of any version, with the original `query` method. An application's own
+ * method may choose a transaction on purpose, so it is never bypassed.
+ */
+function isPool(client: Queryable): client is Queryable & Pool {
+  for (let type = Reflect.getPrototypeOf(client); type !== null; type = Reflect.getPrototypeOf(type))
+    if (Object.hasOwn(type, 'totalCount'))
+      return 'connect' in type && Reflect.get(type, 'query') === Reflect.get(client, 'query');
+  return false;
+}
+
+/** Runs a statement in the client's transaction. On a pool, the statement is committed on its own. */
+async function runStatement(
+  { client, logger }: OutboxTarget,
+  text: string,
+  values: unknown[],
+): Promise<readonly Row[]> {
+  if (!isPool(client)) return (await client.query(text, values)).rows as readonly Row[];
+  // The pool's own timeouts apply, as they do to the application's other statements.
+  const connection = await checkOutIdleConnection(client, { logger, withTimeout: (response) => response });
+  try {
+    const { rows } = await rejectCancelledWait(connection, () => connection.query(text, values));
+    connection.release();
+    return rows;
+  } catch (error) {
+    connection.release(error as Error);
+    throw error;
+  }
 }
 
 function unknownClusterError(schema: string, clusterName: string | undefined, matches: number): ActorError {

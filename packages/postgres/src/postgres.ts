@@ -234,7 +234,8 @@ export class Postgres {
     id: string,
     options?: SqlOutboxOptions,
   ): SqlOutbox<M> {
-    const target = { client, schema: this.#schema, contentMaxBytes: this.#valueMaxBytes };
+    const logger = this.#connections.database?.logger;
+    const target = { client, logger, schema: this.#schema, contentMaxBytes: this.#valueMaxBytes };
     return sqlOutbox(target, protocol, id, options);
   }
 

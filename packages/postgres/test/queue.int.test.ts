@@ -90,13 +90,24 @@ describe.skipIf(!hasPostgres)('the queue and the items in PostgreSQL', () => {
   const watched = async (schema: string) => {
     const [client, statements] = [await connect(), [] as string[]];
     let previous: Promise<unknown> = Promise.resolve();
+    // The status omits the transactions in which a test measures the store's statements.
+    let status = 'I';
     const query = (text: string, values: unknown[]) => {
-      if (!text.endsWith('as is_idle')) statements.push(text);
+      statements.push(text);
+      if (text.startsWith('begin')) status = 'T';
+      if (text === 'commit' || text === 'rollback') status = 'I';
       const result = previous.then(() => client.query(text, values));
       previous = result.catch(() => {});
       return result;
     };
-    const connection = { query, on() {}, off() {}, release() {} };
+    const connection = {
+      readyForQuery: true,
+      getTransactionStatus: () => status,
+      query,
+      on() {},
+      off() {},
+      release() {},
+    };
     return { client, statements, db: postgres({ pool: { connect: async () => connection }, schema }) };
   };
   /** Creates a schema without the queue, in which the cluster `test` has saved an entity. */

@@ -243,6 +243,8 @@ export class SimulatedDatabase {
             this.#change(log, () => ({ lastIndex, term, lastBatch: id, batches }));
             return placed;
           }, this.appendDelays.get(client.runtime)?.(entries)),
+        confirm: (log, id, lastIndex) =>
+          run(() => rowOf(log)?.batches.some((one) => one.id === id && one.lastIndex === lastIndex) === true),
         resume: (floor) =>
           run(() => {
             for (const [log, row] of this.#content.logs)

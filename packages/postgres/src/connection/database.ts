@@ -5,6 +5,7 @@
 import type { Logger, Outcome, Runtime } from '@actor/core';
 import { pause, withTimeout } from '@actor/core/plugin';
 
+import { rejectCancelledWait } from './cancelled-wait.ts';
 import {
   commitError,
   databaseError,
@@ -73,6 +74,10 @@ export class Database {
 
   constructor(options: DatabaseOptions) {
     this.#options = options;
+  }
+
+  get logger(): Logger | undefined {
+    return this.#options.logger;
   }
 
   /**
@@ -219,9 +224,11 @@ class Session {
     isPrepared = false,
   ): Promise<QueryResult> {
     try {
-      const response = isPrepared
-        ? queryPrepared(this.connection, text, values, this.#options.runtime)
-        : this.connection.query(text, values);
+      const response = rejectCancelledWait(this.connection, () =>
+        isPrepared
+          ? queryPrepared(this.connection, text, values, this.#options.runtime)
+          : this.connection.query(text, values),
+      );
       return await this.awaitResponse(response.then(assertPrimary));
     } catch (error) {
       throw this.#toActorError(error, outcomeIfLost);

@@ -1,5 +1,6 @@
 // The SQL statements for a cluster's logs. The first parameter of each statement is the cluster name.
 
+import { confirmingLockSql } from '../connection/confirming-lock.ts';
 import { quoteIdentifier } from '../schema/schema.ts';
 import { indexAfterDataLossSql, indexJumpAfterDataLossMin, nowMicrosecondsSql } from './floor.ts';
 
@@ -29,7 +30,7 @@ type SqlTexts<Name extends string> = Readonly<Record<Name, string>>;
 
 export function logStatements(
   schema: string,
-): SqlTexts<'read' | 'create' | 'append' | 'skipLostIndexes' | 'resume' | 'truncate'> {
+): SqlTexts<'read' | 'create' | 'append' | 'confirm' | 'skipLostIndexes' | 'resume' | 'truncate'> {
   const [head, log] = ['head', 'log'].map((name) => `${quoteIdentifier(schema)}.cluster_${name}`);
   const history = `(select ${quoteIdentifier(schema)}.server_history())`;
   return {
@@ -68,6 +69,8 @@ export function logStatements(
       )
       insert into ${log} (cluster, log, last_index, term, floor, id, after, entries)
       select $1, $2, last_index, term, floor, $3, batch_before, $5 from head returning last_index, term, floor, after`,
+    confirm: `
+      select from ${log} where cluster = $1 and log = $2 and id = $3 and last_index = $4 and ${forceDurableCommitSql} ${confirmingLockSql}`,
     skipLostIndexes: `
       update ${head} h set last_index = next.floor, floor = next.floor, term = h.term + ${indexJumpAfterDataLossMin}, server = ${history}, leader = null,
         leader_key = null, leader_until = to_timestamp(0), paused_until = clock_timestamp() + $4 * interval '1 ms'

@@ -92,6 +92,16 @@ export class LogTables {
   }
 
   /**
+   * Waits until a batch that was found in the log is as durable as a successful append. Returns false if the log
+   * doesn't contain the batch at that index.
+   */
+  async confirm(log: string, id: string, lastIndex: number): Promise<boolean> {
+    return (
+      (await this.#query('confirming a write to the log', this.#sql.confirm, log, id, lastIndex)).length > 0
+    );
+  }
+
+  /**
    * Handles lost log entries: advances all of the cluster's logs to an index above any lost one, and pauses
    * writes. If several nodes call this for the same loss, only the first call takes effect and returns true.
    */

@@ -1,5 +1,6 @@
 // The pending proposals of this node. Queued proposals are appended to the log as one batch. A batch with an
-// unknown outcome is resent with the same id, and the database deduplicates it.
+// unknown outcome is resent with the same id, and the database deduplicates it. A proposal resolves once it is
+// applied and a commit of this node has covered it, because a failover can lose an entry that is only visible.
 
 import { ActorError, type CapacityUsage, isActorError, type Runtime } from '@actor/core';
 import { pause } from '@actor/core/plugin';
@@ -42,6 +43,10 @@ interface InFlightBatch {
   mayBeAppended: boolean;
   /** The last log index that this node had applied when it first tried to append the batch. */
   sinceIndex: number;
+  /** The results of the proposals, once this node has applied the batch. */
+  applied?: { readonly lastIndex: number; readonly term: number; readonly results: readonly Uint8Array[] };
+  /** The last index of the batch, once a commit of this node has covered it. */
+  confirmedIndex?: number;
 }
 
 const proposalMaxBytes = 1_048_576;
@@ -54,7 +59,7 @@ const appendRetryDelayMs = 50;
 export class Proposals {
   readonly #options: ProposalsOptions;
   readonly #queuedProposals = new Set<Proposal>();
-  /** The batches that were sent but have not been applied on this node yet. */
+  /** The batches that were sent but are not yet both applied and confirmed. */
   readonly #inFlightBatches = new Map<string, InFlightBatch>();
   #pendingBytes = 0;
   #pendingCount = 0;
@@ -116,13 +121,20 @@ export class Proposals {
     return proposal.waiter.promise;
   }
 
-  /** Resolves the proposals of a batch that this node has applied. */
+  /** Records the results of a batch that this node has applied. */
   onBatchApplied({ id, lastIndex, term }: Batch, results: readonly Uint8Array[]): void {
     const inFlight = this.#inFlightBatches.get(id);
     if (inFlight === undefined) return;
+    inFlight.applied = { lastIndex, term, results };
+    this.#resolveIfConfirmed(inFlight);
+  }
+
+  #resolveIfConfirmed({ id, proposals, applied, confirmedIndex }: InFlightBatch): void {
+    if (applied === undefined || applied.lastIndex !== confirmedIndex) return;
     this.#inFlightBatches.delete(id);
+    const { lastIndex, term, results } = applied;
     const first = lastIndex - results.length + 1;
-    for (const [at, { waiter }] of inFlight.proposals.entries())
+    for (const [at, { waiter }] of proposals.entries())
       waiter.resolve({ kind: 'committed', index: first + at, term, result: results[at] ?? new Uint8Array() });
   }
 
@@ -187,19 +199,19 @@ export class Proposals {
     return proposals;
   }
 
-  /** Retries until the batch is appended and applied, or until no caller is waiting for it. */
+  /** Retries until the batch is confirmed and applied, or until no caller is waiting for it. */
   async #appendWithRetry(inFlight: InFlightBatch): Promise<void> {
-    const { runtime, replica } = this.#options;
+    const { runtime } = this.#options;
     const entries = encodeEntries(inFlight.proposals.map(({ value }) => value));
     while (this.#hasWaitingCallers(inFlight)) {
       try {
-        if (await this.#append(inFlight, entries)) {
+        // Don't resend an applied batch. If compaction has deleted its row, it would be appended twice.
+        if (inFlight.applied === undefined) await this.#append(inFlight, entries);
+        await this.#confirm(inFlight);
+        if (!this.#hasWaitingCallers(inFlight)) {
           this.#lastError = undefined;
           return;
         }
-        // The database refused the append, because the log is paused or has changed. Read the log to catch up
-        // before retrying.
-        await replica.refresh();
       } catch (error) {
         this.#lastError = error;
         if (!isActorError(error) || !error.retryable) {
@@ -215,7 +227,7 @@ export class Proposals {
     }
   }
 
-  async #append(inFlight: InFlightBatch, entries: Buffer): Promise<boolean> {
+  async #append(inFlight: InFlightBatch, entries: Buffer): Promise<void> {
     const { log, tables, replica, term, onGrown } = this.#options;
     const { id, proposals } = inFlight;
     const mayHaveBeenAppended = inFlight.mayBeAppended;
@@ -236,15 +248,27 @@ export class Proposals {
       if (isActorError(error) && error.outcome === 'none') inFlight.mayBeAppended = mayHaveBeenAppended;
       throw error;
     }
-    if (placed === undefined) {
-      inFlight.mayBeAppended = mayHaveBeenAppended;
-      return false;
-    }
-    const isApplied =
-      placed !== 'taken' && replica.applyOwnBatch({ ...placed, id, entries: valuesOf(proposals) });
-    if (placed !== 'taken') onGrown(placed.lastIndex);
+    // The database refuses an append if the log is paused or has changed. Catch up before retrying.
+    if (placed === undefined) inFlight.mayBeAppended = mayHaveBeenAppended;
+    if (placed === undefined || placed === 'taken') return replica.refresh();
+    inFlight.confirmedIndex = placed.lastIndex;
+    this.#resolveIfConfirmed(inFlight);
+    const isApplied = replica.applyOwnBatch({ ...placed, id, entries: valuesOf(proposals) });
+    onGrown(placed.lastIndex);
     if (!isApplied) await replica.refresh();
-    return true;
+  }
+
+  /** Confirms a batch that was read from the log although none of its appends has reported success. */
+  async #confirm(inFlight: InFlightBatch): Promise<void> {
+    const { log, tables } = this.#options;
+    const { id, applied, proposals } = inFlight;
+    if (applied === undefined || !this.#hasWaitingCallers(inFlight)) return;
+    if (await tables.confirm(log, id, applied.lastIndex)) {
+      inFlight.confirmedIndex = applied.lastIndex;
+      return this.#resolveIfConfirmed(inFlight);
+    }
+    const message = 'PostgreSQL has lost or compacted the proposal before confirming it';
+    for (const { waiter } of proposals) waiter.reject(unconfirmedError(message, 'unknown', this.#lastError));
   }
 
   #hasWaitingCallers({ id, proposals }: InFlightBatch): boolean {

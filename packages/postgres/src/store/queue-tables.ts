@@ -1,5 +1,6 @@
 // Calls the schema's functions for the messages and the items of one cluster.
 
+import { confirmingLockSql } from '../connection/confirming-lock.ts';
 import type { Row } from '../connection/pool.ts';
 import { quoteIdentifier } from '../schema/schema.ts';
 import type { OpenTables } from './entity-queries.ts';
@@ -14,6 +15,9 @@ export interface QueueTablesOptions {
   readonly clusterName: string;
 }
 
+/** The functions that change data. A retried call finds nothing left to change, but must still be confirmed. */
+const writingFunctions = new Set(['update_messages', 'clear_items']);
+
 /**
  * Calls a function with the cluster's name and the given values, and returns its rows in order. If the schema
  * has not been migrated, there are no messages or items, so the result has no rows.
@@ -27,7 +31,11 @@ export async function callQueueFunction(
   const { database, readiness } = tables();
   if (!(await readiness.hasQueueTables())) return [];
   const values = [clusterName, ...given];
-  const text = `select * from ${quoteIdentifier(schema)}.${name}(${values.map((_, at) => `$${at + 1}`).join()})`;
+  const confirmation = writingFunctions.has(name)
+    ? `, (select true from ${quoteIdentifier(schema)}.queue_cluster
+        where cluster = $1 and pg_current_xact_id_if_assigned() is null ${confirmingLockSql})`
+    : '';
+  const text = `select *${confirmation} from ${quoteIdentifier(schema)}.${name}(${values.map((_, at) => `$${at + 1}`).join()})`;
   return (await database.query(operation, { text, values })).rows;
 }
 
