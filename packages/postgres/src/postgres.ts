@@ -40,10 +40,10 @@ export type Committable = Pick<DurableContext<Messages, unknown, unknown>, 'join
  */
 const storeTimeoutMs = 8_000;
 /**
- * The response timeout for consensus statements. It is short enough that a node can retry a statement several
- * times before its lease expires.
+ * Returns the response timeout for consensus statements. It leaves time to retry a statement before the lease
+ * expires, and grows with the lease, because a longer lease is meant for longer turns of the event loop.
  */
-const consensusTimeoutMs = 3_000;
+const consensusTimeoutMs = (leaseMs = defaultLeaseMs): number => Math.max(3_000, 0.3 * leaseMs);
 
 /**
  * Creates a state store, discovery and consensus backed by PostgreSQL 13 or later.
@@ -93,13 +93,11 @@ export class Postgres {
     this.#connections = new SharedPool({
       ...poolOptions,
       max,
-      timeoutMs: storeTimeoutMs,
       reservesConnection: false,
     });
     const consensusPool = new SharedPool({
       ...poolOptions,
       max: 1,
-      timeoutMs: consensusTimeoutMs,
       reservesConnection: true,
     });
     this.state = ({ clusterName, runtime, logger, onCreated }) => {
@@ -112,7 +110,7 @@ export class Postgres {
         valueMaxBytes,
         keepsEvents: keepEvents,
         retentionMs: keepEvents ? keepDeletedEventsMs : 0,
-        open: () => this.#connections.open(runtime, logger),
+        open: () => this.#connections.open(runtime, logger, storeTimeoutMs),
         close: () => this.#connections.close(),
       });
       onCreated?.(store);
@@ -125,7 +123,7 @@ export class Postgres {
         nodeId,
         runtime,
         logger,
-        open: () => this.#connections.open(runtime, logger),
+        open: () => this.#connections.open(runtime, logger, storeTimeoutMs),
         close: () => this.#connections.close(),
         intervalMs: () => timing.discoveryIntervalMs,
       });
@@ -135,7 +133,8 @@ export class Postgres {
         new ClusterTables({
           schema,
           clusterName: context.clusterName,
-          open: () => consensusPool.open(context.runtime, context.logger),
+          open: () =>
+            consensusPool.open(context.runtime, context.logger, consensusTimeoutMs(context.leaseMs)),
           close: () => consensusPool.close(),
         }),
       );

@@ -16,18 +16,18 @@ const isDuring = (cut: Fault, other: Fault): boolean =>
   cut !== other && other.atMs < cut.atMs + cut.forMs && cut.atMs < other.atMs + other.forMs;
 
 interface RunOptions extends Partial<SimulateOptions> {
-  /** Whether about half of the processes have no heartbeat lease, as during a deploy or a rollback. */
+  /** Whether about half of the processes don't use the table of leases, as during a deploy or a rollback. */
   readonly isMixed?: boolean;
 }
 
-/** Returns stalls around the length of the heartbeat lease and its grace period, partly during a rolling restart. */
+/** Returns stalls around the length of a lease of 8 s, partly during a rolling restart. */
 function stalls(seed: number): FaultSchedule {
   const random = new RandomStream(seed);
   const names = [1, 2, 3, 4, 5].map((number) => `node-${number}`);
   const faults: Fault[] = [];
   for (let atMs = 7_000; atMs < 32_000; atMs += 2_000 + random.below(5_000)) {
     const [node = '', ...others] = random.shuffle(names);
-    const forMs = 2_000 + random.below(5_000);
+    const forMs = 4_000 + random.below(7_000);
     faults.push({ kind: 'pause', atMs, forMs, node, suspended: random.chance(0.3) });
     if (random.chance(0.5)) faults.push({ kind: 'partition', atMs, forMs, groups: [[node], others] });
     else faults.push({ kind: 'leave', atMs, forMs: 1_000, node: random.pick(others) });
@@ -42,14 +42,12 @@ async function run(
   leaseMs = shortLeaseMs,
 ) {
   const database = new SimulatedDatabase();
-  const consensus: typeof database.consensus = (context) =>
-    database.consensus(
-      isMixed && context.runtime.random() < 0.5 ? { ...context, stallTimeoutMs: Infinity } : context,
-    );
+  const random = new RandomStream(seed);
+  if (isMixed) database.hasLeaseTable = () => random.chance(0.5);
   const result = await simulate({
     seed,
     nodes: 5,
-    config: { consensus, leaseMs, ...config },
+    config: { consensus: database.consensus, leaseMs, ...config },
     onViolation: 'return',
     outside: (simulation) => database.begin(simulation, faults),
     ...options,
@@ -91,10 +89,8 @@ describe('five nodes with consensus through a database', () => {
     },
   );
 
-  // With this lease, the nodes also have heartbeat leases. A node that is isolated from both its peers and the
-  // database loses that lease, and so does one that is paused.
   test.each(seeds({ first: 601, count: 8, always: 0 }))(
-    'all cluster invariants hold when heartbeat leases are revoked, with seed %i',
+    'all cluster invariants hold when nodes lose the database, with seed %i',
     { timeout: 120_000 },
     async (seed) => {
       const { violations, epochs } = await run(
@@ -109,7 +105,7 @@ describe('five nodes with consensus through a database', () => {
   );
 
   test.each(seeds({ first: 701, count: 8, always: 0 }))(
-    'all cluster invariants hold when nodes with heartbeat leases stall, with gossip membership or during a deploy, with seed %i',
+    'all cluster invariants hold when nodes stall, with gossip membership or during a deploy, with seed %i',
     { timeout: 240_000 },
     async (seed) => {
       const isMixed = seed % 3 === 0;

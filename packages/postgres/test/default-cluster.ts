@@ -1,4 +1,4 @@
-// Three simulated nodes with the default settings, and so with heartbeat leases.
+// Three simulated nodes with the default settings.
 
 import { ClusterManager, type ClusterConfig } from '@actor/cluster';
 import { actor, ask, protocol, silentLogger } from '@actor/core';
@@ -13,9 +13,12 @@ const names = ['a', 'b', 'c'];
 const ids = Array.from({ length: 12 }, (_, number) => `till-${number}`);
 
 /** @param noticeMs - How long a connection stays open after a partition has cut it. */
-export async function startCluster(config: Partial<ClusterConfig> = {}, noticeMs = 0) {
+export async function startCluster(
+  config: Partial<ClusterConfig> = {},
+  noticeMs = 0,
+  database = new SimulatedDatabase(),
+) {
   const simulation = new Simulation();
-  const database = new SimulatedDatabase();
   database.begin(simulation);
   const fabric = memoryFabric();
   const network = new FaultNetwork({ seed: 1, noticeMs });
@@ -65,10 +68,20 @@ export async function startCluster(config: Partial<ClusterConfig> = {}, noticeMs
     simulation.kill(name);
     void fabric.crash({ host: name, port: 1 });
   }
-  /** Pauses a process whose connections are closed, so that its peers take it for crashed. */
-  function stallDisconnected(name: string, forMs: number): void {
-    simulation.pause(name, forMs);
-    simulation.after(forMs, network.isolate(name));
+  /** Makes each turn of a node's event loop take `turnMs`, for the given time. */
+  function overload(name: string, turnMs: number, forMs: number): void {
+    for (let atMs = 0; atMs < forMs; atMs += turnMs)
+      simulation.after(atMs, () => simulation.pause(name, turnMs - 0.01));
   }
-  return { stallDisconnected, simulation, database, network, nodes, leader, follower, other, measure, crash };
+  /** Runs the simulation, and returns the nodes that were without a lease at some time. */
+  async function leaseLossesWithin(forMs: number, watched = nodes): Promise<string[]> {
+    const losers = new Set<string>();
+    for (let elapsedMs = 0; elapsedMs < forMs; elapsedMs += 50) {
+      await simulation.advance(50);
+      for (const node of watched) if (!node.holdsLease()) losers.add(node.name);
+    }
+    return [...losers];
+  }
+  const actions = { measure, crash, overload, leaseLossesWithin };
+  return { simulation, database, network, nodes, leader, follower, other, ...actions };
 }

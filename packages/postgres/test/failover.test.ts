@@ -1,108 +1,169 @@
-// Failover with the default settings, in which the heartbeat lease is shorter than the lease from the leader.
+// Which faults move the entities of a cluster on PostgreSQL, and how soon.
 
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 
 import { startCluster } from './default-cluster.ts';
+import { SimulatedDatabase } from './simulated-database.ts';
 
-test.each([0, 330, 660].flatMap((atMs) => [['leader', atMs] as const, ['follower', atMs] as const]))(
-  'the entities of a crashed %s move within 4 s, and the others keep running (%i ms after a second)',
-  async (role, atMs) => {
-    const { simulation, other, measure, crash, ...nodes } = await startCluster();
-    const { name } = nodes[role];
-    const before = await other.locateAll();
-    await simulation.advance(atMs);
-    crash(name);
-    expect(await measure(() => !other.hosts()?.includes(name))).toBeLessThan(4_000);
-    const after = await other.locateAll();
-    expect(before.map((place, at) => place !== after[at])).toEqual(before.map((place) => place[0] === name));
-  },
-);
+const roles = ['leader', 'follower'] as const;
 
-test.each([
-  ['close', 5_000, 0],
-  ['stay open', 9_000, Infinity],
-])(
-  'a node whose machine disappears and whose connections %s is evicted within %i ms',
-  async (_, limitMs, noticeMs) => {
-    const { simulation, network, leader, other, measure } = await startCluster({}, noticeMs);
+describe.each([
+  [10_000, 13_200],
+  [3_000, 4_400],
+])('with a lease of %i ms', (leaseMs, failoverMaxMs) => {
+  test.each([0, 330, 660].flatMap((atMs) => roles.map((role) => [role, atMs] as const)))(
+    `the entities of a crashed %s move within ${failoverMaxMs} ms, and the others keep running (%i ms after a second)`,
+    async (role, atMs) => {
+      const { simulation, other, measure, crash, ...nodes } = await startCluster({ leaseMs });
+      const { name } = nodes[role];
+      const before = await other.locateAll();
+      await simulation.advance(atMs);
+      crash(name);
+      const failoverMs = await measure(() => !other.hosts()?.includes(name));
+      expect(failoverMs).toBeGreaterThan(leaseMs);
+      expect(failoverMs).toBeLessThan(failoverMaxMs);
+      const after = await other.locateAll();
+      expect(before.map((place, at) => place !== after[at])).toEqual(
+        before.map((place) => place[0] === name),
+      );
+    },
+  );
+
+  test('a leader whose machine disappears without closing its connections is replaced just as soon', async () => {
+    const { simulation, network, leader, other, measure } = await startCluster({ leaseMs }, Infinity);
     network.isolate(leader.name);
     simulation.kill(leader.name);
-    expect(await measure(() => !other.hosts()?.includes(leader.name))).toBeLessThan(limitMs);
-  },
-);
+    expect(await measure(() => !other.hosts()?.includes(leader.name))).toBeLessThan(failoverMaxMs);
+  });
+
+  test.each(roles.flatMap((role) => [0, Infinity].map((noticeMs) => [role, noticeMs] as const)))(
+    'a %s that reaches only the database gives up its entities, and the others keep theirs (connections close after %d ms)',
+    async (role, noticeMs) => {
+      const { network, nodes, leaseLossesWithin, other, ...byRole } = await startCluster(
+        { leaseMs },
+        noticeMs,
+      );
+      const cutOff = byRole[role];
+      network.isolate(cutOff.name);
+      expect(await leaseLossesWithin(2 * leaseMs, nodes)).toEqual([cutOff.name]);
+      expect((await other.locateAll()).filter((place) => place[0] === cutOff.name)).toEqual([]);
+    },
+  );
+});
+
+test('a graceful stop moves the entities without waiting for the lease', async () => {
+  const { simulation, leader, other } = await startCluster();
+  const startMs = simulation.nowMs;
+  await simulation.settle(leader.cluster.stop());
+  expect((await other.locateAll()).filter((place) => place[0] === leader.name)).toEqual([]);
+  expect(simulation.nowMs - startMs).toBeLessThan(2_000);
+});
 
 test('a short outage of the database stops no entity', async () => {
-  const { simulation, database, nodes, other } = await startCluster();
+  const { database, other, leaseLossesWithin } = await startCluster();
   const before = await other.locateAll();
   database.stop(5_000);
-  for (let elapsedMs = 0; elapsedMs < 15_000; elapsedMs += 100) {
-    expect(nodes.map((node) => node.holdsLease())).toEqual([true, true, true]);
-    await simulation.advance(100);
-  }
+  expect(await leaseLossesWithin(15_000)).toEqual([]);
   expect(await other.locateAll()).toEqual(before);
 });
 
-test.each([10_000, 70_000])('an outage of the database for %i ms moves no entity', async (outageMs) => {
-  const { simulation, database, other } = await startCluster();
-  const owners = async () => (await other.locateAll()).map((place) => place.split(' ', 2));
-  const before = await owners();
-  database.stop(outageMs);
-  await simulation.advance(outageMs + 15_000);
-  expect(await owners()).toEqual(before);
-});
+test.each([10_000, 13_000, 70_000])(
+  'an outage of the database for %i ms moves no entity',
+  async (outageMs) => {
+    const { simulation, database, other } = await startCluster();
+    const owners = async () => (await other.locateAll()).map((place) => place.split(' ', 2));
+    const before = await owners();
+    database.stop(outageMs);
+    await simulation.advance(outageMs + 15_000);
+    expect(await owners()).toEqual(before);
+  },
+);
 
-test("a node that can't reach the database for 5 s keeps its entities", async () => {
-  const { simulation, database, follower, other } = await startCluster();
+test.each(roles)("a %s that can't reach the database for 5 s keeps its entities", async (role) => {
+  const { simulation, database, other, ...nodes } = await startCluster();
   const before = await other.locateAll();
-  database.disconnected.add(follower.name);
+  database.disconnected.add(nodes[role].name);
   await simulation.advance(5_000);
   database.disconnected.clear();
   await simulation.advance(15_000);
   expect(await other.locateAll()).toEqual(before);
 });
 
-test('an isolated node stops before its eviction, and its peers do not extend its lease afterwards', async () => {
-  const { simulation, database, follower, other, measure, stallDisconnected } = await startCluster();
-  database.disconnected.add(follower.name);
-  stallDisconnected(follower.name, 4_800);
-  await measure(() => !other.hosts()?.includes(follower.name));
-  for (let elapsedMs = 0; elapsedMs < 4_000; elapsedMs += 50) {
-    expect(follower.holdsLease()).toBe(false);
-    await simulation.advance(50);
-  }
-});
-
-test('a node whose lease was revoked discards its lease from the leader, and registers again', async () => {
-  const { simulation, follower, other, measure, stallDisconnected } = await startCluster();
-  stallDisconnected(follower.name, 4_800);
-  await measure(() => !other.hosts()?.includes(follower.name));
-  while (!other.hosts()?.includes(follower.name)) {
-    expect(follower.holdsLease()).toBe(false);
-    await simulation.advance(1);
-  }
-  expect(await measure(follower.holdsLease)).toBeLessThan(1_000);
-});
-
-test('a revocation that a failover loses does not return the lease', async () => {
-  const { simulation, database, follower, other, measure, stallDisconnected } = await startCluster();
-  const restore = database.remember();
-  stallDisconnected(follower.name, 4_800);
-  await measure(() => !other.hosts()?.includes(follower.name));
-  restore();
-  database.replace();
-  for (let elapsedMs = 0; elapsedMs < 4_000; elapsedMs += 50) {
-    expect(follower.holdsLease()).toBe(false);
-    await simulation.advance(50);
-  }
-});
-
-test.each([
-  [1_800, {}],
-  [6_000, { stallTimeoutMs: 10_000 }],
-])('a node that is blocked for %i ms keeps its entities with the options %j', async (blockedMs, config) => {
-  const { simulation, follower, other } = await startCluster(config);
+test.each(roles)('a %s that is blocked for 5 s keeps its entities', async (role) => {
+  const { simulation, other, ...nodes } = await startCluster();
   const before = await other.locateAll();
-  simulation.pause(follower.name, blockedMs);
+  simulation.pause(nodes[role].name, 5_000);
   await simulation.advance(15_000);
   expect(await other.locateAll()).toEqual(before);
 });
+
+describe('while every turn of the event loop takes a second', () => {
+  test('the nodes keep their leases, their entities and their leader, even if the log keeps growing', async () => {
+    const { nodes, leader, other, overload, leaseLossesWithin } = await startCluster();
+    const before = await other.locateAll();
+    const leaders = new Set<string | undefined>();
+    let isBusy = true;
+    for (const { name, cluster, runtime } of nodes) {
+      overload(name, 1_000, 90_000);
+      const useLocks = async (): Promise<void> => {
+        leaders.add(cluster.leader());
+        await cluster.lock(name, { timeoutMs: 60_000 }).then((lock) => lock.release());
+        if (isBusy) runtime.after(0, () => void useLocks());
+      };
+      runtime.after(0, () => void useLocks());
+    }
+    expect(await leaseLossesWithin(90_000)).toEqual([]);
+    isBusy = false;
+    expect([...leaders]).toEqual([leader.name]);
+    expect(await other.locateAll()).toEqual(before);
+  });
+
+  test('the others replace a crashed leader, and keep their own leases', async () => {
+    const { simulation, leader, follower, other, overload, crash, leaseLossesWithin } = await startCluster();
+    for (const { name } of [follower, other]) overload(name, 1_000, 80_000);
+    await simulation.advance(10_000);
+    crash(leader.name);
+    expect(await leaseLossesWithin(60_000, [follower, other])).toEqual([]);
+    expect(other.hosts()).not.toContain(leader.name);
+  });
+});
+
+test('an evicted node holds no lease until it has registered again', async () => {
+  const { simulation, database, follower, other, measure } = await startCluster();
+  database.disconnected.add(follower.name);
+  await measure(() => !other.hosts()?.includes(follower.name));
+  // The leader deletes the closed row in the meantime.
+  await simulation.advance(3_000);
+  expect(database.leasedHosts).toHaveLength(2);
+  database.disconnected.clear();
+  while (!other.hosts()?.includes(follower.name) && !follower.hosts()?.includes(follower.name)) {
+    expect(follower.holdsLease()).toBe(false);
+    await simulation.advance(1);
+  }
+  expect(await measure(follower.holdsLease)).toBeLessThan(4_000);
+  expect(other.hosts()).toContain(follower.name);
+});
+
+test('an eviction that a failover of the database loses does not return the lease', async () => {
+  const { database, follower, other, measure } = await startCluster();
+  const restore = database.remember();
+  database.disconnected.add(follower.name);
+  await measure(() => !other.hosts()?.includes(follower.name));
+  restore();
+  database.replace();
+  database.disconnected.clear();
+  expect(await measure(follower.holdsLease)).toBeGreaterThan(12_000);
+});
+
+test.each(['a', 'b', 'c'])(
+  "the cluster works and fails over if node %s can't use the table of leases",
+  async (name) => {
+    const database = new SimulatedDatabase();
+    database.hasLeaseTable = (nodeId) => nodeId !== name;
+    const { leader, follower, other, crash, leaseLossesWithin } = await startCluster({}, 0, database);
+    expect(database.leasedHosts).toHaveLength(2);
+    crash(leader.name);
+    expect(await leaseLossesWithin(18_000, [follower, other])).toEqual([]);
+    expect(other.hosts()).not.toContain(leader.name);
+  },
+);

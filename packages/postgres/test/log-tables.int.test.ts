@@ -7,6 +7,7 @@ import { Pool } from 'pg';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import { Database } from '../src/connection/database.ts';
+import { LeaseRows } from '../src/lease/lease-rows.ts';
 import { ClusterTables } from '../src/log/cluster-tables.ts';
 import { encodeEntries } from '../src/log/entries.ts';
 import type { SnapshotInfo } from '../src/log/head.ts';
@@ -119,5 +120,123 @@ describe.skipIf(!hasPostgres)('the SQL statements of the consensus', () => {
     const second = await tables.leaders.campaign(a);
     await tables.leaders.resign(a, first);
     expect(await head()).toMatchObject({ leader: 'a', term: second });
+  });
+
+  /** Creates a log, and returns shortcuts for the lease of one host. */
+  async function beginLease() {
+    const { tables, head, first: host } = await begin();
+    const { leases } = tables;
+    const request = {
+      host,
+      leaseMs: 3_000,
+      knownIndex: 0,
+      key: 'rows-a',
+      heard: [],
+      term: undefined,
+      leadsForMs: 1,
+    };
+    const send = (beat: number, more = {}) => leases.renew({ ...request, beat, ...more });
+    const renew = async (beat: number, more = {}) => (await send(beat, more))?.createdAt !== undefined;
+    return { tables, leases, head, host, send, renew };
+  }
+
+  test('a lease can be closed only if no later renewal is stored, and stays closed, even after a crash', async () => {
+    const { leases, host, renew } = await beginLease();
+    const crash = async () => {
+      await server.stop('SIGQUIT');
+      await server.start('synchronous_commit=off', 'wal_writer_delay=10s');
+    };
+    expect([await renew(1), await renew(2)]).toEqual([true, true]);
+    await crash();
+    expect([await leases.close(host, 0), await leases.close(host, 1)]).toEqual([false, false]);
+    expect([await leases.close(host, 2), await leases.close(host, 2)]).toEqual([true, true]);
+    await crash();
+    expect(await renew(3)).toBe(false);
+  });
+
+  test('a renewal sets the length of the lease, unless a later one has overtaken it', async () => {
+    const { leases, host, renew } = await beginLease();
+    await renew(1, { leaseMs: 9_000 });
+    expect([await renew(3, { leaseMs: 5_000 }), await renew(2, { leaseMs: 1_000 })]).toEqual([true, false]);
+    expect(await leases.list()).toEqual([{ host, beat: 3, leaseMs: 5_000 }]);
+  });
+
+  test('a lease that was closed before its first renewal is not renewed', async () => {
+    const { leases, host, renew } = await beginLease();
+    expect([await leases.close(host, 0), await renew(1)]).toEqual([true, false]);
+  });
+
+  test('a renewal shows whether its row was deleted and created again', async () => {
+    const { leases, host, send } = await beginLease();
+    const { createdAt } = (await send(1))!;
+    expect(await send(2)).toMatchObject({ createdAt });
+    await leases.delete([host]);
+    expect(await leases.list()).toEqual([]);
+    expect([createdAt, undefined]).not.toContain((await send(3))!.createdAt);
+  });
+
+  test('a lease is not renewed under an active leader that the node does not hear', async () => {
+    const { tables, send, renew } = await beginLease();
+    const leader = { nodeId: 'b', key: 'rows-b', leadsForMs: 60_000 };
+    const term = (await tables.leaders.campaign(leader))!;
+    expect(await send(1, { heard: ['c'] })).toMatchObject({ hearsLeader: false, createdAt: undefined });
+    expect([await renew(2, { heard: ['c', 'b'] }), await renew(3, { key: 'rows-b' })]).toEqual([true, true]);
+    await tables.leaders.renew({ ...leader, leadsForMs: 0 }, term);
+    expect(await renew(4)).toBe(true);
+  });
+
+  test('a renewal extends the leader lease only for the leader of the current term', async () => {
+    const { tables, head, send } = await beginLease();
+    const term = (await tables.leaders.campaign({ nodeId: 'a', key: 'rows-a', leadsForMs: 0 }))!;
+    for (const other of [{ term: term - 1 }, { term, key: 'rows-b' }, {}])
+      expect(await send(1, { ...other, leadsForMs: 60_000 })).toMatchObject({ isLeadershipRenewed: false });
+    expect(await send(2, { term, leadsForMs: 60_000 })).toMatchObject({ isLeadershipRenewed: true, term });
+    expect((await head()).leaderLeftMs).toBeGreaterThan(30_000);
+  });
+
+  test.each([
+    ['rows-a', 'rows-'],
+    ['a', undefined],
+  ])(
+    'after the leader with the key %s has resigned, a renewal returns the key %s',
+    async (key, leaderKey) => {
+      const { tables, send } = await beginLease();
+      const leader = { nodeId: 'a', key, leadsForMs: 60_000 };
+      await tables.leaders.resign(leader, (await tables.leaders.campaign(leader))!);
+      expect(await send(1)).toMatchObject({ leaderKey, hearsLeader: true });
+    },
+  );
+
+  test('no lease is renewed or closed after a failover, and a host from before it never renews again', async () => {
+    const { tables, leases, head, host, renew } = await beginLease();
+    await renew(1);
+    expect(await renew(2, { knownIndex: host + 1 })).toBe(false);
+    await pool.query("update actor.cluster_head set server = 'the old primary'");
+    expect([await renew(2), await leases.close(host, 1)]).toEqual([false, false]);
+    await tables.logs.skipLostIndexes(0, 0, 1_000);
+    const { floor } = await head();
+    expect([await renew(3, { host: floor + 1 }), await leases.close(host, 1)]).toEqual([false, false]);
+    await tables.logs.resume(floor);
+    expect([await renew(4), await renew(5, { host: floor + 1 })]).toEqual([false, true]);
+  });
+
+  test("a node learns that it can't use the table of leases, or can't detect a failover", async () => {
+    const { leases } = await beginLease();
+    expect(await leases.checkSupport()).toEqual({ hasTable: true, detectsFailover: true });
+    await pool.query('update actor.cluster_head set server = null');
+    expect(await leases.checkSupport()).toEqual({ hasTable: true, detectsFailover: false });
+    const client = await pool.connect();
+    const query = async (_: string, text: string, ...values: unknown[]) =>
+      (await client.query(text, [`late ${made}`, ...values])).rows;
+    const hasTable = async () => (await new LeaseRows(query, query, 'actor').checkSupport()).hasTable;
+    try {
+      await client.query(`begin; create role narrow; grant usage on schema actor to narrow;
+        grant select on all tables in schema actor to narrow; set local role narrow`);
+      expect(await hasTable()).toBe(false);
+      await client.query('rollback; begin; drop table actor.cluster_lease');
+      expect(await hasTable()).toBe(false);
+    } finally {
+      client.release(true);
+    }
   });
 });

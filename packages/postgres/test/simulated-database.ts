@@ -5,11 +5,14 @@ import { ActorError, type ConsensusFactory, type Runtime } from '@actor/core';
 import type { ConsensusContext } from '@actor/core/plugin';
 import type { RandomStream, SimulatedRuntime, Simulation } from '@actor/core/testkit';
 
+import type { LeaseRow } from '../src/lease/lease-rows.ts';
 import type { ClusterStore } from '../src/log/cluster-tables.ts';
 import { PostgresConsensus, type PostgresGuarantees } from '../src/log/consensus.ts';
 import { decodeEntries } from '../src/log/entries.ts';
 import type { Batch, LogHead } from '../src/log/head.ts';
+import { leaseTableMark } from '../src/log/leader-table.ts';
 import type { Member } from '../src/log/member-table.ts';
+import { StatementQueue } from '../src/log/statement-queue.ts';
 
 interface LogRow extends Omit<LogHead, 'leaderLeftMs' | 'leaderUntil' | 'isSameServer' | 'members'> {
   readonly server: number;
@@ -19,12 +22,14 @@ interface LogRow extends Omit<LogHead, 'leaderLeftMs' | 'leaderUntil' | 'isSameS
 
 type Client = Pick<ConsensusContext, 'runtime' | 'nodeId'>;
 type SimulatedMember = Omit<Member, 'silentMs' | 'seenAt'> & { readonly seenMs: number };
+type SimulatedLease = LeaseRow & { readonly isClosed: boolean; readonly createdAt: string };
 
 /** The contents of the database. They are immutable, so a snapshot is free. */
 interface Content {
   readonly logs: ReadonlyMap<string, LogRow>;
   readonly chunks: ReadonlyMap<string, Uint8Array>;
   readonly members: ReadonlyMap<string, SimulatedMember>;
+  readonly leases: ReadonlyMap<number, SimulatedLease>;
   readonly changes: number;
 }
 
@@ -51,6 +56,7 @@ export class SimulatedDatabase {
     logs: new Map(),
     chunks: new Map(),
     members: new Map(),
+    leases: new Map(),
     changes: 0,
   };
   #server = 1;
@@ -61,6 +67,8 @@ export class SimulatedDatabase {
   #aheadMs = 0;
   /** The nodes that can't reach the database. */
   readonly disconnected = new Set<string>();
+  /** Decides for each process whether it may use the table of leases. */
+  hasLeaseTable = (_nodeId: string): boolean => true;
   /** The share of statements that take effect only after their sender has given up. */
   lateRate = 0;
   /** The minimum round-trip time of a statement. */
@@ -89,6 +97,11 @@ export class SimulatedDatabase {
     }
     if (faults.losses === true)
       simulation.after(2_000 + random.below(8_000), () => this.#failOver(random.below(4_000)));
+  }
+
+  /** The hosts that have a row in the table of leases. */
+  get leasedHosts(): readonly number[] {
+    return [...this.#content.leases.keys()];
   }
 
   stop(forMs: number): void {
@@ -165,7 +178,10 @@ export class SimulatedDatabase {
   }
 
   #storeOf(client: Client): ClusterStore {
-    const run = <T>(body: () => T, delayMs?: number): Promise<T> => this.#run(client, body, delayMs);
+    const queue = new StatementQueue();
+    const run = <T>(body: () => T, delayMs?: number): Promise<T> =>
+      queue.run(() => this.#run(client, body, delayMs), false);
+    const runFirst = <T>(body: () => T): Promise<T> => queue.run(() => this.#run(client, body), true);
     const nowMs = (): number => this.#world.nowMs + this.#aheadMs;
     const rowOf = (log: string): LogRow | undefined => this.#content.logs.get(log);
     const isWritable = (row: LogRow | undefined): row is LogRow =>
@@ -174,6 +190,11 @@ export class SimulatedDatabase {
       const members = new Map(this.#content.members);
       change(members);
       this.#content = { ...this.#content, members, changes: this.#content.changes + 1 };
+    };
+    const setLeases = (change: (leases: Map<number, SimulatedLease>) => void): void => {
+      const leases = new Map(this.#content.leases);
+      change(leases);
+      this.#content = { ...this.#content, leases };
     };
     /** Returns the key and snapshot id of each chunk of a log. */
     const chunksOf = (log: string): readonly (readonly string[])[] =>
@@ -319,9 +340,44 @@ export class SimulatedDatabase {
         resign: ({ key }, term) =>
           run(() => {
             const row = rowOf('');
+            const leaderKey = key.startsWith(leaseTableMark) ? leaseTableMark : undefined;
             if (row?.leaderKey === key && row.term === term)
-              this.#change('', () => ({ leader: undefined, leaderKey: undefined, leaderUntilMs: 0 }));
+              this.#change('', () => ({ leader: undefined, leaderKey, leaderUntilMs: 0 }));
           }),
+      },
+      leases: {
+        checkSupport: () =>
+          run(() => ({ hasTable: this.hasLeaseTable(client.nodeId), detectsFailover: true })),
+        renew: ({ host, beat, leaseMs, knownIndex, heard, key, term: ownTerm, leadsForMs }) =>
+          runFirst(() => {
+            const head = rowOf('');
+            const leads = head?.leaderKey === key && head.term === ownTerm;
+            if (leads) this.#change('', () => ({ leaderUntilMs: nowMs() + leadsForMs }));
+            if (!isWritable(head) || head.lastIndex < knownIndex) return undefined;
+            const { term, lastIndex, leader, leaderKey, leaderUntilMs, floor } = head;
+            const hearsLeader =
+              leader === undefined || leaderUntilMs <= nowMs() || leaderKey === key || heard.includes(leader);
+            const row = this.#content.leases.get(host);
+            const isRenewed = hearsLeader && floor <= host && !row?.isClosed && (row?.beat ?? 0) < beat;
+            const createdAt = row?.createdAt ?? String(nowMs());
+            if (isRenewed)
+              setLeases((leases) => leases.set(host, { host, beat, leaseMs, createdAt, isClosed: false }));
+            const effects = {
+              isLeadershipRenewed: leads,
+              createdAt: isRenewed ? createdAt : undefined,
+            };
+            return { term, lastIndex, leaderKey, hearsLeader, ...effects };
+          }),
+        list: () => run(() => [...this.#content.leases.values()]),
+        close: (host, beat) =>
+          run(() => {
+            const known = this.#content.leases.get(host);
+            if (!isWritable(rowOf('')) || (known !== undefined && known.beat !== beat)) return false;
+            const row = known ?? { host, beat: 0, leaseMs: 0, createdAt: String(nowMs()) };
+            setLeases((leases) => leases.set(host, { ...row, isClosed: true }));
+            return true;
+          }),
+        delete: (hosts) => run(() => setLeases((leases) => hosts.forEach((host) => leases.delete(host)))),
       },
       members: {
         list: () =>

@@ -20,8 +20,6 @@ export interface SharedPoolOptions {
   readonly reservesConnection: boolean;
   readonly max: number;
   readonly schema: string;
-  /** The time after which an unresponsive connection is abandoned. */
-  readonly timeoutMs: number;
 }
 
 export class SharedPool {
@@ -40,13 +38,16 @@ export class SharedPool {
     return this.#database;
   }
 
-  /** Opens the pool and migrates the schema. Releases the pool again if that fails. */
-  async open(runtime: Runtime, logger: Logger): Promise<Database> {
-    const { pool: given, schema, timeoutMs } = this.#options;
+  /**
+   * Opens the pool and migrates the schema. Releases the pool again if that fails.
+   * @param timeoutMs - The time after which an unresponsive connection is abandoned.
+   */
+  async open(runtime: Runtime, logger: Logger, timeoutMs: number): Promise<Database> {
+    const { pool: given, schema } = this.#options;
     this.#refCount += 1;
     const pool =
       given === undefined
-        ? (this.#internalPool ??= new InternalPool(this.#options))
+        ? (this.#internalPool ??= new InternalPool({ ...this.#options, timeoutMs }))
         : this.#wrapApplicationPool(given);
     const database = new Database({ pool, runtime, logger, timeoutMs });
     try {

@@ -1,15 +1,20 @@
 // Leader election through a lease that is stored in the head row of the control log. The lease expires by the
 // database's clock, or when a node has seen no renewal for the full lease duration.
 //
-// A term never has two leaders. If the database's clock jumps forward, however, the lease expires early, and
-// a new leader may be elected while the old one still believes that it leads. That is safe, because a leader
-// reads the log before it renews any node's lease on its shards. The old leader then sees the new term.
+// A term never has two leaders, but a new leader may be elected while the old one still believes that it leads.
+// That is safe: a leader's commands count only in its term, and it reads the log before it grants a lease.
 
 import type { NodeId } from '@actor/core';
 
 import { quoteIdentifier } from '../schema/schema.ts';
 import { forceDurableCommitSql, isNotPausedSql, timestampAsTextSql } from './log-statements.ts';
 import type { ClusterQuery } from './log-tables.ts';
+
+/**
+ * Starts the key of a process that closes a host's row in `cluster_lease` before it evicts the host. The mark
+ * stays when such a leader resigns, because leases in the table remain valid.
+ */
+export const leaseTableMark = 'rows-';
 
 export interface Candidate {
   readonly nodeId: NodeId;
@@ -56,7 +61,7 @@ export class LeaderTable {
    * the new term.
    */
   async resign({ key }: Candidate, term: number): Promise<void> {
-    const text = `${this.#updateHeadSql} leader = null, leader_key = null, leader_until = to_timestamp(0)
+    const text = `${this.#updateHeadSql} leader = null, leader_key = substring(leader_key from '^${leaseTableMark}'), leader_until = to_timestamp(0)
       where cluster = $1 and log = '' and leader_key = $2 and term = $3`;
     await this.#query('releasing the leader lease', text, key, term);
   }

@@ -1,5 +1,5 @@
-// Tracks which node is the leader, as seen from this node. A leader counts its lease from the moment before
-// it requested the lease, so it always steps down before the database lets another node take over.
+// Tracks which node is the leader, as seen from this node. A leader whose lease has run out may only be busy.
+// It stays the leader for a while if it still responds, because an election would slow the cluster further.
 
 import {
   type ConsensusEvent,
@@ -10,7 +10,7 @@ import {
   type NodeId,
   type Timer,
 } from '@actor/core';
-import { clockDriftMax, type Moment, msSince, type PluginContext } from '@actor/core/plugin';
+import { clockDriftMax, type Moment, momentOf, msSince, type PluginContext } from '@actor/core/plugin';
 
 import { UnchangedValueTimer } from './unchanged-value-timer.ts';
 import type { LogHead } from './head.ts';
@@ -19,7 +19,14 @@ import type { HeartbeatTiming } from './heartbeat-timing.ts';
 export interface LeadershipOptions extends Pick<PluginContext, 'runtime' | 'timing' | 'nodeId'> {
   /** A random key that distinguishes this process from another with the same node id. */
   readonly key: string;
-  readonly heartbeatTiming: Pick<HeartbeatTiming, 'leaderExpiryMs'>;
+  readonly heartbeatTiming: Pick<
+    HeartbeatTiming,
+    'intervalMs' | 'leaseMs' | 'leaderExpiryMs' | 'busyTimeoutMs'
+  >;
+  /** Returns true if this node has recently heard from another node. */
+  readonly hears: (nodeId: NodeId) => boolean;
+  /** Returns true if this node's last heartbeat has failed. */
+  readonly isDatabaseFailing: () => boolean;
   /** Called when the lease of another leader has expired, so that this node can run for leader. */
   readonly onLeaderExpired: () => void;
 }
@@ -32,21 +39,30 @@ export interface LeaseRequest extends Moment {
 interface Leader {
   readonly nodeId: NodeId;
   readonly term: number;
-  /** This node's lease request, or undefined if another node leads. */
-  readonly since?: LeaseRequest;
+  readonly isThisProcess: boolean;
+  /** When the database last confirmed the leader. */
+  readonly confirmed: Moment;
+  /** The remaining time of the leader's lease at that moment. */
+  readonly leftMs: number;
 }
+
+/** It is above 1, so that no check runs while the heartbeats confirm the leader on time. */
+const checkIntervalInHeartbeats = 1.25;
 
 export class Leadership {
   readonly #options: LeadershipOptions;
   readonly #eventFeed = new FeedSource<ConsensusEvent>();
   readonly #leaderSilenceTimer: UnchangedValueTimer;
+  #key: string;
+  /** When the leader was last checked. A process that has missed its checks was paused, and may have been replaced. */
+  #checkedAt: Moment;
   #expiredLease: string | undefined;
   #leader: Leader | undefined;
   #term = 0;
   /** The term of a leader that is known to be dead. */
   #deadLeaderTerm: number | undefined;
   #isStopped = false;
-  /** The timer that fires when the current leader's lease expires. */
+  /** The timer for the next check of the leader. */
   #leaseTimer: Timer | undefined;
   /** The timer that reports a lost quorum. It runs while there is no leader. */
   #quorumLossTimer: Timer | undefined;
@@ -54,7 +70,19 @@ export class Leadership {
 
   constructor(options: LeadershipOptions) {
     this.#options = options;
+    this.#key = options.key;
+    this.#checkedAt = momentOf(options.runtime);
     this.#leaderSilenceTimer = new UnchangedValueTimer(options.runtime);
+  }
+
+  /** The key under which this process runs for leader. */
+  get key(): string {
+    return this.#key;
+  }
+
+  /** Puts a mark before the key. Call it before this process first runs for leader. */
+  markKey(mark: string): void {
+    this.#key = mark + this.#options.key;
   }
 
   get status(): ConsensusStatus {
@@ -63,7 +91,9 @@ export class Leadership {
   }
 
   get leader(): NodeId | undefined {
-    return this.#leader?.since !== undefined && this.ownTerm === undefined ? undefined : this.#leader?.nodeId;
+    return this.#leader?.isThisProcess === true && this.ownTerm === undefined
+      ? undefined
+      : this.#leader?.nodeId;
   }
 
   /** The highest term that this node has seen. */
@@ -73,8 +103,8 @@ export class Leadership {
 
   /** The term in which this node leads, or undefined if it is not the leader. */
   get ownTerm(): number | undefined {
-    const { since, term } = this.#leader ?? {};
-    return since !== undefined && this.#remainingLeaseMs(since) > 0 ? term : undefined;
+    const leader = this.#leader;
+    return leader?.isThisProcess === true && this.#remainingMs(leader) > 0 ? leader.term : undefined;
   }
 
   /**
@@ -111,25 +141,34 @@ export class Leadership {
   observeHead({ term, leader, leaderKey, leaderLeftMs, leaderUntil }: LogHead): void {
     if (term < this.#term) return;
     this.#term = term;
-    const { key, heartbeatTiming } = this.#options;
+    const { heartbeatTiming, hears, runtime } = this.#options;
     const silentMs = this.#leaderSilenceTimer.unchangedMs('leader', leaderUntil);
-    const localRemainingMs = term === this.#deadLeaderTerm ? 0 : heartbeatTiming.leaderExpiryMs - silentMs;
+    const isDead = term === this.#deadLeaderTerm;
+    const localRemainingMs = isDead ? 0 : heartbeatTiming.leaderExpiryMs - silentMs;
     this.#expiredLease = localRemainingMs > 0 ? undefined : leaderUntil;
     const leftMs = Math.min(leaderLeftMs, localRemainingMs);
-    const isOwn = leaderKey === key;
+    const isOwn = leaderKey === this.#key;
     // The database names this process as the leader if `isOwn` is true. Normally this node already knows that
     // it leads in this term. If it doesn't, it won the election but the database's response was lost. The
     // node then reports that there is no leader, and runs for election again in a new term.
     if (isOwn && this.#leader?.term === term) return;
-    if (isOwn || leader === undefined || leftMs <= 0) this.#setLeader(undefined);
-    else this.#setLeader({ nodeId: leader, term }, leftMs);
+    if (isOwn || leader === undefined) return this.#setLeader(undefined);
+    const mayBeBusy = hears(leader) && silentMs < heartbeatTiming.busyTimeoutMs;
+    const other = { nodeId: leader, term, isThisProcess: false, confirmed: momentOf(runtime), leftMs };
+    this.#setLeader(leftMs > 0 || mayBeBusy ? other : undefined);
   }
 
   /** Records that this node leads in `term`, with a lease that started at `since`. */
   becomeLeader(term: number, since: LeaseRequest): void {
     if (term < this.#term) return;
     this.#term = term;
-    this.#setLeader({ nodeId: this.#options.nodeId, term, since }, this.#remainingLeaseMs(since));
+    const leftMs = since.leadsForMs / (1 + clockDriftMax);
+    this.#setLeader({ nodeId: this.#options.nodeId, term, isThisProcess: true, confirmed: since, leftMs });
+  }
+
+  /** Records a renewal of the leader lease. It has no effect if this node has stepped down meanwhile. */
+  extend(term: number, since: LeaseRequest): void {
+    if (this.#leader?.isThisProcess === true && this.#leader.term === term) this.becomeLeader(term, since);
   }
 
   /**
@@ -137,13 +176,13 @@ export class Leadership {
    * expired at the next read.
    */
   markPreviousProcessDead(): void {
-    const { nodeId, since, term } = this.#leader ?? {};
-    if (nodeId === this.#options.nodeId && since === undefined) this.#deadLeaderTerm = term;
+    const { nodeId, isThisProcess, term } = this.#leader ?? {};
+    if (nodeId === this.#options.nodeId && isThisProcess === false) this.#deadLeaderTerm = term;
   }
 
   /** Steps down if this node is the leader. */
   resign(): void {
-    if (this.#leader?.since !== undefined) this.#setLeader(undefined);
+    if (this.#leader?.isThisProcess === true) this.#setLeader(undefined);
   }
 
   stop(): void {
@@ -156,19 +195,23 @@ export class Leadership {
     this.#eventFeed.close();
   }
 
-  #remainingLeaseMs(since: LeaseRequest): number {
-    return Math.max(0, since.leadsForMs / (1 + clockDriftMax) - msSince(this.#options.runtime, since));
+  /** Returns for how much longer a leader counts as such without another confirmation. */
+  #remainingMs({ nodeId, isThisProcess, confirmed, leftMs }: Leader): number {
+    const { runtime, heartbeatTiming, hears, isDatabaseFailing } = this.#options;
+    const elapsedMs = msSince(runtime, confirmed);
+    if (elapsedMs < leftMs) return leftMs - elapsedMs;
+    const isRunning = isThisProcess ? msSince(runtime, this.#checkedAt) < leftMs : hears(nodeId);
+    return isRunning && !isDatabaseFailing() ? heartbeatTiming.leaseMs - elapsedMs : 0;
   }
 
-  #setLeader(leader: Leader | undefined, leftMs = 0): void {
+  #setLeader(leader: Leader | undefined): void {
     if (this.#isStopped) return;
     const before = this.#leader;
     this.#leader = leader;
     this.#leaseTimer?.cancel();
-    if (leader !== undefined)
-      this.#leaseTimer = this.#options.runtime.after(leftMs, () => this.#handleLeaseExpiry());
+    if (leader !== undefined) this.#scheduleCheck(leader);
     if (leader?.nodeId === before?.nodeId && leader?.term === before?.term) return;
-    const [isLeading, wasLeading] = [leader, before].map((one) => one?.since !== undefined);
+    const [isLeading, wasLeading] = [leader, before].map((one) => one?.isThisProcess === true);
     if (isLeading !== wasLeading)
       this.publish({ kind: 'status-changed', status: isLeading === true ? 'leader' : 'follower' });
     if (leader === undefined) this.start();
@@ -180,11 +223,17 @@ export class Leadership {
     this.publish({ kind: 'leader-changed', leader: leader?.nodeId, term: this.#term });
   }
 
-  #handleLeaseExpiry(): void {
-    const since = this.#leader?.since;
-    const leftMs = since === undefined ? 0 : this.#remainingLeaseMs(since);
-    if (leftMs > 0) this.#leaseTimer = this.#options.runtime.after(leftMs, () => this.#handleLeaseExpiry());
-    else this.#setLeader(undefined);
-    if (since === undefined) this.#options.onLeaderExpired();
+  #scheduleCheck(leader: Leader): void {
+    const { runtime, heartbeatTiming, onLeaderExpired } = this.#options;
+    this.#checkedAt = momentOf(runtime);
+    const delayMs = Math.min(
+      this.#remainingMs(leader),
+      checkIntervalInHeartbeats * heartbeatTiming.intervalMs,
+    );
+    this.#leaseTimer = runtime.after(Math.max(0, delayMs), () => {
+      if (this.#remainingMs(leader) > 0) return this.#scheduleCheck(leader);
+      this.#setLeader(undefined);
+      if (!leader.isThisProcess) onLeaderExpired();
+    });
   }
 }

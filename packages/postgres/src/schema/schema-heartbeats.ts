@@ -1,4 +1,4 @@
-// Schema step 14: the heartbeat leases, which let the cluster replace a crashed node quickly.
+// Schema step 14: a table that only nodes of an earlier release use.
 
 export const heartbeatsMigrationSql = `
   create table if not exists cluster_heartbeat (

@@ -73,7 +73,7 @@ const mutations: readonly Mutation[] = [
   {
     row: 'C2',
     bug: 'a lease is measured from the reply instead of the request',
-    file: 'ownership/lease-holder.js',
+    file: 'ownership/lease-renewer.js',
     text: 'this.#lease.renew(sent);',
     replacement: 'this.#lease.renew(momentOf(this.#options.runtime));',
   },

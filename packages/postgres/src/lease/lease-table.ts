@@ -1,0 +1,143 @@
+// Implements `LeaseTable` on the table `cluster_lease`. The protocol is described in
+// docs/reference/ownership.md, and modelled in tools/model/lease.pml.
+//
+// A process decides once whether it uses the table. One that doesn't behaves like a release without the table:
+// it has no row, the leader grants its lease, and while it leads, every node needs a grant from it.
+
+import { isActorError } from '@actor/core';
+import { type LeaseRenewal, type LeaseTable, momentOf, type PluginContext } from '@actor/core/plugin';
+
+import type { ClusterStore } from '../log/cluster-tables.ts';
+import type { HeartbeatTiming } from '../log/heartbeat-timing.ts';
+import { leaseTableMark } from '../log/leader-table.ts';
+import type { Leadership } from '../log/leadership.ts';
+import type { Members } from '../log/members.ts';
+import type { PeerNotifier } from '../log/peer-notifier.ts';
+import type { Replica } from '../log/replica.ts';
+import type { RenewalResult } from './lease-rows.ts';
+import { LeaseWatch } from './lease-watch.ts';
+
+export interface PostgresLeaseTableOptions extends Pick<PluginContext, 'runtime' | 'logger'> {
+  readonly rows: ClusterStore['leases'];
+  /** The replica of the control log. */
+  readonly replica: Replica;
+  readonly leadership: Leadership;
+  readonly members: Pick<Members, 'isBarred' | 'mayLead'>;
+  readonly notifier: Pick<PeerNotifier, 'heardWithin'>;
+  readonly heartbeatTiming: Pick<HeartbeatTiming, 'leadsForMs' | 'busyTimeoutMs'>;
+}
+
+export class PostgresLeaseTable implements LeaseTable {
+  readonly #options: PostgresLeaseTableOptions;
+  readonly #watch: LeaseWatch;
+  /** Whether this process uses the table. Undefined until it has reached the database. */
+  #isUsed: boolean | undefined;
+  #lastBeat = 0;
+  /** The term and the row for which the log has been applied far enough. */
+  #caughtUpWith: string | undefined;
+  #formerHosts: readonly number[] = [];
+  #hasWarned = false;
+
+  constructor(options: PostgresLeaseTableOptions) {
+    this.#options = options;
+    this.#watch = new LeaseWatch(options.runtime);
+  }
+
+  /** Reads the rows. It must succeed once before this node runs for leader. */
+  async sync(): Promise<void> {
+    const { rows } = this.#options;
+    this.#isUsed ??= await this.#decideUse();
+    if (!this.#isUsed) return;
+    const formerHosts = this.#formerHosts;
+    if (formerHosts.length > 0) await rows.delete(formerHosts);
+    this.#watch.update(await rows.list());
+    this.#formerHosts = [];
+  }
+
+  async renew(host: number, leaseMs: number): Promise<LeaseRenewal> {
+    if (this.#isUsed === undefined || this.#options.members.isBarred) return 'failed';
+    if (!this.#isUsed) return 'needs-grant';
+    try {
+      const result = await this.#renewRow(host, leaseMs);
+      if (result?.hearsLeader === false)
+        this.#warnOnce({}, "this node can't reach the leader, so it doesn't renew its lease");
+      if (result?.createdAt === undefined) return 'failed';
+      await this.#applyEvictions(result);
+      this.#hasWarned = false;
+      return result.leaderKey?.startsWith(leaseTableMark) === true ? 'renewed' : 'needs-grant';
+    } catch (error) {
+      // The heartbeat reports a database that is only unavailable.
+      if (!isActorError(error) || !error.retryable)
+        this.#warnOnce({ err: error }, "failed to renew this node's lease");
+      return 'failed';
+    }
+  }
+
+  expiresInMs(host: number): number | undefined {
+    return this.#watch.expiresInMs(host);
+  }
+
+  async close(host: number): Promise<boolean> {
+    if (this.#isUsed === false) return true;
+    return this.#options.rows.close(host, this.#watch.beatOf(host)).catch(() => false);
+  }
+
+  retainOnly(hosts: Pick<ReadonlySet<number>, 'has'>): void {
+    const { isReadable, appliedIndex } = this.#options.replica;
+    // A host with a higher id has registered in an entry that this node hasn't applied yet.
+    if (isReadable)
+      this.#formerHosts = this.#watch.hosts.filter((id) => id <= appliedIndex && !hosts.has(id));
+  }
+
+  async #decideUse(): Promise<boolean> {
+    const { rows, logger, leadership } = this.#options;
+    const { hasTable, detectsFailover } = await rows.checkSupport();
+    if (hasTable && detectsFailover) {
+      leadership.markKey(leaseTableMark);
+      return true;
+    }
+    const remedy = hasTable
+      ? 'let the database role call pg_control_system()'
+      : 'migrate the schema and grant access to the table cluster_lease';
+    logger.warn(
+      {},
+      `the leader has to renew this node's lease, which fails sooner if event loops are busy; ${remedy}, and restart the node`,
+    );
+    return false;
+  }
+
+  /** Renews the row, and with it the leader lease, for which the heartbeat of a busy node is too slow. */
+  async #renewRow(host: number, leaseMs: number): Promise<RenewalResult | undefined> {
+    const { rows, replica, leadership, members, notifier, heartbeatTiming, runtime } = this.#options;
+    const { leadsForMs, busyTimeoutMs } = heartbeatTiming;
+    const sent = momentOf(runtime);
+    const result = await rows.renew({
+      host,
+      leaseMs,
+      beat: (this.#lastBeat += 1),
+      knownIndex: replica.highestSeenIndex,
+      key: leadership.key,
+      heard: notifier.heardWithin(busyTimeoutMs),
+      term: members.mayLead ? leadership.ownTerm : undefined,
+      leadsForMs,
+    });
+    if (result?.isLeadershipRenewed === true) leadership.extend(result.term, { ...sent, leadsForMs });
+    return result;
+  }
+
+  /**
+   * Applies the log far enough to see an eviction that has left the row open. Only the leader of an earlier
+   * term can have done that, or the row was deleted and created again. So usually no read is needed.
+   */
+  async #applyEvictions({ term, createdAt, lastIndex }: RenewalResult): Promise<void> {
+    const { replica } = this.#options;
+    const termAndRow = `${term} ${createdAt}`;
+    if (termAndRow !== this.#caughtUpWith && lastIndex > replica.appliedIndex) await replica.refresh();
+    this.#caughtUpWith = termAndRow;
+  }
+
+  #warnOnce(fields: Readonly<Record<string, unknown>>, message: string): void {
+    if (!this.#hasWarned) this.#options.logger.warn(fields, message);
+    this.#hasWarned = true;
+  }
+}
