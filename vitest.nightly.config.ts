@@ -27,7 +27,7 @@ export default defineConfig({
       built('seeds', {
         include: [
           'packages/testkit/test/{cluster,consensus,services,sizes}.sim.test.ts',
-          'packages/postgres/test/{cluster,heartbeat-lease}.sim.test.ts',
+          'packages/postgres/test/{cluster,lease}.sim.test.ts',
         ],
         env: { SEEDS: 'rest' },
         execArgv: simulationFlags,

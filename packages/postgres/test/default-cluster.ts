@@ -17,8 +17,9 @@ export async function startCluster(
   config: Partial<ClusterConfig> = {},
   noticeMs = 0,
   database = new SimulatedDatabase(),
+  seed?: number,
 ) {
-  const simulation = new Simulation();
+  const simulation = new Simulation({ seed });
   database.begin(simulation);
   const fabric = memoryFabric();
   const network = new FaultNetwork({ seed: 1, noticeMs });

@@ -1,12 +1,14 @@
 import { ActorError, type Consensus, silentLogger } from '@actor/core';
+import type { LeaseRenewal } from '@actor/core/plugin';
 import { Simulation } from '@actor/core/testkit';
 import { beforeEach, describe, expect, test } from 'vitest';
+import type { Host } from '../../src/ownership/host.ts';
 import { decodeLease, type LeaseMessage } from '../../src/ownership/lease-message.ts';
 import type { RegistrationResult } from '../../src/ownership/shard-table.ts';
 import type { EntityTypeSpec } from '../../src/ownership/entity-type-spec.ts';
 import { decode, encode, type TableCommand } from '../../src/ownership/table-command.ts';
 import { initialSettingsState } from '../../src/ownership/agreement.ts';
-import { LeaseHolder } from '../../src/ownership/lease-holder.ts';
+import { LeaseHolder, type LeaseHolderOptions } from '../../src/ownership/lease-holder.ts';
 
 const leaseMs = 1_000;
 const kind = (name: string): EntityTypeSpec => ({ name, shards: 1, where: {} });
@@ -29,7 +31,7 @@ class HostHarness {
   /** Returns the result of a registration, or throws if the proposal fails. */
   enterResult = (): RegistrationResult => ({ host: 7 });
 
-  constructor() {
+  constructor(more: Partial<LeaseHolderOptions> = {}) {
     const consensus = {
       leader: () => 'b',
       propose: async (bytes: Uint8Array) => {
@@ -61,6 +63,7 @@ class HostHarness {
       onReplaced: () => {},
       onIncarnationTaken: () => {},
       onLeaseChanged: () => this.changes.push(this.leaseHolder.isHeld),
+      ...more,
     });
   }
 
@@ -204,5 +207,66 @@ describe('a host whose cluster changes the lease length', () => {
     harness.leaseHolder.renew();
     harness.grant();
     expect(harness.leaseHolder.leaseRemainingMs).toBe(300);
+  });
+});
+
+describe('a lease holder with a lease table', () => {
+  let renewals: { leaseMs: number; finish: (result: LeaseRenewal) => void }[];
+  let hosts: Host[];
+
+  beforeEach(async () => {
+    [renewals, hosts] = [[], [{ id: 7 } as Host]];
+    harness = new HostHarness({
+      hosts: () => hosts,
+      leaseTable: { renew: (_, ms) => new Promise((finish) => renewals.push({ leaseMs: ms, finish })) },
+    });
+    await harness.leaseHolder.addEntityType(kind('cart'));
+  });
+
+  async function finish(result: LeaseRenewal): Promise<void> {
+    renewals.at(-1)?.finish(result);
+    await harness.simulation.advance(1);
+  }
+
+  test('needs no reply from the leader, and counts the lease from the time of the request', async () => {
+    await harness.simulation.advance(99);
+    await finish('renewed');
+    expect(harness.leaseHolder.leaseRemainingMs).toBe(leaseMs - 100);
+  });
+
+  test('waits for a grant if the leader may not use the table', async () => {
+    await finish('needs-grant');
+    expect(harness.leaseHolder.isHeld).toBe(false);
+    harness.grant();
+    expect(harness.leaseHolder.isHeld).toBe(true);
+  });
+
+  test('asks for no grant if the renewal has failed, because the row would not cover it', async () => {
+    await finish('failed');
+    expect([harness.requests, harness.leaseHolder.isHeld]).toEqual([[], false]);
+  });
+
+  test('registers again instead of using the lease of a host that has been evicted', async () => {
+    hosts = [];
+    await finish('renewed');
+    expect(harness.changes).not.toContain(true);
+    expect(harness.commands.map((command) => command.do)).toEqual(['enter', 'enter']);
+  });
+
+  test('has one renewal in flight, and sends the next one without delay if it is overdue', async () => {
+    await harness.simulation.advance(leaseMs / 2);
+    expect(renewals).toHaveLength(1);
+    await finish('renewed');
+    expect(renewals).toHaveLength(2);
+  });
+
+  test('shortens its row only after it has stopped relying on a longer lease', async () => {
+    await finish('renewed');
+    harness.agreement = { ...harness.agreement, settings: { leaseMs: 100 } };
+    for (let count = 0; count < 2; count += 1) {
+      harness.leaseHolder.renew();
+      await finish('renewed');
+    }
+    expect(renewals.map((renewal) => renewal.leaseMs)).toEqual([leaseMs, leaseMs - 1, 100]);
   });
 });
