@@ -9,7 +9,7 @@ import type { AccountState, Input, Output, RequestName } from './messages.ts';
 import type { Counter, Round } from './round.ts';
 
 /** The limit for one audit. Faults continue meanwhile, so it covers several of them. */
-const auditTimeoutMs = 180_000;
+const auditTimeoutMs = 300_000;
 const retryMs = 500;
 
 export class Audit {

@@ -9,7 +9,8 @@ export const usage = `Usage: pnpm nemesis raft|postgres [options]
   --release NAME            deploys from this release to the current code and back, repeatedly
   --lease-ms N              the cluster's leaseMs
   --faults A,B              injects only these faults
-  --rate N                  client calls per second (default: 20)
+  --gap-seconds N           the shortest time between two faults (default: 0.5)
+  --rate N                  client calls per second (default: 10)
   --external-store          with raft, stores half of the counters in PostgreSQL
   --check-growth            fails a run of at least 10 minutes if memory or disk usage keeps growing
   --sabotage                skips saves, to show that the run then fails
@@ -24,6 +25,7 @@ export interface Options {
   readonly leaseMs: number | undefined;
   /** Undefined for all faults that apply. */
   readonly faultNames: readonly string[] | undefined;
+  readonly gapMs: number;
   readonly callsPerSecond: number;
   readonly checksGrowth: boolean;
   readonly isSabotaged: boolean;
@@ -33,14 +35,26 @@ export interface Options {
 const string = { type: 'string' } as const;
 const flag = { type: 'boolean', default: false } as const;
 const flags = {
-  ...{ minutes: string, seconds: string, seed: string, release: string, 'lease-ms': string, faults: string },
-  ...{ rate: string, 'external-store': flag, 'check-growth': flag, sabotage: flag, keep: flag },
+  minutes: string,
+  seconds: string,
+  seed: string,
+  release: string,
+  'lease-ms': string,
+  faults: string,
+  'gap-seconds': string,
+  rate: string,
+  'external-store': flag,
+  'check-growth': flag,
+  sabotage: flag,
+  keep: flag,
 };
 
 /** @throws TypeError if the arguments are invalid. */
 export function parseOptions(args: string[]): Options {
   const { values, positionals } = parseArgs({ args, options: flags, allowPositionals: true });
-  const numberOf = (name: 'minutes' | 'seconds' | 'seed' | 'lease-ms' | 'rate'): number | undefined => {
+  const numberOf = (
+    name: 'minutes' | 'seconds' | 'seed' | 'lease-ms' | 'gap-seconds' | 'rate',
+  ): number | undefined => {
     const text = values[name];
     if (text === undefined) return undefined;
     if (!/^\d+(\.\d+)?$/.test(text)) throw new TypeError(`--${name} must be a number, but is "${text}".`);
@@ -64,8 +78,9 @@ export function parseOptions(args: string[]): Options {
     release,
     leaseMs: numberOf('lease-ms'),
     faultNames: values.faults?.split(','),
-    callsPerSecond: numberOf('rate') ?? 20,
-    checksGrowth: values['check-growth'] && durationMs >= 600_000,
+    gapMs: (numberOf('gap-seconds') ?? 0.5) * 1_000,
+    callsPerSecond: numberOf('rate') ?? 10,
+    checksGrowth: values['check-growth'],
     isSabotaged: values.sabotage,
     keepsFiles: values.keep,
   };

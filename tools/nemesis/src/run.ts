@@ -18,6 +18,8 @@ const operations = [...new Set(callMix), 'lock'];
 /** The cluster has recovered when every node is ready, and this many operations of each kind have succeeded. */
 const recoveryOperations = 3;
 const recoveryTimeoutMs = 120_000;
+/** In a shorter run, memory and disk usage have not levelled off. */
+const warmUpMs = 600_000;
 
 export class Run {
   readonly #options: Options;
@@ -54,7 +56,8 @@ export class Run {
     await this.#load.auditAll();
     history.violate(...history.holders.check());
     this.#checkCoverage();
-    if (this.#options.checksGrowth) history.violate(...checkGrowth(history.usages));
+    const { checksGrowth, durationMs } = this.#options;
+    if (checksGrowth && durationMs >= warmUpMs) history.violate(...checkGrowth(history.usages));
   }
 
   async close(): Promise<void> {
@@ -79,7 +82,7 @@ export class Run {
     const [cluster, history] = [this.#cluster, this.#history];
     const { name, fault, durationMs, random } = this.#schedule.next();
     for (const node of cluster.nodes) await node.request('releaseLocks', undefined);
-    await sleep(random.between(500, 2_000));
+    await sleep(this.#options.gapMs + random.between(0, 1_500));
     const victim = random.pick(cluster.nodes);
     const others = random.shuffle(cluster.nodes.filter((node) => node !== victim));
     history.faults.add(name);

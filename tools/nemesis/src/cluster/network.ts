@@ -60,7 +60,7 @@ export class Network {
 
   connectionStringOf(slot: number): string {
     const host = encodeURIComponent(this.#socketDir);
-    return `postgres:///postgres?host=${host}&port=${this.portOf(slot)}&user=actor`;
+    return `postgres:///postgres?host=${host}&port=${this.portOf(slot)}&user=nemesis`;
   }
 
   /** Cuts the links between a slot and the far side, whichever end dialled them. */

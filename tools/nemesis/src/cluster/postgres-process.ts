@@ -66,12 +66,21 @@ export class PostgresProcess {
   }
 
   async create(): Promise<void> {
-    await this.#run('initdb', ['-U', 'actor', '-A', 'trust', '-E', 'UTF8', '--locale=C', '--wal-segsize=1']);
+    await this.#run('initdb', [
+      '-U',
+      'nemesis',
+      '-A',
+      'trust',
+      '-E',
+      'UTF8',
+      '--locale=C',
+      '--wal-segsize=1',
+    ]);
   }
 
   /** Copies the primary's data, and configures this server as its standby. */
   async createAsStandbyOf(primary: PostgresProcess): Promise<void> {
-    const source = ['-h', this.#dir, '-p', String(primary.#port), '-U', 'actor'];
+    const source = ['-h', this.#dir, '-p', String(primary.#port), '-U', 'nemesis'];
     await this.#run('pg_basebackup', [...source, '--write-recovery-conf', '--checkpoint=fast']);
   }
 
@@ -104,7 +113,12 @@ export class PostgresProcess {
   }
 
   async query(sql: string): Promise<readonly pg.QueryResultRow[]> {
-    const client = new pg.Client({ host: this.#dir, port: this.#port, user: 'actor', database: 'postgres' });
+    const client = new pg.Client({
+      host: this.#dir,
+      port: this.#port,
+      user: 'nemesis',
+      database: 'postgres',
+    });
     client.on('error', () => {});
     await client.connect();
     try {
