@@ -68,7 +68,7 @@ export async function checkOutIdleConnection(
     connection.release(new Error('The connection was returned to the pool inside a transaction.'));
     const warning =
       'closed a PostgreSQL connection that was returned to the pool inside a transaction; run COMMIT or ROLLBACK before release()';
-    // oxlint-disable-next-line no-restricted-globals -- `db.outbox` has no logger in a process without a node.
+    // oxlint-disable-next-line no-restricted-globals -- a process without a node has no logger
     if (logger === undefined) process.emitWarning(warning, 'OpenTransactionWarning');
     else logger.warn({ status }, warning);
   }
