@@ -91,6 +91,7 @@ test.each(seeds({ first: 1, count: 100, always: 2 }))(
     expect([...violations]).toEqual([]);
     expect(latest?.lock.isHeld).toBe(true);
     expect(nodes.map((node) => node.holdsLease())).toEqual([true, true, true]);
-    expect(database.leasedHosts.length).toBeLessThanOrEqual(3);
+    // Only a leader that uses the table deletes the rows of former hosts.
+    if (seed % 2 === 0) expect(database.leasedHosts).toHaveLength(3);
   },
 );

@@ -354,7 +354,7 @@ export class SimulatedDatabase {
             const leads = head?.leaderKey === key && head.term === ownTerm;
             if (leads) this.#change('', () => ({ leaderUntilMs: nowMs() + leadsForMs }));
             if (!isWritable(head) || head.lastIndex < knownIndex) return undefined;
-            const { term, lastIndex, leader, leaderKey, leaderUntilMs, floor } = head;
+            const { term, leader, leaderKey, leaderUntilMs, floor } = head;
             const hearsLeader =
               leader === undefined || leaderUntilMs <= nowMs() || leaderKey === key || heard.includes(leader);
             const row = this.#content.leases.get(host);
@@ -366,7 +366,7 @@ export class SimulatedDatabase {
               isLeadershipRenewed: leads,
               createdAt: isRenewed ? createdAt : undefined,
             };
-            return { term, lastIndex, leaderKey, hearsLeader, ...effects };
+            return { term, leaderKey, hearsLeader, ...effects };
           }),
         list: () => run(() => [...this.#content.leases.values()]),
         close: (host, beat) =>

@@ -98,7 +98,7 @@ export interface ClusterConfig {
    */
   readonly bootstrapExpect?: number | undefined;
   /**
-   * The length of an ownership lease, in milliseconds. A node may act as an owner for this long after its last contact with the leader, and
+   * The length of an ownership lease, in milliseconds. A node may act as an owner for this long after it last renewed the lease, and
    * a failed owner is replaced shortly after that. If the nodes have different values, the leader waits for the longest one.
    * `reconfigureCluster()` changes the value for all nodes.
    * @defaultValue 2000, or 800 with the preset `fast`. Without that preset, the consensus may suggest another default: PostgreSQL suggests

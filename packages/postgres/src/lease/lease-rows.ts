@@ -30,7 +30,6 @@ export interface RenewalRequest extends LeaseRow {
 /** The state of the control log just before a renewal, and the effects of that renewal. */
 export interface RenewalResult {
   readonly term: number;
-  readonly lastIndex: number;
   readonly leaderKey: string | undefined;
   readonly hearsLeader: boolean;
   readonly isLeadershipRenewed: boolean;
@@ -80,14 +79,13 @@ export class LeaseRows {
         update ${this.#schema}.cluster_head set leader_until = clock_timestamp() + $9 * interval '1 ms'
         where cluster = $1 and log = '' and leader_key = $7 and term = $8 returning 1
       )
-      select term, last_index, leader_key, hears_leader, (select created_at from own), exists (select from leadership) as leads from head`;
+      select term, leader_key, hears_leader, (select created_at from own), exists (select from leadership) as leads from head`;
     const { host, beat, leaseMs, knownIndex, heard, key, term = null, leadsForMs } = request;
     const values = [host, beat, leaseMs, knownIndex, encodeArray('text', heard), key, term, leadsForMs];
     const [row] = await this.#urgentQuery('renewing the lease', text, ...values);
     if (row === undefined) return undefined;
     return {
       term: Number(row['term']),
-      lastIndex: Number(row['last_index']),
       leaderKey: (row['leader_key'] as string | null) ?? undefined,
       hearsLeader: row['hears_leader'] === true,
       isLeadershipRenewed: row['leads'] === true,

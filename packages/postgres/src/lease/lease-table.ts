@@ -126,13 +126,13 @@ export class PostgresLeaseTable implements LeaseTable {
   }
 
   /**
-   * Applies the log far enough to see an eviction that has left the row open. Only the leader of an earlier
-   * term can have done that, or the row was deleted and created again. So usually no read is needed.
+   * Reads the log if the host may have been evicted although its row is open. That takes a leader of an earlier
+   * term, or a row that was deleted and created again. The read must start after the renewal, because the
+   * eviction may have been committed while that statement ran.
    */
-  async #applyEvictions({ term, createdAt, lastIndex }: RenewalResult): Promise<void> {
-    const { replica } = this.#options;
+  async #applyEvictions({ term, createdAt }: RenewalResult): Promise<void> {
     const termAndRow = `${term} ${createdAt}`;
-    if (termAndRow !== this.#caughtUpWith && lastIndex > replica.appliedIndex) await replica.refresh();
+    if (termAndRow !== this.#caughtUpWith) await this.#options.replica.refresh();
     this.#caughtUpWith = termAndRow;
   }
 
