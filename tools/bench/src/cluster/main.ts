@@ -16,11 +16,11 @@ interface ClusterWorkload extends Pick<ClusterOptions, 'preset' | 'size'> {
 
 const idleEntityCount = 100_000;
 
-/** Waits until every node has its heartbeat lease, and then kills one at a random point between two heartbeats. */
+/** Lets the cluster settle, and then kills a node at a random point between two lease renewals. */
 const settledFailover = (role: 'leader' | 'follower'): ClusterWorkload => ({
   preset: 'default',
   size: 3,
-  round: (cluster) => pause(randomInt(5_000, 6_000)).then(() => cluster.failOver(role)),
+  round: (cluster) => pause(randomInt(3_000, 5_000)).then(() => cluster.failOver(role)),
 });
 
 /** The workloads, keyed by their names in section.ts. */
