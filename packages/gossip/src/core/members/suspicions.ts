@@ -2,15 +2,13 @@
 // suspects the member, and it shrinks with each independent confirmation.
 import type { NodeId } from '@actor/core';
 
-interface Suspicion {
+interface Suspicion extends SuspicionTimeouts {
   readonly sinceMs: number;
-  readonly minMs: number;
-  readonly maxMs: number;
-  /** The number of confirmations that reduces the timeout to `minMs`. */
-  readonly confirmationsMax: number;
   readonly accusers: Set<NodeId>;
   /** An additional lower bound on the timeout, set by `extend`. */
   leastMs: number;
+  /** The time before which the suspicion doesn't expire again, unless it is confirmed. */
+  postponedUntilMs: number;
   /** The current expiry time of the suspicion. */
   deadlineMs: number;
 }
@@ -18,7 +16,10 @@ interface Suspicion {
 export interface SuspicionTimeouts {
   readonly minMs: number;
   readonly maxMs: number;
+  /** The number of confirmations that reduces the timeout to `minMs`. */
   readonly confirmationsMax: number;
+  /** The number of accusers that can declare the member dead. */
+  readonly quorum: number;
 }
 
 export class Suspicions {
@@ -26,7 +27,8 @@ export class Suspicions {
   #dueMs = Infinity;
 
   start(row: number, by: NodeId, times: SuspicionTimeouts, nowMs: number): void {
-    const suspicion = { ...times, sinceMs: nowMs, accusers: new Set([by]), leastMs: 0, deadlineMs: Infinity };
+    const initial = { leastMs: 0, postponedUntilMs: 0, deadlineMs: Infinity };
+    const suspicion = { ...times, ...initial, sinceMs: nowMs, accusers: new Set([by]) };
     this.#suspicionsByRow.set(row, suspicion);
     this.#updateDeadline(suspicion);
   }
@@ -34,9 +36,10 @@ export class Suspicions {
   /** Records an independent confirmation. Returns false if it is a duplicate or enough have been recorded. */
   confirm(row: number, by: NodeId): boolean {
     const suspicion = this.#suspicionsByRow.get(row);
-    if (suspicion === undefined || suspicion.accusers.size > suspicion.confirmationsMax) return false;
-    if (suspicion.accusers.has(by)) return false;
+    if (suspicion === undefined || suspicion.accusers.has(by)) return false;
+    if (suspicion.accusers.size > suspicion.confirmationsMax && this.hasQuorum(row)) return false;
     suspicion.accusers.add(by);
+    suspicion.postponedUntilMs = 0;
     this.#updateDeadline(suspicion);
     return true;
   }
@@ -45,14 +48,32 @@ export class Suspicions {
     return this.#suspicionsByRow.size;
   }
 
-  /**
-   * Returns the node that raised a suspicion, if the suspicion needs confirmation and no other node has
-   * confirmed it. Otherwise returns undefined.
-   */
-  findSoleAccuser(row: number): NodeId | undefined {
-    const { confirmationsMax = 0, accusers = new Set<NodeId>() } = this.#suspicionsByRow.get(row) ?? {};
-    const [first] = accusers;
-    return confirmationsMax > 0 && accusers.size === 1 ? first : undefined;
+  get rows(): readonly number[] {
+    return [...this.#suspicionsByRow.keys()];
+  }
+
+  accusers(row: number): readonly NodeId[] {
+    return [...(this.#suspicionsByRow.get(row)?.accusers ?? [])];
+  }
+
+  hasQuorum(row: number): boolean {
+    const suspicion = this.#suspicionsByRow.get(row);
+    return suspicion !== undefined && suspicion.accusers.size >= suspicion.quorum;
+  }
+
+  /** Returns true if every suspicion has lasted for its longest timeout. */
+  areAllOverdue(nowMs: number): boolean {
+    return [...this.#suspicionsByRow.values()].every(
+      ({ sinceMs, maxMs, leastMs }) => nowMs >= sinceMs + Math.max(maxMs, leastMs),
+    );
+  }
+
+  /** Makes an expired suspicion expire again at `untilMs`, or at its next confirmation. */
+  postpone(row: number, untilMs: number): void {
+    const suspicion = this.#suspicionsByRow.get(row);
+    if (suspicion === undefined) return;
+    suspicion.postponedUntilMs = untilMs;
+    this.#updateDeadline(suspicion);
   }
 
   has(row: number): boolean {
@@ -103,5 +124,6 @@ export class Suspicions {
 function deadlineOf(suspicion: Suspicion): number {
   const { sinceMs, minMs, maxMs, leastMs, confirmationsMax, accusers } = suspicion;
   const agreement = confirmationsMax === 0 ? 1 : Math.log(accusers.size) / Math.log(confirmationsMax + 1);
-  return sinceMs + Math.max(leastMs, minMs, maxMs - agreement * (maxMs - minMs));
+  const timeoutMs = Math.max(leastMs, minMs, maxMs - agreement * (maxMs - minMs));
+  return Math.max(sinceMs + timeoutMs, suspicion.postponedUntilMs);
 }

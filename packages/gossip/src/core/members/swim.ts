@@ -1,5 +1,9 @@
 // SWIM membership with the Lifeguard extensions. This file applies alive, suspect, dead and left updates to
 // the member table. The prober decides which member to ping and when.
+//
+// A death is final, so after a partition one side must restart, and it must not be the larger one. A member is
+// therefore declared dead by a quorum of accusers. A side that is too small for a quorum declares all its
+// suspects dead together, so that its death notices state its real size.
 import type { Member, MembershipEvent, NodeAddress, NodeId } from '@actor/core';
 import type { PeerIdentity } from '@actor/core/plugin';
 import type { Accusation, Post, Recipient } from '../message.ts';
@@ -30,6 +34,8 @@ export interface SwimOptions extends About {
  * member's gossip, but only a random few reply, so that the member is not flooded.
  */
 const deathNoticeSenderCount = 8;
+/** The largest quorum of accusers. A majority of a large cluster would take too long to probe one member. */
+const quorumMax = 3;
 
 export class Swim {
   readonly members: MemberTable;
@@ -80,17 +86,7 @@ export class Swim {
   advance(): void {
     const { nowMs } = this.#options.outbox;
     this.prober.advance(nowMs);
-    for (const row of this.#suspicions.findExpiredRows(nowMs)) {
-      const by = this.#suspicions.findSoleAccuser(row);
-      // The suspicion has timed out. If only one node suspects the member, the fault may lie with that
-      // accuser, so restart the timer instead of declaring the member dead. The exception is when all peers
-      // are suspected, because none is then left to confirm the suspicion.
-      const couldBeConfirmed = this.#suspicions.count < this.peers.count;
-      if (by !== undefined && couldBeConfirmed) {
-        this.#suspicions.end(row);
-        this.#startOrConfirmSuspicion(row, by);
-      } else this.#markDeadOrLeft(row, { ...this.#createSuspectUpdate(row), kind: 'dead' });
-    }
+    for (const row of this.#suspicions.findExpiredRows(nowMs)) this.#expireSuspicion(row);
     for (const row of this.#quarantine.release(nowMs)) {
       if (this.members.isLive(row) && !this.#suspicions.has(row)) this.#markAlive(row);
     }
@@ -122,7 +118,9 @@ export class Swim {
     const known = row === undefined ? -1 : members.incarnation(row);
     if (row === undefined || rumour.incarnation > known) {
       if (rumour.kind === 'alive') this.#addMember(row, rumour);
-      else if (rumour.kind !== 'suspect') this.#addTombstone(row, rumour);
+      // A node that has just joined can't tell from which side of a partition the death of a stranger is reported.
+      else if (rumour.kind === 'left' || (rumour.kind === 'dead' && row !== undefined))
+        this.#addTombstone(row, rumour);
     } else if (rumour.incarnation < known || !members.isLive(row)) {
       if (rumour.kind === 'alive') this.#maybeSendDeathNotice(rumour);
       const isMissed = rumour.incarnation === known && rumour.version <= members.version(row);
@@ -177,10 +175,16 @@ export class Swim {
     // The accuser knows only an older version of this node, so send it the current one.
     if (accusation.version < this.self.version) return outbox.send(by, { kind: 'news' });
     const row = members.find(by.nodeId);
-    const isMutual = row !== undefined && !members.isLive(row) && members.incarnation(row) === by.incarnation;
-    if (isMutual && !this.#losesPartitionTiebreak(accusation, by.nodeId))
-      this.#sendDeathNotice(by, members.version(row));
-    else this.#declareSelfDead(by.nodeId, incarnation);
+    if (row === undefined || members.incarnation(row) !== by.incarnation) {
+      return this.#declareSelfDead(by.nodeId, incarnation);
+    }
+    const isMutual = !members.isLive(row);
+    // A node that has lost contact with the accuser was not merely paused, so the two sides are compared.
+    const isPartition = isMutual || this.#suspicions.has(row);
+    const side = [...members.rows()].filter((each) => isMutual || !this.#suspicions.has(each));
+    if (!isPartition || this.#losesPartitionTiebreak(side, accusation, by.nodeId))
+      this.#declareSelfDead(by.nodeId, incarnation);
+    else if (isMutual) this.#sendDeathNotice(by, members.version(row));
   }
 
   announceAlive(about: Partial<About>, version: number = this.self.version + 1): void {
@@ -214,6 +218,34 @@ export class Swim {
     const found = new Map(parts.map((part) => [part, [] as Alive[]]));
     for (const row of this.members.rows()) found.get(this.members.part(row))?.push(this.members.alive(row));
     return found;
+  }
+
+  #expireSuspicion(row: number): void {
+    const { nodeId, outbox, settings } = this.#options;
+    if (!this.#suspicions.has(row)) return;
+    if (this.#suspicions.hasQuorum(row)) return this.#declareDead(row);
+    if (!this.#canBeConfirmed(row) && this.#suspicions.areAllOverdue(outbox.nowMs)) {
+      for (const suspect of this.#suspicions.rows) this.#declareDead(suspect);
+      return;
+    }
+    this.#suspicions.postpone(row, outbox.nowMs + settings.probeIntervalMs);
+    // The other accusers may have missed this node's accusation.
+    if (this.#suspicions.accusers(row).includes(nodeId)) outbox.tell(this.#createSuspectUpdate(row));
+  }
+
+  /** Returns true if some member is neither suspected nor one of the suspect's accusers. */
+  #canBeConfirmed(suspect: number): boolean {
+    const accusers = this.#suspicions.accusers(suspect).filter((nodeId) => {
+      const row = this.members.find(nodeId);
+      return (
+        row !== undefined && row !== this.#selfRow && this.members.isLive(row) && !this.#suspicions.has(row)
+      );
+    });
+    return accusers.length + this.#suspicions.count < this.peers.count;
+  }
+
+  #declareDead(row: number): void {
+    this.#markDeadOrLeft(row, { ...this.#createSuspectUpdate(row), kind: 'dead' });
   }
 
   #addMember(row: number | undefined, alive: Alive): void {
@@ -346,7 +378,12 @@ export class Swim {
   #suspicionTimeouts(row: number, isVerdict: boolean): SuspicionTimeouts {
     const { settings } = this.#options;
     const { liveCount } = this.members;
-    const fixedTimeout = (ms: number): SuspicionTimeouts => ({ minMs: ms, maxMs: ms, confirmationsMax: 0 });
+    const fixedTimeout = (ms: number): SuspicionTimeouts => ({
+      minMs: ms,
+      maxMs: ms,
+      confirmationsMax: 0,
+      quorum: 1,
+    });
     // A quarantined member is removed only if it stays silent for the whole flap window.
     if (this.#quarantine.isQuarantined(row)) return fixedTimeout(settings.flapWindowMs);
     if (isVerdict) return fixedTimeout(settings.probeIntervalMs);
@@ -356,7 +393,9 @@ export class Swim {
     const others = liveCount - 2;
     const wanted = settings.suspicionConfirmations;
     const confirmationsMax = others < wanted ? 0 : wanted;
-    return { minMs, maxMs: minMs * settings.suspicionMaxMultiplier, confirmationsMax };
+    const majority = Math.floor(liveCount / 2) + 1;
+    const quorum = wanted === 0 ? 1 : Math.min(majority, liveCount - 1, quorumMax);
+    return { minMs, maxMs: minMs * settings.suspicionMaxMultiplier, confirmationsMax, quorum };
   }
 
   #applyStallTimeout(row: number): void {
@@ -427,16 +466,16 @@ export class Swim {
   }
 
   /**
-   * Returns whether this node must restart after a partition in which each side declared the other dead. The
-   * smaller side restarts. On a tie, the side without the lowest node id does.
+   * Returns whether this node must restart after a partition. The smaller side restarts.
+   * On a tie, the side without the lowest node id does.
    */
-  #losesPartitionTiebreak({ members, first }: Accusation, by: NodeId): boolean {
-    const { liveCount } = this.members;
-    if (members !== liveCount) return members > liveCount;
+  #losesPartitionTiebreak(side: readonly number[], { members, first }: Accusation, by: NodeId): boolean {
+    if (members !== side.length) return members > side.length;
+    const [ownFirst = ''] = side.map((row) => this.members.nodeId(row)).sort();
     // Both sides of the partition have the same number of members, so the side with the lowest node id wins.
     // If both report the same lowest id, the two nodes are not on separate sides. In that case, whichever of
     // the two has the lower id wins.
-    return first === this.members.first ? by < this.#options.nodeId : first < this.members.first;
+    return first === ownFirst ? by < this.#options.nodeId : first < ownFirst;
   }
 
   #declareSelfDead(by: NodeId, incarnation: number, successor?: NodeAddress): void {
