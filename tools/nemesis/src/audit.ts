@@ -2,21 +2,20 @@
 import { checkCounter } from './checks/counters.ts';
 import { checkTransfers } from './checks/transfers.ts';
 import { checkWorkflows, type WorkflowHistory } from './checks/workflows.ts';
-import { nowMs, pollUntil } from './clock.ts';
+import { pollUntil } from './clock.ts';
 import type { Cluster } from './cluster/cluster.ts';
 import type { History } from './history.ts';
 import type { AccountState, Input, Output, RequestName } from './messages.ts';
 import type { Counter, Round } from './round.ts';
 
-/** The limit for one audit. Faults continue meanwhile, so it covers several of them. */
-const auditTimeoutMs = 300_000;
+/** How long an audit waits for one result. Faults continue meanwhile, so the time covers several of them. */
+const resultTimeoutMs = 300_000;
 const retryMs = 500;
 
 export class Audit {
   readonly #round: Round;
   readonly #cluster: Cluster;
   readonly #history: History;
-  readonly #endMs = nowMs() + auditTimeoutMs;
 
   constructor(round: Round, cluster: Cluster, history: History) {
     this.#round = round;
@@ -53,10 +52,11 @@ export class Audit {
       const credited = new Set([...states.values()].flatMap(({ received }) => received));
       return [...states.values()].every(({ sent }) => sent.every((id) => credited.has(id)));
     };
+    const isOver = (): boolean => this.#history.hasFailed || isDelivered();
     // The first pass closes the accounts, so that the debits are final in every later one.
     await readAll();
-    await pollUntil(() => readAll().then(isDelivered), this.#endMs - nowMs(), 1_000);
-    if (states.size < accounts.length) return;
+    await pollUntil(() => readAll().then(isOver), resultTimeoutMs, 1_000);
+    if (this.#history.hasFailed) return;
     this.#history.violate(...checkTransfers(transfers, states));
     for (const key of accounts) await this.#require('deleteAccount', key);
   }
@@ -65,16 +65,21 @@ export class Audit {
     const runs: WorkflowHistory[] = [];
     for (const key of this.#round.runs) {
       const result = await this.#retry('workflowResult', key);
+      if (this.#history.hasFailed) return;
       runs.push({ key, result: result?.value, effects: this.#history.effects.get(key) ?? [] });
+      if (result === undefined) break;
     }
     this.#history.violate(...checkWorkflows(runs));
-    for (const { key } of runs) this.#history.effects.delete(key);
+    for (const { key } of runs) {
+      this.#history.effects.delete(key);
+      await this.#require('deleteWorkflow', key);
+    }
   }
 
   /** Like `#retry`, but a timeout is a violation. */
   async #require<N extends RequestName>(name: N, input: Input<N>): Promise<{ value: Output<N> } | undefined> {
     const response = await this.#retry(name, input);
-    if (response === undefined)
+    if (response === undefined && !this.#history.hasFailed)
       this.#history.violate({
         rule: 'progress',
         details: `${name} of ${JSON.stringify(input)} keeps failing`,
@@ -82,16 +87,17 @@ export class Audit {
     return response;
   }
 
-  /** Repeats an idempotent request until it succeeds. Returns undefined if the audit times out first. */
+  /** Repeats an idempotent request until it succeeds. Returns undefined after the timeout, or if the run has failed. */
   async #retry<N extends RequestName>(name: N, input: Input<N>): Promise<{ value: Output<N> } | undefined> {
     let success: { value: Output<N> } | undefined;
     const attempt = async (): Promise<boolean> => {
+      if (this.#history.hasFailed) return true;
       const response = await this.#cluster.request(name, input);
       this.#history.write(name, { input, response });
       if (response.isOk) success = response;
       return response.isOk;
     };
-    await pollUntil(attempt, this.#endMs - nowMs(), retryMs);
+    await pollUntil(attempt, resultTimeoutMs, retryMs);
     return success;
   }
 }

@@ -71,6 +71,7 @@ export interface Requests {
   startWorkflow(key: string): void;
   /** Returns the receipts of the run's steps, once it has finished. */
   workflowResult(key: string): readonly string[];
+  deleteWorkflow(key: string): void;
   /** Activates an entity that reports its ownership until it loses it. */
   beacon(key: string): void;
   /** Releases the locks that are held for the length of a fault. */

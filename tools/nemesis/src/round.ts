@@ -13,6 +13,8 @@ export const callMix = [
   ...(['add', 'add', 'add', 'add', 'read', 'read'] as const),
   ...(['transfer', 'transfer', 'transfer', 'startWorkflow', 'beacon', 'beacon'] as const),
 ];
+/** A node with this many open requests gets no more calls, so the load adapts to a slow machine. */
+const pendingMax = 20;
 const beacons = ['beacon-0', 'beacon-1', 'beacon-2', 'beacon-3'];
 
 export interface Counter extends CounterKey {
@@ -91,7 +93,7 @@ export class Round {
 
   async #request<N extends RequestName>(name: N, input: Input<N>): Promise<Response<Output<N>>> {
     const startedMs = Math.round(nowMs());
-    const response = await this.#cluster.request(name, input);
+    const response = await this.#cluster.request(name, input, pendingMax);
     this.#history.write(name, { startedMs, input, response });
     if (response.isOk) this.#history.acknowledged.add(name);
     else this.#history.failures.add(`${response.code} (${response.outcome})`);

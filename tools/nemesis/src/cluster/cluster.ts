@@ -12,9 +12,6 @@ import { NodeProcess } from './node-process.ts';
 import { serverEnvironment } from './postgres-process.ts';
 import { Scratch } from './scratch.ts';
 
-/** A node with this many open requests gets no more from clients, as behind a load balancer. */
-const pendingMax = 100;
-
 type NodeIdentity = Pick<NodeProcess, 'name' | 'slot' | 'release'>;
 
 export class Cluster {
@@ -102,8 +99,12 @@ export class Cluster {
     rmSync(join(this.#scratch.nodesDir, name), { recursive: true, force: true });
   }
 
-  /** Sends a request to a random node. */
-  async request<N extends RequestName>(name: N, input: Input<N>): Promise<Response<Output<N>>> {
+  /** Sends a request to a random node that has fewer than `pendingMax` open requests. */
+  async request<N extends RequestName>(
+    name: N,
+    input: Input<N>,
+    pendingMax = Infinity,
+  ): Promise<Response<Output<N>>> {
     const available = this.nodes.filter((node) => node.isRunning && node.pendingCount < pendingMax);
     const node = available[randomInt(Math.max(1, available.length))];
     return node?.request(name, input) ?? { isOk: false, code: 'no node available', outcome: 'none' };

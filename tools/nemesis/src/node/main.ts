@@ -57,7 +57,8 @@ const beacons = cluster.entities(beaconEntity(packages), { shards: 6 });
 const orders = packages.workflow.workflows(cluster, orderWorkflow(packages), {
   shards: 6,
   store,
-  keepMs: 600_000,
+  // The audit deletes a run, unless its start was never acknowledged.
+  keepMs: 1_800_000,
 });
 const locks = new LockContender(cluster);
 
@@ -78,6 +79,7 @@ const handlers: { [N in RequestName]: (input: Input<N>) => Output<N> | Promise<O
   deleteAccount: (key) => accounts.delete(key),
   startWorkflow: async (key) => void (await orders.get(key).start(undefined, timeout)),
   workflowResult: (key) => orders.get(key).result(timeout),
+  deleteWorkflow: (key) => orders.get(key).delete(timeout),
   beacon: (key) => beacons.get(key).ask.ping(undefined, timeout),
   releaseLocks: () => locks.releaseLongHeld(),
   overload: ({ turnMs, forMs }) => overload(turnMs, forMs),
