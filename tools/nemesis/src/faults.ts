@@ -4,7 +4,7 @@ import type { RandomStream } from '@actor/core/testkit';
 import type { Cluster } from './cluster/cluster.ts';
 import type { NodeProcess } from './cluster/node-process.ts';
 
-export interface FaultContext {
+interface FaultContext {
   readonly cluster: Cluster;
   /** The node that the fault hits, unless it hits several or none. */
   readonly victim: NodeProcess;

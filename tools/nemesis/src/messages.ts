@@ -49,7 +49,7 @@ export interface ResourceUsage {
   readonly files: number;
 }
 
-export interface NodeStatus {
+interface NodeStatus {
   readonly isReady: boolean;
   readonly isLeader: boolean;
   /** The reasons why the node is not ready. */
@@ -57,7 +57,7 @@ export interface NodeStatus {
 }
 
 /** The requests that a node serves. */
-export interface Requests {
+interface Requests {
   /** Appends the id, and returns the new number of adds. */
   add(input: CounterKey & { readonly id: number }): number;
   /** Returns the number of adds. */

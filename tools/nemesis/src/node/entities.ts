@@ -17,11 +17,13 @@ export function counterEntity({ core }: Packages, type: CounterType, isSabotaged
     apply: (state, id: number) => void state.adds.push(id),
     on: {
       async add(ctx, id) {
-        if (type === 'journal') {
+        if (isSabotaged) {
+          ctx.state.adds.push(id);
+        } else if (type === 'journal') {
           await ctx.record(id);
         } else {
           ctx.state.adds.push(id);
-          if (!isSabotaged) await ctx.save();
+          await ctx.save();
         }
         return ctx.state.adds.length;
       },
