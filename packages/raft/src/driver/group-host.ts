@@ -72,10 +72,13 @@ const appendMaxBytes = 1_048_576;
 
 const toTickerIntervals = ({
   tickMs,
+  heartbeatTicks,
   electionTimeoutMs,
 }: TickTiming): Pick<TickerOptions, 'tickMs' | 'pauseMs'> => ({
   tickMs,
-  pauseMs: electionTimeoutMs / 2,
+  // An election takes about six event loop turns, so long turns must not count in full, or busy nodes would never
+  // finish one. A pause counts for half of `pauseMs`, which should be enough for the leader to send a heartbeat.
+  pauseMs: Math.min(Math.max(electionTimeoutMs / 5, 2 * heartbeatTicks * tickMs), electionTimeoutMs / 2),
 });
 
 function inspectGroup(
