@@ -36,7 +36,8 @@ byte lateLength;                  /* an abandoned statement, which may still arr
 byte grantLeft;                   /* a request that waits for the leader */
 bool isGranted;
 bool sawTableLeader, sawChange;
-bool isNewTerm, isNewRow;         /* the host has not read the log since it last saw this term, or this row */
+bool hadOtherLeader;              /* a leader without the table has led since the last renewal; the code may assume so needlessly */
+bool isNewRow;                    /* the row was created since the last renewal */
 bool knowsEviction;
 
 /* The leader (coordinator.ts and lease-watch.ts). A new leader inherits the watch, because every node keeps one. */
@@ -63,7 +64,7 @@ inline endRequest() {
 
 inline abandonRequest() {
   /* The next request sees the change again. */
-  isNewTerm = isNewTerm || sawChange; endRequest()
+  hadOtherLeader = hadOtherLeader || sawChange; endRequest()
 }
 
 inline send(length) {
@@ -76,7 +77,8 @@ inline send(length) {
 }
 
 inline elect(usesTable) {
-  leaderUsesTable = usesTable; isNewTerm = true; isClosing = false; isEvicting = false;
+  hadOtherLeader = hadOtherLeader || !leaderUsesTable;
+  leaderUsesTable = usesTable; isClosing = false; isEvicting = false;
 #ifndef NO_WAIT_AFTER_ELECTION
   silenceLeft = wait(LONG)
 #endif
@@ -94,9 +96,9 @@ end:
   :: d_step { request == sent ->
        request = readHead; sawTableLeader = leaderUsesTable;
 #ifndef NO_TERM_CHECK
-       sawChange = isNewTerm;
+       sawChange = hadOtherLeader;
 #endif
-       isNewTerm = false }
+       hadOtherLeader = false }
   :: d_step { request == readHead && (row == none || row == open) ->
        request = renewed; renewRow(requestLength);
 #ifndef NO_ROW_CHECK
@@ -104,7 +106,7 @@ end:
 #endif
        isNewRow = false }
   :: d_step { request == renewed ->
-       knowsEviction = knowsEviction || (sawChange && isEvicted);
+       knowsEviction = knowsEviction || (sawTableLeader && sawChange && isEvicted);
 #ifdef NO_SEND_TIME
        requestLeft = LONG;
 #endif

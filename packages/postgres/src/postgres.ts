@@ -41,9 +41,9 @@ export type Committable = Pick<DurableContext<Messages, unknown, unknown>, 'join
 const storeTimeoutMs = 8_000;
 /**
  * Returns the response timeout for consensus statements. It leaves time to retry a statement before the lease
- * expires, and grows with the lease, because a longer lease is meant for longer turns of the event loop.
+ * expires. A longer lease also allows for longer turns of the event loop.
  */
-const consensusTimeoutMs = (leaseMs = defaultLeaseMs): number => Math.max(3_000, 0.3 * leaseMs);
+const consensusTimeoutMs = (leaseMs = defaultLeaseMs): number => Math.max(1_000, 0.3 * leaseMs);
 
 /**
  * Creates a state store, discovery and consensus backed by PostgreSQL 13 or later.

@@ -118,6 +118,19 @@ describe('while every turn of the event loop takes a second', () => {
     expect(await other.locateAll()).toEqual(before);
   });
 
+  test('a leader that is also blocked for 2.4 s keeps its term', async () => {
+    const { simulation, nodes, leader, overload } = await startCluster();
+    const term = () => leader.cluster.inspect().groups[0]?.term;
+    const before = term();
+    for (const { name } of nodes) overload(name, 1_000, name === leader.name ? 10_000 : 40_000);
+    await simulation.advance(10_000);
+    overload(leader.name, 2_400, 2_400);
+    await simulation.advance(2_400);
+    overload(leader.name, 1_000, 27_000);
+    await simulation.advance(27_000);
+    expect([term(), leader.cluster.leader()]).toEqual([before ?? NaN, leader.name]);
+  });
+
   test('the others replace a crashed leader, and keep their own leases', async () => {
     const { simulation, leader, follower, other, overload, crash, leaseLossesWithin } = await startCluster();
     for (const { name } of [follower, other]) overload(name, 1_000, 80_000);

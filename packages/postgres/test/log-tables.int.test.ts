@@ -223,18 +223,20 @@ describe.skipIf(!hasPostgres)('the SQL statements of the consensus', () => {
   test("a node learns that it can't use the table of leases, or can't detect a failover", async () => {
     const { leases } = await beginLease();
     expect(await leases.checkSupport()).toEqual({ hasTable: true, detectsFailover: true });
+    // The role may have got the right to identify the server only after the log was created.
     await pool.query('update actor.cluster_head set server = null');
-    expect(await leases.checkSupport()).toEqual({ hasTable: true, detectsFailover: false });
+    expect(await leases.checkSupport()).toEqual({ hasTable: true, detectsFailover: true });
     const client = await pool.connect();
     const query = async (_: string, text: string, ...values: unknown[]) =>
       (await client.query(text, [`late ${made}`, ...values])).rows;
-    const hasTable = async () => (await new LeaseRows(query, query, 'actor').checkSupport()).hasTable;
+    const checkSupport = () => new LeaseRows(query, query, 'actor').checkSupport();
     try {
       await client.query(`begin; create role narrow; grant usage on schema actor to narrow;
-        grant select on all tables in schema actor to narrow; set local role narrow`);
-      expect(await hasTable()).toBe(false);
+        grant select, update on all tables in schema actor to narrow;
+        revoke execute on function pg_control_system() from public; set local role narrow`);
+      expect(await checkSupport()).toEqual({ hasTable: false, detectsFailover: false });
       await client.query('rollback; begin; drop table actor.cluster_lease');
-      expect(await hasTable()).toBe(false);
+      expect(await checkSupport()).toEqual({ hasTable: false, detectsFailover: true });
     } finally {
       client.release(true);
     }

@@ -45,6 +45,11 @@ export interface Statement {
 export interface QueryOptions {
   /** True if the statement's text is used so often that the server should keep its plan. */
   readonly isFrequent?: boolean | undefined;
+  /**
+   * True if the statement calls no function that takes snapshots of its own. At a stricter isolation level, it
+   * then has the same effect or fails with a conflict, so only its retry needs an explicit transaction.
+   */
+  readonly usesOneSnapshot?: boolean | undefined;
 }
 
 /** A function that runs one SQL statement and resolves with its result. Statements run one after another. */
@@ -87,12 +92,17 @@ export class Database {
   query(
     operation: string,
     statement: Statement,
-    { isFrequent = false }: QueryOptions = {},
+    { isFrequent = false, usesOneSnapshot = false }: QueryOptions = {},
   ): Promise<QueryResult> {
-    if (this.needsExplicitTransaction) return this.transaction(operation, (run) => run(statement));
-    return this.#retryConflicts(() =>
-      this.#withSession(operation, (session) => session.run(statement, 'unknown', isFrequent)),
-    );
+    const runAlone = (): Promise<QueryResult> =>
+      this.#withSession(operation, (session) => session.run(statement, 'unknown', isFrequent));
+    if (!this.needsExplicitTransaction) return this.#retryConflicts(runAlone);
+    const runInTransaction = (): Promise<QueryResult> => this.transaction(operation, (run) => run(statement));
+    if (!usesOneSnapshot) return runInTransaction();
+    return runAlone().catch((error: unknown) => {
+      if (!isTransactionConflict(error)) throw error;
+      return runInTransaction();
+    });
   }
 
   /**

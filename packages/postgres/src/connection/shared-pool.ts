@@ -22,6 +22,9 @@ export interface SharedPoolOptions {
   readonly schema: string;
 }
 
+/** The minimum timeout for logging in and for migrating the schema, which take longer than a statement. */
+const setupTimeoutMinMs = 3_000;
+
 export class SharedPool {
   readonly #options: SharedPoolOptions;
   #internalPool: InternalPool | undefined;
@@ -44,14 +47,17 @@ export class SharedPool {
    */
   async open(runtime: Runtime, logger: Logger, timeoutMs: number): Promise<Database> {
     const { pool: given, schema } = this.#options;
+    const setupTimeoutMs = Math.max(timeoutMs, setupTimeoutMinMs);
     this.#refCount += 1;
     const pool =
       given === undefined
-        ? (this.#internalPool ??= new InternalPool({ ...this.#options, timeoutMs }))
+        ? (this.#internalPool ??= new InternalPool({ ...this.#options, timeoutMs: setupTimeoutMs }))
         : this.#wrapApplicationPool(given);
+    const setup = new Database({ pool, runtime, logger, timeoutMs: setupTimeoutMs });
     const database = new Database({ pool, runtime, logger, timeoutMs });
     try {
-      await openSchema(database, schema, logger);
+      await openSchema(setup, schema, logger);
+      database.needsExplicitTransaction = setup.needsExplicitTransaction;
       this.#database = database;
       return database;
     } catch (error) {

@@ -54,6 +54,10 @@ export class LeaseRows {
 
   /** Returns whether the role may use the table, and whether a database failover can be detected. */
   async checkSupport(): Promise<{ readonly hasTable: boolean; readonly detectsFailover: boolean }> {
+    // The log doesn't name its server if it was created before the role could identify one.
+    const identify = `update ${this.#schema}.cluster_head set server = ${this.#schema}.server_history()
+      where cluster = $1 and server is null and ${this.#schema}.server_history() is not null`;
+    await this.#query('identifying the server', identify);
     const text = `select server is not null and ${this.#schema}.server_history() is not null as detects_failover,
         (select bool_and(has_table_privilege(to_regclass($2), privilege))
           from unnest('{select,insert,update,delete}'::text[]) privilege) as has_table

@@ -23,8 +23,8 @@ export interface PostgresLeaseTableOptions extends Pick<PluginContext, 'runtime'
   readonly replica: Replica;
   readonly leadership: Leadership;
   readonly members: Pick<Members, 'isBarred' | 'mayLead'>;
-  readonly notifier: Pick<PeerNotifier, 'heardWithin'>;
-  readonly heartbeatTiming: Pick<HeartbeatTiming, 'leadsForMs' | 'busyTimeoutMs'>;
+  readonly notifier: Pick<PeerNotifier, 'heardNodes'>;
+  readonly heartbeatTiming: Pick<HeartbeatTiming, 'leadsForMs'>;
 }
 
 export class PostgresLeaseTable implements LeaseTable {
@@ -33,8 +33,8 @@ export class PostgresLeaseTable implements LeaseTable {
   /** Whether this process uses the table. Undefined until it has reached the database. */
   #isUsed: boolean | undefined;
   #lastBeat = 0;
-  /** The term and the row for which the log has been applied far enough. */
-  #caughtUpWith: string | undefined;
+  /** The last successful renewal, if its leader used the table. */
+  #lastRenewal: RenewalResult | undefined;
   #formerHosts: readonly number[] = [];
   #hasWarned = false;
 
@@ -62,9 +62,12 @@ export class PostgresLeaseTable implements LeaseTable {
       if (result?.hearsLeader === false)
         this.#warnOnce({}, "this node can't reach the leader, so it doesn't renew its lease");
       if (result?.createdAt === undefined) return 'failed';
-      await this.#applyEvictions(result);
+      const needsGrant = result.leaderKey?.startsWith(leaseTableMark) !== true;
+      // The read must start after the renewal, because an eviction may have been committed while that ran.
+      if (!needsGrant && !this.#rulesOutEviction(result)) await this.#options.replica.refresh();
+      this.#lastRenewal = needsGrant ? undefined : result;
       this.#hasWarned = false;
-      return result.leaderKey?.startsWith(leaseTableMark) === true ? 'renewed' : 'needs-grant';
+      return needsGrant ? 'needs-grant' : 'renewed';
     } catch (error) {
       // The heartbeat reports a database that is only unavailable.
       if (!isActorError(error) || !error.retryable)
@@ -109,7 +112,7 @@ export class PostgresLeaseTable implements LeaseTable {
   /** Renews the row, and with it the leader lease, for which the heartbeat of a busy node is too slow. */
   async #renewRow(host: number, leaseMs: number): Promise<RenewalResult | undefined> {
     const { rows, replica, leadership, members, notifier, heartbeatTiming, runtime } = this.#options;
-    const { leadsForMs, busyTimeoutMs } = heartbeatTiming;
+    const { leadsForMs } = heartbeatTiming;
     const sent = momentOf(runtime);
     const result = await rows.renew({
       host,
@@ -117,8 +120,8 @@ export class PostgresLeaseTable implements LeaseTable {
       beat: (this.#lastBeat += 1),
       knownIndex: replica.highestSeenIndex,
       key: leadership.key,
-      heard: notifier.heardWithin(busyTimeoutMs),
-      term: members.mayLead ? leadership.ownTerm : undefined,
+      heard: notifier.heardNodes,
+      term: members.mayLead ? leadership.renewableTerm : undefined,
       leadsForMs,
     });
     if (result?.isLeadershipRenewed === true) leadership.extend(result.term, { ...sent, leadsForMs });
@@ -126,14 +129,12 @@ export class PostgresLeaseTable implements LeaseTable {
   }
 
   /**
-   * Reads the log if the host may have been evicted although its row is open. That takes a leader of an earlier
-   * term, or a row that was deleted and created again. The read must start after the renewal, because the
-   * eviction may have been committed while that statement ran.
+   * Returns true if the host can't have been evicted since its last renewal, so that the log needn't be read. That
+   * is so if the same row is still open, and there was no term in between whose leader might not have closed it.
    */
-  async #applyEvictions({ term, createdAt }: RenewalResult): Promise<void> {
-    const termAndRow = `${term} ${createdAt}`;
-    if (termAndRow !== this.#caughtUpWith) await this.#options.replica.refresh();
-    this.#caughtUpWith = termAndRow;
+  #rulesOutEviction({ term, createdAt }: RenewalResult): boolean {
+    const last = this.#lastRenewal;
+    return last !== undefined && createdAt === last.createdAt && term <= last.term + 1;
   }
 
   #warnOnce(fields: Readonly<Record<string, unknown>>, message: string): void {

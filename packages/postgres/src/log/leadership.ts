@@ -54,7 +54,7 @@ export class Leadership {
   readonly #eventFeed = new FeedSource<ConsensusEvent>();
   readonly #leaderSilenceTimer: UnchangedValueTimer;
   #key: string;
-  /** When the leader was last checked. A process that has missed its checks was paused, and may have been replaced. */
+  /** When the leader was last confirmed, or checked without a pause since then. */
   #checkedAt: Moment;
   #expiredLease: string | undefined;
   #leader: Leader | undefined;
@@ -101,8 +101,13 @@ export class Leadership {
     return this.#term;
   }
 
-  /** The term in which this node leads, or undefined if it is not the leader. */
+  /** The term in which this node leads. Undefined if it doesn't, and from a pause until the next renewal. */
   get ownTerm(): number | undefined {
+    return this.#leader !== undefined && this.#wasPaused(this.#leader) ? undefined : this.renewableTerm;
+  }
+
+  /** The term in which this node was elected, until it steps down. */
+  get renewableTerm(): number | undefined {
     const leader = this.#leader;
     return leader?.isThisProcess === true && this.#remainingMs(leader) > 0 ? leader.term : undefined;
   }
@@ -200,14 +205,20 @@ export class Leadership {
     const { runtime, heartbeatTiming, hears, isDatabaseFailing } = this.#options;
     const elapsedMs = msSince(runtime, confirmed);
     if (elapsedMs < leftMs) return leftMs - elapsedMs;
-    const isRunning = isThisProcess ? msSince(runtime, this.#checkedAt) < leftMs : hears(nodeId);
-    return isRunning && !isDatabaseFailing() ? heartbeatTiming.leaseMs - elapsedMs : 0;
+    const mayBeBusy = (isThisProcess || hears(nodeId)) && !isDatabaseFailing();
+    return mayBeBusy ? heartbeatTiming.leaseMs - elapsedMs : 0;
+  }
+
+  /** Returns true if this process has missed its checks for so long that it may have been replaced. */
+  #wasPaused({ leftMs }: Leader): boolean {
+    return msSince(this.#options.runtime, this.#checkedAt) >= leftMs;
   }
 
   #setLeader(leader: Leader | undefined): void {
     if (this.#isStopped) return;
     const before = this.#leader;
     this.#leader = leader;
+    this.#checkedAt = momentOf(this.#options.runtime);
     this.#leaseTimer?.cancel();
     if (leader !== undefined) this.#scheduleCheck(leader);
     if (leader?.nodeId === before?.nodeId && leader?.term === before?.term) return;
@@ -225,7 +236,7 @@ export class Leadership {
 
   #scheduleCheck(leader: Leader): void {
     const { runtime, heartbeatTiming, onLeaderExpired } = this.#options;
-    this.#checkedAt = momentOf(runtime);
+    if (!this.#wasPaused(leader)) this.#checkedAt = momentOf(runtime);
     const delayMs = Math.min(
       this.#remainingMs(leader),
       checkIntervalInHeartbeats * heartbeatTiming.intervalMs,
