@@ -43,6 +43,20 @@ test('a singleton whose loop has ended on ctx.isOwner is restarted', async () =>
   expect(seen).toEqual(['started', 'ended', 'lease-lost', 'started']);
 });
 
+test('ctx.isOwner is true in onStop and false afterwards, although the node keeps its lease', async () => {
+  const { simulation, cluster, runtime, seen } = await start();
+  const job = actor(Job, {
+    onStop(ctx) {
+      seen.push(ctx.isOwner);
+      runtime.after(100, () => void seen.push(ctx.isOwner));
+    },
+    on: { run: (ctx) => ctx.stop(), step() {} },
+  });
+  await simulation.settle(cluster.entities(job).get('one').ask.run());
+  await simulation.advance(200);
+  expect(seen).toEqual([true, false]);
+});
+
 test.each(['returns', 'throws'])(
   'the messages, timer and reply of a handler that %s after the expiry are dropped',
   async (ending) => {

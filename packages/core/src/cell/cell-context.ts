@@ -224,7 +224,8 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
   }
 
   get isOwner(): boolean {
-    return this.#cell.ownership?.isHeld !== false;
+    const { ownership, isStopped } = this.#cell;
+    return ownership === undefined || (ownership.isHeld && !isStopped);
   }
 
   save(options?: SaveOptions): Promise<void> {

@@ -30,6 +30,7 @@ export interface ContextOwner {
   readonly logFields: object;
   readonly args: unknown;
   readonly log: Logger;
+  readonly isStopped: boolean;
   /**
    * The entity's id, lease and store, as supplied by the cluster. It is undefined if the actor is not an
    * entity.

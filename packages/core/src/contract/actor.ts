@@ -78,8 +78,8 @@ interface CommonContext<M extends Messages, A> {
    */
   readonly epoch: number | undefined;
   /**
-   * False if this entity's node has lost its lease, so that another node may be running the entity. No
-   * handlers or timers start while it is false. In background work, check it before each action that only the
+   * False if this instance has stopped or its node has lost its lease, so that another node may be running the
+   * entity. No handlers or timers start while it is false. In background work, check it before each action that only the
    * entity's owner may perform. Once it has returned false, this instance stops. It is always true
    * for an actor that is not an entity.
    */

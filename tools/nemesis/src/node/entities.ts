@@ -96,8 +96,6 @@ export function beaconEntity({ core }: Packages) {
       const timer = setInterval(() => {
         if (!sampleIf(claim, () => ctx.isOwner)) clearInterval(timer);
       }, beaconIntervalMs);
-      // `isOwner` follows only the node's lease, so it stays true after the entity has moved gracefully.
-      ctx.stopping.addEventListener('abort', () => clearInterval(timer));
     },
     on: { ping: () => {} },
   });
