@@ -25,9 +25,24 @@ const minimalPool = (pool: Pool): AnyPool => ({
   connect: async () => minimalConnection(await pool.connect()),
 });
 
+/** Returns a pool that sends every single statement with the extended query protocol. */
+const preparingPool = (pool: Pool): AnyPool => ({
+  async connect() {
+    const client = await pool.connect();
+    const query: Connection['query'] = (text, values = []) =>
+      client.query<never>({
+        text,
+        values: [...values],
+        ...(!text.includes(';') && { name: text.slice(0, 60) }),
+      });
+    return { ...minimalConnection(client), query };
+  },
+});
+
 const pools: [string, (pool: Pool) => AnyPool][] = [
   ['a pg.Pool', (pool) => pool],
   ['a pool that reports no status', minimalPool],
+  ['a pool that prepares its queries', preparingPool],
   [
     'a reserved connection',
     (pool) => {

@@ -102,6 +102,21 @@ describe.skipIf(!hasPostgres || isBouncerWanted)('while the synchronous standby 
     expect(await interrupt(write, 'cancel')).toMatchObject(unknownOutcome);
   });
 
+  test('a save whose wait is cancelled is not acknowledged, even if the server hides warnings', async () => {
+    const options = '-c synchronous_commit=on -c client_min_messages=error';
+    const quiet = new Pool({ connectionString: server.connectionString, options }).on('error', () => {});
+    const other = postgres({ pool: quiet }).state({
+      runtime,
+      clusterName: 'test',
+      logger: silentLogger,
+    } as never);
+    await other.start();
+    onTestFinished(() => other.stop().then(() => quiet.end()));
+    expect(await interrupt(() => other.save(key, bytes('[2]'), fence), 'cancel')).toMatchObject(
+      unknownOutcome,
+    );
+  });
+
   const openLog = async () => {
     const open = async () => new Database({ pool, runtime, timeoutMs: 8_000 });
     const { logs } = new ClusterTables({ schema: 'actor', clusterName: key, open, close: async () => {} });
@@ -129,7 +144,8 @@ describe.skipIf(!hasPostgres || isBouncerWanted)('while the synchronous standby 
     const index = replica.appliedIndex + 1;
     const proposing = proposals.add(bytes('entry'), { timeoutMs: 8_000 });
     await interrupt(async () => {
-      while (replica.appliedIndex < index) await replica.refresh();
+      // A read that is queued behind the interrupted append fails with it.
+      while (replica.appliedIndex < index) await replica.refresh().catch(() => {});
       isStandbyRequired = false;
       await proposing;
     });

@@ -76,6 +76,11 @@ export class Database {
    * the server's default isolation level is a different one.
    */
   needsExplicitTransaction = false;
+  /**
+   * Whether the server's settings hide the warning about a cancelled wait for its synchronous standby. Every
+   * statement then runs in a transaction, which overrides that setting.
+   */
+  hidesStandbyWarning = false;
 
   constructor(options: DatabaseOptions) {
     this.#options = options;
@@ -96,8 +101,9 @@ export class Database {
   ): Promise<QueryResult> {
     const runAlone = (): Promise<QueryResult> =>
       this.#withSession(operation, (session) => session.run(statement, 'unknown', isFrequent));
-    if (!this.needsExplicitTransaction) return this.#retryConflicts(runAlone);
     const runInTransaction = (): Promise<QueryResult> => this.transaction(operation, (run) => run(statement));
+    if (this.hidesStandbyWarning) return runInTransaction();
+    if (!this.needsExplicitTransaction) return this.#retryConflicts(runAlone);
     if (!usesOneSnapshot) return runInTransaction();
     return runAlone().catch((error: unknown) => {
       if (!isTransactionConflict(error)) throw error;
@@ -158,7 +164,8 @@ export class Database {
     const limits = ['idle_in_transaction_session_timeout', 'statement_timeout'].map(
       (name) => `set local ${name} = ${ms}`,
     );
-    return ['begin isolation level read committed', ...limits].join('; ');
+    const warnings = this.hidesStandbyWarning ? ['set local client_min_messages = warning'] : [];
+    return ['begin isolation level read committed', ...limits, ...warnings].join('; ');
   }
 
   async #retryConflicts<T>(body: () => Promise<T>): Promise<T> {

@@ -13,7 +13,6 @@ export interface QueryResult<R = Row> {
 }
 
 export interface Connection {
-  /** Runs a query. As in `pg`, a query without values must use the simple query protocol. */
   query<R extends object = Row>(text: string, values?: readonly unknown[]): Promise<QueryResult<R>>;
   on(event: 'error', listener: (error: Error) => void): unknown;
   off(event: 'error', listener: (error: Error) => void): unknown;

@@ -58,6 +58,7 @@ export class SharedPool {
     try {
       await openSchema(setup, schema, logger);
       database.needsExplicitTransaction = setup.needsExplicitTransaction;
+      database.hidesStandbyWarning = setup.hidesStandbyWarning;
       this.#database = database;
       return database;
     } catch (error) {

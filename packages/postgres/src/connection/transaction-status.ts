@@ -24,10 +24,11 @@ const statusByProtocolCode: Readonly<Record<string, TransactionStatus>> = {
 };
 
 /**
- * The server takes a timestamp when a query arrives, and a transaction copies that of its first query. This
- * needs the simple query protocol, which `pg` uses for a query without values.
+ * The server takes a timestamp when a query arrives, and a transaction copies that of its first query. Only in
+ * the simple query protocol are the two equal outside a transaction.
  */
-const isIdleSql = 'select pg_catalog.transaction_timestamp() = pg_catalog.statement_timestamp() as is_idle';
+const probeSql = `select pg_catalog.transaction_timestamp() = pg_catalog.statement_timestamp() as is_idle,
+  extract(epoch from pg_catalog.transaction_timestamp())::text as started`;
 
 /** The maximum number of connections that one check-out tries. */
 const checkOutAttemptsMax = 16;
@@ -41,8 +42,11 @@ export async function readTransactionStatus(connection: Connection): Promise<Tra
   const reported = isReady ? statusByProtocolCode[connection.getTransactionStatus?.() ?? ''] : undefined;
   if (reported !== undefined) return reported;
   try {
-    const { rows } = await connection.query(isIdleSql);
-    return rows[0]?.['is_idle'] === true ? 'idle' : 'open';
+    const [first] = (await connection.query(probeSql)).rows;
+    if (first?.['is_idle'] === true) return 'idle';
+    // A wrapper may prepare every query. Two queries are in one transaction if they report the same start.
+    const [second] = (await connection.query(probeSql)).rows;
+    return second?.['started'] === first?.['started'] ? 'open' : 'idle';
   } catch (error) {
     if (isTransactionAborted(error)) return 'failed';
     throw error;
