@@ -59,11 +59,51 @@ export class MemberTable {
     return member?.incarnation === peer.incarnation && !isDeadOrLeft(member);
   }
 
+  /** Returns true if another node's table says that this incarnation is dead or has left. */
+  isDeclaredDeadIn(records: readonly Member[]): boolean {
+    const { nodeId, incarnation } = this.#self;
+    return records.some(
+      (each) => each.nodeId === nodeId && each.incarnation === incarnation && isDeadOrLeft(each),
+    );
+  }
+
+  /**
+   * Returns the live members of another node's table that are unknown, suspected or dead here. A known member is
+   * returned as this table's own record.
+   */
+  unreachableAmong(records: readonly Member[]): readonly Member[] {
+    return records.flatMap((record) => {
+      if (isDeadOrLeft(record)) return [];
+      const known = this.get(record.nodeId);
+      if (known === undefined || known.incarnation < record.incarnation) return [record];
+      const isUnreachable = known.status === 'suspect' || known.status === 'dead';
+      return isUnreachable && known.incarnation === record.incarnation ? [known] : [];
+    });
+  }
+
+  /**
+   * Returns the records to merge from another node's table. Live records come first, so that a member that was
+   * replaced is reported as replaced and not as unreachable.
+   *
+   * A table whose live members are outnumbered by its dead ones may come from the smaller side of a partition.
+   * Its deaths of unknown members are left out, because they would bar this node from joining the larger side.
+   */
+  recordsToMerge(records: readonly Member[]): readonly Member[] {
+    const live = records.filter((each) => !isDeadOrLeft(each));
+    const isMinority =
+      live.length > 0 && records.filter((each) => each.status === 'dead').length > live.length;
+    const ended = records.filter(
+      ({ nodeId, status }) =>
+        status === 'left' || (status === 'dead' && (!isMinority || this.get(nodeId) !== undefined)),
+    );
+    return [...live, ...ended];
+  }
+
   /**
    * Returns true if another node's table comes from the side of a partition that must restart. Its own side
    * consists of its live members, and the other side of its dead members that are alive here.
    *
-   * An even split counts only if this node suspects the sender. Otherwise this node was merely paused.
+   * An even split counts only if this node has lost contact with the sender. Otherwise it was merely paused.
    */
   isFromLosingSide(records: readonly Member[], by: NodeId): boolean {
     const ours = records.filter(({ nodeId, incarnation, status }) => {
@@ -72,7 +112,7 @@ export class MemberTable {
     });
     if (ours.length === 0) return false;
     const theirs = records.filter((each) => !isDeadOrLeft(each));
-    if (theirs.length === ours.length && this.get(by)?.status !== 'suspect') return false;
+    if (theirs.length === ours.length && this.get(by)?.status === 'alive') return false;
     return !this.#losesTo(theirs, ours, by);
   }
 

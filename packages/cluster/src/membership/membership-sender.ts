@@ -64,9 +64,11 @@ export class MembershipSender {
    * from peers wait for the next heartbeat.
    */
   broadcast(nowMs: number): void {
-    const { members } = this.#options;
-    for (const member of members.otherLiveMembers())
-      this.#sendHeartbeatWithTable(member, members.all(), nowMs);
+    for (const member of this.#options.members.otherLiveMembers()) this.sendTable(member, nowMs);
+  }
+
+  sendTable(to: PeerIdentity, nowMs: number): void {
+    this.#sendHeartbeatWithTable(to, this.#options.members.all(), nowMs);
   }
 
   sendJoin(to: PeerIdentity, phase: JoinMessage['phase'], nowMs: number): void {
@@ -84,17 +86,14 @@ export class MembershipSender {
    * heartbeat interval.
    */
   replyToNonMember(from: PeerIdentity, message: HeartbeatMessage | JoinMessage, nowMs: number): void {
-    const {
-      members,
-      settings: { intervalMs },
-    } = this.#options;
+    const { intervalMs } = this.#options.settings;
     if (nowMs - (this.#repliedAtMs.get(from.nodeId) ?? -Infinity) < intervalMs) return;
     this.#repliedAtMs.set(from.nodeId, nowMs);
     for (const [nodeId, atMs] of this.#repliedAtMs) {
       if (nowMs - atMs > intervalMs) this.#repliedAtMs.delete(nodeId);
     }
     if (message.type === 'join' && message.phase === 'request') this.sendJoin(from, 'refused', nowMs);
-    else this.#sendHeartbeatWithTable(from, members.all(), nowMs);
+    else this.sendTable(from, nowMs);
   }
 
   sendLeave(to: Member): void {

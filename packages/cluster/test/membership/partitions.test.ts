@@ -1,6 +1,6 @@
 // Sweeps the length of a network cut, to cover every order in which the two sides can reach their verdicts.
 import { describe, expect, test } from 'vitest';
-import { Mesh } from './mesh.ts';
+import { Mesh, settings } from './mesh.ts';
 
 type Direction = 'both ways' | 'from the first side' | 'to the first side';
 
@@ -15,12 +15,18 @@ function restartsAfterCut(sides: string, direction: Direction, cutMs: number, op
   if (direction !== 'to the first side') mesh.cut(first, second, false);
   if (direction !== 'from the first side') mesh.cut(second, first, false);
   mesh.run(cutMs);
+  return restartsAfterHeal(mesh);
+}
+
+/** Heals the network, restarts each node that is declared dead until the cluster is whole, and returns those nodes. */
+function restartsAfterHeal(mesh: Mesh): string {
+  const ids = [...mesh.nodes.keys()];
   mesh.heal();
   const restarted: string[] = [];
   const isWhole = (): boolean =>
     ids.every((id) => ids.every((other) => mesh.get(id).protocol.members.isLive(mesh.get(other).identity)));
   for (let ms = 0; ms < 1_500 || !isWhole(); ms += 250) {
-    expect(ms, `the cluster is whole again after a cut of ${cutMs} ms`).toBeLessThan(15_000);
+    expect(ms, 'the cluster is whole again').toBeLessThan(15_000);
     mesh.run(250);
     for (const id of ids) {
       const { eventLog, identity, view } = mesh.get(id);
@@ -66,3 +72,45 @@ describe.each<Direction>(['both ways', 'from the first side', 'to the first side
     });
   },
 );
+
+describe('a node that restarts on the smaller side of a partition', () => {
+  /** Splits `ab` from `cde`, and restarts `b`, which joins `a`. */
+  function splitAndRestart({ adoptsVerdicts }: { adoptsVerdicts: boolean }): Mesh {
+    const mesh = Mesh.of('abcde');
+    mesh.cut('ab', 'cde');
+    mesh.run(10_000);
+    const { members } = mesh.add('b', 2).protocol;
+    // This is what a node of an earlier release does when it joins.
+    if (adoptsVerdicts) for (const each of mesh.get('a').protocol.members.tombstones()) members.merge(each);
+    mesh.request('b', 'a');
+    mesh.run(2_000);
+    return mesh;
+  }
+  const declaredDead = (mesh: Mesh): string[] =>
+    [...mesh.nodes.values()].filter((node) => node.eventLog.includes('declared-dead')).map((node) => node.id);
+
+  test('joins the larger side without another restart', () => {
+    expect(restartsAfterHeal(splitAndRestart({ adoptsVerdicts: false }))).toBe('a');
+  });
+
+  test('restarts together with its side if it has adopted its verdicts', () => {
+    const mesh = splitAndRestart({ adoptsVerdicts: true });
+    mesh.heal();
+    mesh.request('a', 'c');
+    mesh.run(100);
+    expect(declaredDead(mesh)).toEqual(['a', 'b']);
+    expect(restartsAfterHeal(mesh)).toBe('ab');
+  });
+
+  test('holds up the restart of its side while it is unreachable, for at most the stall timeout', () => {
+    const mesh = splitAndRestart({ adoptsVerdicts: true });
+    mesh.heal();
+    mesh.cut('b', 'cde');
+    mesh.request('a', 'c');
+    mesh.run(settings.stallTimeoutMs + 100);
+    expect(declaredDead(mesh)).toEqual([]);
+    mesh.request('a', 'c');
+    mesh.run(100);
+    expect(declaredDead(mesh)).toEqual(['a']);
+  });
+});
