@@ -85,6 +85,12 @@ describe.skipIf(!hasPostgres || isBouncerWanted)('while the synchronous standby 
     expect([await interrupt(write), await interrupt(write)]).toMatchObject([unknownOutcome, unknownOutcome]);
   });
 
+  test('a queued message is not returned before the standby has it, and an empty queue is read without waiting', async () => {
+    const read = (receiver: string) => store.queue.read(receiver, { limit: 1, maxBytes: 1_000 });
+    expect(await interrupt(() => read(key))).toMatchObject({ code: 'ACTOR_STORAGE_UNAVAILABLE' });
+    expect(await interrupt(() => read('k/idle'))).toBe('acknowledged');
+  });
+
   test('a retried removal of a queued message is not acknowledged', async () => {
     const messages = await store.queue.read(key, { limit: 1, maxBytes: 1_000 });
     const updates = messages.map(({ sequence, id }) => ({ kind: 'delete', sequence, id }) as const);

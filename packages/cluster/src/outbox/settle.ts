@@ -65,6 +65,8 @@ export async function dequeueFromSource(
         id,
         message: createFailureMessage(stored, failure, runtime),
       });
+    // A read can show a removal before it is durable, so the removal is repeated.
+    else updates.push({ kind: 'delete', sequence, id });
   }
   if (updates.length > 0) await queue.update(receiver, updates);
   for (const update of updates) if (update.kind === 'replace') notify(update.message.receiver, source);

@@ -15,8 +15,16 @@ export interface QueueTablesOptions {
   readonly clusterName: string;
 }
 
-/** The functions that change data. A retried call finds nothing left to change, but must still be confirmed. */
-const writingFunctions = new Set(['update_messages', 'clear_items']);
+const hasWrittenNothingSql = 'pg_current_xact_id_if_assigned() is null';
+
+/** The functions whose result must be as durable as a write, each with the SQL condition under which that needs a lock. */
+const confirmationConditions = new Map([
+  // A retried call finds nothing left to change.
+  ['update_messages', hasWrittenNothingSql],
+  ['clear_items', hasWrittenNothingSql],
+  // If a failover lost a message after its delivery, the sender's retry would queue it again.
+  ['read_messages', "current_setting('synchronous_standby_names') <> ''"],
+]);
 
 /**
  * Calls a function with the cluster's name and the given values, and returns its rows in order. If the schema
@@ -31,10 +39,11 @@ export async function callQueueFunction(
   const { database, readiness } = tables();
   if (!(await readiness.hasQueueTables())) return [];
   const values = [clusterName, ...given];
-  const confirmation = writingFunctions.has(name)
-    ? `, (select true from ${quoteIdentifier(schema)}.queue_cluster
-        where cluster = $1 and pg_current_xact_id_if_assigned() is null ${confirmingLockSql})`
-    : '';
+  const condition = confirmationConditions.get(name);
+  const confirmation =
+    condition === undefined
+      ? ''
+      : `, (select true from ${quoteIdentifier(schema)}.queue_cluster where cluster = $1 and ${condition} ${confirmingLockSql})`;
   const text = `select *${confirmation} from ${quoteIdentifier(schema)}.${name}(${values.map((_, at) => `$${at + 1}`).join()})`;
   return (await database.query(operation, { text, values })).rows;
 }
