@@ -190,6 +190,16 @@ describe.skipIf(!hasPostgres)('transactions', () => {
     await expect(saving).rejects.toMatchObject({ code: 'ACTOR_STORAGE_UNAVAILABLE', outcome: 'none' });
   });
 
+  test('a response that arrives while the event loop is blocked is not taken for a timeout', async () => {
+    const single = poolOf(1);
+    await single.query('select 1');
+    const hurried = new Database({ pool: single, runtime, timeoutMs: 500 });
+    const reading = hurried.query('reading', { text: 'select 1 as one from pg_sleep(0.1)' });
+    setImmediate(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2_000));
+    expect((await reading).rows).toEqual([{ one: 1 }]);
+    await single.end();
+  });
+
   test('a write on a read-only connection fails, and the connection is replaced', async () => {
     const single = poolOf(1);
     const asking = new Database({ pool: single, runtime, timeoutMs: 8_000 });

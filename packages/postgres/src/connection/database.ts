@@ -3,7 +3,7 @@
 // transaction mode is supported.
 
 import type { Logger, Outcome, Runtime } from '@actor/core';
-import { pause, withTimeout } from '@actor/core/plugin';
+import { pause } from '@actor/core/plugin';
 
 import { rejectCancelledWait } from './cancelled-wait.ts';
 import {
@@ -289,9 +289,17 @@ function assertPrimary(result: QueryResult): QueryResult {
   return result;
 }
 
+/** Reads the sockets once more before it times out, because a blocked event loop runs its timers first. */
 function withResponseTimeout<T>({ runtime, timeoutMs }: DatabaseOptions, response: Promise<T>): Promise<T> {
-  const onTimeout = (): never => {
-    throw new ResponseTimeoutError(timeoutMs);
-  };
-  return withTimeout(response, { runtime, timeoutMs, onTimeout });
+  return new Promise((resolve, reject) => {
+    const timeOut = (): void => reject(new ResponseTimeoutError(timeoutMs));
+    const timer = runtime.after(timeoutMs, () => runtime.macrotask(timeOut));
+    const settleWith =
+      <V>(settle: (value: V) => void) =>
+      (value: V): void => {
+        timer.cancel();
+        settle(value);
+      };
+    response.then(settleWith(resolve), settleWith(reject));
+  });
 }
