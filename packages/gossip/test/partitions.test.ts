@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { profiles } from '../src/core/index.ts';
 import { Group, type Node } from './group.ts';
+import { groupOf } from './members.ts';
 
 type Direction = 'both ways' | 'from the first side' | 'to the first side';
 
@@ -62,7 +63,7 @@ describe.each<Direction>(['both ways', 'from the first side', 'to the first side
     const hasNodeOf = (side: string, restarted: string): boolean =>
       [...side].some((id) => restarted.includes(id));
 
-    test.each(['a|bc', 'a|bcd', 'ad|bce'])('never restarts the larger side of %s', (sides) => {
+    test.each(['a|bc', 'a|bcd', 'ad|bce', 'adf|bceg'])('never restarts the larger side of %s', (sides) => {
       expect(sweep(sides, (restarted) => hasNodeOf(sides.split('|')[1] ?? '', restarted))).toEqual([]);
     });
 
@@ -73,3 +74,73 @@ describe.each<Direction>(['both ways', 'from the first side', 'to the first side
     });
   },
 );
+
+const isDeclaredDead = (node: Node): boolean =>
+  node.events.some(({ event }) => event.kind === 'declared-dead');
+const idsOf = (nodes: readonly Node[]): string => nodes.map(({ identity }) => identity.nodeId).join('');
+const membersAt = ({ gossip }: Node): string =>
+  gossip.members
+    .list()
+    .map(({ nodeId }) => nodeId)
+    .join('');
+
+test('a node that restarts on the smaller side does not restart the larger side', () => {
+  const { group, nodes } = groupOf(...'abcde');
+  const isSmall = (node: Node): boolean => 'ab'.includes(node.identity.nodeId);
+  group.passes = (from, to) => isSmall(from) === isSmall(to);
+  group.pass(2_000);
+  const [a] = nodes as [Node];
+  const b = group.start('b', 2);
+  group.join(b, a);
+  group.pass(90_000);
+  group.passes = () => true;
+  for (const node of nodes.slice(2)) group.join(node, b);
+  group.pass(10_000);
+  expect(idsOf(group.nodes.filter(isDeclaredDead))).toMatch(/^a?b$/);
+});
+
+test('a cluster that is too large to ping every member never restarts its larger side', () => {
+  const group = new Group({ settings: profiles.actor });
+  const nodes = Array.from({ length: 105 }, (_, index) => group.start(`node-${index + 100}`));
+  const [seed] = nodes as [Node];
+  for (const node of nodes.slice(1)) group.join(node, seed);
+  group.pass(4_000);
+  const small = new Set(nodes.slice(0, 50));
+  group.passes = (from, to) => small.has(from) === small.has(to);
+  group.pass(8_000);
+  group.passes = () => true;
+  group.pass(4_000);
+  expect(nodes.some(isDeclaredDead)).toBe(true);
+  expect(idsOf(nodes.filter((node) => !small.has(node) && isDeclaredDead(node)))).toBe('');
+});
+
+test('crashed members are declared dead while another member keeps losing its connection', () => {
+  for (let seed = 1; seed <= 8; seed += 1) {
+    const group = new Group({ seed, settings: profiles.actor });
+    const nodes = [...'abcde'].map((id) => group.start(id));
+    const [a, b] = nodes as [Node, Node];
+    for (const node of nodes.slice(1)) group.join(node, a);
+    group.pass(10_000);
+    for (const node of nodes.slice(3)) node.isDead = true;
+    group.passes = (from, to) => (from !== b && to !== b) || (group.nowMs - 10_000) % 3_000 >= 2_000;
+    group.pass(20_000);
+    expect(membersAt(a), `seed ${seed}`).toMatch(/^ab?c$/);
+  }
+});
+
+test('the last of three members declares the other two dead within ten seconds', () => {
+  const { group, nodes } = groupOf(...'abc');
+  for (const node of nodes.slice(1)) node.isDead = true;
+  group.pass(10_000);
+  expect(nodes.slice(0, 1).map(membersAt)).toEqual(['a']);
+});
+
+test('a member that is busy while another one crashes is not declared dead with it', () => {
+  const { group, nodes } = groupOf(...'abc');
+  const [a, b, c] = nodes as [Node, Node, Node];
+  c.isDead = true;
+  group.pass(4_000);
+  group.pause(b, 3_000);
+  group.pass(20_000);
+  expect([a, b].map(membersAt)).toEqual(['ab', 'ab']);
+});

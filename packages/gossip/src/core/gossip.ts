@@ -7,6 +7,7 @@ import { AntiEntropy } from './anti-entropy.ts';
 import { LocalHealth } from './members/local-health.ts';
 import type { MemberTable } from './members/member-table.ts';
 import { Names } from './members/names.ts';
+import { isRollCall } from './members/roll-call.ts';
 import { Swim } from './members/swim.ts';
 import type { Accusation, Body, Letter, Message, Post, Recipient } from './message.ts';
 import type { Rumour, Verdict } from './rumour.ts';
@@ -200,14 +201,16 @@ export class Gossip {
     const { to, body, version, rumours, eventTime } = message;
     if (this.#phase === 'over' || to !== this.#options.nodeId) return;
     if (body.kind === 'accusation') {
-      if (this.#phase === 'member') this.#swim.handleDeathNotice(from, body);
+      if (this.#phase === 'member') this.#swim.handleDeathNotice(from, body, message);
       return;
     }
     if (!this.#swim.acceptsSender(from, version)) return;
     this.#events.see(eventTime, this.#swim.peers.count === 0);
+    if (body.kind === 'nack' && isRollCall(body)) return this.#swim.adoptMinorityVerdict(rumours);
     this.#applyRumours(rumours, from);
     this.#dispatch(from, body);
-    if (this.#phase === 'member') this.#antiEntropy.compareDigests(message, from);
+    // Every member that a roll call reaches would start an exchange with the same node.
+    if (this.#phase === 'member' && !isRollCall(body)) this.#antiEntropy.compareDigests(message, from);
   }
 
   /** Records that a transport connection to a peer has opened or closed. */
@@ -311,7 +314,7 @@ export class Gossip {
       case 'ping-request':
         return prober.handlePingRequest(from, body);
       case 'ack':
-        return prober.ack(body.sequence);
+        return isRollCall(body) ? this.#swim.recordPresence(from) : prober.ack(body.sequence);
       case 'nack':
         return prober.nack(body.sequence, from.nodeId);
       case 'compare':
@@ -409,9 +412,10 @@ export class Gossip {
   #send(to: Recipient, body: Body, first: readonly Rumour[] = []): void {
     const due = [...first, ...this.#swim.getSuspectUpdates(to.nodeId)];
     // Bucket hashes fill a whole packet and tables are larger still, so nothing is piggybacked on these
-    // messages.
+    // messages. A roll call is a burst of messages to and from one node, so it carries no broadcasts either.
     const isFull = body.kind === 'compare' || body.kind === 'table';
-    const usedBytes = isFull ? Infinity : due.reduce((sum, each) => sum + this.#options.sizeOf(each), 0);
+    const usedBytes =
+      isFull || isRollCall(body) ? Infinity : due.reduce((sum, each) => sum + this.#options.sizeOf(each), 0);
     const rumours = [...due, ...this.#broadcasts.take(this.#retransmitLimit, usedBytes)];
     const message = {
       to: to.nodeId,

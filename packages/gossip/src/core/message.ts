@@ -24,7 +24,11 @@ export interface PingRequest {
   readonly address: NodeAddress;
 }
 
-/** Lifeguard's nack: the sender received the ping request, but the target didn't reply. */
+/**
+ * Lifeguard's nack: the sender received the ping request, but the target didn't reply. With the sequence number 0,
+ * it reports a roll call without a majority, and the message's `suspect` updates name the members that it found
+ * dead.
+ */
 export interface Nack {
   readonly kind: 'nack';
   readonly sequence: number;
@@ -66,7 +70,10 @@ export interface Table {
   readonly isQuestion: boolean;
 }
 
-/** A notice that the sender considers the receiver's incarnation dead, or knows a newer incarnation of it. */
+/**
+ * A notice that the sender considers the receiver's incarnation dead, or knows a newer incarnation of it. The
+ * message also carries the `dead` or `left` update, unless the sender reached its verdict without a majority.
+ */
 export interface Accusation {
   readonly kind: 'accusation';
   /** The receiver's newest incarnation known to the sender. */

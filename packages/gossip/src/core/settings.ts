@@ -15,7 +15,7 @@ export interface SwimSettings {
   readonly suspicionMaxMultiplier: number;
   /**
    * The number of confirmations that reduces the suspicion timeout to its minimum. Unless it is 0, a single
-   * accuser can't remove a member.
+   * accuser can't remove a member that still acks.
    */
   readonly suspicionConfirmations: number;
   /**

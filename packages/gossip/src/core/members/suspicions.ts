@@ -3,12 +3,10 @@
 import type { NodeId } from '@actor/core';
 
 interface Suspicion extends SuspicionTimeouts {
-  readonly sinceMs: number;
+  sinceMs: number;
   readonly accusers: Set<NodeId>;
   /** An additional lower bound on the timeout, set by `extend`. */
   leastMs: number;
-  /** The time before which the suspicion doesn't expire again, unless it is confirmed. */
-  postponedUntilMs: number;
   /** The current expiry time of the suspicion. */
   deadlineMs: number;
 }
@@ -18,17 +16,23 @@ export interface SuspicionTimeouts {
   readonly maxMs: number;
   /** The number of confirmations that reduces the timeout to `minMs`. */
   readonly confirmationsMax: number;
-  /** The number of accusers that can declare the member dead. */
-  readonly quorum: number;
+  /** How long before its timeout the suspicion expires, to leave time for the roll call. */
+  readonly leadMs: number;
+  /** How much longer a node waits if it isn't an accuser, so that only a few nodes hold a roll call. */
+  readonly bystanderDelayMs: number;
 }
 
 export class Suspicions {
   readonly #suspicionsByRow = new Map<number, Suspicion>();
+  readonly #self: NodeId;
   #dueMs = Infinity;
 
+  constructor(self: NodeId) {
+    this.#self = self;
+  }
+
   start(row: number, by: NodeId, times: SuspicionTimeouts, nowMs: number): void {
-    const initial = { leastMs: 0, postponedUntilMs: 0, deadlineMs: Infinity };
-    const suspicion = { ...times, ...initial, sinceMs: nowMs, accusers: new Set([by]) };
+    const suspicion = { ...times, sinceMs: nowMs, accusers: new Set([by]), leastMs: 0, deadlineMs: Infinity };
     this.#suspicionsByRow.set(row, suspicion);
     this.#updateDeadline(suspicion);
   }
@@ -36,10 +40,9 @@ export class Suspicions {
   /** Records an independent confirmation. Returns false if it is a duplicate or enough have been recorded. */
   confirm(row: number, by: NodeId): boolean {
     const suspicion = this.#suspicionsByRow.get(row);
-    if (suspicion === undefined || suspicion.accusers.has(by)) return false;
-    if (suspicion.accusers.size > suspicion.confirmationsMax && this.hasQuorum(row)) return false;
+    if (suspicion === undefined || suspicion.accusers.size > suspicion.confirmationsMax) return false;
+    if (suspicion.accusers.has(by)) return false;
     suspicion.accusers.add(by);
-    suspicion.postponedUntilMs = 0;
     this.#updateDeadline(suspicion);
     return true;
   }
@@ -48,31 +51,11 @@ export class Suspicions {
     return this.#suspicionsByRow.size;
   }
 
-  get rows(): readonly number[] {
-    return [...this.#suspicionsByRow.keys()];
-  }
-
-  accusers(row: number): readonly NodeId[] {
-    return [...(this.#suspicionsByRow.get(row)?.accusers ?? [])];
-  }
-
-  hasQuorum(row: number): boolean {
+  /** Restarts the timer of a suspicion that needs confirmation and has only one accuser. */
+  restartIfUnconfirmed(row: number, nowMs: number): void {
     const suspicion = this.#suspicionsByRow.get(row);
-    return suspicion !== undefined && suspicion.accusers.size >= suspicion.quorum;
-  }
-
-  /** Returns true if every suspicion has lasted for its longest timeout. */
-  areAllOverdue(nowMs: number): boolean {
-    return [...this.#suspicionsByRow.values()].every(
-      ({ sinceMs, maxMs, leastMs }) => nowMs >= sinceMs + Math.max(maxMs, leastMs),
-    );
-  }
-
-  /** Makes an expired suspicion expire again at `untilMs`, or at its next confirmation. */
-  postpone(row: number, untilMs: number): void {
-    const suspicion = this.#suspicionsByRow.get(row);
-    if (suspicion === undefined) return;
-    suspicion.postponedUntilMs = untilMs;
+    if (suspicion === undefined || suspicion.confirmationsMax === 0 || suspicion.accusers.size > 1) return;
+    suspicion.sinceMs = nowMs;
     this.#updateDeadline(suspicion);
   }
 
@@ -109,7 +92,7 @@ export class Suspicions {
 
   #updateDeadline(suspicion: Suspicion): void {
     const wasFirst = suspicion.deadlineMs === this.#dueMs;
-    suspicion.deadlineMs = deadlineOf(suspicion);
+    suspicion.deadlineMs = deadlineOf(suspicion, this.#self);
     if (suspicion.deadlineMs <= this.#dueMs) this.#dueMs = suspicion.deadlineMs;
     else if (wasFirst) this.#recomputeDueMs();
   }
@@ -121,9 +104,9 @@ export class Suspicions {
   }
 }
 
-function deadlineOf(suspicion: Suspicion): number {
+function deadlineOf(suspicion: Suspicion, self: NodeId): number {
   const { sinceMs, minMs, maxMs, leastMs, confirmationsMax, accusers } = suspicion;
   const agreement = confirmationsMax === 0 ? 1 : Math.log(accusers.size) / Math.log(confirmationsMax + 1);
   const timeoutMs = Math.max(leastMs, minMs, maxMs - agreement * (maxMs - minMs));
-  return Math.max(sinceMs + timeoutMs, suspicion.postponedUntilMs);
+  return sinceMs + timeoutMs - suspicion.leadMs + (accusers.has(self) ? 0 : suspicion.bystanderDelayMs);
 }

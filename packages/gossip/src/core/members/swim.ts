@@ -1,20 +1,22 @@
 // SWIM membership with the Lifeguard extensions. This file applies alive, suspect, dead and left updates to
 // the member table. The prober decides which member to ping and when.
 //
-// A death is final, so after a partition one side must restart, and it must not be the larger one. A member is
-// therefore declared dead by a quorum of accusers. A side that is too small for a quorum declares all its
-// suspects dead together, so that its death notices state its real size.
+// A death is final, so after a partition one side must restart, and it must not be the larger one. A roll call
+// therefore precedes each verdict. A verdict without a majority is never gossiped, and the accused node obeys
+// it only if its own side is smaller.
 import type { Member, MembershipEvent, NodeAddress, NodeId } from '@actor/core';
 import type { PeerIdentity } from '@actor/core/plugin';
-import type { Accusation, Post, Recipient } from '../message.ts';
-import type { About, Alive, Verdict } from '../rumour.ts';
+import type { Accusation, Message, Post, Recipient } from '../message.ts';
+import type { About, Alive, Rumour, Verdict } from '../rumour.ts';
 import type { SwimSettings } from '../settings.ts';
+import { Dispute } from './dispute.ts';
 import type { LocalHealth } from './local-health.ts';
 import { MemberTable } from './member-table.ts';
 import { isSame, type Names } from './names.ts';
 import { ProbeOrder } from './probe-order.ts';
 import { Prober } from './prober.ts';
 import { Quarantine } from './quarantine.ts';
+import { RollCall, rollCallSequence, samplingMs } from './roll-call.ts';
 import { Suspicions, type SuspicionTimeouts } from './suspicions.ts';
 
 export interface SwimOptions extends About {
@@ -34,8 +36,8 @@ export interface SwimOptions extends About {
  * member's gossip, but only a random few reply, so that the member is not flooded.
  */
 const deathNoticeSenderCount = 8;
-/** The largest quorum of accusers. A majority of a large cluster would take too long to probe one member. */
-const quorumMax = 3;
+/** The most deaths that a node reports to its side after a roll call without a majority. They fit in a packet. */
+const sharedDeathsMax = 16;
 
 export class Swim {
   readonly members: MemberTable;
@@ -43,7 +45,7 @@ export class Swim {
   readonly prober: Prober;
   readonly #options: SwimOptions;
   readonly #selfRow: number;
-  readonly #suspicions: Suspicions = new Suspicions();
+  readonly #suspicions: Suspicions;
   readonly #quarantine: Quarantine;
   /** The incarnation of each node with an open transport connection. */
   readonly #connectedIncarnations = new Map<NodeId, number>();
@@ -53,6 +55,10 @@ export class Swim {
    * other's notices forever.
    */
   readonly #deathNoticesSent = new Map<NodeId, { readonly atMs: number; readonly version: number }>();
+  /** The dead members that this node declared dead without a majority. */
+  readonly #minorityVerdicts = new Set<number>();
+  #rollCall: RollCall | undefined;
+  #dispute: Dispute | undefined;
 
   constructor(options: SwimOptions) {
     const { nodeId, incarnation, address, metadata, datagrams, settings, random, names } = options;
@@ -63,6 +69,7 @@ export class Swim {
       { kind: 'alive', nodeId, incarnation, version: 0, ...about },
       options.outbox.nowMs,
     );
+    this.#suspicions = new Suspicions(nodeId);
     this.#quarantine = new Quarantine({ flapsMax: settings.flapsMax, windowMs: settings.flapWindowMs });
     this.peers = new ProbeOrder(random);
     const recipient = (row: number): Recipient => this.recipient(row);
@@ -80,16 +87,46 @@ export class Swim {
   }
 
   get dueMs(): number {
-    return Math.min(this.prober.dueMs, this.#suspicions.dueMs, this.#quarantine.dueMs);
+    const verdictMs = this.#rollCall?.dueMs ?? this.#nextRollCallMs;
+    return Math.min(this.prober.dueMs, verdictMs, this.#quarantine.dueMs, this.#dispute?.dueMs ?? Infinity);
   }
 
   advance(): void {
     const { nowMs } = this.#options.outbox;
     this.prober.advance(nowMs);
-    for (const row of this.#suspicions.findExpiredRows(nowMs)) this.#expireSuspicion(row);
+    this.#advanceRollCall();
     for (const row of this.#quarantine.release(nowMs)) {
       if (this.members.isLive(row) && !this.#suspicions.has(row)) this.#markAlive(row);
     }
+    this.#advanceDispute();
+  }
+
+  /**
+   * Adopts the verdict of a node that found no majority, so that their side decides at one time. It adopts all
+   * the deaths if it suspects all those members, and otherwise none.
+   */
+  adoptMinorityVerdict(rumours: readonly Rumour[]): void {
+    const { members } = this;
+    const dead = new Set<number>();
+    for (const rumour of rumours) {
+      if (rumour.kind !== 'suspect') return;
+      const row = members.find(rumour.nodeId);
+      if (row === undefined || !this.#suspicions.has(row)) return;
+      if (rumour.incarnation !== members.incarnation(row) || rumour.version < members.version(row)) return;
+      dead.add(row);
+    }
+    for (const row of dead) this.#declareDead(row, false);
+  }
+
+  /** Records a member's ack in a roll call or a dispute. */
+  recordPresence({ nodeId }: PeerIdentity): void {
+    const row = this.members.find(nodeId);
+    if (row === undefined || row === this.#selfRow || !this.members.isLive(row)) return;
+    // The member is running, so the fault may lie with a sole accuser.
+    this.#suspicions.restartIfUnconfirmed(row, this.#options.outbox.nowMs);
+    this.#rollCall?.ack(row, this.#options.outbox.nowMs);
+    this.#dispute?.addSupporter(nodeId);
+    this.#advanceDispute();
   }
 
   /**
@@ -124,7 +161,8 @@ export class Swim {
     } else if (rumour.incarnation < known || !members.isLive(row)) {
       if (rumour.kind === 'alive') this.#maybeSendDeathNotice(rumour);
       const isMissed = rumour.incarnation === known && rumour.version <= members.version(row);
-      if (isMissed && !this.#isLocallyUnhealthy && (rumour.kind === 'alive' || rumour.kind === 'suspect'))
+      const isTrusted = !this.#isLocallyUnhealthy && !this.#minorityVerdicts.has(row);
+      if (isMissed && isTrusted && (rumour.kind === 'alive' || rumour.kind === 'suspect'))
         return this.#createTombstoneUpdate(row);
     } else if (rumour.kind === 'left') this.#markDeadOrLeft(row, rumour);
     else if (rumour.kind === 'alive') {
@@ -162,9 +200,9 @@ export class Swim {
   }
 
   /** Handles a notice that another node considers this incarnation dead. */
-  handleDeathNotice(by: PeerIdentity, accusation: Accusation): void {
+  handleDeathNotice(by: PeerIdentity, accusation: Accusation, { version, rumours }: Message): void {
     const { members } = this;
-    const { incarnation, outbox } = this.#options;
+    const { nodeId, incarnation, outbox, settings } = this.#options;
     if (accusation.incarnation < incarnation) return;
     if (accusation.incarnation > incarnation) {
       return this.#declareSelfDead(by.nodeId, accusation.incarnation, accusation.successor);
@@ -175,16 +213,26 @@ export class Swim {
     // The accuser knows only an older version of this node, so send it the current one.
     if (accusation.version < this.self.version) return outbox.send(by, { kind: 'news' });
     const row = members.find(by.nodeId);
-    if (row === undefined || members.incarnation(row) !== by.incarnation) {
-      return this.#declareSelfDead(by.nodeId, incarnation);
-    }
-    const isMutual = !members.isLive(row);
-    // A node that has lost contact with the accuser was not merely paused, so the two sides are compared.
-    const isPartition = isMutual || this.#suspicions.has(row);
-    const side = [...members.rows()].filter((each) => isMutual || !this.#suspicions.has(each));
-    if (!isPartition || this.#losesPartitionTiebreak(side, accusation, by.nodeId))
-      this.#declareSelfDead(by.nodeId, incarnation);
-    else if (isMutual) this.#sendDeathNotice(by, members.version(row));
+    const isMutual = row !== undefined && members.incarnation(row) === by.incarnation && !members.isLive(row);
+    const hasMajority = rumours.some(
+      (each) =>
+        (each.kind === 'dead' || each.kind === 'left') &&
+        each.nodeId === nodeId &&
+        each.incarnation === incarnation,
+    );
+    const hasLostContact = isMutual || this.#suspicions.count > 0;
+    const ping = (peer: number): void => this.#ping(peer);
+    const parties = { accused: nodeId, accuser: by, accuserVersion: version };
+    const dispute = new Dispute(
+      { ...parties, accusation, hasLostContact, members, settings, ping },
+      outbox.nowMs,
+    );
+    if (isMutual && !dispute.isHopeless) return this.#sendDeathNotice(by, members.version(row));
+    if (isMutual || hasMajority) return this.#declareSelfDead(by.nodeId, incarnation);
+    this.#dispute ??= dispute;
+    if (row !== undefined) this.#dispute.addOpponent(by.nodeId);
+    if (this.#dispute.isHopeless) this.#declareSelfDead(by.nodeId, incarnation);
+    else this.#advanceDispute();
   }
 
   announceAlive(about: Partial<About>, version: number = this.self.version + 1): void {
@@ -220,32 +268,54 @@ export class Swim {
     return found;
   }
 
-  #expireSuspicion(row: number): void {
-    const { nodeId, outbox, settings } = this.#options;
-    if (!this.#suspicions.has(row)) return;
-    if (this.#suspicions.hasQuorum(row)) return this.#declareDead(row);
-    if (!this.#canBeConfirmed(row) && this.#suspicions.areAllOverdue(outbox.nowMs)) {
-      for (const suspect of this.#suspicions.rows) this.#declareDead(suspect);
-      return;
-    }
-    this.#suspicions.postpone(row, outbox.nowMs + settings.probeIntervalMs);
-    // The other accusers may have missed this node's accusation.
-    if (this.#suspicions.accusers(row).includes(nodeId)) outbox.tell(this.#createSuspectUpdate(row));
+  #ping(row: number): void {
+    this.#options.outbox.send(this.recipient(row), { kind: 'ping', sequence: rollCallSequence });
   }
 
-  /** Returns true if some member is neither suspected nor one of the suspect's accusers. */
-  #canBeConfirmed(suspect: number): boolean {
-    const accusers = this.#suspicions.accusers(suspect).filter((nodeId) => {
-      const row = this.members.find(nodeId);
-      return (
-        row !== undefined && row !== this.#selfRow && this.members.isLive(row) && !this.#suspicions.has(row)
+  get #nextRollCallMs(): number {
+    return this.#suspicions.dueMs - samplingMs(this.peers, this.#options.settings);
+  }
+
+  #advanceRollCall(): void {
+    const { outbox, settings } = this.#options;
+    if (this.#rollCall === undefined) {
+      if (this.#nextRollCallMs > outbox.nowMs) return;
+      const timeoutMs = Math.max(
+        this.#suspicionMinMs * settings.suspicionMaxMultiplier,
+        settings.stallTimeoutMs,
       );
-    });
-    return accusers.length + this.#suspicions.count < this.peers.count;
+      const ping = (row: number): void => this.#ping(row);
+      const expired = (): readonly number[] => this.#suspicions.findExpiredRows(outbox.nowMs);
+      const deadlineMs = outbox.nowMs + timeoutMs;
+      this.#rollCall = new RollCall({ settings, peers: this.peers, deadlineMs, ping, expired }, outbox.nowMs);
+    }
+    const result = this.#rollCall.advance(outbox.nowMs);
+    if (result === undefined) return;
+    this.#rollCall = undefined;
+    const { dead, hasMajority } = result;
+    for (const row of dead) this.#declareDead(row, hasMajority);
+    if (hasMajority || dead.length === 0 || dead.length > sharedDeathsMax) return;
+    const updates = dead.map((row) => this.#createSuspectUpdate(row));
+    for (const peer of this.peers.pick(this.peers.count))
+      outbox.send(this.recipient(peer), { kind: 'nack', sequence: rollCallSequence }, updates);
   }
 
-  #declareDead(row: number): void {
+  #declareDead(row: number, hasMajority: boolean): void {
+    if (!hasMajority) this.#minorityVerdicts.add(row);
+    this.#markSuspect(row);
     this.#markDeadOrLeft(row, { ...this.#createSuspectUpdate(row), kind: 'dead' });
+  }
+
+  #advanceDispute(): void {
+    const { incarnation, outbox } = this.#options;
+    const outcome = this.#dispute?.advance(outbox.nowMs);
+    if (this.#dispute === undefined || outcome === undefined) return;
+    const { accuser, accuserVersion: version } = this.#dispute.options;
+    this.#dispute = undefined;
+    if (outcome === 'lost') return this.#declareSelfDead(accuser.nodeId, incarnation);
+    // The accuser can't take its verdict back, so it must restart.
+    const weight = { members: this.members.liveCount, first: this.members.first };
+    outbox.send(accuser, { kind: 'accusation', incarnation: accuser.incarnation, version, ...weight });
   }
 
   #addMember(row: number | undefined, alive: Alive): void {
@@ -260,6 +330,7 @@ export class Swim {
     for (const replaced of [row, holder]) if (replaced !== undefined) this.#markReplaced(replaced);
     if (members.liveCount >= settings.membersMax) return;
     const newRow = members.put(alive, outbox.nowMs);
+    this.#minorityVerdicts.delete(newRow);
     this.peers.add(newRow);
     emit({ kind: 'member-up', member: members.member(newRow) });
     if (isRejoin) this.#quarantine.recordRejoin(newRow, outbox.nowMs);
@@ -271,7 +342,7 @@ export class Swim {
   #addTombstone(row: number | undefined, verdict: Verdict): void {
     const { outbox } = this.#options;
     if (row !== undefined) this.#markReplaced(row);
-    this.members.put(verdict, outbox.nowMs);
+    this.#minorityVerdicts.delete(this.members.put(verdict, outbox.nowMs));
     outbox.tell(verdict);
   }
 
@@ -378,24 +449,36 @@ export class Swim {
   #suspicionTimeouts(row: number, isVerdict: boolean): SuspicionTimeouts {
     const { settings } = this.#options;
     const { liveCount } = this.members;
+    const leadMs = settings.probeTimeoutMs;
     const fixedTimeout = (ms: number): SuspicionTimeouts => ({
       minMs: ms,
       maxMs: ms,
       confirmationsMax: 0,
-      quorum: 1,
+      leadMs,
+      bystanderDelayMs: 0,
     });
     // A quarantined member is removed only if it stays silent for the whole flap window.
     if (this.#quarantine.isQuarantined(row)) return fixedTimeout(settings.flapWindowMs);
     if (isVerdict) return fixedTimeout(settings.probeIntervalMs);
-    const periods = settings.suspicionMultiplier * Math.max(1, Math.log10(liveCount));
-    const minMs = periods * settings.probeIntervalMs;
+    const minMs = this.#suspicionMinMs;
     // Count the members that could confirm the suspicion, which excludes this node and the suspect.
     const others = liveCount - 2;
     const wanted = settings.suspicionConfirmations;
     const confirmationsMax = others < wanted ? 0 : wanted;
-    const majority = Math.floor(liveCount / 2) + 1;
-    const quorum = wanted === 0 ? 1 : Math.min(majority, liveCount - 1, quorumMax);
-    return { minMs, maxMs: minMs * settings.suspicionMaxMultiplier, confirmationsMax, quorum };
+    // An accuser's verdict reaches every member within this time.
+    const bystanderDelayMs = Math.log10(liveCount) * settings.probeIntervalMs;
+    return {
+      minMs,
+      maxMs: minMs * settings.suspicionMaxMultiplier,
+      confirmationsMax,
+      leadMs,
+      bystanderDelayMs,
+    };
+  }
+
+  get #suspicionMinMs(): number {
+    const { suspicionMultiplier, probeIntervalMs } = this.#options.settings;
+    return suspicionMultiplier * Math.max(1, Math.log10(this.members.liveCount)) * probeIntervalMs;
   }
 
   #applyStallTimeout(row: number): void {
@@ -411,11 +494,13 @@ export class Swim {
     const member = members.member(row);
     if (member.status === 'left') this.#options.emit({ kind: 'member-left', member });
     else this.#options.emit({ kind: 'member-dead', member, reason: 'unreachable' });
-    this.#options.outbox.tell(verdict);
+    if (!this.#minorityVerdicts.has(row)) this.#options.outbox.tell(verdict);
   }
 
   #stopProbing(row: number): void {
     this.#suspicions.end(row);
+    this.#rollCall?.forget(row);
+    if (this.#dispute?.options.accuser.nodeId === this.members.nodeId(row)) this.#dispute = undefined;
     this.prober.forget(row);
     this.peers.remove(row);
   }
@@ -456,26 +541,13 @@ export class Swim {
     this.#deathNoticesSent.set(owner.nodeId, { atMs: outbox.nowMs, version });
     const successor = members.isLive(row) ? { successor: members.about(row).address } : {};
     const weight = { members: members.liveCount, first: members.first };
-    outbox.send(owner, {
-      kind: 'accusation',
-      incarnation: members.incarnation(row),
-      version,
-      ...weight,
-      ...successor,
-    });
-  }
-
-  /**
-   * Returns whether this node must restart after a partition. The smaller side restarts.
-   * On a tie, the side without the lowest node id does.
-   */
-  #losesPartitionTiebreak(side: readonly number[], { members, first }: Accusation, by: NodeId): boolean {
-    if (members !== side.length) return members > side.length;
-    const [ownFirst = ''] = side.map((row) => this.members.nodeId(row)).sort();
-    // Both sides of the partition have the same number of members, so the side with the lowest node id wins.
-    // If both report the same lowest id, the two nodes are not on separate sides. In that case, whichever of
-    // the two has the lower id wins.
-    return first === ownFirst ? by < this.#options.nodeId : first < ownFirst;
+    const notice = { kind: 'accusation', incarnation: members.incarnation(row), version } as const;
+    const hasMajority = !members.isLive(row) && !this.#minorityVerdicts.has(row);
+    outbox.send(
+      owner,
+      { ...notice, ...weight, ...successor },
+      hasMajority ? [this.#createTombstoneUpdate(row)] : [],
+    );
   }
 
   #declareSelfDead(by: NodeId, incarnation: number, successor?: NodeAddress): void {
