@@ -46,7 +46,7 @@ interface Leader {
   readonly leftMs: number;
 }
 
-/** It is above 1, so that no check runs while the heartbeats confirm the leader on time. */
+/** A check is due a little later than a heartbeat, so none runs while the heartbeats confirm the leader on time. */
 const checkIntervalInHeartbeats = 1.25;
 
 export class Leadership {
