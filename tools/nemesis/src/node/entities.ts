@@ -86,8 +86,11 @@ export function accountEntity({ core }: Packages) {
   });
 }
 
-/** Samples `ctx.isOwner` from a plain timer, which the lease doesn't hold back, like code after an `await`. */
-export function beaconEntity({ core }: Packages) {
+/**
+ * Samples `ctx.isOwner` from a plain timer, which the lease doesn't hold back, like code after an `await`.
+ * @param isRelease - true for a release, in which `isOwner` stays true after the entity has moved gracefully
+ */
+export function beaconEntity({ core }: Packages, isRelease: boolean) {
   const holder = randomUUID();
   return core.entity(core.protocol('beacon', { ping: core.ask<void, void>() }), {
     state: () => ({}),
@@ -96,6 +99,7 @@ export function beaconEntity({ core }: Packages) {
       const timer = setInterval(() => {
         if (!sampleIf(claim, () => ctx.isOwner)) clearInterval(timer);
       }, beaconIntervalMs);
+      if (isRelease) ctx.stopping.addEventListener('abort', () => clearInterval(timer));
     },
     on: { ping: () => {} },
   });

@@ -53,7 +53,7 @@ const counters = {
   journal: cluster.entities(counterEntity(packages, 'journal', isSabotaged), hosting),
 };
 const accounts = cluster.entities(accountEntity(packages), hosting);
-const beacons = cluster.entities(beaconEntity(packages), { shards: 6 });
+const beacons = cluster.entities(beaconEntity(packages, config.release !== undefined), { shards: 6 });
 const orders = packages.workflow.workflows(cluster, orderWorkflow(packages), {
   shards: 6,
   store,
