@@ -122,7 +122,7 @@ function* bandwidth(options: Measured, profile: Profile, nodes: number): Iterabl
   };
 }
 
-/** The points of the stall grid at which SWIM without Lifeguard produces false positives. */
+/** The points of the stall grid at which plain SWIM produces false positives. */
 const stallCases = {
   lan: [
     [4, 16_000],
@@ -147,9 +147,9 @@ function* stall({ subject, seed }: Measured, profile: 'lan' | 'actor'): Iterable
   ) as [number, number];
   yield {
     claim: 'false positives while other members stall, with and without Lifeguard, 128 nodes',
-    target: '≥ 50 times fewer',
+    target: '0 with Lifeguard',
     measured: deaths.join(' and '),
-    isMet: deaths[1] > 0 && deaths[0] * 50 <= deaths[1],
+    isMet: deaths[0] === 0,
   };
   const ratio = trueDeathMs(on) / trueDeathMs(off);
   yield {
