@@ -144,3 +144,18 @@ test('a member that is busy while another one crashes is not declared dead with 
   group.pass(20_000);
   expect([a, b].map(membersAt)).toEqual(['ab', 'ab']);
 });
+
+test('a node that reaches the cluster through one member does not declare the others dead when one crashes', () => {
+  for (let seed = 1; seed <= 4; seed += 1) {
+    const group = new Group({ seed, settings: profiles.actor });
+    const nodes = [...'abcdefgz'].map((id) => group.start(id));
+    const [a, b] = nodes as [Node, Node];
+    const z = nodes.at(-1) as Node;
+    for (const node of nodes.slice(1)) group.join(node, a);
+    group.pass(5_000);
+    b.isDead = true;
+    group.passes = (from, to) => (from !== z && to !== z) || from === a || to === a;
+    group.pass(30_000);
+    expect(membersAt(z), `seed ${seed}`).toBe('acdefgz');
+  }
+});

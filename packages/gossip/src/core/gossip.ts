@@ -314,7 +314,7 @@ export class Gossip {
       case 'ping-request':
         return prober.handlePingRequest(from, body);
       case 'ack':
-        return isRollCall(body) ? this.#swim.recordPresence(from) : prober.ack(body.sequence);
+        return isRollCall(body) ? this.#swim.recordPresence(from) : this.#swim.recordAck(body.sequence);
       case 'nack':
         return prober.nack(body.sequence, from.nodeId);
       case 'compare':

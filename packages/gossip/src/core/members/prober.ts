@@ -123,6 +123,15 @@ export class Prober {
     this.#options.outbox.send(to, { kind: 'ping', sequence: this.#lastSequence });
   }
 
+  /** Asks a helper to ping a member, outside the probe schedule. Returns the sequence number of the ack. */
+  pingThrough(helper: number, row: number): number {
+    const { recipient, outbox } = this.#options;
+    const { nodeId: target, incarnation, address } = recipient(row);
+    const sequence = (this.#lastSequence += 1);
+    outbox.send(recipient(helper), { kind: 'ping-request', sequence, target, incarnation, address });
+    return sequence;
+  }
+
   /** Drops all probe state for a member that has died or left. */
   forget(row: number): void {
     if (this.#currentProbe?.row === row) this.#currentProbe = undefined;

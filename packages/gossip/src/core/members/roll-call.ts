@@ -16,6 +16,8 @@ export interface RollCallOptions {
   /** The time after which a silent member counts as unreachable, even if no suspicion of it has expired. */
   readonly deadlineMs: number;
   readonly ping: (row: number) => void;
+  /** Asks a helper to ping a member. Returns the sequence number of the ack. */
+  readonly pingThrough: (helper: number, row: number) => number;
   /** Returns the members whose suspicions have expired. */
   readonly expired: () => readonly number[];
 }
@@ -40,6 +42,10 @@ export const samplingMs = (peers: ProbeOrder, settings: SwimSettings): number =>
 export class RollCall {
   readonly #options: RollCallOptions;
   readonly #acked = new Set<number>();
+  /** These members aren't silent, but they don't count for a majority: they may consider this node dead. */
+  readonly #ackedIndirectly = new Set<number>();
+  /** The members that were pinged through a helper, by sequence number. */
+  readonly #indirectPings = new Map<number, number>();
   #isSample: boolean;
   /** The members of the sample that have not been pinged yet. */
   #unsent: number[];
@@ -69,9 +75,19 @@ export class RollCall {
     if (this.#lastCalled === undefined && this.#hasMajority) this.#startLastCall(nowMs);
   }
 
+  /** Records an ack that a helper has forwarded. Returns the member, or undefined for another ping's ack. */
+  ackIndirect(sequence: number): number | undefined {
+    const row = this.#indirectPings.get(sequence);
+    if (row !== undefined) this.#ackedIndirectly.add(row);
+    return row;
+  }
+
   /** Drops a member that has died or left. */
   forget(row: number): void {
+    for (const [sequence, each] of this.#indirectPings)
+      if (each === row) this.#indirectPings.delete(sequence);
     this.#acked.delete(row);
+    this.#ackedIndirectly.delete(row);
     this.#lastCalled?.delete(row);
     this.#unsent = this.#unsent.filter((each) => each !== row);
   }
@@ -92,9 +108,21 @@ export class RollCall {
       return { dead: this.#findUnreachable().filter((row) => lastCalled.has(row)), hasMajority };
     }
     if (this.#startLastCall(nowMs)) return undefined;
-    for (const row of this.#findSilent().slice(0, this.#isSample ? undefined : pingsPerRound)) ping(row);
+    const silent = this.#findSilent();
+    for (const row of silent.slice(0, this.#isSample ? undefined : pingsPerRound)) ping(row);
+    this.#pingIndirectly(silent.slice(0, pingsPerRound));
     this.#isSample = false;
     return undefined;
+  }
+
+  /** Pings silent members through members that have acked. */
+  #pingIndirectly(silent: readonly number[]): void {
+    const { peers, pingThrough } = this.#options;
+    const helpers = peers.pick(peers.count).filter((row) => this.#acked.has(row));
+    for (const [index, row] of silent.entries()) {
+      const helper = helpers[index % helpers.length];
+      if (helper !== undefined) this.#indirectPings.set(pingThrough(helper, row), row);
+    }
   }
 
   get #hasMajority(): boolean {
@@ -110,6 +138,7 @@ export class RollCall {
     this.#lastCalled = new Set(unreachable);
     this.#dueMs = nowMs + settings.probeTimeoutMs;
     for (const row of unreachable) ping(row);
+    this.#pingIndirectly(unreachable);
     return true;
   }
 
@@ -121,6 +150,6 @@ export class RollCall {
   /** Returns the members that haven't acked, starting at a random one. */
   #findSilent(): readonly number[] {
     const { peers } = this.#options;
-    return peers.pick(peers.count).filter((row) => !this.#acked.has(row));
+    return peers.pick(peers.count).filter((row) => !this.#acked.has(row) && !this.#ackedIndirectly.has(row));
   }
 }

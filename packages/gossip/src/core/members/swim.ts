@@ -118,6 +118,13 @@ export class Swim {
     for (const row of dead) this.#declareDead(row, false);
   }
 
+  /** Records the ack of a probe, or of a roll call's indirect ping. */
+  recordAck(sequence: number): void {
+    this.prober.ack(sequence);
+    const row = this.#rollCall?.ackIndirect(sequence);
+    if (row !== undefined) this.#suspicions.restartIfUnconfirmed(row, this.#options.outbox.nowMs);
+  }
+
   /** Records a member's ack in a roll call or a dispute. */
   recordPresence({ nodeId }: PeerIdentity): void {
     const row = this.members.find(nodeId);
@@ -285,9 +292,13 @@ export class Swim {
         settings.stallTimeoutMs,
       );
       const ping = (row: number): void => this.#ping(row);
+      const pingThrough = (helper: number, row: number): number => this.prober.pingThrough(helper, row);
       const expired = (): readonly number[] => this.#suspicions.findExpiredRows(outbox.nowMs);
       const deadlineMs = outbox.nowMs + timeoutMs;
-      this.#rollCall = new RollCall({ settings, peers: this.peers, deadlineMs, ping, expired }, outbox.nowMs);
+      this.#rollCall = new RollCall(
+        { settings, peers: this.peers, deadlineMs, ping, pingThrough, expired },
+        outbox.nowMs,
+      );
     }
     const result = this.#rollCall.advance(outbox.nowMs);
     if (result === undefined) return;
