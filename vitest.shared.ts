@@ -53,10 +53,12 @@ export const nightlyFiles = [
   'examples/production/test/copied.long.int.test.ts',
   'examples/production/test/deploys.long.int.test.ts',
   'examples/replicated-kv/test/faults.long.int.test.ts',
+  'packages/cluster/test/processes/process-faults.long.int.test.ts',
   'packages/create/test/variants.long.int.test.ts',
   'packages/create/test/operations.long.int.test.ts',
   'packages/create/test/move.long.int.test.ts',
   'packages/discovery-consul/test/restart.long.int.test.ts',
+  'packages/ops/test/dev.long.int.test.ts',
   'packages/ops/test/transfer/seeds.long.int.test.ts',
   'packages/postgres/test/reminders.long.int.test.ts',
   'packages/workflow/test/backup-restore.long.int.test.ts',
@@ -70,6 +72,7 @@ export const nightlyFiles = [
   'tools/released/test/outbox.long.int.test.ts',
   'tools/released/test/outbox-postgres.long.int.test.ts',
   'tools/released/test/tombstones.long.int.test.ts',
+  'tools/sim/test/postgres.long.int.test.ts',
   'tools/sim/test/seeds.long.int.test.ts',
 ];
 

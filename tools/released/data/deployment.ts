@@ -77,7 +77,8 @@ export class Deployment {
       transport: memory({ fabric: this.#fabric }),
       logger: silentLogger,
       runtime,
-      leaseMs: 2_000,
+      // The nodes of a cluster share one event loop here, and Raft renews a lease only if its turns are short.
+      leaseMs: this.#options.backend === 'raft-cluster' ? 8_000 : 2_000,
       ...plugins,
     });
     this.#clusters.push(cluster);

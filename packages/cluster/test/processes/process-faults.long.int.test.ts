@@ -1,5 +1,4 @@
 // Tests of node processes under CPU overload, network faults and connections from incompatible peers.
-// @module-tag long
 
 import { fork } from 'node:child_process';
 import { randomBytes } from 'node:crypto';

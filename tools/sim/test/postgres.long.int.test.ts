@@ -1,5 +1,4 @@
 // Runs the PostgreSQL simulation through its command, against a real server with faults.
-// @module-tag long
 import { expect, test } from 'vitest';
 import { hasPostgres } from '../../../packages/postgres/test/server.int.ts';
 import { sim } from './command.int.ts';
