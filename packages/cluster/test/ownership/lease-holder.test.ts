@@ -103,6 +103,7 @@ describe('the lease holder', () => {
     await harness.simulation.advance(leaseMs);
     harness.grant();
     expect(harness.changes.slice(-3)).toEqual([true, false, true]);
+    expect(harness.warnings).toEqual([{ leaseMs }]);
   });
 
   test('a lease that expired while the machine was suspended is reported as lost before it is renewed', async () => {

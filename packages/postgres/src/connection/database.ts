@@ -3,7 +3,7 @@
 // transaction mode is supported.
 
 import type { Logger, Outcome, Runtime } from '@actor/core';
-import { pause } from '@actor/core/plugin';
+import { pause, withTimeout } from '@actor/core/plugin';
 
 import { rejectCancelledWait } from './cancelled-wait.ts';
 import {
@@ -291,15 +291,11 @@ function assertPrimary(result: QueryResult): QueryResult {
 
 /** Reads the sockets once more before it times out, because a blocked event loop runs its timers first. */
 function withResponseTimeout<T>({ runtime, timeoutMs }: DatabaseOptions, response: Promise<T>): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const timeOut = (): void => reject(new ResponseTimeoutError(timeoutMs));
-    const timer = runtime.after(timeoutMs, () => runtime.macrotask(timeOut));
-    const settleWith =
-      <V>(settle: (value: V) => void) =>
-      (value: V): void => {
-        timer.cancel();
-        settle(value);
-      };
-    response.then(settleWith(resolve), settleWith(reject));
-  });
+  const onTimeout = (): Promise<T> =>
+    new Promise((resolve, reject) => {
+      response.then(resolve, reject);
+      runtime.macrotask(() => reject(new ResponseTimeoutError(timeoutMs)));
+    });
+  // The promise from `onTimeout` is adopted, so the result is never a nested promise.
+  return withTimeout(response, { runtime, timeoutMs, onTimeout }) as Promise<T>;
 }

@@ -4,7 +4,12 @@
 import type { NodeId } from '@actor/core';
 
 import { encodeArray } from '../connection/array-parameters.ts';
-import { forceDurableCommitSql, isNotPausedSql } from '../log/log-statements.ts';
+import {
+  forceDurableCommitSql,
+  isNotPausedSql,
+  isSameServerSql,
+  timestampAsTextSql,
+} from '../log/log-statements.ts';
 import type { ClusterQuery } from '../log/log-tables.ts';
 import { quoteIdentifier } from '../schema/schema.ts';
 
@@ -49,7 +54,7 @@ export class LeaseRows {
     this.#urgentQuery = urgentQuery;
     this.#schema = quoteIdentifier(schema);
     this.#intactHeadSql = `select * from ${this.#schema}.cluster_head where cluster = $1 and log = '' and ${isNotPausedSql}
-      and coalesce(server = (select ${this.#schema}.server_history()), true) and ${forceDurableCommitSql}`;
+      and ${isSameServerSql(schema)} and ${forceDurableCommitSql}`;
   }
 
   /** Returns whether the role may use the table, and whether a database failover can be detected. */
@@ -78,7 +83,7 @@ export class LeaseRows {
         insert into ${this.#schema}.cluster_lease as lease (cluster, host, beat, lease_ms)
         select $1, $2, $3, $4 from head where floor <= $2 and hears_leader
         on conflict (cluster, host) do update set beat = $3, lease_ms = $4 where lease.beat < $3 and not lease.is_closed
-        returning extract(epoch from created_at)::text as created_at
+        returning ${timestampAsTextSql('created_at')} as created_at
       ), leadership as (
         update ${this.#schema}.cluster_head set leader_until = clock_timestamp() + $9 * interval '1 ms'
         where cluster = $1 and log = '' and leader_key = $7 and term = $8 returning 1

@@ -48,8 +48,7 @@ export class PostgresLeaseTable implements LeaseTable {
     const { rows } = this.#options;
     this.#isUsed ??= await this.#decideUse();
     if (!this.#isUsed) return;
-    const formerHosts = this.#formerHosts;
-    if (formerHosts.length > 0) await rows.delete(formerHosts);
+    if (this.#formerHosts.length > 0) await rows.delete(this.#formerHosts);
     this.#watch.update(await rows.list());
     this.#formerHosts = [];
   }

@@ -7,7 +7,12 @@
 import type { NodeId } from '@actor/core';
 
 import { quoteIdentifier } from '../schema/schema.ts';
-import { forceDurableCommitSql, isNotPausedSql, timestampAsTextSql } from './log-statements.ts';
+import {
+  forceDurableCommitSql,
+  isNotPausedSql,
+  isSameServerSql,
+  timestampAsTextSql,
+} from './log-statements.ts';
 import type { ClusterQuery } from './log-tables.ts';
 
 /**
@@ -30,7 +35,7 @@ export class LeaderTable {
 
   constructor(query: ClusterQuery, schema: string) {
     this.#query = query;
-    this.#isSameServerSql = `coalesce(server = (select ${quoteIdentifier(schema)}.server_history()), true)`;
+    this.#isSameServerSql = isSameServerSql(schema);
     this.#updateHeadSql = `update ${quoteIdentifier(schema)}.cluster_head set`;
   }
 

@@ -24,6 +24,10 @@ export const forceDurableCommitSql = `set_config('synchronous_commit',
  */
 export const isNotPausedSql = 'paused_until <= to_timestamp(0)';
 
+/** Returns a SQL condition that is true unless a head row was last written by another server, as after a failover. */
+export const isSameServerSql = (schema: string): string =>
+  `coalesce(server = (select ${quoteIdentifier(schema)}.server_history()), true)`;
+
 const batchesPerReadMax = 256;
 
 type SqlTexts<Name extends string> = Readonly<Record<Name, string>>;
@@ -64,7 +68,7 @@ export function logStatements(
       with head as (
         update ${head} set last_index = last_index + $4, term = greatest(term, $7), batch_before = last_batch, last_batch = $3
         where cluster = $1 and log = $2 and last_index >= $6 and snapshot_index <= $8
-          and ${isNotPausedSql} and coalesce(server = ${history}, true) and ${forceDurableCommitSql}
+          and ${isNotPausedSql} and ${isSameServerSql(schema)} and ${forceDurableCommitSql}
         returning last_index, term, floor, batch_before
       )
       insert into ${log} (cluster, log, last_index, term, floor, id, after, entries)
