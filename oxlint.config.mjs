@@ -357,7 +357,7 @@ export default defineConfig({
     { files: ['packages/cluster/src/config/environment-flag.ts'], rules: { 'no-restricted-globals': 'off' } },
     // Only the inspector can return the source that V8 is running, which a loader may have transformed.
     {
-      files: ['packages/workflow/src/history/script-source.ts'],
+      files: ['packages/workflow/src/legacy/script-source.ts'],
       rules: { 'import/no-nodejs-modules': ['error', { allow: ['node:inspector'] }] },
     },
     // The admin and metrics endpoints never run in a simulation.

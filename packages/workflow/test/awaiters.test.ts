@@ -1,7 +1,7 @@
 // The workflow function is recognized in a stack by a name that a minifier can't give to another function.
 
 import { expect, test } from 'vitest';
-import { awaitWorkflowFunction, currentAwaiters } from '../src/history/awaiters.ts';
+import { awaitWorkflowFunction, currentAwaiters } from '../src/legacy/awaiters.ts';
 
 const reachesWorkflow = async (): Promise<boolean> => {
   await new Promise((resolve) => setImmediate(resolve));

@@ -10,8 +10,8 @@
 // `Promise.race([run.until(…).then(f), …])`, where another promise may still win while `f` runs. Such a race
 // is not probed, and is only known to be lost if its winner is a step, sleep, wait or child of the same run.
 
-import type { PromiseSubscriberObserver } from './awaiters.ts';
-import { isCalledByRace } from './call-sites.ts';
+import { isCalledByRace } from './race-detection.ts';
+import type { PromiseSubscriberObserver } from './run-hooks.ts';
 import { trackCalls, wasCalled } from './run-promise.ts';
 
 type Executor = ConstructorParameters<typeof Promise<unknown>>[0];

@@ -7,14 +7,12 @@ import type { Limit, RetryOptions, StepContext } from '../run.ts';
 import type { ChildAddress, HistoryEntry, StepKind } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';
 import { askBudgetUsage, measureAsks } from './ask-budget.ts';
-import { awaitWorkflowFunction } from './awaiters.ts';
 import { type HistoryBounds, bytesMovableToPage, estimateEntryBytes } from './bounds.ts';
 import type { History } from './history.ts';
 import { isMarker } from './keys.ts';
 import type { MessagePromise } from './message-promise.ts';
 import { describeStep, hasSideEffects, stepIdOf, type StepIdentity, parseStepId } from './step-id.ts';
 import type { Serialized } from './values.ts';
-import type { VersionRead } from './version-reads.ts';
 
 /** Everything that a node needs to run a step. */
 export interface StepWork {
@@ -68,10 +66,6 @@ export interface Step extends StepIdentity {
   began?: HistoryEntry | undefined;
   /** The index of the entry that holds the step's outcome. */
   settledAt?: number | undefined;
-  /** The call stack of the request. It is only recorded after a retry. */
-  calledFrom?: readonly NodeJS.CallSite[] | undefined;
-  /** The last read of `run.version` between the previous step request and this one. It is only set after `retry()`. */
-  versionRead?: VersionRead | undefined;
   /** The promise that `run.until` returned to the workflow function. */
   promise?: MessagePromise | undefined;
   /** True if the step belongs to a branch that the workflow function has stopped awaiting. */
@@ -215,8 +209,9 @@ export class Replay {
     return this.#history.entries[this.deliveredEntryCount - 1]?.atMs;
   }
 
-  start(body: () => unknown): void {
-    awaitWorkflowFunction(body).then(
+  /** Records the end of the workflow function when the promise of its call settles. */
+  follow(call: Promise<unknown>): void {
+    call.then(
       (value) => this.finish({ is: 'returned', value }),
       (error: unknown) => this.finish({ is: 'threw', error }),
     );

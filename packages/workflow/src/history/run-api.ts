@@ -8,10 +8,7 @@ import type { ChildOptions, StepContext, StepOptions, UndoContext } from '../run
 import type { ChildAddress, HistoryEntry, RunStatus } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';
 import { requireProtocol, type Workflow } from '../workflow.ts';
-import type { SettleCallback } from './awaiters.ts';
 import type { HistoryBounds } from './bounds.ts';
-import { captureCallSites } from './call-sites.ts';
-import type { DetachedBranches } from './detached-branches.ts';
 import type { DetachedChild } from './detached-children.ts';
 import {
   childOutcomeMessageName,
@@ -21,11 +18,11 @@ import {
 } from './history.ts';
 import { MessagePromise } from './message-promise.ts';
 import type { Replay, Step, StepRequest, StepWork } from './replay.ts';
+import type { RunHooks, SettleCallback } from './run-hooks.ts';
 import { RunPromise } from './run-promise.ts';
 import type { StepIdentity } from './step-id.ts';
 import { childOptions, stepOptions, timeMaxMs, untilOptions } from './step-options.ts';
 import { truncate, type Serialized, type ValueCodec } from './values.ts';
-import type { VersionRead, VersionReader } from './version-reads.ts';
 
 export interface Child {
   readonly workflow: string;
@@ -80,17 +77,6 @@ export interface RunApiOptions {
   readonly keyOf: (step: StepIdentity) => string;
   /** Called when a branch of the workflow function rejects and nothing awaits it. */
   readonly onUnhandled: (error: unknown) => void;
-  /**
-   * The function that supplies `run.version` after `retry()`. It is only set if more steps ran between the
-   * failure and the retry, such as in a `catch` block. While it is set, each step also records its call
-   * stack, which is slow.
-   */
-  readonly readVersion?: VersionReader | undefined;
-  /**
-   * The detector of messages that go to a branch which the workflow function is not awaiting. It is not set
-   * if the workflow's protocol has no messages, or when replaying an execution that failed before `retry()`.
-   */
-  readonly branches?: DetachedBranches | undefined;
 }
 
 /** The outcome of a child, as its parent stores it. */
@@ -107,7 +93,6 @@ const childStepOptions = {
 
 const ignore = (): void => {};
 
-const stackFramesMax = 32;
 const progressMaxBytes = 10_000;
 
 export class RunApi {
@@ -120,19 +105,21 @@ export class RunApi {
    */
   readonly #cancellationErrors = new Set<unknown>();
   readonly #options: RunApiOptions;
-  #lastVersionRead: VersionRead | undefined;
+  readonly #hooks: RunHooks | undefined;
 
-  constructor(options: RunApiOptions) {
+  constructor(options: RunApiOptions, hooks: RunHooks | undefined) {
     this.id = options.id;
     this.#options = options;
+    this.#hooks = hooks;
   }
 
   /** Creates the `run` object and calls the workflow function with it. */
-  static start(options: RunApiOptions): RunApi {
+  static start(options: RunApiOptions, hooks?: RunHooks): RunApi {
     const { workflow, replay, services, round, onUnhandled } = options;
-    const runApi = new RunApi(options);
+    const runApi = new RunApi(options, hooks);
+    const body = (): unknown => workflow.body(runApi as never, services.values.read(round.input) as never);
     catchUnhandledRejections(onUnhandled, () =>
-      replay.start(() => workflow.body(runApi as never, services.values.read(round.input) as never)),
+      replay.follow(hooks?.callFunction(body) ?? new Promise((resolve) => resolve(body()))),
     );
     return runApi;
   }
@@ -156,11 +143,7 @@ export class RunApi {
   }
 
   get version(): number {
-    const { replay, readVersion } = this.#options;
-    if (readVersion === undefined) return replay.version;
-    const sites = captureCallSites(stackFramesMax);
-    this.#lastVersionRead = { sites, version: readVersion(sites, replay.version) };
-    return this.#lastVersionRead.version;
+    return this.#hooks?.readVersion() ?? this.#options.replay.version;
   }
 
   get startedBy(): string | undefined {
@@ -355,7 +338,8 @@ export class RunApi {
     const { name } = request;
     validateStepName(name);
     this.#assertOutsideStep(name);
-    const { replay, services, branches } = this.#options;
+    const { replay, services } = this.#options;
+    const hooks = this.#hooks;
     let resolve: SettleCallback = ignore;
     let reject: SettleCallback = ignore;
     const executor = (onValue: SettleCallback, onError: SettleCallback): void => {
@@ -380,17 +364,12 @@ export class RunApi {
       }
     };
     const step: Step | undefined = replay.requestStep(request, (entry, at) => {
-      if (branches === undefined || step === undefined) settle(entry, at);
-      else branches.deliver(step, entry, () => settle(entry, at));
+      if (hooks === undefined || step === undefined) settle(entry, at);
+      else hooks.deliver(step, entry, () => settle(entry, at));
     });
     if (step === undefined) return { answer, step };
     step.promise = promise;
-    if (branches !== undefined) answer.subscriberObserver = branches.track(step, resolve);
-    if (this.#options.readVersion !== undefined) {
-      step.calledFrom = captureCallSites(stackFramesMax);
-      step.versionRead = this.#lastVersionRead;
-      this.#lastVersionRead = undefined;
-    }
+    if (hooks !== undefined) answer.subscriberObserver = hooks.onRequest(step, resolve);
     return { answer, step };
   }
 

@@ -2,8 +2,8 @@
 // `then` callbacks have been called. `Promise.race` passes the same callbacks to all its promises, so a
 // `run.until` in the same race can check whether another promise has already won.
 
-import type { PromiseSubscriberObserver } from './awaiters.ts';
-import { isCalledByRace } from './call-sites.ts';
+import { isCalledByRace } from './race-detection.ts';
+import type { PromiseSubscriberObserver } from './run-hooks.ts';
 
 type Callback<T> = ((value: unknown) => T | PromiseLike<T>) | null | undefined;
 

@@ -6,7 +6,6 @@ import { errorHead } from '@actor/core/plugin';
 import type { ChildAddress, HistoryEntry } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';
 import { concludeAttempt, historyFullError, isHistoryFull } from './attempt-outcome.ts';
-import { DetachedBranches } from './detached-branches.ts';
 import { isDetachedChild } from './detached-children.ts';
 import {
   findChildAddress,
@@ -18,21 +17,17 @@ import {
 } from './history.ts';
 import {
   isHashedKeysMarker,
-  isMarker,
   createHashedKeysMarker,
   buildIdempotencyKey,
   needsHashedStepName,
-  createRetryMarker,
 } from './keys.ts';
-import { applyLateMessageChanges } from './late-messages.ts';
-import { findNewerVersion, hasStepStarted } from './newer-version.ts';
 import { chooseNextHistoryEntry } from './next-entry.ts';
 import { hasPageableResults, inlineBytesOf } from './paged.ts';
 import { Replay } from './replay.ts';
-import { RetriedPaths } from './retried-paths.ts';
-import { allEntriesInOrder, buildRetryPositionFields } from './retry.ts';
+import { allEntriesInOrder } from './retry.ts';
 import type { SchedulerOptions, StuckReason, Outcome, Task } from './scheduler-types.ts';
 import { RunApi, type RunApiOptions } from './run-api.ts';
+import type { RunRules, RunRulesFactory } from './run-rules.ts';
 import { describeStep, stepIdOf, type StepIdentity, parseStepId } from './step-id.ts';
 import { type NextUndo, nextUndo } from './undo.ts';
 import { type Serialized, toRunError } from './values.ts';
@@ -62,14 +57,7 @@ export class Scheduler {
   downgradeVersion: number | undefined;
   readonly #options: SchedulerOptions;
   readonly #replay: Replay;
-  readonly #runApi: RunApi;
-  readonly #retriedPaths: RetriedPaths;
-  readonly #detachedBranches: DetachedBranches | undefined;
-  /**
-   * The replays of the workflow function: first one for each execution that failed and was retried, and last
-   * the current execution. Each replay finishes before the next one receives any history entry.
-   */
-  readonly #replays: readonly Replay[];
+  readonly #rules: RunRules;
   /** The tasks that were given to the node and whose outcome is not in the history yet, by id. */
   readonly #activeTasks = new Map<string, Task>();
   readonly #undeliveredOutcomes: HistoryEntry[] = [];
@@ -82,16 +70,13 @@ export class Scheduler {
   #scheduledReplayCheck: { readonly step: StepIdentity; readonly atMs: number } | undefined;
   #hasReplayWaitTimedOut = false;
   #hasSeenCancellation = false;
-  #hasCheckedRetryMarker = false;
-  #hasCheckedForNewerHistory = false;
 
   /** Creates the scheduler and immediately calls the workflow function. */
-  constructor(options: SchedulerOptions) {
+  constructor(options: SchedulerOptions, createRules: RunRulesFactory) {
     const { history, workflow, id, round, services, bounds, change, changed } = options;
     this.#options = options;
     if (history.lives !== null) change({ is: 'track' });
     const replay = (this.#replay = new Replay(history, workflow.version, bounds, changed));
-    if (workflow.protocol.methods.size > 1) this.#detachedBranches = new DetachedBranches(replay);
     // The fields are listed instead of spread from `options`, because V8 is slow to add properties after a
     // spread, and this code runs for every job.
     const apiOptions: RunApiOptions = {
@@ -101,7 +86,6 @@ export class Scheduler {
       services,
       replay,
       bounds,
-      branches: this.#detachedBranches,
       onProgress: (value) => {
         this.#unrecordedProgressValue = { value };
         options.onProgress?.();
@@ -120,10 +104,7 @@ export class Scheduler {
         changed();
       },
     };
-    this.#retriedPaths = new RetriedPaths(history, apiOptions, changed);
-    const { readVersion } = this.#retriedPaths;
-    this.#runApi = RunApi.start(readVersion === undefined ? apiOptions : { ...apiOptions, readVersion });
-    this.#replays = [...this.#retriedPaths.replays, replay];
+    this.#rules = createRules(options, apiOptions);
     for (const [step, { fault }] of Object.entries(history.waits))
       if (fault !== undefined && !this.#isCancelled)
         this.fault ??= { step: parseStepId(step).name, error: fault };
@@ -136,7 +117,7 @@ export class Scheduler {
   get replayProgressCounter(): number | undefined {
     const lagging = this.#laggingReplay;
     if (lagging === undefined || this.fault !== undefined) return undefined;
-    return [...this.#replays, lagging].reduce(
+    return [...this.#rules.replays, lagging].reduce(
       (sum, { deliveredEntryCount, steps }) => sum + deliveredEntryCount + steps.size,
       0,
     );
@@ -161,33 +142,29 @@ export class Scheduler {
    */
   advance(nowMs: number): boolean {
     this.recordProgress();
-    this.#detachedBranches?.finishOutcomeDelivery();
     if (this.#isCancelled && !this.#hasSeenCancellation) {
       // A cancellation overrides an earlier fault, so that a run that was about to become stuck still undoes
       // its steps.
       this.fault = undefined;
       this.#hasSeenCancellation = true;
     }
+    const obstacle = this.#rules.beginTransition();
+    this.fault ??= obstacle;
     const lagging = this.#laggingReplay;
     if (lagging !== undefined) {
       if (this.fault === undefined && lagging.deliverNext()) return true;
       if (lagging.end !== undefined) this.giveUpReplay();
       return false;
     }
-    if (this.#recordRetryMarker()) return true;
-    const { history, workflow, change } = this.#options;
-    const changes = this.#detachedBranches?.takeMessageLatenessChanges();
-    const messages = changes && applyLateMessageChanges(history.lateMessages ?? [], changes);
-    if (messages !== undefined) change({ is: 'late', messages });
-    if (!this.#isCancelled)
-      this.fault ??=
-        this.#retriedPaths.findConflict() ?? findNewerVersion(history, this.#replay, workflow.version);
-    this.#noteOlderCode();
+    if (this.#rules.recordNotes()) return true;
+    this.fault ??= this.#rules.findConflict();
+    if (this.#isActive) this.#rules.beforeNewWork();
     if (this.#handleFunctionEnd()) return true;
     if (this.needsNewHistoryPage) return false;
     if (this.deliverNextOutcome()) return true;
     return (
-      this.#isActive && this.#appendEntry(chooseNextHistoryEntry(history, this.#replay.pendingSteps, nowMs))
+      this.#isActive &&
+      this.#appendEntry(chooseNextHistoryEntry(this.#options.history, this.#replay.pendingSteps, nowMs))
     );
   }
 
@@ -220,8 +197,7 @@ export class Scheduler {
   giveUpReplay(): void {
     const lagging = this.#laggingReplay ?? this.#replay;
     if (!lagging.isCatchingUp) return void (this.#hasReplayWaitTimedOut = true);
-    const { continuedByVersion = Infinity } = this.#options.history;
-    if (continuedByVersion < this.#options.workflow.version) this.downgradeVersion = continuedByVersion;
+    this.downgradeVersion = this.#rules.chooseDowngradeVersion();
     const { recordedVersion } = lagging;
     this.fault ??= {
       ...lagging.describeMismatch(),
@@ -314,7 +290,7 @@ export class Scheduler {
    */
   finishTask(task: Task, outcome: Outcome, nowMs: number, random: number): number | undefined {
     const { history, change, services, bounds } = this.#options;
-    const isCancellation = 'error' in outcome && this.#runApi.isCancellation(outcome.error);
+    const isCancellation = 'error' in outcome && this.#rules.runApi.isCancellation(outcome.error);
     const attempt = {
       task,
       outcome,
@@ -377,7 +353,7 @@ export class Scheduler {
 
   /** The first replay that has not caught up with its history, if any. */
   get #laggingReplay(): Replay | undefined {
-    const behind = this.#replays.find(({ isCatchingUp }) => isCatchingUp);
+    const behind = this.#rules.replays.find(({ isCatchingUp }) => isCatchingUp);
     return behind ?? (this.#mayRequestUnrecordedStep ? this.#replay : undefined);
   }
 
@@ -440,44 +416,14 @@ export class Scheduler {
   }
 
   /**
-   * If the run executed more steps after its failure and was then retried, adds a history entry that keeps an
-   * older release of this package from continuing the run. Returns true if it added the entry.
-   */
-  #recordRetryMarker(): boolean {
-    if (this.#hasCheckedRetryMarker || this.#isCancelled) return false;
-    this.#hasCheckedRetryMarker = true;
-    const { history, round, change } = this.#options;
-    if (!this.#retriedPaths.hasStepAfterFailure || history.entries.some(isMarker)) return false;
-    change({ is: 'entry', entry: createRetryMarker(this.#replay.lastDeliveredEntryAtMs ?? round.beganMs) });
-    return this.#replay.deliverNext();
-  }
-
-  /**
-   * Before this code starts a step of its own, records whether newer code has written to the history. Code that is new
-   * enough removes that record, because it has matched the history.
-   */
-  #noteOlderCode(): void {
-    const { history, workflow, change } = this.#options;
-    if (this.#hasCheckedForNewerHistory || history.entries.length === 0 || !this.#isActive) return;
-    if ([...this.#replay.pendingSteps.values()].every((step) => hasStepStarted(history, step))) return;
-    this.#hasCheckedForNewerHistory = true;
-    // Without start records, a step that only the newer code requests may have run.
-    const isOlder = history.untracked === undefined && this.#replay.recordedVersion > workflow.version;
-    const version = isOlder ? workflow.version : undefined;
-    if (version !== history.continuedByVersion) change({ is: 'continued', version });
-  }
-
-  /**
    * Turns the end of the workflow function into a result, a fault or a cancellation. Returns true if it
    * cancelled the run.
    */
   #handleFunctionEnd(): boolean {
     const { history, services, bounds, change } = this.#options;
-    const { end, pendingSteps, askedAt } = this.#replay;
-    if (this.#isCancelled) this.#detectFailedUndo();
+    const { end, pendingSteps } = this.#replay;
+    if (this.#isCancelled) this.#detectUnreachableUndo();
     if (this.#isCancelled || this.fault !== undefined || this.#result !== undefined) return false;
-    if (end !== undefined && end.is !== 'threw') this.fault = this.#retriedPaths.findSkippedStep();
-    if (this.fault !== undefined) return false;
     try {
       if (end?.is === 'threw') throw end.error;
       if (end?.is === 'returned' && !this.#isStartingChild)
@@ -485,31 +431,15 @@ export class Scheduler {
       else if (end === undefined && pendingSteps.size > 0 && isHistoryFull(history, bounds))
         throw historyFullError(history, bounds);
     } catch (error) {
-      if (this.#runApi.isCancellation(error))
+      if (this.#rules.runApi.isCancellation(error))
         change({ is: 'cancel', why: errorHead(error).message.slice(0, 1_000) });
-      else {
-        const { entries } = history;
-        const origin = this.#runApi.findFailedEntryIndex(error);
-        const retryFrom = Math.min(origin ?? Infinity, askedAt);
-        const failed = entries.find(({ is }, at) => at >= retryFrom && is === 'failed');
-        this.fault = {
-          error,
-          step: (entries[origin ?? -1] ?? failed)?.name,
-          ...buildRetryPositionFields(entries, retryFrom),
-        };
-      }
+      else this.fault = this.#rules.describeThrow(error);
       return this.#isCancelled;
     }
     return false;
   }
 
-  #detectFailedUndo(): void {
-    const { history, services } = this.#options;
-    const last = history.entries.at(-1);
-    if (last?.kind === 'undo' && last.is === 'failed') {
-      const retryFrom = history.entries.length - 1;
-      this.fault ??= { error: services.values.readError(last.value), step: last.name, retryFrom };
-    }
+  #detectUnreachableUndo(): void {
     const next = this.#activeTasks.size > 0 ? undefined : this.#nextUndo();
     if (next === undefined || !('unreachable' in next)) return;
     const why = `The run can't undo ${describeStep(next.unreachable)}, which ran before a retry, because the function no longer reaches it. Undo it by hand, then cancel with { undo: false }.`;
@@ -520,7 +450,7 @@ export class Scheduler {
     return nextUndo(
       this.#options.history,
       this.#replay,
-      (id) => this.#retriedPaths.recordedStep(id),
+      (id) => this.#rules.findRecordedStep(id),
       (children) => RunApi.createUndoOfEarlierChildren(this.#options, children),
     );
   }

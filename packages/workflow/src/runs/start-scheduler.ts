@@ -2,8 +2,12 @@
 // run in a batch.
 
 import { Scheduler } from '../history/scheduler.ts';
+import type { RunRulesFactory } from '../history/run-rules.ts';
 import type { SchedulerOptions } from '../history/scheduler-types.ts';
+import { LegacyRules } from '../legacy/legacy-rules.ts';
 import type { StepOwner } from './execution.ts';
+
+const createRules: RunRulesFactory = (options, apiOptions) => new LegacyRules(options, apiOptions);
 
 /**
  * Creates the scheduler, which immediately calls the workflow function. `owner.log` is only read when there
@@ -20,17 +24,20 @@ export function startScheduler(
 ): Scheduler {
   const { workflow, bounds, node } = owner.host;
   const startedBy = owner.journal.history.first?.startedBy;
-  return new Scheduler({
-    workflow,
-    id: owner.id,
-    round: startedBy === undefined ? round : { ...round, startedBy },
-    history: owner.journal.history,
-    services: node,
-    bounds,
-    change,
-    changed,
-    onProgress,
-    mayHashKeys: () => node.clusterSupportsHashedKeys(),
-    onUnhandled: (err) => owner.log.warn({ err }, 'unhandled rejection in a workflow function'),
-  });
+  return new Scheduler(
+    {
+      workflow,
+      id: owner.id,
+      round: startedBy === undefined ? round : { ...round, startedBy },
+      history: owner.journal.history,
+      services: node,
+      bounds,
+      change,
+      changed,
+      onProgress,
+      mayHashKeys: () => node.clusterSupportsHashedKeys(),
+      onUnhandled: (err) => owner.log.warn({ err }, 'unhandled rejection in a workflow function'),
+    },
+    createRules,
+  );
 }

@@ -3,9 +3,9 @@
 // started its own step there, the history would no longer match when version 2 is deployed again.
 
 import { WorkflowError } from '../workflow-error.ts';
-import type { History } from './history.ts';
-import type { Replay, Step } from './replay.ts';
-import { describeStep, stepIdOf } from './step-id.ts';
+import type { History } from '../history/history.ts';
+import type { Replay, Step } from '../history/replay.ts';
+import { describeStep, stepIdOf } from '../history/step-id.ts';
 
 interface NewerVersion {
   readonly step: string;

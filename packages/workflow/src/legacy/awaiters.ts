@@ -4,16 +4,8 @@
 // V8 follows the chain through `Promise.all`, and through a `Promise.race` that has not settled. It stops at
 // a promise that has settled, and at a promise that is awaited in more than one place.
 
-import { captureCallSites } from './call-sites.ts';
-
-/**
- * A function that forwards the outcome of a promise: either the promise's own
- * `resolve`, or a callback passed to its `then`.
- */
-export type SettleCallback = (value: unknown) => unknown;
-
-/** A callback that is notified of each subscriber of a promise. `outlet` is undefined for an `await`. */
-export type PromiseSubscriberObserver = (outlet: SettleCallback | undefined, isRace: boolean) => void;
+import { captureCallSites } from '../history/race-detection.ts';
+import type { SettleCallback } from '../history/run-hooks.ts';
 
 export interface Awaiters {
   /**

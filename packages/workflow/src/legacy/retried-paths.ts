@@ -10,15 +10,22 @@
 
 import { getWorkflowSourceCode } from '../args.ts';
 import { WorkflowError } from '../workflow-error.ts';
+import { CallObserver, originOf } from './call-observer.ts';
 import { areDifferentCalls, isEarlierInSource } from './call-sites.ts';
 import { isStepInFinallyBlock } from './finally-blocks.ts';
-import type { History } from './history.ts';
-import { Replay, type Step } from './replay.ts';
-import { allEntriesInOrder, entriesOfPath, type RetriedPath } from './retry.ts';
-import { RunApi, type RunApiOptions } from './run-api.ts';
+import type { History } from '../history/history.ts';
+import { Replay, type Step } from '../history/replay.ts';
+import { allEntriesInOrder, entriesOfPath, type RetriedPath } from '../history/retry.ts';
+import { RunApi, type RunApiOptions } from '../history/run-api.ts';
 import { getScriptSourceCache } from './script-source.ts';
-import { describeStep, hasSideEffects, stepIdOf, type StepIdentity, parseStepId } from './step-id.ts';
-import { VersionReads } from './version-reads.ts';
+import {
+  describeStep,
+  hasSideEffects,
+  stepIdOf,
+  type StepIdentity,
+  parseStepId,
+} from '../history/step-id.ts';
+import { type VersionReader, VersionReads } from './version-reads.ts';
 
 interface ReplayedPath {
   readonly replay: Replay;
@@ -35,14 +42,18 @@ export interface Conflict {
   readonly error: WorkflowError;
 }
 
-const noOpRunCallbacks = { branches: undefined, answer() {}, onProgress() {}, onUnhandled() {} };
+export const noOpRunCallbacks: Pick<RunApiOptions, 'answer' | 'onProgress' | 'onUnhandled'> = {
+  answer() {},
+  onProgress() {},
+  onUnhandled() {},
+};
 
 export class RetriedPaths {
   /**
    * The function that supplies `run.version` to the current execution of the workflow function. Undefined
    * unless the history stores an earlier execution that failed and was retried.
    */
-  readonly readVersion: RunApiOptions['readVersion'];
+  readonly readVersion: VersionReader | undefined;
   readonly #history: History;
   readonly #workflow: RunApiOptions['workflow'];
   readonly #currentReplay: Replay;
@@ -71,7 +82,10 @@ export class RetriedPaths {
         changed,
       );
       const readVersion = reads?.createVersionReader(() => replay.isVersionRecorded);
-      const runApi = RunApi.start({ ...options, ...noOpRunCallbacks, readVersion, replay });
+      const runApi = RunApi.start(
+        { ...options, ...noOpRunCallbacks, replay },
+        new CallObserver(replay, readVersion),
+      );
       const recorded = new Set([...entries.map(stepIdOf), ...Object.keys(waits)]);
       const failures = entries.filter((entry) => history.failures?.includes(entry));
       const failedAt = entries.findIndex((entry) => entry === failures[0]);
@@ -154,14 +168,16 @@ export class RetriedPaths {
    * different `run.version` for the two. That can happen in a loop, where a retry shifts the reads to other iterations.
    */
   #findSameStepOfOtherVersion(step: Step): Step | undefined {
-    const read = step.versionRead;
+    const read = originOf(step)?.versionRead;
     if (read === undefined || !hasSideEffects(step) || this.#findPathContainingStep(step.id) !== undefined)
       return undefined;
     const isSkipped = (one: Step): boolean => hasSideEffects(one) && !this.#currentReplay.steps.has(one.id);
-    const hasOtherVersion = ({ versionRead }: Step): boolean =>
-      versionRead !== undefined &&
-      versionRead.version !== read.version &&
-      !areDifferentCalls(versionRead.sites, read.sites);
+    const hasOtherVersion = (one: Step): boolean => {
+      const other = originOf(one)?.versionRead;
+      return (
+        other !== undefined && other.version !== read.version && !areDifferentCalls(other.sites, read.sites)
+      );
+    };
     return this.#paths
       .flatMap(({ replay, recorded }) => [...replay.steps.values()].filter(({ id }) => recorded.has(id)))
       .find((one) => isSkipped(one) && hasOtherVersion(one));
@@ -320,7 +336,7 @@ export class RetriedPaths {
   }
 }
 
-const stackOf = (step: Step | undefined): readonly NodeJS.CallSite[] => step?.calledFrom ?? [];
+const stackOf = (step: Step): readonly NodeJS.CallSite[] => originOf(step)?.calledFrom ?? [];
 
 const mayShareSourceLine = (one: Step, other: Step): boolean =>
   !areDifferentCalls(stackOf(one), stackOf(other));
