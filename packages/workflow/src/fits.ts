@@ -6,6 +6,7 @@ import { optionRules as rules, optionsError, OptionTable } from '@actor/core/plu
 import { withArgs } from './args.ts';
 import { dryRun } from './history/dry-run.ts';
 import { toReplayInput } from './history/run-history.ts';
+import { findVersionError } from './history/strict-rules.ts';
 import { ValueCodec } from './history/values.ts';
 import type { WorkflowMessages } from './run.ts';
 import type { RunHistory } from './status.ts';
@@ -59,6 +60,8 @@ export async function fits<M extends WorkflowMessages>(
   if (!Array.isArray((history as Partial<RunHistory> | undefined)?.entries))
     throw optionsError([{ path: 'history', message: "must be the result of a run's history()" }]);
   const { id, input, beganMs, startedBy, entries, started } = history;
+  const tooOld = findVersionError(history.versionRead, workflow.version);
+  if (tooOld !== undefined) return { ok: false, step: 'run.version', why: tooOld.message };
   if (entries.length === 0 && started === undefined) return { ok: true };
   // Deserializing an actor ref in a result needs an actor system, although nothing is sent to the ref.
   await using system = new ActorSystem({ runtime });

@@ -1,6 +1,7 @@
 // The entry point of @actor/workflow. It only re-exports, and everything that it does not export is private.
 export type { ArgsOption } from './args.ts';
 export type { StartAllOptions } from './batches/start-all.ts';
+export { FinalError, type FinalErrorOptions } from './final-error.ts';
 export { fits, type Fit, type FitsOptions } from './fits.ts';
 export type { LimitStatus } from './limits/limit-actor.ts';
 export { type LimitHandle, type Limits, limits } from './limits.ts';

@@ -25,6 +25,7 @@ import {
 } from './history/history.ts';
 import type { Child } from './history/run-api.ts';
 import { timeMaxMs } from './history/step-options.ts';
+import { restoreError } from './history/values.ts';
 import type { ChildAddress, RunHistory, RunStatus, RunView } from './status.ts';
 import { WorkflowError, type WorkflowErrorCode } from './workflow-error.ts';
 
@@ -441,8 +442,10 @@ export function unwrapReplyError(error: unknown): unknown {
  */
 export function getResultOrThrow(run: string, { state, result, cancelled, step, error }: RunStatus): unknown {
   if (state === 'done') return result;
-  if (state === 'cancelled')
-    throw new WorkflowError('WORKFLOW_CANCELLED', `${run} was cancelled: ${cancelled}`);
+  if (state === 'cancelled') {
+    const why = `${run} was cancelled${step === undefined ? '' : ` at "${step}"`}: ${cancelled}`;
+    throw new WorkflowError('WORKFLOW_CANCELLED', why, error && { cause: restoreError(error) });
+  }
   const why = `${run} is stuck${step === undefined ? '' : ` at "${step}"`}: ${error?.message}`;
   throw new WorkflowError('WORKFLOW_STUCK', why, { cause: error });
 }

@@ -178,8 +178,8 @@ export interface RunHandle<M extends WorkflowMessages = WorkflowMessages> extend
     ) => Promise<M[K] extends AskSpec<unknown, infer R> ? R : never>;
   };
   /**
-   * Resumes a stuck run with the current code. The failed steps get a full set of attempts again. Does
-   * nothing if the run is not stuck.
+   * Resumes a stuck run with the current code. The steps that made it stuck get a full set of attempts again.
+   * Does nothing if the run is not stuck.
    */
   retry(options?: WaitOptions): Promise<RunStatus<ResultOf<M>>>;
   /**

@@ -76,9 +76,10 @@ export interface RetryOptions {
    */
   readonly maxMs?: number | undefined;
   /**
-   * Returns true if the step should be retried after this error.
-   * @defaultValue true for all errors except ACTOR_REFUSED, with which an actor deliberately declines a
-   * request
+   * Returns true if the step should be retried after this error, and false if the failure is final. A
+   * {@link FinalError} is always final. In a strict run, so is ACTOR_REFUSED, with which an actor deliberately
+   * declines a request.
+   * @defaultValue true for all errors except ACTOR_REFUSED
    */
   readonly when?: ((error: unknown) => boolean) | undefined;
   /**
@@ -86,6 +87,13 @@ export interface RetryOptions {
    * `Retry-After` header. `maxMs` doesn't limit this delay. Return `undefined` to use the backoff.
    */
   readonly delayMs?: ((error: unknown, attempt: number) => number | undefined) | undefined;
+  /**
+   * What happens when no retry is left. With `stuck`, the run is stuck at this step until `retry()`, and the
+   * workflow function doesn't see the error. With `throw`, the failure is final: use it for a step that has a
+   * fallback.
+   * @defaultValue `stuck` in a strict run, otherwise `throw`
+   */
+  readonly exhausted?: 'stuck' | 'throw' | undefined;
 }
 
 /**
@@ -144,7 +152,7 @@ export interface ChildOptions<R> {
 
 /**
  * The first parameter of a workflow function. The names of steps, sleeps and children have 1 to 200
- * characters, and may be reused, as in a loop.
+ * characters. A loop may reuse a name, but parallel branches must use different names.
  */
 export interface Run<M extends WorkflowMessages = WorkflowMessages> {
   readonly id: string;
@@ -180,7 +188,7 @@ export interface Run<M extends WorkflowMessages = WorkflowMessages> {
   /**
    * Runs `body` and stores its result, after which the step never runs again. The workflow function receives
    * a copy of the result.
-   * @throws a copy of the last attempt's error, with its `name`, `message`, `code` and plain fields.
+   * @throws a copy of the step's final failure, with its `name`, `message`, `code` and plain fields.
    * @example
    * const charge = await run.step('charge', ({ key }) => payments.charge(cents, key));
    */

@@ -7,7 +7,7 @@
  * - `queued`: a step is waiting for a slot of its limit.
  * - `waiting`: the run is waiting for a message or a child.
  * - `sleeping`: the run is waiting for a sleep, a delayed start or the backoff before a retry.
- * - `stuck`: the workflow function threw an error, and the run waits for `retry()` or `cancel()`.
+ * - `stuck`: a step has used up its attempts or the workflow function threw an error, and the run waits for `retry()` or `cancel()`.
  * - `done`, `cancelled`: the run has ended.
  * - `scheduled`: the id is a schedule, which starts a run at each scheduled time.
  */
@@ -27,6 +27,11 @@ export interface RunError {
   /** The error's message, truncated to 1,000 characters. */
   readonly message: string;
   readonly code?: string | number | undefined;
+  /** True for a {@link FinalError}. Like `fields` and `cause`, it is only set in the status of a cancelled run. */
+  readonly isFinalError?: boolean | undefined;
+  /** The error's other plain fields. */
+  readonly fields?: Readonly<Record<string, unknown>> | undefined;
+  readonly cause?: RunError | undefined;
 }
 
 export interface RunStatus<R = unknown> {
@@ -36,9 +41,9 @@ export interface RunStatus<R = unknown> {
    * for the id.
    */
   readonly sinceMs: number;
-  /** The name of the step that the run is executing, waiting for or stuck at. */
+  /** The name of the step that the run is executing, waiting for or stuck at, or whose failure cancelled it. */
   readonly step?: string | undefined;
-  /** The error that made the run stuck, or the error of the step's last failed attempt. */
+  /** The error that made the run stuck, the final failure that cancelled it, or the error of the last failed attempt. */
   readonly error?: RunError | undefined;
   /** The time at which the run continues automatically, in milliseconds since 1970. */
   readonly dueMs?: number | undefined;
@@ -50,14 +55,14 @@ export interface RunStatus<R = unknown> {
   readonly result?: R | undefined;
   /** The last value that the function has passed to `run.progress`. */
   readonly progress?: unknown;
-  /** The steps of a stuck run that completed after its failure, such as a refund in a `catch`. Check them before `retry()`. Absent if none. */
+  /** The steps of a stuck run that completed after its failure, such as a refund in a `catch`. Check them before `retry()`. Absent if none, and in a strict run. */
   readonly stepsAfterFailure?: readonly string[] | undefined;
   /** The messages that a finished run accepted but never consumed, oldest first. Absent if none. */
   readonly unreadMessages?: readonly UnreadMessage[] | undefined;
   /**
    * The last 20 messages that went to a branch which the workflow function was not awaiting, such as an async
    * function that lost a race or a background listener. The function may never have used them. Payloads over
-   * 1,000 bytes are left out. Absent if there are none.
+   * 1,000 bytes are left out. Absent if there are none, and in a strict run.
    */
   readonly lateMessages?: readonly UnreadMessage[] | undefined;
   /**
@@ -170,6 +175,10 @@ export interface RunHistory {
   readonly input?: string | undefined;
   /** The time at which the round started, in milliseconds since 1970. */
   readonly beganMs: number;
+  /** True if the run is strict. Absent if it is not. */
+  readonly strict?: boolean | undefined;
+  /** The highest `run.version` that a strict run has read in this round. Absent if that is 1. */
+  readonly versionRead?: number | undefined;
   /** The user who started the run. */
   readonly startedBy?: string | undefined;
   /**

@@ -11,10 +11,18 @@ export interface WorkflowOptions {
    * @defaultValue 1
    */
   readonly version?: number | undefined;
+  /**
+   * Makes new runs strict, which is recommended. A step that keeps failing then makes the run stuck at that
+   * step, and `retry()` resumes it there. The function sees only final failures, such as a {@link FinalError},
+   * and one that it doesn't catch cancels the run. Runs that have already started don't change.
+   * @defaultValue false
+   */
+  readonly strict?: boolean | undefined;
 }
 
 export const workflowOptions: OptionTable<WorkflowOptions> = new OptionTable({
   version: { rule: rules.whole(1), default: 1 },
+  strict: { rule: rules.flag, default: false },
 });
 
 /**
@@ -24,6 +32,8 @@ export const workflowOptions: OptionTable<WorkflowOptions> = new OptionTable({
 export interface Workflow<M extends WorkflowMessages = WorkflowMessages, A = never> {
   readonly protocol: Protocol<M>;
   readonly version: number;
+  /** True if new runs are strict. */
+  readonly strict?: boolean | undefined;
   /** The workflow function. */
   readonly body: (run: never, input: never, args?: A) => unknown;
 }
@@ -43,7 +53,7 @@ export interface Workflow<M extends WorkflowMessages = WorkflowMessages, A = nev
  * export const greeting = workflow(Greeting, async (run, name) => {
  *   await run.sleep('a day', 86_400_000);
  *   return run.step('greet', () => `Hello, ${name}`);
- * });
+ * }, { strict: true });
  * ```
  */
 export function workflow<M extends WorkflowMessages, A = void>(
@@ -51,10 +61,10 @@ export function workflow<M extends WorkflowMessages, A = void>(
   body: (run: Run<M>, input: InputOf<M>, args: A) => ResultOf<M> | PromiseLike<ResultOf<M>>,
   options?: WorkflowOptions,
 ): Workflow<M, A> {
-  const { version } = workflowOptions.read(options);
+  const { version, strict } = workflowOptions.read(options);
   requireProtocol(protocol);
   if (typeof body !== 'function') throw optionsError([{ path: 'body', message: 'must be a function' }]);
-  return { protocol, version, body: body as Workflow<M, A>['body'] };
+  return { protocol, version, strict, body: body as Workflow<M, A>['body'] };
 }
 
 /**

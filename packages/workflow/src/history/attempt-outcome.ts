@@ -3,13 +3,14 @@
 import { errorHead } from '@actor/core/plugin';
 import type { HistoryEntry } from '../status.ts';
 import type { WorkflowError } from '../workflow-error.ts';
-import { retryDelayMs } from './retry-delay.ts';
 import { bytesInAskBudget } from './ask-budget.ts';
 import { type HistoryBounds, historyTooLargeError } from './bounds.ts';
 import type { History, Start, Wait } from './history.ts';
+import { isStrict } from './keys.ts';
 import { hasPageableResults, inlineBytesOf } from './paged.ts';
+import { decideAfterFailure } from './retry-delay.ts';
 import type { StuckReason, Outcome, Task } from './scheduler-types.ts';
-import { type Serialized, toRunError, type ValueCodec } from './values.ts';
+import { type Serialized, toRunError, type ValueCodec, writeShortError } from './values.ts';
 import { createDelayTimes } from './waits.ts';
 
 interface FinishedAttempt {
@@ -57,32 +58,36 @@ export function concludeAttempt(
   });
   const fail = (error: unknown, cancels = false): AttemptConclusion => {
     const isFull = isHistoryFull(history, bounds);
-    return end('failed', isFull ? JSON.stringify(toRunError(error, 200)) : values.writeError(error), cancels);
+    return end('failed', isFull ? writeShortError(error, 200) : values.writeError(error), cancels);
   };
-  // An engine failure, such as a result that can't be stored, makes the run stuck. The step may have taken
-  // effect, so the workflow function must not catch the error as if the step had failed.
-  const failInEngine = (error: unknown): AttemptConclusion =>
-    isCancelled
-      ? fail(error)
-      : { wait: { tries: 0, start, fault: toRunError(error) }, fault: { step: name, error } };
+  // The step gets no entry, so the workflow function doesn't see the error, and `retry()` starts the step again.
+  const getStuck = (error: unknown): AttemptConclusion => ({
+    wait: { tries: 0, start, fault: toRunError(error) },
+    fault: { step: name, error },
+  });
   if ('error' in outcome) {
     const { error } = outcome;
-    if (attempt.isCancellation) return fail(error, true);
-    const mayRetry = kind === 'undo' || !isCancelled;
-    const delayMs = mayRetry ? retryDelayMs(work.retry, { error, tries, random: random }) : undefined;
-    if (delayMs === undefined)
-      return kind === 'child' && !isChildStartRefusal(error) ? failInEngine(error) : fail(error);
-    return {
-      wait: { tries, start, error: toRunError(error, 200), ...createDelayTimes(delayMs, nowMs) },
-      delayMs,
-    };
+    if (attempt.isCancellation && kind !== 'undo') return fail(error, true);
+    if (isCancelled && kind !== 'undo') return fail(error);
+    const next = decideAfterFailure(work.retry, { error, tries, random, isStrict: isStrict(history) });
+    if (typeof next === 'number')
+      return {
+        wait: { tries, start, error: toRunError(error, 200), ...createDelayTimes(next, nowMs) },
+        delayMs: next,
+      };
+    // The rules of a non-strict run find a failed undo in the history.
+    if (kind === 'undo') return isStrict(history) ? getStuck(error) : fail(error);
+    return next === 'stuck' || (kind === 'child' && !isChildStartRefusal(error))
+      ? getStuck(error)
+      : fail(error);
   }
   try {
     if (isHistoryFull(history, bounds) && outcome.value !== undefined)
       throw historyFullError(history, bounds);
     return end('done', values.write(outcome.value, `The result of "${name}"`, bounds.resultMaxBytes));
   } catch (error) {
-    return failInEngine(error);
+    // The step has taken effect, so the workflow function must not catch this error as if the step had failed.
+    return isCancelled ? fail(error) : getStuck(error);
   }
 }
 

@@ -62,6 +62,9 @@ interface InboxMessage {
 
 interface Cancellation {
   readonly why: string;
+  /** The final failure that cancelled the run, and the name of the step that it came from. */
+  readonly failure?: Serialized;
+  readonly step?: string | undefined;
   /**
    * The number of history entries at the time of the cancellation. Entries that are recorded later are not
    * passed to the workflow function.
@@ -157,6 +160,8 @@ export interface History extends DetachedChildren, OlderCodeNote {
    */
   pages?: readonly string[] | undefined;
   pagedBytes?: number | undefined;
+  /** The highest `run.version` that a strict run has read in this round, if that is more than 1. */
+  versionRead?: number | undefined;
   /** The last value of `run.progress`. */
   progress?: Serialized;
   /** The state of each unfinished step, by step id. */
@@ -219,11 +224,12 @@ export type Change =
     }
   | { readonly is: 'late'; readonly messages: readonly LateMessage[] }
   | { readonly is: 'answer'; readonly receipt: Receipt }
-  | { readonly is: 'cancel'; readonly why: string; readonly defersUndo?: boolean }
+  | ({ readonly is: 'cancel' } & Omit<Cancellation, 'after'>)
   | { readonly is: 'undo' }
   | DetachedChildrenChange
   | { readonly is: 'retry' }
   | DowngradeChange
+  | { readonly is: 'version-read'; readonly version: number }
   | { readonly is: 'life' }
   | { readonly is: 'track' }
   | { readonly is: 'progress'; readonly value?: Serialized }
@@ -360,6 +366,9 @@ export function apply(history: History, change: Change): void {
     case 'continued':
     case 'downgrade':
       return applyDowngradeChange(history, change);
+    case 'version-read':
+      history.versionRead = change.version;
+      return;
     case 'progress':
       history.progress = change.value;
       return;
@@ -410,7 +419,7 @@ function beginRound(history: History, change: ChangeOf<'round'>): void {
   Object.assign(history, { entries: [], spares: [], waits: {}, lives: null });
   if (history.first === undefined) return;
   history.retried = history.failures = history.paths = history.untracked = undefined;
-  history.pages = history.pagedBytes = history.continuedByVersion = undefined;
+  history.pages = history.pagedBytes = history.continuedByVersion = history.versionRead = undefined;
 }
 
 function addMessage(history: History, { message, isKeyed, isAsk }: ChangeOf<'message'>): void {
@@ -421,8 +430,10 @@ function addMessage(history: History, { message, isKeyed, isAsk }: ChangeOf<'mes
 
 function applyToCancellation(history: History, change: ChangeOf<'cancel' | 'undo'>): void {
   if (change.is === 'undo') history.cancellation &&= { ...history.cancellation, defersUndo: undefined };
-  else
-    history.cancellation = { why: change.why, after: history.entries.length, defersUndo: change.defersUndo };
+  else {
+    const { is: _, ...cancellation } = change;
+    history.cancellation = { ...cancellation, after: history.entries.length };
+  }
 }
 
 function applyStepStartTrackingChange(history: History, change: ChangeOf<'life' | 'track'>): void {

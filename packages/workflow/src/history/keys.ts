@@ -18,6 +18,8 @@ import type { StepIdentity } from './step-id.ts';
 export const markerEntryVersion = 1e9;
 
 const markerKind = 'format' as StepKind;
+/** The release da64e3d6 skips every entry of the kind `format`, so a strict run needs a kind of its own. */
+const strictMarkerKind = 'strict' as StepKind;
 const hashedKeysMarkerName = 'hashed keys, which need a newer @actor/workflow';
 const retryMarkerName = 'a retry, which needs a newer @actor/workflow';
 const pagingMarkerName = 'paged results, which need a newer @actor/workflow';
@@ -57,13 +59,27 @@ export const createRetryMarker = (atMs: number): HistoryEntry => ({
   name: retryMarkerName,
 });
 
+/**
+ * Returns the first entry of each round of a strict run. A release that doesn't know strict runs can't replay
+ * past it, so it neither shows a failure to the function nor rewinds the history.
+ */
+export const createStrictMarker = (atMs: number): HistoryEntry => ({
+  ...createHashedKeysMarker(atMs),
+  kind: strictMarkerKind,
+  name: 'a strict run, which needs a newer @actor/workflow',
+});
+
+export const isStrict = ({ entries }: { readonly entries: readonly HistoryEntry[] }): boolean =>
+  entries[0]?.kind === strictMarkerKind;
+
 export const isPagingMarker = (entry: HistoryEntry): boolean =>
   isMarker(entry) && entry.name === pagingMarkerName;
 
 export const isHashedKeysMarker = (entry: HistoryEntry): boolean =>
   isMarker(entry) && entry.name === hashedKeysMarkerName;
 
-export const isMarker = (entry: HistoryEntry | undefined): boolean => entry?.kind === markerKind;
+export const isMarker = (entry: HistoryEntry | undefined): boolean =>
+  entry?.kind === markerKind || entry?.kind === strictMarkerKind;
 
 /**
  * Returns true if the step has an idempotency key and its name is too long or unsafe for an HTTP header or

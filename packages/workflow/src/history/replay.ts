@@ -9,7 +9,7 @@ import { WorkflowError } from '../workflow-error.ts';
 import { askBudgetUsage, measureAsks } from './ask-budget.ts';
 import { type HistoryBounds, bytesMovableToPage, estimateEntryBytes } from './bounds.ts';
 import type { History } from './history.ts';
-import { isMarker } from './keys.ts';
+import { isMarker, isStrict } from './keys.ts';
 import type { MessagePromise } from './message-promise.ts';
 import { describeStep, hasSideEffects, stepIdOf, type StepIdentity, parseStepId } from './step-id.ts';
 import type { Serialized } from './values.ts';
@@ -118,6 +118,7 @@ export class Replay {
     this.#history = history;
     this.#version = version;
     this.#onChange = changed;
+    if (isStrict(history)) this.deliveredEntryCount = 1;
     for (const [id, { start, tries }] of Object.entries(history.waits)) {
       const isOnPath =
         start === undefined

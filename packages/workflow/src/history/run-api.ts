@@ -22,7 +22,7 @@ import type { RunHooks, SettleCallback } from './run-hooks.ts';
 import { RunPromise } from './run-promise.ts';
 import type { StepIdentity } from './step-id.ts';
 import { childOptions, stepOptions, timeMaxMs, untilOptions } from './step-options.ts';
-import { truncate, type Serialized, type ValueCodec } from './values.ts';
+import { restoreError, truncate, type Serialized, type ValueCodec } from './values.ts';
 
 export interface Child {
   readonly workflow: string;
@@ -80,7 +80,7 @@ export interface RunApiOptions {
 }
 
 /** The outcome of a child, as its parent stores it. */
-export type ChildOutcome = Pick<RunStatus, 'result' | 'cancelled'>;
+export type ChildOutcome = Pick<RunStatus, 'result' | 'cancelled' | 'error'>;
 
 /** The step options for starting or cancelling a child, which is retried for about 15 minutes. */
 const childStepOptions = {
@@ -97,6 +97,8 @@ const progressMaxBytes = 10_000;
 
 export class RunApi {
   readonly id: string;
+  /** The highest value that `run.version` has returned. */
+  highestVersionRead = 1;
   /** For each error that a step threw, the index of its history entry. */
   readonly #entryIndexByError = new Map<unknown, number>();
   /**
@@ -143,7 +145,9 @@ export class RunApi {
   }
 
   get version(): number {
-    return this.#hooks?.readVersion() ?? this.#options.replay.version;
+    const version = this.#hooks?.readVersion() ?? this.#options.replay.version;
+    this.highestVersionRead = Math.max(this.highestVersionRead, version);
+    return version;
   }
 
   get startedBy(): string | undefined {
@@ -271,7 +275,10 @@ export class RunApi {
     const result = ({ value }: HistoryEntry): unknown => {
       const end = values.read(value) as ChildOutcome;
       if (end.cancelled === undefined) return end.result;
-      throw this.cancel(`The child "${name}" was cancelled: ${end.cancelled}`);
+      throw this.#createCancellation(
+        `The child "${name}" was cancelled: ${end.cancelled}`,
+        restoreError(end.error),
+      );
     };
     const ended: Promise<unknown> = answer.then(
       () => this.#requestStep({ kind: 'result', name, accepts }, result, () => ended).answer,
@@ -303,7 +310,11 @@ export class RunApi {
   }
 
   cancel(why: string): Error {
-    const error = new WorkflowError('WORKFLOW_CANCELLED', why);
+    return this.#createCancellation(why, undefined);
+  }
+
+  #createCancellation(why: string, cause: Error | undefined): Error {
+    const error = new WorkflowError('WORKFLOW_CANCELLED', why, cause && { cause });
     this.#cancellationErrors.add(error);
     return error;
   }

@@ -2,7 +2,7 @@
 
 import type { HistoryEntry, RunHistory } from '../status.ts';
 import { getStartedBy, type History } from './history.ts';
-import { isMarker } from './keys.ts';
+import { isMarker, isStrict } from './keys.ts';
 import type { ReplayInput } from './replay.ts';
 import { type LoggedEntry, allEntriesInOrder } from './retry.ts';
 import { hasSideEffects, stepIdOf, parseStepId } from './step-id.ts';
@@ -27,6 +27,8 @@ export function toRunHistory(id: string, history: History): RunHistory {
     round: number,
     input,
     beganMs,
+    strict: isStrict(history) || undefined,
+    versionRead: history.versionRead,
     startedBy: getStartedBy(history),
     entries: log.map(toPublicEntry),
     replayOrder: order.length === log.length && order.every((index, at) => index === at) ? undefined : order,

@@ -18,15 +18,17 @@ export interface RunRules {
    * Called in each transition after the replays have caught up. Returns true if it has added an entry to the
    * history.
    */
-  recordNotes(): boolean;
+  recordNotes?(): boolean;
   /** Returns the reason why the run can't continue with the function's requests or its end, if any. */
-  findConflict(): StuckReason | undefined;
+  findConflict?(): StuckReason | undefined;
   /** Called before the run executes the function's requests. */
-  beforeNewWork(): void;
-  /** Describes the stuck run that results if the function throws this error. */
+  beforeNewWork?(): void;
+  /** Returns true if the error is a final failure, which cancels the run if the function throws it. */
+  isFinalFailure?(error: unknown): boolean;
+  /** Describes the stuck run that results if the function throws an error that doesn't cancel the run. */
   describeThrow(error: unknown): StuckReason;
   /** Returns the version to which to lower a history that the code doesn't match, if any: see downgrade.ts. */
-  chooseDowngradeVersion(): number | undefined;
+  chooseDowngradeVersion?(): number | undefined;
   /** Returns the function's request for a recorded step, which supplies the step's `undo`. */
   findRecordedStep(id: string): Step | undefined;
 }

@@ -2,10 +2,10 @@
 // which steps start, and which state the run is in when it has to wait. It has no clock and runs no step. Its
 // decisions are changes to the history, which take effect only after they are stored.
 
-import { errorHead } from '@actor/core/plugin';
 import type { ChildAddress, HistoryEntry } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';
 import { concludeAttempt, historyFullError, isHistoryFull } from './attempt-outcome.ts';
+import { buildCancellation, summarizeCancelledRun } from './cancellation.ts';
 import { isDetachedChild } from './detached-children.ts';
 import {
   findChildAddress,
@@ -17,6 +17,7 @@ import {
 } from './history.ts';
 import {
   isHashedKeysMarker,
+  isStrict,
   createHashedKeysMarker,
   buildIdempotencyKey,
   needsHashedStepName,
@@ -105,9 +106,7 @@ export class Scheduler {
       },
     };
     this.#rules = createRules(options, apiOptions);
-    for (const [step, { fault }] of Object.entries(history.waits))
-      if (fault !== undefined && !this.#isCancelled)
-        this.fault ??= { step: parseStepId(step).name, error: fault };
+    this.fault = this.#findStoredFault();
   }
 
   /**
@@ -145,20 +144,23 @@ export class Scheduler {
     if (this.#isCancelled && !this.#hasSeenCancellation) {
       // A cancellation overrides an earlier fault, so that a run that was about to become stuck still undoes
       // its steps.
-      this.fault = undefined;
+      this.fault = this.#findStoredFault();
       this.#hasSeenCancellation = true;
     }
     const obstacle = this.#rules.beginTransition();
-    this.fault ??= obstacle;
+    if (obstacle !== undefined) {
+      this.fault = obstacle;
+      return false;
+    }
     const lagging = this.#laggingReplay;
     if (lagging !== undefined) {
       if (this.fault === undefined && lagging.deliverNext()) return true;
       if (lagging.end !== undefined) this.giveUpReplay();
       return false;
     }
-    if (this.#rules.recordNotes()) return true;
-    this.fault ??= this.#rules.findConflict();
-    if (this.#isActive) this.#rules.beforeNewWork();
+    if (this.#rules.recordNotes?.() === true) return true;
+    this.fault ??= this.#rules.findConflict?.();
+    if (this.#isActive) this.#rules.beforeNewWork?.();
     if (this.#handleFunctionEnd()) return true;
     if (this.needsNewHistoryPage) return false;
     if (this.deliverNextOutcome()) return true;
@@ -197,7 +199,7 @@ export class Scheduler {
   giveUpReplay(): void {
     const lagging = this.#laggingReplay ?? this.#replay;
     if (!lagging.isCatchingUp) return void (this.#hasReplayWaitTimedOut = true);
-    this.downgradeVersion = this.#rules.chooseDowngradeVersion();
+    this.downgradeVersion = this.#rules.chooseDowngradeVersion?.();
     const { recordedVersion } = lagging;
     this.fault ??= {
       ...lagging.describeMismatch(),
@@ -318,7 +320,7 @@ export class Scheduler {
     if (this.#laggingReplay !== undefined || this.needsNewHistoryPage) return { state: 'running' };
     const wanted = this.#neededTasks();
     if (this.#isCancelled && !isBusy && wanted.length === 0) {
-      if (this.#nextUndo() === undefined) return { state: 'cancelled' };
+      if (this.#nextUndo() === undefined) return summarizeCancelledRun(this.#options);
       if (this.#nextUndoCheckMs <= nowMs) this.#nextUndoCheckMs = nowMs + undoPermissionPollIntervalMs;
       return { state: 'waiting', step: 'the undo of its parent', dueMs: this.#nextUndoCheckMs };
     }
@@ -385,6 +387,16 @@ export class Scheduler {
     return [...this.#replay.pendingSteps.values()].some(({ kind }) => kind === 'child');
   }
 
+  /** Returns the fault of a step that waits for `retry()`. In a cancelled run, only that of an undo counts. */
+  #findStoredFault(): StuckReason | undefined {
+    for (const [id, { fault }] of Object.entries(this.#options.history.waits)) {
+      if (fault === undefined) continue;
+      const { kind, name } = parseStepId(id);
+      if (!this.#isCancelled || kind === 'undo') return { step: name, error: fault };
+    }
+    return undefined;
+  }
+
   #appendEntry(entry: HistoryEntry | undefined): boolean {
     if (entry === undefined) return false;
     const { change } = this.#options;
@@ -423,7 +435,15 @@ export class Scheduler {
     const { history, services, bounds, change } = this.#options;
     const { end, pendingSteps } = this.#replay;
     if (this.#isCancelled) this.#detectUnreachableUndo();
-    if (this.#isCancelled || this.fault !== undefined || this.#result !== undefined) return false;
+    if (this.#isCancelled || this.#result !== undefined) return false;
+    const cancellation =
+      end?.is === 'threw' ? buildCancellation(end.error, this.#rules, this.#options) : undefined;
+    // A final failure cancels the run even if a parallel step is stuck, because nothing needs that step any more.
+    if (cancellation !== undefined && (this.fault === undefined || isStrict(history))) {
+      change(cancellation);
+      return true;
+    }
+    if (this.fault !== undefined) return false;
     try {
       if (end?.is === 'threw') throw end.error;
       if (end?.is === 'returned' && !this.#isStartingChild)
@@ -431,10 +451,7 @@ export class Scheduler {
       else if (end === undefined && pendingSteps.size > 0 && isHistoryFull(history, bounds))
         throw historyFullError(history, bounds);
     } catch (error) {
-      if (this.#rules.runApi.isCancellation(error))
-        change({ is: 'cancel', why: errorHead(error).message.slice(0, 1_000) });
-      else this.fault = this.#rules.describeThrow(error);
-      return this.#isCancelled;
+      this.fault = this.#rules.describeThrow(error);
     }
     return false;
   }

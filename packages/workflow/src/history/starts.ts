@@ -29,6 +29,7 @@ export interface Tombstone extends StartCall {
   /** The time at which the run's `keepMs` expired, if that was before the deletion. */
   readonly expiredMs?: number | undefined;
   readonly state: 'done' | 'cancelled';
+  /** The result of a run that is done, or the final failure that cancelled the run. */
   readonly result?: Serialized;
   readonly cancelled?: string | undefined;
   /** True if the result was removed, in which case a waiting caller gets an error. */

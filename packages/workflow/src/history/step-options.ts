@@ -6,7 +6,7 @@ import type { ChildOptions, Limit, RetryOptions, StepOptions } from '../run.ts';
 
 export const priorityMax = 1_000;
 
-export const retryOptions: OptionTable<RetryOptions, 'when' | 'delayMs'> = new OptionTable({
+export const retryOptions: OptionTable<RetryOptions, 'when' | 'delayMs' | 'exhausted'> = new OptionTable({
   max: {
     rule: rules.that(
       (value) => value === Infinity || (Number.isInteger(value) && (value as number) >= 0),
@@ -18,6 +18,7 @@ export const retryOptions: OptionTable<RetryOptions, 'when' | 'delayMs'> = new O
   maxMs: { rule: rules.duration(1), default: 60_000 },
   when: { rule: rules.callable },
   delayMs: { rule: rules.callable },
+  exhausted: { rule: rules.oneOf('stuck', 'throw') },
 });
 
 export const limitOptions: OptionTable<Limit, 'atOnce' | 'perSecond'> = new OptionTable(

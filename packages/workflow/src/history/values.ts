@@ -14,6 +14,7 @@ import {
   TaggedJson,
   toTaggedJson,
 } from '@actor/core/plugin';
+import { FinalError } from '../final-error.ts';
 import type { RunError } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';
 
@@ -69,15 +70,29 @@ export class ValueCodec {
   /** Serializes any thrown value. Never throws. */
   writeError(error: unknown): Serialized {
     try {
-      return this.write(truncateMessages(errorData(error)), 'The error');
+      return this.write({ ...truncateMessages(errorData(error)), ...finalErrorFlag(error) }, 'The error');
     } catch {
-      return JSON.stringify(toRunError(error));
+      return writeShortError(error);
     }
   }
 
   readError(serialized: Serialized): Error {
-    return errorFrom(this.read(serialized)) ?? new Error('The step failed.');
+    return restoreError(this.read(serialized)) ?? new Error('The step failed.');
   }
+}
+
+const finalErrorFlag = (error: unknown): Pick<RunError, 'isFinalError'> | undefined =>
+  error instanceof FinalError ? { isFinalError: true } : undefined;
+
+/** Serializes an error without its fields and causes. */
+export const writeShortError = (error: unknown, maxChars?: number): string =>
+  JSON.stringify({ ...toRunError(error, maxChars), ...finalErrorFlag(error) });
+
+/** Rebuilds an error from the data that `writeError` has stored. Returns undefined for other data. */
+export function restoreError(data: unknown): Error | undefined {
+  const error = errorFrom(data);
+  if (error === undefined || (data as RunError).isFinalError !== true) return error;
+  return Object.setPrototypeOf(error, FinalError.prototype) as FinalError;
 }
 
 /**

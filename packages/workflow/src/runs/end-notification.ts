@@ -29,10 +29,10 @@ export async function sendEndNotification(run: EndedRun, signal: AbortSignal): P
 
 async function reportToParent(run: EndedRun, signal: AbortSignal): Promise<unknown> {
   const { node, workflow } = run.host;
-  const { state, result, cancelled } = run.status();
+  const { state, result, cancelled, error } = run.status();
   const { parent, detachedChildren } = run.journal.stored;
   if (parent === undefined) return undefined;
-  const payload: ChildOutcome = state === 'done' ? { result } : { cancelled };
+  const payload: ChildOutcome = state === 'done' ? { result } : { cancelled, error };
   const { ask } = node.getRunRef(parent.workflow, parent.id);
   const request = {
     name: childOutcomeMessageName,

@@ -4,6 +4,7 @@
 
 import { isActorError, type Logger, type Timer } from '@actor/core';
 import { pause } from '@actor/core/plugin';
+import { FinalError } from '../final-error.ts';
 import type { Scheduler } from '../history/scheduler.ts';
 import type { Task } from '../history/scheduler-types.ts';
 import type { History, Start, Wait } from '../history/history.ts';
@@ -364,8 +365,10 @@ export class StepExecution {
     );
     if (!('error' in outcome)) return;
     const { error } = outcome;
-    // A refusal is a normal reply. If the workflow doesn't catch it, the stuck run is reported.
-    if (isActorError(error, 'ACTOR_REFUSED') && retryMs === undefined)
+    // A refusal or a `FinalError` is a normal answer, and needs no attention.
+    if (error instanceof FinalError)
+      this.#owner.log.info({ err: error, step: name }, 'a step failed with a final error');
+    else if (isActorError(error, 'ACTOR_REFUSED') && retryMs === undefined)
       this.#owner.log.info({ step: name, refusal: error.refusal?.name }, 'a step was refused');
     else this.#owner.log.warn({ err: error, step: name, attempt, retryMs }, 'a step failed');
   }

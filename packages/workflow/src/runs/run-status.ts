@@ -4,7 +4,7 @@ import { childOutcomeMessageName, hasEnded, type History } from '../history/hist
 import type { LateMessage } from '../history/late-messages.ts';
 import { stepsAfterFailure } from '../history/retry.ts';
 import type { ValueCodec } from '../history/values.ts';
-import type { RunStatus, UnreadMessage } from '../status.ts';
+import type { RunError, RunStatus, UnreadMessage } from '../status.ts';
 
 /** Returns the messages that a finished run has accepted and never consumed. */
 export const listUnreadMessages = ({ summary, inbox }: Readonly<History>): History['inbox'] =>
@@ -23,7 +23,9 @@ export function buildRunStatus(
   running: string | undefined,
 ): RunStatus {
   const { summary, sinceMs, cancellation } = history;
-  const { state, error, dueMs, limit } = summary;
+  const { state, dueMs, limit } = summary;
+  const failure = state === 'cancelled' ? values.read(cancellation?.failure) : undefined;
+  const error = (failure as RunError | undefined) ?? summary.error;
   const step = (state === 'running' ? running : undefined) ?? summary.step;
   const result = values.read(summary.result);
   const status: { -readonly [K in keyof RunStatus]: RunStatus[K] } = { state, sinceMs };

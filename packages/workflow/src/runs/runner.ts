@@ -13,7 +13,7 @@ import {
   type Summary,
   initialRoundSummary,
 } from '../history/history.ts';
-import { markerEntryVersion } from '../history/keys.ts';
+import { createStrictMarker, isStrict, markerEntryVersion } from '../history/keys.ts';
 import { findNewLateMessages } from '../history/late-messages.ts';
 import { type Serialized, toRunError } from '../history/values.ts';
 import {
@@ -54,6 +54,7 @@ interface InheritedRoundFields {
   readonly token?: string | undefined;
   readonly trace?: Headers | undefined;
   readonly startedBy?: string | undefined;
+  readonly strict?: boolean | undefined;
 }
 
 interface FlushWaiter {
@@ -207,6 +208,7 @@ export class Runner implements StepOwner {
       token = this.host.node.createUniqueToken(),
       trace = this.trace,
       startedBy,
+      strict = false,
     }: InheritedRoundFields = {},
   ): void {
     const number = (this.journal.history.round?.number ?? 0) + 1;
@@ -215,6 +217,7 @@ export class Runner implements StepOwner {
       round: { number, token, input, beganMs, ...(trace && { trace }), ...(startedBy && { startedBy }) },
       ...(parent && { parent }),
     });
+    if (strict) this.journal.applyChange({ is: 'entry', entry: createStrictMarker(beganMs) });
     this.setSummary(initialRoundSummary(beganMs, this.nowMs));
   }
 
@@ -482,7 +485,11 @@ export class Runner implements StepOwner {
     if (nextRoundRequest !== undefined) {
       detachUnfinishedChildren(this, scheduler);
       this.#stopScheduler('The round has ended.');
-      this.startRound(nextRoundRequest.input, nowMs, { trace: this.journal.history.round?.trace });
+      const { history } = this.journal;
+      this.startRound(nextRoundRequest.input, nowMs, {
+        trace: history.round?.trace,
+        strict: isStrict(history),
+      });
       // Yield to the event loop before the next round. A workflow may call `run.again` forever, and with an
       // in-memory store that loop would otherwise block the process.
       this.#isTurnScheduled = true;

@@ -1,13 +1,16 @@
 // Creates a scheduler with the services of its node, in the same way for a run with its own entity and for a
 // run in a batch.
 
+import { isStrict } from '../history/keys.ts';
 import { Scheduler } from '../history/scheduler.ts';
 import type { RunRulesFactory } from '../history/run-rules.ts';
 import type { SchedulerOptions } from '../history/scheduler-types.ts';
+import { StrictRules } from '../history/strict-rules.ts';
 import { LegacyRules } from '../legacy/legacy-rules.ts';
 import type { StepOwner } from './execution.ts';
 
-const createRules: RunRulesFactory = (options, apiOptions) => new LegacyRules(options, apiOptions);
+const createRules: RunRulesFactory = (options, apiOptions) =>
+  new (isStrict(options.history) ? StrictRules : LegacyRules)(options, apiOptions);
 
 /**
  * Creates the scheduler, which immediately calls the workflow function. `owner.log` is only read when there

@@ -145,7 +145,11 @@ function startNewRun(runner: Runner, request: StartRequest, input: Serialized): 
     ...(given !== input && { digest: hashInputs([given]) }),
     ...(holder !== undefined && { holder }),
   };
-  runner.startRound(input, resolveStartTimeMs(runner, request), { parent, startedBy: subject });
+  runner.startRound(input, resolveStartTimeMs(runner, request), {
+    parent,
+    startedBy: subject,
+    strict: host.workflow.strict,
+  });
   journal.applyChange({ is: 'starts', starts: withCurrentStartCall(history.starts, current, nowMs) });
   return buildStartReply(runner, request, true);
 }

@@ -12,7 +12,7 @@ import {
   type Tombstone,
   withTombstone,
 } from '../history/starts.ts';
-import type { RunStatus } from '../status.ts';
+import type { RunError, RunStatus } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';
 import { expireEarlyMessages } from './early-messages.ts';
 import type { Runner } from './runner.ts';
@@ -44,7 +44,9 @@ export function statusOfTombstone(
   { host }: Runner,
   { state, atMs, result, cancelled }: Tombstone,
 ): RunStatus {
-  return { state, sinceMs: atMs, result: host.node.values.read(result), cancelled };
+  const value = host.node.values.read(result);
+  if (state === 'done' || value === undefined) return { state, sinceMs: atMs, result: value, cancelled };
+  return { state, sinceMs: atMs, error: value as RunError, cancelled };
 }
 
 /**
@@ -86,7 +88,11 @@ export function replaceCurrentRunWithTombstone(
     expiredMs,
     ...(summary.state === 'done'
       ? { state: 'done', result: summary.result }
-      : { state: 'cancelled', cancelled: cancellation?.why ?? 'it was replaced by a later start' }),
+      : {
+          state: 'cancelled',
+          result: cancellation?.failure,
+          cancelled: cancellation?.why ?? 'it was replaced by a later start',
+        }),
   });
 }
 
