@@ -199,6 +199,19 @@ test('inspect() lists asks that have waited for a second, with caller and receiv
   expect(system.inspect().asks).toEqual([]);
 });
 
+test('inspect() leaves out an ask that declares itself a long poll, which still times out', async () => {
+  const world = new TestSystem();
+  const Gate = protocol('gate', { poll: ask(), pass: ask() });
+  const gate = world.system.spawn(
+    actor(Gate, { on: { poll: (ctx) => ctx.stash(), pass: (ctx) => ctx.stash() } }),
+  );
+  const asked = Promise.allSettled([gate.ask.poll(undefined, { longPoll: true }), gate.ask.pass()]);
+  await world.advance(2_000);
+  expect(world.system.inspect().asks).toMatchObject([{ message: 'pass' }]);
+  const timedOut = { reason: { code: 'ACTOR_ASK_TIMEOUT' } };
+  expect(await world.value(asked)).toMatchObject([timedOut, timedOut]);
+});
+
 test('inspect() counts dead letters by reason', async () => {
   const { world, worker } = busyWorld();
   const { system } = world;

@@ -86,6 +86,7 @@ export function longPoll<T>(
       const reply = await ask(poll, {
         timeoutMs: Math.min(askTimeoutMaxMs, remainingMs() + lastPollGraceMs),
         signal,
+        longPoll: true,
       });
       if (!isPendingReply(reply, poll.id)) return reply;
     } while (remainingMs() > 0);

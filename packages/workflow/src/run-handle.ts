@@ -379,8 +379,12 @@ export class RemoteRunHandle {
       sentMs ??= runtime.monotonicMs();
       if (options.replace !== true && subject === undefined)
         return ask['workflow-start'](request, askOptions);
-      const name = options.replace === true ? 'workflow-replace' : 'workflow-start-as';
-      return makeUnknownMessageRetryable(ask[name](request, askOptions));
+      // A replacement waits for as long as a step of the old run is running.
+      return makeUnknownMessageRetryable(
+        options.replace === true
+          ? ask['workflow-replace'](request, { ...askOptions, longPoll: true })
+          : ask['workflow-start-as'](request, askOptions),
+      );
     });
   }
 

@@ -80,6 +80,24 @@ test('a repeated ask gets its reply after the run was deleted', async () => {
   expect(await world.settle(one.ask.price('', { key: 'k' }))).toBe(7);
 });
 
+test('inspect() shows no slow ask and no backlog while callers wait for a result, a reply or a replacement', async () => {
+  const world = new World();
+  const job = workflow(Job, async (run) => {
+    await run.step('slow', () => world.sleep(20_000));
+    (await run.until('price')).reply(7);
+  });
+  const runs = await world.node('a', job);
+  for (const id of '12') await world.settle(runs.get(id).start(''));
+  const calls = Promise.allSettled([
+    runs.get('1').result(),
+    runs.get('1').ask.price(''),
+    runs.get('2').start('', { replace: true }),
+  ]);
+  await world.pass(15_000);
+  expect(world.cluster('a').inspect()).toMatchObject({ asks: [], mailboxes: [], longRuns: [] });
+  await world.settle(calls);
+});
+
 test('callers that wait for a sleeping run cause no failed asks and no dead letters', async () => {
   const world = new World();
   const job = workflow(Job, async (run) => {

@@ -15,7 +15,7 @@ const signal = { rule: rules.signal };
 
 /** The option table of an ask. */
 export const askOptions: OptionTable<AskOptions, keyof AskOptions> = new OptionTable(
-  { timeoutMs: { rule: rules.positive }, signal },
+  { timeoutMs: { rule: rules.positive }, signal, longPoll: { rule: rules.flag } },
   lenientTableSettings,
 );
 

@@ -23,6 +23,12 @@ export interface AskOptions {
   readonly timeoutMs?: number | undefined;
   /** Cancels the ask. The ask rejects with the signal's reason, and the handler's `ctx.signal` aborts. */
   readonly signal?: AbortSignal | undefined;
+  /**
+   * Declares that the receiver delays its reply on purpose, until some event occurs. `inspect()` doesn't list such
+   * an ask, so the console doesn't report its receiver as unresponsive. The timeout still applies.
+   * @defaultValue false
+   */
+  readonly longPoll?: boolean | undefined;
 }
 
 /** The options of a reliable tell. */

@@ -23,6 +23,7 @@ export class PendingAsk implements ReplySink, Pending, OpenRequest {
   withdrawn: Withdrawal | undefined = undefined;
   closed = false;
   copiesBytes = false;
+  isLongPoll = false;
   onAbort: ((reason: unknown) => void) | undefined = undefined;
   onClosed: (() => void) | undefined = undefined;
   onAnswer: ((answer: Answer) => void) | undefined = undefined;

@@ -71,6 +71,7 @@ export class MethodTable {
         return new Promise((resolve, reject) => {
           const cause = caller?.cause();
           const call = new PendingAsk(kernel, recipient, method, timeoutMs, cause, resolve, reject);
+          if (options?.longPoll === true) call.isLongPoll = true;
           if (cause?.startupAsks !== undefined) cause.startupAsks.add(call);
           if (signal !== undefined) call.cancelOn(signal);
           if (caller?.pendingWork !== undefined) call.trackIn(caller.pendingWork);

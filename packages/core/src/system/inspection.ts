@@ -13,7 +13,7 @@ export interface SystemInspection {
   readonly protocols: readonly ProtocolInspection[];
   /** Up to 20 actors with queued messages, starting with the fullest mailbox. */
   readonly mailboxes: readonly MailboxInspection[];
-  /** Up to 100 asks from this system that have been waiting for at least a second, oldest first. */
+  /** Up to 100 asks from this system that have been waiting for at least a second, oldest first. Long polls are left out. */
   readonly asks: readonly WaitingAsk[];
   /** The number of dead letters since the start, by reason. */
   readonly deadLetters: readonly { readonly reason: DeadLetterReason; readonly count: number }[];
@@ -101,7 +101,8 @@ function findLongWaitingAsks({ deadlines, runtime }: Kernel): readonly WaitingAs
   const waitingMs = ({ deadlineMs, timeoutMs }: PendingAsk): number => nowMs - (deadlineMs - timeoutMs);
   return deadlines
     .next(asksScannedMax)
-    .filter((entry): entry is PendingAsk => entry instanceof PendingAsk && waitingMs(entry) >= longAskMs)
+    .filter((entry): entry is PendingAsk => entry instanceof PendingAsk && !entry.isLongPoll)
+    .filter((call) => waitingMs(call) >= longAskMs)
     .toSorted((a, b) => waitingMs(b) - waitingMs(a))
     .slice(0, reportedAsksMax)
     .map((call) => ({
