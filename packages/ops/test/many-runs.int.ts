@@ -8,10 +8,13 @@ interface Run {
   state: string;
   sinceMs: number;
   error: string;
+  step?: string;
   stepsAfterFailure?: readonly string[];
   cancelled?: string | undefined;
   /** If set, a retry fails with this error message. */
   retryError?: string;
+  /** If set, a retry makes the run stuck again, at this time. */
+  stuckAgainMs?: number;
 }
 
 const Invoice = protocol('invoice', {
@@ -23,7 +26,7 @@ const Invoice = protocol('invoice', {
 
 /**
  * Starts a node with the stuck runs `0` to `count - 1`, of which the last is the newest. Every third run has
- * the error "Bank is down".
+ * the error "Bank is down". The even runs are at the step "pay", and the odd ones at "pay later".
  */
 export async function startNodeWithStuckRuns(count: number, inspect?: () => unknown) {
   const node = await startShopNode({ authenticate });
@@ -39,7 +42,8 @@ export async function startNodeWithStuckRuns(count: number, inspect?: () => unkn
       async 'workflow-retry'(ctx) {
         if (ctx.state.retryError !== undefined) throw new Error(ctx.state.retryError);
         retried.push(ctx.entityId ?? '');
-        ctx.state.state = 'running';
+        if (ctx.state.stuckAgainMs === undefined) ctx.state.state = 'running';
+        else ctx.state.sinceMs = ctx.state.stuckAgainMs;
         await ctx.save();
         return ctx.state;
       },
@@ -55,7 +59,7 @@ export async function startNodeWithStuckRuns(count: number, inspect?: () => unkn
     stateLoss: 'accepted',
     inspect,
     index: {
-      fields: ({ state, sinceMs, error }) => ({ state, since: new Date(sinceMs), error }),
+      fields: ({ state, sinceMs, error, step }) => ({ state, since: new Date(sinceMs), error, step }),
       lists: [['state', 'since']],
     },
   });
@@ -63,7 +67,11 @@ export async function startNodeWithStuckRuns(count: number, inspect?: () => unkn
     Array.from({ length: count }, (_, index) =>
       invoices
         .get(`${index}`)
-        .ask.set({ sinceMs: index, error: index % 3 === 0 ? 'Bank is down' : 'no paper' }),
+        .ask.set({
+          sinceMs: index,
+          step: index % 2 === 0 ? 'pay' : 'pay later',
+          error: index % 3 === 0 ? 'Bank is down' : 'no paper',
+        }),
     ),
   );
   return { ...node, invoices, retried };

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { readArguments } from '../src/cli/arguments.ts';
-import { applyBulkAction, type SendRunMessage, idsWithResult } from '../src/page/run-actions.ts';
+import { idsWithResult } from '../src/page/bulk.ts';
+import { applyBulkAction, type SendRunMessage } from '../src/page/run-actions.ts';
 
 const runs = { kind: 'order', ids: Array.from({ length: 100 }, (_, at) => `${at}`) };
 const retry = { name: 'retry', allowsStepsAfterFailure: false } as const;
@@ -55,13 +56,24 @@ test('a bulk cancel skips a run that is no longer in the listed state', async ()
 test.each([
   ['workflows cancel order 7 --all', '--all takes no ID'],
   ['workflows cancel order --all --error=', '--error needs the text'],
-  ['workflows list order --state=cancelled --error=money', 'has no error'],
+  ['workflows list order --state=done --error=money', 'has no error'],
   ['workflows cancel order --all --limit=5', '--limit is not an option'],
   ['workflows cancel order --all --state=done', 'has already finished'],
   ['workflows retry order 7 --error=bank', '--error is not an option'],
   ['workflows retry order', 'Usage: "workflows retry WORKFLOW ID"'],
   ['workflows list order --state=failed', '--state must be one of stuck,'],
   ['workflows list order --limit=0', '--limit must be an integer'],
+  ['workflows retry order 7 --dry-run', '--dry-run is not an option'],
+  ['workflows retry order --all --step=', '--step needs the text'],
+  ['workflows retry order --all --since=', '"since" must be a time'],
+  ['workflows list order --since=1h --before=2h', '"since" must be earlier'],
+  ['workflows list order --message=credit', '--message is not an option'],
+  ['outbox retry account 1.a --all', '--all takes no ID'],
+  ['outbox retry account 1.a --dry-run', '--dry-run is not an option'],
+  ['outbox retry account --all --step=pay', '--step is not an option'],
+  ['outbox retry account --all --type=mail', '--type is not an option'],
+  ['outbox delete account --all', 'Usage: "outbox'],
+  ['status --dry-run', '--dry-run is not an option of "status"'],
   ['workflows --error=bank', '--error is not an option of "workflows"'],
 ])('the command "%s" throws a usage error', (line, why) => {
   expect(() => readArguments(line.split(' '), {})).toThrow(why);

@@ -58,14 +58,46 @@ test('workflows list pages through the runs, with or without an error filter', a
   });
 });
 
-test("the --error filter is rejected if the workflow's `inspect` option redacts its errors", async () => {
+test("the --error and --step filters are rejected if the workflow's `inspect` option redacts its errors", async () => {
   const { url, retried } = await startNodeWithStuckRuns(3, () => ({}));
-  for (const line of ['list invoice --error=bank', 'retry invoice --all --yes --error=bank'])
+  for (const line of [
+    'list invoice --error=bank',
+    'list invoice --step=pay',
+    'retry invoice --all --yes --error=bank',
+  ])
     expect(await command(url, line)).toMatchObject({
       code: 2,
       stderr: expect.stringContaining('hides its errors'),
     });
   expect(retried).toEqual([]);
+});
+
+test('the step, error and time filters combine, and --dry-run lists their matches without retrying any', async () => {
+  const { url, retried } = await startNodeWithStuckRuns(30);
+  const [since, before] = [6, 24].map((ms) => new Date(ms).toISOString());
+  const filter = `--step=pay --error=bank --since=${since} --before=${before}`;
+  expect(await pages(url, `${filter} --limit=2`)).toEqual([[18, 12], [6]]);
+  expect(await pages(url, `--since=${before} --limit=4`)).toEqual([
+    [29, 28, 27, 26],
+    [25, 24],
+  ]);
+  expect(await pages(url, '--since=2h')).toEqual([[]]);
+  expect(await command(url, `retry invoice --all --dry-run --yes ${filter}`, { as: 'bob' })).toMatchObject({
+    code: 0,
+    out: expect.stringMatching(
+      /^Dry run: would retry 3 stuck runs of invoice at the step "pay" .* 18 .* 12 .* 6 /s,
+    ),
+  });
+  expect(retried).toEqual([]);
+  expect((await command(url, `retry invoice --all --yes ${filter}`)).out).toBe('3 retried.\n');
+  expect(retried.toSorted()).toEqual(['12', '18', '6']);
+});
+
+test('retry --all retries a run only once, even if it is stuck again at once', async () => {
+  const { url, invoices, retried } = await startNodeWithStuckRuns(6);
+  for (const id of '45') await invoices.get(id).ask.set({ stuckAgainMs: -1 });
+  expect((await command(url, 'retry invoice --all --yes')).out).toBe('6 retried.\n');
+  expect(retried.toSorted().join('')).toBe('012345');
 });
 
 test('retry --all --yes retries stuck runs, except those that executed further steps after failing', async () => {

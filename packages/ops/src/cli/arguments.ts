@@ -2,17 +2,13 @@
 
 import { messageOf } from '@actor/core/plugin';
 import { parseArgs } from 'node:util';
+import { listOptions, rejectUnsupportedOptions } from './list-arguments.ts';
 import { type DeadLetterCommand, readDeadLetterCommand } from './outbox-arguments.ts';
 import { parseSettingChanges } from './setting-arguments.ts';
 import { readTransferCommand, type TransferCommand, transferOptions } from './transfer/transfer-arguments.ts';
 import { findTokenProblem } from '../token.ts';
 import { usageError, type Shell } from './shell.ts';
-import {
-  rejectUnsupportedOptions,
-  readRunCommand,
-  type RunCommand,
-  workflowOptions,
-} from './workflow-arguments.ts';
+import { readRunCommand, type RunCommand } from './workflow-arguments.ts';
 
 const commandNames = [
   'status',
@@ -64,7 +60,7 @@ const options = {
   'interval-ms': stringOption,
   'drain-ms': stringOption,
   'deadline-ms': stringOption,
-  ...workflowOptions,
+  ...listOptions,
   ...transferOptions,
 } as const;
 
@@ -96,8 +92,10 @@ export function readArguments(args: readonly string[], env: Shell['env']): Comma
   const deadLetters =
     commandName === 'outbox' && rest.length > 0 ? readDeadLetterCommand(rest, values) : undefined;
   const subcommand = (run && { run }) ?? (deadLetters && { deadLetters });
-  if (subcommand === undefined) rejectUnsupportedOptions(values, commandName, []);
-  const transfer = readTransferCommand(commandName, rest, values);
+  if (subcommand === undefined) rejectUnsupportedOptions(values, commandName, ['dry-run']);
+  // `--dry-run` is also an option of `import`. A subcommand has already checked whether it supports it.
+  const { 'dry-run': _, ...otherValues } = values;
+  const transfer = readTransferCommand(commandName, rest, subcommand === undefined ? values : otherValues);
   const parsed = subcommand ?? (transfer && { transfer });
   const operands = parsed === undefined ? parseOperands(commandName, rest) : { nodeId: undefined, ...parsed };
   return {

@@ -13,7 +13,7 @@ const help = `Inspect and manage a cluster through the admin endpoint of any of 
   npx @actor/ops workflows retry WORKFLOW ID            retry a stuck run
   npx @actor/ops workflows cancel WORKFLOW ID [REASON]  cancel a run
   npx @actor/ops outbox        count waiting outbox messages and dead letters in each store
-  npx @actor/ops outbox dead-letters STORE   list dead letters; accepts --limit and --after
+  npx @actor/ops outbox dead-letters STORE   list dead letters, oldest first
   npx @actor/ops outbox retry STORE ID       queue a dead letter for its receiver again
   npx @actor/ops outbox delete STORE ID      delete a dead letter
   npx @actor/ops leave NODE                remove NODE from the cluster before scaling down
@@ -41,18 +41,29 @@ Options:
                      set-cluster, upgrade, resume: how long to wait for all nodes
                      backup: how long the node may take to capture its state
 
-Options for workflows:
+Options for workflows and outbox:
 
-  --all              retry, cancel: act on all stuck runs instead of one ID
-                     list: print every page
-  --state STATE      list, cancel --all: select runs in this state (default: stuck)
-  --error TEXT       list, --all: select runs whose error contains TEXT
-  --limit N          list: the number of runs per page (default: 50)
-  --after CURSOR     list: continue from this cursor
-  --reason REASON    cancel: the reason to store with each run
+  --all              retry, cancel: act on all that match the filter instead of one ID
+                     list, dead-letters: print every page
+  --dry-run          with retry or cancel --all: only list and count the matches
   --yes              confirm --all without prompting
+  --limit N          the size of a page (default: 50 runs or 20 dead letters)
+  --after CURSOR     continue a list from this cursor
+  --reason REASON    cancel: the reason to store with each run
   --allow-steps-after-failure
                      retry: include runs that ran steps after their failure
+
+Filters for list, dead-letters and --all:
+
+  --error TEXT       the error contains TEXT, ignoring case
+  --since TIME       the run entered its state, or the message failed, at or after TIME:
+                     2026-01-31T09:00 (local), 2026-01-31T09:00Z, or an age: 90s, 30m, 2h, 7d
+  --before TIME      the same, before TIME
+  --step NAME        runs at this step
+  --state STATE      list, cancel --all: runs in this state (default: stuck)
+  --receiver-type TYPE
+                     dead letters to entities of this type
+  --message NAME     dead letters with this message name
 
 Options for export and import (to move data, start the nodes with ACTOR_MAINTENANCE=1;
 to continue after an interruption, run the same command again):
@@ -70,6 +81,7 @@ Exit codes:
   0    success
   1    status found a problem, runs are stuck, or some nodes have not applied a change
        outbox: there are dead letters, or the ID was not found
+       --all: the action failed for some runs or dead letters
        backup: the file could not be written or verified
        export, import: the file has a problem
   2    usage error

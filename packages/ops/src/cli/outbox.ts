@@ -1,19 +1,33 @@
 // The `outbox` command. It shows the waiting outbox messages, and lists, retries and deletes dead letters.
 
 import type { ShownOutboxMessage } from '@actor/cluster';
+import { idsWithResult, summarizeResults } from '../page/bulk.ts';
+import {
+  describeDeadLetterFilter,
+  describeRetryResult,
+  incompleteDeadLettersNote,
+  listAllDeadLetters,
+  listDeadLetters,
+  retryDeadLetters,
+} from '../page/dead-letters.ts';
 import { formatDuration, pluralize } from '../page/format.ts';
 import { listBacklogs, listDeadLetterStores } from '../page/outbox.ts';
 import type { AdminClient } from './admin-client.ts';
 import type { Command } from './arguments.ts';
+import { createBulkOptions, requireConfirmation } from './bulk-command.ts';
+import type { RetryAllCommand } from './outbox-arguments.ts';
 import { exitCode, type Shell } from './shell.ts';
 import { sanitizeText } from './text.ts';
+
+/** Prints the data as JSON with `--json`, and otherwise the lines. */
+type Print = (data: object, lines: readonly string[]) => void;
 
 export async function runOutboxCommand(
   { deadLetters: command, isJson }: Command,
   endpoint: AdminClient,
   shell: Shell,
 ): Promise<number> {
-  const print = (data: object, lines: readonly string[]): void =>
+  const print: Print = (data, lines) =>
     shell.print(`${isJson ? JSON.stringify(data) : lines.map(sanitizeText).join('\n')}\n`);
   if (command === undefined) {
     const snapshot = await endpoint.fetchSnapshot();
@@ -28,24 +42,72 @@ export async function runOutboxCommand(
     print({ backlogs, deadLetters }, lines.length > 0 ? lines : ['No waiting messages and no dead letters.']);
     return deadLetters.length > 0 ? exitCode.problem : exitCode.ok;
   }
-  const { store } = command;
+  if (command.action === 'retry-all') return retryAll(command, endpoint, shell, print);
   if (command.action === 'dead-letters') {
-    const page = await endpoint.askConsole('deadLetters', {
-      store,
-      limit: command.limit,
-      after: command.after,
-    });
+    const page = await listDeadLetters(
+      (question) => endpoint.askConsole('deadLetters', question),
+      command.filter,
+      command,
+    );
     print(page, page.messages.length > 0 ? page.messages.flatMap(formatDeadLetter) : ['No dead letters.']);
     if (page.next !== undefined && !isJson) shell.printError(`For the next page, add --after=${page.next}\n`);
     return exitCode.ok;
   }
-  const { action, messageId } = command;
+  const { action, store, messageId } = command;
   const name = action === 'retry' ? 'retryDeadLetter' : 'deleteDeadLetter';
   const wasFound = await endpoint.askConsole(name, { store, messageId, confirm: messageId });
   const done = action === 'retry' ? `Queued ${messageId} for its receiver again.` : `Deleted ${messageId}.`;
   const notFound = `The store of ${store} has no dead letter ${messageId}. It may have been retried or deleted already.`;
   print({ messageId, wasFound }, [wasFound ? done : notFound]);
   return wasFound ? exitCode.ok : exitCode.problem;
+}
+
+async function retryAll(
+  { filter, isConfirmed, isDryRun }: RetryAllCommand,
+  endpoint: AdminClient,
+  shell: Shell,
+  print: Print,
+): Promise<number> {
+  // List all letters before retrying any. A message that fails again becomes a new dead letter at the end of the
+  // list, where a scan would find it again.
+  const { messages, next } = await listAllDeadLetters(
+    (question) => endpoint.askConsole('deadLetters', question),
+    filter,
+  );
+  const isComplete = next === undefined;
+  if (!isComplete) shell.printError(`${incompleteDeadLettersNote}\n`);
+  const matches =
+    `${pluralize(messages.length, 'dead letter')} ${describeDeadLetterFilter(filter)}`.trimEnd();
+  if (isDryRun) {
+    print({ messages, isComplete }, [
+      ...messages.flatMap(formatDeadLetter),
+      `Dry run: would retry ${matches}`,
+    ]);
+    return isComplete ? exitCode.ok : exitCode.problem;
+  }
+  if (messages.length > 0 && !isConfirmed)
+    await requireConfirmation(
+      { items: 'dead letters', plan: `retry ${matches}`, question: `Retry ${matches}?` },
+      shell,
+    );
+  const results = await retryDeadLetters(
+    (question) => endpoint.askConsole('retryDeadLetter', question),
+    filter.store,
+    messages,
+    createBulkOptions(messages.length, shell),
+  );
+  const failed = results.flatMap((result) =>
+    result.is === 'failed' ? { id: result.id, why: result.why } : [],
+  );
+  const skipped = idsWithResult(results, 'skipped').map((id) => ({ id }));
+  print({ applied: idsWithResult(results, 'applied'), skipped, failed, isComplete }, [
+    ...results
+      .filter(({ is }) => is !== 'applied')
+      .map((result) => `${result.id}: ${describeRetryResult(result)}`),
+    summarizeResults(results, 'retry'),
+  ]);
+  if (shell.signal.aborted) return exitCode.interrupted;
+  return isComplete && failed.length === 0 ? exitCode.ok : exitCode.problem;
 }
 
 function formatDeadLetter({

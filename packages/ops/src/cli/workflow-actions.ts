@@ -1,29 +1,28 @@
 // The `workflows retry` and `workflows cancel` commands, for one run or for all matching runs. They ask for
 // confirmation on a terminal, and scripts pass a flag instead.
 
-import { messageOf } from '@actor/core/plugin';
+import { idsWithResult, summarizeResults } from '../page/bulk.ts';
 import {
   applyRunAction,
   applyBulkAction,
   type BulkResults,
   type SendRunMessage,
-  idsWithResult,
   describeResult,
   retryWarning,
   type RunAction,
-  summarizeResults,
 } from '../page/run-actions.ts';
-import { listRuns, scannedRunsMax } from '../page/run-list.ts';
-import { formatCount, pluralize } from '../page/format.ts';
+import { describeRunFilter, incompleteRunsNote, type ListedRun, listRuns } from '../page/run-list.ts';
+import { pluralize } from '../page/format.ts';
 import { describeRunStatus } from '../page/workflows.ts';
 import type { AdminClient } from './admin-client.ts';
+import { createBulkOptions, requireConfirmation } from './bulk-command.ts';
+import { formatPanel, runsPanel, toRow } from './run-table.ts';
 import { exitCode, CliError, type Shell } from './shell.ts';
 import { sanitizeText } from './text.ts';
 import type { ActionCommand } from './workflow-arguments.ts';
 
 const confirmedRetryAction: RunAction = { name: 'retry', allowsStepsAfterFailure: true };
 const retryAnywayAdvice = 'To retry anyway, add --allow-steps-after-failure.';
-const runsPerProgressLine = 500;
 
 export function runActionCommand(
   command: ActionCommand,
@@ -77,22 +76,19 @@ async function applyToAllRuns(command: ActionCommand, context: ActionContext): P
   const { action, filter } = command;
   // Collect the ids of all matching workflow runs before changing any. Otherwise a run that gets stuck again
   // could be listed and retried a second time.
-  const { runs, next, why } = await listRuns((question) => endpoint.askConsole('find', question), filter, {
-    limit: scannedRunsMax,
-  });
+  const { runs, next, why } = await listRuns((question) => endpoint.askConsole('find', question), filter);
   if (why !== undefined) throw new CliError(why, exitCode.usageError);
-  if (runs.length > 0 && !command.isConfirmed) await requireConfirmation(command, runs.length, shell);
+  const isComplete = next === undefined;
+  if (!isComplete) shell.printError(`${incompleteRunsNote}\n`);
+  if (command.isDryRun) return printDryRun(command, runs, isComplete, context);
+  if (runs.length > 0 && !command.isConfirmed) {
+    const matches = describeMatches(command, runs);
+    const question = action === 'retry' ? `Retry ${matches}?` : `Cancel ${matches}, and undo their steps?`;
+    await requireConfirmation({ items: 'runs', plan: `${action} ${matches}`, question }, shell);
+  }
 
   const apply = (ids: readonly string[], runAction: RunAction): Promise<BulkResults> =>
-    applyBulkAction(call, { kind: filter.kind, ids }, runAction, {
-      signal: shell.signal,
-      describeError: (error) =>
-        shell.signal.aborted ? 'Interrupted. The action may have been applied.' : messageOf(error),
-      onProgress(finished) {
-        if (finished % runsPerProgressLine === 0)
-          shell.printError(`${formatCount(finished)} of ${formatCount(ids.length)}\n`);
-      },
-    });
+    applyBulkAction(call, { kind: filter.kind, ids }, runAction, createBulkOptions(ids.length, shell));
   let results = await apply(
     runs.map(({ id }) => id),
     toRunAction(command),
@@ -113,7 +109,6 @@ async function applyToAllRuns(command: ActionCommand, context: ActionContext): P
     ];
 
   const reported = results.filter(({ is }) => is === 'failed' || is === 'skipped');
-  const isComplete = next === undefined;
   shell.print(
     isJson
       ? `${JSON.stringify(toJsonReport(results, isComplete))}\n`
@@ -121,26 +116,25 @@ async function applyToAllRuns(command: ActionCommand, context: ActionContext): P
   );
   const hasUnconfirmed = idsWithResult(results, 'unconfirmed').length > 0;
   if (hasUnconfirmed) shell.printError(`${retryAnywayAdvice}\n`);
-  if (!isComplete) shell.printError(`Only the newest ${formatCount(scannedRunsMax)} runs were read.\n`);
   if (shell.signal.aborted) return exitCode.interrupted;
   return hasUnconfirmed || !isComplete || idsWithResult(results, 'failed').length > 0
     ? exitCode.problem
     : exitCode.ok;
 }
 
-async function requireConfirmation(
-  { action, filter }: ActionCommand,
-  runs: number,
-  shell: Shell,
-): Promise<void> {
-  const { kind, state, error } = filter;
-  const description = `${pluralize(runs, `${state} run`)} of ${kind}${error === undefined ? '' : ` with "${error}" in the error`}`;
-  if (shell.confirm === undefined)
-    throw new CliError(`No runs were changed. To ${action} ${description}, add --yes.`, exitCode.usageError);
-  const question =
-    action === 'retry' ? `Retry ${description}?` : `Cancel ${description}, and undo their steps?`;
-  if (!(await shell.confirm(sanitizeText(question))))
-    throw new CliError('No runs were changed.', exitCode.problem);
+const describeMatches = ({ filter }: ActionCommand, runs: readonly ListedRun[]): string =>
+  `${pluralize(runs.length, `${filter.state} run`)} of ${filter.kind} ${describeRunFilter(filter)}`.trimEnd();
+
+function printDryRun(
+  command: ActionCommand,
+  runs: readonly ListedRun[],
+  isComplete: boolean,
+  { isJson, shell }: ActionContext,
+): number {
+  const rows = runs.map((run) => toRow(command.filter.kind, run));
+  const panel = runsPanel('Dry run', `would ${command.action} ${describeMatches(command, runs)}`, rows);
+  shell.print(`${isJson ? JSON.stringify({ runs: rows, isComplete }) : formatPanel(panel, shell)}\n`);
+  return isComplete ? exitCode.ok : exitCode.problem;
 }
 
 /**

@@ -1,13 +1,13 @@
 // The `workflows` command: counts the runs in each state, and lists runs.
 
-import { type Panel, textColumn } from '../page/panel.ts';
-import { type ListedRun, listRuns, type RunFilter, type RunPage } from '../page/run-list.ts';
+import { listRuns, type RunFilter, type RunPage } from '../page/run-list.ts';
 import { pluralize } from '../page/format.ts';
 import { workflowPanel } from '../page/workflows.ts';
 import type { Command } from './arguments.ts';
 import type { AdminClient } from './admin-client.ts';
+import { formatPanel, type RunRow, runsPanel, toRow } from './run-table.ts';
 import { exitCode, CliError, type Shell } from './shell.ts';
-import { plainOutputFormat, formatPanelLines, sanitizeText } from './text.ts';
+import { sanitizeText } from './text.ts';
 import { runActionCommand } from './workflow-actions.ts';
 import type { ListCommand } from './workflow-arguments.ts';
 import { printRun } from './workflow-run.ts';
@@ -84,25 +84,3 @@ const fetchRunPage = (
   filter: RunFilter,
   page: Parameters<typeof listRuns>[2],
 ): Promise<RunPage> => listRuns((question) => endpoint.askConsole('find', question), filter, page);
-
-const columns = ['workflow', 'id', 'since', 'step', 'error'] as const;
-type RunRow = Readonly<Record<(typeof columns)[number], unknown>>;
-
-const toRow = (workflow: string, { id, fields }: ListedRun): RunRow => ({
-  workflow,
-  id,
-  since: (fields['since'] as { $date?: string } | undefined)?.$date,
-  step: fields['step'],
-  error: fields['error'],
-});
-
-const runsPanel = (title: string, summary: string, rows: readonly RunRow[]): Panel => ({
-  id: 'workflows',
-  title,
-  summary,
-  columns: columns.map((name) => textColumn(name)),
-  rows: rows.map((row) => ({ cells: columns.map((name) => sanitizeText(row[name]) || '–') })),
-});
-
-const formatPanel = (panel: Panel, shell: Shell): string =>
-  formatPanelLines(panel, shell.screen ?? plainOutputFormat).join('\n');

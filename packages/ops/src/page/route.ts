@@ -9,8 +9,13 @@ export interface ConsoleRoute {
   readonly id?: string | undefined;
   /** The state by which workflow runs are filtered. */
   readonly state?: string | undefined;
-  /** The text that the error of a listed workflow run must contain. */
+  /** The conditions of the filter in a list of workflow runs or dead letters. */
+  readonly step?: string | undefined;
+  readonly receiverType?: string | undefined;
+  readonly message?: string | undefined;
   readonly error?: string | undefined;
+  readonly since?: string | undefined;
+  readonly before?: string | undefined;
   /** In the Find view, the search as JSON. In the Workflows view, the cursor of the page. */
   readonly query?: string | undefined;
 }
@@ -24,6 +29,8 @@ const viewNames: readonly ConsoleRoute['view'][] = [
   'undelivered',
 ];
 
+const conditionNames = ['step', 'receiverType', 'message', 'error', 'since', 'before'] as const;
+
 export function linkTo({ view, ...rest }: ConsoleRoute): string {
   const definedParams = Object.entries(rest).filter(
     (entry): entry is [string, string] => entry[1] !== undefined,
@@ -35,10 +42,11 @@ export function parseRoute(hash: string): ConsoleRoute | undefined {
   const [, name, rest] = /^#\/(\w+)\??(.*)$/s.exec(hash) ?? [];
   const view = viewNames.find((entry) => entry === name);
   const params = new URLSearchParams(rest);
-  const [kind, id, state, error, query] = ['kind', 'id', 'state', 'error', 'query'].map(
+  const conditions = conditionNames.map((key) => [key, params.get(key) || undefined] as const);
+  const [kind, id, state, query] = ['kind', 'id', 'state', 'query'].map(
     (key) => params.get(key) ?? undefined,
   );
-  return view && { view, kind, id, state, error, query };
+  return view && { view, kind, id, state, query, ...Object.fromEntries(conditions) };
 }
 
 /** Returns the link to an entity's view, or undefined if the address does not belong to an entity. */

@@ -2,7 +2,8 @@
 // it failed, such as a refund in a `catch` block. The operator must confirm the retry of such a run.
 
 import type { CallOutcome, ConsoleQuestions } from '@actor/cluster';
-import { formatCount, formatList } from './format.ts';
+import { applyToEach, type BulkOptions, type FailedResult } from './bulk.ts';
+import { formatList } from './format.ts';
 import { describeRunStatus } from './workflows.ts';
 
 export type SendRunMessage = (
@@ -29,11 +30,7 @@ export type ActionResult =
    */
   | { readonly is: 'applied' | 'skipped'; readonly status: RunStatus }
   | { readonly is: 'unconfirmed'; readonly stepsAfterFailure: readonly string[] }
-  /**
-   * The action failed. `isRefusal` is true if the workflow run itself rejected the request, so sending it
-   * again does not help.
-   */
-  | { readonly is: 'failed'; readonly why: string; readonly isRefusal: boolean };
+  | FailedResult;
 
 /**
  * Applies the action to one run.
@@ -80,71 +77,18 @@ function toFailedResult({
 /** The result of a bulk action for each workflow run, in the order in which the run ids were given. */
 export type BulkResults = readonly (ActionResult & { readonly id: string })[];
 
-export interface BulkOptions {
-  /** Aborts the bulk action. Requests in flight still finish. */
-  readonly signal: AbortSignal;
-  /** Returns the message to report for an error that `call` threw. */
-  readonly describeError: (error: unknown) => string;
-  readonly onProgress?: (finished: number) => void;
-}
-
-/**
- * The number of requests that a bulk action keeps in flight. It stays below the six connections that a
- * browser opens to one host, and the 32 console requests that a node handles at a time.
- */
-const bulkConcurrency = 4;
-/**
- * The number of consecutive errors after which a bulk action gives up. That many errors usually mean that the
- * endpoint is down or that a permission is missing.
- */
-const consecutiveErrorsMax = 20;
-
-/**
- * Retries or cancels each of the workflow runs, and never rejects. If the action stops early, the remaining
- * runs are reported as failed.
- */
-export async function applyBulkAction(
+/** Retries or cancels each of the workflow runs, and never rejects. */
+export const applyBulkAction = (
   call: SendRunMessage,
   { kind, ids }: { readonly kind: string; readonly ids: readonly string[] },
   action: RunAction,
-  { signal, describeError, onProgress }: BulkOptions,
-): Promise<BulkResults> {
-  const results = new Map<string, ActionResult>();
-  const queue = ids.values();
-  let consecutiveErrors = 0;
-  let hasGivenUp = false;
-  const runWorker = async (): Promise<void> => {
-    for (const id of queue) {
-      if (signal.aborted || hasGivenUp) return;
-      try {
-        results.set(id, await applyRunAction(call, { kind, id }, action));
-        consecutiveErrors = 0;
-      } catch (error) {
-        results.set(id, { is: 'failed', why: describeError(error), isRefusal: false });
-        consecutiveErrors += 1;
-        hasGivenUp ||= consecutiveErrors >= consecutiveErrorsMax;
-      }
-      onProgress?.(results.size);
-    }
-  };
-  await Promise.all(Array.from({ length: bulkConcurrency }, runWorker));
-  const why = `Not attempted: ${signal.aborted ? 'the action was stopped' : `${consecutiveErrorsMax} requests in a row failed`}.`;
-  return ids.map((id) => ({ id, ...(results.get(id) ?? { is: 'failed', why, isRefusal: false }) }));
-}
-
-export const idsWithResult = (results: BulkResults, is: ActionResult['is']): readonly string[] =>
-  results.filter((result) => result.is === is).map(({ id }) => id);
-
-/** Returns a summary such as `118 retried, 1 failed, 1 waiting for confirmation.` */
-export function summarizeResults(results: BulkResults, action: RunAction['name']): string {
-  const applied = `${formatCount(idsWithResult(results, 'applied').length)} ${action === 'retry' ? 'retried' : 'cancelled'}`;
-  const labels = { skipped: 'skipped', failed: 'failed', unconfirmed: 'waiting for confirmation' } as const;
-  const others = (['skipped', 'failed', 'unconfirmed'] as const).flatMap((is) => {
-    const { length } = idsWithResult(results, is);
-    return length === 0 ? [] : `${formatCount(length)} ${labels[is]}`;
-  });
-  return `${[applied, ...others].join(', ')}.`;
-}
+  options: BulkOptions,
+): Promise<BulkResults> =>
+  applyToEach(
+    ids.map((id) => [id]),
+    (id) => applyRunAction(call, { kind, id }, action),
+    options,
+  );
 
 export function describeResult(result: ActionResult): string {
   if (result.is === 'failed') return result.why;

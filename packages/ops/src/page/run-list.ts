@@ -1,69 +1,70 @@
-// Lists the runs of a workflow page by page, for the console and the CLI. The filter by error text is applied
-// here, not on the node. It therefore can't match text that the workflow redacts with its `inspect` option.
+// Lists the runs of a workflow that match a filter, for the console and the CLI. The node's index selects the state
+// and the time, and the scan selects the step and the error.
 
 import type { ConsoleQuestions } from '@actor/cluster';
+import { describeFailureFilter, type FailureFilter, matchesError, toIsoTime } from './failure-filter.ts';
+import { formatCount } from './format.ts';
+import { type PageRequest, scanList, scannedItemsMax } from './list-scan.ts';
 
 type FindRequestTypes = ConsoleQuestions['find'];
 export type FindRuns = (question: FindRequestTypes['question']) => Promise<FindRequestTypes['answer']>;
 export type ListedRun = FindRequestTypes['answer']['items'][number];
 
-export interface RunFilter {
+/** Selects runs. Its times apply to the moment at which a run entered its state. */
+export interface RunFilter extends FailureFilter {
   readonly kind: string;
   readonly state: string;
-  /** Matches runs whose error message contains this text, ignoring case. */
-  readonly error?: string | undefined;
+  /** Matches runs at the step with exactly this name. */
+  readonly step?: string | undefined;
 }
 
 export interface RunPage {
   /** The matching runs, newest first. */
   readonly runs: readonly ListedRun[];
-  /** The cursor of the next page. With an error filter, even an empty page may have one. */
+  /** The cursor of the next page. With a filter, even an empty page may have one. */
   readonly next?: string | undefined;
   /** The reason why the runs can't be listed. */
   readonly why?: string | undefined;
 }
 
-/** The maximum number of runs that one call to `listRuns` reads. */
-export const scannedRunsMax = 100_000;
 const runsPerRequestMax = 500;
 
+export const incompleteRunsNote: string = `Only the newest ${formatCount(scannedItemsMax)} runs were read.`;
+
+export const describeRunFilter = (filter: RunFilter): string =>
+  describeFailureFilter(filter, filter.step !== undefined && `at the step "${filter.step}"`);
+
 /**
- * Returns up to `limit` runs that match the filter.
+ * Returns up to `limit` runs that match the filter. By default it returns all of them.
  * @throws Any error that `find` throws.
  */
 export async function listRuns(
   find: FindRuns,
-  { kind, state, error }: RunFilter,
-  { limit, after }: { readonly limit: number; readonly after?: string | undefined },
+  filter: RunFilter,
+  request: PageRequest<string> = { limit: scannedItemsMax },
 ): Promise<RunPage> {
-  const searchText = error?.toLowerCase();
-  const matches = ({ fields: { error: message } }: ListedRun): boolean =>
-    searchText === undefined || (typeof message === 'string' && message.toLowerCase().includes(searchText));
-  // Deduplicate by id, because a run that gets stuck again during the scan can appear on two pages.
-  const runs = new Map<string, ListedRun>();
-  let next = after;
-  const readPage = (count: number): Promise<FindRequestTypes['answer']> =>
-    find({ kind, where: { state }, orderBy: 'since', descending: true, after: next, limit: count });
-  for (let scanned = 0; runs.size < limit && scanned < scannedRunsMax;) {
-    const remaining = limit - runs.size;
-    let page = await readPage(
-      searchText === undefined ? Math.min(remaining, runsPerRequestMax) : runsPerRequestMax,
-    );
-    // The page may contain more matching runs than the caller asked for. They can't simply be dropped,
-    // because the page's cursor points past them and the caller would never see them. So read the page again,
-    // with a size that ends just before the first extra match.
-    const surplus = page.items.filter(matches)[remaining];
-    if (surplus !== undefined) page = await readPage(page.items.indexOf(surplus));
-    if (page.why !== undefined) return { runs: [], why: page.why };
-    if (searchText !== undefined && page.items.some(({ fields }) => !('state' in fields)))
-      return {
-        runs: [],
-        why: `The inspect option of ${kind} hides its errors, so you can't filter by them.`,
-      };
-    for (const run of page.items.filter(matches)) runs.set(run.id, run);
-    scanned += Math.max(1, page.items.length);
-    next = page.next;
-    if (next === undefined) break;
-  }
-  return { runs: [...runs.values()], next };
+  const { kind, state, step, error, sinceMs, beforeMs } = filter;
+  const [from, before] = [sinceMs, beforeMs].map((ms) => (ms === undefined ? ms : { $date: toIsoTime(ms) }));
+  const where = from === undefined && before === undefined ? { state } : { state, since: { from, before } };
+  const needsFields = step !== undefined || error !== undefined;
+  const matches = ({ fields }: ListedRun): boolean =>
+    (step === undefined || fields['step'] === step) && matchesError(filter, fields['error']);
+  let why: string | undefined;
+  const read = async (after: string | undefined, limit: number) => {
+    const page = await find({ kind, where, orderBy: 'since', descending: true, after, limit });
+    why = page.why;
+    if (needsFields && page.items.some(({ fields }) => !('state' in fields)))
+      why = `The inspect option of ${kind} hides its errors and steps, so you can't filter by them.`;
+    return why === undefined ? page : { items: [] };
+  };
+  const { items, next } = await scanList<ListedRun, string>(
+    {
+      read,
+      pageSizeMax: runsPerRequestMax,
+      idOf: ({ id }) => id,
+      matches: needsFields ? matches : undefined,
+    },
+    request,
+  );
+  return why === undefined ? { runs: items, next } : { runs: [], why };
 }

@@ -1,32 +1,20 @@
 // Retries or cancels the selected runs of a list, or all runs that match its filter. It asks for confirmation
 // first, and reports each run that the action was not applied to.
 
+import { idsWithResult, summarizeResults } from '../bulk.ts';
 import { createElement } from '../elements.ts';
 import { linkTo } from '../route.ts';
 import {
   applyBulkAction,
   type BulkResults,
-  idsWithResult,
   describeResult,
   retryWarning,
   type RunAction,
-  summarizeResults,
 } from '../run-actions.ts';
-import { listRuns, type RunFilter, scannedRunsMax } from '../run-list.ts';
-import { formatCount, pluralize } from '../format.ts';
-import { outcomeBox } from './call-form.ts';
-import {
-  createBox,
-  button,
-  type Content,
-  form,
-  input,
-  labelledField,
-  link,
-  mutedText,
-  compactContent,
-  describeRequestError,
-} from './widgets.ts';
+import { describeRunFilter, incompleteRunsNote, listRuns, type RunFilter } from '../run-list.ts';
+import { pluralize } from '../format.ts';
+import { BulkPanel, renderResultList } from './bulk-panel.ts';
+import { createBox, button, type Content, input, labelledField, link, mutedText } from './widgets.ts';
 import { RequestError, type ConsoleSession } from './session.ts';
 
 export class BulkActions {
@@ -37,19 +25,14 @@ export class BulkActions {
   readonly #selectedRunIds = new Set<string>();
   readonly #retryButton = button('', () => this.#showConfirmation('retry'));
   readonly #cancelButton = button('', () => this.#showConfirmation('cancel'));
-  readonly #outcomeBox = outcomeBox();
+  readonly #panel = new BulkPanel(this.#retryButton, this.#cancelButton);
 
   constructor(session: ConsoleSession, filter: RunFilter, onActed: () => void) {
     this.#session = session;
     this.#filter = filter;
     this.#onActionFinished = onActed;
     this.#retryButton.hidden = filter.state !== 'stuck';
-    this.element = createBox(
-      'div',
-      '',
-      createBox('div', 'inline', this.#retryButton, this.#cancelButton),
-      this.#outcomeBox,
-    );
+    this.element = this.#panel.element;
     this.#updateLabels();
   }
 
@@ -71,43 +54,31 @@ export class BulkActions {
 
   #updateLabels(): void {
     const { size } = this.#selectedRunIds;
-    const scope = size > 0 ? `${size} selected` : this.#filter.error === undefined ? 'all' : 'all matching';
+    const scope =
+      size > 0 ? `${size} selected` : describeRunFilter(this.#filter) === '' ? 'all' : 'all matching';
     this.#retryButton.textContent = `Retry ${scope}`;
     this.#cancelButton.textContent = `Cancel ${scope}`;
   }
 
-  #showOutcome(isBusy: boolean, ...content: Content): void {
-    this.#retryButton.disabled = this.#cancelButton.disabled = isBusy;
-    this.#outcomeBox.replaceChildren(...compactContent(content));
-  }
-
-  async #showConfirmation(name: RunAction['name']): Promise<void> {
+  #showConfirmation(name: RunAction['name']): Promise<void> {
     const selected = [...this.#selectedRunIds];
-    this.#showOutcome(true, mutedText('Counting runs…'));
-    try {
+    return this.#panel.showWhenCounted(async () => {
       const { may, isDevelopment } = await this.#session.request('kind', { kind: this.#filter.kind });
       if (!may.includes('call')) throw new RequestError(`You need the "call" permission to ${name} runs.`);
       const { ids, isComplete } =
         selected.length > 0 ? { ids: selected, isComplete: true } : await this.#fetchMatchingIds();
-      if (ids.length === 0) return this.#showOutcome(false, mutedText('No matching runs.'));
-      this.#showOutcome(
-        false,
-        !isComplete &&
-          createBox('p', 'caveat', `Only the newest ${formatCount(scannedRunsMax)} runs were read.`),
+      if (ids.length === 0) return [mutedText('No matching runs.')];
+      return [
+        !isComplete && createBox('p', 'caveat', incompleteRunsNote),
         this.#createConfirmationForm(name, ids, isDevelopment),
-      );
-    } catch (error) {
-      this.#showOutcome(false, createBox('p', 'trouble', describeRequestError(error)));
-    }
+      ];
+    });
   }
 
   async #fetchMatchingIds(): Promise<{ readonly ids: readonly string[]; readonly isComplete: boolean }> {
     const { runs, next, why } = await listRuns(
       (question) => this.#session.request('find', question),
       this.#filter,
-      {
-        limit: scannedRunsMax,
-      },
     );
     if (why !== undefined) throw new RequestError(why);
     return { ids: runs.map(({ id }) => id), isComplete: next === undefined };
@@ -132,23 +103,18 @@ export class BulkActions {
           : { name, why: reason.value, onlyIfState: state },
       );
     };
-    return form(
-      'confirm fields',
+    const conditions = describeRunFilter(this.#filter);
+    return this.#panel.createConfirmation(
       submit,
       createBox(
         'p',
         '',
         name === 'retry' ? `Retry ${runs} of ${kind}?` : `Cancel ${runs} of ${kind}, and undo their steps?`,
       ),
+      conditions !== '' && mutedText(`Only runs ${conditions}.`),
       name === 'cancel' && labelledField('Reason', reason),
       !isDevelopment && labelledField('Type the workflow name to confirm', confirmInput),
       mismatch,
-      createBox(
-        'div',
-        'inline',
-        createElement('button', { class: 'primary' }, 'Confirm'),
-        button('Back', () => this.#showOutcome(false)),
-      ),
     );
   }
 
@@ -157,47 +123,23 @@ export class BulkActions {
    * @param earlier - The results of a previous pass, which are included in the report.
    */
   async #applyToRuns(ids: readonly string[], action: RunAction, earlier: BulkResults = []): Promise<void> {
-    const stop = new AbortController();
-    const progress = mutedText(`0 of ${formatCount(ids.length)}`);
-    this.#showOutcome(
-      true,
-      progress,
-      button('Stop', () => stop.abort()),
-    );
     const results = await applyBulkAction(
       (question) => this.#session.request('call', question),
       { kind: this.#filter.kind, ids },
       action,
-      {
-        signal: stop.signal,
-        describeError: (error) =>
-          error instanceof RequestError
-            ? error.message
-            : 'The node did not respond. The action may have been applied.',
-        onProgress(finished) {
-          progress.textContent = `${formatCount(finished)} of ${formatCount(ids.length)}`;
-          // Abort the bulk action if the operator has navigated away, because its Stop button and its report
-          // are no longer visible.
-          if (!progress.isConnected) stop.abort();
-        },
-      },
+      this.#panel.showProgress(ids.length),
     );
-    this.#showOutcome(false, ...this.#renderReport([...earlier, ...results], action));
+    this.#panel.show(...this.#renderReport([...earlier, ...results], action));
     this.#onActionFinished();
   }
 
   #renderReport(results: BulkResults, { name }: RunAction): Content {
     const { kind } = this.#filter;
-    const renderResultList = (subset: BulkResults): HTMLElement => {
-      const listElement = createBox('ul', '');
-      for (const result of subset) {
-        const { id } = result;
-        listElement.append(
-          createBox('li', '', link(linkTo({ view: 'entity', kind, id }), id), `: ${describeResult(result)}`),
-        );
-      }
-      return listElement;
-    };
+    const renderRuns = (subset: BulkResults): HTMLElement =>
+      renderResultList(subset, (result) => [
+        link(linkTo({ view: 'entity', kind, id: result.id }), result.id),
+        `: ${describeResult(result)}`,
+      ]);
     const unconfirmedIds = idsWithResult(results, 'unconfirmed');
     const settled = results.filter(({ is }) => is !== 'unconfirmed');
     const retryUnconfirmed = (): Promise<void> =>
@@ -208,12 +150,12 @@ export class BulkActions {
         idsWithResult(results, 'failed').length > 0 ? 'trouble' : 'fine',
         summarizeResults(results, name),
       ),
-      renderResultList(settled.filter(({ is }) => is !== 'applied')),
+      renderRuns(settled.filter(({ is }) => is !== 'applied')),
       unconfirmedIds.length > 0 &&
         createBox(
           'div',
           'confirm fields',
-          renderResultList(results.filter(({ is }) => is === 'unconfirmed')),
+          renderRuns(results.filter(({ is }) => is === 'unconfirmed')),
           createBox('p', '', retryWarning),
           button(`Retry ${pluralize(unconfirmedIds.length, 'run')} anyway`, retryUnconfirmed),
         ),

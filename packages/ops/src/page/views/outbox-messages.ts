@@ -1,29 +1,24 @@
-// Renders the dead letters of a store, and the outbox messages that wait for one entity.
+// Renders outbox messages, and the card with those that wait for one entity.
 
-import type { ConsoleEntity, OutboxMessagePage, ShownOutboxMessage } from '@actor/cluster';
+import type { ConsoleEntity, ShownOutboxMessage } from '@actor/cluster';
 import { pluralize } from '../format.ts';
 import { type EntityActions, outcomeBox } from './call-form.ts';
 import { PagedCard } from './paged-card.ts';
 import type { ConsoleSession } from './session.ts';
-import { inlineValue, messageLine } from './value.ts';
-import {
-  actorLink,
-  button,
-  type Content,
-  createBox,
-  describeRequestError,
-  formatTime,
-  mutedText,
-  type View,
-} from './widgets.ts';
+import { messageLine } from './value.ts';
+import { actorLink, button, type Content, createBox, formatTime, mutedText } from './widgets.ts';
 
-const messageNotFoundText = 'That message is no longer in the queue.';
+export const messageNotFoundText = 'That message is no longer in the queue.';
 
 /** Links to a sender or a receiver, unless it is not an entity, like `$sql`. */
 const senderOrReceiverLink = (key: string): Node | string =>
   key.startsWith('$') ? key : actorLink(`entity://${key}`);
 
-const messageRow = ({ message, sender, receiver }: ShownOutboxMessage, details: Content, buttons: Content) =>
+export const messageRow = (
+  { message, sender, receiver }: ShownOutboxMessage,
+  details: Content,
+  buttons: Content,
+): HTMLElement =>
   createBox(
     'div',
     'step row',
@@ -36,66 +31,6 @@ const messageRow = ({ message, sender, receiver }: ShownOutboxMessage, details: 
     ),
     ...buttons,
   );
-
-export function deadLettersView(session: ConsoleSession, store: string): View {
-  const outcome = outcomeBox();
-  const actions = {
-    retryDeadLetter: {
-      label: 'Retry',
-      question: 'Send this message again',
-      done: 'Queued the message again.',
-    },
-    deleteDeadLetter: {
-      label: 'Delete',
-      question: 'Permanently delete this message',
-      done: 'Deleted the message.',
-    },
-  };
-  const actionButton = (
-    name: keyof typeof actions,
-    { messageId, receiver }: ShownOutboxMessage,
-  ): HTMLElement =>
-    button(actions[name].label, async () => {
-      if (!window.confirm(`${actions[name].question} to ${receiver}?`)) return;
-      try {
-        const wasFound = await session.request(name, { store, messageId, confirm: messageId });
-        outcome.replaceChildren(createBox('p', 'fine', wasFound ? actions[name].done : messageNotFoundText));
-      } catch (error) {
-        outcome.replaceChildren(createBox('p', 'trouble', describeRequestError(error)));
-      }
-      await card.refresh();
-    });
-  const renderLetter = (letter: ShownOutboxMessage): HTMLElement => {
-    const { name = 'unknown', details } = letter.failure ?? {};
-    const reason = `Failed at ${formatTime(letter.sentMs)}: ${name} `;
-    return messageRow(
-      letter,
-      [createBox('p', 'trouble', reason, details !== undefined && inlineValue(details))],
-      [
-        createBox(
-          'div',
-          'inline',
-          actionButton('retryDeadLetter', letter),
-          actionButton('deleteDeadLetter', letter),
-        ),
-      ],
-    );
-  };
-  const card: PagedCard<number, OutboxMessagePage> = new PagedCard(
-    session,
-    'Dead letters',
-    (after) => session.request('deadLetters', { store, after }),
-    ({ messages }) => [...messages.map(renderLetter), messages.length === 0 && mutedText('No dead letters.')],
-  );
-  const title = createBox('h2', '', `Failed outbox messages in the store of ${store}`);
-  const header = createBox(
-    'div',
-    'row',
-    title,
-    button('Refresh', () => card.refresh()),
-  );
-  return { element: createBox('div', 'stack', header, outcome, card.element) };
-}
 
 /** A position in the messages of an entity, which may be in several stores. */
 interface PendingCursor {

@@ -3,11 +3,11 @@
 import { createElement, setAttribute, setText } from '../elements.ts';
 import { linkTo, type ConsoleRoute, parseRoute } from '../route.ts';
 import type { Snapshot } from '../snapshot.ts';
+import { deadLettersView } from './dead-letters-view.ts';
 import { EntityView } from './entity-view.ts';
 import { errorsView } from './errors-view.ts';
 import { createEntitySearchView } from './find-view.ts';
 import type { View } from './widgets.ts';
-import { deadLettersView } from './outbox-messages.ts';
 import { remindersView } from './reminders-view.ts';
 import type { ConsoleSession } from './session.ts';
 import { workflowsView } from './workflows-view.ts';
@@ -87,7 +87,7 @@ export class ViewRouter {
       return new EntityView(session, { kind, id }, snapshot);
     if (view === 'workflows') return workflowsView(session, snapshot, route);
     if (view === 'reminders' && kind !== undefined) return remindersView(session, kind);
-    if (view === 'undelivered' && kind !== undefined) return deadLettersView(session, kind);
+    if (view === 'undelivered' && kind !== undefined) return deadLettersView(session, kind, route);
     return createEntitySearchView(session, listEntityTypes(snapshot), route);
   }
 }

@@ -1,26 +1,24 @@
-// The Workflows view: lists the runs of one workflow in one state, newest first, with an error filter and
+// The Workflows view: lists the runs of one workflow in one state, newest first, with a filter and
 // bulk actions.
 
 import { createElement, setText } from '../elements.ts';
+import { parseTimeRange, toIsoTime } from '../failure-filter.ts';
 import { linkTo, type ConsoleRoute } from '../route.ts';
-import { listRuns, type RunFilter, type RunPage } from '../run-list.ts';
+import {
+  describeRunFilter,
+  incompleteRunsNote,
+  type FindRuns,
+  listRuns,
+  type RunFilter,
+  type RunPage,
+} from '../run-list.ts';
 import type { Snapshot } from '../snapshot.ts';
 import { formatCount } from '../format.ts';
 import { unfinishedStates } from '../workflows.ts';
 import { BulkActions } from './bulk-actions.ts';
+import { createFilterForm, createMatchCount } from './filter-form.ts';
 import { renderCell, entityTypeLinks } from './find-view.ts';
-import {
-  createBox,
-  button,
-  Card,
-  form,
-  input,
-  labelledField,
-  link,
-  mutedText,
-  table,
-  type View,
-} from './widgets.ts';
+import { createBox, button, Card, type Content, link, mutedText, table, type View } from './widgets.ts';
 import type { ConsoleSession } from './session.ts';
 
 const runTableColumns = ['since', 'step', 'error', 'due', 'limit'];
@@ -31,8 +29,7 @@ export function workflowsView(
   { workflows = [] }: Snapshot,
   route: ConsoleRoute,
 ): View {
-  const { kind = workflows[0]?.kind, query: after } = route;
-  const error = route.error || undefined;
+  const { kind = workflows[0]?.kind, step, error } = route;
   if (kind === undefined) return { element: mutedText('No node hosts workflows.') };
   const runs = workflows.find((item) => item.kind === kind)?.runs;
   const { state = unfinishedStates.find((item) => (runs?.[item] ?? 0) > 0) ?? 'done' } = route;
@@ -51,23 +48,16 @@ export function workflowsView(
     for (const [item, tab] of tabs)
       setText(tab, now?.[item] === undefined ? item : `${item} ${formatCount(now[item])}`);
   };
-  const filter = { kind, state, error };
-  const pageLink = (query: string | undefined, text: string): HTMLElement =>
-    link(linkTo({ view: 'workflows', ...filter, query }), text);
-  const isFinalState = state === 'done' || state === 'cancelled';
-  const actions = isFinalState ? undefined : new BulkActions(session, filter, () => void card.refresh());
-  const fetchPage = () =>
-    listRuns((question) => session.request('find', question), filter, { limit: runsPerPage, after });
-  const card: Card<RunPage> = new Card(session, `Runs in state "${state}"`, fetchPage, (page) => [
-    renderRunTable(kind, page, actions),
-    createBox(
-      'p',
-      'next inline',
-      after !== undefined && pageLink(undefined, 'First page'),
-      page.next !== undefined && pageLink(page.next, 'Next page'),
-    ),
-  ]);
-  const filterForm = createFilterForm(filter);
+  const range = parseTimeRange(route, Date.now());
+  const list =
+    typeof range === 'string'
+      ? { content: [createBox('p', 'trouble', range)], refresh: () => {} }
+      : createRunList(session, { kind, state, step, error, ...range }, route.query);
+  const filterForm = createFilterForm(
+    { ...route, kind, state },
+    ['step', 'error'],
+    typeof range === 'string' ? {} : range,
+  );
   update({ workflows });
   const states = createElement(
     'nav',
@@ -82,12 +72,46 @@ export function workflowsView(
       workflows.map((item) => item.kind),
       kind,
     ),
-    button('Refresh', () => card.refresh()),
+    button('Refresh', list.refresh),
   );
   return {
-    element: createBox('div', 'stack', header, states, filterForm, actions?.element, card.element),
+    element: createBox('div', 'stack', header, states, filterForm, ...list.content),
     update,
   };
+}
+
+/** Creates one page of the matching runs, with their total and their bulk actions. */
+function createRunList(
+  session: ConsoleSession,
+  filter: RunFilter,
+  after: string | undefined,
+): { readonly content: Content; readonly refresh: () => void } {
+  const { sinceMs, beforeMs, ...texts } = filter;
+  const { kind, state } = filter;
+  const times = { since: toIsoTime(sinceMs), before: toIsoTime(beforeMs) };
+  const pageLink = (query: string | undefined, text: string): HTMLElement =>
+    link(linkTo({ view: 'workflows', ...texts, ...times, query }), text);
+  const refresh = (): void => void Promise.all([card.refresh(), total?.refresh()]);
+  const isFinalState = state === 'done' || state === 'cancelled';
+  const actions = isFinalState ? undefined : new BulkActions(session, filter, refresh);
+  const find: FindRuns = (question) => session.request('find', question);
+  const fetchPage = () => listRuns(find, filter, { limit: runsPerPage, after });
+  const card: Card<RunPage> = new Card(session, `Runs in state "${state}"`, fetchPage, (page) => [
+    renderRunTable(kind, page, actions),
+    createBox(
+      'p',
+      'next inline',
+      after !== undefined && pageLink(undefined, 'First page'),
+      page.next !== undefined && pageLink(page.next, 'Next page'),
+    ),
+  ]);
+  const countMatches = async () => {
+    const { runs, next, why } = await listRuns(find, filter);
+    const caveat = next === undefined ? undefined : incompleteRunsNote;
+    return why === undefined ? { count: runs.length, caveat } : undefined;
+  };
+  const total = describeRunFilter(filter) === '' ? undefined : createMatchCount(session, 'run', countMatches);
+  return { content: [total?.element, actions?.element, card.element], refresh };
 }
 
 /** Renders one page of workflow runs as a table, with a checkbox for each run if bulk actions are available. */
@@ -99,16 +123,4 @@ function renderRunTable(kind: string, { runs, why }: RunPage, actions: BulkActio
     ...names.map((name) => renderCell(fields[name] ?? '')),
   ]);
   return rows.length > 0 ? table(['run', ...names], rows) : mutedText(why ?? 'No runs.');
-}
-
-/** Creates the form that filters the runs by error. Submitting it navigates to the first page of matches. */
-function createFilterForm({ kind, state, error }: RunFilter): HTMLElement {
-  const search = input({ type: 'search', value: error ?? '' });
-  return form(
-    'inline',
-    () =>
-      (location.hash = linkTo({ view: 'workflows', kind, state, error: search.value.trim() || undefined })),
-    labelledField('Error contains', search),
-    createElement('button', {}, 'Filter'),
-  );
 }

@@ -1,0 +1,38 @@
+// The confirmation and the progress output of the commands that act on all matching runs or dead letters.
+
+import { messageOf } from '@actor/core/plugin';
+import type { BulkOptions } from '../page/bulk.ts';
+import { formatCount } from '../page/format.ts';
+import { CliError, exitCode, type Shell } from './shell.ts';
+import { sanitizeText } from './text.ts';
+
+const itemsPerProgressLine = 500;
+
+export interface Confirmation {
+  /** The plural noun for the items, such as `runs`. */
+  readonly items: string;
+  /** What the command is about to do, such as `retry 3 stuck runs of order`. */
+  readonly plan: string;
+  readonly question: string;
+}
+
+/** @throws {@link CliError} if the user declines, or if there is no terminal to ask on. */
+export async function requireConfirmation(
+  { items, plan, question }: Confirmation,
+  shell: Shell,
+): Promise<void> {
+  if (shell.confirm === undefined)
+    throw new CliError(`No ${items} were changed. To ${plan}, add --yes.`, exitCode.usageError);
+  if (!(await shell.confirm(sanitizeText(question))))
+    throw new CliError(`No ${items} were changed.`, exitCode.problem);
+}
+
+export const createBulkOptions = (total: number, shell: Shell): BulkOptions => ({
+  signal: shell.signal,
+  describeError: (error) =>
+    shell.signal.aborted ? 'Interrupted. The action may have been applied.' : messageOf(error),
+  onProgress(finished) {
+    if (finished % itemsPerProgressLine === 0)
+      shell.printError(`${formatCount(finished)} of ${formatCount(total)}\n`);
+  },
+});
