@@ -93,6 +93,29 @@ describe('a step that keeps failing', () => {
     expect(run.log).toEqual(['hold', 'undo ship', 'undo hold']);
   });
 
+  test('reports its error if the node restarts while a parallel step still runs', async () => {
+    const world = new World();
+    const down = Object.assign(new TypeError('down'), { code: 'ECONNRESET' });
+    const code = workflow(
+      Job,
+      (run) =>
+        Promise.all([
+          run.step('ship', () => Promise.reject(down), { retry: { max: 0 } }),
+          run.step('pack', never),
+        ]),
+      strict,
+    );
+    await world.settle((await world.node('a', code)).get('1').start(''));
+    await world.pass(100);
+    const one = (await world.deploy(code)).get('1');
+    await world.pass(1_000);
+    expect(await world.settle(one.status())).toMatchObject({
+      state: 'stuck',
+      step: 'ship',
+      error: { name: 'TypeError', message: 'down', code: 'ECONNRESET' },
+    });
+  });
+
   test('is not skipped by a loop that collects errors', async () => {
     const errors: Record<string, unknown> = { tax: new Error('down') };
     const run = await startRun(errors, async (step) => {

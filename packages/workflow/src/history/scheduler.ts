@@ -31,7 +31,7 @@ import { RunApi, type RunApiOptions } from './run-api.ts';
 import type { RunRules, RunRulesFactory } from './run-rules.ts';
 import { describeStep, stepIdOf, type StepIdentity, parseStepId } from './step-id.ts';
 import { type NextUndo, nextUndo } from './undo.ts';
-import { type Serialized, toRunError } from './values.ts';
+import { restoreError, type Serialized, toRunError } from './values.ts';
 import { summarizePendingSteps } from './waits.ts';
 
 /**
@@ -392,7 +392,7 @@ export class Scheduler {
     for (const [id, { fault }] of Object.entries(this.#options.history.waits)) {
       if (fault === undefined) continue;
       const { kind, name } = parseStepId(id);
-      if (!this.#isCancelled || kind === 'undo') return { step: name, error: fault };
+      if (!this.#isCancelled || kind === 'undo') return { step: name, error: restoreError(fault) };
     }
     return undefined;
   }
