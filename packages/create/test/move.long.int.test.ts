@@ -156,7 +156,7 @@ test(
       ).toMatchObject([200, [{}]]);
     });
     await forEachNumber(0, orderCount, async (number) => {
-      expect((await post(`${first.url}/carts/customer-${number}/checkout`))[0]).toBe(200);
+      expect((await post(`${first.url}/carts/customer-${number}/checkout`))[0]).toBeOneOf([200, 202]);
     });
     // The last checkouts still have messages and steps in flight.
     await kill([first]);

@@ -34,9 +34,9 @@ test.for(Object.keys(variants))(
 
     await post(`${cart}/checkout`);
     await expect.poll(() => get(`${url}/orders/ada-1`), patiently).toMatchObject({ state: 'waiting' });
-    expect(await readme.run('ops.js workflows list')).toContain('ada-1');
+    expect(await readme.run('ops.js workflows list order --state waiting')).toContain('ada-1');
     expect(await readme.run('ops.js workflows show')).toContain('order/ada-1 is waiting');
-    expect(await readme.run('ops.js workflows retry')).toContain('order/ada-1 is waiting');
+    expect(await readme.run('ops.js workflows retry order ada')).toContain('order/ada-1 is waiting');
 
     await expect(readme.run('ops.js import', { ADMIN_TOKEN: 'x'.repeat(64) })).rejects.toThrow('token');
     const asMonitoring = { ACTOR_OPS_TOKEN: readme.secrets['METRICS_TOKEN'] ?? '' };

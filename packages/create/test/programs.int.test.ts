@@ -30,6 +30,7 @@ describe('the application with all features', () => {
     const report = apps.runScript('all', 'test');
     expect(report).toContain('a repeated checkout places only one order');
     expect(report).toContain('an order completes when it is shipped');
+    expect(report).toContain('a declined card cancels the order');
   });
 
   test('replicas with the same settings form one cluster, which actor-ops can operate', async ({ skip }) => {
@@ -43,11 +44,22 @@ describe('the application with all features', () => {
     await buyTea(one.url, 'ada', features);
     await post(`${one.url}/carts/bob`, tea[0]);
 
+    const ink = { product: 'ink' };
+    await post(`${one.url}/carts/eve`, ink);
+    // A checkout replies with 202 if the payment is slow. The cart is refilled, so the test can repeat it.
+    await expect
+      .poll(() => post(`${one.url}/carts/eve/checkout?card=declined`), patiently)
+      .toMatchObject([402, { why: 'The card was declined.' }]);
+    expect(await get(`${one.url}/carts/eve`)).toEqual([ink]);
+
     const two = await apps.start(image, settings);
     await untilReady(two);
-    expect(await get(`${two.url}/popular`)).toEqual([{ product: 'tea', count: 2 }]);
+    expect(await get(`${two.url}/popular`)).toEqual([
+      { product: 'tea', count: 2 },
+      { product: 'ink', count: 1 },
+    ]);
     await expect.poll(() => get(`${two.url}/carts/bob`), patiently).toEqual(tea);
-    const both = [...tea, { product: 'ink' }];
+    const both = [...tea, ink];
     expect(await post(`${two.url}/carts/bob`, both[1])).toEqual([200, both]);
     expect(await get(`${one.url}/carts/bob`)).toEqual(both);
 

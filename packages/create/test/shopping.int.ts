@@ -14,7 +14,8 @@ export const get = async (url: string): Promise<unknown> => (await fetch(url)).j
 
 export async function post(url: string, body?: unknown): Promise<readonly [number, unknown]> {
   const response = await fetch(url, { method: 'POST', body: JSON.stringify(body) });
-  return [response.status, response.status === 202 ? undefined : await response.json()];
+  const text = await response.text();
+  return [response.status, text === '' ? undefined : JSON.parse(text)];
 }
 
 export async function untilReady({ env }: RunningApp): Promise<void> {
@@ -41,7 +42,8 @@ export async function buyTea(url: string, customer: string, features: readonly F
   for (const early of [fetch(order), fetch(`${order}/shipped`, { method: 'POST' })])
     expect((await early).status).toBe(404);
   const receipt = { orderId: `${customer}-1`, cents: 500 };
-  expect(await post(`${cart}/checkout`)).toEqual([200, receipt]);
+  // On a busy machine, the checkout may reply before the order is paid.
+  expect(await post(`${cart}/checkout`)).toEqual([expect.toBeOneOf([200, 202]), receipt]);
   expect(await post(`${cart}/checkout`)).toMatchObject([422, { details: { lastReceipt: receipt } }]);
   await expect.poll(() => get(`${url}/products/tea`), patiently).toEqual({ sold: sold + 1 });
 

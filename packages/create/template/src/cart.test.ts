@@ -18,6 +18,7 @@ import { Cart } from './protocol.ts';
 const minuteMs = 60_000;
 
 async function start() {
+  payments.reset(); // every test gets the same idempotency keys // #if workflow
   const simulation = new Simulation({ seed: 1 });
   const cluster = new ClusterManager({
     clusterName: 'test',
@@ -35,10 +36,15 @@ async function start() {
   const carts = cluster.entities(cart, storage);
   // #end
   const products = cluster.entities(product, storage);
-  workflows(cluster, order, storage); // #if workflow
+  const orders = workflows(cluster, order, { ...storage, args: () => carts }); // #if workflow
   await simulation.settle(cluster.start());
-  return { simulation, ada: carts.get('ada'), tea: products.get('tea') }; // #if !postgres
-  return { simulation, db, ada: carts.get('ada'), tea: products.get('tea') }; // #if postgres
+  return {
+    simulation,
+    db, // #if postgres
+    ada: carts.get('ada'),
+    tea: products.get('tea'),
+    orders, // #if workflow
+  };
 }
 
 test('a cart keeps its items for 15 minutes', async () => {
@@ -74,6 +80,20 @@ test('a repeated checkout places only one order', async (t) => { // #if workflow
   assert.deepEqual(await simulation.settle(live(tea).sales().get()), { sold: 1 });
   assert.equal(charge.mock.callCount(), 1); // #if workflow
 });
+// #if workflow
+
+test('a declined card cancels the order, refills the cart and takes back the sale', async () => {
+  const { simulation, ada, tea, orders } = await start();
+  await simulation.settle(ada.ask.add({ product: 'tea' }));
+  const { orderId } = await simulation.settle(ada.ask.checkOut('declined'));
+
+  await assert.rejects(simulation.settle(orders.get(orderId).result()), /The card was declined/);
+  await simulation.settle(ada.ask.closeOrder({ orderId, isShipped: false })); // a repeat changes nothing
+  await simulation.advance(5_000);
+  assert.deepEqual(await simulation.settle(live(ada).items().get()), [{ product: 'tea' }]);
+  assert.deepEqual(await simulation.settle(live(tea).sales().get()), { sold: 0 });
+});
+// #end
 // #if postgres
 
 test('adding an item inserts a row into the addition table', async () => {

@@ -11,6 +11,8 @@ interface State {
   items: Item[];
   orderCount: number;
   lastReceipt: Receipt | null;
+  /** The items of each order that is not yet shipped or cancelled. */ // #if workflow
+  openOrders: Record<string, Item[]>; // #if workflow
 }
 
 // #if postgres
@@ -24,8 +26,13 @@ const itemsMax = 20;
 const expireAfterMs = 15 * 60_000;
 
 export const cart = durable(Cart, {
+  // #if workflow
+  state: (): State => ({ items: [], orderCount: 0, lastReceipt: null, openOrders: {} }), // #if !postgres
+  state: (_: Args): State => ({ items: [], orderCount: 0, lastReceipt: null, openOrders: {} }), // #if postgres
+  // #else
   state: (): State => ({ items: [], orderCount: 0, lastReceipt: null }), // #if !postgres
   state: (_: Args): State => ({ items: [], orderCount: 0, lastReceipt: null }), // #if postgres
+  // #end
   views: { items: ({ state }) => state.items },
   on: {
     add(ctx, item) {
@@ -40,7 +47,8 @@ export const cart = durable(Cart, {
       return ctx.state.items;
     },
 
-    async checkOut(ctx) {
+    async checkOut(ctx) { // #if !workflow
+    async checkOut(ctx, card) { // #if workflow
       const { items, lastReceipt } = ctx.state;
       // A caller that retries after a lost reply gets its receipt here, instead of a second order.
       if (items.length === 0) throw refuse(Cart, 'empty', { lastReceipt });
@@ -52,13 +60,28 @@ export const cart = durable(Cart, {
       // To change another entity, use the outbox. A crash can neither lose nor repeat its messages.
       const orderCount = ctx.state.orderCount + 1;
       const receipt = { orderId: `${ctx.entityId}-${orderCount}`, cents };
-      ctx.state = { items: [], orderCount, lastReceipt: receipt };
+      ctx.state = { ...ctx.state, items: [], orderCount, lastReceipt: receipt };
       for (const { product } of items) ctx.outbox(Product, product).tell.sold();
-      ctx.outbox(Order, receipt.orderId).start(receipt); // #if workflow
+      ctx.state.openOrders[receipt.orderId] = items; // #if workflow
+      ctx.outbox(Order, receipt.orderId).start({ ...receipt, cartId: ctx.entityId, card }); // #if workflow
       ctx.forget('abandoned');
       return receipt;
     },
 
+    // #if workflow
+    closeOrder(ctx, { orderId, isShipped }) {
+      const items = ctx.state.openOrders[orderId];
+      if (items === undefined) return; // a workflow step may repeat its message
+      delete ctx.state.openOrders[orderId];
+      if (isShipped) return;
+
+      // A cancelled order is not a sale, and its items return to the cart if there is space.
+      for (const { product } of items) ctx.outbox(Product, product).tell.returned();
+      ctx.state.items = [...ctx.state.items, ...items].slice(0, itemsMax);
+      ctx.remind('abandoned', { afterMs: expireAfterMs }, message('clear'));
+    },
+
+    // #end
     clear(ctx) {
       ctx.state.items = [];
     },

@@ -22,7 +22,7 @@ const carts = cluster.entities(cart, storage); // #if !postgres
 const carts = cluster.entities(cart, { ...storage, args: () => ({ db }) }); // #if postgres
 const products = cluster.entities(product, storage);
 // #if workflow
-const orders = workflows(cluster, order, storage);
+const orders = workflows(cluster, order, { ...storage, args: () => carts });
 const app = routes({ carts, products, orders });
 // #else
 const app = routes({ carts, products });

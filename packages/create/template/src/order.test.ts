@@ -7,7 +7,8 @@ import { testWorkflow } from '@actor/workflow/testkit';
 import { order } from './order.ts';
 import { payments } from './payments.ts';
 
-const receipt = { orderId: 'ada-1', cents: 500 };
+const input = { orderId: 'ada-1', cents: 500, cartId: 'ada' };
+const args = () => ({ get: () => ({ ask: { closeOrder: async () => {} } }) }); // fake carts
 
 // Every test runs the same simulation and gets the same idempotency keys, so reset the fake provider.
 beforeEach(() => payments.reset());
@@ -17,40 +18,72 @@ test('an order completes when it is shipped', async () => {
     order,
     async (orders) => {
       const ref = orders.get('ada-1');
-      await ref.start(receipt);
+      await ref.start(input);
       await ref.tell.shipped();
       assert.equal(await ref.result(), 'ada-1 is on its way');
     },
-    { crashes: true },
+    { args, crashes: true },
   );
 });
 
 test('an order that is not shipped in time is cancelled and refunded', async (t) => {
   const charge = t.mock.method(payments, 'charge');
   const refund = t.mock.method(payments, 'refund');
-  await testWorkflow(order, async (orders) => {
-    await assert.rejects(orders.get('ada-1').run(receipt), /not shipped in time/);
-  });
+  await testWorkflow(order, (orders) => assert.rejects(orders.get('ada-1').run(input), /in time/), { args });
   assert.equal(refund.mock.callCount(), 1);
-  assert.notEqual(refund.mock.calls[0]?.arguments[1], charge.mock.calls[0]?.arguments[1]);
+  assert.notEqual(refund.mock.calls[0]?.arguments[1], charge.mock.calls[0]?.arguments[2]);
 });
 
-for (const isCharged of [false, true]) {
-  const name = isCharged ? 'a charge whose reply was lost is refunded' : 'a declined card is not refunded';
-  test(name, async (t) => {
-    const { charge } = payments;
-    t.mock.method(payments, 'charge', async (cents: number, key: string) => {
-      if (isCharged) await charge(cents, key);
-      throw new Error('payment failed');
-    });
-    const refund = t.mock.method(payments, 'refund');
-    await testWorkflow(order, async (orders) => {
+test('a declined card cancels the order, and is neither retried nor refunded', async (t) => {
+  const charge = t.mock.method(payments, 'charge');
+  const refund = t.mock.method(payments, 'refund');
+  await testWorkflow(
+    order,
+    async (orders) => {
+      const cancelled = { code: 'WORKFLOW_CANCELLED', message: /The card was declined/ };
+      await assert.rejects(orders.get('ada-1').run({ ...input, card: 'declined' }), cancelled);
+    },
+    { args },
+  );
+  assert.equal(charge.mock.callCount(), 1);
+  assert.equal(refund.mock.callCount(), 0);
+});
+
+test('an order is stuck at its payment while the provider is down, and a retry resumes it', async (t) => {
+  const isDown = t.mock.method(payments, 'isDown', () => true);
+  await testWorkflow(
+    order,
+    async (orders) => {
       const ref = orders.get('ada-1');
-      await assert.rejects(ref.run(receipt), /payment failed/);
+      await assert.rejects(ref.run(input), { code: 'WORKFLOW_STUCK', message: /unavailable/ });
+      assert.equal((await ref.status()).step, 'pay');
+
+      isDown.mock.restore();
+      await ref.retry();
+      await ref.tell.shipped();
+      assert.equal(await ref.result(), 'ada-1 is on its way');
+    },
+    { args },
+  );
+});
+
+test('cancelling a stuck order refunds a charge whose reply was lost', async (t) => {
+  const { charge } = payments;
+  t.mock.method(payments, 'charge', async (...request: Parameters<typeof charge>) => {
+    await charge(...request);
+    throw new Error('timed out');
+  });
+  const refund = t.mock.method(payments, 'refund');
+  await testWorkflow(
+    order,
+    async (orders) => {
+      const ref = orders.get('ada-1');
+      await assert.rejects(ref.run(input), /timed out/);
       await ref.cancel('given up');
       await assert.rejects(ref.result(), /given up/);
-    });
-    assert.equal(refund.mock.callCount(), isCharged ? 1 : 0);
-  });
-}
+    },
+    { args },
+  );
+  assert.equal(refund.mock.callCount(), 1);
+});
 // #end

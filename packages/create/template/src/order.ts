@@ -2,25 +2,50 @@
 // An order is a workflow: an async function whose step results are stored, so it survives crashes and deploys.
 // To resume, the function is replayed with the stored results. So put I/O, time and randomness inside steps.
 
-import { workflow } from '@actor/workflow';
+import { FinalError, workflow } from '@actor/workflow';
 import { payments } from './payments.ts';
-import { Order } from './protocol.ts';
+import { type ClosedOrder, Order } from './protocol.ts';
+
+/** The workflow's dependency: the carts, or a fake in tests. */
+interface Carts {
+  get(id: string): { ask: { closeOrder(order: ClosedOrder): Promise<void> } };
+}
 
 const shipWithinMs = 3 * 24 * 60 * 60_000;
 
-export const order = workflow(Order, async (run, { orderId, cents }) => {
-  // An interrupted step is retried with the same idempotency key. Pass the key to your payment provider.
-  await run.step('pay', ({ key }) => payments.charge(cents, key), {
-    retry: { max: 5 },
-    undo: async (result, { key, undoKey }) => {
-      // A failed step has no result. Ask the provider whether the card was declined or the reply was lost.
-      const charge = result ?? (await payments.find(key));
-      // The refund needs its own key. With `key`, it would count as a repeat of the charge.
-      if (charge !== undefined) await payments.refund(charge, undoKey);
-    },
-  });
-  const shipped = await run.until('shipped', { timeoutMs: shipWithinMs });
-  if (shipped === undefined) throw run.cancel('not shipped in time'); // undoes the payment
-  return `${orderId} is on its way`;
-});
+export const order = workflow(
+  Order,
+  async (run, { orderId, cents, cartId, card }, carts: Carts) => {
+    const close = (isShipped: boolean) => carts.get(cartId).ask.closeOrder({ orderId, isShipped });
+    // The checkout has already taken the items. This step gives them back if the order is cancelled.
+    await run.step('open', () => {}, { undo: () => close(false) });
+
+    await run.step(
+      'pay',
+      async ({ key }) => {
+        // Every attempt has the same idempotency key. Pass the key to your payment provider.
+        const charge = await payments.charge(cents, card, key);
+        // A FinalError is not retried, and cancels the order.
+        if (charge === 'declined') throw new FinalError('The card was declined.', { code: 'declined' });
+        return charge;
+      },
+      {
+        // Any other error is retried. After the last attempt, the order is stuck here until you retry it.
+        retry: { max: 3 },
+        async undo(result, { key, undoKey }) {
+          // A failed step has no result. Ask the provider, because only the reply may have been lost.
+          const charge = result ?? (await payments.find(key));
+          // The refund needs its own key. With `key`, it would count as a repeat of the charge.
+          if (charge !== undefined) await payments.refund(charge, undoKey);
+        },
+      },
+    );
+
+    const shipped = await run.until('shipped', { timeoutMs: shipWithinMs });
+    if (shipped === undefined) throw run.cancel('not shipped in time'); // undoes both steps
+    await run.step('close', () => close(true));
+    return `${orderId} is on its way`;
+  },
+  { strict: true },
+);
 // #end

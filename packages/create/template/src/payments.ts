@@ -1,6 +1,9 @@
 // #if workflow
 // A fake payment provider. Like a real one, it deduplicates requests by idempotency key.
 // Unlike a real one, it keeps its records in the memory of one process.
+// It declines the card "declined", and is down while the file `payments.down` exists.
+
+import { existsSync } from 'node:fs';
 
 export interface Charge {
   readonly id: string;
@@ -10,8 +13,16 @@ export interface Charge {
 const charges = new Map<string, Charge>();
 const refunds = new Set<string>();
 
+function assertAvailable(): void {
+  if (payments.isDown()) throw new Error('The payment provider is unavailable.');
+}
+
 export const payments = {
-  async charge(cents: number, key: string): Promise<Charge> {
+  isDown: (): boolean => existsSync('payments.down'),
+
+  async charge(cents: number, card: string | undefined, key: string): Promise<Charge | 'declined'> {
+    assertAvailable();
+    if (card === 'declined') return 'declined';
     if (!charges.has(key)) console.log(`Charged ${cents} cents (${key})`);
     const charge = { id: `charge-${key}`, cents };
     charges.set(key, charge);
@@ -20,10 +31,12 @@ export const payments = {
 
   /** Returns the charge that was made with this key, if there is one. */
   async find(key: string): Promise<Charge | undefined> {
+    assertAvailable();
     return charges.get(key);
   },
 
   async refund(charge: Charge, key: string): Promise<void> {
+    assertAvailable();
     if (!refunds.has(key)) console.log(`Refunded ${charge.cents} cents (${charge.id})`);
     refunds.add(key);
   },

@@ -11,5 +11,10 @@ export const product = durable(Product, {
     sold(ctx) {
       ctx.state.soldCount += 1;
     },
+    // #if workflow
+    returned(ctx) {
+      ctx.state.soldCount -= 1;
+    },
+    // #end
   },
 });

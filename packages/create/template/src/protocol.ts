@@ -9,9 +9,19 @@ export type Item = z.infer<typeof Item>;
 export const Receipt = z.object({ orderId: z.string(), cents: z.int() });
 export type Receipt = z.infer<typeof Receipt>;
 
+// #if workflow
+/** The payment provider's token for a card. Without one, the provider charges the customer's default card. */
+const Card = z.string().max(100).optional();
+
+const ClosedOrder = z.object({ orderId: z.string(), isShipped: z.boolean() });
+export type ClosedOrder = z.infer<typeof ClosedOrder>;
+
+// #end
 export const Cart = protocol('cart', {
   add: ask(Item, z.array(Item), refusals<{ full: { atMost: number } }>()),
-  checkOut: ask(z.void(), Receipt, refusals<{ empty: { lastReceipt: Receipt | null } }>()),
+  checkOut: ask(z.void(), Receipt, refusals<{ empty: { lastReceipt: Receipt | null } }>()), // #if !workflow
+  checkOut: ask(Card, Receipt, refusals<{ empty: { lastReceipt: Receipt | null } }>()), // #if workflow
+  closeOrder: ask(ClosedOrder, z.void()), // #if workflow
   clear: tell(),
   items: view(undefined, z.array(Item)), // callers can read a view once, or watch it
 });
@@ -19,12 +29,13 @@ export const Cart = protocol('cart', {
 export const Product = protocol('product', {
   price: ask(z.void(), z.int()),
   sold: tell(),
+  returned: tell(), // #if workflow
   sales: view(undefined, z.object({ sold: z.int() })),
 });
 // #if workflow
 
 export const Order = protocol('order', {
-  run: ask(Receipt, z.string()), // the workflow's input and result
+  run: ask(Receipt.extend({ cartId: z.string(), card: Card }), z.string()), // the input and the result
   shipped: tell(), // a message that the workflow waits for
 });
 // #end

@@ -26,7 +26,24 @@ export function routes({ carts, products, orders }: Actors): Hono { // #if workf
     return c.json(await cart.items().get());
   });
   app.post('/carts/:id', async (c) => c.json(await carts.get(c.req.param('id')).ask.add(await readJson(c))));
-  app.post('/carts/:id/checkout', async (c) => c.json(await carts.get(c.req.param('id')).ask.checkOut()));
+  app.post('/carts/:id/checkout', async (c) => c.json(await carts.get(c.req.param('id')).ask.checkOut())); // #if !workflow
+  // #if workflow
+  app.post('/carts/:id/checkout', async (c) => {
+    const receipt = await carts.get(c.req.param('id')).ask.checkOut(c.req.query('card'));
+    const order = orders.get(receipt.orderId);
+    // Wait briefly for the payment. If the wait fails or times out, the order continues in the background.
+    const signal = AbortSignal.timeout(3_000);
+    try {
+      for await (const { state, steps } of order.watch({ signal })) {
+        if (state === 'cancelled') return c.json({ ...receipt, why: (await order.status()).cancelled }, 402);
+        if (steps.includes('pay')) return c.json(receipt);
+      }
+    } catch (error) {
+      if (!signal.aborted) console.error(error);
+    }
+    return c.json(receipt, 202);
+  });
+  // #end
   app.get('/products/:id', async (c) => {
     const product = live(products.get(c.req.param('id')));
     return c.json(await product.sales().get());
