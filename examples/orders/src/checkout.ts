@@ -2,10 +2,11 @@
 
 import type { EntityHandle } from '@actor/cluster';
 import type { Postgres } from '@actor/postgres';
-import { workflow } from '@actor/workflow';
+import { FinalError, workflow } from '@actor/workflow';
 import { Checkout, type Order } from './protocols.ts';
 
 const dayMs = 86_400_000;
+const cardLimitCents = 1_000_000;
 const charge = 'insert into booking (order_id, cents) values ($1, $2)';
 const refund =
   'insert into booking (order_id, cents) select order_id, -cents from booking where order_id = $1';
@@ -19,24 +20,34 @@ export function createCheckout(db: Postgres, orders: EntityHandle<typeof Order>)
   const commit = (key: string, sql: string, ...values: unknown[]) =>
     db.once(key, async (tx) => (await tx.query<{ number: number }>(sql, values)).rows);
 
-  return workflow(Checkout, async (run, { cents }) => {
-    const order = orders.get(run.id).ask;
+  /** A declined card is a final failure: it is not retried, and cancels the checkout. */
+  function pay(key: string, orderId: string, cents: number) {
+    if (cents > cardLimitCents) throw new FinalError('the card was declined');
+    return commit(key, charge, orderId, cents);
+  }
 
-    await run.step('pay', ({ key }) => commit(key, charge, run.id, cents), {
-      // The undo also runs if this step failed. The statement refunds only existing bookings, so it needs no
-      // check.
-      async undo(_, { undoKey }) {
-        await commit(undoKey, refund, run.id);
-        await order.close('cancelled');
-      },
-    });
+  return workflow(
+    Checkout,
+    async (run, { cents }) => {
+      const order = orders.get(run.id).ask;
 
-    const decision = await run.until('decided', { timeoutMs: 3 * dayMs });
-    if (decision === undefined) throw run.cancel('the approval timed out');
-    if (!decision.payload.approves) throw run.cancel(`${decision.payload.by} declined the order`);
+      await run.step('pay', ({ key }) => pay(key, run.id, cents), {
+        // The undo also runs if this step failed. The statement refunds only existing bookings, so it needs
+        // no check.
+        async undo(_, { undoKey }) {
+          await commit(undoKey, refund, run.id);
+          await order.close('cancelled');
+        },
+      });
 
-    const [parcel] = await run.step('ship', ({ key }) => commit(key, ship, run.id));
-    await run.step('close', () => order.close('shipped'));
-    return parcel?.number ?? 0;
-  });
+      const decision = await run.until('decided', { timeoutMs: 3 * dayMs });
+      if (decision === undefined) throw run.cancel('the approval timed out');
+      if (!decision.payload.approves) throw run.cancel(`${decision.payload.by} declined the order`);
+
+      const [parcel] = await run.step('ship', ({ key }) => commit(key, ship, run.id));
+      await run.step('close', () => order.close('shipped'));
+      return parcel?.number ?? 0;
+    },
+    { strict: true },
+  );
 }

@@ -30,7 +30,12 @@ const orders = cluster.entities<typeof Order, OrderFields>(Order);
 const checkouts = workflows(cluster, Checkout);
 
 const customer = `ada-${Date.now().toString(36)}`; // unique, because earlier runs may have left orders in the database
-const [book, piano, pen] = [`${customer}/book`, `${customer}/piano`, `${customer}/pen`];
+const [yacht, book, piano, pen] = [
+  `${customer}/yacht`,
+  `${customer}/book`,
+  `${customer}/piano`,
+  `${customer}/pen`,
+];
 const placeOrder = (id: string, cents: number, payWithinMs: number) =>
   orders.get(id).ask.place({ customer, cents, payWithinMs }, { timeoutMs: 20_000 });
 const latestOrders = async () =>
@@ -54,6 +59,8 @@ async function waitUntil(condition: () => Promise<boolean>): Promise<void> {
 try {
   await cluster.start();
   await waitUntil(() => Promise.resolve(cluster.members().length >= 3));
+  await placeOrder(yacht, 90_000_000, 60_000);
+  await orders.get(yacht).ask.checkOut();
   await placeOrder(book, 1_900, 60_000);
   await placeOrder(piano, 450_000, 60_000);
   for (const id of [book, piano]) {
@@ -71,8 +78,10 @@ try {
   await checkouts.get(book).tell.decided({ by: 'Bob', approves: true });
   console.log(`${book} is shipped as parcel ${await checkouts.get(book).result()}`);
   await checkouts.get(piano).tell.decided({ by: 'Bob', approves: false });
-  await waitUntil(async () => (await checkouts.get(piano).status()).state === 'cancelled');
-  console.log(`${piano} is cancelled: ${(await checkouts.get(piano).status()).cancelled}`);
+  for (const id of [piano, yacht]) {
+    await waitUntil(async () => (await checkouts.get(id).status()).state === 'cancelled');
+    console.log(`${id} is cancelled: ${(await checkouts.get(id).status()).cancelled}`);
+  }
 
   await waitUntil(async () => (await latestOrders()).every(({ status }) => status !== 'placed'));
   console.log(`\nthe latest orders of ${customer}:`);

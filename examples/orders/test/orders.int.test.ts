@@ -37,6 +37,11 @@ describe.skipIf(finder.stdout.includes('"why"'))('the shop on PostgreSQL', () =>
     ]);
   });
 
+  test('the shop cancels an order whose card is declined', () => {
+    expect(output).toContain('yacht is cancelled: the card was declined');
+    expect(output).toContain('yacht: cancelled');
+  });
+
   test('the shop expires an unpaid order, lists the orders of a customer, and counts them in SQL', () => {
     expect(output).toMatch(/the latest orders of .*:\n.*pen: expired\n.*piano: cancelled\n.*book: shipped\n/);
     expect(output).toContain("{ status: 'expired', orders: 1, cents: 150 }");
