@@ -1,5 +1,6 @@
 // The promise that `run.until` returns. It tracks whether the workflow function is still awaiting it, so that
-// a `run.until` that has lost a `Promise.race` consumes no message.
+// a `run.until` that has lost a `Promise.race` consumes no message. A `catch` or `finally` callback doesn't
+// receive the message, so it doesn't count as waiting for it.
 //
 // `Promise.race` does not notify the promises that lose, so
 // `tryWinPendingPromiseRaces` has to probe the race. A race passes its own `resolve` function to the
@@ -35,6 +36,9 @@ export class MessagePromise extends Promise<unknown> {
   /** The promises that `then` has returned, except when it was called by `Promise.race`. */
   readonly #derivedPromises: MessagePromise[] = [];
   #nonRaceSubscriberCount = 0;
+  /** True if `then` has created this promise with a callback that receives the value. */
+  #hasListener = false;
+  #wasRaced = false;
   /** The constructor with which `super.then` creates its result. It is only set during that call. */
   #thenResultConstructor: unknown;
 
@@ -69,10 +73,8 @@ export class MessagePromise extends Promise<unknown> {
       ({ resolve, reject }) => !wasCalled(resolve) && !wasCalled(reject),
     );
     if (this.#undecidedRaces.length > 0 || this.#nonRaceSubscriberCount > 0) return false;
-    // Check the promises that `then` has returned. If one of them was never awaited, as in
-    // `void run.until(…).then(callback)`, its callback is a background listener and counts as waiting for the
-    // message.
-    return this.#derivedPromises.every((one) => one.lastAwaitedReplayPosition >= 0 && one.hasNoWaiters);
+    // A callback that leads to no race, as in `void run.until(…).then(callback)`, is a background listener.
+    return this.#derivedPromises.every((one) => one.hasNoWaiters && (!one.#hasListener || one.#leadsToRace));
   }
 
   // oxlint-disable-next-line unicorn/no-thenable -- this is a promise
@@ -86,6 +88,7 @@ export class MessagePromise extends Promise<unknown> {
       // `Promise.race` reads the `constructor` property before it calls `then`, and this class counts each
       // such read as an `await`. Undo that count, because races are tracked separately.
       this.#nonRaceSubscriberCount -= 1;
+      this.#wasRaced = true;
       this.#undecidedRaces.push({ resolve: onValue, reject: onError });
       return this.#callThenUsingConstructor(Promise, trackCalls(onValue), trackCalls(onError));
     }
@@ -95,14 +98,28 @@ export class MessagePromise extends Promise<unknown> {
     };
     const derived = this.#callThenUsingConstructor(species, onValue, onError) as MessagePromise;
     derived.subscriberObserver = this.subscriberObserver;
+    derived.#hasListener = typeof onValue === 'function';
     this.#derivedPromises.push(derived);
-    this.#recordSubscription();
+    if (derived.#hasListener) this.#recordSubscription();
     return derived as Promise<A | B>;
   }
 
+  /** The built-in `finally` reads the `constructor` property, which would count as an `await`. */
+  override finally(onEnd?: (() => unknown) | null): Promise<unknown> {
+    const runCallback = (): Promise<unknown> => Promise.resolve(onEnd?.());
+    const { lastAwaitedReplayPosition } = this;
+    const derived = this.then(
+      (value) => runCallback().then(() => value),
+      (error: unknown) => runCallback().then(() => Promise.reject(error as Error)),
+    ) as MessagePromise;
+    derived.#hasListener = false;
+    this.lastAwaitedReplayPosition = lastAwaitedReplayPosition;
+    return derived;
+  }
+
   /**
-   * Makes this promise the winner of every unsettled `Promise.race` that it was passed to, and returns true
-   * if anything is waiting for it. In that case the caller must resolve this promise with a message, or those
+   * Makes this promise the winner of every unsettled `Promise.race` that it was passed to, directly or through
+   * `catch` and `finally`, and returns true if anything is waiting for it. In that case the caller must resolve this promise with a message, or those
    * races would never settle.
    */
   tryWinPendingPromiseRaces(): boolean {
@@ -119,7 +136,13 @@ export class MessagePromise extends Promise<unknown> {
       });
       return isUndecided;
     });
+    for (const derived of this.#derivedPromises)
+      if (!derived.#hasListener) derived.tryWinPendingPromiseRaces();
     return !this.hasNoWaiters;
+  }
+
+  get #leadsToRace(): boolean {
+    return this.#wasRaced || this.#derivedPromises.some((one) => one.#leadsToRace);
   }
 
   #recordSubscription(): number {
