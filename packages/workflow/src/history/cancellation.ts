@@ -21,7 +21,7 @@ export function buildCancellation(
   // The error of a cancelled child has that child's final failure as its cause.
   const failure = isRequested ? (error as Error).cause : error;
   if (failure === undefined) return { is: 'cancel', why };
-  const step = history.entries[runApi.findFailedEntryIndex(error) ?? -1]?.name;
+  const step = history.entries[runApi.entryIndexOf(error) ?? -1]?.name;
   return { is: 'cancel', why, step, failure: services.values.writeError(failure) };
 }
 

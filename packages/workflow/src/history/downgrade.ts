@@ -3,7 +3,8 @@
 // For example, version 2 requests a step behind `run.version > 1`, but that step never starts. Version 1 skips the
 // step and runs the next one. When version 2 is deployed again, it no longer matches the history, unless it reads
 // `run.version` as 1 on that line. So the older code leaves a note in the history, and if the newer code then doesn't
-// match, the recorded versions are lowered. They stay unchanged otherwise, because an `undo` may depend on them.
+// match, the recorded versions are lowered. Each entry retains its original version for its `undo`. Strict runs are
+// never lowered.
 
 import { isMarker } from './keys.ts';
 import type { StepState } from './records.ts';
@@ -32,7 +33,11 @@ function lowerVersions({ entries, waits }: History, version: number): void {
   // A marker keeps its version, which makes a run that an older release left stuck resume after the upgrade.
   for (const [at, entry] of entries.entries())
     if ((entry.version ?? 1) > version && !isMarker(entry))
-      entries[at] = { ...entry, version: version === 1 ? undefined : version };
+      entries[at] = {
+        ...entry,
+        version: version === 1 ? undefined : version,
+        originalVersion: entry.originalVersion ?? entry.version,
+      };
   for (const [id, wait] of Object.entries(waits)) {
     const { start } = wait;
     // A step that `retry()` has rewound has no position, and only the newer code may request it again.

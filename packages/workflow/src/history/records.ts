@@ -69,6 +69,8 @@ export interface Summary {
    * field, so the marker stays.
    */
   readonly markedRetryFrom?: number | undefined;
+  /** The indexes of the later failures that the workflow function has handled. `retry()` doesn't repeat those steps. */
+  readonly handledFailures?: readonly number[] | undefined;
   /** True if the run was cancelled without undo, and must cancel its children in the same way. */
   readonly abandonsChildren?: boolean | undefined;
   /**

@@ -154,6 +154,15 @@ export class Replay {
   }
 
   /**
+   * True if the replay is behind although the workflow function has requested nothing that contradicts the
+   * history. The function is then awaiting an ordinary promise, such as the start-up of a client.
+   */
+  get isAwaitingOtherCode(): boolean {
+    const hasOnlyRecordedWaits = [...this.pendingSteps.values()].every(({ began }) => began !== undefined);
+    return this.isCatchingUp && this.end === undefined && hasOnlyRecordedWaits;
+  }
+
+  /**
    * The value of `run.version`. During a replay, it is the version of the workflow code that originally
    * executed this part of the run. Beyond the recorded history, it is the version that is running now.
    */
@@ -312,7 +321,11 @@ export class Replay {
     const asked = [...pendingSteps.values()].slice(-3).map(describeStep).join(' and ');
     const ends = end?.is === 'threw' ? `throws "${messageOf(end.error)}"` : 'ends';
     const does = asked !== '' ? `asks for ${asked}` : end === undefined ? 'asks for nothing' : ends;
-    const why = `The history has ${describeStep(expectedStep)} next, but the code ${does}. Use run.version to keep the old steps for runs that have already passed them.`;
+    const slow =
+      end === undefined
+        ? ' If the code has not changed and was only awaiting something slow outside a step, call retry().'
+        : '';
+    const why = `The history has ${describeStep(expectedStep)} next, but the code ${does}. Use run.version to keep the old steps for runs that have already passed them.${slow}`;
     return { step: expectedStep.name, error: new WorkflowError('WORKFLOW_CHANGED', why) };
   }
 

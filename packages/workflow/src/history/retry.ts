@@ -1,5 +1,5 @@
 // Applies `retry()` to a history. No entry is deleted: the entries from the failure onwards are only removed
-// from the replay order. Failed entries move to `failures`, and the others to `spares`, from where the
+// from the replay order. The failures to repeat move to `failures`, and the other entries to `spares`, from where the
 // workflow function can reuse them. `allEntriesInOrder` returns all entries in their original order.
 
 import type { HistoryEntry } from '../status.ts';
@@ -13,6 +13,8 @@ export interface LoggedEntry extends HistoryEntry {
    * set once `retry()` has removed the entry from `entries`.
    */
   readonly position?: number;
+  /** The version with which the entry was recorded, if that has been lowered since: see downgrade.ts. */
+  readonly originalVersion?: number | undefined;
   /** True if the entry's value is stored in a page. */
   readonly isPaged?: boolean;
 }
@@ -139,9 +141,10 @@ function setAsideEntriesFromIndex(history: History, first: number): void {
     history.bytes += order.length * 6 + started.length * 80;
   }
   const failed: LoggedEntry[] = [];
-  for (const entry of removed) {
+  for (const [offset, entry] of removed.entries()) {
     const moved = { ...entry, position: positions.get(entry) ?? 0 };
-    if (entry.is === 'failed') failed.push(moved);
+    const isHandled = history.summary.handledFailures?.includes(first + offset) === true;
+    if (entry.is === 'failed' && !isHandled) failed.push(moved);
     else if (isMarker(entry) || history.cancellation !== undefined) entries.push(entry);
     else history.spares.push(moved);
   }

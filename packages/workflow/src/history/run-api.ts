@@ -3,7 +3,7 @@
 // itself.
 
 import { ActorError, type Protocol } from '@actor/core';
-import { catchUnhandledRejections, isError, optionsError, runAsUndo, shown } from '@actor/core/plugin';
+import { catchUnhandledRejections, optionsError, runAsUndo, shown } from '@actor/core/plugin';
 import type { ChildOptions, StepContext, StepOptions, UndoContext } from '../run.ts';
 import type { ChildAddress, HistoryEntry, RunStatus } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';
@@ -126,18 +126,9 @@ export class RunApi {
     return runApi;
   }
 
-  /** Returns the entry index of the failed step that caused an error, following the error's `cause` chain. */
-  findFailedEntryIndex(error: unknown): number | undefined {
-    try {
-      return this.#findEntryIndexInCauses(error, 4);
-    } catch {
-      // The error's `cause` is a getter that throws.
-      return undefined;
-    }
-  }
-
-  isStepError(error: unknown): boolean {
-    return this.#entryIndexByError.has(error);
+  /** Returns the index of the history entry of the failed step that threw this error, if a step did. */
+  entryIndexOf(error: unknown): number | undefined {
+    return this.#entryIndexByError.get(error);
   }
 
   isCancellation(error: unknown): boolean {
@@ -363,6 +354,8 @@ export class RunApi {
     const settle = (entry: HistoryEntry, at: number): void => {
       try {
         if (entry.is === 'failed') throw services.values.readError(entry.value);
+        // The original execution has decided these races before it took the message, so a replay must too.
+        if (entry.message !== undefined) promise?.tryWinPendingPromiseRaces();
         resolve(read(entry));
       } catch (error) {
         if (entry.is === 'failed') this.#entryIndexByError.set(error, at);
@@ -407,14 +400,6 @@ export class RunApi {
     const body = async ({ attempt, signal }: StepContext): Promise<void> =>
       void (await runAsUndo(key, () => undo({ key, attempt, signal, undoKey: `undo-${key}` })));
     return { ...settings, key, body };
-  }
-
-  #findEntryIndexInCauses(error: unknown, depth: number): number | undefined {
-    const own = this.#entryIndexByError.get(error);
-    if (own !== undefined || depth === 0 || !isError(error)) return own;
-    const causes: unknown[] = [error.cause, ...(error instanceof AggregateError ? (error.errors as []) : [])];
-    const origins = causes.flatMap((cause) => this.#findEntryIndexInCauses(cause, depth - 1) ?? []);
-    return origins.length === 0 ? undefined : Math.min(...origins);
   }
 }
 

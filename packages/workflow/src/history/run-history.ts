@@ -7,7 +7,12 @@ import type { ReplayInput } from './replay.ts';
 import { type LoggedEntry, allEntriesInOrder } from './retry.ts';
 import { hasSideEffects, stepIdOf, parseStepId } from './step-id.ts';
 
-const toPublicEntry = ({ position: _, isPaged: __, ...entry }: LoggedEntry): HistoryEntry => entry;
+const toPublicEntry = ({
+  position: _,
+  isPaged: __,
+  originalVersion: ___,
+  ...entry
+}: LoggedEntry): HistoryEntry => entry;
 
 export function toRunHistory(id: string, history: History): RunHistory {
   const { round, entries, cancellation, waits } = history;

@@ -35,10 +35,12 @@ import { restoreError, type Serialized, toRunError } from './values.ts';
 import { summarizePendingSteps } from './waits.ts';
 
 /**
- * How long a replay waits for the workflow function to request the next step in its history. If the function
- * takes longer, the engine assumes that the code has changed, and the run becomes stuck.
+ * How long a replay waits for the next step in its history while the workflow function has requested a
+ * different one. The run then becomes stuck.
  */
-export const replayTimeoutMs = 5_000;
+const mismatchTimeoutMs = 5_000;
+/** The same while the function has requested nothing else, which says nothing about its code. */
+const idleReplayTimeoutMs = 300_000;
 /**
  * How often a cancelled child run wakes while it waits for its parent's permission to undo its steps.
  *
@@ -120,6 +122,11 @@ export class Scheduler {
       (sum, { deliveredEntryCount, steps }) => sum + deliveredEntryCount + steps.size,
       0,
     );
+  }
+
+  /** How long the caller waits for `replayProgressCounter` to change before it calls `giveUpReplay`. */
+  get replayTimeoutMs(): number {
+    return this.#laggingReplay?.isAwaitingOtherCode === true ? idleReplayTimeoutMs : mismatchTimeoutMs;
   }
 
   /** The input of the next round, once the workflow function has called `run.again`. */
@@ -349,7 +356,7 @@ export class Scheduler {
     const step = this.#isActive ? this.#replay.settledStepWithoutSuccessor : undefined;
     if (step === undefined) return undefined;
     if (this.#scheduledReplayCheck?.step !== step)
-      this.#scheduledReplayCheck = { step, atMs: nowMs + replayTimeoutMs };
+      this.#scheduledReplayCheck = { step, atMs: nowMs + mismatchTimeoutMs };
     return this.#scheduledReplayCheck.atMs > nowMs ? this.#scheduledReplayCheck.atMs : undefined;
   }
 

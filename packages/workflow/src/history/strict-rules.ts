@@ -44,7 +44,7 @@ export class StrictRules implements RunRules {
   }
 
   isFinalFailure(error: unknown): boolean {
-    return this.runApi.isStepError(error) || error instanceof FinalError;
+    return this.runApi.entryIndexOf(error) !== undefined || error instanceof FinalError;
   }
 
   describeThrow(error: unknown): StuckReason {

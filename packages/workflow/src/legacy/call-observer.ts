@@ -11,7 +11,7 @@ import type { VersionRead, VersionReader } from './version-reads.ts';
 /** The place in the workflow function from which a step was requested. */
 interface StepOrigin {
   readonly calledFrom: readonly NodeJS.CallSite[];
-  /** The last read of `run.version` between the previous step request and this one. */
+  /** The last read of `run.version` before the request. */
   readonly versionRead: VersionRead | undefined;
 }
 
@@ -54,7 +54,6 @@ export class CallObserver implements RunHooks {
     if (this.#versionReader !== undefined) {
       const calledFrom = captureCallSites(stackFramesMax + 1).slice(1);
       originsByStep.set(step, { calledFrom, versionRead: this.#lastVersionRead });
-      this.#lastVersionRead = undefined;
     }
     return this.#branches?.track(step, resolve);
   }

@@ -2,6 +2,7 @@
 // to that failure. The history doesn't say what a later step means after that, so the files in this folder
 // guess, from call stacks and source text. Released workflows depend on these guesses. Don't add any.
 
+import { isError } from '@actor/core/plugin';
 import { createRetryMarker, isMarker } from '../history/keys.ts';
 import { applyLateMessageChanges } from '../history/late-messages.ts';
 import type { Replay, Step } from '../history/replay.ts';
@@ -12,25 +13,30 @@ import type { SchedulerOptions, StuckReason } from '../history/scheduler-types.t
 import { CallObserver } from './call-observer.ts';
 import { DetachedBranches } from './detached-branches.ts';
 import { findNewerVersion, hasStepStarted } from './newer-version.ts';
+import { replayOriginalVersions } from './original-versions.ts';
 import { RetriedPaths } from './retried-paths.ts';
 
 export class LegacyRules implements RunRules {
   readonly runApi: RunApi;
   readonly replays: Replay[];
   readonly #options: SchedulerOptions;
+  readonly #apiOptions: RunApiOptions;
   readonly #replay: Replay;
   readonly #retriedPaths: RetriedPaths;
   readonly #detachedBranches: DetachedBranches | undefined;
+  #findStepOfOriginalVersion: ((id: string) => Step | undefined) | undefined;
+  #hasSeenCancellation = false;
   #hasCheckedRetryMarker = false;
   #hasCheckedForNewerHistory = false;
 
   constructor(options: SchedulerOptions, apiOptions: RunApiOptions) {
-    const { history, workflow, changed } = options;
+    const { workflow } = options;
     const { replay } = apiOptions;
     this.#options = options;
+    this.#apiOptions = apiOptions;
     this.#replay = replay;
     if (workflow.protocol.methods.size > 1) this.#detachedBranches = new DetachedBranches(replay);
-    this.#retriedPaths = new RetriedPaths(history, apiOptions, changed);
+    this.#retriedPaths = new RetriedPaths(options, apiOptions);
     const observer = new CallObserver(replay, this.#retriedPaths.readVersion, this.#detachedBranches);
     this.runApi = RunApi.start(apiOptions, observer);
     this.replays = [...this.#retriedPaths.replays, replay];
@@ -38,6 +44,11 @@ export class LegacyRules implements RunRules {
 
   beginTransition(): undefined {
     this.#detachedBranches?.finishOutcomeDelivery();
+    if (this.#hasSeenCancellation || this.#options.history.cancellation === undefined) return;
+    this.#hasSeenCancellation = true;
+    const original = replayOriginalVersions(this.#options, this.#apiOptions);
+    if (original !== undefined) this.replays.unshift(original.replay);
+    this.#findStepOfOriginalVersion = original?.findStep;
   }
 
   recordNotes(): boolean {
@@ -77,13 +88,17 @@ export class LegacyRules implements RunRules {
 
   describeThrow(error: unknown): StuckReason {
     const { entries } = this.#options.history;
-    const origin = this.runApi.findFailedEntryIndex(error);
-    const retryFrom = Math.min(origin ?? Infinity, this.#replay.askedAt);
-    const failed = entries.find(({ is }, at) => at >= retryFrom && is === 'failed');
+    const { askedAt } = this.#replay;
+    const origins = findFailedEntryIndexes(error, this.runApi);
+    const retryFrom = Math.min(...origins, askedAt);
+    const failures = [...entries.keys()].filter((at) => at >= retryFrom && entries[at]?.is === 'failed');
+    // The function has continued after these failures, and has not thrown them.
+    const handledFailures = failures.filter((at) => at < askedAt && !origins.includes(at));
     return {
       error,
-      step: (entries[origin ?? -1] ?? failed)?.name,
+      step: entries[Math.min(...(origins.length > 0 ? origins : failures))]?.name,
       ...buildRetryPositionFields(entries, retryFrom),
+      ...(handledFailures.length > 0 && { handledFailures }),
     };
   }
 
@@ -93,7 +108,7 @@ export class LegacyRules implements RunRules {
   }
 
   findRecordedStep(id: string): Step | undefined {
-    return this.#retriedPaths.recordedStep(id);
+    return this.#findStepOfOriginalVersion?.(id) ?? this.#retriedPaths.recordedStep(id);
   }
 
   #findFailedUndo(): StuckReason | undefined {
@@ -115,5 +130,19 @@ export class LegacyRules implements RunRules {
     if (!this.#retriedPaths.hasStepAfterFailure || history.entries.some(isMarker)) return false;
     change({ is: 'entry', entry: createRetryMarker(this.#replay.lastDeliveredEntryAtMs ?? round.beganMs) });
     return this.#replay.deliverNext();
+  }
+}
+
+/** Returns the entry indexes of the failed steps that caused an error, following the error's `cause` chain. */
+function findFailedEntryIndexes(error: unknown, runApi: RunApi, depth = 4): readonly number[] {
+  const own = runApi.entryIndexOf(error);
+  if (own !== undefined) return [own];
+  try {
+    if (depth === 0 || !isError(error)) return [];
+    const causes: unknown[] = [error.cause, ...(error instanceof AggregateError ? (error.errors as []) : [])];
+    return causes.flatMap((cause) => findFailedEntryIndexes(cause, runApi, depth - 1));
+  } catch {
+    // The error's `cause` is a getter that throws.
+    return [];
   }
 }

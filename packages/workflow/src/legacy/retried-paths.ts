@@ -17,6 +17,7 @@ import type { History } from '../history/history.ts';
 import { Replay, type Step } from '../history/replay.ts';
 import { allEntriesInOrder, entriesOfPath, type RetriedPath } from '../history/retry.ts';
 import { RunApi, type RunApiOptions } from '../history/run-api.ts';
+import type { SchedulerOptions } from '../history/scheduler-types.ts';
 import { getScriptSourceCache } from './script-source.ts';
 import {
   describeStep,
@@ -58,13 +59,15 @@ export class RetriedPaths {
   readonly #workflow: RunApiOptions['workflow'];
   readonly #currentReplay: Replay;
   readonly #paths: readonly ReplayedPath[];
+  readonly #onReuse: SchedulerOptions['onReuse'];
   readonly #checkedStepIds = new Set<string>();
 
   /**
    * Starts a replay of each earlier execution of the workflow function that failed and was retried.
    * @param options - The options of the current execution, from which those of the replays are derived.
    */
-  constructor(history: History, options: RunApiOptions, changed: () => void) {
+  constructor({ history, changed, onReuse }: SchedulerOptions, options: RunApiOptions) {
+    this.#onReuse = onReuse;
     this.#history = history;
     this.#workflow = options.workflow;
     this.#currentReplay = options.replay;
@@ -137,7 +140,7 @@ export class RetriedPaths {
         return { step: step.name, error: new WorkflowError('WORKFLOW_CHANGED', why) };
       }
       if (!this.#mayDifferFromRecordedStep(step) && !this.#mayBelongToOtherLoopIteration(step))
-        this.#checkedStepIds.add(step.id);
+        this.#accept(step);
       else {
         const why = `After the retry, ${describeStep(step)} could get the result or key of a different step with the same name, such as one from a later iteration of a loop. Give the steps of a loop unique names, such as one per item. Cancel this run to undo its steps.`;
         return { step: step.name, error: new WorkflowError('WORKFLOW_CHANGED', why) };
@@ -161,6 +164,15 @@ export class RetriedPaths {
     if (step === undefined) return undefined;
     const why = `The run can't finish: ${describeStep(step)} ran after the failure, but the function skipped it after the retry. Check its effect, then cancel the run, with or without undo.`;
     return { step: step.name, error: new WorkflowError('WORKFLOW_CHANGED', why) };
+  }
+
+  #accept(step: Step): void {
+    this.#checkedStepIds.add(step.id);
+    if (!hasSideEffects(step) || !this.#history.spares.some((spare) => stepIdOf(spare) === step.id)) return;
+    const path = this.#findPathContainingStep(step.id);
+    const recorded = path?.replay.steps.get(step.id);
+    if (path !== undefined && recorded !== undefined && this.#followsFailure(recorded, path))
+      this.#onReuse(step.name);
   }
 
   /**
@@ -369,7 +381,7 @@ const stepsWithSameName = (
  */
 function isLikelyCleanupStep(step: StepIdentity, path: ReplayedPath): boolean {
   const { end } = path.replay;
-  if (end?.is !== 'threw' || !path.runApi.isStepError(end.error)) return false;
+  if (end?.is !== 'threw' || path.runApi.entryIndexOf(end.error) === undefined) return false;
   const uses = stepsWithSameName(step, path);
   const later = uses.filter(({ askedAt }) => askedAt > path.failedAt);
   return later.length <= 1 && !uses.some(({ id }) => path.failed.has(id));

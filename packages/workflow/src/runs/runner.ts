@@ -4,7 +4,7 @@
 // only when it has work to do.
 
 import type { Headers, Logger, Timer, Unsubscribe } from '@actor/core';
-import { type Scheduler, replayTimeoutMs } from '../history/scheduler.ts';
+import type { Scheduler } from '../history/scheduler.ts';
 import type { Task } from '../history/scheduler-types.ts';
 import {
   type Change,
@@ -575,7 +575,9 @@ export class Runner implements StepOwner {
     this.#timer = undefined;
     if (key === undefined || this.#isStopping || !this.host.node.gate.isOpen) return;
     const timer = this.host.node.runtime.after(
-      replayProgress === undefined ? Math.max(0, dueMs - nowMs) : replayTimeoutMs,
+      scheduler === undefined || replayProgress === undefined
+        ? Math.max(0, dueMs - nowMs)
+        : scheduler.replayTimeoutMs,
       () => {
         this.#timer = undefined;
         if (replayProgress !== undefined && scheduler?.replayProgressCounter === replayProgress)

@@ -39,6 +39,11 @@ export function startScheduler(
       changed,
       onProgress,
       mayHashKeys: () => node.clusterSupportsHashedKeys(),
+      onReuse: (step) =>
+        owner.log.warn(
+          { step },
+          "retry() reuses the result of a step that ran after the failure, which may be out of date; check it, and set the workflow's option strict: true to rule this out",
+        ),
       onUnhandled: (err) => owner.log.warn({ err }, 'unhandled rejection in a workflow function'),
     },
     createRules,
