@@ -26,3 +26,15 @@ test('a step that the engine could not finish is shown as failed', () => {
   const fault = { name: 'WorkflowError', message: 'too large' };
   expect(stepsOf('stuck', { waits: { 'step 1 pay': { tries: 0, fault } } })).toEqual(['pay: failed']);
 });
+
+test('a step of a strict run that has used up its attempts is stuck, until a cancellation abandons it', () => {
+  const entries = [{ kind: 'strict', name: 'a strict run', is: 'done', atMs: 0 }] as const;
+  const wait = { tries: 0, fault: { name: 'Error', message: 'down' } };
+  const waits = { 'step 1 ship': wait };
+  const cancellation = { why: 'late' };
+  expect(stepsOf('stuck', { entries, waits })).toEqual(['ship: stuck']);
+  expect(stepsOf('stuck', { entries, cancellation, waits: { ...waits, 'undo 1 pay': wait } })).toEqual([
+    'ship: abandoned',
+    'undo pay: stuck',
+  ]);
+});

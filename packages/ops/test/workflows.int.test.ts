@@ -3,7 +3,7 @@
 // @module-tag long
 
 import { ask, memoryStateStore, protocol } from '@actor/core';
-import { workflow, workflows, type WorkflowsOptions } from '@actor/workflow';
+import { FinalError, workflow, workflows, type WorkflowsOptions } from '@actor/workflow';
 import { expect, onTestFinished, test } from 'vitest';
 import { run } from '../src/cli/run.ts';
 import { hasChromium, launch } from './chromium.int.ts';
@@ -38,15 +38,83 @@ function assertPaper(): never {
   throw new Error('no <b>paper</b>');
 }
 
-test('the workflows command counts, lists, shows, retries and cancels runs, and checks the permission for each', async () => {
-  const { url, printer, parcels } = await startNodeWithStuckParcels();
-  const command = async (as: string, ...args: readonly string[]): Promise<string> => {
+/** Starts a node with two strict runs: `down` is stuck at "ship", and a declined card has cancelled `declined`. */
+async function startNodeWithStrictRuns() {
+  const node = await startShopNode({ token, authenticate });
+  const carrier = { isUp: false };
+  const sale = workflow(
+    protocol('sale', { run: ask<string, void>() }),
+    async (workflowRun, card) => {
+      await workflowRun.step('pay', () => {
+        if (card === 'declined') throw new FinalError('The card was <b>declined</b>.');
+      });
+      const ship = (): void => {
+        if (!carrier.isUp) throw new Error('The carrier is down.');
+      };
+      await workflowRun.step('ship', ship, { retry: { max: 0 } });
+    },
+    { strict: true },
+  );
+  const sales = workflows(node.cluster, sale, { store: memoryStateStore(), stateLoss: 'accepted' });
+  await expect(sales.get('down').run('down')).rejects.toThrow('stuck');
+  await expect(sales.get('declined').run('declined')).rejects.toThrow('cancelled');
+  return { ...node, carrier, sales };
+}
+
+const commandsFor =
+  (url: string) =>
+  async (as: string, ...args: readonly string[]): Promise<string> => {
     let text = '';
     const print = (more: string): void => void (text += more);
     const shell = { env: { ACTOR_OPS_URL: url, ACTOR_OPS_TOKEN: as }, signal: new AbortController().signal };
     const code = await run(['workflows', ...args], { ...shell, screen: undefined, print, printError: print });
     return `${code} ${text}`;
   };
+
+test('the workflows command says where and why a strict run is stuck or was cancelled, and resumes it', async () => {
+  const { url, carrier, sales } = await startNodeWithStrictRuns();
+  const command = (line: string): Promise<string> => commandsFor(url)('ann', ...line.split(' '));
+  await expect
+    .poll(() => command('list sale --step=ship --since=1h'))
+    .toMatch(/ down .* ship +The carrier is down/);
+  await expect
+    .poll(() => command('list sale --state=cancelled --error=card'))
+    .toMatch(/ declined .* pay +The card was/);
+  expect(await command('show sale down')).toMatch(
+    /^0 The run sale\/down is stuck at "ship", .*\nError: The carrier is down[^]*: 2 steps\n[^]* ship +stuck .* Error: The carrier/,
+  );
+  expect(await command('show sale declined')).toMatch(
+    /^0 The run sale\/declined is cancelled at "pay", .*\nFinalError: The card was[^]* pay +failed /,
+  );
+  carrier.isUp = true;
+  expect(await command('retry sale --all --yes --step=ship --error=carrier')).toBe('0 1 retried.\n');
+  await sales.get('down').result();
+});
+
+test.runIf(hasChromium)('the console says where and why a strict run is stuck or was cancelled', async () => {
+  const { url } = await startNodeWithStrictRuns();
+  const browser = await launch();
+  onTestFinished(() => browser.close());
+  const page = await browser.newPage();
+  await page.context().addCookies([{ name: 'session', value: 'ann', url }]);
+  const openRun = async (state: string, row: RegExp): Promise<string> => {
+    await page.goto(`${url}/#/workflows?kind=sale&state=${state}`);
+    await page.getByRole('row', { name: row }).getByRole('link').click();
+    await page.locator('.timeline').waitFor();
+    return page.getByRole('region', { name: 'Workflow' }).innerText();
+  };
+  expect(await openRun('stuck', /down .* ship The carrier is down/)).toMatch(
+    /stuck at "ship".*Error: The carrier is down.*pay done.*ship stuck\s+Error: The carrier is down/s,
+  );
+  expect(await page.locator('.timeline .step').count()).toBe(2);
+  expect(await openRun('cancelled', /declined .* pay The card was <b>declined/)).toMatch(
+    /cancelled at "pay"[^\n]*\s+FinalError: The card was <b>declined<\/b>.*pay failed/s,
+  );
+});
+
+test('the workflows command counts, lists, shows, retries and cancels runs, and checks the permission for each', async () => {
+  const { url, printer, parcels } = await startNodeWithStuckParcels();
+  const command = commandsFor(url);
   await expect
     .poll(() => command('bob'), { timeout: 30_000 })
     .toMatch(/^1 .*parcel +2 .* b .* label +no <b>paper/s);

@@ -108,7 +108,7 @@ h4 { margin: .7rem 0 .2rem; font-size: .9rem; color: var(--muted); }
 .bar { position: relative; height: .4rem; margin: .2rem .4rem .2rem 0; }
 .bar span { position: absolute; height: 100%; min-width: .4rem; border-radius: .2rem; background: currentColor; }
 .is-done .sign, .is-done .bar { color: var(--fine); }
-.is-failed .sign, .is-failed .bar { color: var(--broken); }
+:is(.is-failed, .is-stuck) .sign, :is(.is-failed, .is-stuck) .bar { color: var(--broken); }
 .is-waiting .sign, .is-waiting .bar, .is-running .sign, .is-running .bar { color: var(--link); }
 .trouble { color: var(--broken); }
 .trouble button { margin-left: .75rem; }

@@ -44,7 +44,7 @@ interface PendingStep {
    * running.
    */
   readonly start?: { readonly process?: string };
-  /** The error that prevented the workflow engine from finishing the step. */
+  /** The error with which the step waits for a retry of the run, such as that of its last attempt. */
   readonly fault?: RunError;
 }
 
@@ -62,8 +62,11 @@ interface HistoryEntry {
 
 export interface TimelineStep {
   readonly title: string;
-  /** The status of the step. `abandoned` means that the run finished while the step was still waiting. */
-  readonly is: 'done' | 'failed' | 'waiting' | 'running' | 'abandoned';
+  /**
+   * The status of the step. `stuck` means that the step of a strict run has no outcome yet, and waits for a retry
+   * of the run. `abandoned` means that the run no longer waits for the step.
+   */
+  readonly is: 'done' | 'failed' | 'stuck' | 'waiting' | 'running' | 'abandoned';
   readonly fromMs?: number | undefined;
   readonly toMs?: number | undefined;
   readonly dueMs?: number | undefined;
@@ -87,18 +90,25 @@ const titlePrefixes: Readonly<Record<string, string>> = {
   undo: 'undo ',
 };
 
+const internalEntryKinds = ['format', 'strict'];
+
 const stepTitle = (kind: string, nth: number, name: string): string =>
   `${titlePrefixes[kind] ?? ''}${name}${nth > 1 ? ` (${nth})` : ''}`;
 
 /** Returns the steps of a run, in the order in which they were first recorded. */
-export function buildTimeline({ entries, waits = {}, summary }: StoredRun): readonly TimelineStep[] {
+export function buildTimeline({
+  entries,
+  waits = {},
+  summary,
+  cancellation,
+}: StoredRun): readonly TimelineStep[] {
   const steps = new Map<string, TimelineStep>();
   const unfinishedStatus =
     summary.state === 'done' || summary.state === 'cancelled' ? 'abandoned' : 'waiting';
   // Skip the history entries that are not steps. An entry without a name is a placeholder for the rest of a
-  // truncated list, and an entry of the kind `format` is internal to the workflow engine.
+  // truncated list.
   for (const { kind, name, nth = 1, is, atMs, value, dueMs, tookMs = 0, tries } of entries.filter(
-    (entry) => 'name' in entry && entry.kind !== 'format',
+    (entry) => 'name' in entry && !internalEntryKinds.includes(entry.kind),
   )) {
     const id = `${kind} ${nth} ${name}`;
     const baseStep = {
@@ -115,10 +125,17 @@ export function buildTimeline({ entries, waits = {}, summary }: StoredRun): read
         ...(is === 'done' ? { value } : { error: parseStoredValue(value) as RunError }),
       });
   }
+  const faultStatus = (kind: string): TimelineStep['is'] => {
+    if (entries[0]?.kind !== 'strict') return 'failed';
+    // A cancelled run only waits for the steps that undo others.
+    return cancellation === undefined || (kind === 'undo' && summary.state !== 'cancelled')
+      ? 'stuck'
+      : 'abandoned';
+  };
   for (const [id, { tries, error, dueMs, limit, start, fault }] of Object.entries(waits)) {
     const [, kind = '', nth = 1, name = ''] = /^(\S+) (\d+) (.*)$/s.exec(id) ?? [];
     const isRunning = summary.state === 'running' && start?.process !== undefined;
-    const is = fault !== undefined ? 'failed' : isRunning ? 'running' : unfinishedStatus;
+    const is = fault !== undefined ? faultStatus(kind) : isRunning ? 'running' : unfinishedStatus;
     steps.set(id, {
       title: stepTitle(kind, Number(nth), name),
       is,

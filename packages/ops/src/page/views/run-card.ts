@@ -19,7 +19,7 @@ import {
 } from './widgets.ts';
 import { inlineValue, messageLine } from './value.ts';
 
-const stepIcons = { done: '✓', failed: '✖', waiting: '◷', running: '▶', abandoned: '–' } as const;
+const stepIcons = { done: '✓', failed: '✖', stuck: '✖', waiting: '◷', running: '▶', abandoned: '–' } as const;
 
 export function renderRun(run: StoredRun): Content {
   const { summary, sinceMs, round, parent, cancellation, inbox = [] } = run;
@@ -39,10 +39,15 @@ export function renderRun(run: StoredRun): Content {
       createBox('strong', '', state),
       `${stepSuffix}, since ${formatTime(sinceMs)}`,
     ),
-    state === 'stuck' && error !== undefined && createBox('p', 'trouble', `${error.name}: ${error.message}`),
+    (state === 'stuck' || state === 'cancelled') &&
+      error !== undefined &&
+      createBox('p', 'trouble', `${error.name}: ${error.message}`),
     stack !== undefined &&
       createBox('details', '', createBox('summary', '', 'Stack trace'), createBox('pre', '', stack)),
-    cancellation && createBox('p', '', `Cancelled: ${cancellation.why}`),
+    // If a final failure cancelled the run, its message is the reason, and is already shown.
+    cancellation !== undefined &&
+      (state !== 'cancelled' || cancellation.why !== error?.message) &&
+      createBox('p', '', `Cancelled: ${cancellation.why}`),
     parent &&
       createBox(
         'p',
