@@ -91,6 +91,9 @@ const outdatedTests = Object.values({
   'a step that has timed out frees its slot before its body returns': [
     'a run that waits, is stuck, pauses or hangs does not block its queue',
   ],
+  'a batch calls each workflow function twice': [
+    'a run whose step differs from the recorded one leaves its batch before the step starts',
+  ],
   'a workflow batch cannot be cancelled': ['keeps its ids for itself'],
   'a query rejects while an index that it does not need is incomplete': [
     'a state that can’t be indexed is named, until it is deleted',

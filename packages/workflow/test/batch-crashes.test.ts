@@ -74,15 +74,18 @@ test('a batch records a different step name for each of its runs without extra w
   expect(writes).toBeLessThanOrEqual(4);
 });
 
-test('a run whose step differs from the recorded one leaves its batch before the step starts', async () => {
+test('a run that requests a second step after the first was recorded runs each step once', async () => {
   const [world, keys] = [new World(), [] as string[]];
-  let calls = 0;
-  const code = workflow(Job, (run) =>
-    run.step((calls += 1) === 1 ? 'recorded' : 'other', ({ key }) => (keys.push(key) === 1 ? never() : key)),
+  const code = workflow(Job, (run, input) =>
+    Promise.all([
+      run.step('first', ({ key }) => (keys.push(key), world.sleep(input === 'slow' ? 100 : 0))),
+      input === 'slow' || world.sleep(0).then(() => run.step('second', () => 2)),
+    ]),
   );
-  const [id = ''] = await world.settle((await world.node('a', code)).startAll(['']));
-  await world.pass(100);
-  expect(await world.settle((await world.deploy(code)).get(id).result())).toBe(keys[0]);
+  const [, id = ''] = await world.settle((await world.node('a', code)).startAll(['slow', '']));
+  await world.pass(1_000);
+  const { state, result } = await world.settle((await world.deploy(code)).get(id).status());
+  expect([state, result, keys.length]).toEqual(['done', [undefined, 2], 2]);
 });
 
 test("delete() removes the name of a run's step from its batch", async () => {

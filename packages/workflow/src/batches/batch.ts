@@ -17,7 +17,6 @@ import {
   type BatchRunState,
 } from '../history/history.ts';
 import { createHashedKeysMarker, needsHashedStepName } from '../history/keys.ts';
-import { stepIdOf } from '../history/step-id.ts';
 import { serializedByteLength, type Serialized } from '../history/values.ts';
 import type { CancelRequest, BatchRunReply, BatchRunRequest } from '../messages.ts';
 import { retryAsk } from '../retry-ask.ts';
@@ -33,7 +32,7 @@ import { FirstAttempt } from './first-attempt.ts';
 import { buildFirstStepsChange, buildInterruptedStepChanges } from './first-steps.ts';
 import { runIdAt, type BatchPosition } from './ids.ts';
 import { BatchLoadBalancer } from './spreader.ts';
-import { StepProbe } from './step-probe.ts';
+import { StartQueue } from './start-queue.ts';
 
 /**
  * The size limit for the results of one run in a batch: the run's result plus the result of its step. A run
@@ -46,17 +45,7 @@ const resultsPerRunMaxBytes = 1_000;
  * the large result too, provided that the total stays within this limit.
  */
 const resultsPerBatchMaxBytes = 200_000;
-/**
- * How long a batch may start runs without yielding to the event loop. Yielding lets I/O proceed, and lets the
- * node check that it still owns the batch.
- */
-const yieldToEventLoopAfterMs = 10;
 const retryDelayMs = 5_000;
-/**
- * The minimum number of runs whose first steps a batch records in one write. The usual number is `stepsMax`.
- * Larger groups need fewer writes. Smaller groups leave fewer runs that count as started after a crash.
- */
-const groupSizeMin = 10;
 
 export class Batch {
   /** True once every run of the batch has stored a cancellation with `undo: false`. */
@@ -65,6 +54,7 @@ export class Batch {
   readonly #ctx: RunContext;
   readonly #batchStart: BatchStartRecord;
   readonly #isFirstActivation: boolean;
+  /** The runs that have left the start queue and are being executed, by index. */
   readonly #attemptsByIndex = new Map<number, FirstAttempt>();
   /**
    * The runs that are being moved to their own entities, by index. A semaphore (`handoverPermits`) limits how
@@ -77,14 +67,11 @@ export class Batch {
   /** The indexes of the runs whose outcomes were too large to store in the batch. */
   readonly #oversizedRunIndexes = new Set<number>();
   readonly #activationAbortController = new AbortController();
-  /** For each run of the current group, the id of the step that it may start in the batch. */
-  readonly #recordedStepIds = new Map<number, string>();
-  #batchPermit: Permit | undefined;
-  /** The index of the first run whose group is not recorded yet. */
-  #groupEndIndex = 0;
-  #nextIndex = 0;
+  /** Undefined if the batch executes no steps. */
+  readonly #startQueue: StartQueue | undefined;
+  /** Resolves when the batch is stored, or when that write has failed. */
+  readonly #stored: Promise<void>;
   #isCancelling = false;
-  #timeSliceEndMs = 0;
 
   /** Starts processing the runs as soon as the batch is stored. */
   constructor(runner: Runner, ctx: RunContext, start: BatchStartRecord) {
@@ -98,23 +85,29 @@ export class Batch {
     runner.onEnd = (error) => this.#handleRunnerEnd(error);
     ctx.stopping.addEventListener('abort', () => this.#prepareToMove());
     if (isFirstActivation) ctx.stopping.addEventListener('abort', () => this.#recordStartedSteps());
-    const runsSteps = isFirstActivation && !start.isDelayed;
+    const { host } = runner;
+    // Call the functions and start the steps outside the async context of the `startAll` request. A step may
+    // ask the actor that called `startAll`, and within that context the ask would be mistaken for a cycle of
+    // actors that wait for each other.
+    if (isFirstActivation && !start.isDelayed) {
+      const queue = (this.#startQueue = new StartQueue({
+        host,
+        runCount: start.inputs.length,
+        isUntried: (at) => this.#pendingRuns.has(at) && !this.#handovers.has(at),
+        call: (at) => this.#callFunction(at),
+        record: (attempts) => this.#recordFirstSteps(attempts),
+        start: (at, attempt) => new Promise((began) => ctx.work(this.#attemptRun(at, attempt, began))),
+      }));
+      if (ctx.stopping.aborted) queue.stop();
+      // This precedes the runner's next turn, so the first group usually shares the write that stores the batch.
+      ctx.work(new Promise((resolve) => host.node.afterMicrotasks(() => resolve(queue.run()))));
+    }
     const begin = (): void => {
-      this.#beginTimeSlice();
-      if (runsSteps) {
-        BatchLoadBalancer.of(runner.host).add(this);
-        return this.#startNextRun();
-      }
+      if (this.#startQueue !== undefined) return BatchLoadBalancer.of(host).add(this);
       for (const at of this.#pendingRuns) this.#moveRunToOwnEntity(at);
     };
-    // Record the first group now, so that it usually shares the write that stores the batch.
-    this.#beginTimeSlice();
-    const stored = runsSteps ? Promise.all([this.#recordNextGroup(), runner.flush()]) : runner.flush();
-    // Start the steps outside the async context of the
-    // `startAll` request. A step may ask the actor that called `startAll`, and within that context the ask
-    // would be mistaken for a cycle of actors that wait for each other.
-    stored.then(
-      () => runner.host.node.afterMicrotasks(begin),
+    this.#stored = runner.flush().then(
+      () => host.node.afterMicrotasks(begin),
       () => {},
     );
   }
@@ -130,6 +123,7 @@ export class Batch {
     if (cancels !== undefined) attempt?.abort(new WorkflowError('WORKFLOW_CANCELLED', cancels));
     if (leaves && attempt !== undefined) attempt.withdraw();
     else if (leaves) {
+      this.#startQueue?.remove(at);
       this.#moveRunToOwnEntity(at);
       this.#handovers.get(at)?.release();
     }
@@ -153,6 +147,7 @@ export class Batch {
   cancel(request: CancelRequest): void {
     if (this.#isCancelling) return;
     this.#isCancelling = true;
+    this.#startQueue?.stop();
     const seats = [...this.#batchStart.inputs.keys()].filter(
       (at) => this.#pendingRuns.has(at) || this.#getRunState(at) === 'left',
     );
@@ -188,12 +183,12 @@ export class Batch {
     }
   }
 
-  /** Returns the runs whose steps are still waiting to start in this batch, in order. */
+  /** Returns the waiting runs that another node could take over, in order. */
   waitingRuns(): readonly BatchPosition[] {
     if (this.#isStopping || this.#isCancelling) return [];
-    const isWaiting = (at: number): boolean =>
-      !this.#handovers.has(at) && (this.#attemptsByIndex.get(at)?.isWaiting ?? at >= this.#nextIndex);
-    return [...this.#pendingRuns].filter(isWaiting).map((at) => ({ batch: this.#runner.id, at }));
+    const isMovable = (at: number): boolean =>
+      this.#attemptsByIndex.get(at)?.isMovable ?? this.#startQueue?.isMovable(at) ?? false;
+    return [...this.#pendingRuns].filter(isMovable).map((at) => ({ batch: this.#runner.id, at }));
   }
 
   #getRunState(at: number): BatchRunState {
@@ -212,108 +207,47 @@ export class Batch {
     };
   }
 
-  /**
-   * Starts the batch's next run. A semaphore (`batchPermits`) limits how many batches start runs at the same
-   * time, so the batch first acquires a permit if it has none yet.
-   * @param priority - The priority of the previous run's step, with which the batch waits for the permit.
-   */
-  #continueWithNextRun(priority: number): void {
-    if (this.#batchPermit !== undefined || this.#isStopping) return this.#startNextRun();
-    const { granted } = (this.#batchPermit = this.#runner.host.batchPermits.acquire(priority));
-    if (granted === undefined) this.#startNextRun();
-    else void granted.then(() => this.#startNextRun());
-  }
-
-  #beginTimeSlice(): void {
-    this.#timeSliceEndMs = this.#runner.host.node.runtime.monotonicMs() + yieldToEventLoopAfterMs;
-  }
-
-  get #isTimeSliceOver(): boolean {
-    return this.#runner.host.node.runtime.monotonicMs() > this.#timeSliceEndMs;
-  }
-
   get #isStopping(): boolean {
     return this.#ctx.stopping.aborted || this.#activationAbortController.signal.aborted;
   }
 
-  /**
-   * Starts the next run that has not been attempted yet. It is called only once the previous run's step has
-   * started. So if the node is at its limit of concurrent steps (`stepsMax`), only one run of each batch is
-   * waiting.
-   */
-  #startNextRun(): void {
-    const ctx = this.#ctx;
-    const { length } = this.#batchStart.inputs;
-    while (this.#nextIndex < length && !this.#isUntried(this.#nextIndex)) this.#nextIndex += 1;
-    if (this.#isStopping || this.#isCancelling || this.#nextIndex === length)
-      return this.#batchPermit?.release();
-    if (this.#nextIndex >= this.#groupEndIndex)
-      return ctx.work(this.#recordNextGroup().then(() => this.#startNextRun()));
-    if (!this.#isTimeSliceOver) return ctx.work(this.#attemptRun(this.#nextIndex++));
-    ctx.after(0, () => {
-      this.#beginTimeSlice();
-      this.#startNextRun();
-    });
-  }
-
-  #isUntried(at: number): boolean {
-    return this.#pendingRuns.has(at) && !this.#handovers.has(at);
-  }
-
-  /**
-   * Stores what the next group of runs would need after a crash: the id of each run's first step, and whether
-   * its idempotency key contains a hash of its name. If the write fails, the batch stops.
-   */
-  async #recordNextGroup(): Promise<void> {
-    const runner = this.#runner;
-    const { host, id: batch } = runner;
-    const { inputs, beganMs } = this.#batchStart;
-    const size = Math.max(groupSizeMin, host.stepPermits.permitsMax);
-    this.#groupEndIndex = Math.min(this.#nextIndex + size, inputs.length);
-    const stepIds = this.#recordedStepIds;
-    const hashed: number[] = [];
-    stepIds.clear();
-    for (let at = this.#nextIndex; at < this.#groupEndIndex; at += 1) {
-      if (this.#isTimeSliceOver) {
-        await pause(host.node.runtime, 0);
-        this.#beginTimeSlice();
-      }
-      if (!this.#isUntried(at)) continue;
-      const probe = new StepProbe(host, runIdAt({ batch, at }), this.#buildFirstRound(at));
-      if (!probe.hasRequest) await new Promise<void>((resolve) => host.node.afterMicrotasks(resolve));
-      const step = probe.onlyStep;
-      if (step === undefined) continue;
-      if (needsHashedStepName(step)) {
-        if (!host.node.clusterSupportsHashedKeys()) continue;
-        hashed.push(at);
-      }
-      stepIds.set(at, stepIdOf(step));
-    }
-    if (stepIds.size === 0 || this.#isStopping || this.#isCancelling) return;
-    for (const at of hashed)
-      if (this.#isUntried(at))
-        this.#storeState(at, [{ is: 'entry', entry: createHashedKeysMarker(beganMs) }]);
-    runner.submit(buildFirstStepsChange(stepIds));
-    await runner.flush().catch(() => {});
-  }
-
-  async #attemptRun(at: number): Promise<void> {
+  #callFunction(at: number): FirstAttempt {
     const { host, log, id: batch } = this.#runner;
-    let hasStarted = false;
-    const began = (priority: number): void => {
-      hasStarted = true;
-      this.#continueWithNextRun(priority);
-    };
-    const [id, round, stepId] = [
-      runIdAt({ batch, at }),
-      this.#buildFirstRound(at),
-      this.#recordedStepIds.get(at),
-    ];
-    const attempt = new FirstAttempt({ host, log, id, round, batch: this.#runner, began, stepId });
+    const [id, round] = [runIdAt({ batch, at }), this.#buildFirstRound(at)];
+    return new FirstAttempt({ host, log, id, round, batch: this.#runner });
+  }
+
+  /**
+   * Stores what these runs would need after a crash: the id of each run's first step, and whether its
+   * idempotency key contains a hash of its name. If the write fails, the batch stops.
+   */
+  async #recordFirstSteps(attempts: ReadonlyMap<number, FirstAttempt>): Promise<void> {
+    const stepIds = new Map<number, string>();
+    for (const [at, attempt] of attempts) {
+      const step = attempt.takeFirstStep();
+      if (step === undefined) continue;
+      stepIds.set(at, step.id);
+      if (needsHashedStepName(step))
+        this.#storeState(at, [{ is: 'entry', entry: createHashedKeysMarker(this.#batchStart.beganMs) }]);
+    }
+    if (stepIds.size === 0) return this.#stored;
+    this.#runner.submit(buildFirstStepsChange(stepIds));
+    await this.#runner.flush().catch(() => {});
+  }
+
+  /** @param began - Called when the run's step has started, and again with 0 when the attempt has ended. */
+  async #attemptRun(at: number, attempt: FirstAttempt, began: (priority: number) => void): Promise<void> {
+    const { signal } = this.#activationAbortController;
     this.#attemptsByIndex.set(at, attempt);
-    const changes = await attempt.run();
+    let changes = await attempt.run(began);
+    if (attempt.hasStarted && attempt.isIdle && resultBytes(changes) <= resultsPerRunMaxBytes) {
+      // Store the step's outcome first, so that a crash during the wait doesn't repeat the step.
+      this.#storeState(at, changes);
+      changes = await attempt.waitForEnd();
+    }
     this.#attemptsByIndex.delete(at);
-    if (this.#activationAbortController.signal.aborted) return;
+    began(0);
+    if (signal.aborted) return;
     const bytes = resultBytes(changes);
     const isShort = bytes <= resultsPerRunMaxBytes;
     const isStored = isShort || this.#hasSpaceFor(bytes);
@@ -322,7 +256,6 @@ export class Batch {
     if (!isShort || this.#pendingRuns.has(at) || attempt.isWithdrawn)
       this.#moveRunToOwnEntity(at, isStored ? [] : changes);
     if (attempt.isWithdrawn) this.#handovers.get(at)?.release();
-    if (!hasStarted) this.#continueWithNextRun(0);
   }
 
   #hasSpaceFor(bytes: number): boolean {
@@ -340,7 +273,7 @@ export class Batch {
 
   /**
    * Moves a run to its own entity.
-   * @param unstored - The run's changes that the batch has not stored.
+   * @param unstored - All the run's changes, if the batch could not store them.
    */
   #moveRunToOwnEntity(at: number, unstored: readonly Change[] = []): void {
     const state = this.#getRunState(at);
@@ -354,7 +287,8 @@ export class Batch {
     const interrupted = this.#isFirstActivation
       ? []
       : buildInterruptedStepChanges(this.#runner.journal.history, at, stored);
-    this.#ctx.work(this.#sendToEntity(at, [...interrupted, ...stored, ...unstored], signal));
+    const changes = unstored.length > 0 ? unstored : [...interrupted, ...stored];
+    this.#ctx.work(this.#sendToEntity(at, changes, signal));
   }
 
   async #sendToEntity(at: number, changes: readonly Change[], signal: AbortSignal): Promise<void> {
@@ -397,7 +331,7 @@ export class Batch {
    * withdrawn.
    */
   #prepareToMove(): void {
-    this.#batchPermit?.release();
+    this.#startQueue?.stop();
     for (const attempt of this.#attemptsByIndex.values()) attempt.withdraw();
     for (const permit of this.#handovers.values()) permit.release();
   }
@@ -419,7 +353,7 @@ export class Batch {
 
   #handleRunnerEnd(reason: unknown): void {
     this.#activationAbortController.abort(reason);
-    this.#batchPermit?.release();
+    this.#startQueue?.stop();
     this.#runner.host.batches.delete(this);
     for (const attempt of this.#attemptsByIndex.values()) attempt.drop(reason);
   }

@@ -1,7 +1,7 @@
 // Executes a workflow run inside its batch, up to the end of the first attempt of its first step. Most jobs
-// are finished at that point.
+// are finished at that point, and their workflow function is called only once.
 
-import type { Logger } from '@actor/core';
+import type { Logger, Timer } from '@actor/core';
 import type { Scheduler } from '../history/scheduler.ts';
 import type { Task } from '../history/scheduler-types.ts';
 import { apply, type Change, type History, buildHistory, type WorkflowRunRound } from '../history/history.ts';
@@ -17,11 +17,14 @@ export interface FirstAttemptOptions {
   readonly id: string;
   readonly round: WorkflowRunRound;
   readonly batch: Pick<StepOwner, 'isOwner'>;
-  /** Called when the run's step has started. */
-  readonly began: (priority: number) => void;
-  /** The id of the step that the batch has recorded for this run. No other step may start. */
-  readonly stepId: string | undefined;
 }
+
+/**
+ * A run whose function awaits an ordinary promise leaves its batch once its workflow has run no step on this
+ * node for `quietMaxMs`, or after `idleMaxMs` in any case. While steps run, the function may just be queued
+ * behind other runs, and abandoning its call could block that queue for good.
+ */
+const [quietMaxMs, idleMaxMs] = [60_000, 3_600_000];
 
 export const isMarkerChange = (change: Change): boolean => change.is === 'entry' && isMarker(change.entry);
 
@@ -30,13 +33,19 @@ export class FirstAttempt implements StepOwner {
   readonly id: string;
   readonly journal: { readonly history: History };
   readonly isInBatch = true;
-  readonly began: (priority: number) => void;
   isWithdrawn = false;
   readonly #options: FirstAttemptOptions;
   readonly #changes: Change[] = [];
   readonly #scheduler: Scheduler;
   #task: Task | undefined;
   #execution: StepExecution | undefined;
+  #onStepStart: ((priority: number) => void) | undefined;
+  /** Ends the current wait for the workflow function. */
+  #wake: (() => void) | undefined;
+  #hasWaited = false;
+  #isOutcomeStored = false;
+  /** True if the function has requested something that only the run's own entity can do. */
+  #needsOwnEntity = false;
 
   /** Creates the attempt and immediately calls the workflow function. */
   constructor(options: FirstAttemptOptions) {
@@ -46,13 +55,12 @@ export class FirstAttempt implements StepOwner {
     this.host = host;
     this.id = id;
     this.journal = { history };
-    this.began = options.began;
     const change = (one: Change): void => {
       apply(history, one);
       if (one.is === 'progress' && this.#changes.at(-1)?.is === 'progress') this.#changes.pop();
       this.#changes.push(one);
     };
-    this.#scheduler = startScheduler(this, { round, change, changed() {} });
+    this.#scheduler = startScheduler(this, { round, change, changed: () => this.#wake?.() });
   }
 
   get log(): Logger {
@@ -75,10 +83,11 @@ export class FirstAttempt implements StepOwner {
   }
 
   /**
-   * Returns the changes that record the start of the run's step, or undefined if the step has not started.
+   * Returns the changes that record the start of the run's step, or undefined if the step has not started
+   * or its outcome is stored.
    */
   buildStepStartChanges(): readonly Change[] | undefined {
-    const task = this.#execution?.hasStarted === true ? this.#task : undefined;
+    const task = this.hasStarted && !this.#isOutcomeStored ? this.#task : undefined;
     if (task === undefined) return undefined;
     const wait = {
       tries: 0,
@@ -87,49 +96,102 @@ export class FirstAttempt implements StepOwner {
     return [...this.#changes.filter(isMarkerChange), { is: 'wait', step: task.id, wait }];
   }
 
-  /** True if the run's step has not started yet and is still due to start in the batch. */
-  get isWaiting(): boolean {
-    return !this.isWithdrawn && this.#execution?.hasStarted !== true;
+  get hasStarted(): boolean {
+    return this.#execution?.hasStarted === true;
+  }
+
+  /** True if the workflow function is awaiting an ordinary promise, and the run may stay in the batch. */
+  get isIdle(): boolean {
+    return !this.isWithdrawn && this.#scheduler.isIdle;
+  }
+
+  /**
+   * True if the run may be moved to a less busy node. A function that has awaited an ordinary promise may
+   * hold something that other runs wait for, so its call is given up only if the node is at `stepsMax`.
+   */
+  get isMovable(): boolean {
+    return (
+      !this.isWithdrawn && !this.hasStarted && (!this.#hasWaited || this.host.stepPermits.waitingCount > 0)
+    );
+  }
+
+  began(priority: number): void {
+    this.#onStepStart?.(priority);
   }
 
   /** Resolves immediately, because the batch has already stored the run's input and the id of its step. */
   async flush(): Promise<void> {}
 
+  /** Resolves when the function has made a request or ended, the run is withdrawn, or the wait has timed out. */
+  async waitWhileIdle(): Promise<void> {
+    const { node, stepPermits } = this.host;
+    const untilMs = node.runtime.monotonicMs() + idleMaxMs;
+    this.#hasWaited = true;
+    while (this.isIdle && node.runtime.monotonicMs() < untilMs) {
+      const { admittedCount, freePermitCount, permitsMax } = stepPermits;
+      let timer: Timer | undefined;
+      const hasTimedOut = await new Promise<boolean>((resolve) => {
+        this.#wake = () => resolve(false);
+        timer = node.runtime.after(quietMaxMs, () => resolve(true));
+      });
+      timer?.cancel();
+      if (hasTimedOut && freePermitCount === permitsMax && admittedCount === stepPermits.admittedCount)
+        return;
+    }
+  }
+
   /**
-   * Executes the run's first step once, and returns the history changes to store. If the run has not ended
-   * after these changes, it continues in its own entity, which replays the workflow function.
+   * Returns the step that the batch may execute: the function's only request, if it has no limit. The batch
+   * calls this once, and stores the step's id before it calls `run`.
    */
-  async run(): Promise<readonly Change[]> {
-    const { node } = this.host;
-    const scheduler = this.#scheduler;
-    await this.#yieldToWorkflowFunction();
-    if (scheduler.advance(node.nowMs) || this.isWithdrawn) return [];
-    const [task, other] = scheduler.takeReadyTasks(node.nowMs);
-    if (task === undefined) return this.#appendSummaryIfDone([]);
-    if (other !== undefined || task.id !== this.#options.stepId || task.work.limit !== undefined) return [];
-    const marker = this.#changes.find(isMarkerChange);
+  takeFirstStep(): Task | undefined {
+    const { nowMs } = this.host.node;
+    this.#needsOwnEntity = this.#scheduler.advance(nowMs);
+    const [task, other] = this.#needsOwnEntity ? [] : this.#scheduler.takeReadyTasks(nowMs);
+    if (task === undefined) return undefined;
     // This step's name is too long or has special characters, so its idempotency key should contain a hash of
     // the name. However, the run has not switched to hashed keys, for example because some nodes run an older
     // release. If the batch ran the step now and then crashed, the step could be repeated under a different
     // key. So leave the step to the run's own entity.
-    if (needsHashedStepName(task) && marker === undefined) return [];
-    this.#task = task;
+    const hasUnstableKey = needsHashedStepName(task) && !this.#changes.some(isMarkerChange);
+    this.#needsOwnEntity = other !== undefined || task.work.limit !== undefined || hasUnstableKey;
+    return this.#needsOwnEntity ? undefined : (this.#task = task);
+  }
+
+  /**
+   * Executes the run's first step once, and returns the history changes to store. If the run has not ended
+   * after these changes, it continues in its own entity, which replays the workflow function.
+   * @param onStepStart - Called when the step has started.
+   */
+  async run(onStepStart: (priority: number) => void): Promise<readonly Change[]> {
+    const { nowMs } = this.host.node;
+    const [scheduler, task] = [this.#scheduler, this.#task];
+    // The function may have requested more since `takeFirstStep`.
+    if (this.#needsOwnEntity || scheduler.advance(nowMs) || scheduler.takeReadyTasks(nowMs).length > 0)
+      return [];
+    if (task === undefined) return this.#appendSummaryIfDone([]);
+    this.#onStepStart = onStepStart;
     await (this.#execution = new StepExecution(this, scheduler, task)).run();
     scheduler.recordProgress();
     scheduler.deliverNextOutcome();
-    const outcome = [...this.#changes];
-    await this.#yieldToWorkflowFunction();
-    // If the run was asked to move to its own entity (`isWithdrawn`), don't mark it as done in the batch. The
-    // batch may crash before the move is complete, and after a reload it only moves unfinished runs.
-    return this.isWithdrawn || scheduler.advance(node.nowMs)
-      ? outcome
-      : this.#appendSummaryIfDone([...this.#changes]);
+    return this.#collectChanges();
+  }
+
+  /**
+   * Waits for a function that is idle after its step, and returns all the run's changes. The batch must have
+   * stored the changes that `run` returned.
+   */
+  async waitForEnd(): Promise<readonly Change[]> {
+    this.#isOutcomeStored = true;
+    await this.waitWhileIdle();
+    return this.#collectChanges();
   }
 
   /** Prevents the step from starting. A step that has already started continues. */
   withdraw(): void {
     this.isWithdrawn = true;
     this.#execution?.withdraw();
+    this.#wake?.();
   }
 
   /** Aborts the step's signal. The outcome is still stored, and the run's own entity undoes the step. */
@@ -144,8 +206,16 @@ export class FirstAttempt implements StepOwner {
     this.#execution?.drop(reason);
   }
 
-  #yieldToWorkflowFunction(): Promise<void> {
-    return new Promise((resolve) => this.host.node.afterMicrotasks(resolve));
+  /** Lets the workflow function run its microtasks, and returns the changes to store. */
+  async #collectChanges(): Promise<readonly Change[]> {
+    const { node } = this.host;
+    const outcome = [...this.#changes];
+    await new Promise<void>((resolve) => node.afterMicrotasks(resolve));
+    // If the run was asked to move to its own entity (`isWithdrawn`), don't mark it as done in the batch. The
+    // batch may crash before the move is complete, and after a reload it only moves unfinished runs.
+    return this.isWithdrawn || this.#scheduler.advance(node.nowMs)
+      ? outcome
+      : this.#appendSummaryIfDone([...this.#changes]);
   }
 
   #appendSummaryIfDone(changes: readonly Change[]): readonly Change[] {

@@ -57,7 +57,7 @@ export class BatchLoadBalancer {
     return spreader;
   }
 
-  /** Watches the batch until it has no more waiting runs. */
+  /** Watches the batch until all its runs have ended or left. */
   add(batch: Backlog): void {
     this.#batches.add(batch);
     if (!this.#isRebalanceScheduled) this.#scheduleRebalance();
@@ -83,10 +83,8 @@ export class BatchLoadBalancer {
     const waiting: { readonly batch: Backlog; readonly position: BatchPosition }[] = [];
     for (const batch of this.#batches) {
       if (!batches.has(batch)) this.#batches.delete(batch);
-      if (waiting.length >= scannedRunsMax) continue;
-      const positions = batch.waitingRuns();
-      if (positions.length === 0) this.#batches.delete(batch);
-      waiting.push(...positions.map((position) => ({ batch, position })));
+      else if (waiting.length < scannedRunsMax)
+        waiting.push(...batch.waitingRuns().map((position) => ({ batch, position })));
     }
     const areLong =
       started < shortJobStartCountThreshold ||

@@ -137,6 +137,11 @@ export class Scheduler {
     return this.#isCancelled || this.#isStartingChild ? undefined : end;
   }
 
+  /** True if the workflow function is awaiting an ordinary promise and nothing else. */
+  get isIdle(): boolean {
+    return this.#replay.isIdle;
+  }
+
   /** The name of a step that is in flight, if any. */
   get runningStepName(): string | undefined {
     return this.#activeTasks.values().next().value?.name;

@@ -35,6 +35,8 @@ export interface WorkflowHost {
    * each batch finishes more runs per write.
    */
   readonly batchPermits: PrioritySemaphore;
+  /** The semaphore that limits how many batches hold calls of the workflow function for their waiting runs. */
+  readonly callPermits: PrioritySemaphore;
   /** The semaphore that limits how many runs move from their batches to their own entities concurrently. */
   readonly handoverPermits: PrioritySemaphore;
   readonly bounds: HistoryBounds;
@@ -53,6 +55,8 @@ export const sendTimeoutMs = 30_000;
 const reachChildTimeoutMs = 300_000;
 
 const activeBatchesMax = 2;
+/** Twice the number of batches that `startAll` sends at once, so that short jobs never wait for a permit. */
+const callingBatchesMax = 32;
 const concurrentRunHandoversMax = 200;
 
 export class WorkflowNode implements RunServices {
@@ -114,6 +118,7 @@ export class WorkflowNode implements RunServices {
       stepPermits: new PrioritySemaphore(stepsMax),
       batches: new Set(),
       batchPermits: new PrioritySemaphore(activeBatchesMax),
+      callPermits: new PrioritySemaphore(callingBatchesMax),
       handoverPermits: new PrioritySemaphore(concurrentRunHandoversMax),
     };
   }
