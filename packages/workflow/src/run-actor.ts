@@ -104,8 +104,9 @@ const engineHandlers: {
   'workflow-turn': (runner, { limit, turn }) => offerSlotToRun(runner, limit, turn),
   'workflow-batch'(runner, request, ctx) {
     const started = batches.startBatch(runner, request);
-    if (started !== undefined) ctx.args.batch = new Batch(runner, ctx, started);
-    return runner.flush();
+    if (started === undefined) return runner.flush();
+    ctx.args.batch = new Batch(runner, ctx, started);
+    return ctx.args.batch.stored;
   },
   'workflow-seat': (runner, request, ctx) => batches.queryRun(runner, ctx.args.batch, request),
   'workflow-adopt': (runner, request, ctx) => {

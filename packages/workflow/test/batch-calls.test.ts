@@ -40,6 +40,16 @@ test.each([
   expect(await world.settle(runs.count({ where: { state: 'running' } }))).toBe(0);
 });
 
+test('the write that stores a batch also records a step that follows a microtask', async () => {
+  const world = new World();
+  const job = workflow(Job, (run) => Promise.resolve().then(() => run.step('send', never)));
+  const runs = await world.node('a', job);
+  const [id = ''] = await world.settle(runs.startAll(ids(3)));
+  await world.pass(100);
+  expect(await world.settle(runs.get(id).status())).toMatchObject({ step: 'send' });
+  expect(world.writes).toHaveLength(1);
+});
+
 test('in a long backlog, a batch calls only its first function, and that call blocks no other batch', async () => {
   const world = new World();
   let open = (): void => {};
@@ -78,7 +88,7 @@ test('idle workers take over no job that is waiting for a semaphore', async () =
 test('a function that awaits a promise after its step ends in its batch', async () => {
   const world = new World();
   const { job, seen } = behindSemaphore(Infinity, (run, input) =>
-    run.step('send', () => input).finally(() => world.sleep(500)),
+    run.step('send', () => input).then((sent) => world.sleep(500).then(() => sent)),
   );
   const runs = await world.node('a', job);
   const [, id = ''] = await world.settle(runs.startAll(ids(3)));

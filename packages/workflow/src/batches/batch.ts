@@ -50,6 +50,8 @@ const retryDelayMs = 5_000;
 export class Batch {
   /** True once every run of the batch has stored a cancellation with `undo: false`. */
   hasSkippedUndo = false;
+  /** Resolves when a new batch is stored. That write waits for the first group, so that it records the group too. */
+  readonly stored: Promise<void>;
   readonly #runner: Runner;
   readonly #ctx: RunContext;
   readonly #batchStart: BatchStartRecord;
@@ -69,8 +71,8 @@ export class Batch {
   readonly #activationAbortController = new AbortController();
   /** Undefined if the batch executes no steps. */
   readonly #startQueue: StartQueue | undefined;
-  /** Resolves when the batch is stored, or when that write has failed. */
-  readonly #stored: Promise<void>;
+  /** Lets the write that stores the batch begin. */
+  #allowFirstWrite = (): void => {};
   #isCancelling = false;
 
   /** Starts processing the runs as soon as the batch is stored. */
@@ -86,6 +88,9 @@ export class Batch {
     ctx.stopping.addEventListener('abort', () => this.#prepareToMove());
     if (isFirstActivation) ctx.stopping.addEventListener('abort', () => this.#recordStartedSteps());
     const { host } = runner;
+    this.stored = new Promise<void>((resolve) => (this.#allowFirstWrite = resolve)).then(() =>
+      runner.flush(),
+    );
     // Call the functions and start the steps outside the async context of the `startAll` request. A step may
     // ask the actor that called `startAll`, and within that context the ask would be mistaken for a cycle of
     // actors that wait for each other.
@@ -99,14 +104,14 @@ export class Batch {
         start: (at, attempt) => new Promise((began) => ctx.work(this.#attemptRun(at, attempt, began))),
       }));
       if (ctx.stopping.aborted) queue.stop();
-      // This precedes the runner's next turn, so the first group usually shares the write that stores the batch.
-      ctx.work(new Promise((resolve) => host.node.afterMicrotasks(() => resolve(queue.run()))));
-    }
+      const running = new Promise((resolve) => host.node.afterMicrotasks(() => resolve(queue.run())));
+      ctx.work(running.finally(this.#allowFirstWrite));
+    } else this.#allowFirstWrite();
     const begin = (): void => {
       if (this.#startQueue !== undefined) return BatchLoadBalancer.of(host).add(this);
       for (const at of this.#pendingRuns) this.#moveRunToOwnEntity(at);
     };
-    this.#stored = runner.flush().then(
+    this.stored.then(
       () => host.node.afterMicrotasks(begin),
       () => {},
     );
@@ -230,7 +235,8 @@ export class Batch {
       if (needsHashedStepName(step))
         this.#storeState(at, [{ is: 'entry', entry: createHashedKeysMarker(this.#batchStart.beganMs) }]);
     }
-    if (stepIds.size === 0) return this.#stored;
+    this.#allowFirstWrite();
+    if (stepIds.size === 0) return this.stored.catch(() => {});
     this.#runner.submit(buildFirstStepsChange(stepIds));
     await this.#runner.flush().catch(() => {});
   }

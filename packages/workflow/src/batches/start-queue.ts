@@ -61,10 +61,7 @@ export class StartQueue {
     this.#groupSize = Math.max(groupSizeMin, options.host.stepPermits.permitsMax);
   }
 
-  /**
-   * Resolves when every run has started or left, or the queue has stopped. If the first functions request
-   * their steps immediately, those steps are recorded before this method returns.
-   */
+  /** Resolves when every run has started or left, or the queue has stopped. */
   async run(): Promise<void> {
     const { host, runCount } = this.#options;
     if (!this.#isStopped) this.#requestCallPermit();
