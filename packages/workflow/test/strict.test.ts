@@ -312,6 +312,47 @@ test('a strict run captures a stack only to recognize Promise.race, and reports 
   });
 });
 
+describe('the jobs of startAll', () => {
+  test.each([0, 1_000])('are strict if they start after %i ms', async (afterMs) => {
+    const [world, log] = [new World(), [] as string[]];
+    const errors: Record<string, Error> = { down: new Error('down'), declined: declined() };
+    const send = (input: string) => (input in errors ? Promise.reject(errors[input]) : undefined);
+    const body = (run: JobRun, input: string) =>
+      run.step('send', () => send(input), { retry: { max: 0 } }).finally(() => log.push(input));
+    const jobs = await world.node('a', workflow(Job, body, strict));
+    const ids = await world.settle(jobs.startAll(['fine', 'down', 'declined'], { afterMs }));
+    await world.pass(2_000);
+    expect(await world.settle(Promise.all(ids.map((id) => jobs.get(id).status())))).toMatchObject([
+      { state: 'done' },
+      { state: 'stuck', step: 'send', error: { message: 'down' } },
+      { state: 'cancelled', step: 'send', error: { code: 'declined' } },
+    ]);
+    expect(log).not.toContain('down');
+  });
+
+  test('are not repeated by older code after a crash if they have read a newer run.version', async () => {
+    const [world, banks] = [new World(), [] as string[]];
+    const code = (version: number) =>
+      workflow(
+        Job,
+        (run) => {
+          const bank = version > 1 && run.version > 1 ? 'new' : 'old';
+          return run.step('charge', () => (banks.push(bank) === 1 ? never() : bank));
+        },
+        { version, strict: true },
+      );
+    const [id = ''] = await world.settle((await world.node('a', code(2))).startAll(['']));
+    await world.pass(100);
+    const rolledBack = (await world.deploy(code(1))).get(id);
+    await expect(world.settle(rolledBack.result())).rejects.toMatchObject({
+      cause: { code: 'WORKFLOW_CHANGED' },
+    });
+    await world.deploy(code(2));
+    await world.until(() => banks.length > 1);
+    expect(banks).toEqual(['new', 'new']);
+  });
+});
+
 describe('after a rollback', () => {
   /** Version 2 reads `run.version` after the first note. */
   async function startAndRollBack(notes: number) {

@@ -16,7 +16,7 @@ import {
   type WorkflowRunRound,
   type BatchRunState,
 } from '../history/history.ts';
-import { createHashedKeysMarker, needsHashedStepName } from '../history/keys.ts';
+import { createStrictMarker } from '../history/keys.ts';
 import { serializedByteLength, type Serialized } from '../history/values.ts';
 import type { CancelRequest, BatchRunReply, BatchRunRequest } from '../messages.ts';
 import { retryAsk } from '../retry-ask.ts';
@@ -55,6 +55,7 @@ export class Batch {
   readonly #runner: Runner;
   readonly #ctx: RunContext;
   readonly #batchStart: BatchStartRecord;
+  readonly #commonChanges: readonly Change[];
   readonly #isFirstActivation: boolean;
   /** The runs that have left the start queue and are being executed, by index. */
   readonly #attemptsByIndex = new Map<number, FirstAttempt>();
@@ -81,6 +82,8 @@ export class Batch {
     this.#runner = runner;
     this.#ctx = ctx;
     this.#batchStart = start;
+    this.#commonChanges =
+      start.strict === true ? [{ is: 'entry', entry: createStrictMarker(start.beganMs) }] : [];
     this.#isFirstActivation = isFirstActivation;
     this.#pendingRuns = new Set([...start.inputs.keys()].filter((at) => isPending(this.#getRunState(at))));
     if (this.#pendingRuns.size > 0) runner.host.batches.add(this);
@@ -219,12 +222,19 @@ export class Batch {
   #callFunction(at: number): FirstAttempt {
     const { host, log, id: batch } = this.#runner;
     const [id, round] = [runIdAt({ batch, at }), this.#buildFirstRound(at)];
-    return new FirstAttempt({ host, log, id, round, batch: this.#runner });
+    return new FirstAttempt({
+      host,
+      log,
+      id,
+      round,
+      commonChanges: this.#commonChanges,
+      batch: this.#runner,
+    });
   }
 
   /**
-   * Stores what these runs would need after a crash: the id of each run's first step, and whether its
-   * idempotency key contains a hash of its name. If the write fails, the batch stops.
+   * Stores what these runs would need after a crash: the id of each run's first step, whether its
+   * idempotency key contains a hash of its name, and the version that the run has read. If the write fails, the batch stops.
    */
   async #recordFirstSteps(attempts: ReadonlyMap<number, FirstAttempt>): Promise<void> {
     const stepIds = new Map<number, string>();
@@ -232,8 +242,8 @@ export class Batch {
       const step = attempt.takeFirstStep();
       if (step === undefined) continue;
       stepIds.set(at, step.id);
-      if (needsHashedStepName(step))
-        this.#storeState(at, [{ is: 'entry', entry: createHashedKeysMarker(this.#batchStart.beganMs) }]);
+      const { changesBeforeStep } = attempt;
+      if (changesBeforeStep.length > 0) this.#storeState(at, changesBeforeStep);
     }
     this.#allowFirstWrite();
     if (stepIds.size === 0) return this.stored.catch(() => {});
@@ -294,7 +304,7 @@ export class Batch {
       ? []
       : buildInterruptedStepChanges(this.#runner.journal.history, at, stored);
     const changes = unstored.length > 0 ? unstored : [...interrupted, ...stored];
-    this.#ctx.work(this.#sendToEntity(at, changes, signal));
+    this.#ctx.work(this.#sendToEntity(at, [...this.#commonChanges, ...changes], signal));
   }
 
   async #sendToEntity(at: number, changes: readonly Change[], signal: AbortSignal): Promise<void> {

@@ -16,6 +16,8 @@ export interface FirstAttemptOptions {
   readonly log: Logger;
   readonly id: string;
   readonly round: WorkflowRunRound;
+  /** The changes with which the history of every run of the batch begins. */
+  readonly commonChanges: readonly Change[];
   readonly batch: Pick<StepOwner, 'isOwner'>;
 }
 
@@ -26,7 +28,11 @@ export interface FirstAttemptOptions {
  */
 const [quietMaxMs, idleMaxMs] = [60_000, 3_600_000];
 
-export const isMarkerChange = (change: Change): boolean => change.is === 'entry' && isMarker(change.entry);
+const isMarkerChange = (change: Change): boolean => change.is === 'entry' && isMarker(change.entry);
+
+/** Returns true for a change that must be stored before the run's step starts. */
+export const precedesStep = (change: Change): boolean =>
+  isMarkerChange(change) || change.is === 'version-read';
 
 export class FirstAttempt implements StepOwner {
   readonly host: WorkflowHost;
@@ -50,7 +56,7 @@ export class FirstAttempt implements StepOwner {
   /** Creates the attempt and immediately calls the workflow function. */
   constructor(options: FirstAttemptOptions) {
     const { host, id, round } = options;
-    const history = buildHistory(round, [], round.beganMs);
+    const history = buildHistory(round, options.commonChanges, round.beganMs);
     this.#options = options;
     this.host = host;
     this.id = id;
@@ -93,7 +99,11 @@ export class FirstAttempt implements StepOwner {
       tries: 0,
       start: { ...this.#scheduler.buildStartRecord(task), version: this.host.workflow.version },
     };
-    return [...this.#changes.filter(isMarkerChange), { is: 'wait', step: task.id, wait }];
+    return [...this.changesBeforeStep, { is: 'wait', step: task.id, wait }];
+  }
+
+  get changesBeforeStep(): readonly Change[] {
+    return this.#changes.filter(precedesStep);
   }
 
   get hasStarted(): boolean {

@@ -6,7 +6,7 @@
 // record has certainly not started a step.
 
 import type { Change, FirstStep, History } from '../history/history.ts';
-import { isMarkerChange } from './first-attempt.ts';
+import { precedesStep } from './first-attempt.ts';
 
 /** Builds the change that records these step ids, given by run index. Runs with the same id share an item. */
 export function buildFirstStepsChange(stepIds: ReadonlyMap<number, string>): Change {
@@ -36,7 +36,7 @@ export function buildInterruptedStepChanges(
 ): readonly Change[] {
   // An older release of this package has started the batch, and recorded no steps.
   if (batch?.version === undefined) return [{ is: 'life' }];
-  if (untried?.includes(at) === true || !stored.every(isMarkerChange)) return [];
+  if (untried?.includes(at) === true || !stored.every(precedesStep)) return [];
   const step = firstSteps?.find(({ seats }) => seats.includes(at));
   const start = { version: batch.version, askedAt: 0, crashes: 1 };
   return step === undefined ? [] : [{ is: 'wait', step: step.id, wait: { tries: 0, start } }];

@@ -58,6 +58,7 @@ export function startBatch(runner: Runner, request: BatchRequest): BatchStartRec
     inputs,
     ...(trace && { trace }),
     version: host.workflow.version,
+    ...(host.workflow.strict === true && { strict: true }),
   };
   const isChanged = inputs.some((input, at) => input !== request.inputs[at]);
   const untilMs = computeRetryDeadlineMs(runner.nowMs, request.retryMs);

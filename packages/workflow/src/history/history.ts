@@ -111,6 +111,8 @@ export interface BatchStartRecord {
    * of this package started the batch.
    */
   readonly version?: number | undefined;
+  /** True if the runs are strict. Their marker is not stored in the batch, but added when they leave it. */
+  readonly strict?: boolean | undefined;
   /** The serialized inputs. An empty string stands for undefined. */
   readonly inputs: readonly string[];
   readonly trace?: Headers | undefined;
