@@ -180,6 +180,7 @@ export class Journal {
 const needsSnapshot = (change: Change): boolean =>
   change.is === 'retry' ||
   change.is === 'version-read' ||
+  (change.is === 'cancel' && change.failure !== undefined) ||
   change.is === 'reset' ||
   change.is === 'page' ||
   (change.is === 'entry' && 'isPaged' in change.entry);
