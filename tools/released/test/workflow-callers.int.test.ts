@@ -1,19 +1,15 @@
 // Tests workflow callers of release 7561df54 against runs that the current engine owns, and the reverse. Both engines run on the current
 // cluster package, in virtual time.
 
-import { mkdirSync, writeFileSync } from 'node:fs';
 import { ClusterManager } from '@actor/cluster';
 import { ask, memoryStateStore, protocol, silentLogger, tell } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import * as currentEngine from '@actor/workflow';
 import { describe, expect, test } from 'vitest';
-import { released } from '../programs.mjs';
+import { releasedEngines } from './workflow-engines.ts';
 
-const file = new URL('../.cache/workflow-callers-7561df54.mjs', import.meta.url);
-mkdirSync(new URL('.', file), { recursive: true });
-writeFileSync(file, released('7561df54', 'workflow.mjs.br'));
-const releasedEngine = (await import(file.href)) as typeof currentEngine;
+const releasedEngine = releasedEngines['7561df54'];
 
 const Job = protocol('job', {
   run: ask<string, unknown>(),

@@ -1,0 +1,418 @@
+// Tests that a run which is not strict continues from every state, after an upgrade from each release and after a rollback to it.
+// @module-tag long
+
+import * as currentEngine from '@actor/workflow';
+import { describe, expect, test } from 'vitest';
+import { Job } from '../../../packages/workflow/test/world.ts';
+import { App, type Body, type Faults, minuteMs } from './workflow-app.ts';
+import { type Engine, releasedEngines } from './workflow-engines.ts';
+
+interface Scenario {
+  readonly body: Body;
+  /** The faults before the deploy. There are none afterwards. */
+  readonly faults?: Faults;
+  /** Brings the run into its state. The default starts it. */
+  readonly prepare?: (app: App, engine: Engine) => Promise<unknown>;
+  /** The status before the deploy. */
+  readonly stored: object;
+  /** The version that is deployed. */
+  readonly version?: number;
+  /** What the application or an operator does after the deploy, if the run doesn't continue by itself. */
+  readonly resume?: (app: App) => Promise<unknown>;
+  /** The calls after the deploy. */
+  readonly calls: readonly string[];
+  /** The final status, if it is not `done`. */
+  readonly end?: object;
+  /** True if release 7561df54 lacks the feature. */
+  readonly needsDa64e3d6?: boolean;
+  /** True if release 7561df54 leaves the run stuck after a rollback, which `workflows.int.test.ts` covers. */
+  readonly hasRetryMarker?: boolean;
+}
+
+const start = (app: App) => app.settle(app.run.start(''));
+const retry = (app: App) => app.settle(app.run.retry());
+const cancel = (app: App) => app.settle(app.run.cancel('unwanted'));
+const sendNote = (app: App, text = 'hello') => app.settle(app.run.tell.note(text, { key: text }));
+const startAndCancel = (app: App) => start(app).then(() => cancel(app));
+const cancelled = { state: 'cancelled', cancelled: 'unwanted' };
+const limit = { name: 'bank', atOnce: 1 };
+
+const order: Body = async ({ step }) => [await step('reserve'), await step('pay'), await step('ship')];
+const approval: Body = async ({ run, step }) => {
+  await step('reserve');
+  await step((await run.until('note')).payload);
+};
+const locked: Body = async ({ run, step, argumentsOf }) => {
+  await step('lock');
+  try {
+    await step('ship');
+  } finally {
+    await run.step(...argumentsOf('unlock'));
+  }
+};
+const payroll: Body = async ({ step }) => {
+  const errors: unknown[] = [];
+  for (const name of ['ann', 'bob', 'cy']) await step(`pay-${name}`).catch((error) => errors.push(error));
+  if (errors.length > 0) throw new AggregateError(errors);
+  await step('report');
+};
+const family: Body = async ({ run, input, step }) => {
+  if (input === 'child') return step('book').then(() => run.until('note'));
+  await step('reserve');
+  await run.child('hotel', Job, 'child', { id: '2' });
+  return step('ship');
+};
+
+/** Version 2 requests a fee that never starts, because its limit is paused. Version 1 then ships without it. */
+const withFee: Body = async ({ run, version, step }) => {
+  const tick = run.sleep('tick', 500);
+  await step('charge');
+  if (version > 1 && run.version > 1) await step('fee', { limit });
+  await tick;
+  await step('ship');
+  await step((await run.until('note')).payload);
+};
+async function continueWithOlderCode(app: App, engine: Engine): Promise<void> {
+  await app.deploy(engine, { version: 2 });
+  await app.settle(engine.limits(app.world.cluster('a')).get(limit.name).pause());
+  await start(app);
+  await app.deploy(engine, { version: 1 });
+  await app.settle(engine.limits(app.world.cluster('a')).get(limit.name).resume());
+  await app.world.until(() => app.calls.includes('ship'));
+  await app.world.pass(1_000);
+  if (engine !== currentEngine) expect(await app.world.stored('1')).toContain('continuedByVersion');
+}
+
+const scenarios: Record<string, Scenario> = {
+  'is in the middle of a step': {
+    body: order,
+    faults: { pay: 'hangs' },
+    stored: { state: 'running', step: 'pay' },
+    calls: ['pay', 'ship'],
+    end: { state: 'done', result: ['reserve', 'pay', 'ship'] },
+  },
+  'is queued for a limit': {
+    body: ({ step }) => step('pay', { limit }),
+    faults: { pay: 'hangs' },
+    prepare: (app) => app.settle(app.runs.get('2').start('')).then(() => start(app)),
+    stored: { state: 'queued', limit: 'bank' },
+    calls: ['pay', 'pay'],
+  },
+  'waits for a message': {
+    body: approval,
+    stored: { state: 'waiting', step: 'note' },
+    resume: sendNote,
+    calls: ['hello'],
+  },
+  'waits for a message until a deadline': {
+    body: async ({ run, step }) =>
+      step((await run.until('note', { timeoutMs: minuteMs }))?.payload ?? 'remind'),
+    stored: { state: 'waiting', dueMs: expect.any(Number) },
+    calls: ['remind'],
+  },
+  'waits for a child': {
+    body: family,
+    stored: { state: 'waiting', step: 'hotel' },
+    resume: (app) => app.settle(app.runs.get('2').tell.note('')),
+    calls: ['ship'],
+  },
+  'waits for a child, and is then cancelled': {
+    body: family,
+    stored: { state: 'waiting', step: 'hotel' },
+    resume: cancel,
+    calls: ['undo book', 'undo reserve'],
+    end: cancelled,
+  },
+  sleeps: {
+    body: ({ run, step }) =>
+      step('reserve')
+        .then(() => run.sleep('cool-off', minuteMs))
+        .then(() => step('ship')),
+    stored: { state: 'sleeping', step: 'cool-off' },
+    calls: ['ship'],
+  },
+  'waits for its delayed start': {
+    body: order,
+    prepare: (app) => app.settle(app.run.start('', { afterMs: minuteMs })),
+    stored: { state: 'sleeping' },
+    calls: ['reserve', 'pay', 'ship'],
+  },
+  'backs off': {
+    body: ({ step }) => step('pay', { retry: { max: 1, minMs: minuteMs } }),
+    faults: { pay: 'fails' },
+    stored: { state: 'sleeping', step: 'pay', error: { message: 'The provider is down.' } },
+    calls: ['pay'],
+  },
+  'has caught a failure': {
+    body: async ({ run, step }) => {
+      const method = await step('card').catch(() => step('wallet'));
+      await run.until('note');
+      return method;
+    },
+    faults: { card: 'fails' },
+    stored: { state: 'waiting' },
+    resume: sendNote,
+    calls: [],
+    end: { state: 'done', result: 'wallet' },
+  },
+  'is stuck': {
+    body: order,
+    faults: { pay: 'fails' },
+    stored: { state: 'stuck', step: 'pay' },
+    resume: retry,
+    calls: ['pay', 'ship'],
+  },
+  'is stuck again after a retry': {
+    body: order,
+    faults: { pay: 'fails' },
+    prepare: (app) => start(app).then(() => retry(app)),
+    stored: { state: 'stuck', step: 'pay' },
+    resume: retry,
+    calls: ['pay', 'ship'],
+  },
+  'is stuck after a finally block': {
+    body: locked,
+    faults: { ship: 'fails' },
+    stored: { state: 'stuck', step: 'ship' },
+    resume: retry,
+    calls: ['ship'],
+  },
+  'is stuck after a finally block, and is then cancelled': {
+    body: locked,
+    faults: { ship: 'fails' },
+    stored: { state: 'stuck', step: 'ship' },
+    resume: cancel,
+    calls: ['undo unlock', 'undo ship', 'undo lock'],
+    end: cancelled,
+  },
+  'is stuck after a loop that collects errors': {
+    body: payroll,
+    faults: { 'pay-bob': 'fails' },
+    stored: { state: 'stuck' },
+    resume: retry,
+    calls: ['pay-bob', 'report'],
+  },
+  'is stuck after a loop and a retry': {
+    hasRetryMarker: true,
+    body: payroll,
+    faults: { 'pay-bob': 'fails' },
+    prepare: (app) => start(app).then(() => retry(app)),
+    stored: { state: 'stuck' },
+    resume: retry,
+    calls: ['pay-bob', 'report'],
+  },
+  'is in the middle of a retried step of a loop': {
+    hasRetryMarker: true,
+    body: payroll,
+    faults: { 'pay-bob': 'fails' },
+    async prepare(app) {
+      await start(app);
+      app.faults = { 'pay-bob': 'hangs' };
+      await retry(app);
+    },
+    stored: { state: 'running', step: 'pay-bob' },
+    calls: ['pay-bob', 'report'],
+  },
+  'is in the middle of an undo': {
+    body: (tools) => Promise.resolve(order(tools)).then(() => tools.run.until('note')),
+    faults: { 'undo pay': 'hangs' },
+    prepare: startAndCancel,
+    stored: { state: 'running', cancelled: 'unwanted' },
+    calls: ['undo pay', 'undo reserve'],
+    end: cancelled,
+  },
+  'is stuck in an undo': {
+    body: (tools) => Promise.resolve(order(tools)).then(() => tools.run.until('note')),
+    faults: { 'undo pay': 'fails' },
+    prepare: startAndCancel,
+    stored: { state: 'stuck', step: 'pay', cancelled: 'unwanted' },
+    resume: retry,
+    calls: ['undo pay', 'undo reserve'],
+    end: cancelled,
+  },
+  'is done': {
+    body: order,
+    stored: { state: 'done' },
+    resume: start,
+    calls: [],
+    end: { state: 'done', result: ['reserve', 'pay', 'ship'] },
+  },
+  'is cancelled': {
+    body: approval,
+    prepare: startAndCancel,
+    stored: cancelled,
+    resume: (app) => start(app).then(() => retry(app)),
+    calls: [],
+    end: cancelled,
+  },
+  'has an unread message': {
+    body: async ({ run, step }) => {
+      await step('pay');
+      for (let count = 0; count < 2; count += 1) await step((await run.until('note')).payload);
+    },
+    faults: { pay: 'hangs' },
+    prepare: (app) => sendNote(app, 'early').then(() => start(app)),
+    stored: { state: 'running' },
+    resume: (app) => sendNote(app, 'early').then(() => sendNote(app, 'late')),
+    calls: ['pay', 'early', 'late'],
+  },
+  'is in its second round': {
+    body: async ({ run, input, step }) => {
+      await step(input || 'first');
+      await run.until('note');
+      return input === 'third' ? input : run.again(input === '' ? 'second' : 'third');
+    },
+    prepare: (app) => start(app).then(() => sendNote(app, 'a')),
+    stored: { state: 'waiting' },
+    resume: (app) => sendNote(app, 'b').then(() => sendNote(app, 'c')),
+    calls: ['third'],
+    end: { state: 'done', result: 'third' },
+  },
+  'is in the middle of a batch': {
+    body: ({ input, step }) => step(input),
+    faults: { bob: 'hangs' },
+    prepare: async (app) => ([, app.id = ''] = await app.settle(app.runs.startAll(['ann', 'bob', 'cy']))),
+    stored: { state: 'running' },
+    calls: ['bob'],
+    end: { state: 'done', result: 'bob' },
+  },
+  'has left its batch and is stuck': {
+    body: ({ input, step }) => step(input),
+    faults: { bob: 'fails' },
+    prepare: async (app) => ([, app.id = ''] = await app.settle(app.runs.startAll(['ann', 'bob', 'cy']))),
+    stored: { state: 'stuck' },
+    resume: retry,
+    calls: ['bob'],
+  },
+  'has passed a line that the deploy changes': {
+    body: async ({ run, version, step }) => {
+      const check = (name: string) => version > 1 && run.version > 1 && step(name);
+      await check('first-check');
+      await step('pay');
+      await run.until('note');
+      await check('second-check');
+    },
+    stored: { state: 'waiting' },
+    version: 2,
+    resume: sendNote,
+    calls: ['second-check'],
+  },
+  'has results in history pages': {
+    needsDa64e3d6: true,
+    body: async ({ run, record }) => {
+      let text = '';
+      for (const digit of '1234567')
+        text += await run.step('load', () => (record('load'), digit.repeat(90_000)));
+      await run.until('note');
+      return [text.length, [...new Set(text)].join('')];
+    },
+    prepare: async (app) => {
+      await start(app);
+      expect(await app.world.stored('1')).toContain('pagedBytes');
+    },
+    stored: { state: 'waiting' },
+    resume: sendNote,
+    calls: [],
+    end: { state: 'done', result: [630_000, '1234567'] },
+  },
+  'was continued by older code': {
+    needsDa64e3d6: true,
+    body: withFee,
+    prepare: continueWithOlderCode,
+    stored: { state: 'waiting', step: 'note' },
+    version: 2,
+    resume: sendNote,
+    calls: ['hello'],
+  },
+  'was continued by older code, and then by newer code': {
+    needsDa64e3d6: true,
+    body: withFee,
+    async prepare(app, engine) {
+      await continueWithOlderCode(app, engine);
+      await app.deploy(engine, { version: 2 });
+      app.faults = { hello: 'hangs' };
+      await sendNote(app);
+      await app.world.until(() => app.calls.includes('hello'));
+      const { entries } = await app.world.settle(app.run.history());
+      const tick = entries.find(({ name }) => name === 'tick');
+      if (engine !== currentEngine) expect(tick, 'its version is lowered').not.toHaveProperty('version');
+    },
+    stored: { state: 'running', step: 'hello' },
+    version: 2,
+    calls: ['hello'],
+  },
+};
+
+/** Returns the scenarios that a release can take part in. */
+const scenariosOf = (release: string): [string, Scenario][] =>
+  Object.entries(scenarios).filter(([, { needsDa64e3d6 }]) => release !== '7561df54' || !needsDa64e3d6);
+
+async function expectToContinue(scenario: Scenario, from: Engine, to: Engine, strict?: true): Promise<void> {
+  const { body, faults = {}, prepare = start, stored, version, resume, calls, end } = scenario;
+  const app = Object.assign(new App(body), { faults });
+  await app.deploy(from);
+  await prepare(app, from);
+  expect(await app.status()).toMatchObject(stored);
+
+  app.reset();
+  await app.deploy(to, { version, ...(strict && { strict }) });
+  await resume?.(app);
+  await app.waitForCalls(calls.length);
+  await app.outcome();
+  await app.world.pass(1_000);
+  expect(await app.status()).toMatchObject(end ?? { state: 'done' });
+  expect([app.calls, app.repeatedEffects, await app.isStrict()]).toEqual([calls, [], false]);
+}
+
+describe.each(Object.entries(releasedEngines))('release %s', (release, releasedEngine) => {
+  describe.each([
+    ['after an upgrade', undefined],
+    ['after an upgrade that adds strict: true', true],
+  ] as const)('%s', (_, strict) => {
+    test.each(scenariosOf(release))('a run continues and is not strict, if it %s', (_, scenario) =>
+      expectToContinue(scenario, releasedEngine, currentEngine, strict),
+    );
+
+    test('a failure reaches the function of a stored run, and of a new run only without the option', async () => {
+      const app = new App(({ run, step }) => run.until('note').then(() => step('pay').catch(() => 'caught')));
+      app.faults = { pay: 'fails' };
+      await app.deploy(releasedEngine);
+      await start(app);
+      await app.deploy(currentEngine, { strict });
+      await sendNote(app);
+      expect(await app.outcome()).toBe('caught');
+      app.id = '2';
+      await start(app).then(() => sendNote(app));
+      expect(await app.status()).toMatchObject({ state: strict ? 'stuck' : 'done' });
+    });
+
+    test('a message that was sent before the start reaches the run that starts afterwards', async () => {
+      const app = new App(approval);
+      await app.deploy(releasedEngine);
+      await sendNote(app);
+      await app.deploy(currentEngine, { strict });
+      await start(app);
+      expect([app.calls, await app.isStrict()]).toEqual([['reserve', 'hello'], strict ?? false]);
+    });
+
+    test('a schedule continues, and its new runs follow the option', async () => {
+      const app = new App(({ run, step }) => ((app.id = run.id), step('report')));
+      await app.deploy(releasedEngine);
+      await app.settle(app.runs.get('daily').every({ cron: '* * * * *' }, ''));
+      await app.waitForCalls(1);
+      await app.world.pass(1_000);
+      await app.deploy(currentEngine, { strict });
+      await app.waitForCalls(2);
+      expect([await app.outcome(), await app.isStrict()]).toEqual(['report', strict ?? false]);
+      expect(app.repeatedEffects).toEqual([]);
+      expect(await app.settle(app.runs.get('daily').status())).toMatchObject({ state: 'scheduled' });
+    });
+  });
+
+  describe('after a rollback', () => {
+    const supported = scenariosOf(release).filter(([, one]) => release !== '7561df54' || !one.hasRetryMarker);
+    test.each(supported)('a run that is not strict continues, if it %s', (_, scenario) =>
+      expectToContinue(scenario, currentEngine, releasedEngine),
+    );
+  });
+});
