@@ -65,7 +65,7 @@ describe('the linter', () => {
     write(`${plugin}/part.ts`, "import type { A } from './whole.ts';\nexport type B = { whole: A };");
     const { stdout } = spawnSync(
       join(root, 'node_modules/.bin/oxlint'),
-      ['-c', config, '--type-aware', '--format', 'json'],
+      ['-c', config, '--type-aware', '--format', 'json', 'packages'],
       { cwd: folder, encoding: 'utf8', maxBuffer: 1 << 26 },
     );
     diagnostics = (JSON.parse(stdout) as { diagnostics: Diagnostic[] }).diagnostics;

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { Extractor, ExtractorConfig, ExtractorLogLevel } from '@microsoft/api-extractor';
+import { CompilerState, Extractor, ExtractorConfig, ExtractorLogLevel } from '@microsoft/api-extractor';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const isCheck = process.argv.includes('--check');
@@ -75,10 +75,11 @@ function configure({ folder, types, report }) {
   });
 }
 
-function write(entry) {
+function write(entry, compilerState) {
   mkdirSync(join(entry.folder, 'etc'), { recursive: true });
   mkdirSync(join(root, 'tools/docs/dist/api'), { recursive: true });
   const result = Extractor.invoke(configure(entry), {
+    compilerState,
     localBuild: !isCheck,
     showVerboseMessages: false,
     messageCallback: (message) => {
@@ -106,14 +107,19 @@ const built = spawnSync(
   },
 );
 if (built.status !== 0) process.exit(1);
+// All reports share one compiler, because loading the declarations takes longer than writing a report.
+const all = [...entries()];
+const compilerState = CompilerState.create(configure(all[0]), {
+  additionalEntryPoints: all.map(({ types }) => types),
+});
 let isGood = true;
 const expected = new Set();
-for (const entry of entries()) {
-  isGood = write(entry) && isGood;
+for (const entry of all) {
+  isGood = write(entry, compilerState) && isGood;
   expected.add(join(entry.folder, 'etc', `${entry.report}.api.md`));
 }
 // Remove or flag reports whose entry point no longer exists.
-for (const folder of new Set([...entries()].map((entry) => entry.folder)))
+for (const folder of new Set(all.map((entry) => entry.folder)))
   for (const name of existsSync(join(folder, 'etc')) ? readdirSync(join(folder, 'etc')) : []) {
     const path = join(folder, 'etc', name);
     if (expected.has(path)) continue;
