@@ -31,6 +31,15 @@ const sourceToBuild: Plugin = {
   },
 };
 
+/**
+ * Node.js 20 parses all root certificates at startup if `NODE_EXTRA_CA_CERTS` is set, and tests start hundreds of
+ * processes. Only `npmInstall` needs the certificates.
+ */
+const withoutExtraCertificates = {
+  NODE_EXTRA_CA_CERTS: '',
+  REGISTRY_CA_CERTS: process.env['NODE_EXTRA_CA_CERTS'] ?? '',
+};
+
 export const built = (name: string, options: Options): Project =>
   defineProject({
     plugins: [sourceToBuild],
@@ -39,6 +48,7 @@ export const built = (name: string, options: Options): Project =>
       ...sharedTestOptions,
       server: { deps: { external: [/\/packages\/[^/]+\/dist\//] } },
       ...options,
+      env: { ...withoutExtraCertificates, ...options.env },
       exclude: excluding(options.exclude),
     },
   });

@@ -63,6 +63,7 @@ describe('the linter', () => {
     write(`${plugin}/right.ts`, "import { a } from './left.ts';\nexport const b = (): unknown => a;");
     write(`${plugin}/whole.ts`, "import type { B } from './part.ts';\nexport type A = { part: B };");
     write(`${plugin}/part.ts`, "import type { A } from './whole.ts';\nexport type B = { whole: A };");
+    // Without a folder, the linter walks the linked node_modules before it ignores those files.
     const { stdout } = spawnSync(
       join(root, 'node_modules/.bin/oxlint'),
       ['-c', config, '--type-aware', '--format', 'json', 'packages'],

@@ -26,5 +26,9 @@ export function pack(folder: string): readonly string[] {
 }
 
 export function npmInstall(folder: string, ...args: readonly string[]): void {
-  run(folder, 'npm', 'install', '--prefer-offline', '--no-audit', '--no-fund', '--ignore-scripts', ...args);
+  // vitest.built.ts sets the certificates aside.
+  const { REGISTRY_CA_CERTS: certificates } = process.env;
+  const variables = certificates ? [`NODE_EXTRA_CA_CERTS=${certificates}`] : [];
+  const options = ['--prefer-offline', '--no-audit', '--no-fund', '--ignore-scripts'];
+  run(folder, 'env', ...variables, 'npm', 'install', ...options, ...args);
 }

@@ -101,7 +101,7 @@ describe('the examples', () => {
         },
       }),
     );
-    compilerErrors = tsc('-b', ...packages.map(({ path }) => path)) || tsc('-p', scratch);
+    compilerErrors = tsc('-b', ...packages.map(({ path }) => path)) || tsc('-p', scratch, '--singleThreaded');
     if (compilerErrors === '') runs = runPages(scratch, all, pagesThatRun);
   }, 400_000);
 

@@ -23,9 +23,10 @@ const wrongPayloads: Readonly<Record<string, readonly string[]>> = {
 test.each(releases())('programs written for release %s compile against the current packages', (release) => {
   expect(tsc('-b', ...packages.map(({ path }) => path))).toBe('');
   const folder = unpack(release);
+  // One thread needs half the CPU time, because each thread would check the shared types again.
   const errors = readdirSync(folder)
     .filter((file) => file.startsWith('tsconfig'))
-    .flatMap((name) => tsc('-p', join(folder, name)).split('\n'))
+    .flatMap((name) => tsc('-p', join(folder, name), '--singleThreaded').split('\n'))
     .filter((line) => line !== '');
   expect(errors).toEqual((wrongPayloads[release] ?? []).map((error) => expect.stringContaining(error)));
 });
