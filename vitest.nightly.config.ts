@@ -24,10 +24,16 @@ export default defineConfig({
         env: { BEHIND: 'pgbouncer' },
         ...mostlyWaiting,
       }),
+      built('combinations:int', {
+        include: ['examples/chat/test/chat.int.test.ts', 'tools/released/test/nodes.int.test.ts'],
+        env: { SEEDS: 'rest' },
+        ...mostlyWaiting,
+      }),
       built('seeds', {
         include: [
           'packages/testkit/test/{cluster,consensus,services,sizes}.sim.test.ts',
           'packages/postgres/test/{cluster,lease}.sim.test.ts',
+          'packages/{cluster/test/membership,gossip/test}/partitions.test.ts',
         ],
         env: { SEEDS: 'rest' },
         execArgv: simulationFlags,

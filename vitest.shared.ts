@@ -53,6 +53,7 @@ export const nightlyFiles = [
   'examples/production/test/copied.long.int.test.ts',
   'examples/production/test/deploys.long.int.test.ts',
   'examples/replicated-kv/test/faults.long.int.test.ts',
+  'packages/cluster/test/processes/entity-faults.long.int.test.ts',
   'packages/cluster/test/processes/process-faults.long.int.test.ts',
   'packages/create/test/variants.long.int.test.ts',
   'packages/create/test/operations.long.int.test.ts',

@@ -1,5 +1,6 @@
 // Sweeps the length of a network cut, to cover every order in which the two sides can reach their verdicts.
 import { describe, expect, test } from 'vitest';
+import { isNightly } from '../../testkit/test/seeds.ts';
 import { profiles } from '../src/core/index.ts';
 import { Group, type Node } from './group.ts';
 import { groupOf } from './members.ts';
@@ -63,9 +64,12 @@ describe.each<Direction>(['both ways', 'from the first side', 'to the first side
     const hasNodeOf = (side: string, restarted: string): boolean =>
       [...side].some((id) => restarted.includes(id));
 
-    test.each(['a|bc', 'a|bcd', 'ad|bce', 'adf|bceg'])('never restarts the larger side of %s', (sides) => {
-      expect(sweep(sides, (restarted) => hasNodeOf(sides.split('|')[1] ?? '', restarted))).toEqual([]);
-    });
+    test.each(['a|bc', 'ad|bce', ...(isNightly ? ['a|bcd', 'adf|bceg'] : [])])(
+      'never restarts the larger side of %s',
+      (sides) => {
+        expect(sweep(sides, (restarted) => hasNodeOf(sides.split('|')[1] ?? '', restarted))).toEqual([]);
+      },
+    );
 
     test.each(['a|b', 'ab|cd'])('restarts at most one side of %s', (sides) => {
       const isWrong = (restarted: string): boolean =>

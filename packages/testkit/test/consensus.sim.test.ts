@@ -8,7 +8,7 @@ import { seeds } from './seeds.ts';
 const config = { consensus: raft({ storage: fileStorage({ dir: 'data', segmentBytes: 65_536 }) }) };
 
 describe('five nodes with Raft under random faults', () => {
-  test.each(seeds({ first: 201, count: 8, always: 2 }))(
+  test.each(seeds({ first: 201, count: 8, always: 1 }))(
     'entities have one owner and their replies are linearizable with seed %i',
     { timeout: 120_000 },
     async (seed) => {

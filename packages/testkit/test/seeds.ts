@@ -9,11 +9,14 @@ interface Range {
   readonly always: number;
 }
 
+/** True in `pnpm test:nightly`, where some tests also run more combinations. */
+export const isNightly: boolean = process.env['SEEDS'] === 'rest';
+
 export function seeds({ first, count, always }: Range): number[] {
-  const { SEED, RUNS, SEEDS } = process.env;
+  const { SEED, RUNS } = process.env;
   if (SEED !== undefined) return [Number(SEED)];
   if (RUNS !== undefined)
     return Array.from({ length: Number(RUNS) }, () => Math.floor(Math.random() * 2 ** 31));
   const all = Array.from({ length: count }, (_, index) => first + index);
-  return SEEDS === 'rest' ? all.slice(always) : all.slice(0, always);
+  return isNightly ? all.slice(always) : all.slice(0, always);
 }

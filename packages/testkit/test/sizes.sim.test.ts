@@ -6,7 +6,7 @@ import { simulate } from '../src/index.ts';
 import { seeds } from './seeds.ts';
 
 describe('clusters of two to seven nodes under random faults', () => {
-  test.each(seeds({ first: 101, count: 16, always: 6 }))(
+  test.each(seeds({ first: 101, count: 16, always: 3 }))(
     'the messaging, death watch and healing guarantees hold with seed %i',
     { timeout: 60_000 },
     async (seed) => {

@@ -23,17 +23,6 @@ test.skipIf(!hasPostgres)(
   timeoutMs,
 );
 
-test(
-  'a run fails and keeps its history if the nodes skip saves',
-  async (context) => {
-    const { status, output, keptFiles } = await nemesis('raft --seconds 0 --seed 1 --sabotage', context);
-    expect(output).toContain('VIOLATION lost');
-    expect(status).toBe(1);
-    expect(keptFiles.join()).toMatch(/history\.jsonl.*node-1\.log/);
-  },
-  timeoutMs,
-);
-
 test('a run fails if a node exits by itself', async (context) => {
   const { status, output } = await nemesis('raft --lease-ms 0', context);
   expect(output).toContain('VIOLATION crash');

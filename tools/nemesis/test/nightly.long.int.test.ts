@@ -13,3 +13,14 @@ test
   const { status, output } = await nemesis(args, context);
   expect(status, output).toBe(0);
 });
+
+test(
+  'a run fails and keeps its history if the nodes skip saves',
+  async (context) => {
+    const { status, output, keptFiles } = await nemesis('raft --seconds 0 --seed 1 --sabotage', context);
+    expect(output).toContain('VIOLATION lost');
+    expect(status).toBe(1);
+    expect(keptFiles.join()).toMatch(/history\.jsonl.*node-1\.log/);
+  },
+  timeoutMs,
+);

@@ -8,6 +8,7 @@ import { checkLinearizability, kvRegister } from '@actor/core/testkit';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { EntityWorld, present } from '../../../packages/cluster/test/processes/entity-world.int.ts';
 import { time } from '../../../packages/cluster/test/processes/process-world.int.ts';
+import { isNightly } from '../../../packages/testkit/test/seeds.ts';
 import { released, releases } from '../programs.mjs';
 
 const folder = mkdtempSync(join(tmpdir(), 'released-'));
@@ -17,6 +18,8 @@ const keys = Array.from({ length: 10 }, (_, number) => `register-${number}`);
 describe.each(releases())('a cluster that mixes release %s with the current version', (release) => {
   const isFirstRelease = release === 'e5a0424';
   const supportsUpgrade = !isFirstRelease && release !== '7e99e9b5';
+  // Nodes 1 and 3 start on the current version. The oldest and the newest release always replace every node.
+  const isPartial = !isNightly && ['7e99e9b5', '7561df54'].includes(release);
   const releasedProgram = join(folder, `${release}.mjs`);
   let world: EntityWorld;
   beforeAll(async () => {
@@ -139,7 +142,7 @@ describe.each(releases())('a cluster that mixes release %s with the current vers
   );
 
   test('entities keep their state during a rolling upgrade under load', () =>
-    rollingRestart(present, '2.0.0', [0, 2, 4]));
+    rollingRestart(present, '2.0.0', isPartial ? [0] : [0, 2, 4]));
 
   test('reminders that were set in the mixed cluster are delivered after the upgrade', async () => {
     for (const key of remindedKeys)
@@ -147,5 +150,5 @@ describe.each(releases())('a cluster that mixes release %s with the current vers
   });
 
   test('after a rolling rollback, released nodes read the data that current nodes stored', () =>
-    rollingRestart(releasedProgram, '1.0.0', [0, 1, 2, 3, 4]));
+    rollingRestart(releasedProgram, '1.0.0', isPartial ? [0, 1, 3] : [0, 1, 2, 3, 4]));
 });

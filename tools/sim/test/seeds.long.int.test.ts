@@ -67,3 +67,26 @@ test('the cluster guarantees hold on two nodes', () => {
   expect(stdout).toMatch(/^2 seeds, 0 failed\./m);
   expect(status).toBe(0);
 }, 300_000);
+
+describe('pnpm sim cluster', { timeout: 300_000 }, () => {
+  test('--workflows checks workflow results against the effects of their steps', () => {
+    const { status, stdout } = sim('cluster', '--workflows', '--seeds', '1', '--nodes', '2');
+    expect(stdout).toMatch(/^1 seeds, 0 failed\./m);
+    expect(status).toBe(0);
+  });
+
+  test('--durable finds a reply that is released before its write', () => {
+    const { status, stdout } = sim(
+      'cluster',
+      '--mutations',
+      '--row',
+      'D1',
+      '--seeds',
+      '1',
+      '--first-seed',
+      '2',
+    );
+    expect(stdout).toMatch(/^D1 .*\n +1 seeds: .* transfer \d+ was booked as \[\] instead of/);
+    expect(status).toBe(0);
+  });
+});

@@ -13,30 +13,9 @@ describe('pnpm sim cluster', () => {
     expect(status).toBe(0);
   });
 
-  test('--workflows checks workflow results against the effects of their steps', () => {
-    const { status, stdout } = sim('cluster', '--workflows', '--seeds', '1', '--nodes', '2');
-    expect(stdout).toMatch(/^1 seeds, 0 failed\./m);
-    expect(status).toBe(0);
-  });
-
   test('--transfers checks that every transfer is credited or refunded once', () => {
     const { status, stdout } = sim('cluster', '--transfers', '--seeds', '1', '--mode', 'alone');
     expect(stdout).toMatch(/^ +\d+ refunds\n1 seeds, 0 failed\./m);
-    expect(status).toBe(0);
-  });
-
-  test('--durable finds a reply that is released before its write', () => {
-    const { status, stdout } = sim(
-      'cluster',
-      '--mutations',
-      '--row',
-      'D1',
-      '--seeds',
-      '1',
-      '--first-seed',
-      '2',
-    );
-    expect(stdout).toMatch(/^D1 .*\n +1 seeds: .* transfer \d+ was booked as \[\] instead of/);
     expect(status).toBe(0);
   });
 

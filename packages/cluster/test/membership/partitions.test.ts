@@ -1,5 +1,6 @@
 // Sweeps the length of a network cut, to cover every order in which the two sides can reach their verdicts.
 import { describe, expect, test } from 'vitest';
+import { isNightly } from '../../../testkit/test/seeds.ts';
 import { Mesh, settings } from './mesh.ts';
 
 type Direction = 'both ways' | 'from the first side' | 'to the first side';
@@ -58,18 +59,21 @@ describe.each<Direction>(['both ways', 'from the first side', 'to the first side
     const hasNodeOf = (side: string, restarted: string): boolean =>
       [...side].some((id) => restarted.includes(id));
 
-    test.each(['a|bc', 'c|ab', 'a|bcd', 'ad|bce', 'de|abc'])(
+    test.each(['a|bc', 'c|ab', 'ad|bce', ...(isNightly ? ['a|bcd', 'de|abc'] : [])])(
       'never restarts the larger side of %s',
       (sides) => {
         expect(sweep(sides, (restarted) => hasNodeOf(sides.split('|')[1] ?? '', restarted))).toEqual([]);
       },
     );
 
-    test.each(['a|b', 'ab|cd', 'bc|ad'])('restarts at most one side of %s', (sides) => {
-      const isWrong = (restarted: string): boolean =>
-        sides.split('|').every((side) => hasNodeOf(side, restarted));
-      expect(sweep(sides, isWrong)).toEqual([]);
-    });
+    test.each(['a|b', 'ab|cd', ...(isNightly ? ['bc|ad'] : [])])(
+      'restarts at most one side of %s',
+      (sides) => {
+        const isWrong = (restarted: string): boolean =>
+          sides.split('|').every((side) => hasNodeOf(side, restarted));
+        expect(sweep(sides, isWrong)).toEqual([]);
+      },
+    );
   },
 );
 
