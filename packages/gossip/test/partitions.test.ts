@@ -51,6 +51,7 @@ function restartsAfterCut(
 
 describe.each<Direction>(['both ways', 'from the first side', 'to the first side'])(
   'a cut %s',
+  { tags: 'long' },
   (direction) => {
     function sweep(sides: string, isWrong: (restarted: string) => boolean): string[] {
       const wrong: string[] = [];

@@ -45,6 +45,7 @@ function restartsAfterHeal(mesh: Mesh): string {
 
 describe.each<Direction>(['both ways', 'from the first side', 'to the first side'])(
   'a cut %s',
+  { tags: 'long' },
   (direction) => {
     function sweep(sides: string, isWrong: (restarted: string) => boolean): string[] {
       const wrong: string[] = [];
