@@ -14,8 +14,8 @@ const lenientTableSettings = { others: 'any', takesNull: true } as const;
 const signal = { rule: rules.signal };
 
 /** The option table of an ask. */
-export const askOptions: OptionTable<AskOptions, keyof AskOptions> = new OptionTable(
-  { timeoutMs: { rule: rules.positive }, signal, longPoll: { rule: rules.flag } },
+export const askOptions: OptionTable<AskOptions, 'timeoutMs' | 'signal'> = new OptionTable(
+  { timeoutMs: { rule: rules.positive }, signal, longPoll: { rule: rules.flag, default: false } },
   lenientTableSettings,
 );
 

@@ -11,7 +11,7 @@ const itemsPerProgressLine = 500;
 export interface Confirmation {
   /** The plural noun for the items, such as `runs`. */
   readonly items: string;
-  /** What the command is about to do, such as `retry 3 stuck runs of order`. */
+  /** The planned action, such as `retry 3 stuck runs of order`. */
   readonly plan: string;
   readonly question: string;
 }
