@@ -88,7 +88,7 @@ export interface RetryOptions {
    */
   readonly delayMs?: ((error: unknown, attempt: number) => number | undefined) | undefined;
   /**
-   * What happens when no retry is left. With `stuck`, the run is stuck at this step until `retry()`, and the
+   * Decides what happens when no retry is left. With `stuck`, the run is stuck at this step until `retry()`, and the
    * workflow function doesn't see the error. With `throw`, the failure is final: use it for a step that has a
    * fallback.
    * @defaultValue `stuck` in a strict run, otherwise `throw`

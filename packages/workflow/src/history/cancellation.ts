@@ -1,6 +1,6 @@
 // Decides whether an error of the workflow function cancels its run, and records the failure behind it.
 
-import { errorHead } from '@actor/core/plugin';
+import { errorHead, isError } from '@actor/core/plugin';
 import type { Change, Summary } from './history.ts';
 import type { RunRules } from './run-rules.ts';
 import type { SchedulerOptions } from './scheduler-types.ts';
@@ -19,7 +19,7 @@ export function buildCancellation(
   if (!isRequested && rules.isFinalFailure?.(error) !== true) return undefined;
   const why = truncate(errorHead(error).message, 1_000);
   // The error of a cancelled child has that child's final failure as its cause.
-  const failure = isRequested ? (error as Error).cause : error;
+  const failure = isRequested && isError(error) ? error.cause : error;
   if (failure === undefined) return { is: 'cancel', why };
   const step = history.entries[runApi.entryIndexOf(error) ?? -1]?.name;
   return { is: 'cancel', why, step, failure: services.values.writeError(failure) };
