@@ -413,7 +413,7 @@ function createDeadlineCalculator(time: number | Date): (nowMs: number) => numbe
   return (nowMs) => Math.max(nowMs, typeof time === 'number' ? nowMs + ms : ms);
 }
 
-export function validateStepName(name: unknown): void {
+function validateStepName(name: unknown): void {
   if (typeof name !== 'string' || !/^[^\0\p{Surrogate}]+$/u.test(name) || name.length > 200)
     throw invalidArgument('name', 'a string of 1 to 200 characters', name);
 }
