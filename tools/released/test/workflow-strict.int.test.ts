@@ -269,6 +269,51 @@ describe.each(Object.entries(releasedEngines))('release %s', (_, release) => {
     expect(outcomes).toEqual(new Set(['strict and stuck', 'not strict and done']));
   });
 
+  describe('a strict startAll job', () => {
+    test('stays strict through a rollback if it has left its batch, and otherwise continues as a run that is not strict', async () => {
+      const app = new App(({ input, step }) => step(input));
+      app.faults = { bob: 'hangs', cy: 'fails' };
+      await app.deploy(currentEngine, strict);
+      const [done = '', running = '', stuck = ''] = await app.settle(app.runs.startAll(['ann', 'bob', 'cy']));
+      app.reset();
+      await app.deploy(release);
+      await app.waitForCalls(1);
+      const results = Promise.all([done, running].map((id) => app.runs.get(id).result()));
+      expect([await app.settle(results), app.calls]).toEqual([['ann', 'bob'], ['bob']]);
+      app.reset();
+      app.id = stuck;
+      await expectNoEffect(app, app.run.retry());
+
+      await app.deploy(currentEngine, strict);
+      await app.waitForCalls(1);
+      expect([await app.outcome(), await app.isStrict(), app.calls]).toEqual(['cy', true, ['cy']]);
+      app.id = running;
+      expect([await app.isStrict(), app.repeatedEffects]).toEqual([false, []]);
+    });
+
+    test('that a current batch moves to a node of the release waits there for the upgrade', async () => {
+      const app = new App(({ step }) => step('pay').then(() => step('ship')));
+      await app.deploy(currentEngine, strict);
+      const { runs, world } = app;
+      await world.start('old', () => app.host('old', release));
+      // With this key, the current node owns the batch, and each node owns some of the jobs.
+      await app.settle(runs.startAll(ids(16), { key: 'orders-2' }));
+      await world.pass(10_000);
+      const { items: stuck } = await world.settle(runs.find({ where: { state: 'stuck' } }));
+      expect(stuck).not.toEqual([]);
+      expect(app.calls.filter((name) => name === 'ship')).toHaveLength(16 - stuck.length);
+
+      await world.stop('old');
+      await app.waitForCalls(32);
+      app.runs = runs;
+      for (const { id } of stuck) {
+        app.id = id;
+        expect([await app.outcome(), await app.isStrict()]).toEqual(['ship', true]);
+      }
+      expect([app.calls.length, app.repeatedEffects]).toEqual([32, []]);
+    });
+  });
+
   describe('a final failure on a current node', () => {
     const message = expect.stringContaining('The card was declined.');
 
