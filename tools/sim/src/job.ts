@@ -46,6 +46,8 @@ export interface Size {
   readonly durable?: boolean;
   /** True to start a node twice, and to restart it with a clock that is behind. Requires PostgreSQL. */
   readonly duplicates?: boolean;
+  /** True if every seed of the ledger simulation has strict workflows. */
+  readonly strict?: boolean;
   /** The features that the ledger simulation leaves out. */
   readonly without?: readonly string[];
   /** The duration of the fault phase, in virtual milliseconds. */
@@ -84,6 +86,7 @@ export function replayCommand({ simulation, seed, size }: Job): string {
   const transfers = size?.transfers === true ? ' --transfers' : '';
   const durable = size?.durable === true ? ' --durable' : '';
   const duplicates = size?.duplicates === true ? ' --duplicates' : '';
+  const strict = size?.strict === true ? ' --strict' : '';
   const without = size?.without === undefined ? '' : ` --without ${size.without.join(',')}`;
-  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${renewals}${images}${tickets}${subscriptions}${workflows}${transfers}${durable}${duplicates}${without}`;
+  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${renewals}${images}${tickets}${subscriptions}${workflows}${transfers}${durable}${duplicates}${strict}${without}`;
 }

@@ -8,6 +8,7 @@ import { type Job, type Outcome, simulations, type Size } from './job.ts';
 import { gossipBugs } from './gossip/mutations.ts';
 import { showFigures, showGrid } from './gossip/show.ts';
 import { features, parseFeatures } from './ledger/features.ts';
+import { ledgerBugs } from './ledger/mutations.ts';
 import { runMutations } from './mutation-gate.ts';
 import { runAll } from './pool.ts';
 import { postgresBugs } from './postgres/mutations.ts';
@@ -25,13 +26,14 @@ const usage = `Usage:
   pnpm sim cluster | postgres --durable     only money transfers on durable(), with deploys from and to entity() (default: some runs)
   pnpm sim cluster --workflows           only workflows with a limit, children and cancellation (default: some runs)
   pnpm sim ledger [--seeds N] [--first-seed S | --fresh] [--minutes m]   generated workflows under retries, cancels, deploys and crashes
+  pnpm sim ledger --strict               only strict workflows (default: half of the seeds)
   pnpm sim ledger --without a,b          disables features: ${features.join(', ')}
   pnpm sim postgres [--seeds N] [--first-seed S | --fresh] [--nodes n] [--minutes m]   processes on a real PostgreSQL, in real time
   pnpm sim postgres --duplicates         a node is started twice, or restarts with a clock that is behind
   pnpm sim replay FILE                   replays the output of --json or --shrink
   pnpm sim gossip [--nodes n] [--row links]   prints each measurement with its target
   pnpm sim gossip --grid                 measures a grid of stalls, with and without Lifeguard
-  pnpm sim clients | cluster | gossip | postgres | raft --mutations [--row R7]   injects known bugs and checks that they are found
+  pnpm sim clients | cluster | gossip | ledger | postgres | raft --mutations [--row R7]   injects known bugs and checks that they are found
 --fresh picks random untested seeds, and prints how to repeat them.
 Ctrl+C stops and prints the results so far. A second Ctrl+C exits immediately.
 Common options: [--workers w] [--shrink] [--story] [--json]`;
@@ -53,6 +55,7 @@ const options = {
   transfers: { type: 'boolean' },
   durable: { type: 'boolean' },
   duplicates: { type: 'boolean' },
+  strict: { type: 'boolean' },
   without: { type: 'string' },
   grid: { type: 'boolean' },
   mutations: { type: 'boolean' },
@@ -94,6 +97,8 @@ async function main(): Promise<boolean> {
     throw new TypeError("--fresh and --first-seed can't be used together.");
   if (values.without !== undefined && simulation !== 'ledger')
     throw new TypeError('--without applies only to "pnpm sim ledger".');
+  if (values.strict === true && simulation !== 'ledger')
+    throw new TypeError('--strict applies only to "pnpm sim ledger".');
   if (values.duplicates === true && simulation !== 'postgres')
     throw new TypeError('--duplicates applies only to "pnpm sim postgres".');
   const firstSeed = values.fresh === true ? randomInt(...freshSeeds) : number('first-seed', 1);
@@ -104,10 +109,13 @@ async function main(): Promise<boolean> {
   if (isClientMutations)
     return runClientMutations({ row: values.row, firstSeed, seeds: number('seeds', 50) });
   if (values.mutations === true && simulation !== undefined) {
-    if (simulation === 'ledger') throw new TypeError('The ledger simulation has no list of known bugs.');
-    const catalogue = { cluster: clusterBugs, gossip: gossipBugs, postgres: postgresBugs, raft: raftBugs }[
-      simulation
-    ];
+    const catalogue = {
+      cluster: clusterBugs,
+      gossip: gossipBugs,
+      ledger: ledgerBugs,
+      postgres: postgresBugs,
+      raft: raftBugs,
+    }[simulation];
     return runMutations(catalogue, { row: values.row, firstSeed, seeds: number('seeds', 500), workers });
   }
   if (simulation === 'gossip' && values.grid === true) return showGrid({ seed: firstSeed });
@@ -138,6 +146,7 @@ const sizeOf = (
     transfers,
     durable,
     duplicates,
+    strict,
     without,
   }: Omit<Size, 'nodes' | 'without'> & {
     readonly without?: string;
@@ -153,6 +162,7 @@ const sizeOf = (
   ...(transfers === undefined ? {} : { transfers }),
   ...(durable === undefined ? {} : { durable }),
   ...(duplicates === undefined ? {} : { duplicates }),
+  ...(strict === undefined ? {} : { strict }),
   ...(without === undefined ? {} : { without: parseFeatures(without) }),
 });
 

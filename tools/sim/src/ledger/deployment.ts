@@ -13,7 +13,7 @@ import type { Ledger } from './ledger.ts';
 import { clerk, Clerk, OutboxSender } from './outbox-sender.ts';
 import type { Release } from './program.ts';
 import { Provider } from './provider.ts';
-import { type Action, firstRelease, type NodeAction, type Settings } from './scenario.ts';
+import type { Action, NodeAction, Settings } from './scenario.ts';
 
 interface Process {
   readonly cluster: ClusterManager;
@@ -47,8 +47,8 @@ export class Deployment {
   readonly #otherDatabase = new Database((node) => this.#afterWrite(node));
   readonly #disks = new Map<string, SimulatedFiles>();
   readonly #processes = new Map<string, Process>();
-  #release = firstRelease;
-  #newest = firstRelease;
+  #release: Release;
+  #newest: Release;
   #queue: Promise<unknown>;
   #crashAtWrite: { readonly node: string; readonly crash: () => void } | undefined;
   #losesWrite = false;
@@ -57,6 +57,7 @@ export class Deployment {
     this.#simulation = simulation;
     this.#ledger = ledger;
     this.#settings = settings;
+    this.#release = this.#newest = settings.firstRelease;
     this.#onStuck = onStuck;
     this.#provider = new Provider(ledger);
     const conditions = { delayMinMs: 0.1, delayMeanMs: simulation.random('network').pick([0.2, 2, 10]) };
@@ -113,6 +114,8 @@ export class Deployment {
   async #deploy(release: Release, downMs: number): Promise<void> {
     this.#ledger.note(undefined, `deploy of ${JSON.stringify(release)}`);
     this.#ledger.count('deploys');
+    if (release.version < this.#release.version) this.#ledger.count('rollbacks');
+    if (release.isStrict && !this.#release.isStrict) this.#ledger.count('deploys that add strict');
     this.#release = release;
     if (release.version >= this.#newest.version) this.#newest = release;
     this.#ledger.newestVersion = this.#newest.version;
@@ -156,6 +159,7 @@ export class Deployment {
       runtime,
       release: this.#release,
     };
+    this.#ledger.recordRelease(node, this.#release);
     const database = (): StateStore => this.#database.connect(node, runtime, outbox !== 'none');
     const otherDatabase = (): StateStore => this.#otherDatabase.connect(node, runtime, true);
     workflows(cluster, paymentWorkflow(environment), {

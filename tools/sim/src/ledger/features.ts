@@ -1,9 +1,11 @@
 // The features of the ledger simulation. Each seed uses a random subset, because a bug that needs two
 // features is often masked by a third. `--without` removes features from every seed.
 import { RandomStream } from '@actor/core/testkit';
+import type { Size } from '../job.ts';
 
 export const features = [
   // Features of the generated workflow functions.
+  'strict',
   'failures',
   'catch',
   'loops',
@@ -33,6 +35,7 @@ export const features = [
   'versions',
   'renames',
   'rollbacks',
+  'adds-strict',
   'restarts',
   'crashes',
   'lost-writes',
@@ -44,6 +47,8 @@ export type Features = ReadonlySet<Feature>;
 
 /** The features that have a fixed probability. Most of them stop runs early or make a seed slower. */
 const shares: Partial<Record<Feature, number>> = {
+  strict: 0.5,
+  'adds-strict': 0.25,
   failures: 0.85,
   retries: 0.85,
   cancels: 0.6,
@@ -70,11 +75,14 @@ export function parseFeatures(list: string): readonly Feature[] {
 }
 
 /** Returns the features of a seed. Leaving one out doesn't change whether the seed has the others. */
-export function drawFeatures(seed: number, without: readonly string[]): Features {
+export function drawFeatures(seed: number, { without = [], strict = false }: Size): Features {
   const random = new RandomStream(seed).fork('features');
   // Some bugs need six or more features together, which a probability of one half per feature would rarely
   // produce.
   const share = random.pick([0.4, 0.7, 0.9]);
-  const isDrawn = (feature: Feature): boolean => random.fork(feature).chance(shares[feature] ?? share);
-  return new Set(features.filter((feature) => isDrawn(feature) && !without.includes(feature)));
+  const isDrawn = (feature: Feature): boolean =>
+    (strict && feature === 'strict') || random.fork(feature).chance(shares[feature] ?? share);
+  const drawn = new Set(features.filter((feature) => isDrawn(feature) && !without.includes(feature)));
+  if (!drawn.has('strict')) drawn.delete('adds-strict');
+  return drawn;
 }

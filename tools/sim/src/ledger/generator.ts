@@ -2,8 +2,8 @@
 // engine promises to handle or detect, so a wrong ledger always indicates a bug in the engine.
 import type { RandomStream } from '@actor/core/testkit';
 import type { Feature, Features } from './features.ts';
-import type { Block, Child, Failure, MessageName, Receive, Sleep, Statement, Step } from './program.ts';
-import { statementsOf } from './program.ts';
+import type { Block, Child, Failure, Finality, Loop, MessageName, Receive, Sleep } from './program.ts';
+import { type Statement, statementsOf, type Step } from './program.ts';
 
 interface Scope {
   readonly depth: number;
@@ -48,11 +48,13 @@ class Generator {
    * reorder concurrent code, so they only appear in sequential code with no branch running in the background.
    */
   readonly #hasAwaits: boolean;
+  readonly #isStrict: boolean;
   #lines = 0;
 
   constructor(random: RandomStream, features: Features) {
     this.#random = random;
     this.#features = features;
+    this.#isStrict = features.has('strict');
     this.#hasAwaits = random.chance(0.5) && features.has('awaits');
   }
 
@@ -67,13 +69,15 @@ class Generator {
       [6, undefined, () => undefined],
       [1, 'versions', () => 'added'],
       [2, 'versions', () => 'replaced'],
-      [1, 'renames', () => 'renamed'],
+      [this.#isStrict ? 2 : 0, 'versions', () => 'rerouted'],
+      // No single release could finish the runs from both before and after a rename, and all strict runs must end.
+      [this.#isStrict ? 0 : 1, 'renames', () => 'renamed'],
     ]);
     const failure = this.#choose<Failure | undefined>([
       [12, undefined, () => undefined],
       [2, 'failures', () => 'flaky'],
       [4, 'failures', () => 'outage'],
-      [0.5, 'failures', () => 'declined'],
+      [this.#isStrict ? 2 : 0.5, 'failures', () => 'declined'],
       [1, 'foreign-cancels', () => 'foreign-cancel'],
       [1, 'timeouts', () => 'slow'],
       [1, 'unstorable', () => 'unstorable'],
@@ -94,12 +98,20 @@ class Generator {
       isNamedByTurn: random.chance(0.2) || (change !== undefined && isConcurrent),
       ms: random.pick([0, 5, 50, 300, 1_000, 2_500]),
       failure,
+      finality: this.#isStrict ? this.#finality(failure) : undefined,
       retryMs: failure === 'flaky' || random.chance(0.3) ? random.pick([10, 500, 3_000]) : undefined,
       undo: random.chance(0.7) ? undo : undefined,
       isLimited: random.chance(0.4) && this.#features.has('limits'),
       usesHelper: this.#features.has('helpers'),
       change,
+      changedIn: this.#isStrict ? random.pick([2, 2, 3]) : 2,
+      usesCachedVersion: this.#isStrict && random.chance(0.3),
     };
+  }
+
+  #finality(failure: Failure | undefined): Finality | undefined {
+    if (failure === 'declined') return this.#random.pick(['error', 'error', 'refusal', 'when', 'exhausted']);
+    return failure === 'outage' && this.#random.chance(0.2) ? 'exhausted' : undefined;
   }
 
   #statement(scope: Scope): Statement {
@@ -108,7 +120,7 @@ class Generator {
     const inner = { ...scope, depth: scope.depth + 1 };
     const concurrent = { ...inner, isConcurrent: true };
     const overlapping = this.#hasAwaits ? 0 : compound;
-    const loop = (form: 'plain' | 'collect' | 'parallel'): Statement => {
+    const loop = (form: Loop['form']): Statement => {
       const body = this.block(form === 'parallel' ? concurrent : inner, 3);
       return { kind: 'loop', turns: 2 + random.below(2), form, body };
     };
@@ -139,9 +151,14 @@ class Generator {
       ],
       [4 * compound, 'catch', () => this.#try(inner)],
       [
+        this.#isStrict && this.#features.has('failures') ? 2 * compound : 0,
+        'catch',
+        () => this.#fallback(inner),
+      ],
+      [
         3 * compound,
         'loops',
-        () => loop(this.#features.has('catch') && random.chance(0.6) ? 'collect' : 'plain'),
+        () => loop(this.#features.has('catch') && random.chance(0.6) ? this.#collectingForm() : 'plain'),
       ],
       [
         this.#features.has('loops') && this.#features.has('failures') ? compound : 0,
@@ -155,6 +172,23 @@ class Generator {
     ]);
   }
 
+  #collectingForm(): Loop['form'] {
+    return this.#isStrict ? this.#random.pick(['collect', 'rethrow', 'final']) : 'collect';
+  }
+
+  /** Generates a step that may fail finally, and a `catch` that continues with other steps. */
+  #fallback(scope: Scope): Statement {
+    const failure = this.#random.pick(['declined', 'outage'] as const);
+    const finality = failure === 'outage' ? 'exhausted' : this.#finality(failure);
+    const body = [{ ...this.step(scope), failure, finality }];
+    return {
+      kind: 'try',
+      body,
+      handler: { body: this.block(scope, 2), rethrows: false },
+      finalizer: undefined,
+    };
+  }
+
   /**
    * Generates a loop in which only the first iteration has the failing step, so the step after the failure
    * belongs to the second iteration.
@@ -162,7 +196,7 @@ class Generator {
   #unevenLoop(scope: Scope): Statement {
     const random = this.#random;
     const body: Block = [
-      { ...this.step(scope), failure: 'outage', isFirstTurnOnly: true },
+      { ...this.step(scope), failure: 'outage', finality: undefined, isFirstTurnOnly: true },
       this.step(scope),
       { ...this.step(scope), isFirstTurnOnly: random.chance(0.7) },
     ];
@@ -194,6 +228,7 @@ class Generator {
         [1, undefined, () => 'timeout'],
         [1, undefined, () => 'drain'],
         [1.5, 'races', () => 'race'],
+        [this.#isStrict ? 1 : 0, 'races', () => 'race-finally'],
         [1, 'races', () => 'race-call'],
         [1, 'races', () => 'race-all'],
       ]),

@@ -5,6 +5,8 @@ import { ask, protocol, tell } from '@actor/core';
 import { errorHead, pause } from '@actor/core/plugin';
 import type { SimulatedRuntime } from '@actor/core/testkit';
 import {
+  FinalError,
+  type RetryOptions,
   type Run,
   type StepContext,
   type StepOptions,
@@ -13,10 +15,26 @@ import {
   workflow,
 } from '@actor/workflow';
 import type { CallSites } from './call-sites.ts';
-import { type Execution, type Ledger, type Operation, type RunRecord } from './ledger.ts';
-import { type Block, type Child, limit, type Loop, type Receive, type Release } from './program.ts';
-import { racesMax, slowTimeoutMs, type Statement, type Step, type Try } from './program.ts';
-import { injected, type Provider, receiptOf } from './provider.ts';
+import {
+  type Bank,
+  type Execution,
+  type Ledger,
+  mayBeStrict,
+  type Operation,
+  type RunRecord,
+} from './ledger.ts';
+import {
+  type Block,
+  type Child,
+  isFirstTurn,
+  limit,
+  type Loop,
+  type Receive,
+  type Release,
+} from './program.ts';
+import { racesMax, retriesOf, slowTimeoutMs, type Statement, statementsOf } from './program.ts';
+import { type Step, type Try, turnsOf } from './program.ts';
+import { declinedCode, injected, loopErrors, type Provider, receiptOf } from './provider.ts';
 
 /** The state that one round passes to the next. */
 interface Carried extends Pick<Execution, 'results' | 'messages' | 'lateMessages'> {
@@ -55,7 +73,15 @@ export interface Environment {
 export const paymentWorkflow = (environment: Environment): Workflow<Messages> =>
   workflow(Payment, (run, input) => new Interpreter(environment, run, input).execute(), {
     version: environment.release.version,
+    strict: environment.release.isStrict,
   });
+
+const retryOptionsOf = (step: Step): RetryOptions => ({
+  max: retriesOf(step),
+  minMs: step.retryMs,
+  when: step.finality === 'when' ? (error) => errorHead(error).code !== declinedCode : undefined,
+  exhausted: step.finality === 'exhausted' ? 'throw' : undefined,
+});
 
 /**
  * Interprets the program of one run. `turn` is the suffix that the enclosing loops add to the id of an
@@ -70,6 +96,9 @@ class Interpreter {
   readonly #isSecondRound: boolean;
   /** The errors that cancel the run unless the function catches them. */
   readonly #cancellations = new Set<unknown>();
+  /** The errors that cancel a strict run unless the function catches them. */
+  readonly #finalFailures = new Set<unknown>();
+  #versionAtStart = 1;
 
   constructor(environment: Environment, run: Run<Messages>, input: string) {
     const { ledger, release } = environment;
@@ -105,7 +134,11 @@ class Interpreter {
       ledger.violate('key', record, `The run executed under two ids: ${record.id} and ${this.#run.id}.`);
     const { program } = record;
     const againAt = program.findIndex(({ kind }) => kind === 'again');
-    await this.#uncaught(this.#isSecondRound ? program.slice(againAt + 1) : program, '');
+    const block = this.#isSecondRound ? program.slice(againAt + 1) : program;
+    const usesCache = (one: Statement): boolean =>
+      one.kind === 'step' && one.usesCachedVersion && this.#hasChangeOf(one);
+    if (statementsOf(block).some(usesCache)) this.#versionAtStart = this.#run.version;
+    await this.#uncaught(block, '');
     execution.result = `${record.path} ${execution.results.join(' ')}`;
     this.#ledger.note(this.#record, 'the function returns');
     return execution.result;
@@ -116,7 +149,8 @@ class Interpreter {
     try {
       await this.#block(block, turn);
     } catch (error) {
-      if (this.#cancellations.has(error)) this.#record.cancels.add(true);
+      const isFinal = this.#finalFailures.has(error) && mayBeStrict(this.#record);
+      if (isFinal || this.#cancellations.has(error)) this.#record.cancels.add(true);
       this.#ledger.note(this.#record, `the function or a branch throws: ${errorHead(error).message}`);
       throw error;
     }
@@ -166,8 +200,9 @@ class Interpreter {
     }
   }
 
-  async #loop({ turns, form, body }: Loop, outer: string): Promise<unknown> {
-    const all = Array.from({ length: turns }, (_, at) => `${outer}.${at}`);
+  async #loop(loop: Loop, outer: string): Promise<unknown> {
+    const { form, body } = loop;
+    const all = turnsOf(loop, outer);
     if (form === 'parallel') return Promise.all(all.map((turn) => this.#block(body, turn)));
     const errors: unknown[] = [];
     for (const turn of all) {
@@ -178,9 +213,12 @@ class Interpreter {
         errors.push(error);
       }
     }
-    if (errors.length > 0 && form === 'rethrow') throw errors[0];
-    if (errors.length > 0) throw new AggregateError(errors, `${injected} some iterations failed`);
-    return undefined;
+    if (errors.length === 0) return undefined;
+    if (form === 'rethrow') throw errors[0];
+    if (form === 'collect') throw new AggregateError(errors, loopErrors.bug);
+    const error = new FinalError(loopErrors.final, { cause: errors[0] });
+    this.#finalFailures.add(error);
+    throw error;
   }
 
   async #try({ body, handler, finalizer = [] }: Try, turn: string): Promise<void> {
@@ -194,35 +232,48 @@ class Interpreter {
     }
   }
 
+  /** Returns true if this release has a change of the step that depends on `run.version`. */
+  #hasChangeOf({ change, changedIn }: Step): boolean {
+    return change !== undefined && change !== 'renamed' && this.#environment.release.version >= changedIn;
+  }
+
+  #bankOf(step: Step): Bank {
+    if (!this.#hasChangeOf(step)) return 'old';
+    const version = step.usesCachedVersion ? this.#versionAtStart : this.#run.version;
+    return version >= step.changedIn ? 'new' : 'old';
+  }
+
   /** Returns the step's name, or undefined if this release or this run doesn't have the step. */
-  #nameOf({ name, isNamedByTurn, isFirstTurnOnly, change }: Step, turn: string): string | undefined {
-    if (isFirstTurnOnly === true && /[1-9]/.test(turn)) return undefined;
-    const { version, hasRenames } = this.#environment.release;
+  #nameOf({ name, isNamedByTurn, change, changedIn }: Step, turn: string, bank: Bank): string | undefined {
+    const { hasRenames } = this.#environment.release;
     const base = isNamedByTurn ? `${name} ${turn}` : name;
-    if (change === undefined) return base;
+    if (change === undefined || change === 'rerouted') return base;
     if (change === 'renamed') {
       this.#record.renames.add(hasRenames);
       return hasRenames ? `${base} renamed` : base;
     }
-    if (version > 1 && this.#run.version > 1) return `${base} v2`;
+    if (bank === 'new') return `${base} v${changedIn}`;
     return change === 'added' ? undefined : base;
   }
 
   async #step(step: Step, turn: string): Promise<void> {
-    const name = this.#nameOf(step, turn);
+    if (step.isFirstTurnOnly === true && !isFirstTurn(turn)) return;
+    const bank = this.#bankOf(step);
+    const name = this.#nameOf(step, turn, bank);
     if (name === undefined) return;
     const { provider, runtime, sites } = this.#environment;
     const [run, { results }] = [this.#record, this.#execution];
-    const failure = /[1-9]/.test(turn) ? undefined : step.failure;
+    const failure = isFirstTurn(turn) ? step.failure : undefined;
     const operation = this.#ask(`L${step.line}${turn}`, step.undo !== undefined, failure);
-    const call = { run, operation, runtime };
+    const call = { run, operation, runtime, bank };
     const earlier = results.flatMap((id) => run.operations.get(id) ?? []);
     const body = (context: StepContext): unknown => {
       for (const one of earlier) one.isRecorded = true;
+      operation.name = name;
       return provider.perform(call, step, context);
     };
     const options: StepOptions<unknown> = {
-      retry: step.retryMs === undefined ? { max: 0 } : { max: 1, minMs: step.retryMs },
+      retry: retryOptionsOf(step),
       timeoutMs: failure === 'slow' ? slowTimeoutMs : undefined,
       limit: step.isLimited ? limit : undefined,
       undo: step.undo && ((value, context) => provider.undo(call, step, value, context)),
@@ -243,6 +294,10 @@ class Interpreter {
       this.#ledger.note(run, `${id} throws`);
       if (!isOwn) this.#ledger.violate('result', run, `${id} threw the error of another step: ${message}`);
       if (failure === 'declined') run.wasDeclined = true;
+      if (step.finality === 'error' && !(error instanceof FinalError))
+        this.#ledger.violate('result', run, `The error of ${id} is not a FinalError.`);
+      if (operation.lastCall?.outcome === 'final') this.#finalFailures.add(error);
+      else operation.hasThrownEarly = true;
       this.#execution.hasFailure = true;
       throw error;
     }
@@ -292,6 +347,8 @@ class Interpreter {
       const sleep = (): Promise<undefined> => run.sleep(`sleep ${line}`, ms) as Promise<undefined>;
       const call = async (): Promise<void> => take(await run.until(list));
       if (form === 'race') take(await Promise.race([run.until(list), sleep()]));
+      else if (form === 'race-finally')
+        take(await Promise.race([run.until(list).finally(() => {}), sleep()]));
       else if (form === 'race-call') await Promise.race([call(), sleep()]);
       else if (form === 'race-all')
         await Promise.race([Promise.all([run.until(list).then(take), run.until(list).then(take)]), sleep()]);

@@ -1,11 +1,11 @@
 // The ledger records what the outside world has seen of each run. The generated functions, their step bodies
-// and the operator write to it. It never reads the engine's history, so it is independent of what the engine
-// believes.
+// and the operator write to it. Nothing in it is derived from the entries of the engine's history, so it is
+// independent of what the engine believes.
 //
 // An operation is one business effect, such as "the charge in the second iteration of the loop". It is
 // identified by its statement and iteration (`L3.1`) rather than by its step name, so it keeps its identity
 // if the engine miscounts names or a release changes them.
-import type { RunStatus } from '@actor/workflow';
+import type { RunHistory, RunStatus } from '@actor/workflow';
 import type { Block, Failure, MessageName, Release } from './program.ts';
 
 /** The invariants that a run can violate. docs/reference/testing.md describes each one. */
@@ -15,16 +15,26 @@ export type Rule =
   | 'undo'
   | 'cancel'
   | 'done'
+  | 'final'
+  | 'model'
+  | 'version'
+  | 'history'
   | 'message'
   | 'limit'
   | 'progress'
   | 'process';
+
+export type Finding = readonly [Rule, string];
+export type End = 'done' | 'cancelled';
 
 export interface Violation {
   readonly rule: Rule;
   readonly run: RunRecord | undefined;
   readonly text: string;
 }
+
+/** A step calls the new bank if `run.version` has selected its changed code. */
+export type Bank = 'old' | 'new';
 
 export interface Operation {
   readonly id: string;
@@ -36,6 +46,14 @@ export interface Operation {
   key?: string;
   undoKey?: string;
   hasSucceeded?: boolean;
+  /** The name of the step whose body was last called. */
+  name?: string;
+  /** The provider's latest call. Its `outcome` is unset while it runs, and if it fails in a way that is not final. */
+  lastCall?: { readonly atMs: number; outcome?: 'result' | 'final' };
+  /** True if the function has received an error of the operation that was not final. */
+  hasThrownEarly?: boolean;
+  /** The banks that the step and its undo have called. */
+  banks?: Set<Bank>;
   /**
    * True once a step that was requested after this operation's result has started, which proves that the
    * result is stored.
@@ -95,12 +113,21 @@ export interface RunRecord {
    * without.
    */
   readonly cancels: Set<boolean>;
+  /** The releases that may have stored the run's start, and so decided whether it is strict. */
+  readonly startReleases: Set<Release>;
+  /** True once the run's start is certainly stored. */
+  isStartStored?: boolean;
+  /** The latest reply of `history()`. */
+  history?: RunHistory;
+  isCancelledByOperator?: boolean;
+  /** The message of the failure that each caller got with the cancelled run, or undefined for no failure. */
+  cancelledBy?: Set<string | undefined>;
   /** The run's id in the engine, once it is known. */
   id?: string;
   /** The time at which the engine confirmed the cancellation. */
   cancelledMs?: number;
   /** The final state that a caller has observed. */
-  end?: 'done' | 'cancelled';
+  end?: End;
   /** The result that a caller or the parent has received. */
   result?: unknown;
   /** The latest status that the operator polled in the final phase. */
@@ -142,6 +169,8 @@ export class Ledger {
   readonly story: { readonly root: string | undefined; readonly line: string }[] = [];
   newestVersion = 1;
   readonly #clock: () => number;
+  /** The release of each worker. */
+  readonly #releases = new Map<string, Release>();
   #disruptions = 0;
   #disruptedUntilMs = -Infinity;
 
@@ -167,9 +196,15 @@ export class Ledger {
       waits: new Map(),
       renames: new Set(),
       cancels: new Set(),
+      startReleases: new Set(this.#releases.values()),
     };
     this.runs.set(path, run);
     return run;
+  }
+
+  recordRelease(node: string, release: Release): void {
+    this.#releases.set(node, release);
+    for (const run of this.runs.values()) if (run.isStartStored !== true) run.startReleases.add(release);
   }
 
   runWithId(id: unknown): RunRecord | undefined {
@@ -209,6 +244,14 @@ export class Ledger {
 /** Returns the run followed by its ancestors. */
 export const withAncestors = (run: RunRecord): readonly RunRecord[] =>
   run.parent === undefined ? [run] : [run, ...withAncestors(run.parent)];
+
+/** Returns false if the run is certainly not strict. */
+export const mayBeStrict = ({ history, startReleases }: RunRecord): boolean =>
+  history === undefined ? [...startReleases].some((release) => release.isStrict) : history.strict === true;
+
+/** Returns true if the run is certainly strict. A run that starts during the deploy of the option may be either. */
+export const isStrict = (run: RunRecord): boolean =>
+  mayBeStrict(run) && (run.history !== undefined || [...run.startReleases].every((one) => one.isStrict));
 
 export const hasReturned = ({ executions }: RunRecord): boolean =>
   executions.some(({ result }) => result !== undefined);

@@ -3,13 +3,15 @@
 import type { Runtime } from '@actor/core';
 import { errorHead, pause } from '@actor/core/plugin';
 import type { RandomStream } from '@actor/core/testkit';
-import type { RunHandle, RunStatus, StuckRun, Workflows } from '@actor/workflow';
+import type { RunError, RunHandle, RunStatus, StuckRun, Workflows } from '@actor/workflow';
 import type { Features } from './features.ts';
+import { checkHistory } from './history-check.ts';
 import { type Messages, replyTo } from './interpreter.ts';
-import { hasReturned, type Ledger, mayHaveEnded, type Message, type RunRecord } from './ledger.ts';
+import { hasReturned, isStrict, type Ledger, mayHaveEnded, type Message, type RunRecord } from './ledger.ts';
 import type { OutboxSender } from './outbox-sender.ts';
 import type { Block } from './program.ts';
 import type { RunAction } from './scenario.ts';
+import { findRemedy } from './strict-verdict.ts';
 import { classifyStuckError, isBlocked, isUnfinished } from './verdict.ts';
 
 export interface OperatorOptions {
@@ -32,11 +34,19 @@ const pollMs = 2_000;
 const retriesMax = 20;
 const noTimeout = { timeoutMs: Infinity };
 
+/** Returns true if the final phase retries stuck runs. */
+export const hasFinalRetries = (features: Features): boolean =>
+  features.has('retries') || features.has('strict');
+
 export class Operator {
   readonly #options: OperatorOptions;
   readonly #ledger: Ledger;
   /** The calls that must return once their run has ended. */
   readonly #pending = new Set<{ readonly run: RunRecord; readonly call: string }>();
+  /** The runs with a call of `history()` in flight. The replies of overlapping calls would have no order. */
+  readonly #historyReads = new Set<RunRecord>();
+  /** The retries and cancellations of each run in the final phase. */
+  readonly #finalCalls = new Map<RunRecord, { retries: number; cancels: number }>();
   #isFinishing = false;
 
   constructor(options: OperatorOptions) {
@@ -57,6 +67,7 @@ export class Operator {
     else if (action.kind === 'send')
       for (let sent = 0; sent < action.count; sent += 1) this.#send(run, action.name, action.replyBytes);
     else if (action.kind === 'retry') this.#retry(run);
+    else if (action.kind === 'read-history') void this.#readHistory(run);
     else this.#delete(run);
   }
 
@@ -64,13 +75,15 @@ export class Operator {
    * Checks that the run has a valid reason to be stuck. Shortly afterwards the operator retries or cancels
    * the run, or leaves it for the final phase.
    */
-  onStuck({ id, error }: StuckRun): void {
+  onStuck({ id, step, error }: StuckRun): void {
     const { ledger, runtime, features } = this.#options;
     const run = ledger.runWithId(id);
     if (run === undefined) return ledger.violate('progress', run, `${id} is stuck: ${error.message}`);
     ledger.note(run, `is stuck: ${error.message}`);
-    ledger.count('times stuck');
-    if (classifyStuckError(run, error) === undefined)
+    const reason = isStrict(run) ? findRemedy(run, step, error) : classifyStuckError(run, error);
+    ledger.count(isStrict(run) ? `times a strict run waited for a ${reason}` : 'times stuck');
+    void this.#readHistory(run);
+    if (reason === undefined)
       ledger.violate(
         'progress',
         run,
@@ -93,8 +106,6 @@ export class Operator {
   async finish(): Promise<void> {
     const { ledger, runtime, features } = this.#options;
     this.#isFinishing = true;
-    const retries = new Map<RunRecord, number>();
-    const cancelled = new Set<RunRecord>();
     const isOver = (run: RunRecord): boolean => run.status !== undefined && !isUnfinished(run);
     let asked = 0;
     for (let endMs = ledger.nowMs + finishMaxMs; ledger.nowMs < endMs; await pause(runtime, pollMs)) {
@@ -107,17 +118,9 @@ export class Operator {
       if (askedNow > asked) [asked, endMs] = [askedNow, ledger.nowMs + finishMaxMs];
       const open = runs.filter((run) => run.id !== undefined && !(isOver(run) && run.end !== undefined));
       await Promise.all(open.map((run) => this.#poll(run)));
-      for (const run of open.filter(({ status }) => status?.state === 'stuck')) {
-        const count = retries.get(run) ?? 0;
-        if (features.has('retries') && count < (isBlocked(run, true) ? 1 : retriesMax)) {
-          retries.set(run, count + 1);
-          this.#retry(run);
-        } else if (features.has('cancels') && count < retriesMax && !cancelled.has(run)) {
-          cancelled.add(run);
-          this.#cancel(run, true);
-        }
-      }
-      const isSettled = (run: RunRecord): boolean => isOver(run) || isBlocked(run, features.has('retries'));
+      for (const run of open.filter(({ status }) => status?.state === 'stuck')) this.#resolveStuck(run);
+      const isSettled = (run: RunRecord): boolean =>
+        isOver(run) || (!isStrict(run) && isBlocked(run, hasFinalRetries(features)));
       const isAwaited = [...this.#pending].some(({ run }) => !isUnfinished(run));
       if (open.every(isSettled) && !isAwaited && ledger.story.length === before) return;
     }
@@ -125,11 +128,51 @@ export class Operator {
       if (!isUnfinished(run)) ledger.violate('progress', run, `${call} never returned.`);
   }
 
+  /** Retries or cancels a stuck run in the final phase. A strict run gets only the call that must help it. */
+  #resolveStuck(run: RunRecord): void {
+    const { features } = this.#options;
+    const calls = this.#finalCalls.get(run) ?? { retries: 0, cancels: 0 };
+    this.#finalCalls.set(run, calls);
+    const { step, error } = run.status ?? {};
+    const remedy = isStrict(run)
+      ? error && findRemedy(run, step, error)
+      : this.#nonStrictRemedy(run, calls.retries);
+    if (remedy === 'retry' && calls.retries < retriesMax) {
+      calls.retries += 1;
+      this.#retry(run);
+    } else if (remedy === 'cancel') {
+      calls.cancels += 1;
+      if (calls.cancels === 1) this.#cancel(run, true);
+      // A non-strict run that can't undo its steps would block its strict parent or children forever.
+      else if (calls.cancels === 2 && features.has('strict') && !isStrict(run)) this.#cancel(run, false);
+    }
+  }
+
+  #nonStrictRemedy(run: RunRecord, retries: number): 'retry' | 'cancel' | undefined {
+    const { features } = this.#options;
+    if (retries >= retriesMax) return undefined;
+    if (hasFinalRetries(features) && (retries === 0 || !isBlocked(run, true))) return 'retry';
+    return features.has('cancels') || features.has('strict') ? 'cancel' : undefined;
+  }
+
   async #poll(run: RunRecord): Promise<void> {
     const status = await this.#handle(run).status({ timeoutMs: 60_000 });
-    if (status.state !== run.status?.state) this.#ledger.note(run, `status() says ${status.state}`);
+    const hasChanged = status.state !== run.status?.state;
+    if (hasChanged) this.#ledger.note(run, `status() says ${status.state}`);
     run.status = status;
     this.#observe(run, status);
+    if (hasChanged) await this.#readHistory(run);
+  }
+
+  async #readHistory(run: RunRecord): Promise<void> {
+    if (!this.#options.features.has('strict') || this.#historyReads.has(run)) return;
+    this.#historyReads.add(run);
+    try {
+      checkHistory(this.#ledger, run, await this.#handle(run).history(noTimeout));
+    } catch (error) {
+      this.#ledger.violate('progress', run, `history() failed: ${errorHead(error).message}`);
+    }
+    this.#historyReads.delete(run);
   }
 
   #start(root: string, how: 'start' | 'run'): void {
@@ -143,12 +186,14 @@ export class Operator {
         this.#ledger.count('starts through the outbox');
       });
     this.#call(run, `${how}()`, async (handle) => {
-      if (how === 'start') return handle.start(root, noTimeout);
+      if (how === 'start') return handle.start(root, noTimeout).then(() => (run.isStartStored = true));
       try {
         this.#observe(run, { state: 'done', result: await handle.run(root, noTimeout) });
       } catch (error) {
         const { code } = errorHead(error);
-        if (code === 'WORKFLOW_CANCELLED') this.#observe(run, { state: 'cancelled' });
+        const { cause } = error as Error;
+        if (code === 'WORKFLOW_CANCELLED')
+          this.#observe(run, { state: 'cancelled', error: cause as RunError | undefined });
         else if (code !== 'WORKFLOW_STUCK' && !(code === 'WORKFLOW_DELETED' && run.mayBeErased === true))
           throw error;
       }
@@ -225,6 +270,8 @@ export class Operator {
 
   #cancel(run: RunRecord, undo: boolean): void {
     run.cancels.add(undo);
+    run.isCancelledByOperator = true;
+    this.#ledger.count(undo ? 'cancels' : 'cancels without undo');
     this.#call(run, `cancel(undo: ${undo})`, async (handle) => {
       const status = await handle.cancel('the operator said so', { undo, ...noTimeout });
       this.#ledger.note(run, `cancel() says ${status.state}`);
@@ -284,12 +331,13 @@ export class Operator {
     return outbox !== undefined && random.fork(`outbox/${name}`).chance(0.7) ? outbox : undefined;
   }
 
-  #observe(run: RunRecord, { state, result, cancelled }: Omit<RunStatus, 'sinceMs'>): void {
+  #observe(run: RunRecord, { state, result, cancelled, error }: Omit<RunStatus, 'sinceMs'>): void {
     if (cancelled !== undefined && state !== 'done') run.cancelledMs ??= this.#ledger.nowMs;
     if (state !== 'done' && state !== 'cancelled') return;
     if ((run.end ??= state) !== state)
       this.#ledger.violate('done', run, `The run was reported as ${run.end}, and later as ${state}.`);
     run.result ??= result;
+    if (state === 'cancelled') (run.cancelledBy ??= new Set()).add(error?.message);
   }
 
   #call(run: RunRecord, call: string, send: (handle: RunHandle<Messages>) => Promise<unknown>): void {

@@ -67,15 +67,19 @@ function stepText(step: Step): string {
   const facts = [
     `takes ${step.ms} ms`,
     failure,
+    step.finality && `final by ${step.finality}`,
     failure === 'slow' && `timeoutMs ${slowTimeoutMs}`,
     retryMs !== undefined && `one retry after ${retryMs} ms`,
     step.isLimited && 'limit',
     step.isFirstTurnOnly === true && 'first turn only',
     undo && `undo takes ${undo.ms} ms${undo.hasOutage ? ' and has an outage' : ''}`,
   ].filter(Boolean);
+  const read = step.usesCachedVersion ? 'versionAtStart' : 'run.version';
+  const condition = ` // from version ${step.changedIn}: if (${read} >= ${step.changedIn})`;
   const changes = {
-    added: ' // only in version 2: if (run.version > 1)',
-    replaced: " // in version 2: if (run.version > 1), the name ends in ' v2'",
+    added: `${condition}, and otherwise no step`,
+    replaced: `${condition}, another bank, and the name ends in ' v${step.changedIn}'`,
+    rerouted: `${condition}, another bank`,
     renamed: " // in a release with renames, the name ends in ' renamed'",
   };
   return `L${step.line}: await ${step.usesHelper ? 'helper' : 'step'}(${name}, ${facts.join(', ')})${change === undefined ? '' : changes[change]}`;
@@ -88,6 +92,7 @@ function receiveText({ names, ms, form }: Receive): string {
   if (form === 'drain') return `while (${wait});`;
   const rivals = {
     race: `until(${list})`,
+    'race-finally': `until(${list}).finally(…)`,
     'race-call': `(async () => await until(${list}))()`,
     'race-all': `Promise.all([until(${list}), until(${list})])`,
   };
@@ -99,10 +104,11 @@ function loopLines({ turns, form, body }: Loop): readonly string[] {
   if (form === 'parallel')
     return [`await Promise.all(${list}.map(async (turn) => {`, ...indented(body), '}))'];
   if (form === 'plain') return [`for (const turn of ${list}) {`, ...indented(body), '}'];
+  const thrown = { collect: 'new AggregateError(errors)', rethrow: 'errors[0]', final: 'new FinalError()' };
   return [
     `for (const turn of ${list}) try {`,
     ...indented(body),
     '} catch (error) { errors.push(error) }',
-    `if (errors.length > 0) throw ${form === 'rethrow' ? 'errors[0]' : 'new AggregateError(errors)'}`,
+    `if (errors.length > 0) throw ${thrown[form]}`,
   ];
 }

@@ -32,6 +32,15 @@ export type Statement =
  */
 export type Failure = 'flaky' | 'outage' | 'declined' | 'foreign-cancel' | 'slow' | 'unstorable';
 
+/**
+ * What makes the failure of a step final.
+ * - `error`: the body throws a `FinalError`.
+ * - `refusal`: the body throws `ACTOR_REFUSED`.
+ * - `when`: `retry.when` returns false.
+ * - `exhausted`: the step has `retry: { exhausted: 'throw' }` and uses up its attempts.
+ */
+export type Finality = 'error' | 'refusal' | 'when' | 'exhausted';
+
 export interface Step {
   readonly kind: 'step';
   /** Identifies the statement within the program and its children. */
@@ -44,16 +53,21 @@ export interface Step {
   readonly ms: number;
   /** How the step fails, if at all. In a loop, only the first iteration fails. */
   readonly failure: Failure | undefined;
+  readonly finality?: Finality | undefined;
   readonly retryMs: number | undefined;
   readonly undo: { readonly ms: number; readonly hasOutage: boolean } | undefined;
   readonly isLimited: boolean;
   /** True if the statement calls `run.step` through a helper function that other statements also use. */
   readonly usesHelper: boolean;
   /**
-   * How a later release changes the step. Version 2 adds it or replaces it under another name, and a release
-   * with `hasRenames` renames it without raising the version.
+   * How a later release changes the step. The version `changedIn` adds it, replaces it under another name,
+   * or reroutes it to another bank under the same name. A release with `hasRenames` renames it without
+   * raising the version.
    */
-  readonly change: 'added' | 'replaced' | 'renamed' | undefined;
+  readonly change: 'added' | 'replaced' | 'rerouted' | 'renamed' | undefined;
+  readonly changedIn: number;
+  /** True if the step depends on the `run.version` that the function has read at its start. */
+  readonly usesCachedVersion: boolean;
 }
 
 export interface Sleep {
@@ -73,10 +87,11 @@ export interface Receive {
    * - `timeout`: waits with `timeoutMs`.
    * - `drain`: takes messages until such a wait times out.
    * - `race`: races the wait against a sleep until it wins, at most `racesMax` times.
+   * - `race-finally`: the same, with `.finally()` on the wait.
    * - `race-call`: the same, with the wait inside an async function.
    * - `race-all`: the same, with a `Promise.all` of two waits.
    */
-  readonly form: 'timeout' | 'drain' | 'race' | 'race-call' | 'race-all';
+  readonly form: 'timeout' | 'drain' | 'race' | 'race-finally' | 'race-call' | 'race-all';
 }
 
 export interface Child {
@@ -94,9 +109,10 @@ export interface Loop {
    * - `plain`: runs them in sequence and stops at the first error.
    * - `collect`: catches the error of each iteration, and throws an `AggregateError` at the end.
    * - `rethrow`: like `collect`, but throws the first error itself, as a `finally` would.
+   * - `final`: like `collect`, but throws a `FinalError`.
    * - `parallel`: runs all iterations concurrently.
    */
-  readonly form: 'plain' | 'collect' | 'rethrow' | 'parallel';
+  readonly form: 'plain' | 'collect' | 'rethrow' | 'final' | 'parallel';
   readonly body: Block;
 }
 
@@ -110,6 +126,7 @@ export interface Try {
 /** The code that a node runs. */
 export interface Release {
   readonly version: number;
+  readonly isStrict: boolean;
   /** True if the release renames some steps without raising the version. */
   readonly hasRenames: boolean;
   /** True if the release reverses the lists of names that it passes to `run.until`. */
@@ -119,6 +136,14 @@ export interface Release {
 export const limit = { name: 'bank', atOnce: 2 };
 export const racesMax = 3;
 export const slowTimeoutMs = 300;
+
+/** Returns the suffixes that a loop adds to the ids of the operations in each of its iterations. */
+export const turnsOf = ({ turns }: Loop, outer: string): readonly string[] =>
+  Array.from({ length: turns }, (_, at) => `${outer}.${at}`);
+
+export const retriesOf = ({ retryMs }: Step): number => (retryMs === undefined ? 0 : 1);
+
+export const isFirstTurn = (turn: string): boolean => !/[1-9]/.test(turn);
 
 function blocksOf(statement: Statement): readonly Block[] {
   if (statement.kind === 'try')

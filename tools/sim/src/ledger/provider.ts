@@ -1,21 +1,30 @@
 // The simulated payment provider that steps and undos call. It records each call in the ledger, checks the
 // invariants that a single call can violate, and fails as the program specifies. A call takes effect
 // immediately, so a step that later fails or is interrupted has still happened.
+import { ActorError } from '@actor/core';
 import type { SimulatedRuntime } from '@actor/core/testkit';
 import { pause } from '@actor/core/plugin';
-import { type StepContext, type UndoContext, WorkflowError } from '@actor/workflow';
+import { FinalError, type StepContext, type UndoContext, WorkflowError } from '@actor/workflow';
 import {
+  type Bank,
   hasReturned,
+  isStrict,
   type Ledger,
   withAncestors,
   mayCancel,
   type Operation,
   type RunRecord,
 } from './ledger.ts';
-import { limit, slowTimeoutMs, type Step } from './program.ts';
+import { limit, retriesOf, slowTimeoutMs, type Step } from './program.ts';
 
 /** Part of the message of every error that the simulation causes on purpose. */
 export const injected = '[injected]';
+
+/** The messages of the errors that a loop throws after it has collected those of its iterations. */
+export const loopErrors: Readonly<Record<'bug' | 'final', string>> = {
+  bug: `${injected} some iterations failed`,
+  final: `${injected} the loop gives up`,
+};
 
 /** Without faults, a cancellation reaches all descendants within this time. */
 const stopTreeMs = 1_000;
@@ -26,10 +35,20 @@ export interface Call {
   readonly run: RunRecord;
   readonly operation: Operation;
   readonly runtime: SimulatedRuntime;
+  readonly bank?: Bank;
 }
 
 /** Returns the result of an operation, which is unique among all operations. */
 export const receiptOf = ({ path }: RunRecord, id: string): string => `${path}/${id}`;
+
+/** The code of the error that the `retry.when` of a step doesn't retry. */
+export const declinedCode = 'declined';
+
+function createError({ finality }: Step, message: string): Error {
+  if (finality === 'error') return new FinalError(message);
+  if (finality === 'refusal') return new ActorError('ACTOR_REFUSED', message);
+  return Object.assign(new Error(message), finality === 'when' && { code: declinedCode });
+}
 
 export class Provider {
   readonly #ledger: Ledger;
@@ -53,6 +72,7 @@ export class Provider {
       ledger.violate('key', run, `${id} ran again after its result was stored.`);
     if (operation.undo !== undefined) ledger.violate('undo', run, `${id} ran after its undo.`);
     operation.key = this.#checkKey(run, id, operation.key, key);
+    const thisCall = this.#recordCall(call);
     const isDown = run.isRepaired !== true;
     const own = { ...call };
     if (step.isLimited) this.#enterLimit(own);
@@ -64,9 +84,18 @@ export class Provider {
     }
     const message = `${injected} ${failure} of <${receiptOf(run, id)}>`;
     if (failure === 'foreign-cancel' && isDown) throw new WorkflowError('WORKFLOW_CANCELLED', message);
-    if (failure === 'declined' || (failure === 'outage' && isDown) || (failure === 'flaky' && attempt === 1))
-      throw new Error(message);
+    if (
+      failure === 'declined' ||
+      (failure === 'outage' && isDown) ||
+      (failure === 'flaky' && attempt === 1)
+    ) {
+      const isFinal = step.finality === 'exhausted' ? attempt > retriesOf(step) : step.finality !== undefined;
+      if (isFinal) thisCall.outcome = 'final';
+      throw createError(step, message);
+    }
     operation.hasSucceeded = true;
+    // A slow call has timed out, even if the provider has been repaired since.
+    if (failure !== 'unstorable' && !(failure === 'slow' && isDown)) thisCall.outcome = 'result';
     return failure === 'unstorable' ? { refund: () => {} } : receiptOf(run, id);
   }
 
@@ -75,6 +104,7 @@ export class Provider {
     const { id, key } = operation;
     const ledger = this.#ledger;
     this.startUndo(call, context);
+    if (call.bank !== undefined) operation.banks?.add(call.bank);
     // After a crash between the start record and the call, the engine can't know whether the step started.
     if (key === undefined && !ledger.wasDisruptedSince(operation.askedMs - recoveryMs))
       ledger.violate('undo', run, `${id} was undone, but never started.`);
@@ -98,6 +128,21 @@ export class Provider {
     operation.undoKey = this.#checkKey(run, `The undo of ${id}`, operation.undoKey, undoKey);
     if (!mayCancel(run, true))
       ledger.violate('cancel', run, `${id} was undone, but the run was not cancelled with undo.`);
+  }
+
+  /** Records a call of a step. A strict run may repeat a step that has an outcome only if a fault has lost it. */
+  #recordCall({ run, operation, bank }: Call): NonNullable<Operation['lastCall']> {
+    const ledger = this.#ledger;
+    const { id, lastCall } = operation;
+    if (
+      isStrict(run) &&
+      lastCall?.outcome !== undefined &&
+      !ledger.wasDisruptedSince(lastCall.atMs - recoveryMs)
+    )
+      ledger.violate('final', run, `${id} ran again although it had an outcome.`);
+    run.isStartStored = true;
+    if (bank !== undefined) (operation.banks ??= new Set()).add(bank);
+    return (operation.lastCall = { atMs: ledger.nowMs });
   }
 
   /**

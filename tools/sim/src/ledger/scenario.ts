@@ -11,7 +11,7 @@ export type RunAction = { readonly root: string } & (
   | { readonly kind: 'start' | 'run' | 'replace' }
   | { readonly kind: 'start-all'; readonly count: number }
   | { readonly kind: 'cancel'; readonly pick: number; readonly undo: boolean }
-  | { readonly kind: 'retry' | 'delete'; readonly pick: number }
+  | { readonly kind: 'retry' | 'delete' | 'read-history'; readonly pick: number }
   | {
       readonly kind: 'send';
       readonly pick: number;
@@ -43,9 +43,8 @@ export interface Settings {
   readonly keepMs: number;
   readonly stepsMax: number;
   readonly stopTimeoutMs: number;
+  readonly firstRelease: Release;
 }
-
-export const firstRelease: Release = { version: 1, hasRenames: false, hasReorders: false };
 
 /** All runs start within this time, so that most of them are in flight when the faults occur. */
 const startsMs = 2_500;
@@ -64,6 +63,12 @@ export function drawSettings(seed: number, features: Features): Settings {
     keepMs: features.has('short-keep') ? keepMs : 86_400_000,
     stepsMax: random.pick([2, 100, 100]),
     stopTimeoutMs: random.pick([1, 200, 10_000]),
+    firstRelease: {
+      version: 1,
+      isStrict: features.has('strict') && !features.has('adds-strict'),
+      hasRenames: false,
+      hasReorders: false,
+    },
   };
 }
 
@@ -85,7 +90,8 @@ export function drawActions(seed: number, features: Features): readonly Action[]
 
 function runActions(seed: number, features: Features, root: string): readonly Action[] {
   const random = new RandomStream(seed).fork(`actions/${root}`);
-  const startMs = random.below(startsMs);
+  // Runs must start on both sides of the deploy that adds the option.
+  const startMs = random.below(features.has('adds-strict') ? faultsMs : startsMs);
   const first: RunAction = root.startsWith('jobs')
     ? { kind: 'start-all', root, count: 2 + random.below(4) }
     : { kind: random.pick(['start', 'run'] as const), root };
@@ -116,12 +122,33 @@ function runActions(seed: number, features: Features, root: string): readonly Ac
     kind: 'cancel',
     root,
     pick,
-    undo: own.chance(0.85),
+    undo: own.chance(0.85) || features.has('strict'),
   }));
   add('retries', 1, (_, pick) => ({ kind: 'retry', root, pick }));
+  add('strict', 6, (_, pick) => ({ kind: 'read-history', root, pick }));
   add('deletes', 4, (_, pick) => ({ kind: 'delete', root, pick }));
   if (first.kind === 'start-all') add('batches', 2, () => first);
   return actions;
+}
+
+/** Returns the releases that are deployed after the first one, in that order. */
+function drawReleases(random: RandomStream, features: Features, first: Release): readonly Release[] {
+  const isStrict = features.has('strict');
+  const second: Release = {
+    version: features.has('versions') ? 2 : 1,
+    isStrict,
+    hasRenames: features.has('renames') && !isStrict,
+    hasReorders: features.has('renames'),
+  };
+  const third = isStrict && features.has('versions') ? { ...second, version: 3 } : second;
+  if (!features.has('rollbacks')) return third === second ? [second] : [second, third];
+  if (!isStrict) return [second, first, second].slice(0, 2 + random.below(2));
+  return random.pick([
+    [second, first, second],
+    [second, first, third],
+    [second, third, second],
+    [third, first, second],
+  ]);
 }
 
 function nodeActions(seed: number, features: Features): readonly Action[] {
@@ -134,21 +161,14 @@ function nodeActions(seed: number, features: Features): readonly Action[] {
       ...make(own),
     }));
   };
-  const next: Release = {
-    version: features.has('versions') ? 2 : 1,
-    hasRenames: features.has('renames'),
-    hasReorders: features.has('renames'),
-  };
-  const releases = features.has('rollbacks')
-    ? [next, firstRelease, next].slice(0, 2 + random.below(2))
-    : [next];
+  const releases = drawReleases(random, features, drawSettings(seed, features).firstRelease);
   let atMs = 0;
   const deploys = releases.map((release): Action => {
     atMs += 500 + random.below(faultsMs / 2);
     return { atMs, forMs: 10, kind: 'deploy', release };
   });
   return [
-    ...(features.has('versions') || features.has('renames') ? deploys : []),
+    ...((['versions', 'renames', 'adds-strict'] as const).some((one) => features.has(one)) ? deploys : []),
     ...some('restarts', (own) => ({ kind: 'restart', node: own.below(2) })),
     ...some('crashes', (own) => ({ kind: 'crash', node: own.below(2), atWrite: own.chance(0.6) })),
     ...some('lost-writes', () => ({ kind: 'lost-write' })),

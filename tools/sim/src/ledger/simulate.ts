@@ -5,7 +5,7 @@ import { type Job, type Outcome, replayCommand } from '../job.ts';
 import { Deployment } from './deployment.ts';
 import { drawFeatures } from './features.ts';
 import { Ledger, violationMark } from './ledger.ts';
-import { finishMaxMs, Operator } from './operator.ts';
+import { finishMaxMs, hasFinalRetries, Operator } from './operator.ts';
 import { programText } from './program-text.ts';
 import { type Action, drawActions, drawProgram, drawSettings } from './scenario.ts';
 import { checkRun } from './verdict.ts';
@@ -17,7 +17,7 @@ const storyMax = 300;
 
 export async function simulateLedger(job: Job): Promise<Outcome> {
   const { seed } = job;
-  const features = drawFeatures(seed, job.size?.without ?? []);
+  const features = drawFeatures(seed, job.size ?? {});
   const settings = drawSettings(seed, features);
   const actions = (job.schedule?.faults as readonly Action[] | undefined) ?? drawActions(seed, features);
   const simulation = new Simulation({ seed });
@@ -42,7 +42,7 @@ export async function simulateLedger(job: Job): Promise<Outcome> {
     await simulation.advance((actions.at(-1)?.atMs ?? 0) + aftermathMs);
     await simulation.settle(deployment.heal(), { withinMs: finishMaxMs });
     await simulation.settle(operator.finish(), { withinMs: 10 * finishMaxMs });
-    for (const run of ledger.runs.values()) checkRun(ledger, run, features.has('retries'));
+    for (const run of ledger.runs.values()) checkRun(ledger, run, hasFinalRetries(features));
   } catch (error) {
     onUncaught(error);
   } finally {

@@ -1,14 +1,13 @@
 // Checks each run at the end of the simulation. Its ledger must match its final state, and it may only be
 // stuck for a valid reason.
 import type { RunError } from '@actor/workflow';
-import { hasReturned, type Ledger, mayCancel, mayHaveEnded, type Rule, type RunRecord } from './ledger.ts';
+import { hasReturned, isStrict, type Ledger, mayBeStrict, mayCancel, mayHaveEnded } from './ledger.ts';
+import type { End, Finding, RunRecord } from './ledger.ts';
 import { injected } from './provider.ts';
-
-type Finding = readonly [Rule, string];
-type End = 'done' | 'cancelled';
+import { strictFindings } from './strict-verdict.ts';
 
 /**
- * Returns whether a run with this error is legitimately stuck:
+ * Returns whether a non-strict run with this error is legitimately stuck:
  * `curable` if a retry after a repair must fix it, `permanent` if not, and undefined if it must not be stuck
  * at all.
  */
@@ -71,13 +70,15 @@ export function checkRun(ledger: Ledger, run: RunRecord, hasRetries: boolean): v
   // The function may have asked for a child that never started.
   if (run.parent !== undefined && run.executions.length === 0) return;
   if (isUnfinished(run)) {
-    if (isBlocked(run, hasRetries)) return ledger.count('runs left stuck');
+    if (!isStrict(run) && isBlocked(run, hasRetries)) return ledger.count('non-strict runs left stuck');
     return ledger.violate('progress', run, `The run never ended: ${JSON.stringify(run.status)}`);
   }
   if (!mayHaveEnded(run) && run.end === undefined)
     return ledger.violate('progress', run, 'The run disappeared although its function never returned.');
   const [end = 'done'] = [...validEnds(ledger, run), ...possibleEnds(run)];
-  ledger.count(`runs ${end}`);
+  ledger.count(`${isStrict(run) ? 'strict ' : ''}runs ${end}`);
+  if (isStrict(run) && run.cancelledBy?.has(undefined) === false)
+    ledger.count('strict runs cancelled by a final failure');
   for (const [rule, text] of findings(ledger, run, end)) ledger.violate(rule, run, text);
   const seen = new Set(run.executions.flatMap(({ messages }) => messages));
   const late = new Set(run.executions.flatMap(({ lateMessages }) => lateMessages));
@@ -103,6 +104,7 @@ const validEnds = (ledger: Ledger, run: RunRecord): readonly End[] =>
 
 const findings = (ledger: Ledger, run: RunRecord, end: End): readonly Finding[] => [
   ...(end === 'done' ? doneFindings(run) : cancelledFindings(run)),
+  ...(isStrict(run) ? strictFindings(run, end) : []),
   ...messageFindings(ledger, run, end),
 ];
 
@@ -158,7 +160,12 @@ function wasRolledBack(child: RunRecord): boolean {
 function* messageFindings(ledger: Ledger, run: RunRecord, end: End): Generator<Finding> {
   const last = lastReturned(run);
   const executions = end === 'done' && last !== undefined ? [last] : run.executions;
-  const seen = new Set(executions.flatMap(({ messages }) => messages));
+  // In a strict run, an async function that has lost a race consumes messages like any other.
+  const seen = new Set(
+    executions.flatMap(({ messages, lateMessages }) =>
+      mayBeStrict(run) ? [...messages, ...lateMessages] : messages,
+    ),
+  );
   const left = run.messages.filter(({ id, acknowledgedMs }) => acknowledgedMs !== undefined && !seen.has(id));
   for (const { id, name, acknowledgedMs = Infinity, sentMs } of left) {
     const missed = last?.emptyWaits.find(

@@ -1,0 +1,78 @@
+// The checks that only a strict run must pass, in addition to those of `verdict.ts`.
+import type { RunError } from '@actor/workflow';
+import { type End, type Finding, mayCancel, type RunRecord } from './ledger.ts';
+import { type Completion, completionsOf, mayPredate } from './model.ts';
+import { statementsOf } from './program.ts';
+import { loopErrors, receiptOf } from './provider.ts';
+
+/**
+ * Returns what must get a strict run past this error, or undefined if the run must not be stuck with it.
+ * - `retry`: a plain `retry()`, once the provider is repaired.
+ * - `cancel`: a plain `cancel()`, because the function has a bug that no generated release fixes.
+ * - `deploy`: no call at all, because the run resumes when the newest version is back.
+ */
+export function findRemedy(
+  run: RunRecord,
+  step: string | undefined,
+  { code, message }: RunError,
+): 'retry' | 'cancel' | 'deploy' | undefined {
+  if (code === 'WORKFLOW_CHANGED') return run.hasMetOldCode === true ? 'deploy' : undefined;
+  if (code === 'WORKFLOW_STUCK') return run.children.size > 0 && mayCancel(run, true) ? 'retry' : undefined;
+  if (message === loopErrors.bug) return completionsOf(run).has('bug') ? 'cancel' : undefined;
+  for (const { id, name, failure, undo, hasSucceeded } of run.operations.values()) {
+    if (name !== step) continue;
+    const receipt = `<${receiptOf(run, id)}>`;
+    if (undo !== undefined && message.endsWith(`undo of ${receipt}`)) return 'retry';
+    if (failure === 'slow' && code === 'WORKFLOW_STEP_TIMEOUT') return 'retry';
+    if (message.endsWith(receipt) && !isFinalFailure(run, id)) return 'retry';
+    if (failure === 'unstorable' && hasSucceeded === true && !message.includes('<')) return 'cancel';
+  }
+  return undefined;
+}
+
+const isFinalFailure = ({ operations }: RunRecord, id: string): boolean =>
+  operations.get(id)?.lastCall?.outcome === 'final';
+
+export function* strictFindings(run: RunRecord, end: End): Generator<Finding> {
+  for (const { id, hasThrownEarly } of run.operations.values())
+    if (hasThrownEarly === true)
+      yield ['final', `The function received an error of ${id} that was not final.`];
+  yield* versionFindings(run);
+  const completions = completionsOf(run);
+  const allowed = `the model allows only: ${[...completions].join(', ')}`;
+  if (completions.size === 0) yield ['model', "No path through the function has exactly the run's effects."];
+  else if (end === 'done' && !completions.has('normal')) yield ['model', `The run is done, but ${allowed}.`];
+  else if (end === 'cancelled' && !isCancelledFromOutside(run)) {
+    const causes = [...completions].filter((one) => !['normal', 'pending', 'bug'].includes(one));
+    if (causes.length === 0) yield ['model', `The run cancelled itself, but ${allowed}.`];
+    for (const message of run.cancelledBy ?? [])
+      if (!causes.some((cause) => isReportedAs(run, cause, message)))
+        yield ['model', `A caller got the failure ${JSON.stringify(message)}, but ${allowed}.`];
+  }
+}
+
+const isCancelledFromOutside = ({ isCancelledByOperator, parent }: RunRecord): boolean =>
+  isCancelledByOperator === true ||
+  (parent !== undefined && (mayCancel(parent, true) || mayCancel(parent, false)));
+
+/** Returns true if a run that this completion has cancelled may report a failure with this message. */
+function isReportedAs(run: RunRecord, completion: Completion, message: string | undefined): boolean {
+  if (completion === 'final') return message === loopErrors.final;
+  if (completion !== 'cancellation') return message?.endsWith(`<${receiptOf(run, completion)}>`) === true;
+  // A cancelled child passes on its own failure, if it has one.
+  return message === undefined || run.children.size > 0;
+}
+
+function* versionFindings(run: RunRecord): Generator<Finding> {
+  const changed = statementsOf(run.program).flatMap((one) =>
+    one.kind === 'step' && one.change !== undefined ? one : [],
+  );
+  for (const { id, banks } of run.operations.values()) {
+    const step = changed.find(({ line }) => `${id}.`.startsWith(`L${line}.`));
+    if (step === undefined || banks === undefined) continue;
+    if (banks.size > 1)
+      yield ['version', `The attempts and the undo of ${id} did not all use the same version.`];
+    else if (banks.has('old') && !mayPredate(run, step.changedIn))
+      yield ['version', `${id} used the code of a version that the run never met.`];
+  }
+}
