@@ -153,3 +153,16 @@ test('a function that hangs delays no other job, and its run leaves the batch', 
   expect(sent).toEqual(ids(25).slice(1));
   await world.until(() => sent.includes('0'), 125_000);
 });
+
+test('a function that waits before its step does not hold up the jobs of other batches', async () => {
+  const world = new World();
+  let sent = 0;
+  const code = workflow(Job, async (run, input) => {
+    if (input === 'slow') await world.sleep(30_000);
+    await run.step('send', () => void (sent += 1));
+  });
+  const jobs = await world.node('a', code);
+  for (let batch = 0; batch < 34; batch += 1) await world.settle(jobs.startAll(ids(10).with(5, 'slow')));
+  await world.pass(100);
+  expect(sent).toBe(34 * 9);
+});

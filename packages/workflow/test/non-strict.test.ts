@@ -17,6 +17,24 @@ test('retry() does not repeat a failure that the function has handled', async ()
   expect(run.effects).toEqual(['bob', 'wallet bob', '!ann', '!card !ann']);
 });
 
+test('retry() does not repeat a failure that a parallel branch has handled', async () => {
+  const run = await stuckRun(async (step) => {
+    const branches = [step('!ship'), step('!card').catch(() => step('wallet'))];
+    await Promise.allSettled(branches).then(() => Promise.all(branches));
+  });
+  expect([await run.retry(), run.effects]).toEqual(['done', ['wallet', '!ship']]);
+});
+
+test('one retry() finishes a loop that throws only the first of its failures', async () => {
+  const run = await stuckRun(async (step) => {
+    const errors: unknown[] = [];
+    for (const name of ['!ann', '!bob', '!cy', 'dan'])
+      await step(`pay ${name}`, name).catch((error) => errors.push(error));
+    if (errors.length > 0) throw errors[0];
+  });
+  expect([await run.retry(), run.effects]).toEqual(['done', ['dan', '!ann', '!bob', '!cy']]);
+});
+
 test('retry() does not pay an item again under the name of another version', async () => {
   const [world, paid] = [new World(), [] as string[]];
   let isDown = true;

@@ -138,6 +138,25 @@ describe('a step that keeps failing', () => {
     expect([(await run.status()).state, run.log]).toEqual(['done', ['b', 'a', 'c']]);
   });
 
+  test('gives the parallel steps that were still retrying a full set of attempts too', async () => {
+    const errors: Record<string, unknown> = { a: new Error('down'), b: new Error('down') };
+    const run = await startRun(errors, (step) =>
+      Promise.all([step('a', { retry: { max: 2, minMs: 100 } }), step('b', { retry: { max: 1 } })]),
+    );
+    await run.outcome();
+    const before = run.keys.length;
+    delete errors['b'];
+    await run.call('retry');
+    expect(run.keys.slice(before).filter((key) => key.endsWith('-a'))).toHaveLength(3);
+  });
+
+  test('does not hold a run whose function has returned without it', async () => {
+    const run = await startRun({ a: new Error('down') }, (step) =>
+      Promise.any([step('a', { retry: { max: 0 } }), step('b').then(() => 'b')]),
+    );
+    expect(await run.outcome()).toBe('b');
+  });
+
   test("fails for good with exhausted: 'throw', and retry() doesn't take that back", async () => {
     const errors: Record<string, unknown> = { card: new Error('down'), ship: new Error('down') };
     const run = await startRun(errors, async (step) => {
@@ -239,7 +258,7 @@ describe('a final failure', () => {
     },
   );
 
-  test('of a child reaches the caller of its parent, even if both are deleted at once', async () => {
+  test('of a child reaches the caller of its parent even if both are deleted at once, but never a watch', async () => {
     const Payment = protocol('payment', { run: ask<void, void>() });
     const payment = workflow(Payment, (run) => run.step('pay', () => Promise.reject(declined())), strict);
     const order = workflow(Job, (run) => run.child('payment', Payment, undefined), strict);
@@ -253,6 +272,7 @@ describe('a final failure', () => {
     await world.pass(20_000);
     expect((await world.settle(orders.get('1').status())).state).toBe('new');
     await expect(world.settle(orders.get('1').result())).rejects.toMatchObject(failure);
+    expect(await world.settle(orders.get('1').watch().get())).toEqual({ state: 'cancelled', steps: [] });
   });
 });
 

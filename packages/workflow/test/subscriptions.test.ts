@@ -18,11 +18,7 @@ describe.each([true, false])('with strict: %s', (strict) => {
     ['a catch on the side', (wait) => (void wait.catch(ignore), wait), sleep],
     ['a finally on the side', (wait) => (void wait.finally(ignore), wait), sleepInHelper],
     ['then and catch', (wait) => wait.then((message) => message).catch(ignore), sleep],
-    [
-      'catch and finally, against an async function',
-      (wait) => wait.catch(ignore).finally(ignore),
-      sleepInHelper,
-    ],
+    ['catch and finally', (wait) => wait.catch(ignore).finally(ignore), strict ? sleepInHelper : sleep],
   ])('a wait with %s takes no message after it has lost a race', async (_, chain, timeout) => {
     const world = new World();
     const body = async (run: JobRun) => {
@@ -38,6 +34,22 @@ describe.each([true, false])('with strict: %s', (strict) => {
     await world.pass(150);
     await world.settle(one.tell.note('yes'));
     expect(await world.settle(one.result())).toMatchObject({ payload: 'yes' });
+  });
+
+  test('a race has the same winner in a replay if the finally of its wait runs a step', async () => {
+    const world = new World();
+    const body = async (run: JobRun) => {
+      const wait = run.until('note').finally(() => run.step('log', () => world.sleep(200)));
+      const winner = (await Promise.race([wait, sleep(run)])) === undefined ? 'sleep' : 'note';
+      await run.sleep(`a replay after the ${winner}`, 15_000);
+      return winner;
+    };
+    const one = (await world.node('a', workflow(Job, body, { strict }))).get('1');
+    await world.settle(one.tell.note('yes'));
+    await world.settle(one.start(''));
+    await world.pass(500);
+    const restarted = (await world.deploy(workflow(Job, body, { strict }))).get('1');
+    expect(await world.settle(restarted.result())).toBe(strict ? 'note' : 'sleep');
   });
 
   test('a background listener with a catch takes its message, and so does an awaited finally', async () => {

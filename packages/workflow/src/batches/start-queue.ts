@@ -35,6 +35,8 @@ const yieldToEventLoopAfterMs = 10;
  * Larger groups need fewer writes. Smaller groups leave fewer runs that count as started after a crash.
  */
 const groupSizeMin = 10;
+/** The call permits bound the calls in memory, but a few slow functions must not keep other batches from theirs. */
+const idleFractionWithoutPermit = 0.1;
 
 export class StartQueue {
   readonly #options: StartQueueOptions;
@@ -75,6 +77,8 @@ export class StartQueue {
       else if (this.#nextIndex < runCount || this.#idle.size > 0) {
         this.#batchPermit?.release();
         this.#batchPermit = undefined;
+        if (this.#nextIndex === runCount && this.#idle.size <= runCount * idleFractionWithoutPermit)
+          this.#callPermit?.release();
         await new Promise<void>((resolve) => (this.#wake = resolve));
         await new Promise<void>((resolve) => host.node.afterMicrotasks(resolve));
       } else this.stop();

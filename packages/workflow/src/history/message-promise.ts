@@ -118,11 +118,13 @@ export class MessagePromise extends Promise<unknown> {
   }
 
   /**
-   * Makes this promise the winner of every unsettled `Promise.race` that it was passed to, directly or through
-   * `catch` and `finally`, and returns true if anything is waiting for it. In that case the caller must resolve this promise with a message, or those
+   * Makes this promise the winner of every unsettled `Promise.race` that it was passed to, and returns true
+   * if anything is waiting for it. In that case the caller must resolve this promise with a message, or those
    * races would never settle.
+   * @param includesChains - True to also decide the races that it was passed to through `catch` and `finally`. A
+   * non-strict run can't, because its stored history may have another winner.
    */
-  tryWinPendingPromiseRaces(): boolean {
+  tryWinPendingPromiseRaces(includesChains: boolean): boolean {
     const follow = (onValue: Resolve, onError: Resolve): unknown =>
       this.#callThenUsingConstructor(Promise, onValue, onError);
     this.#undecidedRaces = this.#undecidedRaces.filter(({ resolve }) => {
@@ -137,7 +139,7 @@ export class MessagePromise extends Promise<unknown> {
       return isUndecided;
     });
     for (const derived of this.#derivedPromises)
-      if (!derived.#hasListener) derived.tryWinPendingPromiseRaces();
+      if (includesChains && !derived.#hasListener) derived.tryWinPendingPromiseRaces(true);
     return !this.hasNoWaiters;
   }
 

@@ -4,6 +4,7 @@
 
 import type { HistoryEntry } from '../status.ts';
 import type { History } from './history.ts';
+import { isStrict } from './keys.ts';
 import type { Step } from './replay.ts';
 import { stepIdOf } from './step-id.ts';
 
@@ -21,16 +22,18 @@ interface WaitEnd {
  * settles only when the message is delivered.
  */
 export function chooseNextHistoryEntry(
-  { spares, inbox }: History,
+  history: History,
   open: ReadonlyMap<string, Step>,
   nowMs: number,
 ): HistoryEntry | undefined {
+  const { spares, inbox } = history;
   const spare = spares.find((one) => open.has(stepIdOf(one)));
   if (spare !== undefined) return spare;
   const waiting = [...open.values()].filter(({ request }) => request.work === undefined);
   for (let end; (end = findEarliestWaitEnd(waiting, inbox, nowMs)) !== undefined;) {
     const { step, message } = end;
-    if (message !== undefined && step.promise?.tryWinPendingPromiseRaces() === false) continue;
+    if (message !== undefined && step.promise?.tryWinPendingPromiseRaces(isStrict(history)) === false)
+      continue;
     const taken = { value: message?.value, message: message && { name: message.name, key: message.key } };
     const sender = message?.sentBy !== undefined && { sentBy: message.sentBy };
     return { ...getStepIdentity(step), is: 'done', atMs: nowMs, ...taken, ...sender };

@@ -48,7 +48,10 @@ export interface StepRequest {
 export type ReplayInput = Pick<
   History,
   'entries' | 'spares' | 'waits' | 'cancellation' | 'untracked' | 'retried'
->;
+> & {
+  /** Says whether the run is strict, if the entries come without their markers. */
+  readonly strict?: boolean | undefined;
+};
 
 export interface Step extends StepIdentity {
   readonly id: string;
@@ -83,6 +86,7 @@ export class Replay {
   readonly pendingSteps: Map<string, Step> = new Map();
   /** All steps that the workflow function has requested, by id. */
   readonly steps: Map<string, Step> = new Map();
+  readonly isStrict: boolean;
   end: FunctionEnd | undefined;
   /** The number of entries delivered to the workflow function so far. */
   deliveredEntryCount = 0;
@@ -118,6 +122,7 @@ export class Replay {
     this.#history = history;
     this.#version = version;
     this.#onChange = changed;
+    this.isStrict = history.strict ?? isStrict(history);
     if (isStrict(history)) this.deliveredEntryCount = 1;
     for (const [id, { start, tries }] of Object.entries(history.waits)) {
       const isOnPath =

@@ -3,7 +3,7 @@
 // workflow function can reuse them. `allEntriesInOrder` returns all entries in their original order.
 
 import type { HistoryEntry } from '../status.ts';
-import { isMarker } from './keys.ts';
+import { isMarker, isStrict } from './keys.ts';
 import type { StepStart, Summary, StepState } from './records.ts';
 import { hasSideEffects, stepIdOf } from './step-id.ts';
 
@@ -113,7 +113,9 @@ export function applyRetry(history: History): void {
     if (wait.start === undefined) continue;
     const { version, askedAt = Infinity, child } = wait.start;
     const start = { version, child, askedAt: first < 0 || askedAt <= first ? wait.start.askedAt : undefined };
-    history.waits[id] = { ...wait, start, fault: undefined };
+    // An outage usually hits parallel steps too, and they would have almost no attempts left.
+    const tries = isStrict(history) ? 0 : wait.tries;
+    history.waits[id] = { ...wait, start, tries, fault: undefined };
   }
 }
 

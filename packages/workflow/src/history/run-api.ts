@@ -355,7 +355,7 @@ export class RunApi {
       try {
         if (entry.is === 'failed') throw services.values.readError(entry.value);
         // The original execution has decided these races before it took the message, so a replay must too.
-        if (entry.message !== undefined) promise?.tryWinPendingPromiseRaces();
+        if (entry.message !== undefined) promise?.tryWinPendingPromiseRaces(replay.isStrict);
         resolve(read(entry));
       } catch (error) {
         if (entry.is === 'failed') this.#entryIndexByError.set(error, at);

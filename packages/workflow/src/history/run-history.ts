@@ -48,10 +48,12 @@ export function toReplayInput({
   replayOrder,
   started = [],
   cancelledAfter,
+  strict,
 }: RunHistory): ReplayInput {
   return {
     entries: replayOrder?.flatMap((index) => entries[index] ?? []) ?? [...entries],
     spares: [],
+    strict,
     waits: Object.fromEntries(started.map((step) => [stepIdOf(step), { tries: 0, start: step }])),
     cancellation: cancelledAfter === undefined ? undefined : { why: '', after: cancelledAfter },
   };

@@ -49,4 +49,6 @@ export interface StuckReason extends Pick<
   'step' | 'retryFrom' | 'markedRetryFrom' | 'handledFailures' | 'needsVersion'
 > {
   readonly error: unknown;
+  /** True if the function has thrown a failure that the last `retry()` took to be handled. That retry then covers it too. */
+  readonly continuesRetry?: boolean | undefined;
 }

@@ -450,11 +450,13 @@ export class Scheduler {
     if (this.#isCancelled || this.#result !== undefined) return false;
     const cancellation =
       end?.is === 'threw' ? buildCancellation(end.error, this.#rules, this.#options) : undefined;
-    // A final failure cancels the run even if a parallel step is stuck, because nothing needs that step any more.
+    // Once the function of a strict run has ended, a stuck step doesn't hold the run, because nothing needs that step.
     if (cancellation !== undefined && (this.fault === undefined || isStrict(history))) {
       change(cancellation);
       return true;
     }
+    if (isStrict(history) && end !== undefined && end.is !== 'threw' && !this.#isStartingChild)
+      this.fault = undefined;
     if (this.fault !== undefined) return false;
     try {
       if (end?.is === 'threw') throw end.error;

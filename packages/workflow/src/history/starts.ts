@@ -29,8 +29,9 @@ export interface Tombstone extends StartCall {
   /** The time at which the run's `keepMs` expired, if that was before the deletion. */
   readonly expiredMs?: number | undefined;
   readonly state: 'done' | 'cancelled';
-  /** The result of a run that is done, or the final failure that cancelled the run. */
   readonly result?: Serialized;
+  /** The final failure that cancelled the run. */
+  readonly failure?: Serialized;
   readonly cancelled?: string | undefined;
   /** True if the result was removed, in which case a waiting caller gets an error. */
   readonly isErased?: boolean | undefined;
@@ -108,9 +109,9 @@ export function withCurrentStartCall(
   if (starts === undefined) return { current };
   let bytes = 0;
   const eraseIfTooLarge = (tombstone: Tombstone): Tombstone => {
-    if (bytes + serializedByteLength(tombstone.result) > tombstoneResultsMaxBytes)
-      return withoutResult(tombstone);
-    bytes += serializedByteLength(tombstone.result);
+    const size = serializedByteLength(tombstone.result ?? tombstone.failure);
+    if (bytes + size > tombstoneResultsMaxBytes) return withoutResult(tombstone);
+    bytes += size;
     return tombstone;
   };
   return {
@@ -123,6 +124,7 @@ export function withCurrentStartCall(
 export const withoutResult = (tombstone: Tombstone): Tombstone => ({
   ...tombstone,
   result: undefined,
+  failure: undefined,
   cancelled: undefined,
   isErased: true,
 });

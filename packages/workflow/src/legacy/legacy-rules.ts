@@ -92,13 +92,19 @@ export class LegacyRules implements RunRules {
     const origins = findFailedEntryIndexes(error, this.runApi);
     const retryFrom = Math.min(...origins, askedAt);
     const failures = [...entries.keys()].filter((at) => at >= retryFrom && entries[at]?.is === 'failed');
-    // The function has continued after these failures, and has not thrown them.
-    const handledFailures = failures.filter((at) => at < askedAt && !origins.includes(at));
+    // A failure that the function has not thrown is handled if it led to another request, or if the function has
+    // listed the failures that it could not handle.
+    const causes = new Set([...this.#replay.steps.values()].map(({ cause }) => cause?.settledAt));
+    const isHandled = (at: number): boolean =>
+      error instanceof AggregateError ? at < askedAt : causes.has(at);
+    const handledFailures = failures.filter((at) => !origins.includes(at) && isHandled(at));
     return {
       error,
       step: entries[Math.min(...(origins.length > 0 ? origins : failures))]?.name,
       ...buildRetryPositionFields(entries, retryFrom),
       ...(handledFailures.length > 0 && { handledFailures }),
+      ...(origins.length > 0 &&
+        origins.every((at) => entries[at]?.position !== undefined) && { continuesRetry: true }),
     };
   }
 

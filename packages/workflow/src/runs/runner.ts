@@ -508,6 +508,11 @@ export class Runner implements StepOwner {
       ? []
       : scheduler.takeReadyTasks(nowMs).filter((task) => !this.#queueIfLimitFull(scheduler, task));
     const summary = scheduler.summary(nowMs);
+    if (summary.state === 'stuck' && scheduler.fault?.continuesRetry === true) {
+      this.#stopScheduler('The run is retried.');
+      this.journal.applyChange({ is: 'summary', summary, atMs: nowMs });
+      return this.retry();
+    }
     if (summary.state === 'done' && this.journal.history.parent !== undefined)
       detachUnfinishedChildren(this, scheduler);
     this.setSummary(summary);

@@ -42,11 +42,11 @@ export function recentTombstone(runner: Runner, ms: number = retryGraceMs): Tomb
 
 export function statusOfTombstone(
   { host }: Runner,
-  { state, atMs, result, cancelled }: Tombstone,
+  { state, atMs, result, cancelled, failure }: Tombstone,
 ): RunStatus {
-  const value = host.node.values.read(result);
-  if (state === 'done' || value === undefined) return { state, sinceMs: atMs, result: value, cancelled };
-  return { state, sinceMs: atMs, error: value as RunError, cancelled };
+  const { values } = host.node;
+  const status = { state, sinceMs: atMs, result: values.read(result), cancelled };
+  return failure === undefined ? status : { ...status, error: values.read(failure) as RunError };
 }
 
 /**
@@ -90,7 +90,7 @@ export function replaceCurrentRunWithTombstone(
       ? { state: 'done', result: summary.result }
       : {
           state: 'cancelled',
-          result: cancellation?.failure,
+          failure: cancellation?.failure,
           cancelled: cancellation?.why ?? 'it was replaced by a later start',
         }),
   });
