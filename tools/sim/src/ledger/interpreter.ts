@@ -261,11 +261,11 @@ class Interpreter {
     const bank = this.#bankOf(step);
     const name = this.#nameOf(step, turn, bank);
     if (name === undefined) return;
-    const { provider, runtime, sites } = this.#environment;
+    const { provider, runtime, sites, release } = this.#environment;
     const [run, { results }] = [this.#record, this.#execution];
     const failure = isFirstTurn(turn) ? step.failure : undefined;
     const operation = this.#ask(`L${step.line}${turn}`, step.undo !== undefined, failure);
-    const call = { run, operation, runtime, bank };
+    const call = { run, operation, runtime, version: release.version, bank };
     const earlier = results.flatMap((id) => run.operations.get(id) ?? []);
     const body = (context: StepContext): unknown => {
       for (const one of earlier) one.isRecorded = true;
@@ -306,7 +306,7 @@ class Interpreter {
   }
 
   async #child({ line, name, body }: Child, turn: string): Promise<void> {
-    const { provider, runtime, sites } = this.#environment;
+    const { provider, runtime, sites, release } = this.#environment;
     const [ledger, run] = [this.#ledger, this.#record];
     const operation = this.#ask(`L${line}${turn}`, false, undefined);
     const child = ledger.open(receiptOf(run, operation.id), run.root, body, run);
@@ -316,7 +316,7 @@ class Interpreter {
       else ledger.violate('result', run, `${operation.id} got the result "${result}".`);
     };
     const undo = (result: string, context: UndoContext): void => {
-      provider.startUndo({ run, operation, runtime }, context);
+      provider.startUndo({ run, operation, runtime, version: release.version }, context);
       accept(result);
       operation.undo = 'finished';
     };

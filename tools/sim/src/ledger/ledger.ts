@@ -54,6 +54,8 @@ export interface Operation {
   hasThrownEarly?: boolean;
   /** The banks that the step and its undo have called. */
   banks?: Set<Bank>;
+  /** The version that has changed the step, if the changed code has run. */
+  neededVersion?: number;
   /**
    * True once a step that was requested after this operation's result has started, which proves that the
    * result is stored.

@@ -35,6 +35,8 @@ export interface Call {
   readonly run: RunRecord;
   readonly operation: Operation;
   readonly runtime: SimulatedRuntime;
+  /** The version of the code that makes the call. */
+  readonly version: number;
   readonly bank?: Bank;
 }
 
@@ -72,6 +74,8 @@ export class Provider {
       ledger.violate('key', run, `${id} ran again after its result was stored.`);
     if (operation.undo !== undefined) ledger.violate('undo', run, `${id} ran after its undo.`);
     operation.key = this.#checkKey(run, id, operation.key, key);
+    this.#checkVersion(call);
+    if (call.bank === 'new') operation.neededVersion = step.changedIn;
     const thisCall = this.#recordCall(call);
     const isDown = run.isRepaired !== true;
     const own = { ...call };
@@ -119,12 +123,14 @@ export class Provider {
   }
 
   /** Records a call to the undo of a step or a child. */
-  startUndo({ run, operation }: Call, { undoKey }: UndoContext): void {
+  startUndo(call: Call, { undoKey }: UndoContext): void {
+    const { run, operation } = call;
     const ledger = this.#ledger;
     const { id } = operation;
     ledger.note(run, `the undo of ${id} is called`);
     if (operation.undo === undefined) ledger.count('undos');
     operation.undo ??= 'started';
+    this.#checkVersion(call);
     operation.undoKey = this.#checkKey(run, `The undo of ${id}`, operation.undoKey, undoKey);
     if (!mayCancel(run, true))
       ledger.violate('cancel', run, `${id} was undone, but the run was not cancelled with undo.`);
@@ -156,6 +162,18 @@ export class Provider {
     if (owner !== receipt) ledger.violate('key', run, `${id} got the key of ${owner}.`);
     this.#keys.set(key, owner);
     return first ?? key;
+  }
+
+  /** Checks that code neither continues nor undoes a strict round that has run a step of a newer version. */
+  #checkVersion({ run, version }: Call): void {
+    if (!isStrict(run)) return;
+    for (const { id, neededVersion = 1, isFinal } of run.operations.values())
+      if (neededVersion > version && isFinal !== true)
+        this.#ledger.violate(
+          'version',
+          run,
+          `Version ${version} went on after ${id} of version ${neededVersion}.`,
+        );
   }
 
   #checkNotCancelled(run: RunRecord, id: string): void {
