@@ -69,7 +69,7 @@ class Generator {
       [6, undefined, () => undefined],
       [1, 'versions', () => 'added'],
       [2, 'versions', () => 'replaced'],
-      [this.#isStrict ? 2 : 0, 'versions', () => 'rerouted'],
+      [this.#isStrict ? 3 : 0, 'versions', () => 'rerouted'],
       // No single release could finish the runs from both before and after a rename, and all strict runs must end.
       [this.#isStrict ? 0 : 1, 'renames', () => 'renamed'],
     ]);

@@ -46,9 +46,11 @@ export interface Settings {
   readonly firstRelease: Release;
 }
 
-/** All runs start within this time, so that most of them are in flight when the faults occur. */
+/** Runs start within this time by default, so that most of them are in flight when the faults occur. */
 const startsMs = 2_500;
 const faultsMs = 7_000;
+/** About how long a worker needs to restart. A release that is replaced sooner hardly runs. */
+const deployMs = 3_000;
 const orders = 10;
 
 export function drawSettings(seed: number, features: Features): Settings {
@@ -88,10 +90,17 @@ export function drawActions(seed: number, features: Features): readonly Action[]
   return actions.toSorted((a, b) => a.atMs - b.atMs);
 }
 
+/** Many strict runs start shortly before a deploy, so that a rollback finds runs that the newer code has advanced. */
+function drawStartMs(random: RandomStream, features: Features, deploys: readonly Action[]): number {
+  if (features.has('strict') && deploys.length > 0 && random.chance(0.6))
+    return Math.max(0, random.pick(deploys).atMs - random.below(1_500));
+  // Runs must start on both sides of the deploy that adds the option.
+  return random.below(features.has('adds-strict') ? faultsMs : startsMs);
+}
+
 function runActions(seed: number, features: Features, root: string): readonly Action[] {
   const random = new RandomStream(seed).fork(`actions/${root}`);
-  // Runs must start on both sides of the deploy that adds the option.
-  const startMs = random.below(features.has('adds-strict') ? faultsMs : startsMs);
+  const startMs = drawStartMs(random, features, drawDeploys(seed, features));
   const first: RunAction = root.startsWith('jobs')
     ? { kind: 'start-all', root, count: 2 + random.below(4) }
     : { kind: random.pick(['start', 'run'] as const), root };
@@ -151,24 +160,30 @@ function drawReleases(random: RandomStream, features: Features, first: Release):
   ]);
 }
 
+function drawDeploys(seed: number, features: Features): readonly Action[] {
+  if (!features.has('versions') && !features.has('renames') && !features.has('adds-strict')) return [];
+  const random = new RandomStream(seed).fork('nodes');
+  let atMs = 0;
+  return drawReleases(random, features, drawSettings(seed, features).firstRelease).map((release, at) => {
+    atMs += 500 + random.below(faultsMs / 2) + (features.has('strict') && at > 0 ? deployMs : 0);
+    return { atMs, forMs: 10, kind: 'deploy', release };
+  });
+}
+
 function nodeActions(seed: number, features: Features): readonly Action[] {
   const random = new RandomStream(seed).fork('nodes');
+  const deploys = drawDeploys(seed, features);
+  const untilMs = features.has('strict') ? Math.max(faultsMs, deploys.at(-1)?.atMs ?? 0) : faultsMs;
   const some = (feature: Feature, make: (own: RandomStream) => NodeAction): readonly Action[] => {
     const own = random.fork(feature);
     return Array.from({ length: features.has(feature) ? 1 + own.below(3) : 0 }, () => ({
-      atMs: own.below(faultsMs),
+      atMs: own.below(untilMs),
       forMs: own.pick([10, 300, 1_500]),
       ...make(own),
     }));
   };
-  const releases = drawReleases(random, features, drawSettings(seed, features).firstRelease);
-  let atMs = 0;
-  const deploys = releases.map((release): Action => {
-    atMs += 500 + random.below(faultsMs / 2);
-    return { atMs, forMs: 10, kind: 'deploy', release };
-  });
   return [
-    ...((['versions', 'renames', 'adds-strict'] as const).some((one) => features.has(one)) ? deploys : []),
+    ...deploys,
     ...some('restarts', (own) => ({ kind: 'restart', node: own.below(2) })),
     ...some('crashes', (own) => ({ kind: 'crash', node: own.below(2), atWrite: own.chance(0.6) })),
     ...some('lost-writes', () => ({ kind: 'lost-write' })),
