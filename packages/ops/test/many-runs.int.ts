@@ -65,13 +65,11 @@ export async function startNodeWithStuckRuns(count: number, inspect?: () => unkn
   });
   await Promise.all(
     Array.from({ length: count }, (_, index) =>
-      invoices
-        .get(`${index}`)
-        .ask.set({
-          sinceMs: index,
-          step: index % 2 === 0 ? 'pay' : 'pay later',
-          error: index % 3 === 0 ? 'Bank is down' : 'no paper',
-        }),
+      invoices.get(`${index}`).ask.set({
+        sinceMs: index,
+        step: index % 2 === 0 ? 'pay' : 'pay later',
+        error: index % 3 === 0 ? 'Bank is down' : 'no paper',
+      }),
     ),
   );
   return { ...node, invoices, retried };

@@ -11,7 +11,7 @@ const ignore = () => {};
 
 describe.each([true, false])('with strict: %s', (strict) => {
   const sleep = (run: JobRun) => run.sleep('a while', 100);
-  const sleepInHelper = async (run: JobRun) => void (await sleep(run));
+  const sleepInHelper = async (run: JobRun) => await sleep(run);
 
   test.each<[string, (wait: Wait) => Wait, typeof sleep]>([
     ['finally', (wait) => wait.finally(ignore), sleep],
@@ -39,7 +39,8 @@ describe.each([true, false])('with strict: %s', (strict) => {
   test('a race has the same winner in a replay if the finally of its wait runs a step', async () => {
     const world = new World();
     const body = async (run: JobRun) => {
-      const wait = run.until('note').finally(() => run.step('log', () => world.sleep(200)));
+      const log = (): unknown => run.step('log', () => world.sleep(200));
+      const wait = run.until('note').finally(log);
       const winner = (await Promise.race([wait, sleep(run)])) === undefined ? 'sleep' : 'note';
       await run.sleep(`a replay after the ${winner}`, 15_000);
       return winner;

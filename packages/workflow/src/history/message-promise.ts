@@ -12,8 +12,7 @@
 // is not probed, and is only known to be lost if its winner is a step, sleep, wait or child of the same run.
 
 import { isCalledByRace } from './race-detection.ts';
-import type { PromiseSubscriberObserver } from './run-hooks.ts';
-import { trackCalls, wasCalled } from './run-promise.ts';
+import { type PromiseSubscriberObserver, trackCalls, wasCalled } from './run-promise.ts';
 
 type Executor = ConstructorParameters<typeof Promise<unknown>>[0];
 type Resolve = (value: unknown) => unknown;

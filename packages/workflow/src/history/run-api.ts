@@ -18,8 +18,8 @@ import {
 } from './history.ts';
 import { MessagePromise } from './message-promise.ts';
 import type { Replay, Step, StepRequest, StepWork } from './replay.ts';
-import type { RunHooks, SettleCallback } from './run-hooks.ts';
-import { RunPromise } from './run-promise.ts';
+import type { RunHooks } from './run-hooks.ts';
+import { RunPromise, type SettleCallback } from './run-promise.ts';
 import type { StepIdentity } from './step-id.ts';
 import { childOptions, stepOptions, timeMaxMs, untilOptions } from './step-options.ts';
 import { restoreError, truncate, type Serialized, type ValueCodec } from './values.ts';

@@ -2,15 +2,7 @@
 
 import type { HistoryEntry } from '../status.ts';
 import type { Step } from './replay.ts';
-
-/**
- * A function that forwards the outcome of a promise: either the promise's own
- * `resolve`, or a callback passed to its `then`.
- */
-export type SettleCallback = (value: unknown) => unknown;
-
-/** A callback that is notified of each subscriber of a promise. `outlet` is undefined for an `await`. */
-export type PromiseSubscriberObserver = (outlet: SettleCallback | undefined, isRace: boolean) => void;
+import type { PromiseSubscriberObserver, SettleCallback } from './run-promise.ts';
 
 export interface RunHooks {
   /** Calls the workflow function. */

@@ -3,7 +3,15 @@
 // `run.until` in the same race can check whether another promise has already won.
 
 import { isCalledByRace } from './race-detection.ts';
-import type { PromiseSubscriberObserver } from './run-hooks.ts';
+
+/**
+ * A function that forwards the outcome of a promise: either the promise's own
+ * `resolve`, or a callback passed to its `then`.
+ */
+export type SettleCallback = (value: unknown) => unknown;
+
+/** A callback that is notified of each subscriber of a promise. `outlet` is undefined for an `await`. */
+export type PromiseSubscriberObserver = (outlet: SettleCallback | undefined, isRace: boolean) => void;
 
 type Callback<T> = ((value: unknown) => T | PromiseLike<T>) | null | undefined;
 

@@ -5,7 +5,7 @@
 // a promise that has settled, and at a promise that is awaited in more than one place.
 
 import { captureCallSites } from '../history/race-detection.ts';
-import type { SettleCallback } from '../history/run-hooks.ts';
+import type { SettleCallback } from '../history/run-promise.ts';
 
 export interface Awaiters {
   /**

@@ -2,7 +2,8 @@
 
 import { captureCallSites } from '../history/race-detection.ts';
 import type { Replay, Step } from '../history/replay.ts';
-import type { PromiseSubscriberObserver, RunHooks, SettleCallback } from '../history/run-hooks.ts';
+import type { RunHooks } from '../history/run-hooks.ts';
+import type { PromiseSubscriberObserver, SettleCallback } from '../history/run-promise.ts';
 import type { HistoryEntry } from '../status.ts';
 import { awaitWorkflowFunction } from './awaiters.ts';
 import type { DetachedBranches } from './detached-branches.ts';
