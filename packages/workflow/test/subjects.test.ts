@@ -1,3 +1,4 @@
+import { ask as askSpec, protocol } from '@actor/core';
 import { expect, test } from 'vitest';
 import { fits, workflow } from '../src/index.ts';
 import { Job, World } from './world.ts';
@@ -54,4 +55,22 @@ test("a user's message to a run that has not been started is rejected and stores
   });
   await world.pass(120_000);
   expect(world.writes).toEqual([]);
+});
+
+test("the retry of a user's start never gets the result of another user's deleted run", async () => {
+  const world = new World();
+  const quick = workflow(Job, (run) => `secret of ${run.startedBy}`);
+  const run = (await world.node('a', quick, { keepMs: 0 })).get('7');
+  await world.settle(run.run('x', { subject: 'ada' }));
+  await world.pass(1_000);
+  const retry = (subject: string) => {
+    const request = { input: 'x', key: `a call of ${subject}`, subject, waits: true, ageMs: 5_000 };
+    const { ask } = world
+      .cluster('a')
+      .entities(protocol('job', { 'workflow-start-as': askSpec<object, object>() }))
+      .get('7');
+    return world.settle(ask['workflow-start-as'](request));
+  };
+  await expect(retry('bob')).rejects.toMatchObject({ refusal: { name: 'WORKFLOW_ID_TAKEN' } });
+  expect(await retry('ada')).toMatchObject({ started: false, result: 'secret of ada' });
 });

@@ -24,6 +24,8 @@ export interface StartCall {
 export interface Tombstone extends StartCall {
   /** The token of the run's first round. */
   readonly token: string;
+  /** The result of `hashUser` for the user who started the run. */
+  readonly user?: string | undefined;
   /** The time at which the run was deleted. */
   readonly atMs: number;
   /** The time at which the run's `keepMs` expired, if that was before the deletion. */
@@ -135,6 +137,9 @@ export function hashInputs(inputs: readonly Serialized[]): string {
   for (const input of inputs) hash.update(`${input ? JSON.stringify(JSON.parse(input, sortFields)) : ''}\n`);
   return hash.digest('base64url').slice(0, 22);
 }
+
+export const hashUser = (subject: string | undefined): string | undefined =>
+  subject && hashInputs([JSON.stringify(subject)]);
 
 const sortFields = (_: string, value: unknown): unknown =>
   typeof value === 'object' && value !== null && !Array.isArray(value)

@@ -3,6 +3,7 @@
 import { getStartedBy, hasEnded } from '../history/history.ts';
 import {
   hashInputs,
+  hashUser,
   computeRetryDeadlineMs,
   type Tombstone,
   withCurrentStartCall,
@@ -90,9 +91,11 @@ export function replaceExistingRun(runner: Runner, request: StartRequest): Reply
 
 /** Rejects a user's request for an existing run that this user did not start. */
 function requireSameUser(runner: Runner, { subject }: StartRequest): void {
-  if (subject !== undefined && subject !== getStartedBy(runner.journal.history))
-    throw idTakenError(runner, 'was not started by this user. Use a different id');
+  if (subject !== undefined && subject !== getStartedBy(runner.journal.history)) throw otherUserError(runner);
 }
+
+const otherUserError = (runner: Runner): WorkflowError =>
+  idTakenError(runner, 'was not started by this user. Use a different id');
 
 /** Returns the reply for a call whose earlier attempt already took effect, or undefined for a new call. */
 function replyToRetry(runner: Runner, request: StartRequest): Reply | undefined {
@@ -118,9 +121,11 @@ function findTombstoneForRequest(runner: Runner, request: StartRequest): Tombsto
   // have no key. So compare inputs instead, and treat the call as a retry if a recently deleted run had the
   // same input.
   const recent = recentTombstone(runner, ageMs);
-  return recent !== undefined && recent.digest === hashInputs([serializeRawInput(runner, request)])
-    ? recent
-    : undefined;
+  if (recent === undefined || recent.digest !== hashInputs([serializeRawInput(runner, request)]))
+    return undefined;
+  if (request.subject !== undefined && recent.user !== hashUser(request.subject))
+    throw otherUserError(runner);
+  return recent;
 }
 
 function startNewRun(runner: Runner, request: StartRequest, input: Serialized): Reply {

@@ -5,6 +5,7 @@ import { hasEnded, type History } from '../history/history.ts';
 import {
   deletedRunStepMarker,
   hashInputs,
+  hashUser,
   withoutResult,
   retryGraceMs,
   liveTombstones,
@@ -83,6 +84,7 @@ export function replaceCurrentRunWithTombstone(
     digest,
     holder,
     token: first.token,
+    user: hashUser(first.startedBy),
     atMs: nowMs,
     untilMs: Math.max(untilMs, nowMs + retryGraceMs),
     expiredMs,
