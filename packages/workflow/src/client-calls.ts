@@ -5,6 +5,7 @@
 import {
   ActorError,
   type ActorRef,
+  isActorError,
   type Protocol,
   type Runtime,
   type SendResult,
@@ -20,8 +21,10 @@ import {
   sendEnvelope,
   withDelivery,
 } from '@actor/core/plugin';
+import { FinalError } from './final-error.ts';
 import type { RunRef, SendRequest, ViewParams } from './messages.ts';
 import { RemoteRunHandle, type SendOptions } from './run-handle.ts';
+import type { RunRefusals } from './run-protocol.ts';
 import { newToken } from './token.ts';
 import { WorkflowError } from './workflow-error.ts';
 
@@ -117,13 +120,25 @@ async function call(
   }
 }
 
-/** Converts a `WorkflowError` to a refusal without details, because its message may quote the error of a step. */
+/** Converts a `WorkflowError` to a refusal without its message, which may quote the error of a step. */
 function toClientError({ protocol }: Method, error: unknown): ActorError {
   if (error instanceof WorkflowError)
     return new ActorError('ACTOR_REFUSED', `The run refused the request: ${error.code}.`, {
       refusal: { protocol, name: error.code },
+      details: error.code === 'WORKFLOW_CANCELLED' ? describeFailure(protocol, error.cause) : {},
       outcome: codesWithoutEffect.includes(error.code) ? 'none' : 'unknown',
     });
   if (error instanceof ActorError) return error;
   return new ActorError('ACTOR_REMOTE', 'The call to the run failed.', { cause: error, outcome: 'unknown' });
+}
+
+/**
+ * Returns the part of a final failure that the application has written for its callers. The code of any other
+ * error, such as that of a database driver, is internal.
+ */
+function describeFailure(protocol: string, failure: unknown): RunRefusals['WORKFLOW_CANCELLED'] {
+  if (failure instanceof FinalError) return typeof failure.code === 'string' ? { code: failure.code } : {};
+  if (!isActorError(failure, 'ACTOR_REFUSED') || failure.refusal === undefined) return {};
+  const { refusal, details } = failure;
+  return { refusal: refusal.name, ...(refusal.protocol === protocol && { details }) };
 }

@@ -17,9 +17,17 @@ import type { InputOf, MessageName, ProgressOf, ResultOf, WorkflowMessages } fro
 import type { RunView } from './status.ts';
 import { requireProtocol } from './workflow.ts';
 
-/** The refusals that a client can get from a run. Each is named after the code of a `WorkflowError`, and has no details. */
+/** The refusals that a client can get from a run. Each is named after the code of a `WorkflowError`. */
 export type RunRefusals = {
-  readonly WORKFLOW_CANCELLED: void;
+  /** The details identify the final failure that cancelled the run, if it is a `FinalError` or a refusal. */
+  readonly WORKFLOW_CANCELLED: {
+    /** The `code` of the `FinalError`. */
+    readonly code?: string;
+    /** The name of the refusal. */
+    readonly refusal?: string;
+    /** The details of the refusal, if it belongs to the exposed protocol. */
+    readonly details?: object;
+  };
   readonly WORKFLOW_DELETED: void;
   readonly WORKFLOW_ENDED: void;
   readonly WORKFLOW_ID_TAKEN: void;
@@ -53,8 +61,24 @@ const startReplyStandard = {
 } as const;
 const startReplySchema: StandardSchema = { '~standard': startReplyStandard };
 
+const failureStandard = {
+  version: 1,
+  vendor: 'actor',
+  validate: (value: unknown) => ({ value }),
+  jsonSchema: {
+    output: () => ({
+      type: 'object',
+      description: 'The run was cancelled. The details identify its final failure, if any.',
+      properties: { code: { type: 'string' }, refusal: { type: 'string' }, details: { type: 'object' } },
+    }),
+  },
+} as const;
+const detailsSchemas: Partial<Record<keyof RunRefusals, StandardSchema>> = {
+  WORKFLOW_CANCELLED: { '~standard': failureStandard },
+};
+
 const refusing = (...names: readonly (keyof RunRefusals)[]): Pick<MessageSpec, 'refusals'> => ({
-  refusals: Object.fromEntries(names.map((name) => [name, undefined])),
+  refusals: Object.fromEntries(names.map((name) => [name, detailsSchemas[name]])),
 });
 const startRefusals = ['WORKFLOW_ID_TAKEN', 'WORKFLOW_TOO_LARGE', 'WORKFLOW_DELETED'] as const;
 const runRefusals = refusing(...startRefusals, 'WORKFLOW_CANCELLED', 'WORKFLOW_STUCK');
