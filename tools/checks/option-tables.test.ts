@@ -57,6 +57,7 @@ import { tcpOptions } from '../../packages/transport-tcp/src/options.ts';
 import { startAllOptions } from '../../packages/workflow/src/batches/start-all.ts';
 import { fitsOptions } from '../../packages/workflow/src/fits.ts';
 import {
+  callOptions,
   childOptions,
   limitOptions as stepLimitOptions,
   retryOptions,
@@ -143,6 +144,7 @@ const documented: readonly (readonly [pages: string[], table: { rows: Rows }, of
     workflow: workflowOptions,
     fits: fitsOptions,
     test: testOptions,
+    call: callOptions,
     step: stepOptions,
     retry: retryOptions,
     limit: stepLimitOptions,

@@ -15,7 +15,7 @@ import {
   view,
   type ViewSpec,
 } from '@actor/core';
-import { conform, optionRules as rules, type OptionRule, shown } from '@actor/core/plugin';
+import { conform, optionRules as rules, type OptionRule, shown, type QueuedReply } from '@actor/core/plugin';
 import {
   type BatchStartRecord,
   type Change,
@@ -239,6 +239,8 @@ export type RunMessages = {
    * run.
    */
   readonly 'workflow-wake': TellSpec<number | undefined>;
+  /** The outcome of a call to an entity. It only arrives through an outbox. */
+  readonly 'workflow-reply': TellSpec<QueuedReply>;
   /** The reminder of a schedule. */
   readonly 'workflow-tick': TellSpec<void>;
 };
@@ -385,6 +387,7 @@ export const runMessages: RunMessages = {
   ),
   'workflow-has-page': ask<string, boolean>(),
   'workflow-wake': tell<number | undefined>(),
+  'workflow-reply': tell<QueuedReply>(),
   'workflow-tick': tell(),
 };
 

@@ -40,7 +40,7 @@ import {
 import { handleChildReport } from './runs/child-reports.ts';
 import { offerSlotToRun } from './runs/invitation.ts';
 import { Polls } from './runs/polls.ts';
-import { handleQueuedStart, runQueuedRequest } from './runs/queued-messages.ts';
+import { handleCallReply, handleQueuedStart, runQueuedRequest } from './runs/queued-messages.ts';
 import { cancelUnstartedRun, mayHaveQueuedStart, type QueuedStartState } from './runs/queued-starts.ts';
 import { prepareRemoval } from './runs/removal.ts';
 import * as requests from './runs/requests.ts';
@@ -135,6 +135,10 @@ const engineHandlers: {
     else if (history.round === undefined || hasEnded(history.summary)) await cleanUp(runner);
     runner.wake(wakeMs);
     return runner.flush();
+  },
+  'workflow-reply'(runner, reply, ctx) {
+    const message = takeOverQueuedMessage(ctx);
+    return message && runQueuedRequest(runner, () => handleCallReply(runner, reply, message));
   },
   'workflow-tick': startScheduledRun,
 };
@@ -248,9 +252,18 @@ function cancel(runner: Runner, request: CancelRequest = {}, ctx: Context): unkn
 }
 
 /** The messages that only the engine's entities send to each other. */
-const internalMessages = ['batch', 'seat', 'adopt', 'erase', 'needs', 'turn', 'has-page', 'wake', 'tick'].map(
-  (name) => `workflow-${name}`,
-);
+const internalMessages = [
+  'batch',
+  'seat',
+  'adopt',
+  'erase',
+  'needs',
+  'turn',
+  'has-page',
+  'wake',
+  'tick',
+  'reply',
+].map((name) => `workflow-${name}`);
 /** The messages whose payload may have a `poll` field. */
 const longPollMessageNames = ['workflow-result', 'workflow-send'];
 
@@ -331,7 +344,9 @@ export function runActor(host: WorkflowHost, stopTimeoutMs: number): Actor<Messa
         : undefined;
       try {
         const result = request(runner, payload as never, ctx);
-        const answer = await (result instanceof Promise ? runner.writeStall.rejectIfStalled(result) : result);
+        const answer = await (result instanceof Promise && name !== 'workflow-reply'
+          ? runner.writeStall.rejectIfStalled(result)
+          : result);
         if (poll === undefined) return answer === requests.replyLater ? ctx.stash() : answer;
         if (answer === requests.replyLater)
           return (ctx.args.polls ??= new Polls(ctx)).stashPollUntilExpired(

@@ -13,7 +13,7 @@ const stepsMax = 100;
 
 export function buildRunView(history: Readonly<History>, values: ValueCodec): RunView {
   const steps = allEntriesInOrder(history)
-    .filter(({ kind, is }) => is === 'done' && (kind === 'step' || kind === 'result'))
+    .filter(({ kind, is }) => is === 'done' && (kind === 'step' || kind === 'call' || kind === 'result'))
     .slice(-stepsMax)
     .map(({ name }) => name);
   const { state, result } = history.summary;

@@ -58,6 +58,56 @@ export interface UndoContext extends StepContext {
   readonly undoKey: string;
 }
 
+/** The context that the engine passes to an `undo`. */
+export interface RunUndoContext extends UndoContext {
+  /**
+   * Calls `durable()` entities exactly once, as {@link Run.entities} does. The `undo` runs again from its start after
+   * each reply, and the calls that it has already made return their stored replies.
+   */
+  readonly entities: <E extends Messages>(protocol: Protocol<E>) => CalledEntities<UndoCalls<E>>;
+}
+
+/** The entities of one type, whose asks are `A`. */
+export interface CalledEntities<A> {
+  get(id: string): { readonly ask: A };
+}
+
+/** The asks of a protocol, as a workflow function calls them. */
+export type Calls<E extends Messages> = {
+  readonly [K in keyof E as E[K] extends AskSpec<unknown, unknown> ? K : never]: E[K] extends AskSpec<
+    infer P,
+    infer R
+  >
+    ? (
+        ...args: undefined extends P
+          ? [payload?: P, options?: CallOptions<R>]
+          : [payload: P, options?: CallOptions<R>]
+      ) => Promise<R>
+    : never;
+};
+
+/** The asks of a protocol, as an `undo` calls them. */
+export type UndoCalls<E extends Messages> = {
+  readonly [K in keyof E as E[K] extends AskSpec<unknown, unknown> ? K : never]: E[K] extends AskSpec<
+    infer P,
+    infer R
+  >
+    ? (...args: undefined extends P ? [payload?: P] : [payload: P]) => Promise<R>
+    : never;
+};
+
+export interface CallOptions<R> {
+  /**
+   * The name of the call in the history, the status and the view of the run.
+   * @defaultValue the entity's type, the ask and the entity's id, as in `wallet.pay ann`
+   */
+  readonly name?: string | undefined;
+  /** The retry policy of the call and of its `undo`. An outage of the entity uses up no attempt. */
+  readonly retry?: RetryOptions | undefined;
+  /** The call's compensation, which runs if the call has succeeded and the run is cancelled. */
+  readonly undo?: ((reply: R, context: RunUndoContext) => unknown) | undefined;
+}
+
 export interface RetryOptions {
   /**
    * The number of retries after the first attempt. May be `Infinity`.
@@ -128,7 +178,7 @@ export interface StepOptions<T> {
    *   if (charge !== undefined) await payments.refund(charge, undoKey);
    * }
    */
-  readonly undo?: ((result: T | undefined, context: UndoContext) => unknown) | undefined;
+  readonly undo?: ((result: T | undefined, context: RunUndoContext) => unknown) | undefined;
   readonly limit?: Limit | undefined;
   /**
    * The priority, from -1000 to 1000. Among the steps that wait for a slot, higher numbers go first.
@@ -147,7 +197,7 @@ export interface ChildOptions<R> {
    * Runs if the parent is cancelled after the child is done. An unfinished child is cancelled instead, and
    * undoes its own steps.
    */
-  readonly undo?: ((result: R, context: UndoContext) => unknown) | undefined;
+  readonly undo?: ((result: R, context: RunUndoContext) => unknown) | undefined;
 }
 
 /**
@@ -197,6 +247,16 @@ export interface Run<M extends WorkflowMessages = WorkflowMessages> {
     body: (context: StepContext) => T,
     options?: StepOptions<Awaited<T>>,
   ): Promise<Awaited<T>>;
+  /**
+   * Calls `durable()` entities from a strict run. Each ask is a step that takes effect exactly once, after an outage of
+   * any length. A refusal is a final failure, which `isRefusal` recognizes.
+   * @throws ACTOR_CONFIG_INVALID if the run is not strict.
+   * @example
+   * await run.entities(Wallet).get(buyer).ask.pay(cents, {
+   *   undo: (_, { entities }) => entities(Wallet).get(buyer).ask.refund(cents),
+   * });
+   */
+  entities<E extends Messages>(protocol: Protocol<E>): CalledEntities<Calls<E>>;
   /**
    * Waits for the given number of milliseconds, or until a date. The wait survives crashes and deploys.
    * @example

@@ -5,7 +5,7 @@
  * - `new`: the run has not been started.
  * - `running`: a step is running or about to run.
  * - `queued`: a step is waiting for a slot of its limit.
- * - `waiting`: the run is waiting for a message or a child.
+ * - `waiting`: the run is waiting for a message, a child or the reply of an entity.
  * - `sleeping`: the run is waiting for a sleep, a delayed start or the backoff before a retry.
  * - `stuck`: a step has used up its attempts or the workflow function threw an error, and the run waits for `retry()` or `cancel()`.
  * - `done`, `cancelled`: the run has ended.
@@ -106,10 +106,10 @@ export interface RunFields {
 }
 
 /**
- * The kind of a history entry. `child` starts a child, `result` waits for the child's outcome, and `undo`
- * undoes the step or child with that name.
+ * The kind of a history entry. `call` asks an entity, `child` starts a child, `result` waits for the child's outcome, and `undo`
+ * undoes the step, call or child with that name.
  */
-export type StepKind = 'step' | 'sleep' | 'until' | 'child' | 'result' | 'undo';
+export type StepKind = 'step' | 'call' | 'sleep' | 'until' | 'child' | 'result' | 'undo';
 
 /**
  * One event in the history of a run. Values are JSON strings, in which a date is written as `{"$date": "…"}`.

@@ -36,6 +36,8 @@ export class World {
   /** The keys that the store has written. `loads` has the keys that it has loaded. */
   readonly writes: string[] = [];
   readonly loads: string[] = [];
+  /** The entity types whose writes are recorded, may be rejected, and call `onChange`. */
+  readonly watchedTypes: string[] = ['job'];
   /** Returns true to reject a write, as if the run had crashed just before it. */
   losesWrite: (key: string) => boolean = () => false;
   /** Called before and after each write to a run and each update of a queue. It may kill the node. */
@@ -220,7 +222,9 @@ export class World {
             if (this.isStoreDown)
               throw new ActorError('ACTOR_STORAGE_UNAVAILABLE', 'away', { outcome: 'none' });
             const [key] = given;
-            if (typeof key === 'string' && key.startsWith('job/')) {
+            const isWatched =
+              typeof key === 'string' && this.watchedTypes.some((type) => key.startsWith(`${type}/`));
+            if (isWatched) {
               const isWrite = name === 'save' || name === 'append';
               if (isWrite && this.isStoreFull) throw new ActorError('ACTOR_STORAGE_FULL', 'full');
               if (isWrite && this.losesWrite(key)) throw new ActorError('ACTOR_LEASE_LOST', 'lost');
@@ -229,7 +233,7 @@ export class World {
             }
             const call = () =>
               (Reflect.get(target, name) as (...all: unknown[]) => unknown).apply(target, given);
-            const isChange = ['save', 'append', 'update'].includes(name) && String(key).startsWith('job/');
+            const isChange = ['save', 'append', 'update'].includes(name) && isWatched;
             if (this.onChange === undefined || !isChange) return call();
             // `onChange` may kill the node. The pause after it then never ends, so a killed node goes no
             // further.

@@ -237,6 +237,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
     return new EntityMail(outbox, {
       key: `${kind}/${entityId}`,
       state,
+      isDurable: 'isDurable' in actor,
       acceptsMessages: () => this.#options.gate.isOpen && activation.acceptsQueuedMessages,
       deliver: (content, delivery) => deliverQueued(activation, content, delivery),
       initialState: () => actor.definition.state?.(args(entityId)),

@@ -16,6 +16,7 @@ export interface MailOwner {
   /** The entity's key, `type/id`. */
   readonly key: string;
   readonly state: EntityState;
+  readonly isDurable: boolean;
   /** Returns false once the entity is stopping, or is paused because its shard is about to move. */
   readonly acceptsMessages: () => boolean;
   readonly deliver: (content: MessageContent, delivery: QueuedDelivery) => void;

@@ -11,6 +11,7 @@ import {
 } from '@actor/core';
 import {
   type ChangeStager,
+  type FinishedTransaction,
   isOfQueuedMessage,
   type ItemChange,
   type MessageContent,
@@ -76,7 +77,7 @@ export interface MessageOutcome {
    * the message or replaces it with the report of its failure.
    */
   readonly isConsumed: boolean;
-  /** The encoded reason why the message was not applied, for that later update. */
+  /** The encoded reason why the message was not applied, or the reply to an ask, for that later update. */
   readonly failure?: string | undefined;
 }
 
@@ -290,17 +291,22 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
 
   /**
    * Returns what a write must store about a queued message whose handler has ended. If the write deletes a refused
-   * message, it must also send the `report`.
+   * message or an ask, it must also send the `report`.
+   * @throws if the reply to an ask can't be stored.
    * @param hasState - false if the write stores only a blank tombstone, which is removed once the recorded messages are
    */
   outcomeOf(
     receipt: string,
-    refusal: ActorError | undefined,
+    { refusal, reply }: Pick<FinishedTransaction, 'refusal' | 'reply'>,
     hasState: boolean,
   ): { readonly outcome: MessageOutcome; readonly report?: StagedChanges } {
     const delivery = this.#deliveries.get(receipt);
     if (delivery === undefined) throw deliveryEndedError();
-    const failure = refusal && this.#context.codec.encodeFailure(refusal);
+    const { codec } = this.#context;
+    const failure =
+      refusal === undefined && delivery.isAsk
+        ? codec.encodeReply(reply)
+        : refusal && codec.encodeFailure(refusal);
     if (!delivery.isInOwnStore || !hasState) return { outcome: { delivery, isConsumed: false, failure } };
     const outcome = { delivery, isConsumed: true };
     return failure === undefined ? { outcome } : { outcome, report: this.#createReport(delivery, failure) };

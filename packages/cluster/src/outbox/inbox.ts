@@ -8,7 +8,14 @@
 // - A single loop reads and delivers, so no other reader can consume a message after the loop has read it.
 
 import { ActorError, isActorError, type Logger, type Timer } from '@actor/core';
-import { type LogThrottle, type MessageContent, messageOf, type QueuedMessage } from '@actor/core/plugin';
+import {
+  type LogThrottle,
+  type MessageContent,
+  messageOf,
+  type QueuedAsk,
+  queuedAskName,
+  type QueuedMessage,
+} from '@actor/core/plugin';
 import type { EntityState } from '../persistence/entity-state.ts';
 import { changesMaxBytes, type EntityChanges } from './entity-changes.ts';
 import type { MessageCodec } from './message-codec.ts';
@@ -53,6 +60,8 @@ export interface InboxOwner {
   /** The entity's key, `type/id`. */
   readonly key: string;
   readonly changes: EntityChanges;
+  /** True for a `durable()` entity. No other kind can store a reply together with the effects of its handler. */
+  readonly isDurable: boolean;
   /** Returns false once the entity is stopping, or is paused because its shard is about to move. */
   readonly acceptsMessages: () => boolean;
   readonly deliver: (content: MessageContent, delivery: QueuedDelivery) => void;
@@ -283,8 +292,11 @@ export class Inbox {
     } catch (error) {
       return this.#storeOutcome(delivery, toActorError(error));
     }
+    delivery.isAsk = decoded.name === queuedAskName;
+    if (delivery.isAsk && !this.#owner.isDurable)
+      return this.#storeOutcome(delivery, notDurableError(this.#owner.key));
     try {
-      decoded = versions.toCurrent(delivery.message, decoded);
+      decoded = delivery.isAsk ? unwrapAsk(decoded) : versions.toCurrent(delivery.message, decoded);
     } catch (error) {
       return this.#handleFailure(delivery, toActorError(error));
     }
@@ -367,7 +379,8 @@ export class Inbox {
     const isRefused = error.code === 'ACTOR_REFUSED';
     if (!isRefused && !countsAsAttempt(error, stage === 'started' || write !== undefined)) throw error;
     const attempts = message.attempts + 1;
-    const isFinal = isRefused || isInvalidWorkflowInput(error) || attempts >= attemptsMax;
+    // The sender of an ask decides whether to send it again.
+    const isFinal = isRefused || delivery.isAsk || isInvalidWorkflowInput(error) || attempts >= attemptsMax;
     if (isFinal && write === undefined && this.#owner.acceptsMessages())
       return this.#storeOutcome(delivery, error);
     if (isFinal) this.#cacheFinalError(message.id, error);
@@ -410,7 +423,7 @@ export class Inbox {
     }
     finalErrors.delete(id);
     this.#hasMadeProgress = true;
-    if (error !== undefined && error.code !== 'ACTOR_REFUSED')
+    if (error !== undefined && error.code !== 'ACTOR_REFUSED' && !delivery.isAsk)
       logger.error({ err: error, entity: this.#entityId, receiver, sender }, 'gave up on an outbox message');
     return true;
   }
@@ -420,6 +433,16 @@ export class Inbox {
 const isPageFull = (page: readonly QueuedMessage[]): boolean =>
   page.length === pageMessagesMax ||
   page.reduce((sum, { content }) => sum + content.length, 0) > changesMaxBytes;
+
+function unwrapAsk({ payload: ask, headers }: MessageContent): MessageContent {
+  const { name, payload } = ask as QueuedAsk;
+  return { name, payload, headers };
+}
+
+function notDurableError(key: string): ActorError {
+  const why = `entity://${key} can't store its reply together with its state. Define its type with durable().`;
+  return new ActorError('ACTOR_CONFIG_INVALID', why);
+}
 
 const noError = (): undefined => undefined;
 

@@ -9,6 +9,8 @@ import {
   type NewMessage,
   newMessageId,
   parseStoredName,
+  type QueuedAsk,
+  queuedAskName,
   type QueuedMessage,
   TaggedJson,
   toTaggedJson,
@@ -38,8 +40,10 @@ export type AnyDeliveryFailure = DeliveryFailure<Readonly<Record<string, unknown
 const payloadLimits = { depthMax: 60, elementsMax: Infinity };
 const encodingPurpose = { root: 'payload', verb: 'stored' } as const;
 const failureMessageMaxLength = 1_000;
+const replyPurpose = { root: 'reply', verb: 'stored' } as const;
 /** The limit for an encoded refusal with its details. The receiver stores it with its state for a moment. */
 const refusalMaxLength = 64_000;
+const replyMaxBytes = 64_000;
 const textDecoder = new TextDecoder();
 
 export class MessageCodec {
@@ -75,6 +79,21 @@ export class MessageCodec {
   }
 
   /**
+   * Encodes the reply to a queued ask, in the form that {@link createFailureMessage} takes.
+   * @throws {@link ActorError} ACTOR_NOT_SERIALIZABLE, or ACTOR_STORAGE_FULL if the reply is too large.
+   */
+  encodeReply(value: unknown): string {
+    const problem = findProblem(value, payloadLimits, replyPurpose);
+    if (problem !== undefined) throw toNotSerializableError(problem, replyPurpose);
+    const encoded = this.#json.encode({ reason: 'replied', value });
+    if (encoded.length <= replyMaxBytes) return textDecoder.decode(encoded);
+    const why = `The reply exceeds ${replyMaxBytes} bytes as JSON, so it can't be stored. Return less data.`;
+    throw new ActorError('ACTOR_STORAGE_FULL', why, {
+      details: { limitBytes: replyMaxBytes, isValueTooLarge: true },
+    });
+  }
+
+  /**
    * Converts an error to the `DeliveryFailure` that tells the sender why its outbox message failed, and
    * encodes that as tagged JSON.
    */
@@ -106,7 +125,7 @@ export class MessageCodec {
 /**
  * Returns the message that replaces a failed one: its `onFailure` message to the sender, or else a dead letter. The
  * payload is copied without being decoded.
- * @param failure - the result of {@link MessageCodec.encodeFailure}
+ * @param failure - the result of {@link MessageCodec.encodeFailure} or {@link MessageCodec.encodeReply}
  */
 export function createFailureMessage(message: QueuedMessage, failure: string, runtime: Runtime): NewMessage {
   const { receiver, sender } = message;
@@ -121,7 +140,9 @@ export function createFailureMessage(message: QueuedMessage, failure: string, ru
       sender,
       content: toJson({ ...original, receiver, failure: reason }),
     };
-  const payload = { to: parseEntityKey(receiver).id, payload: original.payload, failure: reason };
+  const returned =
+    original.name === queuedAskName ? { id: (original.payload as QueuedAsk).id } : original.payload;
+  const payload = { to: parseEntityKey(receiver).id, payload: returned, failure: reason };
   // The name of a versioned message is already part of `onFailure`.
   const failedName = parseStoredName(original.name).version === 1 ? original.name : undefined;
   const { headers, isNormalized } = original;

@@ -18,7 +18,7 @@ import { outboxMarkerPrefix } from '../persistence/state-format.ts';
 export interface HandledMessage extends MessageRef {
   /** The queue that holds the message. See queue-source.ts. */
   readonly source: string;
-  /** The `DeliveryFailure` as tagged JSON, if the message was not applied. */
+  /** The `DeliveryFailure` as tagged JSON, if the message was not applied. For an ask, the outcome of any kind. */
   readonly failure?: string | undefined;
 }
 

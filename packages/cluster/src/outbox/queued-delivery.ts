@@ -14,6 +14,8 @@ export class QueuedDelivery extends Delivery {
   readonly source: string;
   /** True if the receiver's write can delete the message, because both are in the same store. */
   readonly isInOwnStore: boolean;
+  /** True for a queued ask, once its content has been decoded. */
+  isAsk = false;
   readonly #handlerReleased = new LazyResult<ActorError | undefined>();
   #write: LazyResult<WriteResult> | undefined;
   #isStored = false;

@@ -18,7 +18,7 @@ import type { PayloadLimits } from './msgpack-format.ts';
 /** What a value was being encoded for. It determines the wording of the error message. */
 export interface EncodingPurpose {
   /** The name of the whole value, with which the path in the error message starts. */
-  readonly root: 'payload' | 'state' | 'event';
+  readonly root: 'payload' | 'reply' | 'state' | 'event';
   readonly verb: 'sent to another node' | 'stored';
 }
 

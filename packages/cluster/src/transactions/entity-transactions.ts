@@ -86,7 +86,7 @@ export class EntityTransactions implements TransactionStore {
     }
     const content = this.#running ?? new WriteContent();
     if (staged !== undefined) content.addStaged(staged);
-    if (receipt !== undefined) this.#addReceipt(content, receipt, transaction.refusal, hasState);
+    if (receipt !== undefined) this.#addReceipt(content, receipt, transaction, hasState);
     const storesState = hasState && !deletes;
     const stateBytes = storesState ? this.#checkState(transaction, content) : Infinity;
     const isExclusive =
@@ -119,11 +119,11 @@ export class EntityTransactions implements TransactionStore {
   #addReceipt(
     content: WriteContent,
     receipt: string,
-    refusal: ActorError | undefined,
+    transaction: FinishedTransaction,
     hasState: boolean,
   ): void {
     if (!isOfQueuedMessage(receipt)) return content.addKey(receipt);
-    const { outcome, report } = this.#target.stager().outcomeOf(receipt, refusal, hasState);
+    const { outcome, report } = this.#target.stager().outcomeOf(receipt, transaction, hasState);
     content.addOutcome(outcome);
     if (report !== undefined) content.addStaged(report);
   }

@@ -29,6 +29,7 @@ import type { Logger } from '../runtime/logger.ts';
 import type { Messages, Protocol } from '../contract/protocol.ts';
 import { DeduplicationKeys } from './deduplication-keys.ts';
 import type { ActorRef, SendResult } from '../contract/ref.ts';
+import type { MessageContent } from '../contract/message-content.ts';
 import type { TakenMessage } from '../contract/taken-message.ts';
 import type { Topic } from '../contract/topic.ts';
 import type { Timer } from '../runtime/runtime.ts';
@@ -337,6 +338,10 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
   takeOverQueuedMessage(): TakenMessage | undefined {
     const receipt = this.#cell.takeQueuedReceipt();
     return receipt === undefined ? undefined : this.#stagingContext().forReading().takeOver(receipt);
+  }
+
+  sendWithNextWrite(type: string, id: string, message: MessageContent): void {
+    this.#stagingContext().forReading().send(type, id, message);
   }
 
   async mayHaveQueuedMessage(name: string): Promise<boolean> {

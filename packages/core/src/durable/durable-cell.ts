@@ -187,7 +187,7 @@ export class DurableCell extends Cell implements GatedEntity, GroupCommitOwner, 
     let result: CallResult = { outcome: 'ok', value };
     try {
       if (failure !== undefined) throw failure.error;
-      if (isHeld) committed = this.#transactions.commit(receipt);
+      if (isHeld) committed = this.#transactions.commit(receipt, value);
     } catch (error) {
       result = this.#reportFailure(error, counts.name);
     }

@@ -144,11 +144,11 @@ export class Transaction {
   }
 
   /** Returns what must be stored, or undefined if the handler has not finished. */
-  resultFor(receipt: string | undefined): FinishedTransaction | undefined {
+  resultFor(receipt: string | undefined, reply: unknown): FinishedTransaction | undefined {
     if (this.outcome !== undefined || this.#result === undefined) return undefined;
     const { state, growthBytes } = this.#result;
     const within = this.#statements && withinOf(this.#statements);
-    return { state, growthBytes, receipt, deletes: this.deletes, within };
+    return { state, growthBytes, receipt, reply, deletes: this.deletes, within };
   }
 
   accept(): void {

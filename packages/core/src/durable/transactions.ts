@@ -51,10 +51,10 @@ export class Transactions {
    * instead, only the message's receipt is stored.
    * @throws if the transaction can't be stored. The caller must then roll it back.
    */
-  commit(receipt: string | undefined): Committed {
-    const finished = this.#current?.resultFor(receipt);
+  commit(receipt: string | undefined, reply?: unknown): Committed {
+    const finished = this.#current?.resultFor(receipt, reply);
     if (finished === undefined) this.rollBack();
-    const write = this.#add(finished ?? { state: this.#state, growthBytes: 0, receipt });
+    const write = this.#add(finished ?? { state: this.#state, growthBytes: 0, receipt, reply });
     const transaction = this.#current;
     this.#current = undefined;
     transaction?.accept();

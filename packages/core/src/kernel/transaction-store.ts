@@ -31,6 +31,8 @@ export interface FinishedTransaction {
   readonly growthBytes: number;
   /** The deduplication key of the message, or the receipt that removes it from its queue. */
   readonly receipt: string | undefined;
+  /** The value that the handler has returned. */
+  readonly reply?: unknown;
   /** The refusal of a queued message, which its sender must get. */
   readonly refusal?: ActorError | undefined;
   readonly deletes?: boolean | undefined;

@@ -13,8 +13,8 @@ import type { StuckReason, Outcome, Task } from './scheduler-types.ts';
 import { type Serialized, toRunError, type ValueCodec, writeShortError } from './values.ts';
 import { createDelayTimes } from './waits.ts';
 
-interface FinishedAttempt {
-  readonly task: Task;
+export interface FinishedAttempt {
+  readonly task: Omit<Task, 'work'> & { readonly work: Pick<Task['work'], 'retry'> };
   readonly outcome: Outcome;
   readonly start: Start;
   /** True if the attempt threw an error that cancels the run. */
@@ -81,6 +81,8 @@ export function concludeAttempt(
       ? getStuck(error)
       : fail(error);
   }
+  // The run has already stored the reply to a call, and its receiver has checked the size.
+  if (kind === 'call') return end('done', values.write(outcome.value, 'The reply', Infinity));
   try {
     if (isHistoryFull(history, bounds) && outcome.value !== undefined)
       throw historyFullError(history, bounds);

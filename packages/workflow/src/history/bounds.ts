@@ -68,7 +68,10 @@ export const estimateEntryBytes = ({ name, value, child, sentBy }: HistoryEntry)
 
 /** Returns how many bytes of a history entry can be moved to a history page. Small values are never moved. */
 export function bytesMovableToPage({ kind, is, value }: HistoryEntry): number {
-  const bytes = is === 'done' && (kind === 'step' || kind === 'until') ? serializedByteLength(value) : 0;
+  const bytes =
+    is === 'done' && (kind === 'step' || kind === 'call' || kind === 'until')
+      ? serializedByteLength(value)
+      : 0;
   return bytes < pagedValueMinBytes ? 0 : bytes;
 }
 

@@ -45,6 +45,7 @@ export async function dryRun(options: DryRunOptions): Promise<Replay> {
     answer() {},
     onProgress() {},
     onUnhandled() {},
+    callsOf: () => [],
     childOutcomeOf: () => undefined,
     childAddressOf: () => undefined,
     isDetachedChild: () => false,

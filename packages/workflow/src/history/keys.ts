@@ -98,8 +98,9 @@ export function buildIdempotencyKey(
   entries: readonly HistoryEntry[],
 ): string {
   const { kind, name, nth = 1 } = step;
-  const prefix = `${token}-${kind === 'child' ? 'c' : ''}${nth}`;
-  if (!needsHashedStepName(step) || !entries.some(isHashedKeysMarker)) return `${prefix}-${name}`;
+  const prefix = `${token}-${kind === 'child' ? 'c' : kind === 'call' ? 'a' : ''}${nth}`;
+  const isHashed = kind === 'call' || (needsHashedStepName(step) && entries.some(isHashedKeysMarker));
+  if (!isHashed) return `${prefix}-${name}`;
   // The separator is `_` instead of `-`, so that a hashed key never equals an unhashed one. The run's token
   // salts the hash, so that the step's name can't be looked up in a table of known hashes.
   return `${prefix}_${createHash('sha256').update(`${token} ${name}`).digest('base64url').slice(0, 22)}`;

@@ -29,7 +29,7 @@ export function chooseNextHistoryEntry(
   const { spares, inbox } = history;
   const spare = spares.find((one) => open.has(stepIdOf(one)));
   if (spare !== undefined) return spare;
-  const waiting = [...open.values()].filter(({ request }) => request.work === undefined);
+  const waiting = [...open.values()].filter(({ request }) => (request.work ?? request.call) === undefined);
   for (let end; (end = findEarliestWaitEnd(waiting, inbox, nowMs)) !== undefined;) {
     const { step, message } = end;
     if (message !== undefined && step.promise?.tryWinPendingPromiseRaces(isStrict(history)) === false)

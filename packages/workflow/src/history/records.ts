@@ -28,9 +28,18 @@ export interface StepStart {
   readonly child?: ChildAddress | undefined;
 }
 
+/** A call to an entity that has been sent: see calls.ts. */
+export interface CallRecord {
+  readonly id: string;
+  /** The `failure` of the call's `QueuedReply`, once that has arrived. */
+  readonly outcome?: Serialized;
+}
+
 /** The state of a step that has no outcome yet. */
 export interface StepState {
   readonly start?: StepStart | undefined;
+  /** The request of a call, or the calls that an undo has made. */
+  readonly calls?: readonly CallRecord[] | undefined;
   /** The error that kept the engine from finishing the step. The run stays stuck until it is retried. */
   readonly fault?: RunError | undefined;
   /** The number of failed attempts. */

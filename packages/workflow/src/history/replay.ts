@@ -8,10 +8,12 @@ import type { ChildAddress, HistoryEntry, StepKind } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';
 import { askBudgetUsage, measureAsks } from './ask-budget.ts';
 import { type HistoryBounds, bytesMovableToPage, estimateEntryBytes } from './bounds.ts';
+import type { Call } from './calls.ts';
 import type { History } from './history.ts';
 import { isMarker, isStrict } from './keys.ts';
 import type { MessagePromise } from './message-promise.ts';
 import { describeStep, hasSideEffects, stepIdOf, type StepIdentity, parseStepId } from './step-id.ts';
+import type { UndoAttempt } from './undo-attempt.ts';
 import type { Serialized } from './values.ts';
 
 /** Everything that a node needs to run a step. */
@@ -24,6 +26,8 @@ export interface StepWork {
   readonly priority: number;
   /** True for the engine's own tasks, which only start or cancel another run. */
   readonly isInternal?: boolean | undefined;
+  /** For an undo, the calls to entities that its body makes. */
+  readonly calls?: UndoAttempt | undefined;
 }
 
 /** A request of the workflow function for a step, a child or a wait. */
@@ -43,6 +47,7 @@ export interface StepRequest {
   /** The names of the messages that an `until` waits for. */
   readonly names?: readonly string[] | undefined;
   readonly child?: ChildAddress | undefined;
+  readonly call?: (Call & Pick<StepWork, 'retry'>) | undefined;
 }
 
 export type ReplayInput = Pick<

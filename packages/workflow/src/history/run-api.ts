@@ -4,12 +4,14 @@
 
 import { ActorError, type Protocol } from '@actor/core';
 import { catchUnhandledRejections, optionsError, runAsUndo, shown } from '@actor/core/plugin';
-import type { ChildOptions, StepContext, StepOptions, UndoContext } from '../run.ts';
+import type { CallOptions, ChildOptions, RunUndoContext, StepContext, StepOptions } from '../run.ts';
 import type { ChildAddress, HistoryEntry, RunStatus } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';
 import { requireProtocol, type Workflow } from '../workflow.ts';
 import type { HistoryBounds } from './bounds.ts';
+import type { Call } from './calls.ts';
 import type { DetachedChild } from './detached-children.ts';
+import { createEntityCalls } from './entity-calls.ts';
 import {
   childOutcomeMessageName,
   type ParentRunAddress,
@@ -17,11 +19,13 @@ import {
   type WorkflowRunRound,
 } from './history.ts';
 import { MessagePromise } from './message-promise.ts';
+import type { CallRecord } from './records.ts';
 import type { Replay, Step, StepRequest, StepWork } from './replay.ts';
 import type { RunHooks } from './run-hooks.ts';
 import { RunPromise, type SettleCallback } from './run-promise.ts';
 import type { StepIdentity } from './step-id.ts';
-import { childOptions, stepOptions, timeMaxMs, untilOptions } from './step-options.ts';
+import { callOptions, childOptions, stepOptions, timeMaxMs, untilOptions } from './step-options.ts';
+import { UndoAttempt } from './undo-attempt.ts';
 import { restoreError, truncate, type Serialized, type ValueCodec } from './values.ts';
 
 export interface Child {
@@ -66,6 +70,8 @@ export interface RunApiOptions {
    * received it yet.
    */
   readonly childOutcomeOf: (key: string) => Serialized;
+  /** Returns the calls that the undo of the step with this key has made. */
+  readonly callsOf: (key: string) => readonly CallRecord[];
   /** Returns true if the child with this key may have unfinished descendants although it is done. */
   readonly isDetachedChild: (key: string) => boolean;
   /** Returns the recorded address of a child that may have started. */
@@ -183,6 +189,28 @@ export class RunApi {
     ).answer;
   }
 
+  entities(protocol: Protocol): object {
+    this.#requireStrict();
+    const { values } = this.#options.services;
+    return createEntityCalls(protocol, (call, given, options) => {
+      const { name = call.name, retry, undo } = callOptions.read(options as CallOptions<unknown>);
+      const payload = this.#serialize(given, `The payload of "${name}"`);
+      const settings = { retry, timeoutMs: stepOptions.read({}).timeoutMs, limit: undefined, priority: 0 };
+      return this.#requestStep(
+        {
+          kind: 'call',
+          name,
+          call: { ...call, payload, retry },
+          undo:
+            undo &&
+            ((step, result) =>
+              this.#createUndoWork(step, settings, (context) => undo(values.read(result), context))),
+        },
+        ({ value }) => values.read(value),
+      ).answer;
+    });
+  }
+
   sleep(name: string, time: number | Date): Promise<unknown> {
     const dueMs = createDeadlineCalculator(time);
     return this.#requestStep({ kind: 'sleep', name, dueMs }, () => undefined).answer;
@@ -229,7 +257,7 @@ export class RunApi {
     const child = { workflow: protocol.name, id };
     const childAt = (own: StepIdentity, key: string): Child =>
       resolveChildRun(childAddressOf(own) ?? child, { workflow: workflow.protocol.name, id: this.id, key });
-    const cancel = async (own: StepIdentity, context: UndoContext): Promise<void> => {
+    const cancel = async (own: StepIdentity, context: RunUndoContext): Promise<void> => {
       // Use the child's outcome if it has already reported one, because the child's entity may have been
       // deleted since.
       const known = values.read(childOutcomeOf(context.key)) as ChildOutcome | undefined;
@@ -394,12 +422,34 @@ export class RunApi {
   #createUndoWork(
     step: StepIdentity,
     settings: Omit<StepWork, 'key' | 'body'>,
-    undo: (context: UndoContext) => unknown,
+    undo: (context: RunUndoContext) => unknown,
   ): StepWork {
     const key = this.#getIdempotencyKey(step);
-    const body = async ({ attempt, signal }: StepContext): Promise<void> =>
-      void (await runAsUndo(key, () => undo({ key, attempt, signal, undoKey: `undo-${key}` })));
-    return { ...settings, key, body };
+    const { services, callsOf } = this.#options;
+    const calls = new UndoAttempt(key, services.values);
+    const body = ({ attempt, signal }: StepContext): Promise<void> =>
+      calls.run(callsOf(key), (ask) => {
+        const entities = ((protocol: Protocol) =>
+          this.#entitiesOfUndo(protocol, ask)) as RunUndoContext['entities'];
+        return runAsUndo(key, () => undo({ key, attempt, signal, undoKey: `undo-${key}`, entities }));
+      });
+    return { ...settings, key, body, calls };
+  }
+
+  #entitiesOfUndo(protocol: Protocol, ask: (call: Call) => Promise<unknown>): object {
+    this.#requireStrict();
+    const { values } = this.#options.services;
+    return createEntityCalls(protocol, (call, payload, options) => {
+      if (options !== undefined) throw invalidArgument('options', 'left out in an undo', options);
+      return ask({ ...call, payload: values.write(payload, `The payload of "${call.name}"`) });
+    });
+  }
+
+  #requireStrict(): void {
+    if (this.#options.replay.isStrict) return;
+    const why =
+      'Only a strict run can call entities(). Give the workflow the option strict: true. Runs that started without it must use run.step.';
+    throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'strict' } });
   }
 }
 

@@ -2,6 +2,7 @@
 
 import type { Workflow } from '../workflow.ts';
 import type { HistoryBounds } from './bounds.ts';
+import type { Call } from './calls.ts';
 import type { Change, History, WorkflowRunRound, Summary } from './history.ts';
 import type { StepWork } from './replay.ts';
 import type { RunServices } from './run-api.ts';
@@ -20,7 +21,11 @@ export interface SchedulerOptions {
    * runs a release that doesn't support them.
    */
   readonly mayHashKeys: () => boolean;
+  /** Returns a random number from 0 to 1, for the jitter of a backoff. */
+  readonly random: () => number;
   readonly change: (change: Change) => void;
+  /** Sends a call with the write that stores the changes so far. A batch has none, because it stores no such change. */
+  readonly send?: ((id: string, call: Call) => void) | undefined;
   /**
    * Called for every unhandled rejection in the workflow function, even if it is too late to fail the run.
    */
@@ -40,7 +45,8 @@ export interface Task extends StepIdentity {
 }
 
 export type Outcome = ({ readonly value: unknown } | { readonly error: unknown }) & {
-  readonly tookMs: number;
+  /** Undefined for a call, which has no body. */
+  readonly tookMs: number | undefined;
 };
 
 /** The reason why a run is stuck. */

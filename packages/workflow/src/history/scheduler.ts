@@ -4,7 +4,15 @@
 
 import type { ChildAddress, HistoryEntry } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';
-import { concludeAttempt, historyFullError, isHistoryFull } from './attempt-outcome.ts';
+import { concludeAttempt, type FinishedAttempt, historyFullError, isHistoryFull } from './attempt-outcome.ts';
+import {
+  type Call,
+  callsInFlightMax,
+  countCalls,
+  findCallsOfUndo,
+  hasCallInFlight,
+  readCallOutcome,
+} from './calls.ts';
 import { buildCancellation, summarizeCancelledRun } from './cancellation.ts';
 import { isDetachedChild } from './detached-children.ts';
 import {
@@ -24,7 +32,7 @@ import {
 } from './keys.ts';
 import { chooseNextHistoryEntry } from './next-entry.ts';
 import { hasPageableResults, inlineBytesOf } from './paged.ts';
-import { Replay } from './replay.ts';
+import { Replay, type Step } from './replay.ts';
 import { allEntriesInOrder } from './retry.ts';
 import type { SchedulerOptions, StuckReason, Outcome, Task } from './scheduler-types.ts';
 import { RunApi, type RunApiOptions } from './run-api.ts';
@@ -93,6 +101,7 @@ export class Scheduler {
         this.#unrecordedProgressValue = { value };
         options.onProgress?.();
       },
+      callsOf: (key) => findCallsOfUndo(history, key),
       childOutcomeOf: (key) => findChildOutcome(history, key),
       childAddressOf: (step) => findChildAddress(history, stepIdOf(step)),
       isDetachedChild: (key) => isDetachedChild(history, key),
@@ -175,7 +184,7 @@ export class Scheduler {
     if (this.#isActive) this.#rules.beforeNewWork?.();
     if (this.#handleFunctionEnd()) return true;
     if (this.needsNewHistoryPage) return false;
-    if (this.deliverNextOutcome()) return true;
+    if (this.deliverNextOutcome() || this.#advanceCalls(nowMs)) return true;
     return (
       this.#isActive &&
       this.#appendEntry(chooseNextHistoryEntry(this.#options.history, this.#replay.pendingSteps, nowMs))
@@ -271,7 +280,7 @@ export class Scheduler {
   }
 
   /** Returns the start record of a task, which must be stored before the task's body is called. */
-  buildStartRecord({ id }: Task): Start {
+  buildStartRecord({ id }: Pick<Task, 'id'>): Start {
     const step = this.#replay.steps.get(id);
     const child =
       step?.request.child && (this.#options.history.waits[id]?.start?.child ?? step.request.child);
@@ -293,8 +302,8 @@ export class Scheduler {
    */
   releaseTask({ id }: Task, why?: Omit<Wait, 'tries' | 'error' | 'start'>): void {
     const { history, change } = this.#options;
-    const { tries = 0, error, start } = history.waits[id] ?? {};
-    if (why !== undefined) change({ is: 'wait', step: id, wait: { tries, error, start, ...why } });
+    const { tries = 0, error, start, calls } = history.waits[id] ?? {};
+    if (why !== undefined) change({ is: 'wait', step: id, wait: { tries, error, start, calls, ...why } });
     this.#activeTasks.delete(id);
   }
 
@@ -303,6 +312,29 @@ export class Scheduler {
    * undefined if there is none.
    */
   finishTask(task: Task, outcome: Outcome, nowMs: number, random: number): number | undefined {
+    const { calls } = task.work;
+    const records = this.#options.history.waits[task.id]?.calls;
+    if ('error' in outcome)
+      return this.#conclude(
+        task,
+        outcome,
+        { nowMs, random },
+        records && calls?.retainedAfter(outcome.error, records),
+      );
+    if (calls === undefined || calls.unsent.size === 0)
+      return this.#conclude(task, outcome, { nowMs, random });
+    this.#send(task, calls.unsent);
+    this.#activeTasks.delete(task.id);
+    return undefined;
+  }
+
+  /** @param calls - The records of calls that the next attempt needs. */
+  #conclude(
+    task: FinishedAttempt['task'],
+    outcome: Outcome,
+    { nowMs, random }: Pick<FinishedAttempt, 'nowMs' | 'random'>,
+    calls?: Wait['calls'],
+  ): number | undefined {
     const { history, change, services, bounds } = this.#options;
     const isCancellation = 'error' in outcome && this.#rules.runApi.isCancellation(outcome.error);
     const attempt = {
@@ -316,7 +348,7 @@ export class Scheduler {
     const result = concludeAttempt(attempt, history, services.values, bounds);
     if ('entry' in result) return void this.#undeliveredOutcomes.push(result.entry);
     if (result.fault !== undefined) this.fault ??= result.fault;
-    change({ is: 'wait', step: task.id, wait: result.wait });
+    change({ is: 'wait', step: task.id, wait: { ...result.wait, ...(calls && { calls }) } });
     this.#activeTasks.delete(task.id);
     return result.delayMs;
   }
@@ -330,7 +362,10 @@ export class Scheduler {
     if (fault !== undefined)
       return isBusy ? { state: 'running' } : { ...fault, state: 'stuck', error: toRunError(fault.error) };
     if (this.#laggingReplay !== undefined || this.needsNewHistoryPage) return { state: 'running' };
+    const { waits } = this.#options.history;
     const wanted = this.#neededTasks();
+    const [call] = this.#isCancelled && !isBusy ? this.#stepsWithCallInFlight : [];
+    if (call !== undefined) return { state: 'waiting', step: parseStepId(call).name };
     if (this.#isCancelled && !isBusy && wanted.length === 0) {
       if (this.#nextUndo() === undefined) return summarizeCancelledRun(this.#options);
       if (this.#nextUndoCheckMs <= nowMs) this.#nextUndoCheckMs = nowMs + undoPermissionPollIntervalMs;
@@ -341,8 +376,14 @@ export class Scheduler {
           ({ request, promise }) => !request.work && !promise?.hasNoWaiters,
         )
       : [];
+    const isInBackoff = ({ id }: Step): boolean => (waits[id]?.dueMs ?? nowMs) > nowMs;
     const summary = summarizePendingSteps(
-      { isBusy, wanted, waiting, waits: this.#options.history.waits },
+      {
+        isBusy,
+        wanted: [...wanted, ...waiting.filter(isInBackoff)],
+        waiting: waiting.filter((step) => !isInBackoff(step)),
+        waits,
+      },
       nowMs,
     );
     const recheckMs = summary.state === 'running' ? undefined : this.#computeNextReplayTimeMs(nowMs);
@@ -397,6 +438,41 @@ export class Scheduler {
    */
   get #isStartingChild(): boolean {
     return [...this.#replay.pendingSteps.values()].some(({ kind }) => kind === 'child');
+  }
+
+  get #stepsWithCallInFlight(): readonly string[] {
+    const { history } = this.#options;
+    return Object.keys(history.waits).filter((id) => hasCallInFlight(history, id));
+  }
+
+  /** Acts on the reply to one of the function's calls, or sends a call. Returns false if there is nothing to do. */
+  #advanceCalls(nowMs: number): boolean {
+    const { history, round, services, random } = this.#options;
+    let next: readonly [Step, Call] | undefined;
+    for (const step of this.#replay.pendingSteps.values()) {
+      const { call } = step.request;
+      if (call === undefined) continue;
+      const { calls: [record] = [], dueMs = nowMs } = history.waits[step.id] ?? {};
+      if (record === undefined && dueMs <= nowMs) next ??= [step, call];
+      if (record?.outcome === undefined) continue;
+      const outcome = { ...readCallOutcome(call, record.outcome, services.values), tookMs: undefined };
+      this.#conclude({ ...step, work: call }, outcome, { nowMs, random: random() });
+      this.deliverNextOutcome();
+      return true;
+    }
+    if (next === undefined || !this.#isActive || countCalls(history) >= callsInFlightMax) return false;
+    const [step, call] = next;
+    this.#send(step, new Map([[buildIdempotencyKey(round.token, step, history.entries), call]]));
+    return true;
+  }
+
+  /** Records calls in the state of their step, and sends them with the same write. */
+  #send(step: Pick<Task, 'id'>, unsent: ReadonlyMap<string, Call>): void {
+    const { history, change, send } = this.#options;
+    const { tries = 0, calls: earlier = [] } = history.waits[step.id] ?? {};
+    const calls = [...earlier, ...[...unsent.keys()].map((id) => ({ id }))];
+    change({ is: 'wait', step: step.id, wait: { tries, start: this.buildStartRecord(step), calls } });
+    for (const [id, call] of unsent) send?.(id, call);
   }
 
   /** Returns the fault of a step that waits for `retry()`. In a cancelled run, only that of an undo counts. */
@@ -493,7 +569,7 @@ export class Scheduler {
     if (cancellation !== undefined) {
       const mayUndo =
         this.#activeTasks.size === 0 && this.#areChildrenStopped && cancellation.defersUndo !== true;
-      const next = mayUndo ? this.#nextUndo() : undefined;
+      const next = mayUndo && this.#stepsWithCallInFlight.length === 0 ? this.#nextUndo() : undefined;
       return next !== undefined && 'work' in next
         ? [{ ...next.named, id: stepIdOf(next.named), work: next.work }]
         : [];

@@ -13,8 +13,9 @@ export function parseStepId(id: string): StepIdentity {
   return { kind: kind as StepKind, name, ...(nth !== '1' && { nth: Number(nth) }) };
 }
 
-/** Returns true for steps and children, which act outside the run and can be undone. */
-export const hasSideEffects = ({ kind }: StepIdentity): boolean => kind === 'step' || kind === 'child';
+/** Returns true for steps, calls and children, which act outside the run and can be undone. */
+export const hasSideEffects = ({ kind }: StepIdentity): boolean =>
+  kind === 'step' || kind === 'call' || kind === 'child';
 
 /** Describes a step in an error message. */
 export const describeStep = ({ kind, name, nth }: StepIdentity): string =>

@@ -2,7 +2,7 @@
 
 import { Buffer } from 'node:buffer';
 import { optionRules as rules, OptionTable } from '@actor/core/plugin';
-import type { ChildOptions, Limit, RetryOptions, StepOptions } from '../run.ts';
+import type { CallOptions, ChildOptions, Limit, RetryOptions, StepOptions } from '../run.ts';
 
 export const priorityMax = 1_000;
 
@@ -58,14 +58,19 @@ export const stepOptions: OptionTable<StepOptions<unknown>, 'retry' | 'undo' | '
   priority: { rule: rules.whole(-priorityMax, priorityMax), default: 0 },
 });
 
+export const callOptions: OptionTable<CallOptions<unknown>, 'name' | 'retry' | 'undo'> = new OptionTable({
+  name: { rule: rules.that((value) => typeof value === 'string', 'a string') },
+  retry: { rule: retryOptions.rule },
+  undo: { rule: rules.callable },
+});
+
+export const isEntityId = (value: unknown): boolean =>
+  typeof value === 'string' && /^\P{Surrogate}+$/u.test(value) && Buffer.byteLength(value) <= 1_024;
+
 export const childOptions: OptionTable<ChildOptions<unknown>, 'id' | 'undo'> = new OptionTable({
   id: {
     // The address of a child is recorded before its start, so a deploy couldn't correct an invalid id later.
-    rule: rules.that(
-      (value) =>
-        typeof value === 'string' && /^\P{Surrogate}+$/u.test(value) && Buffer.byteLength(value) <= 1_024,
-      'a string of 1 to 1,024 bytes',
-    ),
+    rule: rules.that(isEntityId, 'a string of 1 to 1,024 bytes'),
   },
   undo: { rule: rules.callable },
 });

@@ -39,6 +39,11 @@ export function nextUndo(
   for (const [id, { start }] of Object.entries(history.waits))
     if (start !== undefined && hasSideEffects(parseStepId(id)) && !results.has(id)) add(id, undefined);
 
+  // The outcome of a call is certain, so only one that has succeeded is undone.
+  const doneIds = new Set(history.entries.filter(({ is }) => is === 'done').map(stepIdOf));
+  for (const id of results.keys())
+    if (parseStepId(id).kind === 'call' && !doneIds.has(id)) results.delete(id);
+
   const undone = new Set(history.entries.filter(({ kind }) => kind === 'undo').map(stepIdOf));
   const taken = new Set<string>();
   // A child that doesn't reply must not block a refund. Its undo comes last, and so do the undos of the other

@@ -13,8 +13,10 @@ import {
   type WakeOptions,
 } from '@actor/core';
 import { pause, type TakenMessage } from '@actor/core/plugin';
+import { type Call, recordCallOutcome } from '../history/calls.ts';
 import { apply, type Change, copyHistory, type History, batchSizeMax } from '../history/history.ts';
 import { withoutPagedValues } from '../history/paged.ts';
+import { stageCall } from './call-requests.ts';
 import { Replies } from './replies.ts';
 import type { WorkflowHost } from './workflow-node.ts';
 
@@ -45,6 +47,8 @@ export class Journal {
   #reminders: SavedReminder[] = [];
   /** The queued messages that caused some of `#changes`. */
   #queuedMessages: TakenMessage[] | undefined;
+  /** The calls that some of `#changes` record as sent, with their ids. */
+  #unsentCalls: (readonly [string, Call])[] | undefined;
   #storedWakeAndDeleteTimes: Pick<History, 'wakeMs' | 'deleteMs'>;
   #retryAbortController: AbortController | undefined;
   #isClosed = false;
@@ -84,6 +88,25 @@ export class Journal {
    */
   consumeWithPendingChanges(message: TakenMessage): void {
     (this.#queuedMessages ??= []).push(message);
+  }
+
+  sendWithPendingChanges(id: string, call: Call): void {
+    (this.#unsentCalls ??= []).push([id, call]);
+  }
+
+  /** Stages the unsent calls. Call it immediately before `write`. Returns false if a call has failed instead. */
+  stageCalls(): boolean {
+    if (this.#unsentCalls === undefined) return true;
+    const { node } = this.#host;
+    const failures = this.#unsentCalls.flatMap(
+      (call) => stageCall(this.#ctx, node, this.history, call) ?? [],
+    );
+    this.#unsentCalls = undefined;
+    for (const failure of failures) {
+      const change = recordCallOutcome(this.history, node.values, failure);
+      if (change !== undefined) this.applyChange(change);
+    }
+    return failures.length === 0;
   }
 
   /** Records that the run's reminder has fired and is no longer set. */

@@ -1,9 +1,11 @@
-// Handles the start requests and messages that reach a workflow run through an outbox. The write that stores
+// Handles the start requests, messages and replies that reach a workflow run through an outbox. The write that stores
 // a request in the run also removes it from the queue, so it takes effect exactly once. If a request changes
 // nothing, the cluster removes it after the handler returns.
 
 import { isActorError } from '@actor/core';
-import type { TakenMessage } from '@actor/core/plugin';
+import type { QueuedReply, TakenMessage } from '@actor/core/plugin';
+import { recordCallOutcome } from '../history/calls.ts';
+import { hasEnded } from '../history/history.ts';
 import { convertErrorToRefusal, type StartRequest } from '../messages.ts';
 import { applyWaitingCancel, type QueuedStartState } from './queued-starts.ts';
 import type { Runner } from './runner.ts';
@@ -26,6 +28,18 @@ export async function handleQueuedStart(
     applyWaitingCancel(runner, entity);
   }
   await reply;
+}
+
+/** Stores the reply to a call. A reply for a round or a run that has ended is dropped. */
+export function handleCallReply(runner: Runner, reply: QueuedReply, message: TakenMessage): Promise<void> {
+  const { journal, host } = runner;
+  const { history } = journal;
+  const change = hasEnded(history.summary) ? undefined : recordCallOutcome(history, host.node.values, reply);
+  if (change !== undefined) {
+    runner.submit(change);
+    journal.consumeWithPendingChanges(message);
+  }
+  return runner.flush();
 }
 
 /**

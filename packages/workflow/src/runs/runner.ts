@@ -319,6 +319,7 @@ export class Runner implements StepOwner {
    */
   async write(): Promise<void> {
     const { journal } = this;
+    if (!journal.stageCalls()) this.#resumeAfterUnsentCall();
     const waiters = this.#flushWaiters.splice(0);
     const { summary: before, pages } = journal.stored;
     const { hasPendingReplies } = journal;
@@ -342,6 +343,14 @@ export class Runner implements StepOwner {
     for (const { resolve } of waiters) resolve();
     this.#hasStoredReplies ||= hasPendingReplies;
     this.#scheduleTurn();
+  }
+
+  /** Makes the write that stores the failure of a call also wake the run, because no reply will. */
+  #resumeAfterUnsentCall(): void {
+    const { summary } = this.journal.history;
+    if (summary.state === 'stuck' || hasEnded(summary)) return;
+    this.setSummary({ state: 'running' });
+    this.#updateWakeAndDeleteTimes(this.nowMs);
   }
 
   /** Stops the entity after an error. Its next activation starts from the stored state. */
@@ -460,6 +469,7 @@ export class Runner implements StepOwner {
     this.#scheduler = startScheduler(this, {
       round,
       change,
+      send: (id, call) => journal.sendWithPendingChanges(id, call),
       changed: () => this.#scheduleTurn(),
       onProgress: () => this.onProgress?.(),
     });

@@ -22,8 +22,9 @@ export function startScheduler(
     round,
     change,
     changed,
+    send,
     onProgress,
-  }: Pick<SchedulerOptions, 'round' | 'change' | 'changed' | 'onProgress'>,
+  }: Pick<SchedulerOptions, 'round' | 'change' | 'send' | 'changed' | 'onProgress'>,
 ): Scheduler {
   const { workflow, bounds, node } = owner.host;
   const startedBy = owner.journal.history.first?.startedBy;
@@ -37,7 +38,9 @@ export function startScheduler(
       bounds,
       change,
       changed,
+      send,
       onProgress,
+      random: () => node.runtime.random(),
       mayHashKeys: () => node.clusterSupportsHashedKeys(),
       onReuse: (step) =>
         owner.log.warn(

@@ -150,6 +150,10 @@ export class WorkflowNode implements RunServices {
     return this.#cluster.allMembersSupport('workflow-hashed-keys');
   }
 
+  clusterSupportsCalls(): boolean {
+    return this.#cluster.allMembersSupport('queued-asks');
+  }
+
   isInStep(token: string): boolean {
     return this.stepAsyncContext.get() === token;
   }

@@ -1,10 +1,13 @@
 // A simulated node for application tests. Time only advances while the test is waiting. If nothing is due for
 // a while, the node's clock jumps ahead, so simulating a week costs no more than simulating a minute.
 
-import { ClusterManager } from '@actor/cluster';
+import { ClusterManager, type FindableEntities } from '@actor/cluster';
 import {
+  type Actor,
   ActorError,
+  type Asks,
   memoryStateStore,
+  type Messages,
   type Protocol,
   silentLogger,
   type StateStore,
@@ -16,13 +19,17 @@ import { memory, memoryFabric } from '@actor/transport-memory';
 import { WorkflowDirectory } from '../directory.ts';
 import type { LiveOptions, LiveView } from '@actor/core';
 import type { RunHandle } from '../run-handle.ts';
-import type { WorkflowMessages } from '../run.ts';
+import type { CalledEntities, WorkflowMessages } from '../run.ts';
 import { WorkflowNode } from '../runs/workflow-node.ts';
 import type { Workflow } from '../workflow.ts';
 import { workflows, type Workflows } from '../workflows.ts';
 
 interface TestNodeOptions {
   readonly workflows: readonly Workflow[];
+  readonly entities: readonly {
+    readonly actor: Actor;
+    readonly args: ((id: string) => unknown) | undefined;
+  }[];
   readonly patienceMs: number;
   readonly crashAt: number;
 }
@@ -77,6 +84,13 @@ export class TestNode implements AsyncDisposable {
     const store = (): StateStore => node.#wrapStoreWithCrashInjection(memoryStateStore()());
     for (const workflow of options.workflows)
       workflows(node.#cluster, workflow, { store, stateLoss: 'accepted', shards: 1 });
+    for (const { actor, args } of options.entities)
+      node.#cluster.entities(actor, {
+        store: memoryStateStore(),
+        stateLoss: 'accepted',
+        shards: 1,
+        args,
+      } as never);
     return node;
   }
 
@@ -91,6 +105,21 @@ export class TestNode implements AsyncDisposable {
       startAll: (...given) => this.#simulateUntilSettled(runs.startAll(...given)),
       find: (...query) => this.#simulateUntilSettled(runs.find(...query)),
       count: (...query) => this.#simulateUntilSettled(runs.count(...query)),
+    };
+  }
+
+  entitiesOf<M extends Messages>(protocol: Protocol<M>): CalledEntities<Asks<M>> {
+    const entities = this.#cluster.entities(protocol);
+    const names = [...protocol.methods.values()].flatMap(({ name, kind }) => (kind === 'ask' ? name : []));
+    return {
+      get: (id) => {
+        const asks = entities.get(id).ask as Record<string, (...given: unknown[]) => Promise<unknown>>;
+        const wrap =
+          (name: string) =>
+          (...given: unknown[]) =>
+            this.#simulateUntilSettled(Promise.resolve(asks[name]?.(...given)));
+        return { ask: Object.fromEntries(names.map((name) => [name, wrap(name)])) as Asks<M> };
+      },
     };
   }
 
@@ -249,17 +278,20 @@ export class TestNode implements AsyncDisposable {
     }
   }
 
-  /** Returns the time at which the next reminder of any run is due. */
+  /** Returns the time at which the next reminder of any run or entity is due. */
   async #nextDueMs(): Promise<number> {
-    const earliest = async ({ protocol }: Workflow): Promise<number> => {
+    const earliest = async (type: Pick<FindableEntities<Protocol>, 'allReminders'>): Promise<number> => {
       let ms = Infinity;
-      for await (const { dueMs = ms } of WorkflowDirectory.of(this.#cluster)
-        .getWorkflowRuns(protocol.name)
-        .allReminders())
-        ms = Math.min(ms, dueMs);
+      for await (const { dueMs = ms } of type.allReminders()) ms = Math.min(ms, dueMs);
       return ms;
     };
-    const all = await this.#simulation.settle(Promise.all(this.#options.workflows.map(earliest)));
+    const types = [
+      ...this.#options.workflows.map(({ protocol }) =>
+        WorkflowDirectory.of(this.#cluster).getWorkflowRuns(protocol.name),
+      ),
+      ...this.#options.entities.map(({ actor }) => this.#cluster.entities(actor.protocol)),
+    ];
+    const all = await this.#simulation.settle(Promise.all(types.map(earliest)));
     return Math.min(
       ...all,
       (await this.#hasQueuedRuns()) ? this.#runtime.wallMs() + reminderCatchUpAfterClockJumpMs : Infinity,

@@ -2,9 +2,9 @@
 // crash at each write.
 
 import { messageOf, optionRules as rules, OptionTable } from '@actor/core/plugin';
-import type { Protocol } from '@actor/core';
+import type { Actor, Asks, Messages, Protocol } from '@actor/core';
 import { type ArgsOption, withArgs } from '../args.ts';
-import type { WorkflowMessages } from '../run.ts';
+import type { CalledEntities, WorkflowMessages } from '../run.ts';
 import type { Workflow } from '../workflow.ts';
 import type { Workflows } from '../workflows.ts';
 import { TestNode } from './test-node.ts';
@@ -16,6 +16,8 @@ export interface TestTools {
   readonly now: () => number;
   /** Returns the runs of one of the workflows in `others`. */
   readonly runsOf: <M extends WorkflowMessages>(protocol: Protocol<M>) => Workflows<M>;
+  /** Returns the entities of one of the types in `entities`. An ask resolves once all work that it causes is done. */
+  readonly entities: <M extends Messages>(protocol: Protocol<M>) => CalledEntities<Asks<M>>;
   /**
    * The number of the store write at which the run crashes in this repetition of the scenario, starting at 1.
    * It is 0 in the repetition without a crash.
@@ -26,6 +28,11 @@ export interface TestTools {
 export type Scenario<M extends WorkflowMessages> = (runs: Workflows<M>, tools: TestTools) => unknown;
 
 type Args = (id: string) => unknown;
+
+/** An entity type, as `durable()` or `entity()` returns it, with its `args` if it needs any. */
+export type TestEntity =
+  | { readonly protocol: Protocol; readonly definition: object }
+  | { readonly entity: { readonly protocol: Protocol; readonly definition: object }; readonly args: Args };
 
 export interface TestOptions {
   /**
@@ -41,6 +48,12 @@ export interface TestOptions {
    */
   readonly others?: readonly (Workflow | { readonly workflow: Workflow; readonly args: Args })[] | undefined;
   /**
+   * The entity types to host on the node, such as those that the workflow calls. Pass a type that has arguments as
+   * `{ entity, args }`.
+   * @defaultValue []
+   */
+  readonly entities?: readonly TestEntity[] | undefined;
+  /**
    * How much real time a step gets before the simulated time advances, in milliseconds. A hanging step then
    * reaches its `timeoutMs`.
    * @defaultValue 1000
@@ -54,10 +67,19 @@ function isOtherWorkflow(value: unknown): boolean {
   return hasBody && (workflow === value || typeof args === 'function');
 }
 
+function isEntity(value: unknown): boolean {
+  const { entity = value, args } = Object(value) as { entity?: unknown; args?: unknown };
+  return 'definition' in Object(entity) && (entity === value || typeof args === 'function');
+}
+
 export const testOptions: OptionTable<TestOptions & { readonly args?: Args | undefined }, 'args'> =
   new OptionTable({
     args: { rule: rules.callable },
     crashes: { rule: rules.flag, default: false },
+    entities: {
+      rule: rules.listOf(rules.that(isEntity, 'an entity type, or { entity, args }')),
+      default: [],
+    },
     others: {
       rule: rules.listOf(rules.that(isOtherWorkflow, 'a workflow, or { workflow, args }')),
       default: [],
@@ -80,17 +102,23 @@ export async function testWorkflow<M extends WorkflowMessages, A = void>(
   scenario: Scenario<M>,
   ...[options]: [A] extends [void] ? [options?: TestOptions] : [options: TestOptions & ArgsOption<NoInfer<A>>]
 ): Promise<{ readonly crashes: number }> {
-  const { crashes, others, patienceMs, args } = testOptions.read(options);
+  const { crashes, others, entities, patienceMs, args } = testOptions.read(options);
   const workflows = [
     withArgs(workflow as Workflow<M>, args),
     ...others.map((other) => ('body' in other ? other : withArgs(other.workflow, other.args))),
   ];
+  const entityTypes = entities.map((one) =>
+    'entity' in one
+      ? { actor: one.entity as Actor, args: one.args }
+      : { actor: one as Actor, args: undefined },
+  );
   const runScenario = async (crashAt: number): Promise<number> => {
-    await using node = await TestNode.start({ workflows, patienceMs, crashAt });
+    await using node = await TestNode.start({ workflows, entities: entityTypes, patienceMs, crashAt });
     await scenario(node.runsOf(workflow.protocol), {
       sleep: (ms) => node.sleep(ms),
       now: () => node.nowMs,
       runsOf: (protocol) => node.runsOf(protocol),
+      entities: (protocol) => node.entitiesOf(protocol),
       crashAt,
     });
     return node.writeCount;

@@ -1,0 +1,70 @@
+// Defines an ask that travels through an outbox queue, and its reply. This is a stored format:
+//
+// ```
+// {"name":"$ask","payload":{"id":"…","name":"pay","payload":5},"onFailure":"workflow-reply"}
+// {"name":"workflow-reply","payload":{"to":"7","payload":{"id":"…"},"failure":{"reason":"replied","value":95}}}
+// ```
+//
+// A reply has the form of an `onFailure` message, and is stored in the same way. A release without queued asks knows
+// no message "$ask", so it runs no handler and reports a failure. It also forwards a reply that it finds in an entity's
+// list of handled messages, because it copies a failure without reading it.
+
+import type { Headers } from './envelope.ts';
+import type { DeliveryFailure } from './outbox.ts';
+import type { MessageContent } from './message-content.ts';
+
+/**
+ * The name under which every queued ask is stored. No protocol can declare it.
+ * @experimental
+ */
+export const queuedAskName = '$ask';
+
+/**
+ * An ask for a `durable()` entity. Its handler gets one attempt, and the sender gets one {@link QueuedReply}.
+ * @experimental
+ */
+export interface QueuedAsk {
+  /** Identifies the ask to its sender. The reply returns it. */
+  readonly id: string;
+  /** The name of the ask in the receiver's protocol. */
+  readonly name: string;
+  readonly payload?: unknown;
+}
+
+/**
+ * The payload of the message that ends a queued ask.
+ * @experimental
+ */
+export interface QueuedReply {
+  readonly payload: Pick<QueuedAsk, 'id'>;
+  /** The outcome. The ask has taken effect if and only if the reason is `replied`. */
+  readonly failure:
+    | { readonly reason: 'replied'; readonly value?: unknown }
+    | DeliveryFailure<Readonly<Record<string, unknown>>>;
+}
+
+/** The part of a handler's `ctx` object that {@link stageQueuedAsk} uses. */
+interface SendingContext {
+  sendWithNextWrite(type: string, id: string, message: MessageContent): void;
+}
+
+/**
+ * Makes the entity's next `save` or `record` send an ask. Call it immediately before that write.
+ * @param options - `replyName` is the sender's tell that receives the {@link QueuedReply}.
+ * @throws {@link ActorError} the errors of `ctx.outbox`. Nothing is staged then.
+ * @experimental
+ */
+export function stageQueuedAsk(
+  ctx: object,
+  to: { readonly type: string; readonly id: string },
+  ask: QueuedAsk,
+  options: { readonly replyName: string; readonly headers: Headers | undefined },
+): void {
+  const message = {
+    name: queuedAskName,
+    payload: ask,
+    headers: options.headers,
+    onFailure: options.replyName,
+  };
+  (ctx as SendingContext).sendWithNextWrite(to.type, to.id, message);
+}

@@ -1,0 +1,72 @@
+// Decides what follows from the calls that a run makes to entities. A call is an outbox message with a reply.
+//
+// The write that sends a call also records it in the state of its step, and the write that consumes the reply adds the
+// outcome to that record. A call is sent only while it has no record. A record is removed before its step ends only if
+// the outcome shows that the call had no effect. So a call takes effect once, without a key that could expire.
+
+import { ActorError, isActorErrorCode } from '@actor/core';
+import type { QueuedReply } from '@actor/core/plugin';
+import type { Change, History } from './history.ts';
+import type { CallRecord } from './records.ts';
+import type { Serialized, ValueCodec } from './values.ts';
+
+export interface Call {
+  /** The name of the call in the history. */
+  readonly name: string;
+  readonly to: { readonly type: string; readonly id: string };
+  readonly method: string;
+  readonly payload: Serialized;
+}
+
+type CallOutcome = { readonly value: unknown } | { readonly error: ActorError };
+
+/** The most calls that a run has in flight. Their replies must fit into the half of its state that the history leaves free. */
+export const callsInFlightMax = 6;
+
+const isInFlight = ({ outcome }: CallRecord): boolean => outcome === undefined;
+
+export const hasCallInFlight = ({ waits }: History, step: string): boolean =>
+  waits[step]?.calls?.some(isInFlight) === true;
+
+/** Returns the calls that the undo of the step with this idempotency key has made. */
+export const findCallsOfUndo = ({ waits }: History, key: string): readonly CallRecord[] =>
+  Object.values(waits).flatMap(({ calls = [] }) => calls.filter(({ id }) => id.startsWith(`undo-${key} `)));
+
+export const countCalls = ({ waits }: History): number =>
+  Object.values(waits).reduce((sum, { calls = [] }) => sum + calls.length, 0);
+
+/** Returns the change that stores the outcome of a call, or undefined if the run doesn't wait for it. */
+export function recordCallOutcome(
+  { waits }: History,
+  values: ValueCodec,
+  { payload: { id }, failure }: QueuedReply,
+): Change | undefined {
+  for (const [step, wait] of Object.entries(waits)) {
+    const at = wait.calls?.findIndex((call) => call.id === id && isInFlight(call)) ?? -1;
+    if (at < 0) continue;
+    const outcome = values.write(failure, 'The reply', Infinity);
+    return { is: 'wait', step, wait: { ...wait, calls: wait.calls?.with(at, { id, outcome }) } };
+  }
+  return undefined;
+}
+
+/** Converts a stored outcome to the reply or the error that a plain ask would have. */
+export function readCallOutcome({ to, method }: Call, outcome: string, values: ValueCodec): CallOutcome {
+  const read = values.read(outcome) as QueuedReply['failure'];
+  const actor = `entity://${to.type}/${to.id}`;
+  if (read.reason === 'replied') return { value: read.value };
+  if (read.reason === 'refused') {
+    const refusal = { protocol: to.type, name: read.name, actor };
+    const details = read.details as ActorError['details'];
+    return {
+      error: new ActorError('ACTOR_REFUSED', `${actor} refused "${method}": ${read.name}.`, {
+        details,
+        refusal,
+      }),
+    };
+  }
+  // A refusal that the handler got from another actor is not the receiver's answer, so it isn't final.
+  const code = isActorErrorCode(read.code) && read.code !== 'ACTOR_REFUSED' ? read.code : 'ACTOR_REMOTE';
+  const why = `The call "${method}" to ${actor} failed and had no effect: ${read.message}`;
+  return { error: new ActorError(code, why, { outcome: 'none' }) };
+}

@@ -1,0 +1,41 @@
+// Builds the objects that `entities(Protocol).get(id)` returns in a workflow function and in an `undo`.
+
+import { createHash } from 'node:crypto';
+import type { Protocol } from '@actor/core';
+import { optionsError, shown } from '@actor/core/plugin';
+import type { Call } from './calls.ts';
+import { isEntityId } from './step-options.ts';
+import { truncate } from './values.ts';
+
+type Ask = (call: Omit<Call, 'payload'>, payload: unknown, options: unknown) => Promise<unknown>;
+
+const shownIdMaxChars = 64;
+
+export function createEntityCalls(protocol: Protocol, ask: Ask): object {
+  if (!((protocol as Partial<Protocol> | undefined)?.methods instanceof Map))
+    throw optionsError([{ path: 'protocol', message: `must be a protocol, not ${shown(protocol)}` }]);
+  const methods = [...protocol.methods.values()].filter(({ kind }) => kind === 'ask');
+  return {
+    get(id: string): object {
+      if (!isEntityId(id))
+        throw optionsError([
+          { path: 'id', message: `must be a string of 1 to 1,024 bytes, not ${shown(id)}` },
+        ]);
+      const to = { type: protocol.name, id };
+      const entries = methods.map(({ name: method }) => [
+        method,
+        (payload: unknown, options: unknown) =>
+          ask({ name: nameOf(to, method), to, method }, payload, options),
+      ]);
+      return { ask: Object.fromEntries(entries) as object };
+    },
+  };
+}
+
+/** Returns the name of a call in the history. It has the id, so that parallel calls to different entities differ. */
+function nameOf({ type, id }: Call['to'], method: string): string {
+  const name = `${type}.${method} ${id}`;
+  if (id.length <= shownIdMaxChars && name.length <= 200 && !id.includes('\0')) return name;
+  const hash = createHash('sha256').update(name).digest('base64url').slice(0, 22);
+  return `${truncate(`${type}.${method}`, 170)} #${hash}`;
+}

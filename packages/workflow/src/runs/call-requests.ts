@@ -1,0 +1,35 @@
+// Passes the request of a call to the outbox, for the write that records the call.
+
+import { isActorError } from '@actor/core';
+import { messageOf, type QueuedReply, stageQueuedAsk } from '@actor/core/plugin';
+import type { Call } from '../history/calls.ts';
+import type { History } from '../history/history.ts';
+import type { WorkflowNode } from './workflow-node.ts';
+
+/**
+ * Stages the request of a call for the write that starts next. If that is impossible, the call fails without an
+ * effect, and the result is the reply that says so.
+ */
+export function stageCall(
+  ctx: object,
+  node: WorkflowNode,
+  history: History,
+  [id, { to, method, payload }]: readonly [string, Call],
+): QueuedReply | undefined {
+  const fail = (code: string, message: string): QueuedReply => ({
+    payload: { id },
+    failure: { reason: 'failed', code, message },
+  });
+  if (!node.clusterSupportsCalls())
+    return fail(
+      'ACTOR_PROTOCOL_MISMATCH',
+      "A member runs a release that can't read calls. Upgrade all nodes.",
+    );
+  try {
+    const ask = { id, name: method, payload: node.values.read(payload) };
+    stageQueuedAsk(ctx, to, ask, { replyName: 'workflow-reply', headers: history.round?.trace });
+    return undefined;
+  } catch (error) {
+    return fail(isActorError(error) ? error.code : 'ACTOR_REMOTE', messageOf(error));
+  }
+}
