@@ -28,6 +28,7 @@ export type ActorErrorCode =
   | 'ACTOR_CALL_CYCLE'
   | 'ACTOR_REFUSED'
   | 'ACTOR_INTERCEPTED'
+  | 'ACTOR_KEY_REUSED'
   | 'ACTOR_NOT_DETERMINISTIC'
   | 'ACTOR_NODE_NOT_STARTED'
   | 'ACTOR_NODE_STOPPED'
@@ -49,6 +50,7 @@ export type ActorErrorCode =
   | 'ACTOR_STOP_TIMEOUT'
   | 'ACTOR_THREAD_LOST'
   | 'ACTOR_SESSION_EXPIRED'
+  | 'ACTOR_REPLY_EXPIRED'
   | 'ACTOR_REMOTE'
   | 'ACTOR_DISCOVERY_UNAVAILABLE'
   | 'ACTOR_LEASE_LOST'
@@ -76,6 +78,7 @@ const traitsByCode: Readonly<Record<ActorErrorCode, ErrorTraits>> = {
   ACTOR_CALL_CYCLE: permanentTraits,
   ACTOR_REFUSED: permanentTraits,
   ACTOR_INTERCEPTED: permanentTraits,
+  ACTOR_KEY_REUSED: permanentTraits,
   ACTOR_NOT_DETERMINISTIC: permanentTraits,
   // These codes report that a node or an actor is not in the required lifecycle state.
   ACTOR_NODE_NOT_STARTED: permanentTraits,
@@ -101,6 +104,7 @@ const traitsByCode: Readonly<Record<ActorErrorCode, ErrorTraits>> = {
   ACTOR_STOP_TIMEOUT: transientUnknownOutcomeTraits,
   ACTOR_THREAD_LOST: transientUnknownOutcomeTraits,
   ACTOR_SESSION_EXPIRED: permanentUnknownOutcomeTraits,
+  ACTOR_REPLY_EXPIRED: permanentUnknownOutcomeTraits,
   // These codes report a failure in the receiver.
   ACTOR_REMOTE: permanentUnknownOutcomeTraits,
   // These codes report a problem in the node's environment.

@@ -18,6 +18,7 @@ import {
   assert,
   type Envelope,
   type MessageContent,
+  isReliableAsk,
   receiptOf,
   type Semaphore,
   type Tenant,
@@ -285,7 +286,8 @@ export class EntityHost implements LocalEntities, ActivationHost {
     const receipt = deletions && receiptOf(envelope.method, envelope.reply);
     // Don't deduplicate the message that checks an entity's `deleteAt` deadline. It is sent repeatedly with
     // the same key until the entity is deleted or renewed.
-    if (receipt !== undefined && !isExpiryCheck(envelope)) {
+    // A reliable ask needs its reply, which the entity finds even after a deletion.
+    if (receipt !== undefined && !isExpiryCheck(envelope) && !isReliableAsk(envelope.reply)) {
       const entity = { id, shard: this.#shards.acquire(shard, epoch) };
       if (deletions?.deduplicate(entity, envelope, receipt) === true) return recordArrival(envelope, nowMs);
     }

@@ -28,7 +28,7 @@ import type { QueueStore } from '../persistence/store-adapter.ts';
 import { backlogMax } from './backlog-guard.ts';
 import { cleanupMessage } from './item-cleanup.ts';
 import { decodeItem, encodeItem } from './item-format.ts';
-import { ItemNames, requireItemKey } from './item-names.ts';
+import { ItemNames, replyGeneration, requireItemKey } from './item-names.ts';
 import { readPageWithChanges, toMapKey } from './item-pages.ts';
 import { KeyArchive } from './key-archive.ts';
 import type { KeyArchivePolicy } from './key-archive-policy.ts';
@@ -40,6 +40,7 @@ import type { QueueSearch } from './queue-search.ts';
 import { parseEntityKey } from './queue-source.ts';
 import type { QueuedDelivery } from './queued-delivery.ts';
 import { StagedChanges } from './staged-changes.ts';
+import { StoredReplies } from './stored-replies.ts';
 
 /** What all entities of one type share. */
 export interface EntityChangesContext {
@@ -67,6 +68,8 @@ export const changesMaxBytes = 1_000_000;
 const changeOverheadBytes = 64;
 /** An upper estimate of what a failed message adds to the stored state, apart from its failure. */
 const handledMessageOverheadBytes = 1_000;
+/** An upper estimate of the size of a reply's name and cleanup message. */
+export const replyOverheadBytes = 500;
 const appendedKeyDigits = 16;
 
 /** The stored outcome of a queued message that the entity has handled. */
@@ -105,6 +108,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
   #itemGenerationId: string | undefined;
   #hasItems: boolean;
   #itemNames: ItemNames | undefined;
+  #replies: StoredReplies | undefined;
   /** The messages that remove the items of a damaged state. They are sent when the entity is deleted. */
   #lostItemCleanups: readonly NewMessage[] = [];
 
@@ -134,6 +138,26 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
 
   get staged(): StagedChanges | undefined {
     return this.#stagedChanges;
+  }
+
+  /** @throws {@link ActorError} ACTOR_CONFIG_INVALID if the store has no items. */
+  get replies(): StoredReplies {
+    const { runtime, payloads, keyPolicy: policy } = this.#context;
+    const { items } = this.#requireQueueStore('A reliable ask');
+    return (this.#replies ??= new StoredReplies({
+      entityKey: this.#entityKey,
+      runtime,
+      policy,
+      payloads,
+      items,
+    }));
+  }
+
+  /** The number of bytes that one more item and its cleanup message may add to the next write. */
+  get freeItemBytes(): number {
+    const { count = 0, bytes = 0 } = this.#stagedChanges ?? {};
+    const limitBytes = Math.min(changesMaxBytes, this.#state.valueMaxBytes);
+    return count + 2 > changesPerWriteMax ? 0 : Math.max(0, limitBytes - bytes - replyOverheadBytes);
   }
 
   get outboxMarker(): string | undefined {
@@ -380,10 +404,11 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     if (!this.#hasItems) return commit;
     const { runtime, onSent } = this.#context;
     const cleanup = cleanupMessage(this.#currentItemNames.allItemsRange, runtime);
-    const { send: staged = [], consume = [] } = commit?.changes ?? {};
+    const { send: staged = [], consume = [], items = [] } = commit?.changes ?? {};
+    const replies = items.filter(({ name }) => ItemNames.generationOf(name) === replyGeneration);
     const send = [...staged, ...this.#lostItemCleanups];
     return {
-      changes: { send: [...send, cleanup], consume, items: [] },
+      changes: { send: [...send, cleanup], consume, items: replies },
       receipts: commit?.receipts ?? [],
       token: writeTokenPrefix + cleanup.id,
       onStored: () => {

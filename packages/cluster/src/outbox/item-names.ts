@@ -6,12 +6,15 @@
 // hash of the entity's key 8 | generation 8 | "r" | number of a batch of recent deduplication keys
 // ```
 //
-// Times and numbers have 12 hexadecimal digits.
+// Times and numbers have 12 hexadecimal digits. The reply to a reliable ask has the name of a deduplication key in
+// the generation zero.
 
 import { ActorError } from '@actor/core';
 import { type ItemRange, queuePosition } from '@actor/core/plugin';
 
 const keyMaxBytes = 256;
+
+export const replyGeneration: string = '00'.repeat(8);
 
 const toSortableHex = (number: number): string => number.toString(16).padStart(12, '0');
 

@@ -36,6 +36,11 @@ const memoryRetentionMs = 3_600_000;
  * remaining space is reserved for states.
  */
 const storeUsageFractionMax = 0.5;
+/**
+ * The time span that one group of keys (a window) covers, as a fraction of the retention time. Shorter
+ * windows make lookups more expensive, because a lookup checks every unexpired window.
+ */
+const windowToRetentionRatio = 0.5;
 /** The time between two checks of a store that doesn't accept items. */
 const storeCheckIntervalMs = 10_000;
 const warningIntervalMs = 600_000;
@@ -54,6 +59,25 @@ export class KeyArchivePolicy {
   get retentionMs(): number {
     const { retentionMs, store } = this.#options;
     return retentionMs ?? (store.memoryUsage() === undefined ? diskRetentionMs : memoryRetentionMs);
+  }
+
+  /** Returns the expiry time of the window for keys that are stored now. */
+  currentWindowMs(): number {
+    const lengthMs = this.#windowLengthMs;
+    return Math.ceil((this.#options.runtime.wallMs() + this.retentionMs) / lengthMs) * lengthMs;
+  }
+
+  /** Returns the expiry times of all windows that may hold keys, including one that only a faster clock has opened. */
+  unexpiredWindowsMs(): readonly number[] {
+    const [lengthMs, nowMs] = [this.#windowLengthMs, this.#options.runtime.wallMs()];
+    const times: number[] = [];
+    for (let dueMs = this.currentWindowMs() + lengthMs; dueMs > nowMs; dueMs -= lengthMs)
+      times.unshift(dueMs);
+    return times;
+  }
+
+  get #windowLengthMs(): number {
+    return Math.ceil(this.retentionMs * windowToRetentionRatio);
   }
 
   /**

@@ -52,11 +52,6 @@ const bytesPerHash = 32;
  * tombstone.
  */
 const valueSizeFractionMax = 0.25;
-/**
- * The time span that one group of keys (a window) covers, as a fraction of the retention time. Shorter
- * windows make lookups more expensive, because a lookup checks every unexpired window.
- */
-const windowToRetentionRatio = 0.5;
 const keysPerLookupMax = 100;
 const namesPerReadMax = 1_000;
 /** The number of newest keys that a deleted entity still deduplicates. */
@@ -187,10 +182,7 @@ export class KeyArchive implements MovedKeys {
 
   /** Returns the expiry time for keys that are moved now, and adds it to the list of windows. */
   #ensureCurrentWindow(): number {
-    const { runtime, policy } = this.#options;
-    const { retentionMs } = policy;
-    const lengthMs = Math.ceil(retentionMs * windowToRetentionRatio);
-    const dueMs = Math.ceil((runtime.wallMs() + retentionMs) / lengthMs) * lengthMs;
+    const dueMs = this.#options.policy.currentWindowMs();
     this.#windowExpiryTimesMs = [...new Set([...this.#pruneExpiredWindows(), dueMs])].sort((a, b) => a - b);
     return dueMs;
   }

@@ -5,15 +5,15 @@
 import { ActorError } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
 
-type KeyLookupResult = boolean | ActorError | Promise<void>;
+type KeyLookupResult<T> = T | false | ActorError | Promise<void>;
 
-export class KeyLookups {
-  readonly #lookUpKeys: (receipts: readonly string[]) => Promise<readonly boolean[]>;
+export class KeyLookups<T> {
+  readonly #lookUpKeys: (receipts: readonly string[]) => Promise<readonly (T | false)[]>;
   /** The lookups of the last batch. */
-  readonly #lookups = new Map<string, KeyLookupResult>();
+  readonly #lookups = new Map<string, KeyLookupResult<T>>();
 
-  /** @param read - resolves with whether the store holds each key */
-  constructor(read: (receipts: readonly string[]) => Promise<readonly boolean[]>) {
+  /** @param read - resolves with what the store holds for each key, or false */
+  constructor(read: (receipts: readonly string[]) => Promise<readonly (T | false)[]>) {
     this.#lookUpKeys = read;
   }
 
@@ -21,7 +21,7 @@ export class KeyLookups {
    * Returns the result for a key, or a promise that resolves when the caller should ask again.
    * @param upcoming - returns further keys to read in the same batch
    */
-  take(receipt: string, upcoming: () => readonly string[]): KeyLookupResult {
+  take(receipt: string, upcoming: () => readonly string[]): KeyLookupResult<T> {
     const known = this.#lookups.get(receipt);
     if (known === undefined) return this.#startLookup([...new Set([receipt, ...upcoming()])]);
     if (!(known instanceof Promise)) this.#lookups.delete(receipt);
@@ -34,12 +34,12 @@ export class KeyLookups {
   }
 
   #startLookup(receipts: readonly string[]): Promise<void> {
-    const finish = (resultAt: (position: number) => KeyLookupResult): void => {
+    const finish = (resultAt: (position: number) => KeyLookupResult<T>): void => {
       for (const [position, receipt] of receipts.entries())
         if (this.#lookups.get(receipt) === reading) this.#lookups.set(receipt, resultAt(position));
     };
     const reading: Promise<void> = this.#lookUpKeys(receipts).then(
-      (found) => finish((position) => found[position] === true),
+      (found) => finish((position) => found[position] ?? false),
       (cause: unknown) => finish(() => lookupError(cause)),
     );
     this.#lookups.clear();

@@ -275,8 +275,13 @@ export class EntityState implements StateKeeper {
 
   /** Removes a tombstone that was only stored to remember handled outbox messages, once none are left. */
   async dropBlankTombstone(): Promise<void> {
+    if (this.#record.outboxMarker !== undefined) await this.dropUnmarkedTombstone();
+  }
+
+  /** Removes the tombstone of `commitToStoredState`, unless it lists handled outbox messages. */
+  async dropUnmarkedTombstone(): Promise<void> {
     const isDroppable = (): boolean => this.#nextOutboxMarker === undefined && this.tombstone !== undefined;
-    if (this.#record.outboxMarker === undefined || !isDroppable()) return;
+    if (!isDroppable()) return;
     await this.#record.writer.enqueue(async () => {
       if (!isDroppable()) return;
       this.#record.outboxMarker = undefined;

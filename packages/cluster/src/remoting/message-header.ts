@@ -6,6 +6,8 @@ import {
   type Cause,
   causesMax,
   type Envelope,
+  isReliableAsk,
+  reliableAskNamePrefix,
   type BridgePort,
   type ReplySink,
   type Request,
@@ -75,7 +77,7 @@ export class MessageHeaderWriter {
         recipient.pathId = number;
       }
     }
-    this.#strings.write(method.name);
+    this.#strings.write(isReliableAsk(request) ? reliableAskNamePrefix + method.name : method.name);
     if (uid !== undefined) writer.integer(uid);
     if (sender !== undefined) this.#strings.write(this.#encodeSender(sender));
     if (headers === undefined) return;
@@ -148,7 +150,9 @@ export class MessageHeaderReader {
     const flags = reader.byte();
     this.flags = flags;
     this.path = this.#strings.read(reader);
-    this.method = this.#strings.read(reader);
+    const name = this.#strings.read(reader);
+    const hasPrefix = (flags & headerFlag.key) !== 0 && name.startsWith(reliableAskNamePrefix);
+    this.method = hasPrefix ? name.slice(reliableAskNamePrefix.length) : name;
     this.uid = (flags & headerFlag.uid) === 0 ? undefined : reader.integer();
     this.sender = (flags & headerFlag.sender) === 0 ? undefined : this.#readSender(reader);
     this.headers = (flags & headerFlag.headers) === 0 ? undefined : this.#readHeaders(reader);

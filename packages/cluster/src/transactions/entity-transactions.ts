@@ -13,8 +13,10 @@ import {
   type FinishedTransaction,
   isOfQueuedMessage,
   type PendingWrite,
+  type ReplyLookup,
   type TransactionStore,
 } from '@actor/core/plugin';
+import type { EncodedReply } from '../outbox/stored-replies.ts';
 import { stateTooLargeError } from '../persistence/state-sizes.ts';
 import { GroupWrite, mustAppendEvents, type WriteTarget } from './group-write.ts';
 import { storedOverheadBytes, WriteContent } from './write-content.ts';
@@ -33,6 +35,8 @@ export class EntityTransactions implements TransactionStore {
   #storedOverheadBytes: number;
   /** False while the entity has no stored state, and no transaction has changed anything. */
   #hasState: boolean;
+  /** The receipt of the last reliable ask that had no stored reply. */
+  #newAskReceipt: string | undefined;
 
   constructor(target: WriteTarget) {
     this.#target = target;
@@ -79,7 +83,8 @@ export class EntityTransactions implements TransactionStore {
     const isChanged = isStateChanged || (this.#running ?? staged ?? within) !== undefined || deletes;
     if (!isChanged && receipt === undefined) return undefined;
     const hasState = this.#hasState || isChanged;
-    if (receipt !== undefined && !hasState && !isOfQueuedMessage(receipt)) {
+    const reply = this.#encodeReply(transaction);
+    if (receipt !== undefined && !hasState && reply === undefined && !isOfQueuedMessage(receipt)) {
       // A message that changes nothing creates no entity, so its key stays in memory until the first write.
       this.#target.owner.addDeduplicationKey(receipt, false);
       return undefined;
@@ -87,6 +92,7 @@ export class EntityTransactions implements TransactionStore {
     const content = this.#running ?? new WriteContent();
     if (staged !== undefined) content.addStaged(staged);
     if (receipt !== undefined) this.#addReceipt(content, receipt, transaction, hasState);
+    if (reply !== undefined) content.addReply(reply);
     const storesState = hasState && !deletes;
     const stateBytes = storesState ? this.#checkState(transaction, content) : Infinity;
     const isExclusive =
@@ -94,6 +100,7 @@ export class EntityTransactions implements TransactionStore {
       (storesState ? stateBytes : 0) + this.#overheadBytesWith(content) > this.#target.store.valueMaxBytes;
 
     changes?.detachStaged();
+    if (reply !== undefined) this.#target.stager().replies.accept(reply);
     const write = this.#writeFor(content, open, isExclusive, transaction);
     this.#running = undefined;
     this.#stateBytes = stateBytes;
@@ -106,6 +113,12 @@ export class EntityTransactions implements TransactionStore {
     return this.#unwritten.some(({ content }) => content.keys.includes(receipt));
   }
 
+  findReply(receipt: string, payload: unknown, upcoming: (max: number) => readonly string[]): ReplyLookup {
+    const found = this.#target.stager().replies.find(receipt, payload, upcoming);
+    if (found === undefined) this.#newAskReceipt = receipt;
+    return found;
+  }
+
   getItem(collection: Collection<unknown>, key: string): Promise<unknown> {
     return this.#target.stager().getItem(collection, key, true);
   }
@@ -114,6 +127,12 @@ export class EntityTransactions implements TransactionStore {
     ...[collection, range]: Parameters<TransactionStore['readItems']>
   ): Promise<CollectionPage<unknown>> {
     return this.#target.stager().readItems(collection, range, true);
+  }
+
+  #encodeReply({ receipt, reply, refusal }: FinishedTransaction): EncodedReply | undefined {
+    if (receipt === undefined || receipt !== this.#newAskReceipt) return undefined;
+    const { replies, freeItemBytes } = this.#target.stager();
+    return replies.encode(receipt, { value: reply, error: refusal }, freeItemBytes);
   }
 
   #addReceipt(
@@ -150,7 +169,7 @@ export class EntityTransactions implements TransactionStore {
   #needsStoreVerdict(content: WriteContent, { deletes, within }: FinishedTransaction): boolean {
     const { store, reminders } = this.#target;
     const isSpecial = deletes === true || within !== undefined;
-    const { events, reminderChanges, staged } = content;
+    const { events, reminderChanges, staged, replies } = content;
     const needsAppend = events.length > 0 && mustAppendEvents(store);
     if (needsAppend && (events.length > 1 || isSpecial)) throw tooMuchForOneEventError();
     const earlier =
@@ -161,7 +180,7 @@ export class EntityTransactions implements TransactionStore {
       isSpecial ||
       needsAppend ||
       !areRemindersKnown ||
-      (staged !== undefined && !store.isKnownToAcceptChanges)
+      ((staged ?? replies[0]) !== undefined && !store.isKnownToAcceptChanges)
     );
   }
 

@@ -4,6 +4,7 @@
 import type { SaveOptions } from '@actor/core';
 import type { KeptState, PendingWrite, TransactionOwner } from '@actor/core/plugin';
 import type { EntityChanges } from '../outbox/entity-changes.ts';
+import type { StoredReplies } from '../outbox/stored-replies.ts';
 import type { Commit } from '../persistence/commit.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
 import type { StateStorage } from '../persistence/state-holder.ts';
@@ -80,8 +81,8 @@ export class GroupWrite implements PendingWrite {
   #write(): Promise<void> {
     const { state, store, owner } = this.#target;
     const { deletes, within } = this.#first;
-    const { events, keys, staged, outcomes } = this.content;
-    if (!this.hasState) return state.commitToStoredState(this.#createCommit([]));
+    const { events, keys, staged, outcomes, replies } = this.content;
+    if (!this.hasState) return this.#writeWithoutState();
     const [event] = events;
     const isLoneEvent = events.length === 1 && keys.length <= 1 && !deletes && within === undefined;
     if (event !== undefined && isLoneEvent && this.#shouldAppend(event.bytes))
@@ -90,10 +91,18 @@ export class GroupWrite implements PendingWrite {
     this.#addKeys();
     const receipts = [...owner.receipts];
     const history = event !== undefined && store.retainsEvents ? events.map(({ bytes }) => bytes) : undefined;
-    if (deletes && (staged ?? outcomes[0] ?? history ?? within) === undefined) return state.delete(receipts);
+    if (deletes && (staged ?? outcomes[0] ?? replies[0] ?? history ?? within) === undefined)
+      return state.delete(receipts);
     const commit = this.#createCommit(receipts, history);
     if (deletes) return state.delete(receipts, undefined, commit);
     return state.save(this.#keptState(this.state), undefined, commit);
+  }
+
+  async #writeWithoutState(): Promise<void> {
+    const { state } = this.#target;
+    await state.commitToStoredState(this.#createCommit([]));
+    // A reply needs the tombstone only as the carrier of its write. If it stays, the next load removes it.
+    if (this.content.replies.length > 0) state.dropUnmarkedTombstone().catch(() => {});
   }
 
   #shouldAppend(event: Uint8Array): boolean {
@@ -122,9 +131,9 @@ export class GroupWrite implements PendingWrite {
 
   #createCommit(receipts: readonly string[], history?: readonly Uint8Array[]): Commit {
     const { reminders, stager } = this.#target;
-    const { staged, outcomes, reminderChanges } = this.content;
+    const { staged, outcomes, reminderChanges, replies } = this.content;
     const { within } = this.#first;
-    const usesOutbox = staged !== undefined || outcomes.length > 0;
+    const usesOutbox = staged !== undefined || outcomes.length > 0 || replies.length > 0;
     const {
       changes: writeChanges,
       token,
@@ -132,6 +141,19 @@ export class GroupWrite implements PendingWrite {
       onFailed,
     } = usesOutbox ? stager().createCommit(staged, outcomes, receipts) : noChanges;
     const carrier = reminders?.carrierOf(reminderChanges, receipts, within !== undefined);
-    return { changes: writeChanges, receipts, token, onStored, onFailed, carrier, history, within };
+    const commit = { changes: writeChanges, receipts, token, onStored, onFailed, carrier, history, within };
+    return replies.length === 0 ? commit : withReplies(commit, stager().replies.planWrite(replies));
   }
+}
+
+function withReplies(commit: Commit, added: ReturnType<StoredReplies['planWrite']>): Commit {
+  const { send = [], consume = [], items = [] } = commit.changes ?? {};
+  return {
+    ...commit,
+    changes: { send: [...send, ...added.send], consume, items: [...items, ...added.items] },
+    onStored: () => {
+      commit.onStored();
+      added.onStored();
+    },
+  };
 }

@@ -1,8 +1,9 @@
 // Holds what consecutive transactions of a `durable()` entity store besides the state. A group's content is the
 // contents of its transactions, merged in order.
 
-import type { MessageOutcome } from '../outbox/entity-changes.ts';
+import { type MessageOutcome, replyOverheadBytes } from '../outbox/entity-changes.ts';
 import type { StagedChanges } from '../outbox/staged-changes.ts';
+import type { EncodedReply } from '../outbox/stored-replies.ts';
 import type { ReminderChange } from '../reminders/reminder.ts';
 
 export interface StagedEvent {
@@ -44,11 +45,14 @@ export class WriteContent {
   /** The outcomes of the queued messages that were handled. */
   readonly outcomes: MessageOutcome[] = [];
   readonly events: StagedEvent[] = [];
+  /** The replies to reliable asks. */
+  readonly replies: EncodedReply[] = [];
   /** The changes to each reminder that still matter: at most a removal, and then a setting. */
   #reminders: Map<string | undefined, readonly ReminderChange[]> | undefined;
   /** An upper bound for what the content adds to the stored value. */
   overheadBytes = 0;
   #eventBytes = 0;
+  #replyBytes = 0;
   #reminderBytes = 0;
 
   /** An upper bound for what the content adds to the write, in the stored value and beside it. */
@@ -80,6 +84,11 @@ export class WriteContent {
     this.#eventBytes += event.bytes.length;
   }
 
+  addReply(reply: EncodedReply): void {
+    this.replies.push(reply);
+    this.#replyBytes += reply.bytes.length + replyOverheadBytes;
+  }
+
   addStaged(staged: StagedChanges): void {
     if (this.staged === undefined) this.staged = staged;
     else this.staged.merge(staged);
@@ -104,15 +113,16 @@ export class WriteContent {
     for (const key of later.keys) this.addKey(key);
     for (const outcome of later.outcomes) this.addOutcome(outcome);
     for (const event of later.events) this.addEvent(event);
+    for (const reply of later.replies) this.addReply(reply);
     for (const change of later.reminderChanges) this.addReminderChange(change);
     if (later.staged !== undefined) this.addStaged(later.staged);
   }
 
   get #count(): number {
-    return (this.staged?.count ?? 0) + this.keys.length;
+    return (this.staged?.count ?? 0) + this.keys.length + this.replies.length;
   }
 
   get #bytes(): number {
-    return (this.staged?.bytes ?? 0) + this.#eventBytes;
+    return (this.staged?.bytes ?? 0) + this.#eventBytes + this.#replyBytes;
   }
 }

@@ -13,7 +13,7 @@ import { CellContext } from './cell-context.ts';
 import type { ContextOwner } from './context-owner.ts';
 import { type Actor, type SpawnOptions, spawnOptions } from '../contract/actor.ts';
 import { isDeletion } from '../contract/entity-protocol.ts';
-import { Envelope, type Headers, receiptOf } from '../contract/envelope.ts';
+import { Envelope, type Headers, isReliableAsk, receiptOf } from '../contract/envelope.ts';
 import type { ActorRef, SendResult } from '../contract/ref.ts';
 import type { StopReason } from '../contract/event.ts';
 import {
@@ -22,6 +22,7 @@ import {
   notAChildError,
   stopTimeoutError,
   terminatedError,
+  notDurableError,
   toCallerError,
   unknownMessageError,
 } from '../contract/caller-errors.ts';
@@ -171,6 +172,7 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
     }
     if (reply !== undefined) {
       const isReliable = reply.kind === 'ask' && reply.key !== undefined && reply.isQueued !== true;
+      if (isReliable && isReliableAsk(reply) && this.replyWithoutHandler(mailbox, entry.counts)) return;
       if (isReliable && this.deduplicate(mailbox, context, entry.counts)) return;
       reply.stage = 'started';
       if (reply.kind === 'stream') {
@@ -249,15 +251,27 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
       this.acknowledgeDuplicate(mailbox, counts);
       return true;
     }
-    const envelope = mailbox.releaseCurrent();
-    if (found instanceof Promise) {
-      mailbox.unshift(envelope);
-      this.beginInvocation();
-      this.awaitInvocation(found, () => this.endInvocation());
-    } else {
-      this.kernel.discard(envelope, this.address, 'terminated');
+    if (found instanceof Promise) this.handleAgainAfter(found, mailbox);
+    else {
+      this.kernel.discard(mailbox.releaseCurrent(), this.address, 'terminated');
       reply.reject(found);
     }
+    return true;
+  }
+
+  /** Leaves the current message at the front of the mailbox until a read from the store has ended. */
+  protected handleAgainAfter(read: Promise<void>, mailbox: Mailbox): void {
+    mailbox.unshift(mailbox.releaseCurrent());
+    this.beginInvocation();
+    this.awaitInvocation(read, () => this.endInvocation());
+  }
+
+  /** Takes over a reliable ask whose handler must not run now, and returns true. Only a `durable()` entity accepts one. */
+  protected replyWithoutHandler(mailbox: Mailbox, _counts: MessageCounts): boolean {
+    const envelope = mailbox.releaseCurrent();
+    const error = notDurableError(this.address, envelope.method);
+    this.kernel.discard(envelope, this.address, 'unknown-message', error.message);
+    envelope.reply?.reject(error);
     return true;
   }
 

@@ -275,3 +275,21 @@ export function invalidPayloadError(actor: string, { name }: Method, why: string
     },
   );
 }
+
+export function notDurableError(actor: string, { name }: Pick<Method, 'name'>, cause?: unknown): ActorError {
+  const why = `${actor} can't store its reply to "${name}". A reliable ask needs an entity that is defined with durable(), on a node with a current release.`;
+  return new ActorError('ACTOR_CONFIG_INVALID', why, {
+    details: { actor, method: name, path: 'durable' },
+    cause,
+  });
+}
+
+export function keyReusedError(actor: string, method: string): ActorError {
+  const why = `${actor} has already handled "${method}" with this key and a different payload. Use a new key for a new request.`;
+  return new ActorError('ACTOR_KEY_REUSED', why, { details: { actor, method } });
+}
+
+export function replyExpiredError(actor: string, method: string): ActorError {
+  const why = `${actor} has already handled "${method}" with this key, and no longer stores the reply. Read its state instead.`;
+  return new ActorError('ACTOR_REPLY_EXPIRED', why, { details: { actor, method } });
+}

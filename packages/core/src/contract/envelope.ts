@@ -66,6 +66,29 @@ export const queuedReceipt = (id: string): string => `$queued ${id}`;
  */
 export const isOfQueuedMessage = (receipt: string): boolean => receipt.startsWith('$queued ');
 
+const askKeyPrefix = '$reply ';
+
+/**
+ * Returns the key under which a reliable ask travels. The prefix makes the receiver store the reply, and
+ * survives every hop that passes a key on.
+ * @experimental
+ */
+export const reliableAskKey = (key: string): string => askKeyPrefix + key;
+
+/**
+ * Returns true for the request of a reliable ask.
+ * @experimental
+ */
+export const isReliableAsk = (reply: Envelope['reply']): boolean =>
+  reply?.kind === 'ask' && reply.key?.startsWith(askKeyPrefix) === true;
+
+/**
+ * The prefix of a reliable ask's message name between nodes. A released node would run the ask as a reliable
+ * tell and drop its reply. With this prefix it reports an unknown message instead.
+ * @experimental
+ */
+export const reliableAskNamePrefix = '$reliable-ask ';
+
 const reminderKeyPrefix = '$reminder ';
 
 /**

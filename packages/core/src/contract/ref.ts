@@ -31,7 +31,7 @@ export interface AskOptions {
   readonly longPoll?: boolean | undefined;
 }
 
-/** The options of a reliable tell. */
+/** The options of a reliable tell or ask. */
 export interface ReliableOptions {
   /**
    * The idempotency key, 1 to 256 characters long. The receiver processes each combination of key and message
@@ -116,6 +116,16 @@ export type Streams<M extends Messages> = {
 export type ReliableTells<M extends Messages> = {
   readonly [K in keyof M as M[K] extends TellSpec<unknown> ? K : never]: M[K] extends TellSpec<infer P>
     ? (...args: Arguments<P, ReliableOptions>) => Promise<void>
+    : never;
+};
+
+/** The methods of `reliable(ref).ask`, one for each ask of the protocol. */
+export type ReliableAsks<M extends Messages> = {
+  readonly [K in keyof M as M[K] extends AskSpec<unknown, unknown> ? K : never]: M[K] extends AskSpec<
+    infer P,
+    infer R
+  >
+    ? (...args: Arguments<P, ReliableOptions>) => Promise<R>
     : never;
 };
 

@@ -91,8 +91,8 @@ export interface Request {
 export interface ReplySink extends Request {
   readonly kind: 'ask';
   /**
-   * The idempotency key of a reliable tell. The receiver runs the message once per key, and replies only with
-   * an acknowledgement.
+   * The idempotency key of a reliable message. The receiver runs the message once per key. It replies only with
+   * an acknowledgement, unless the key is that of a reliable ask.
    */
   readonly key: string | undefined;
   /**

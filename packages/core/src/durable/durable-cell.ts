@@ -13,20 +13,22 @@ import { MessageScope } from '../cell/message-scope.ts';
 import { isThenable } from '../cell/thenable.ts';
 import {
   handlerCancelledError,
+  keyReusedError,
   leaseLostError,
+  replyExpiredError,
   terminatedError,
   toCallerError,
 } from '../contract/caller-errors.ts';
 import { isDeletion } from '../contract/entity-protocol.ts';
-import { isOfReminder } from '../contract/envelope.ts';
+import { isOfReminder, isReliableAsk, receiptOf } from '../contract/envelope.ts';
 import type { Method } from '../contract/method.ts';
 import type { ReplySink } from '../contract/reply.ts';
 import { endedError } from '../draft/draft.ts';
-import { ActorError } from '../errors.ts';
+import { ActorError, isActorError } from '../errors.ts';
 import { type MessageCounts, outcomeOf } from '../kernel/counts.ts';
 import type { ChangeStager, Tenure } from '../kernel/ownership.ts';
 import { type Caller, type OutputGate, Run } from '../kernel/run.ts';
-import type { PendingWrite } from '../kernel/transaction-store.ts';
+import type { PendingWrite, ReplyLookup, StoredReply } from '../kernel/transaction-store.ts';
 import { type CallResult, FinishedCall, skippedError } from './finished-call.ts';
 import { GroupCommit, type GroupCommitOwner, type NotStored } from './group-commit.ts';
 import { type GatedEntity, TransactionGate } from './output-gate.ts';
@@ -113,7 +115,37 @@ export class DurableCell extends Cell implements GatedEntity, GroupCommitOwner, 
   }
 
   protected override acknowledgeDuplicate(mailbox: Mailbox, counts: MessageCounts): void {
-    const call = new FinishedCall(this, counts, mailbox.envelope(), { outcome: 'ok' }, undefined);
+    const error = isReliableAsk(mailbox.reply) ? replyExpiredError(this.address, counts.name) : undefined;
+    this.#replyWhenStored(mailbox, counts, { error });
+  }
+
+  protected override replyWithoutHandler(mailbox: Mailbox, counts: MessageCounts): boolean {
+    const upcoming = (max: number): readonly string[] =>
+      mailbox
+        .peekRequests(max)
+        .flatMap(({ method, reply }) => (isReliableAsk(reply) && receiptOf(method, reply)) || []);
+    let found: ReplyLookup;
+    try {
+      found = this.#transactions.store.findReply(mailbox.receipt ?? '', mailbox.payload, upcoming);
+    } catch (error) {
+      found = { error: isActorError(error) ? error : toCallerError(this.address, counts.name, error) };
+    }
+    if (found === undefined) return false;
+    if (found instanceof Promise) this.handleAgainAfter(found, mailbox);
+    else
+      this.#replyWhenStored(
+        mailbox,
+        counts,
+        found === 'other-payload' ? { error: keyReusedError(this.address, counts.name) } : found,
+      );
+    return true;
+  }
+
+  /** Answers the current message without its handler. The answer may rest on a write that has not ended, so it waits for that. */
+  #replyWhenStored(mailbox: Mailbox, counts: MessageCounts, { value, error }: StoredReply): void {
+    if (mailbox.reply !== undefined) mailbox.reply.stage = 'started';
+    const result: CallResult = { outcome: error === undefined ? 'ok' : outcomeOf(error), value, error };
+    const call = new FinishedCall(this, counts, mailbox.envelope(), result, undefined);
     this.endInvocation();
     this.#groups.add(call, undefined);
   }
@@ -193,10 +225,15 @@ export class DurableCell extends Cell implements GatedEntity, GroupCommitOwner, 
     }
     this.#transactions.rollBack();
     if (!isHeld) result = { outcome: 'failed', error: leaseLostError(this.address, 'unknown') };
-    else if (reply?.isQueued === true && result.outcome === 'refused') {
-      committed = this.#transactions.commitRefusal(receipt, result.error);
-      // The write also stores the failure report for the sender, so the inbox must not get the error.
-      if (committed.write !== undefined) result = { outcome: 'refused' };
+    else if (result.outcome === 'refused' && (reply?.isQueued === true || isReliableAsk(reply))) {
+      try {
+        committed = this.#transactions.commitRefusal(receipt, result.error);
+        // The write also stores the failure report for the sender, so the inbox must not get the error.
+        if (reply?.isQueued === true && committed.write !== undefined) result = { outcome: 'refused' };
+      } catch (error) {
+        // The inbox stores the refusal of a queued message in another way.
+        if (reply?.isQueued !== true) result = this.#reportFailure(error, counts.name);
+      }
     }
     const { transaction, write } = committed;
     const call = new FinishedCall(this, counts, mailbox.envelope(), result, transaction);

@@ -1,7 +1,7 @@
 // A message whose handler has ended, and whose outputs and reply wait until everything that the handler saw is stored.
 
 import { toCallerError } from '../contract/caller-errors.ts';
-import type { Envelope } from '../contract/envelope.ts';
+import { type Envelope, isReliableAsk } from '../contract/envelope.ts';
 import type { ReplySink } from '../contract/reply.ts';
 import { ActorError, isActorError } from '../errors.ts';
 import { type MessageCounts, type Outcome, outcomeOf } from '../kernel/counts.ts';
@@ -52,8 +52,8 @@ export class FinishedCall implements WaitingCall {
     if (notStored !== undefined) return this.#reportNotStored(reply, this.#errorFor(notStored));
     this.#counts[outcome] += 1;
     if (error !== undefined) reply?.reject(error);
-    // The sender of a reliable message only gets an acknowledgement.
-    else reply?.resolve(reply.key === undefined ? value : undefined);
+    // The sender of a reliable tell only gets an acknowledgement.
+    else reply?.resolve(reply.key === undefined || isReliableAsk(reply) ? value : undefined);
   }
 
   /** Tells the caller. A plain tell has no caller to tell, so it becomes a dead letter. */

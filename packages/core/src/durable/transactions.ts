@@ -61,15 +61,15 @@ export class Transactions {
     return { transaction, write };
   }
 
-  /** Adds the removal of a refused outbox message to a write. Commits nothing if the inbox must store the refusal. */
+  /**
+   * Adds the refusal of an outbox message or a reliable ask to a write.
+   * @throws if it can't be stored, for example because the state that the entity has loaded is too large.
+   */
   commitRefusal(receipt: string | undefined, refusal: ActorError | undefined): Committed {
-    try {
-      const write = this.#add({ state: this.#state, growthBytes: 0, receipt, refusal });
-      return { transaction: undefined, write };
-    } catch {
-      // The state that the entity has loaded is too large or can't be indexed, so it can't be written again.
-      return nothingCommitted;
-    }
+    return {
+      transaction: undefined,
+      write: this.#add({ state: this.#state, growthBytes: 0, receipt, refusal }),
+    };
   }
 
   #add(finished: FinishedTransaction): PendingWrite | undefined {

@@ -21,6 +21,22 @@ export interface TransactionOwner {
 }
 
 /**
+ * The reply to a reliable ask: the handler's result, or its refusal as `error`.
+ * @experimental
+ */
+export interface StoredReply {
+  readonly value?: unknown;
+  readonly error?: ActorError | undefined;
+}
+
+/**
+ * What the store knows about a reliable ask: its reply, that its key was used with another payload, or nothing. A
+ * promise means that the caller must ask again when it has resolved.
+ * @experimental
+ */
+export type ReplyLookup = StoredReply | 'other-payload' | undefined | Promise<void>;
+
+/**
  * The result of one handler, apart from what it has staged.
  * @experimental
  */
@@ -33,7 +49,7 @@ export interface FinishedTransaction {
   readonly receipt: string | undefined;
   /** The value that the handler has returned. */
   readonly reply?: unknown;
-  /** The refusal of a queued message, which its sender must get. */
+  /** The refusal of a queued message or a reliable ask, which its sender must get. */
   readonly refusal?: ActorError | undefined;
   readonly deletes?: boolean | undefined;
   readonly within?: SaveOptions['within'] | undefined;
@@ -75,6 +91,13 @@ export interface TransactionStore {
   commit(transaction: FinishedTransaction, open: PendingWrite | undefined): PendingWrite | undefined;
   /** Returns true if a write that has not ended contains this deduplication key. */
   hasUnwrittenKey(receipt: string): boolean;
+  /**
+   * Looks for the reply to a reliable ask, also in the writes that have not ended. If there is none, the next commit
+   * with this receipt stores its reply or refusal.
+   * @param upcoming - returns the receipts of further asks to read in the same batch
+   * @throws if the store can't be read or has no items, or the payload is not plain data.
+   */
+  findReply(receipt: string, payload: unknown, upcoming: (max: number) => readonly string[]): ReplyLookup;
   /** Reads an item, and ignores the changes that are not stored. */
   getItem(collection: Collection<unknown>, key: string): Promise<unknown>;
   /** Reads a page of items, and ignores the changes that are not stored. */

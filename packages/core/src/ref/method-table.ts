@@ -113,7 +113,7 @@ export class MethodTable {
       },
 
     reliable: (method: Method) =>
-      function reliable(this: MethodTable, payload: unknown, options?: ReliableOptions): Promise<void> {
+      function reliable(this: MethodTable, payload: unknown, options?: ReliableOptions): Promise<unknown> {
         const kernel = this.#kernel;
         const caller = kernel.caller();
         const pendingWork = caller?.pendingWork;
@@ -148,6 +148,7 @@ export interface MethodTables {
   readonly stream: typeof MethodTable;
   /** The table of reliable tells, which retry until they are acknowledged. */
   readonly reliable: typeof MethodTable;
+  readonly reliableAsk: typeof MethodTable;
 }
 
 const tablesByProtocol = new WeakMap<Protocol, MethodTables>();
@@ -161,6 +162,7 @@ export function getMethodTables(protocol: Protocol): MethodTables {
     ask: MethodTable.of('ask', methods),
     stream: MethodTable.of('stream', methods),
     reliable: MethodTable.of('tell', methods, 'reliable'),
+    reliableAsk: MethodTable.of('ask', methods, 'reliable'),
   };
   tablesByProtocol.set(protocol, created);
   return created;

@@ -110,10 +110,10 @@ export class RefHandle<P extends Protocol> implements ActorRef<P> {
     return handle.#kernel.send(envelope, handle.#recipient, undefined);
   }
 
-  /** Returns the method table for the ref's reliable tells. */
-  static createReliableMethodTable(ref: ActorRef): MethodTable {
+  /** Returns the method table for the ref's reliable tells or asks. */
+  static createReliableMethodTable(ref: ActorRef, table: 'reliable' | 'reliableAsk'): MethodTable {
     const handle = RefHandle.#requireHandle(ref);
-    return new (RefHandle.#requireMethodTables(handle).reliable)(handle.#kernel, handle.#recipient);
+    return new (RefHandle.#requireMethodTables(handle)[table])(handle.#kernel, handle.#recipient);
   }
 
   get address(): string {

@@ -3,9 +3,9 @@
 
 import { PendingAsk } from './ask.ts';
 import { reliableOptions } from '../contract/call-options.ts';
-import { Envelope } from '../contract/envelope.ts';
+import { Envelope, reliableAskKey, reliableAskNamePrefix } from '../contract/envelope.ts';
 import { ActorError, isActorError, type Outcome } from '../errors.ts';
-import { unacknowledgedError } from '../contract/caller-errors.ts';
+import { notDurableError, unacknowledgedError } from '../contract/caller-errors.ts';
 import type { Recipient } from '../contract/recipient.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { Method } from '../contract/method.ts';
@@ -21,13 +21,15 @@ export interface ReliableSend {
   readonly payload: unknown;
 }
 
-/** Sends a message with retries, and resolves when the receiver has acknowledged it. */
+/** Sends a message with retries, and resolves with the reply to an ask, or when the receiver has acknowledged a tell. */
 export async function sendReliably(
   { kernel, recipient, method, payload: original }: ReliableSend,
   options?: ReliableOptions,
-): Promise<void> {
+): Promise<unknown> {
   const { runtime } = kernel;
-  const { key = generateKey(runtime), timeoutMs, signal } = reliableOptions.read(options);
+  const { key: given = generateKey(runtime), timeoutMs, signal } = reliableOptions.read(options);
+  const isAsk = method.kind === 'ask';
+  const key = isAsk ? reliableAskKey(given) : given;
   // A retry must send the same bytes, even if the sender has reused its buffer.
   const payload = copyIfContainsBytes(original);
   const caller = kernel.caller();
@@ -48,10 +50,16 @@ export async function sendReliably(
   let outcome: Outcome = 'none';
   for (let tries = 1; ; tries += 1) {
     try {
-      await send();
-      return;
+      return await send();
     } catch (error) {
       if (!isActorError(error) || error === signal?.reason) throw error;
+      // These errors come from the stored reply, so they also describe all earlier attempts.
+      if (isAsk && (error.code === 'ACTOR_REFUSED' || error.code === 'ACTOR_KEY_REUSED')) throw error;
+      if (
+        error.code === 'ACTOR_UNKNOWN_MESSAGE' &&
+        error.details['method'] === reliableAskNamePrefix + method.name
+      )
+        throw withOutcome(notDurableError(recipient.address, method, error), outcome);
       if (error.outcome === 'unknown') outcome = 'unknown';
       if (remainingMs() === 0)
         throw unacknowledgedError(recipient.address, method, { timeoutMs, tries, outcome, cause: error });

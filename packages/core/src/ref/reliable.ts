@@ -1,9 +1,9 @@
-// Defines `reliable(ref)`, whose tells are retried until they are acknowledged. reliable-send.ts implements
+// Defines `reliable(ref)`, whose messages are retried until they are answered. reliable-send.ts implements
 // the retries.
 
 import { RefHandle } from './ref-handle.ts';
 import type { Protocol } from '../contract/protocol.ts';
-import type { ActorRef, ReliableTells } from '../contract/ref.ts';
+import type { ActorRef, ReliableAsks, ReliableTells } from '../contract/ref.ts';
 
 /** A view of a ref for at-least-once delivery. Create one with {@link reliable}. */
 export interface ReliableRef<P extends Protocol = Protocol> {
@@ -15,10 +15,19 @@ export interface ReliableRef<P extends Protocol = Protocol> {
    * with the signal's reason.
    */
   readonly tell: ReliableTells<P['messages']>;
+  /**
+   * Asks a `durable()` entity with retries. The handler takes effect once per key, and every repeat gets the
+   * reply or the refusal that was stored with its changes.
+   * @throws {@link ActorError} as `tell` does, and ACTOR_KEY_REUSED if the key was used with another payload,
+   * ACTOR_REPLY_EXPIRED if the reply is no longer stored, or ACTOR_CONFIG_INVALID for another kind of receiver.
+   * @example
+   * const balance = await reliable(wallets.get('ann')).ask.pay(500, { key: 'order-7' });
+   */
+  readonly ask: ReliableAsks<P['messages']>;
 }
 
 /**
- * Returns a view of the ref whose tells are delivered at least once and deduplicated by key. The receiver
+ * Returns a view of the ref whose messages are delivered at least once and deduplicated by key. The receiver
  * remembers a key for at least ten minutes, or for hours if it saves to a store, and doesn't process that key
  * again.
  *
@@ -32,5 +41,8 @@ export interface ReliableRef<P extends Protocol = Protocol> {
  * ```
  */
 export function reliable<P extends Protocol>(ref: ActorRef<P>): ReliableRef<P> {
-  return { tell: RefHandle.createReliableMethodTable(ref) as unknown as ReliableTells<P['messages']> };
+  return {
+    tell: RefHandle.createReliableMethodTable(ref, 'reliable') as unknown as ReliableTells<P['messages']>,
+    ask: RefHandle.createReliableMethodTable(ref, 'reliableAsk') as unknown as ReliableAsks<P['messages']>,
+  };
 }
