@@ -93,6 +93,22 @@ async function checkTransfers(kind: string, store: StateStoreFactory): Promise<v
   await expect.poll(() => read('bob'), eventually).toEqual([12, []]);
   expect((await accounts.find({ where: { balance: 12 } })).items.map(({ id }) => id)).toEqual(['bob']);
   expect(await accounts.count()).toBe(2);
+
+  // The refusal is stored without a state, and both replies are read again after a reload.
+  const { ask: once } = reliable(accounts.get('cy'));
+  for (let times = 0; times < 2; times += 1) {
+    await expect(once.transfer({ to: 'bob', amount: 3 }, { key: 'a' })).rejects.toThrow('unlucky');
+    expect(await accounts.count()).toBe(2);
+    await accounts.get('cy').ask.reload();
+  }
+  await expect(once.transfer({ to: 'bob', amount: 1 }, { key: 'a' })).rejects.toThrow('different payload');
+  const readOnce = () => reliable(accounts.get('bob')).ask.read(undefined, { key: 'b' });
+  expect(await readOnce()).toEqual([12, []]);
+  await reliable(accounts.get('bob')).tell.credit(1);
+  expect([await read('bob'), await readOnce()]).toEqual([
+    [13, []],
+    [12, []],
+  ]);
 }
 
 test('transfers are transactions in memory', () => checkTransfers('memory', memoryStateStore()));
