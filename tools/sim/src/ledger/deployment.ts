@@ -14,6 +14,7 @@ import { clerk, Clerk, OutboxSender } from './outbox-sender.ts';
 import type { Release } from './program.ts';
 import { Provider } from './provider.ts';
 import type { Action, NodeAction, Settings } from './scenario.ts';
+import { createTeller } from './teller.ts';
 
 interface Process {
   readonly cluster: ClusterManager;
@@ -151,7 +152,7 @@ export class Deployment {
   async #startWorker(node: string, afterMs = 0): Promise<void> {
     await new Promise<void>((resolve) => this.#simulation.after(afterMs, resolve));
     const { cluster, runtime } = this.#spawn(node);
-    const { store, outbox, keepMs, stepsMax, stopTimeoutMs } = this.#settings;
+    const { store, outbox, teller, keepMs, stepsMax, stopTimeoutMs } = this.#settings;
     const environment = {
       ledger: this.#ledger,
       provider: this.#provider,
@@ -160,10 +161,12 @@ export class Deployment {
       release: this.#release,
     };
     this.#ledger.recordRelease(node, this.#release);
-    const database = (): StateStore => this.#database.connect(node, runtime, outbox !== 'none');
+    const database = (): StateStore =>
+      this.#database.connect(node, runtime, outbox !== 'none' || teller !== 'none');
     const otherDatabase = (): StateStore => this.#otherDatabase.connect(node, runtime, true);
+    const runStore = store === 'replicated' ? replicatedState() : database;
     workflows(cluster, paymentWorkflow(environment), {
-      store: store === 'replicated' ? replicatedState() : database,
+      store: runStore,
       keepMs,
       stepsMax,
       stopTimeoutMs,
@@ -172,6 +175,11 @@ export class Deployment {
     });
     if (outbox !== 'none')
       cluster.entities(clerk, { store: outbox === 'same-store' ? database : otherDatabase, shards: 4 });
+    if (teller !== 'none')
+      cluster.entities(createTeller(this.#ledger), {
+        store: teller === 'same-store' ? runStore : otherDatabase,
+        shards: 4,
+      });
     await cluster.start();
     this.#ledger.note(undefined, `${node} has started`);
   }

@@ -21,6 +21,7 @@ export const features = [
   'unstorable',
   'foreign-cancels',
   'rounds',
+  'calls',
   // Actions of callers and the operator.
   'messages',
   'asks',
@@ -84,5 +85,7 @@ export function drawFeatures(seed: number, { without = [], strict = false }: Siz
     (strict && feature === 'strict') || random.fork(feature).chance(shares[feature] ?? share);
   const drawn = new Set(features.filter((feature) => isDrawn(feature) && !without.includes(feature)));
   if (!drawn.has('strict')) drawn.delete('adds-strict');
+  // Only a strict run can call entities.
+  if (!drawn.has('strict') || drawn.has('adds-strict')) drawn.delete('calls');
   return drawn;
 }

@@ -101,6 +101,7 @@ class Generator {
       finality: this.#isStrict ? this.#finality(failure) : undefined,
       retryMs: failure === 'flaky' || random.chance(0.3) ? random.pick([10, 500, 3_000]) : undefined,
       undo: random.chance(0.7) ? undo : undefined,
+      prefersCall: this.#features.has('calls') && random.chance(0.7),
       isLimited: random.chance(0.4) && this.#features.has('limits'),
       usesHelper: this.#features.has('helpers'),
       change,

@@ -26,6 +26,7 @@ import {
 import {
   type Block,
   type Child,
+  isCall,
   isFirstTurn,
   limit,
   type Loop,
@@ -35,6 +36,7 @@ import {
 import { racesMax, retriesOf, slowTimeoutMs, type Statement, statementsOf } from './program.ts';
 import { type Step, type Try, turnsOf } from './program.ts';
 import { declinedCode, injected, loopErrors, type Provider, receiptOf } from './provider.ts';
+import { Teller } from './teller.ts';
 
 /** The state that one round passes to the next. */
 interface Carried extends Pick<Execution, 'results' | 'messages' | 'lateMessages'> {
@@ -279,9 +281,11 @@ class Interpreter {
       undo: step.undo && ((value, context) => provider.undo(call, step, value, context)),
     };
     const site = sites.of(step.line);
-    const result = step.usesHelper
-      ? site.call(() => this.#run.step(name, body, options))
-      : site.call(this.#run.step.bind(this.#run)<unknown>, name, site.wrap(body), options);
+    const request = (): Promise<unknown> =>
+      step.usesHelper
+        ? site.call(() => this.#run.step(name, body, options))
+        : site.call(this.#run.step.bind(this.#run)<unknown>, name, site.wrap(body), options);
+    const result = isCall(step) ? this.#callTeller(step, name, operation) : request();
     const { id } = operation;
     let value: unknown;
     try {
@@ -303,6 +307,26 @@ class Interpreter {
     }
     if (value === receiptOf(run, id)) results.push(id);
     else this.#ledger.violate('result', run, `${id} got the result ${JSON.stringify(value)}.`);
+  }
+
+  #callTeller(step: Step, name: string, operation: Operation): Promise<unknown> {
+    const order = { path: this.#record.path, id: operation.id };
+    const teller = String(step.line % 3);
+    const hasOutage = step.undo?.hasOutage === true;
+    operation.name = name;
+    return this.#run
+      .entities(Teller)
+      .get(teller)
+      .ask.charge(order, {
+        name,
+        retry: retryOptionsOf(step),
+        undo:
+          step.undo &&
+          ((receipt, { entities }) =>
+            entities(Teller)
+              .get(teller)
+              .ask.refund({ ...order, receipt, hasOutage })),
+      });
   }
 
   async #child({ line, name, body }: Child, turn: string): Promise<void> {

@@ -45,6 +45,20 @@ const mutations: readonly Mutation[] = [
     text: 'strict: isStrict(history)',
     replacement: 'strict: false',
   },
+  {
+    row: 'S7',
+    bug: 'a cancelled run does not wait for the outcome of a call',
+    file: 'history/calls.js',
+    text: '?.some(isInFlight) === true',
+    replacement: '=== null',
+  },
+  {
+    row: 'S8',
+    bug: 'a call that has failed is undone',
+    file: 'history/undo.js',
+    text: '!doneIds.has(id)',
+    replacement: 'false',
+  },
 ];
 
 export const ledgerBugs: Catalogue = {

@@ -1,6 +1,7 @@
 // Prints a generated function as pseudo-JavaScript. The label of a statement, such as `L3`, is also its name in the ledger.
 import {
   type Block,
+  isCall,
   type Loop,
   racesMax,
   type Receive,
@@ -65,7 +66,7 @@ function stepText(step: Step): string {
   const { undo, failure, retryMs, change } = step;
   const name = step.isNamedByTurn ? `\`${step.name} \${turn}\`` : `'${step.name}'`;
   const facts = [
-    `takes ${step.ms} ms`,
+    isCall(step) ? 'calls an entity' : `takes ${step.ms} ms`,
     failure,
     step.finality && `final by ${step.finality}`,
     failure === 'slow' && `timeoutMs ${slowTimeoutMs}`,

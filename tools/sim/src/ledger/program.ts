@@ -68,6 +68,8 @@ export interface Step {
   readonly changedIn: number;
   /** True if the step depends on the `run.version` that the function has read at its start. */
   readonly usesCachedVersion: boolean;
+  /** True if the step is a call to an entity wherever that is possible: see `isCall`. */
+  readonly prefersCall?: boolean;
 }
 
 export interface Sleep {
@@ -142,6 +144,13 @@ export const turnsOf = ({ turns }: Loop, outer: string): readonly string[] =>
   Array.from({ length: turns }, (_, at) => `${outer}.${at}`);
 
 export const retriesOf = ({ retryMs }: Step): number => (retryMs === undefined ? 0 : 1);
+
+/** Returns true if the step uses `run.entities`. The entity can only succeed, throw or refuse. */
+export function isCall({ prefersCall, change, failure, finality }: Step): boolean {
+  if (prefersCall !== true || change !== undefined) return false;
+  if (failure === 'declined') return finality === 'refusal' || finality === 'when';
+  return finality === undefined && [undefined, 'flaky', 'outage'].includes(failure);
+}
 
 export const isFirstTurn = (turn: string): boolean => !/[1-9]/.test(turn);
 

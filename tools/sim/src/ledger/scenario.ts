@@ -40,6 +40,8 @@ export interface Settings {
   readonly store: 'database' | 'replicated';
   /** The database of the entity that sends through its outbox: that of the runs, or a second one. */
   readonly outbox: 'none' | 'same-store' | 'other-store';
+  /** The store of the entity that runs call: that of the runs, or a second database. */
+  readonly teller: 'none' | 'same-store' | 'other-store';
   readonly keepMs: number;
   readonly stepsMax: number;
   readonly stopTimeoutMs: number;
@@ -62,6 +64,9 @@ export function drawSettings(seed: number, features: Features): Settings {
     hasRaft: features.has('raft'),
     store,
     outbox: features.has('outbox') && store === 'database' ? outbox : 'none',
+    teller: features.has('calls')
+      ? new RandomStream(seed).fork('teller').pick(['same-store', 'other-store'] as const)
+      : 'none',
     keepMs: features.has('short-keep') ? keepMs : 86_400_000,
     stepsMax: random.pick([2, 100, 100]),
     stopTimeoutMs: random.pick([1, 200, 10_000]),

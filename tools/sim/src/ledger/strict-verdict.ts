@@ -58,7 +58,7 @@ const isCancelledFromOutside = ({ isCancelledByOperator, parent }: RunRecord): b
 /** Returns true if a run that this completion has cancelled may report a failure with this message. */
 function isReportedAs(run: RunRecord, completion: Completion, message: string | undefined): boolean {
   if (completion === 'final') return message === loopErrors.final;
-  if (completion !== 'cancellation') return message?.endsWith(`<${receiptOf(run, completion)}>`) === true;
+  if (completion !== 'cancellation') return message?.includes(`<${receiptOf(run, completion)}>`) === true;
   // A cancelled child passes on its own failure, if it has one.
   return message === undefined || run.children.size > 0;
 }

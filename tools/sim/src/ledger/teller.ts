@@ -1,0 +1,74 @@
+// The `durable()` entity that a generated step calls with `run.entities`. Its stored state shows whether a charge or a
+// refund is applied twice. A handler that returns is certain to be stored in the end, although it may run again first,
+// so it reports its effect to the ledger at once.
+import { ask, durable, type Entity, protocol, refuse } from '@actor/core';
+import { type Ledger, mayCancel, type Operation, type RunRecord } from './ledger.ts';
+import { injected, receiptOf } from './provider.ts';
+
+interface Order {
+  readonly path: string;
+  readonly id: string;
+}
+
+/** The name of a refusal is the receipt of its operation, in angle brackets. */
+export const Teller = protocol('teller', {
+  charge: ask<Order, string, Record<string, void>>(),
+  refund: ask<Order & { readonly receipt: string; readonly hasOutage: boolean }>(),
+});
+
+type Charges = Record<string, 'charged' | 'refunded'>;
+
+export function createTeller(ledger: Ledger): Entity<(typeof Teller)['messages'], Charges, void> {
+  const find = ({ path, id }: Order): readonly [RunRecord, Operation] => {
+    const run = ledger.runs.get(path);
+    const operation = run?.operations.get(id);
+    if (run === undefined || operation === undefined) throw new Error(`The ledger has no ${path}/${id}.`);
+    return [run, operation];
+  };
+  return durable(Teller, {
+    state: (): Charges => ({}),
+    on: {
+      charge({ state }, order) {
+        const [run, operation] = find(order);
+        const { id, failure, lastCall } = operation;
+        const receipt = receiptOf(run, id);
+        ledger.note(run, `the teller handles ${id}`);
+        if (state[receipt] !== undefined) ledger.violate('key', run, `${id} was charged twice.`);
+        if (operation.isFinal !== true && [...run.operations.values()].some(({ undo }) => undo !== undefined))
+          ledger.violate('cancel', run, `${id} was handled after its run had begun to undo.`);
+        state[receipt] = 'charged';
+        run.isStartStored = true;
+        operation.lastCall = { atMs: ledger.nowMs };
+        if (
+          (failure === 'flaky' && lastCall === undefined) ||
+          (failure === 'outage' && run.isRepaired !== true)
+        )
+          throw new Error(`${injected} ${failure} of <${receipt}>`);
+        operation.lastCall.outcome = failure === 'declined' ? 'final' : 'result';
+        ledger.count(failure === 'declined' ? 'refused entity calls' : 'entity calls');
+        if (failure === 'declined') throw refuse(Teller, `<${receipt}>`);
+        operation.key = receipt;
+        operation.hasSucceeded = true;
+        return receipt;
+      },
+      refund({ state }, order) {
+        const [run, operation] = find(order);
+        const { id } = operation;
+        const receipt = receiptOf(run, id);
+        ledger.note(run, `the teller handles the undo of ${id}`);
+        if (!mayCancel(run, true))
+          ledger.violate('cancel', run, `${id} was undone, but the run was not cancelled with undo.`);
+        if (state[receipt] !== 'charged')
+          ledger.violate('undo', run, `${id} was refunded, but it is ${state[receipt] ?? 'not charged'}.`);
+        if (order.receipt !== receipt)
+          ledger.violate('result', run, `The undo of ${id} got ${order.receipt}.`);
+        state[receipt] = 'refunded';
+        operation.undo ??= 'started';
+        if (order.hasOutage && run.isRepaired !== true)
+          throw new Error(`${injected} outage of the undo of <${receipt}>`);
+        ledger.count('entity calls of undos');
+        operation.undo = 'finished';
+      },
+    },
+  });
+}
