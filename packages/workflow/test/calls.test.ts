@@ -1,7 +1,7 @@
 // Tests the calls that a run makes to entities with `run.entities`.
 
 import { ask, entity, isRefusal, protocol } from '@actor/core';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { fits, workflow } from '../src/index.ts';
 import { testWorkflow } from '../src/testkit/index.ts';
 import { createWallet, type JobRun, pay, strict, Wallet, WalletWorld } from './wallet-world.ts';
@@ -276,6 +276,17 @@ test('a run whose store has no queue is stuck with the reason', async () => {
   const world = new World();
   const runs = await world.node('a', payOnce);
   await expect(world.settle(runs.get('1').run(''))).rejects.toThrow(/needs a store with "queue"/);
+});
+
+test("no call is sent while a member runs a release that can't read it", async () => {
+  const world = new WalletWorld();
+  const runs = await world.boot(payOnce);
+  const support = vi.spyOn(world.cluster('a'), 'allMembersSupport').mockReturnValue(false);
+  await expect(world.settle(runs.get('1').run(''))).rejects.toThrow(/Upgrade all nodes/);
+  expect(await world.log()).toEqual([]);
+  support.mockRestore();
+  await world.settle(runs.get('1').retry());
+  expect(await world.settle(runs.get('1').result())).toBe(90);
 });
 
 test('a run that is not strict is stuck with the reason', async () => {

@@ -3,11 +3,12 @@
 // an `inspect` option. Every change is safe to repeat.
 
 import { ActorError, type Runtime } from '@actor/core';
-import { newMessageId, type QueuedMessage, TaggedJson } from '@actor/core/plugin';
+import { type QueuedMessage, TaggedJson } from '@actor/core/plugin';
 import { entityAddress } from '../entities/entity-address.ts';
 import {
   type AnyDeliveryFailure,
   type DeadLetterContent,
+  createRetryOfDeadLetter,
   deadLetterReceiver,
 } from '../outbox/message-codec.ts';
 import { isNonEntityKey, parseEntityKey, type SourceQueue } from '../outbox/queue-source.ts';
@@ -85,18 +86,10 @@ async function retryDeadLetter(outbox: OutboxRequestContext, question: OutboxMes
   const { queue, runtime, notify } = outbox;
   const letter = await findMessage(outbox, deadLetterReceiver, question);
   if (letter === undefined) return false;
-  const { sequence, id, sender } = letter;
-  // The payload is copied as plain JSON, so that its type tags stay as they are.
-  const { receiver, ...content } = JSON.parse(Buffer.from(letter.content).toString()) as DeadLetterContent;
+  const { sequence, id } = letter;
+  const message = createRetryOfDeadLetter(letter, runtime);
+  const { receiver } = message;
   await requireCallableReceiver(outbox, receiver);
-  const message = {
-    // Use a new id. The receiver may still remember the original id as handled, and would skip the message.
-    id: newMessageId(runtime),
-    receiver,
-    sender,
-    sentMs: Math.floor(runtime.wallMs()),
-    content: Buffer.from(JSON.stringify({ ...content, failure: undefined })),
-  };
   await queue.update(deadLetterReceiver, [{ kind: 'replace', sequence, id, message }]);
   notify(receiver);
   return true;

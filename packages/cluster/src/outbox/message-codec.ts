@@ -150,6 +150,20 @@ export function createFailureMessage(message: QueuedMessage, failure: string, ru
   return { ...fresh, receiver: sender, sender: receiver, content };
 }
 
+/** Returns the message that replaces a dead letter to deliver it again. */
+export function createRetryOfDeadLetter({ sender, content }: QueuedMessage, runtime: Runtime): NewMessage {
+  // The payload is copied as plain JSON, so that its type tags stay as they are.
+  const { receiver, ...original } = JSON.parse(textDecoder.decode(content)) as DeadLetterContent;
+  return {
+    // Use a new id. The receiver may still remember the original id as handled, and would skip the message.
+    id: newMessageId(runtime),
+    receiver,
+    sender,
+    sentMs: Math.floor(runtime.wallMs()),
+    content: Buffer.from(JSON.stringify({ ...original, failure: undefined })),
+  };
+}
+
 /**
  * Parses a stored outbox message as plain JSON. If the content is malformed, it returns a message with an
  * empty name whose payload is the raw text.

@@ -10,6 +10,7 @@ import { cleanupReceiver, isCleanupDue, runCleanups } from './item-cleanup.ts';
 import { deadLetterReceiver } from './message-codec.ts';
 import { isProbe } from './probe-cleanup.ts';
 import { isNonEntityKey, parseEntityKey } from './queue-source.ts';
+import { resendStrandedReplies } from './stranded-replies.ts';
 
 /** The parts of a queue that this node scans. The queue is divided into `count` equal parts. */
 export interface ScanShare {
@@ -83,6 +84,8 @@ const positionPrefixRange = 2 ** 32;
 export class QueueScanner {
   readonly #options: QueueScannerOptions;
   #scanStatesByReceiver = new Map<string, ReceiverScanState>();
+  /** The last dead letter that was checked, and the state of the list when no further one was found. */
+  #deadLetterCheck: { readonly after?: number | undefined; readonly finishedAt?: string } = {};
   #isCleaning = false;
   /** The result of the last complete scan. */
   summary: ScanSummary = { backlogs: new Map(), deadLetters: 0 };
@@ -133,6 +136,17 @@ export class QueueScanner {
     }
     this.#scanStatesByReceiver = sightings;
     this.summary = summary;
+    await this.#checkDeadLetters(summary);
+  }
+
+  /** Checks one page of the dead letters that this node has not seen yet. */
+  async #checkDeadLetters({ deadLetters, oldestDeadLetterId }: ScanSummary): Promise<void> {
+    const { store, runtime, gate } = this.#options;
+    const fingerprint = `${oldestDeadLetterId} ${deadLetters}`;
+    const { after, finishedAt } = this.#deadLetterCheck;
+    if (deadLetters === 0 || fingerprint === finishedAt || !gate.isOpen) return;
+    const last = await resendStrandedReplies(store.queue, after, runtime);
+    this.#deadLetterCheck = last === undefined ? { after, finishedAt: fingerprint } : { after: last };
   }
 
   #processQueueHead(head: QueueHead, summary: ScanSummary, sightings: Map<string, ReceiverScanState>): void {

@@ -20,6 +20,12 @@ import type { MessageContent } from './message-content.ts';
 export const queuedAskName = '$ask';
 
 /**
+ * The tell with which the sender of a queued ask receives the {@link QueuedReply}.
+ * @experimental
+ */
+export const queuedReplyName = 'workflow-reply';
+
+/**
  * An ask for a `durable()` entity. Its handler gets one attempt, and the sender gets one {@link QueuedReply}.
  * @experimental
  */
@@ -50,7 +56,6 @@ interface SendingContext {
 
 /**
  * Makes the entity's next `save` or `record` send an ask. Call it immediately before that write.
- * @param options - `replyName` is the sender's tell that receives the {@link QueuedReply}.
  * @throws {@link ActorError} the errors of `ctx.outbox`. Nothing is staged then.
  * @experimental
  */
@@ -58,13 +63,13 @@ export function stageQueuedAsk(
   ctx: object,
   to: { readonly type: string; readonly id: string },
   ask: QueuedAsk,
-  options: { readonly replyName: string; readonly headers: Headers | undefined },
+  headers: Headers | undefined,
 ): void {
   const message = {
     name: queuedAskName,
     payload: ask,
-    headers: options.headers,
-    onFailure: options.replyName,
+    headers,
+    onFailure: queuedReplyName,
   };
   (ctx as SendingContext).sendWithNextWrite(to.type, to.id, message);
 }

@@ -27,7 +27,7 @@ export function stageCall(
     );
   try {
     const ask = { id, name: method, payload: node.values.read(payload) };
-    stageQueuedAsk(ctx, to, ask, { replyName: 'workflow-reply', headers: history.round?.trace });
+    stageQueuedAsk(ctx, to, ask, history.round?.trace);
     return undefined;
   } catch (error) {
     return fail(isActorError(error) ? error.code : 'ACTOR_REMOTE', messageOf(error));
