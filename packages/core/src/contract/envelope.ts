@@ -47,7 +47,9 @@ export function receiptOf({ name }: Method, reply: Envelope['reply']): string | 
   if (reply?.kind !== 'ask' || reply.key === undefined) return undefined;
   // The message name is part of the deduplication key, so that two different messages can use the same
   // idempotency key.
-  return reply.isQueued === true ? queuedReceipt(reply.key) : `${name} ${reply.key}`;
+  return reply.isQueued === true
+    ? queuedReceipt(reply.key)
+    : `${name} ${withoutPayloadFingerprint(reply.key)}`;
 }
 
 /**
@@ -81,6 +83,27 @@ export const reliableAskKey = (key: string): string => askKeyPrefix + key;
  */
 export const isReliableAsk = (reply: Envelope['reply']): boolean =>
   reply?.kind === 'ask' && reply.key?.startsWith(askKeyPrefix) === true;
+
+const fingerprintPattern = /^\$reply \$fingerprint (\S+) /;
+
+/**
+ * Returns a `key` option for a reliable ask whose receiver compares repeats by the fingerprint instead of the payload.
+ * A gateway needs it, because it forwards the output of a schema, which may differ for the same input.
+ * @param fingerprint - a hash of the original payload, without spaces
+ * @experimental
+ */
+export const withPayloadFingerprint = (key: string, fingerprint: string): string =>
+  `$fingerprint ${fingerprint} ${key}`;
+
+/**
+ * Returns the part of a request's key that is the same for every payload.
+ * @experimental
+ */
+export const withoutPayloadFingerprint = (key: string): string =>
+  key.replace(fingerprintPattern, () => askKeyPrefix);
+
+export const payloadFingerprintOf = (reply: Envelope['reply']): string | undefined =>
+  reply?.kind === 'ask' ? fingerprintPattern.exec(reply.key ?? '')?.[1] : undefined;
 
 /**
  * The prefix of a reliable ask's message name between nodes. A released node would run the ask as a reliable

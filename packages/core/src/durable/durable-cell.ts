@@ -20,7 +20,7 @@ import {
   toCallerError,
 } from '../contract/caller-errors.ts';
 import { isDeletion } from '../contract/entity-protocol.ts';
-import { isOfReminder, isReliableAsk, receiptOf } from '../contract/envelope.ts';
+import { isOfReminder, isReliableAsk, payloadFingerprintOf, receiptOf } from '../contract/envelope.ts';
 import type { Method } from '../contract/method.ts';
 import type { ReplySink } from '../contract/reply.ts';
 import { endedError } from '../draft/draft.ts';
@@ -126,7 +126,8 @@ export class DurableCell extends Cell implements GatedEntity, GroupCommitOwner, 
         .flatMap(({ method, reply }) => (isReliableAsk(reply) && receiptOf(method, reply)) || []);
     let found: ReplyLookup;
     try {
-      found = this.#transactions.store.findReply(mailbox.receipt ?? '', mailbox.payload, upcoming);
+      const request = payloadFingerprintOf(mailbox.reply) ?? mailbox.payload;
+      found = this.#transactions.store.findReply(mailbox.receipt ?? '', request, upcoming);
     } catch (error) {
       found = { error: isActorError(error) ? error : toCallerError(this.address, counts.name, error) };
     }
