@@ -1,5 +1,5 @@
-// Implements the four kinds of call on a client ref: tell, ask, reliable tell and stream. `target` names the
-// actor and the message.
+// Implements the calls on a client ref: tell, ask, their reliable forms, and stream. `target` names the actor and
+// the message.
 
 import {
   type ActorError,
@@ -11,6 +11,13 @@ import {
 import { invalidOption } from './options.ts';
 import { request, type RetryBackoff, createRetryBackoff } from './request.ts';
 import type { Session } from './session.ts';
+import { reliablePrefix } from './wire/frames.ts';
+
+export interface CallTarget {
+  readonly to: string;
+  readonly key: string | undefined;
+  readonly m: string;
+}
 
 export function tell(session: Session, target: object, payload: unknown): SendResult {
   const reject = session.settings.onError;
@@ -26,24 +33,27 @@ export function tell(session: Session, target: object, payload: unknown): SendRe
   }
 }
 
+/** Sends an ask, or one attempt of a reliable call. */
 export function ask(
   session: Session,
   target: object,
   payload: unknown,
   options?: AskOptions,
+  kind: 'tell' | 'ask' = 'ask',
 ): Promise<unknown> {
   const timeoutMs = options?.timeoutMs ?? session.settings.askTimeoutMs;
-  return request(session, ['ask', { ...target, ms: Math.min(timeoutMs, 2 ** 31) }], payload, {
+  return request(session, [kind, { ...target, ms: Math.min(timeoutMs, 2 ** 31) }], payload, {
     ...options,
     timeoutMs,
   });
 }
 
-export async function reliableTell(
+export async function sendReliably(
   session: Session,
   target: object,
   payload: unknown,
   options: ReliableOptions = {},
+  kind: 'tell' | 'ask' = 'tell',
 ): Promise<unknown> {
   const { runtime } = session.settings;
   const { key = `${runtime.random()}${runtime.random()}`, timeoutMs = 60_000, signal } = options;
@@ -52,19 +62,25 @@ export async function reliableTell(
   for (let mayHaveRun = false; ;) {
     const ms = Math.max(1, deadlineMs - runtime.monotonicMs());
     try {
-      return await request(session, ['tell', { ...target, once: key, ms: Math.min(ms, 2 ** 31) }], payload, {
-        timeoutMs: ms,
-        signal,
-      });
+      return await ask(session, { ...target, once: key }, payload, { timeoutMs: ms, signal }, kind);
     } catch (error) {
       if (signal?.aborted) throw error;
       // If any earlier attempt may have run, the outcome stays unknown, regardless of how the last attempt
       // failed.
       mayHaveRun ||= (error as ActorError).outcome === 'unknown';
-      await retry(Object.assign(error as ActorError, mayHaveRun && { outcome: 'unknown' }));
+      if (mayHaveRun) (error as { outcome: string }).outcome = 'unknown';
+      await retry(error);
     }
   }
 }
+
+export const reliableAsk = (
+  session: Session,
+  target: CallTarget,
+  payload: unknown,
+  options?: ReliableOptions,
+): Promise<unknown> =>
+  sendReliably(session, { ...target, m: reliablePrefix + target.m }, payload, options, 'ask');
 
 export function stream(
   session: Session,
@@ -75,16 +91,17 @@ export function stream(
   const { aheadMax = 16, timeoutMs = Infinity, signal, resume, resumeTimeoutMs = 60_000 } = options;
   if (!Number.isInteger(aheadMax) || aheadMax < 1)
     throw invalidOption('aheadMax must be a positive integer.');
-  const nowMs = (): number => session.settings.runtime.monotonicMs();
+  const { runtime } = session.settings;
   const controller = new AbortController();
   const abort = (): void => controller.abort();
   async function* read(): AsyncGenerator<unknown, void> {
-    const deadlineMs = nowMs() + timeoutMs;
+    const deadlineMs = runtime.monotonicMs() + timeoutMs;
     let last: unknown, retry: RetryBackoff | undefined;
     signal?.addEventListener('abort', abort);
     try {
       while (!signal?.aborted) {
-        const [buffer, openedMs]: [unknown[], number] = [[], nowMs()];
+        const buffer: unknown[] = [];
+        const openedMs = runtime.monotonicMs();
         let id: unknown,
           failure: Error | undefined,
           hasEnded: boolean | undefined,
@@ -118,10 +135,10 @@ export function stream(
         if (!resume) throw failure;
         // A stream that stayed open for 10 s counts as a successful attempt even if it yielded no value, so
         // the backoff starts over.
-        if (!retry || nowMs() - openedMs > 10_000)
+        if (!retry || runtime.monotonicMs() - openedMs > 10_000)
           retry = createRetryBackoff(
             session,
-            Math.min(deadlineMs, nowMs() + resumeTimeoutMs),
+            Math.min(deadlineMs, runtime.monotonicMs() + resumeTimeoutMs),
             controller.signal,
           );
         await retry(failure);

@@ -9,13 +9,14 @@ import {
   type Refusal,
   type RefusalDetails,
   type RefusalNames,
+  type ReliableAsks,
   type ReliableTells,
   type Streams,
   type Tells,
   type Topic,
   type Unsubscribe,
 } from '@actor/core';
-import { ask, reliableTell, stream, tell } from './calls.ts';
+import { ask, type CallTarget, reliableAsk, sendReliably, stream, tell } from './calls.ts';
 import { type ClientOptions, resolveSettings } from './options.ts';
 import { targetsByRef } from './ref-target.ts';
 import { type ClientStatus, Session } from './session.ts';
@@ -23,7 +24,7 @@ import { subscribe } from './subscription.ts';
 
 /**
  * A reference to an actor behind a gateway. The gateway delivers messages in the order in which they were
- * sent. The exception is a reliable tell that is retried, which may be delivered after later messages.
+ * sent. The exception is a reliable call that is retried, which may be delivered after later messages.
  */
 export interface ClientRef<P extends Protocol = Protocol> {
   /**
@@ -43,9 +44,12 @@ export interface ClientRef<P extends Protocol = Protocol> {
    */
   readonly stream: Streams<P['messages']>;
   /**
-   * Sends tells that are retried until they are handled, and are deduplicated. Equivalent to `reliable(ref)`.
+   * Sends tells and asks that are retried until they are handled, and are deduplicated. Equivalent to `reliable(ref)`.
    */
-  readonly reliable: { readonly tell: ReliableTells<P['messages']> };
+  readonly reliable: {
+    readonly tell: ReliableTells<P['messages']>;
+    readonly ask: ReliableAsks<P['messages']>;
+  };
   /**
    * Returns true if the error is the refusal with this name, and narrows the type of its `details`. A refusal
    * is an error that the actor's protocol declares.
@@ -146,7 +150,7 @@ export function connect(options: ClientOptions): Client {
     },
     ref<P extends Protocol>(to: string, key?: string) {
       const createMethodProxy = <O>(
-        call: (session: Session, place: object, payload: unknown, options?: O) => unknown,
+        call: (session: Session, target: CallTarget, payload: unknown, options?: O) => unknown,
       ): object =>
         new Proxy(
           {},
@@ -163,7 +167,7 @@ export function connect(options: ClientOptions): Client {
         tell: createMethodProxy(tell),
         ask: createMethodProxy(ask),
         stream: createMethodProxy(stream),
-        reliable: { tell: createMethodProxy(reliableTell) },
+        reliable: { tell: createMethodProxy(sendReliably), ask: createMethodProxy(reliableAsk) },
         isRefusal: (error: unknown, name: string) => isActorError(error) && error.refusal?.name === name,
       } as ClientRef<P>;
       targetsByRef.set(ref, [session, to, key]);
@@ -181,10 +185,12 @@ export function connect(options: ClientOptions): Client {
 }
 
 /**
- * Returns a view of the ref whose tells are retried until the actor has handled them. The actor ignores a
- * tell if it has already handled one with the same `key` option from the same user.
+ * Returns a view of the ref whose calls are retried until the actor has handled them. The actor handles a message
+ * once for each user and `key` option, and a repeated ask gets the stored reply. An ask needs a `durable()` entity
+ * or a workflow run.
  *
  * @example
  * await reliable(lobby).tell.post('hi', { key: id });
+ * const balance = await reliable(wallet).ask.pay(900, { key: orderId });
  */
 export const reliable = <P extends Protocol>(ref: ClientRef<P>): ClientRef<P>['reliable'] => ref.reliable;

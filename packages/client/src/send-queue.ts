@@ -211,7 +211,7 @@ export class SendQueue {
   #transmit(entry: QueueEntry): void {
     const { text, id, ms, sink } = entry;
     const leftMs = sink?.leftMs?.() ?? Infinity;
-    if (id && (leftMs <= 0 || !this.#openCalls.has(id))) return this.#send(`{"cancel":${id}}`);
+    if (id && (leftMs <= 0 || !this.#openCalls.has(id))) return this.#send(JSON.stringify({ cancel: id }));
     entry.outcome = 'unknown';
     // `replace` changes only the first `"ms"` field. That is the call's timeout, because the payload comes
     // last in the frame.

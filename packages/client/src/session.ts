@@ -170,7 +170,7 @@ export class Session {
       this.#unackedBytes = 0;
       this.#sendControl({ seen: this.#receivedFrameCount });
     }
-    const id = Reflect.get(frame, kind) as number;
+    const id = frame[kind as 'n'];
     try {
       this.#dispatchFrame(kind, id, frame);
     } catch (cause) {

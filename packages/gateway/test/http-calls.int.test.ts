@@ -1,10 +1,12 @@
 import { once } from 'node:events';
-import { actor, ActorError, ask, protocol } from '@actor/core';
+import { actor, ActorError, ask, memoryStateStore, protocol } from '@actor/core';
 import { expect, test, vi } from 'vitest';
 import { z } from 'zod';
 import { gateway } from '../src/index.ts';
 import { toHttpStatus } from '../src/http/responses.ts';
 import { ada, call, waitOptions, post, raw, requestText } from './http.int.ts';
+import { toFailure } from '../src/access/failures.ts';
+import { wallet, Wallet } from './wallet.ts';
 import { startGateway } from './gateway-server.int.ts';
 
 const failed = (status: number, code: string, message?: RegExp) => [
@@ -177,6 +179,27 @@ test('an HTTP tell is deduplicated by idempotency key and user', async () => {
   expect(controls.lines.map(({ by, text }) => `${by} ${text}`)).toEqual(['ada a', 'bob a', 'ada b']);
   expect(await send('ada', 'c', 'say')).toEqual(failed(400, 'PAYLOAD_INVALID', /only supported for tells/));
   expect(await send('ada', '')).toEqual(failed(400, 'PAYLOAD_INVALID', /empty/));
+});
+
+test('an HTTP ask with an idempotency key runs once for each user, and a repeat gets the same reply', async () => {
+  const { cluster, web, url } = await startGateway();
+  const wallets = cluster.entities(wallet, { store: memoryStateStore(), stateLoss: 'accepted' });
+  web.expose(Wallet, { messages: ['pay'], to: () => wallets.get('shared') });
+  const pay = (user: string, euros: string) =>
+    call(`${url}/call/wallet/pay`, euros, { authorization: `Bearer ${user}`, 'idempotency-key': 'order-7' });
+  const first = [200, { by: 'ada', spent: 10_000 }];
+  expect(await Promise.all([pay('ada', '1'), pay('ada', '1')])).toEqual([first, first]);
+  expect(await pay('bob', '1')).toEqual([200, { by: 'bob', spent: 20_000 }]);
+  expect(await pay('ada', '1')).toEqual(first);
+  expect(await pay('ada', '2')).toEqual([
+    400,
+    { code: 'ACTOR_KEY_REUSED', outcome: 'none', retryable: false },
+  ]);
+  expect(toHttpStatus(toFailure(new ActorError('ACTOR_REPLY_EXPIRED', '')))).toBe(410);
+  const { paths } = JSON.parse(await (await fetch(`${url}/openapi.json`)).text());
+  const { parameters, responses } = paths['/call/wallet/pay'].post;
+  expect(parameters).toContainEqual(expect.objectContaining({ name: 'idempotency-key' }));
+  expect(responses[410].description).toContain('expired');
 });
 
 test('an HTTP ask is cancelled when it times out or its client disconnects', async () => {

@@ -67,6 +67,25 @@ test('a reliable tell that is repeated with its key is accepted once, and a new 
   expect(await world.failure(reliable(order).tell.approved())).toMatchObject(refusal('WORKFLOW_ENDED'));
 });
 
+test('a reliable ask that is repeated after its run was deleted gets the result, and starts no second run', async () => {
+  const { world, orderOf } = await openShop({ keepMs: 0 });
+  const order = reliable(orderOf('ada'));
+  const key = { key: 'click' };
+  const result = order.ask.run(ink, key);
+  expect(await world.settle(order.ask.tip(1, key))).toBe(10_000);
+  expect(await world.failure(order.ask.run({ ...ink, price: 1 }, key))).toMatchObject(
+    refusal('WORKFLOW_ID_TAKEN'),
+  );
+  expect(await world.failure(reliable(orderOf('bob')).ask.run(ink, key))).toMatchObject(
+    refusal('WORKFLOW_ID_TAKEN'),
+  );
+  await world.settle(order.tell.approved());
+  const first = await world.settle(result);
+  await world.pass(10_000);
+  expect(await world.settle(order.ask.run(ink, key))).toEqual(first);
+  expect(await world.settle(order.ask.start(ink))).toEqual({ started: true });
+});
+
 test('a client can send only the listed messages', async () => {
   const { world, orderOf } = await openShop();
   await world.settle(orderOf('ada').ask.start(ink));

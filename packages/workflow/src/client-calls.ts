@@ -6,6 +6,7 @@ import {
   ActorError,
   type ActorRef,
   isActorError,
+  protocol as createProtocol,
   type Protocol,
   type Runtime,
   type SendResult,
@@ -20,9 +21,16 @@ import {
   type ReplySink,
   sendEnvelope,
   withDelivery,
+  withoutPayloadFingerprint,
 } from '@actor/core/plugin';
 import { FinalError } from './final-error.ts';
-import type { RunRef, SendRequest, ViewParams } from './messages.ts';
+import {
+  runMessages,
+  type RunRef,
+  type SendRequest,
+  type StartRequest,
+  type ViewParams,
+} from './messages.ts';
 import { RemoteRunHandle, type SendOptions } from './run-handle.ts';
 import type { RunRefusals } from './run-protocol.ts';
 import { newToken } from './token.ts';
@@ -47,6 +55,7 @@ const startRecheckMs = 250;
 
 const codesWithoutEffect = ['WORKFLOW_ID_TAKEN', 'WORKFLOW_NOT_STARTED', 'WORKFLOW_TOO_LARGE'];
 const sendAsTell = new Method('workflow-send-as', 'tell');
+const engineProtocol = createProtocol('workflow', runMessages);
 
 export const createClientRef = (target: ClientCallTarget): ActorRef =>
   withDelivery(target.ref, target.clientProtocol, (envelope) => deliver(target, envelope));
@@ -97,7 +106,8 @@ async function call(
 ): Promise<unknown> {
   const { name, kind } = method;
   const own = protocol.methods.get(name);
-  const handle = new RemoteRunHandle(id, withHeaders(ref, headers), protocol, runtime, {
+  const runRef = key === undefined ? ref : withStartKey(ref, key);
+  const handle = new RemoteRunHandle(id, withHeaders(runRef, headers), protocol, runtime, {
     isPayloadParsed: mustNotParseAgain(method),
     isReplyParsedLater: own?.reply === method.reply,
   });
@@ -111,13 +121,28 @@ async function call(
   const send = handle[kind === 'tell' ? 'tell' : 'ask'][name];
   for (let waitedMs = 0; ; waitedMs += startRecheckMs) {
     try {
-      return await send?.(payload, { key, subject, ...deadline });
+      return await send?.(payload, { key: key && withoutPayloadFingerprint(key), subject, ...deadline });
     } catch (error) {
       const isEarly = error instanceof WorkflowError && error.code === 'WORKFLOW_NOT_STARTED';
       if (!isEarly || waitedMs >= startWaitMs) throw error;
     }
     await pause(runtime, startRecheckMs, deadline.signal);
   }
+}
+
+/**
+ * Returns a ref whose starts have the key of a client's reliable ask. The run's tombstone then recognizes the client's
+ * retry, which may come through another gateway. The key must keep its payload fingerprint, because a run doesn't
+ * compare the input of a start whose key it knows.
+ */
+function withStartKey(ref: RunRef, key: string): RunRef {
+  const send = (envelope: Envelope): SendResult => {
+    const { method, payload, sender, reply, headers } = envelope;
+    if (method.name !== 'workflow-start-as') return sendEnvelope(ref, envelope);
+    const request: StartRequest = { ...(payload as StartRequest), key };
+    return sendEnvelope(ref, new Envelope(method, request, sender, reply, headers));
+  };
+  return withDelivery(ref, engineProtocol, send).as(engineProtocol);
 }
 
 /** Converts a `WorkflowError` to a refusal without its message, which may quote the error of a step. */

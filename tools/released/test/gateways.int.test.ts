@@ -63,6 +63,17 @@ describe.for(releases().filter((release) => !releasesWithoutGateway.includes(rel
       return received;
     }
 
+    test('a released gateway rejects a reliable ask without running it', async () => {
+      const user = newUser();
+      const room = testCluster.connect('current', 'released', user).room('released');
+      await expect(room.reliable.ask.say('hi')).rejects.toMatchObject({
+        code: 'ACTOR_UNKNOWN_MESSAGE',
+        outcome: 'none',
+        message: expect.stringContaining('reliable:say'),
+      });
+      expect(testCluster.nodes.released.lines).not.toContain(`${user}: hi`);
+    });
+
     describe.for(versions)('a %s client at the gateway of the other version', (version) => {
       const node = otherVersion(version);
 

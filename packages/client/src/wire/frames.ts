@@ -113,6 +113,13 @@ export const weightOf = (text: string): number => text.length + 512;
 export const viewPrefix = 'view:';
 
 /**
+ * The prefix of the message name in the frame of a reliable ask. A gateway without reliable asks therefore rejects
+ * the call, instead of ignoring its key and running each attempt.
+ * @experimental
+ */
+export const reliablePrefix = 'reliable:';
+
+/**
  * The WebSocket close code that ends the connection but keeps the session resumable.
  * @experimental
  */

@@ -26,12 +26,12 @@ export function requireShortString(label: string, value: unknown): string {
 }
 
 /**
- * Returns the deduplication key of a reliable tell. The client's key is hashed together with the user's id,
+ * Returns the deduplication key of a reliable call. The client's key is hashed together with the user's id,
  * so it can't collide with the key of another user or of a reminder.
  */
-export function toDeduplicationKey({ subject }: User, given: unknown): string {
-  const key = requireShortString('key of a reliable tell', given);
-  if (key === '') throw invalidPayloadError('The key of a reliable tell must not be empty.');
+export function toDeduplicationKey({ subject }: User, { kind }: Method, given: unknown): string {
+  const key = requireShortString(`key of a reliable ${kind}`, given);
+  if (key === '') throw invalidPayloadError(`The key of a reliable ${kind} must not be empty.`);
   return createHash('sha256')
     .update(JSON.stringify([subject, key]))
     .digest('base64url')

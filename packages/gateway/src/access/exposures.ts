@@ -1,7 +1,7 @@
 // The registry of the messages and topics that a gateway exposes. Clients can reach nothing else. The
 // registry uses maps instead of plain objects, because a client could send a name such as `__proto__`.
 
-import { viewPrefix } from '@actor/client/wire';
+import { reliablePrefix, viewPrefix } from '@actor/client/wire';
 import { ActorError, type ActorRef, type Protocol, type Topic, type User } from '@actor/core';
 import { type ClientTarget, type Method, optionRules as rules, OptionTable } from '@actor/core/plugin';
 import { publicError } from './failures.ts';
@@ -164,5 +164,11 @@ export class Exposures {
 /** Returns true if a frame's message name says that the client knows that it is calling a view. */
 export const hasViewPrefix = (message: unknown): boolean =>
   typeof message === 'string' && message.startsWith(viewPrefix);
+
+/** Returns the declared message name if a frame's message name is that of a reliable ask. */
+export const readReliableName = (message: unknown): string | undefined =>
+  typeof message === 'string' && message.startsWith(reliablePrefix)
+    ? message.slice(reliablePrefix.length)
+    : undefined;
 
 const notExposedError = (reason: string): ActorError => publicError('ACTOR_UNKNOWN_MESSAGE', reason);

@@ -12,12 +12,14 @@ import {
   type Timer,
   type User,
 } from '@actor/core';
+import type { Method } from '@actor/core/plugin';
 import type { AccessContext } from '../access/access.ts';
 import { prepareDelivery } from '../access/delivery.ts';
 import type { ExposedMessage } from '../access/exposures.ts';
 import { invalidPayloadError, tellNotAcceptedError, publicError, timeoutError } from '../access/failures.ts';
 import { toDeduplicationKey, requireShortString } from '../access/authorizer.ts';
 import { parsePayload } from '../access/payload.ts';
+import { isNotDurableError, toAskKey } from '../access/reliable-asks.ts';
 import { markCausedByLimit } from '../limits.ts';
 import { defaultAskTimeoutMs } from '../options.ts';
 import { toPlainJson } from '../plain-json.ts';
@@ -61,7 +63,10 @@ export async function serveCall(context: ViewsContext, call: HttpCall): Promise<
     if (isActorError(error, 'ACTOR_ASK_TIMEOUT') && readTimeoutMs(call.request) > settings.askMaxMs)
       limits.recordHit('askMaxMs', fields);
     else limits.recordHitFromError(error, fields);
-    throw error;
+    const { method } = call.exposed;
+    throw isNotDurableError(error, method)
+      ? keyNotSupportedError(method, (error as ActorError).outcome)
+      : error;
   } finally {
     budget.release();
   }
@@ -74,12 +79,7 @@ async function runCall(context: ViewsContext, call: HttpCall, budget: BodyBudget
   const { protocol, method } = exposed;
   const key = readActorKey(call);
   const allowedMs = Math.min(readTimeoutMs(request), settings.askMaxMs);
-  const once = request.headers['idempotency-key'];
-  if (once !== undefined && method.kind !== 'tell')
-    throw invalidPayloadError(
-      `The Idempotency-Key header is only supported for tells, and "${method.name}" is not a tell.`,
-    );
-  const deduplicationKey = once === undefined ? undefined : toDeduplicationKey(user, once);
+  const deduplicationKey = readDeduplicationKey(call);
   const body =
     request.method === 'GET'
       ? readQueryPayload(call.query, settings.frameMaxBytes)
@@ -109,7 +109,9 @@ async function runCall(context: ViewsContext, call: HttpCall, budget: BodyBudget
     );
   };
   if (method.kind === 'ask') {
-    const value = await send<Promise<unknown>>(ref.ask, { timeoutMs, signal });
+    const table = deduplicationKey === undefined ? ref.ask : reliable(ref).ask;
+    const keyOption = deduplicationKey === undefined ? {} : { key: toAskKey(deduplicationKey, parsed) };
+    const value = await send<Promise<unknown>>(table, { ...keyOption, timeoutMs, signal });
     return value === undefined ? respond(response, 204) : respond(response, 200, json(value));
   }
   if (method.kind === 'tell') {
@@ -167,6 +169,13 @@ function readBodyWithTimeout(
   return readJsonBody(call, limits, controller.signal);
 }
 
+const keyNotSupportedError = ({ name }: Method, outcome: 'none' | 'unknown'): ActorError =>
+  publicError(
+    'ACTOR_PAYLOAD_INVALID',
+    `The Idempotency-Key header is only supported for tells, and for asks to a durable() entity or a workflow run. Send "${name}" without it.`,
+    { outcome },
+  );
+
 const tokenExpiredError = (outcome: 'none' | 'unknown'): ActorError =>
   publicError('ACTOR_UNAUTHENTICATED', 'The token has expired.', { outcome });
 
@@ -216,6 +225,13 @@ function readActorKey({ request, query }: HttpCall): string {
     );
   }
   return requireShortString('key in the actor-key header', key);
+}
+
+function readDeduplicationKey({ request, user, exposed: { method } }: HttpCall): string | undefined {
+  const header = request.headers['idempotency-key'];
+  if (header === undefined) return undefined;
+  if (method.kind === 'stream') throw keyNotSupportedError(method, 'none');
+  return toDeduplicationKey(user, method, header);
 }
 
 function readTimeoutMs({ headers }: IncomingMessage): number {

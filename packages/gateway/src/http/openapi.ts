@@ -46,8 +46,14 @@ const idempotencyKeyParameter = describeParameter(
   'string',
   'Makes the request wait until the message is handled. Requests with the same key are handled only once.',
 );
+const askIdempotencyKeyParameter = describeParameter(
+  'idempotency-key',
+  'header',
+  'string',
+  "Makes the request safe to repeat. A user's requests with the same key are handled once, and get the same reply. The status is 400 if the key was used with another payload (ACTOR_KEY_REUSED), or if the receiver can't store replies.",
+);
 const parameters = {
-  ask: [...keyParameters, timeoutParameter],
+  ask: [...keyParameters, timeoutParameter, askIdempotencyKeyParameter],
   tell: [...keyParameters, timeoutParameter, idempotencyKeyParameter],
   stream: keyParameters,
 };
@@ -65,6 +71,10 @@ const failureResponses = {
     'Any other error. A refusal has status 422. After a 503 the call did not run; after a 502 or 504 it may have run.',
   ),
 };
+
+const replyExpiredResponse = failureResponse(
+  'A request with this idempotency key was handled, but its reply has expired.',
+);
 
 const eventStreamDescription =
   'Server-sent events. Each `data` field is a JSON value. The last event is `end`, or `error` with a Failure or a refusal.';
@@ -132,6 +142,7 @@ function describeOperation({ protocol, method }: ExposedMessage, schemas: Schema
     }),
     ...(kind !== 'stream' &&
       acceptsUndefined(reply) && { 204: { description: 'Success, with no content.' } }),
+    ...(kind === 'ask' && { 410: replyExpiredResponse }),
     ...(Object.keys(refusals).length > 0 && { 422: refusalResponse(protocol.name, refusals, schemas) }),
     ...failureResponses,
   };

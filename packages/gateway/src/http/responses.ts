@@ -21,6 +21,9 @@ const clientErrorStatuses: Readonly<Record<string, number | undefined>> = {
 
 export function toHttpStatus({ code, message, outcome, retryable }: Failure): number {
   if (code === 'ACTOR_REFUSED') return 422;
+  // The IETF draft for Idempotency-Key suggests 422, but generated clients parse that response by its `refusal` field.
+  if (code === 'ACTOR_KEY_REUSED') return 400;
+  if (code === 'ACTOR_REPLY_EXPIRED') return 410;
   if (code === 'ACTOR_ASK_TIMEOUT') return 504;
   const clientStatus =
     message === undefined || (retryable && code === 'ACTOR_UNAUTHENTICATED')

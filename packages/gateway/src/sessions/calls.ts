@@ -9,6 +9,7 @@ import {
   Envelope,
   isPresenceJoin,
   messageOf,
+  reliableAskKey,
   sendEnvelope,
   ServedAsk,
   Serving,
@@ -16,7 +17,7 @@ import {
 } from '@actor/core/plugin';
 import type { AccessContext } from '../access/access.ts';
 import { prepareDelivery } from '../access/delivery.ts';
-import { type ExposedMessage, hasViewPrefix } from '../access/exposures.ts';
+import { type ExposedMessage, hasViewPrefix, readReliableName } from '../access/exposures.ts';
 import {
   isForClient,
   toFailure,
@@ -27,6 +28,7 @@ import {
 } from '../access/failures.ts';
 import { toDeduplicationKey, requireShortString } from '../access/authorizer.ts';
 import { parsePayload } from '../access/payload.ts';
+import { isNotDurableError, toAskKey } from '../access/reliable-asks.ts';
 import { markCausedByLimit, type Limit } from '../limits.ts';
 import { defaultAskTimeoutMs } from '../options.ts';
 import { readView, toViewSource, type ViewRequest } from '../views/view-request.ts';
@@ -62,6 +64,11 @@ interface OpenCall {
 }
 
 const limitErrorCodes: readonly string[] = ['ACTOR_FRAME_TOO_LARGE', 'ACTOR_SEND_QUEUE_FULL'];
+const notDurableError = (): ActorError =>
+  publicError(
+    'ACTOR_CONFIG_INVALID',
+    'A reliable ask needs a workflow run, or a durable() entity on a node with a current release.',
+  );
 const disconnectedError = (): ActorError => unavailable('The connection was lost.');
 
 export class SessionCalls implements ServingLine {
@@ -115,11 +122,12 @@ export class SessionCalls implements ServingLine {
         kind === 'ask' && hasViewPrefix(fields['m'])
           ? exposures.findView(fields['to'], fields['m'])
           : undefined;
+      const reliableName = kind === 'ask' ? readReliableName(fields['m']) : undefined;
       exposed =
         view ??
         exposures.message(
           requireShortString('name', fields['to']),
-          requireShortString('message', fields['m']),
+          requireShortString('message', reliableName ?? fields['m']),
           [kind],
         );
       if (kind === 'stream' && this.areStreamsFull) {
@@ -127,8 +135,11 @@ export class SessionCalls implements ServingLine {
         throw markCausedByLimit('openCallsMax', publicError('ACTOR_STREAMS_FULL', reason));
       }
       const key = requireShortString('key', fields['key'] ?? '');
-      const once = kind === 'tell' && id !== null ? toDeduplicationKey(user, fields['once']) : undefined;
+      const isReliable = kind === 'tell' ? id !== null : reliableName !== undefined;
+      const userKey = isReliable ? toDeduplicationKey(user, exposed.method, fields['once']) : undefined;
       const payload = parsePayload(exposed.method, fields['p'], true);
+      const once =
+        userKey !== undefined && kind === 'ask' ? reliableAskKey(toAskKey(userKey, payload)) : userKey;
       this.#throwIfExpired(call);
       ref = await authorizer.authorizeCall(exposed, user, key);
       if (call.isCancelled) return;
@@ -220,7 +231,8 @@ export class SessionCalls implements ServingLine {
 
   reject(id: number, error: ActorError): undefined {
     const call = this.#openCalls.get(id);
-    this.#sendError(id, error, call?.exposed, call);
+    const isNotDurable = call !== undefined && isNotDurableError(error, call.exposed.method);
+    this.#sendError(id, isNotDurable ? notDurableError() : error, call?.exposed, call);
   }
 
   /**

@@ -1,9 +1,10 @@
 // In runs with Raft, users also write to and read from one replicated log. No acknowledged line may be lost
-// or duplicated.
+// or duplicated. Each user also draws numbers from a durable counter with reliable asks, and must get each number once.
 import { type Client, connect, isActorError, reliable } from '@actor/client';
 import { type ClusterManager, replicatedState } from '@actor/cluster';
-import { actor, ask, FeedSource, protocol, stream, tell } from '@actor/core';
+import { actor, ask, durable, FeedSource, protocol, stream, tell } from '@actor/core';
 import { z } from 'zod';
+import type { Access } from '../../src/index.ts';
 import type { SimulatedGateway } from '../internet.ts';
 import { collectStream } from '../world.ts';
 import { workUntilMs } from './scenario.ts';
@@ -14,6 +15,12 @@ const Log = protocol('log', {
   say: ask(z.string()),
   all: ask(undefined, z.array(z.string())),
   lines: stream(z.number(), z.tuple([z.number(), z.string()])),
+});
+
+const Counter = protocol('counter', { draw: ask(undefined, z.number()) });
+const counter = durable(Counter, {
+  state: () => ({ drawn: 0 }),
+  on: { draw: (ctx) => (ctx.state.drawn += 1) },
 });
 
 function createLog() {
@@ -40,6 +47,8 @@ function createLog() {
 export function exposeLog(cluster: ClusterManager, web: SimulatedGateway): void {
   const log = cluster.entities(createLog(), { store: replicatedState(), shards: 4 }).get('log');
   web.exposures.add(Log, { messages: ['post', 'say', 'lines'], to: () => log });
+  const counters = cluster.entities(counter, { store: replicatedState(), shards: 4 });
+  web.exposures.add(Counter, { messages: ['draw'], to: ({ user }: Access) => counters.get(user.subject) });
 }
 
 export class LogWriter {
@@ -50,6 +59,8 @@ export class LogWriter {
   /** Lines whose ask failed with the outcome `none`. */
   readonly #notRun: string[] = [];
   readonly #failedPosts: unknown[] = [];
+  /** The replies or errors of the reliable asks with each key. Every key is sent twice. */
+  readonly #draws: unknown[][] = [];
   #posts = 0;
 
   constructor({ simulation, internet }: Shared, name: string) {
@@ -72,16 +83,34 @@ export class LogWriter {
         () => this.#acknowledged.push(said),
         (error) => isActorError(error) && error.outcome === 'none' && this.#notRun.push(said),
       );
+      this.#draw();
       runtime.after(1_400 * runtime.random(), () => simulation.nowMs > workUntilMs || write());
     };
     write();
+  }
+
+  #draw(): void {
+    const replies: unknown[] = [];
+    const key = String(this.#draws.push(replies));
+    const counted = reliable(this.client.ref<typeof Counter>('counter'));
+    const draw = () =>
+      counted.ask
+        .draw(undefined, { key })
+        .catch((error: unknown) => error)
+        .then((reply) => replies.push(reply));
+    void draw().then(draw);
   }
 
   async violations(cluster: ClusterManager): Promise<string[]> {
     const lines = await cluster.entities(Log).get('log').ask.all();
     const posts = this.#acknowledged.filter((line) => line.includes('posts'));
     const read = this.#read.values.map(([, line]) => line);
+    const drawn = new Set(this.#draws.map(([first]) => first));
     const problems = {
+      'the replies for one key are missing or differ': this.#draws.filter(
+        ([first, second]) => typeof first !== 'number' || first !== second,
+      ),
+      'reliable asks skipped numbers': this.#draws.map((_, at) => at + 1).filter((n) => !drawn.has(n)),
       'lines are duplicated': lines.filter((line, at) => lines.indexOf(line) !== at),
       'reliable tells failed': this.#failedPosts,
       'reliable tells are not acknowledged': posts.length === this.#posts ? [] : [this.#posts - posts.length],

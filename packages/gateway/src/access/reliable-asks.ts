@@ -1,0 +1,27 @@
+// Derives the key of a reliable ask, and detects an unsuitable receiver, for both WebSocket and HTTP calls.
+
+import { createHash } from 'node:crypto';
+import { toWire } from '@actor/client/wire';
+import { isActorError } from '@actor/core';
+import { type Method, reliableAskNamePrefix, withPayloadFingerprint } from '@actor/core/plugin';
+import type { ValidatedPayload } from './payload.ts';
+
+/**
+ * Returns the key with which the receiver compares repeats by what the client sent. The payload that it receives is
+ * the schema's output, which may have a default that differs each time.
+ */
+export function toAskKey(deduplicationKey: string, { input }: ValidatedPayload): string {
+  const canonical = JSON.stringify([toWire(input)], sortFields);
+  const fingerprint = createHash('sha256').update(canonical).digest('base64url').slice(0, 22);
+  return withPayloadFingerprint(deduplicationKey, fingerprint);
+}
+
+const sortFields = (_: string, value: unknown): unknown =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
+    ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
+    : value;
+
+/** Returns true if the receiver rejected a reliable ask because it is not `durable()`, or its node has an older release. */
+export const isNotDurableError = (error: unknown, { name }: Method): boolean =>
+  (isActorError(error, 'ACTOR_CONFIG_INVALID') && error.details['path'] === 'durable') ||
+  (isActorError(error, 'ACTOR_UNKNOWN_MESSAGE') && error.details['method'] === reliableAskNamePrefix + name);
