@@ -1,3 +1,3 @@
 import { unit } from '../../vitest.shared.ts';
 
-export default unit('example-auction');
+export default unit('example-tickets');

@@ -1,3 +1,3 @@
 import { integration } from '../../vitest.shared.ts';
 
-export default integration('example-auction');
+export default integration('example-tickets');

@@ -1,0 +1,40 @@
+// Opens the shop, and plays two customers with the client that a web page would use.
+
+import { connect, reliable } from '@actor/client';
+import { live } from '@actor/client/live';
+import { WebSocket } from 'ws'; // needed only on Node 20
+import type { PurchaseRun, Show, Wallet } from './contract.ts';
+import { openShop } from './shop.ts';
+
+await using shop = await openShop();
+const ada = connect({ url: shop.url, token: 'ada', WebSocket });
+const bob = connect({ url: shop.url, token: 'bob', WebSocket });
+
+// A page creates a key for each action of the user, and sends it again with every retry.
+const gala = reliable(ada.ref<typeof Show>('show', 'gala'));
+const holdId = await gala.ask.hold([2, 3], { key: 'hold-1' });
+console.log(
+  `ada has hold ${holdId}, and a retry returns hold ${await gala.ask.hold([2, 3], { key: 'hold-1' })}`,
+);
+
+const seats = live(bob.ref<typeof Show>('show', 'gala')).seats();
+const watching = (async () => {
+  for await (const map of seats) {
+    console.log(`bob sees: ${map.join(' ')}`);
+    if (map.includes('sold')) break;
+  }
+})();
+
+// The id of a purchase is its key: a repeat gets the same reply, and a new attempt needs a new id.
+const buy = (id: string) =>
+  ada.ref<typeof PurchaseRun>('purchase', `ada/${id}`).ask.run({ showId: 'gala', holdId });
+console.log(`ada buys: ${await buy('1')}`);
+
+const wallet = ada.ref<typeof Wallet>('wallet');
+const topUp = () => reliable(wallet).ask.topUp(5_000, { key: 'top-up-1' });
+console.log(`ada tops up with a double click: ${(await Promise.all([topUp(), topUp()])).join(', ')}`);
+console.log(`ada buys with a double click: ${(await Promise.all([buy('2'), buy('2')])).join(', ')}`);
+
+await watching;
+console.log(`ada has ${await wallet.ask.balance()} cents left`);
+await Promise.all([ada.close(), bob.close()]);

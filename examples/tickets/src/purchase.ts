@@ -1,0 +1,29 @@
+// Pays for a hold and sells its seats. If the hold is gone by the time it is paid, `sell` refuses. That cancels the
+// run, and the payment is refunded.
+
+import { isRefusal } from '@actor/core';
+import { workflow } from '@actor/workflow';
+import { Purchase, Show, Wallet } from './contract.ts';
+
+export const purchase = workflow(
+  Purchase,
+  async (run, { showId, holdId }) => {
+    const buyer = run.startedBy;
+    if (buyer === undefined) throw run.cancel('a purchase needs a user');
+    const { price, sell } = run.entities(Show).get(showId).ask;
+    const { pay } = run.entities(Wallet).get(buyer).ask;
+    const cents = await price({ holdId, buyer });
+    try {
+      await pay(cents, { undo: (_, { entities }) => entities(Wallet).get(buyer).ask.refund(cents) });
+    } catch (error) {
+      if (isRefusal(error, Wallet, 'tooLow')) return 'too little money';
+      throw error;
+    }
+    await sell(
+      { holdId, buyer },
+      { undo: (_, { entities }) => entities(Show).get(showId).ask.release(holdId) },
+    );
+    return 'sold';
+  },
+  { strict: true },
+);
