@@ -11,7 +11,11 @@ export interface CrashPoint {
 }
 
 const deadLetterReceiver = '$dead';
-const listedReceiversMax = 10;
+const listedReceiversMax = 100;
+
+/** Returns false for dead letters, and for the requests that remove deduplication keys and replies hours later. */
+const isAwaited = (receiver: string): boolean =>
+  receiver !== deadLetterReceiver && !receiver.startsWith('$cleanup/');
 
 /** Returns false for the cluster's own records, such as the shard count of an entity type. */
 const isEntityKey = (key: string): boolean => key.includes('/');
@@ -67,7 +71,7 @@ export class CrashingStore {
     const { queue } = this.#memory;
     const heads = await queue.heads('', listedReceiversMax);
     return {
-      receivers: heads.map(({ receiver }) => receiver).filter((receiver) => receiver !== deadLetterReceiver),
+      receivers: heads.map(({ receiver }) => receiver).filter(isAwaited),
       deadLetters: await queue.count(deadLetterReceiver),
     };
   }

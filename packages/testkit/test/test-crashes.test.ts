@@ -1,4 +1,14 @@
-import { ask, entity, message, protocol, refuse, reliable, tell, type Undelivered } from '@actor/core';
+import {
+  ask,
+  durable,
+  entity,
+  message,
+  protocol,
+  refuse,
+  reliable,
+  tell,
+  type Undelivered,
+} from '@actor/core';
 import { expect, test } from 'vitest';
 import { type CrashReport, testCrashes, type TestCrashesOptions } from '../src/index.ts';
 
@@ -69,6 +79,19 @@ test('testCrashes passes a money transfer that uses the outbox, after crashing b
     ['before write 2 of 2 (save of account/bob)', 70, 130],
     ['after write 2 of 2 (save of account/bob)', 70, 130],
   ]);
+});
+
+test('testCrashes passes a reliable ask, without waiting for its reply to expire', async () => {
+  const Counter = protocol('counter', { next: ask<void, number>() });
+  const counter = durable(Counter, { state: () => ({ n: 0 }), on: { next: (ctx) => (ctx.state.n += 1) } });
+  const result = await testCrashes({
+    host: (cluster, store) => reliable(cluster.entities(counter, { store }).get('x')).ask,
+    run: (calls) => calls.next(undefined, { key: 'a' }),
+    async invariant(calls) {
+      expect([await calls.next(undefined, { key: 'a' }), await calls.next()]).toEqual([1, 2]);
+    },
+  });
+  expect(result).toEqual({ crashes: 2 });
 });
 
 test('a refused transfer is refunded once, even if the node crashes just after it updates the outbox queue', async () => {
