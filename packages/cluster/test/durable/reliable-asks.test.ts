@@ -104,6 +104,19 @@ test('the reply of a handler that deletes its entity outlasts the deletion', asy
   expect([await settle(call('a')), await act((ctx) => ctx.state.n)]).toEqual([1, 5]);
 });
 
+test('a reply outlasts the search for the items of a damaged state', async () => {
+  const { keyed, settle, simulation, store, boxes, stored } = await openBox();
+  const call = keyed(add);
+  await settle(call('a'));
+  await simulation.advance(20_000);
+  const load = store.load.bind(store);
+  store.load = async (...all) => ({ ...(await load(...all)), value: Uint8Array.of(0xc1) });
+  await settle(boxes.delete('x'));
+  store.load = load;
+  await simulation.advance(10_000);
+  expect([await settle(call('a')), (await stored()).n]).toEqual([1, 0]);
+});
+
 test('an event is recorded once', async () => {
   const apply = (state: { n: number }, n: number) => void (state.n += n);
   const { keyed, settle, stored } = await openBox({ definition: { apply } });
