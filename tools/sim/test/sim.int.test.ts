@@ -19,9 +19,10 @@ describe('pnpm sim cluster', () => {
     expect(status).toBe(0);
   });
 
-  test('--durable passes with calls that share writes', () => {
+  test('--durable passes with calls that share writes, and repeated reliable asks', () => {
     const { status, stdout } = sim('cluster', '--durable', '--seeds', '1', '--first-seed', '2');
     expect(stdout).toMatch(/^ +[1-9]\d* debits that shared a write$/m);
+    expect(stdout).toMatch(/^ +[1-9]\d* repeated replies on another node$/m);
     expect(stdout).toMatch(/^1 seeds, 0 failed\./m);
     expect(status).toBe(0);
   });

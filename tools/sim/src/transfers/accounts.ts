@@ -13,7 +13,7 @@ import {
 import { durableAccount, durableWallet } from './durable-accounts.ts';
 import { entityAccount, entityWallet } from './entity-accounts.ts';
 import { retryDeadLetters, retryFailingMessages } from './operator.ts';
-import { Accounts, type AccountsOptions, Auditor, pause } from './protocols.ts';
+import { Accounts, type AccountsOptions, Auditor, pause, Wallet } from './protocols.ts';
 import type {
   AccountType,
   Delivery,
@@ -60,7 +60,7 @@ async function inspectStores(stores: readonly StateStore[]): Promise<StoreConten
 async function sendTransfer(
   account: ActorRef<(typeof Accounts)[AccountType]>,
   transfer: Transfer,
-  { isReliable, cancelAfterMs, timeoutMs: ownTimeoutMs = timeoutMs }: Delivery,
+  { reliably, cancelAfterMs, timeoutMs: ownTimeoutMs = timeoutMs }: Delivery,
   runtime: Runtime,
 ): Promise<TransferResult> {
   const { id, from, isSync } = transfer;
@@ -70,20 +70,30 @@ async function sendTransfer(
     timeoutMs: ownTimeoutMs,
     ...(cancelAfterMs !== undefined && { signal: controller.signal }),
   };
+  const keyed = { ...options, key: `${id}` };
   try {
-    if (isReliable === true) {
-      await reliable(account).tell[isSync === true ? 'paySync' : 'pay'](transfer, {
-        ...options,
-        key: `${id}`,
-      });
+    if (reliably === 'tell') {
+      await reliable(account).tell[isSync === true ? 'paySync' : 'pay'](transfer, keyed);
       return { kind: 'acknowledged' };
     }
-    const receipt = await account.ask[isSync === true ? 'transferSync' : 'transfer'](transfer, options);
+    const name = isSync === true ? 'transferSync' : 'transfer';
+    const receipt = await (reliably === 'ask'
+      ? reliable(account).ask[name](transfer, keyed)
+      : account.ask[name](transfer, options));
     return { kind: 'replied', ...receipt };
   } catch (error) {
     if (controller.signal.aborted && error === controller.signal.reason) return { kind: 'cancelled' };
     if (!isRefusal(error, Accounts[from.type], 'declined')) throw error;
     return { kind: 'refused', position: error.details };
+  }
+}
+
+async function stamp(wallet: ActorRef<typeof Wallet>, serial: number): Promise<string> {
+  try {
+    return await reliable(wallet).ask.stamp(serial, { key: `${serial}`, timeoutMs });
+  } catch (error) {
+    if (!isRefusal(error, Wallet, 'declined')) throw error;
+    return `declined ${JSON.stringify(error.details)}`;
   }
 }
 
@@ -150,6 +160,7 @@ export function hostAccounts(
     if (call.f === 'retry dead letters') return retryDeadLetters(cluster);
     if (call.f === 'retry failing messages') return retryFailingMessages(cluster, runtime, call.account);
     if (call.f === 'delete wallet') return wallets?.delete(call.id, { timeoutMs });
+    if (call.f === 'stamp') return stamp(cluster.entities(Wallet).get(call.id), call.serial);
     const { type, id } = call.f === 'transfer' ? call.transfer.from : call.account;
     const account = accounts[type]?.get(id);
     if (account === undefined) throw new TypeError(`This node doesn't host "${type}".`);

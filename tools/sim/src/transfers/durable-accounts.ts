@@ -17,10 +17,10 @@ import {
   pause,
   plannedError,
   readAll,
-  type receiving,
   refunded,
   Wallet,
   walletLifeMs,
+  type walletMessages,
 } from './protocols.ts';
 import {
   type AccountType,
@@ -156,10 +156,11 @@ export function durableAccount(type: AccountType, options: AccountsOptions) {
   });
 }
 
-export function durableWallet({ broken }: AccountsOptions) {
-  type WalletContext = DurableContext<typeof receiving, { passed: number[] }, void>;
+export function durableWallet({ broken, processName }: AccountsOptions) {
+  let stampCount = 0;
+  type WalletContext = DurableContext<typeof walletMessages, { passed: number[] }, void>;
   /** Logs a transfer. The wallet then either deletes itself or expires soon. */
-  const finish = async (ctx: WalletContext, { id }: Transfer): Promise<void> => {
+  const finish = async (ctx: WalletContext, { id }: Pick<Transfer, 'id'>): Promise<void> => {
     ctx.state.passed.push(id);
     ctx.collection(Passed).append(id);
     const [inState, inItems] = [ctx.state.passed.join(), (await readAll(ctx.collection(Passed))).join()];
@@ -182,6 +183,13 @@ export function durableWallet({ broken }: AccountsOptions) {
       async refund(ctx, { payload }) {
         ctx.outbox(Accounts[payload.from.type], payload.from.id).tell.refund({ payload });
         await finish(ctx, payload);
+      },
+      async stamp(ctx, serial) {
+        const stamp = `${processName} ${(stampCount += 1)}`;
+        // The other half change nothing, and often find a wallet without state.
+        if (serial % 2 === 0) await finish(ctx, { id: serial });
+        if (serial % 5 === 0) throw refuse(Wallet, 'declined', { stamp });
+        return stamp;
       },
     },
   });

@@ -1,5 +1,6 @@
 // The calls that clients make in a transfer run with `durable()`: bursts of transfers and reads on one account, so that
 // they share writes. It records what the callers were shown.
+import { isDeepStrictEqual } from 'node:util';
 import { isActorError } from '@actor/core';
 import type { RandomStream } from '@actor/core/testkit';
 import type { Sighting } from './durable-model.ts';
@@ -20,6 +21,7 @@ export interface DurableCallsOptions {
   /** Registers a transfer with a new id. `extras` override its random fields. */
   readonly request: (route: Route, random: RandomStream, extras: Partial<Transfer>) => RequestedTransfer;
   readonly count: (situation: Situation) => void;
+  readonly broken: (why: string) => void;
 }
 
 export type Route = Pick<Transfer, 'from' | 'to' | 'via'>;
@@ -31,10 +33,11 @@ interface Caller {
   readonly owners: Map<string, string>;
 }
 
-/** A transfer with its sends. Only a reliable tell is sent more than once. */
+/** A transfer with its sends. Only a reliable message is sent more than once. */
 interface Sends {
   readonly transfer: Transfer;
   readonly requested: RequestedTransfer;
+  readonly reliably: Delivery['reliably'];
   /** The number of sends that have not failed with the outcome `none`. */
   openCount: number;
 }
@@ -45,17 +48,22 @@ const situationsByCode: Readonly<Record<string, Situation>> = {
 };
 
 function drawDelivery(random: RandomStream): Delivery {
-  if (random.chance(0.15)) return { isReliable: true };
-  if (!random.chance(0.12)) return {};
-  return { [random.pick(['timeoutMs', 'cancelAfterMs'])]: 1 + random.below(30) };
+  if (random.chance(0.15)) return { reliably: 'tell' };
+  const delivery: Delivery = random.chance(0.25) ? { reliably: 'ask' } : {};
+  if (!random.chance(0.12)) return delivery;
+  return { ...delivery, [random.pick(['timeoutMs', 'cancelAfterMs'])]: 1 + random.below(30) };
 }
 
 export class DurableCalls {
   readonly sightings: Sighting[] = [];
   readonly #options: DurableCallsOptions;
   readonly #callers = new Map<TransferNode, Caller>();
-  /** The transfers that were sent as reliable tells, so that any node may send them again. */
+  /** The transfers that were sent as reliable messages, so that any node may send them again. */
   readonly #keyed: Sends[] = [];
+  /** The first reply to each reliable ask, and the node that got it. */
+  readonly #replies = new Map<string, { readonly node: TransferNode; readonly reply: unknown }>();
+  /** The wallet that each stamp was requested from, by serial. */
+  readonly #stamped: string[] = [];
 
   constructor(options: DurableCallsOptions) {
     this.#options = options;
@@ -79,19 +87,27 @@ export class DurableCalls {
         ...(random.chance(0.1) && { mishap: random.pick(senderMishaps) }),
       });
       const { isCommitted: _, ...transfer } = requested;
-      const sends = { transfer, requested, openCount: 0 };
+      const sends = { transfer, requested, reliably: delivery.reliably, openCount: 0 };
       start(this.#send(node, sends, delivery));
-      if (delivery.isReliable === true) this.#keyed.push(sends);
-      if (delivery.isReliable === true && random.chance(0.4)) start(this.#resend(node, sends));
+      if (delivery.reliably !== undefined) this.#keyed.push(sends);
+      if (delivery.reliably !== undefined && random.chance(0.4)) start(this.#resend(node, sends));
       if (random.chance(0.4)) start(this.#read(node, route.from));
       // The later calls then arrive while a write is in flight.
       if (random.chance(0.4)) await node.callAccounts({ f: 'wait', ms: 1 + random.below(3) });
     }
     const earlier = this.#keyed.filter(({ transfer }) => keyOf(transfer.from) === keyOf(route.from));
     if (earlier.length > 0 && random.chance(0.3)) start(this.#resend(node, random.pick(earlier)));
+    if (route.via !== undefined) {
+      const serial = this.#stamped.push(route.via) - 1;
+      const recent = Math.max(0, serial - random.below(4));
+      for (const one of [serial, recent, random.below(serial + 1)]) start(this.#stamp(node, one));
+    }
     const errors = (await Promise.allSettled(calls)).flatMap((one) =>
       one.status === 'rejected' ? [one.reason as unknown] : [],
     );
+    for (const error of errors)
+      if (isActorError(error, 'ACTOR_KEY_REUSED') || isActorError(error, 'ACTOR_REPLY_EXPIRED'))
+        this.#options.broken(`a repeat did not get its reply: ${error.message}`);
     for (const error of errors) if (!isActorError(error) || errors.length === calls.length) throw error;
   }
 
@@ -101,11 +117,27 @@ export class DurableCalls {
     this.#options.count('reads');
   }
 
+  async #stamp(node: TransferNode, serial: number): Promise<void> {
+    const reply = await node.callAccounts({ f: 'stamp', id: this.#stamped[serial] ?? '', serial });
+    this.#checkReply(node, `stamp ${serial}`, reply, 'repeated replies of wallets');
+  }
+
+  /** Checks that all replies to a reliable ask are equal. */
+  #checkReply(node: TransferNode, ask: string, reply: unknown, situation: Situation): void {
+    const first = this.#replies.get(ask);
+    if (first === undefined) return void this.#replies.set(ask, { node, reply });
+    const { count, broken } = this.#options;
+    count(situation);
+    if (first.node !== node) count('repeated replies on another node');
+    if (!isDeepStrictEqual(reply, first.reply))
+      broken(`${ask} got the reply ${JSON.stringify(first.reply)}, and then ${JSON.stringify(reply)}`);
+  }
+
   #resend(node: TransferNode, sends: Sends): Promise<void> {
-    const { requested } = sends;
+    const { requested, reliably = 'tell' } = sends;
     if (requested.isCommitted === false && !failsAtSender(requested)) requested.isCommitted = undefined;
-    this.#options.count('reliable tells that were sent again');
-    return this.#send(node, sends, { isReliable: true });
+    this.#options.count(`reliable ${reliably}s that were sent again`);
+    return this.#send(node, sends, { reliably });
   }
 
   async #send(node: TransferNode, sends: Sends, delivery: Delivery): Promise<void> {
@@ -125,6 +157,13 @@ export class DurableCalls {
       throw error;
     }
     if (result.kind === 'cancelled') return this.#options.count('calls that were cancelled');
+    if (delivery.reliably === 'ask')
+      this.#checkReply(
+        node,
+        `transfer ${transfer.id}`,
+        result,
+        result.kind === 'refused' ? 'repeated refusals' : 'repeated replies',
+      );
     if (result.kind === 'refused') {
       this.sightings.push({ account, source: 'refusal', position: result.position });
       return this.#options.count('calls that were refused');
@@ -132,6 +171,8 @@ export class DurableCalls {
     requested.isCommitted = true;
     if (result.kind === 'acknowledged') return;
     this.sightings.push({ account, source: 'reply', position: result.position });
+    // Reliable asks are not ordered, and a stored reply may name an earlier owner.
+    if (delivery.reliably === 'ask') return;
     if (result.owner === ownerBefore) requested.channel = `${name} to ${result.owner}`;
     owners.set(account, result.owner);
   }

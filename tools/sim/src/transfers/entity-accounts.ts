@@ -15,10 +15,10 @@ import {
   pause,
   plannedError,
   readAll,
-  type receiving,
   refunded,
   Wallet,
   walletLifeMs,
+  type walletMessages,
 } from './protocols.ts';
 import { type AccountType, type Entry, entryOf, eventSourcedTypes, type Transfer } from './transfer.ts';
 
@@ -105,7 +105,7 @@ export function entityAccount(type: AccountType, options: AccountsOptions) {
 }
 
 export function entityWallet({ broken }: AccountsOptions) {
-  type WalletContext = EntityContext<typeof receiving, { passed: number[] }, void>;
+  type WalletContext = EntityContext<typeof walletMessages, { passed: number[] }, void>;
   /** Stores the staged message. The wallet then either deletes itself or expires soon. */
   const finish = async (ctx: WalletContext, { id }: Transfer): Promise<void> => {
     ctx.state.passed.push(id);
@@ -127,6 +127,10 @@ export function entityWallet({ broken }: AccountsOptions) {
       refund(ctx, { payload }) {
         ctx.outbox(Accounts[payload.from.type], payload.from.id).tell.refund({ payload });
         return finish(ctx, payload);
+      },
+      stamp() {
+        broken('entity() has handled a reliable ask');
+        return '';
       },
     },
   });

@@ -65,6 +65,22 @@ const bugs: readonly Mutation[] = [
       },
     ],
   },
+  {
+    row: 'D5',
+    bug: 'the refusal of a reliable ask is not stored',
+    built: core,
+    file: 'durable/durable-cell.js',
+    text: '(reply?.isQueued === true || isReliableAsk(reply))',
+    replacement: '(reply?.isQueued === true)',
+  },
+  {
+    row: 'D6',
+    bug: 'the write that deletes an entity drops the reply to a reliable ask',
+    built: cluster,
+    file: 'outbox/entity-changes.js',
+    text: 'items: replies',
+    replacement: 'items: []',
+  },
 ];
 
 /** Returns the bugs for a simulation that runs them with these parameters. */

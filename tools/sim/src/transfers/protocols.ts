@@ -61,7 +61,7 @@ export interface AccountState {
 
 export const walletLifeMs = 200;
 
-export const receiving = {
+const receiving = {
   credit: tell<Transfer, { declined: void }>(),
   refund: tell<{ payload: Transfer }>(),
 };
@@ -85,7 +85,8 @@ export const Accounts = {
   savings: protocol('savings', messages),
   legacy: protocol('legacy', messages),
 };
-export const Wallet = protocol('wallet', receiving);
+export const walletMessages = { ...receiving, stamp: ask<number, string, { declined: { stamp: string } }>() };
+export const Wallet = protocol('wallet', walletMessages);
 /** An entity without a store, which reports the plain tells that it receives. */
 export const Auditor = protocol('auditor', { debited: tell<number>() });
 export const Log = collection<Entry>('log');

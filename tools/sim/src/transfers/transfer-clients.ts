@@ -66,6 +66,7 @@ export class TransferClients {
     this.#durableCalls = new DurableCalls({
       request: (...all) => this.#request(...all),
       count: (situation) => this.#count(situation),
+      broken: options.broken,
     });
   }
 

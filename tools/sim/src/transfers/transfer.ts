@@ -100,8 +100,8 @@ export type TransferResult =
 
 /** How a client sends a transfer. By default, it asks and waits for seconds. */
 export interface Delivery {
-  /** True to send a reliable tell, with the transfer's id as its key. */
-  readonly isReliable?: boolean;
+  /** Set for a reliable message, whose key is the transfer's id. */
+  readonly reliably?: 'tell' | 'ask';
   readonly timeoutMs?: number;
   readonly cancelAfterMs?: number;
 }
@@ -131,8 +131,13 @@ export const situations = [
   'reads',
   'reads that ran ahead of a write',
   'refunds',
+  'reliable asks that were sent again',
   'reliable tells that were sent again',
   'reminders',
+  'repeated refusals',
+  'repeated replies',
+  'repeated replies of wallets',
+  'repeated replies on another node',
   'rollbacks that ran ahead of a write',
   'unknown outcomes that were not stored',
   'unknown outcomes that were stored',
@@ -166,6 +171,8 @@ export type TransferCall =
   | { readonly f: 'statement' | 'position'; readonly account: Address }
   | { readonly f: 'save in background'; readonly account: Address; readonly afterMs: number }
   | { readonly f: 'delete wallet'; readonly id: string }
+  /** Sends a reliable ask to a wallet, with `serial` as its key. Returns a string that differs for each run of the handler. */
+  | { readonly f: 'stamp'; readonly id: string; readonly serial: number }
   | { readonly f: 'retry dead letters' }
   | { readonly f: 'retry failing messages'; readonly account: Address }
   | { readonly f: 'inspect stores' }
