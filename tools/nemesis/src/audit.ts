@@ -1,5 +1,6 @@
 // Reads what a finished round has stored, checks it against the round's calls, and deletes it.
 import { checkCounter } from './checks/counters.ts';
+import { checkTill, isAnswered, type SaleCalls } from './checks/sales.ts';
 import { checkTransfers } from './checks/transfers.ts';
 import { checkWorkflows, type WorkflowHistory } from './checks/workflows.ts';
 import { pollUntil } from './clock.ts';
@@ -26,7 +27,14 @@ export class Audit {
   async run(): Promise<void> {
     await this.#round.settled();
     const counters = this.#round.counters.map((counter) => this.#auditCounter(counter));
-    await Promise.all([...counters, this.#auditTransfers(), this.#auditWorkflows()]);
+    const { sales } = this.#round;
+    const tills = [...new Set(sales.map(({ key }) => key))].map((key) =>
+      this.#auditTill(
+        key,
+        sales.filter((sale) => sale.key === key),
+      ),
+    );
+    await Promise.all([...counters, ...tills, this.#auditTransfers(), this.#auditWorkflows()]);
   }
 
   async #auditCounter({ type, key, calls }: Counter): Promise<void> {
@@ -37,6 +45,21 @@ export class Audit {
     this.#history.violate(
       ...checkCounter({ key, calls, stored: stored.value, afterDeletion: afterDeletion?.value ?? [] }),
     );
+  }
+
+  async #auditTill(key: string, sales: readonly SaleCalls[]): Promise<void> {
+    const answered = sales.filter(isAnswered);
+    const stored = await this.#require('listSales', key);
+    if (stored === undefined) return;
+    await this.#require('deleteTill', key);
+    for (const { responses, ...sale } of answered) {
+      const repeat = await this.#require('sell', sale);
+      if (repeat === undefined) return;
+      responses.push({ isOk: true, value: repeat.value });
+      this.#history.observed.add('replies repeated after a deletion');
+    }
+    const afterDeletion = (await this.#require('listSales', key))?.value ?? [];
+    this.#history.violate(...checkTill({ key, sales, stored: stored.value, afterDeletion }));
   }
 
   async #auditTransfers(): Promise<void> {

@@ -25,7 +25,7 @@ export class History {
   readonly acknowledged: Tally = new Tally();
   readonly failures: Tally = new Tally();
   readonly faults: Tally = new Tally();
-  /** Counts ownership samples, deploys, and the leaders of mixed clusters. */
+  /** Counts ownership samples, repeated replies, deploys, and the leaders of mixed clusters. */
   readonly observed: Tally = new Tally();
   readonly holders: Holders = new Holders();
   /** The effects of the workflow runs that await their audit. */

@@ -43,6 +43,13 @@ export interface AccountState {
   isClosed: boolean;
 }
 
+/** A reliable ask to a till. `id` is also its key. */
+export interface Sale {
+  readonly key: string;
+  readonly id: number;
+  readonly action: 'store' | 'refuse' | 'read';
+}
+
 export interface ResourceUsage {
   readonly heapBytes: number;
   readonly diskBytes: number;
@@ -68,6 +75,11 @@ interface Requests {
   /** Makes the account ignore further transfers, but not credits, and returns its state. */
   closeAccount(key: string): AccountState;
   deleteAccount(key: string): void;
+  /** Returns the reply or the refusal, which differs for each execution of the handler. */
+  sell(input: Sale): string;
+  /** Returns the ids of the stored sales. */
+  listSales(key: string): readonly number[];
+  deleteTill(key: string): void;
   startWorkflow(key: string): void;
   /** Returns the receipts of the run's steps, once it has finished. */
   workflowResult(key: string): readonly string[];

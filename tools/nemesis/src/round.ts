@@ -2,6 +2,7 @@
 // later ones run, so states and memory stay bounded however long the run is.
 import type { RandomStream } from '@actor/core/testkit';
 import type { CounterCall } from './checks/counters.ts';
+import type { SaleCalls } from './checks/sales.ts';
 import type { TransferCall } from './checks/transfers.ts';
 import { nowMs } from './clock.ts';
 import type { Cluster } from './cluster/cluster.ts';
@@ -9,10 +10,17 @@ import type { History } from './history.ts';
 import type { CounterKey, Input, Output, RequestName, Response } from './messages.ts';
 
 /** The requests of clients. Each is as frequent as it is listed. */
-export const callMix = [
+const callMix = [
   ...(['add', 'add', 'add', 'add', 'read', 'read'] as const),
   ...(['transfer', 'transfer', 'transfer', 'startWorkflow', 'beacon', 'beacon'] as const),
+  ...(['sell', 'sell'] as const),
 ];
+export type CallMix = readonly (typeof callMix)[number][];
+
+/** Returns the requests of a run. Any node may get a request, and a released one has no reliable asks. */
+export const callMixFor = (release: string | undefined): CallMix =>
+  callMix.filter((name) => release === undefined || name !== 'sell');
+
 /** A node with this many open requests gets no more calls, so the load adapts to a slow machine. */
 const pendingMax = 20;
 const beacons = ['beacon-0', 'beacon-1', 'beacon-2', 'beacon-3'];
@@ -26,6 +34,7 @@ export class Round {
   readonly counters: readonly Counter[];
   readonly accounts: readonly string[];
   readonly transfers: TransferCall[] = [];
+  readonly sales: SaleCalls[] = [];
   /** The workflow runs whose start was acknowledged. */
   readonly runs: string[] = [];
   readonly #number: number;
@@ -46,8 +55,8 @@ export class Round {
   }
 
   /** Starts one random call. */
-  startCall(): void {
-    this.#calls.push(this.#call(this.#random.pick(callMix), this.#calls.length));
+  startCall(mix: CallMix): void {
+    this.#calls.push(this.#call(this.#random.pick(mix), this.#calls.length));
   }
 
   /** Resolves when every call has its response. */
@@ -55,13 +64,15 @@ export class Round {
     await Promise.all(this.#calls);
   }
 
-  async #call(name: (typeof callMix)[number], id: number): Promise<void> {
+  async #call(name: CallMix[number], id: number): Promise<void> {
     switch (name) {
       case 'add':
       case 'read':
         return this.#callCounter(name, id);
       case 'transfer':
         return this.#transfer(id);
+      case 'sell':
+        return this.#sell(id);
       case 'startWorkflow':
         return this.#startWorkflow(`order-${this.#number}-${id}`);
       case 'beacon':
@@ -83,6 +94,21 @@ export class Round {
     const transfer = { id, to, cents: 1 + this.#random.below(100) };
     const response = await this.#request('transfer', { ...transfer, key: from });
     this.transfers.push({ ...transfer, from, response });
+  }
+
+  /** Sends a new reliable ask, or repeats an earlier one. Half are sent twice at once, each time through any node. */
+  async #sell(id: number): Promise<void> {
+    const random = this.#random;
+    const isRepeat = this.sales.length > 0 && random.chance(0.4);
+    if (!isRepeat) {
+      const index = random.below(3);
+      // The first till never has a state.
+      const action = index > 0 && random.chance(0.7) ? 'store' : random.pick(['refuse', 'read'] as const);
+      this.sales.push({ key: `till-${this.#number}-${index}`, id, action, responses: [] });
+    }
+    const { responses, ...sale } = random.pick(this.sales.slice(isRepeat ? 0 : -1));
+    const sends = Array.from({ length: random.pick([1, 2]) }, () => this.#request('sell', sale));
+    responses.push(...(await Promise.all(sends)));
   }
 
   async #startWorkflow(key: string): Promise<void> {

@@ -11,10 +11,9 @@ import type { History } from './history.ts';
 import { Load } from './load.ts';
 import type { Options } from './options.ts';
 import { RollingDeploy } from './rolling-deploy.ts';
-import { callMix } from './round.ts';
+import { callMixFor } from './round.ts';
 import type { Schedule } from './schedule.ts';
 
-const operations = [...new Set(callMix), 'lock'];
 /** The cluster has recovered when every node is ready, and this many operations of each kind have succeeded. */
 const recoveryOperations = 3;
 const recoveryTimeoutMs = 120_000;
@@ -27,6 +26,7 @@ export class Run {
   readonly #history: History;
   readonly #cluster: Cluster;
   readonly #load: Load;
+  readonly #operations: readonly string[];
   readonly #deploy: RollingDeploy | undefined;
 
   constructor(options: Options, schedule: Schedule, history: History) {
@@ -36,6 +36,7 @@ export class Run {
     this.#cluster = new Cluster(options, history);
     this.#load = new Load(this.#cluster, history, new RandomStream(options.seed).fork('load'));
     const { release } = options;
+    this.#operations = [...new Set(callMixFor(release)), 'lock'];
     this.#deploy = release === undefined ? undefined : new RollingDeploy(release, this.#cluster, history);
   }
 
@@ -45,7 +46,7 @@ export class Run {
     await cluster.open(this.#schedule.needsStandby);
     if (!(await this.#waitUntilReady('the start'))) return;
     if (!cluster.network.isUsed) throw new Error('The nodes bypass the proxies. Adapt node/routes.ts.');
-    this.#load.start(this.#options.callsPerSecond);
+    this.#load.start(callMixFor(this.#options.release), this.#options.callsPerSecond);
     await this.#recover('the start');
     await this.#injectFaults();
     this.#load.stop();
@@ -100,7 +101,7 @@ export class Run {
     const { acknowledged } = this.#history;
     const before = new Map(acknowledged.counts);
     const missing = (): string[] =>
-      operations.filter((name) => acknowledged.of(name) < (before.get(name) ?? 0) + recoveryOperations);
+      this.#operations.filter((name) => acknowledged.of(name) < (before.get(name) ?? 0) + recoveryOperations);
     if (!(await this.#waitUntilNone(missing, `these operations don't succeed after ${cause}`))) return;
     // A node may have noticed the fault only in the meantime.
     if (!(await this.#waitUntilReady(cause))) return;
@@ -133,7 +134,7 @@ export class Run {
     const minimum = Math.max(recoveryOperations, Math.floor(this.#options.durationMs / 10_000));
     const samples = ['entity', 'lock.isHeld', 'lock.signal'].map((source) => `samples of ${source}`);
     const minimums = [
-      ...[...operations, ...samples].map((event) => [event, minimum] as const),
+      ...[...this.#operations, ...samples].map((event) => [event, minimum] as const),
       ...(this.#deploy?.requiredEvents ?? []).map((event) => [event, 1] as const),
     ];
     this.#history.violate(...checkCoverage(new Map([...acknowledged.counts, ...observed.counts]), minimums));

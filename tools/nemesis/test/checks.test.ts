@@ -6,6 +6,7 @@ import { checkCoverage } from '../src/checks/coverage.ts';
 import { checkGrowth } from '../src/checks/growth.ts';
 import { Holders } from '../src/checks/holders.ts';
 import { checkProgress } from '../src/checks/progress.ts';
+import { checkTill, type SaleCalls, type TillHistory } from '../src/checks/sales.ts';
 import { checkTransfers, type TransferCall } from '../src/checks/transfers.ts';
 import type { Violation } from '../src/checks/violation.ts';
 import { checkWorkflows, type WorkflowHistory } from '../src/checks/workflows.ts';
@@ -42,6 +43,30 @@ describe('a counter', () => {
   ])('%s', (_, changes, rules) => {
     const history = { key: 'counter', calls, stored: [1, 2], afterDeletion: [], ...changes };
     expect(rulesOf(checkCounter(history))).toEqual(rules);
+  });
+});
+
+describe('a till', () => {
+  const sale = (action: SaleCalls['action'], ...responses: SaleCalls['responses']) => ({
+    sales: [{ key: 'till', id: 1, action, responses }],
+  });
+
+  test.each<[string, Partial<TillHistory>, string[]]>([
+    ['passes with equal replies', sale('store', failed('none'), ok('a'), ok('a')), []],
+    ['passes if one send may have been stored', sale('store', failed('unknown'), failed('none')), []],
+    ['fails with different replies', sale('store', ok('a'), ok('b')), ['unequal-replies']],
+    [
+      'fails if a reply is gone',
+      sale('store', ok('a'), { ...failed('unknown'), code: 'ACTOR_REPLY_EXPIRED' }),
+      ['unequal-replies'],
+    ],
+    ['fails without an answered sale', { stored: [] }, ['lost']],
+    ['fails with a sale twice', { stored: [1, 1] }, ['repeated']],
+    ['fails if a repeat runs after the deletion', { afterDeletion: [1] }, ['repeated']],
+    ['fails with a refused sale', sale('refuse', ok('declined')), ['refused-but-applied']],
+  ])('%s', (_, changes, rules) => {
+    const history = { key: 'till', ...sale('store', ok('a')), stored: [1], afterDeletion: [], ...changes };
+    expect(rulesOf(checkTill(history))).toEqual(rules);
   });
 });
 

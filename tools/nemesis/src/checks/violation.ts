@@ -2,7 +2,7 @@
 
 type Rule =
   | ('lost' | 'repeated' | 'forked' | 'stale' | 'refused-but-applied' | 'not-deleted')
-  | ('unbalanced' | 'reordered')
+  | ('unbalanced' | 'reordered' | 'unequal-replies')
   | ('two-holders' | 'token-order')
   | ('unfinished' | 'wrong-result' | 'step-repeated' | 'step-key')
   | ('crash' | 'progress' | 'too-few' | 'growth');

@@ -1,4 +1,4 @@
-// Checks what counters and transfers have in common: a write is stored as often as its response says.
+// Checks what counters, transfers and sales have in common: a write is stored as often as its response says.
 import type { Response } from '../messages.ts';
 import type { Violation } from './violation.ts';
 

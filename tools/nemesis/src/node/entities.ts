@@ -1,6 +1,6 @@
 // The entity types of the test application.
 import { randomUUID } from 'node:crypto';
-import type { AccountState, CounterType, Transfer } from '../messages.ts';
+import type { AccountState, CounterType, Sale, Transfer } from '../messages.ts';
 import type { Packages } from './packages.ts';
 import { sampleIf } from './report.ts';
 
@@ -82,6 +82,25 @@ export function accountEntity({ core }: Packages) {
         await ctx.save();
         return structuredClone(ctx.state);
       },
+    },
+  });
+}
+
+/** Receives reliable asks, so only the current code can host it. */
+export function tillEntity({ core }: Packages) {
+  const Till = core.protocol('till', {
+    sell: core.ask<Sale, string, { declined: { receipt: string } }>(),
+    list: core.ask<void, number[]>(),
+  });
+  return core.durable(Till, {
+    state: () => ({ sales: [] as number[] }),
+    on: {
+      sell(ctx, { id, action }) {
+        if (action !== 'read') ctx.state.sales.push(id);
+        if (action === 'refuse') throw core.refuse(Till, 'declined', { receipt: randomUUID() });
+        return randomUUID();
+      },
+      list: (ctx) => ctx.state.sales,
     },
   });
 }

@@ -2,9 +2,9 @@
 // SIGTERM. It exits when the test process is gone.
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { nowMs } from '../clock.ts';
-import type { Input, NodeConfig, Output, Request, RequestName, Response } from '../messages.ts';
+import type { Input, NodeConfig, Output, Request, RequestName, Response, Sale } from '../messages.ts';
 import { diskUsage, fillableFiles } from './disk.ts';
-import { accountEntity, beaconEntity, counterEntity } from './entities.ts';
+import { accountEntity, beaconEntity, counterEntity, tillEntity } from './entities.ts';
 import { LockContender } from './locks.ts';
 import { lineLogger } from './logger.ts';
 import { orderWorkflow } from './order-workflow.ts';
@@ -53,6 +53,8 @@ const counters = {
   journal: cluster.entities(counterEntity(packages, 'journal', isSabotaged), hosting),
 };
 const accounts = cluster.entities(accountEntity(packages), hosting);
+const till = config.release === undefined ? tillEntity(packages) : undefined;
+const tills = till && cluster.entities(till, { ...hosting, deduplicateForMs: 1_800_000 });
 const beacons = cluster.entities(beaconEntity(packages, config.release !== undefined), { shards: 6 });
 const orders = packages.workflow.workflows(cluster, orderWorkflow(packages), {
   shards: 6,
@@ -69,6 +71,23 @@ async function overload(turnMs: number, forMs: number): Promise<void> {
 }
 
 const timeout = { timeoutMs: 5_000 };
+
+function requireTills(): NonNullable<typeof tills> {
+  if (tills === undefined) throw new TypeError('A released node has no reliable asks.');
+  return tills;
+}
+
+async function sell(sale: Sale): Promise<string> {
+  try {
+    return await core
+      .reliable(requireTills().get(sale.key))
+      .ask.sell(sale, { ...timeout, key: `${sale.id}` });
+  } catch (error) {
+    if (!core.isActorError(error, 'ACTOR_REFUSED')) throw error;
+    return `declined ${JSON.stringify(error.details)}`;
+  }
+}
+
 const handlers: { [N in RequestName]: (input: Input<N>) => Output<N> | Promise<Output<N>> } = {
   add: ({ type, key, id }) => counters[type].get(key).ask.add(id, timeout),
   read: ({ type, key }) => counters[type].get(key).ask.read(undefined, timeout),
@@ -77,6 +96,9 @@ const handlers: { [N in RequestName]: (input: Input<N>) => Output<N> | Promise<O
   transfer: ({ key, id, to, cents }) => accounts.get(key).ask.transfer({ id, to, cents }, timeout),
   closeAccount: (key) => accounts.get(key).ask.close(undefined, timeout),
   deleteAccount: (key) => accounts.delete(key),
+  sell,
+  listSales: (key) => requireTills().get(key).ask.list(undefined, timeout),
+  deleteTill: (key) => requireTills().delete(key),
   startWorkflow: async (key) => void (await orders.get(key).start(undefined, timeout)),
   workflowResult: (key) => orders.get(key).result(timeout),
   deleteWorkflow: (key) => orders.get(key).delete(timeout),
