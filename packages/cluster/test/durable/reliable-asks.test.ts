@@ -10,7 +10,7 @@ async function openBox(setup?: Setup) {
   /** Returns a function that sends the same handler under a key. */
   const keyed = (body: (ctx: Context) => unknown, name: 'act' | 'actAsync' = 'act') => {
     const at = box.register(body);
-    return (key: string): Promise<any> => reliable(box.boxes.get('x')).ask[name](at, { key });
+    return (key: string): Promise<unknown> => reliable(box.boxes.get('x')).ask[name](at, { key });
   };
   return { ...box, keyed };
 }
