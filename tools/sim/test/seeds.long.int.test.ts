@@ -86,7 +86,7 @@ describe('pnpm sim cluster', { timeout: 300_000 }, () => {
       '--seeds',
       '1',
       '--first-seed',
-      '2',
+      '1',
     );
     expect(stdout).toMatch(/^D1 .*\n +1 seeds: .* transfer \d+ was booked as \[\] instead of/);
     expect(status).toBe(0);
