@@ -1,13 +1,20 @@
 // Builds the objects that `entities(Protocol).get(id)` returns in a workflow function and in an `undo`.
 
 import { createHash } from 'node:crypto';
-import type { Protocol } from '@actor/core';
-import { optionsError, shown } from '@actor/core/plugin';
+import { ActorError, type Protocol } from '@actor/core';
+import { conform, optionsError, shown } from '@actor/core/plugin';
 import type { Call } from './calls.ts';
 import { isEntityId } from './step-options.ts';
 import { truncate } from './values.ts';
 
-type Ask = (call: Omit<Call, 'payload'>, payload: unknown, options: unknown) => Promise<unknown>;
+/** Applies the reply schema of an ask, as the caller of a plain ask does. @throws ACTOR_PAYLOAD_INVALID */
+type ParseReply = (reply: unknown) => unknown;
+type Ask = (
+  call: Omit<Call, 'payload'>,
+  payload: unknown,
+  options: unknown,
+  parse: ParseReply,
+) => Promise<unknown>;
 
 const shownIdMaxChars = 64;
 
@@ -22,10 +29,15 @@ export function createEntityCalls(protocol: Protocol, ask: Ask): object {
           { path: 'id', message: `must be a string of 1 to 1,024 bytes, not ${shown(id)}` },
         ]);
       const to = { type: protocol.name, id };
-      const entries = methods.map(({ name: method }) => [
+      const entries = methods.map(({ name: method, reply }) => [
         method,
         (payload: unknown, options: unknown) =>
-          ask({ name: nameOf(to, method), to, method }, payload, options),
+          ask({ name: nameOf(to, method), to, method }, payload, options, (value) => {
+            const checked = reply === undefined ? { value } : conform(reply, value);
+            if ('value' in checked) return checked.value;
+            const why = `The call "${method}" to ${to.type} has taken effect, but its reply is invalid: ${checked.why}`;
+            throw new ActorError('ACTOR_PAYLOAD_INVALID', why, { outcome: 'unknown' });
+          }),
       ]);
       return { ask: Object.fromEntries(entries) as object };
     },

@@ -192,7 +192,7 @@ export class RunApi {
   entities(protocol: Protocol): object {
     this.#requireStrict();
     const { values } = this.#options.services;
-    return createEntityCalls(protocol, (call, given, options) => {
+    return createEntityCalls(protocol, (call, given, options, parse) => {
       const { name = call.name, retry, undo } = callOptions.read(options as CallOptions<unknown>);
       const payload = this.#serialize(given, `The payload of "${name}"`);
       const settings = { retry, timeoutMs: stepOptions.read({}).timeoutMs, limit: undefined, priority: 0 };
@@ -204,9 +204,17 @@ export class RunApi {
           undo:
             undo &&
             ((step, result) =>
-              this.#createUndoWork(step, settings, (context) => undo(values.read(result), context))),
+              this.#createUndoWork(step, settings, (context) => undo(parse(values.read(result)), context))),
         },
-        ({ value }) => values.read(value),
+        ({ value }) => {
+          try {
+            return parse(values.read(value));
+          } catch (error) {
+            // The call has taken effect, so the function must not continue as if it had failed.
+            this.#options.replay.finish({ is: 'threw', error });
+            throw error;
+          }
+        },
       ).answer;
     });
   }
@@ -439,9 +447,9 @@ export class RunApi {
   #entitiesOfUndo(protocol: Protocol, ask: (call: Call) => Promise<unknown>): object {
     this.#requireStrict();
     const { values } = this.#options.services;
-    return createEntityCalls(protocol, (call, payload, options) => {
+    return createEntityCalls(protocol, (call, payload, options, parse) => {
       if (options !== undefined) throw invalidArgument('options', 'left out in an undo', options);
-      return ask({ ...call, payload: values.write(payload, `The payload of "${call.name}"`) });
+      return ask({ ...call, payload: values.write(payload, `The payload of "${call.name}"`) }).then(parse);
     });
   }
 

@@ -1,10 +1,13 @@
 // Runs one attempt of an `undo` that may call entities. A reply can take any time, so nothing waits for it in memory.
 // The attempt ends at a call that has no outcome, and the `undo` runs again from its start once the reply is stored.
+// Parallel branches may then arrive in another order, so a call is identified by its payload too.
 
 import { isActorError } from '@actor/core';
+import { isError, type QueuedReply } from '@actor/core/plugin';
 import { WorkflowError } from '../workflow-error.ts';
 import { type Call, callsInFlightMax, readCallOutcome } from './calls.ts';
 import type { CallRecord } from './records.ts';
+import { hashInputs } from './starts.ts';
 import { serializedByteLength, type ValueCodec } from './values.ts';
 
 /** An undo can make no further call once the records of its calls, which are part of the run's state, exceed this size. */
@@ -17,7 +20,8 @@ export class UndoAttempt {
   readonly unsent: Map<string, Call> = new Map();
   /** The id of the call behind each error that the attempt has got. */
   readonly #idsByError = new Map<unknown, string>();
-  readonly #usesByName = new Map<string, number>();
+  /** The ids of the calls that the attempt has made. */
+  readonly #ids = new Set<string>();
   readonly #key: string;
   readonly #values: ValueCodec;
 
@@ -41,7 +45,10 @@ export class UndoAttempt {
         const id = this.#nextId(one);
         const stored = records.find((record) => record.id === id)?.outcome;
         if (stored === undefined) {
-          if (bytes > recordsMaxBytes) reject(tooManyCallsError());
+          const isSkipped = (record: CallRecord): boolean =>
+            record.id.endsWith(` ${one.name}`) && !this.#ids.has(record.id) && this.#hasTakenEffect(record);
+          if (records.some(isSkipped)) reject(changedCallError(one));
+          else if (bytes > recordsMaxBytes) reject(tooManyCallsError());
           else if (this.unsent.size < callsInFlightMax) this.unsent.set(id, one);
           resolve();
           return new Promise(() => {});
@@ -62,17 +69,37 @@ export class UndoAttempt {
     });
   }
 
-  /** Returns the records without those of the calls that the next attempt sends again. Those had no effect. */
+  /**
+   * Returns the records without those of the calls that the next attempt sends again. Those had no effect. A refusal
+   * stays only if the undo has not thrown it, and a later call, which may be its fallback, has taken effect.
+   */
   retainedAfter(error: unknown, records: readonly CallRecord[]): readonly CallRecord[] {
-    const failed = [...this.#idsByError].flatMap(([one, id]) => (one === error || !isRefused(one) ? id : []));
-    return records.filter(({ id }) => !failed.includes(id));
+    const cause = isError(error) ? error.cause : undefined;
+    const failed = [...this.#idsByError].flatMap(([one, id]) =>
+      one === error || one === cause || !isRefused(one) ? id : [],
+    );
+    const end = records.findLastIndex((record) => this.#hasTakenEffect(record)) + 1;
+    return records.slice(0, end).filter(({ id }) => !failed.includes(id));
   }
 
-  #nextId({ name }: Call): string {
-    const nth = (this.#usesByName.get(name) ?? 0) + 1;
-    this.#usesByName.set(name, nth);
-    return `undo-${this.#key} ${nth} ${name}`;
+  #hasTakenEffect({ outcome }: CallRecord): boolean {
+    return (this.#values.read(outcome) as QueuedReply['failure'] | undefined)?.reason === 'replied';
   }
+
+  #nextId({ name, payload }: Call): string {
+    const hash = hashInputs([payload]);
+    for (let nth = 1; ; nth += 1) {
+      const id = `undo-${this.#key} ${nth} ${hash} ${name}`;
+      if (this.#ids.has(id)) continue;
+      this.#ids.add(id);
+      return id;
+    }
+  }
+}
+
+function changedCallError({ name }: Call): WorkflowError {
+  const why = `The undo calls "${name}" with a new payload before it has repeated its earlier call, which has taken effect. An undo runs again after each reply, so it must make such calls one after another, with the same payloads each time.`;
+  return new WorkflowError('WORKFLOW_CHANGED', why);
 }
 
 function tooManyCallsError(): WorkflowError {
