@@ -10,19 +10,16 @@ export const purchase = workflow(
   async (run, { showId, holdId }) => {
     const buyer = run.startedBy;
     if (buyer === undefined) throw run.cancel('a purchase needs a user');
-    const { price, sell } = run.entities(Show).get(showId).ask;
-    const { pay } = run.entities(Wallet).get(buyer).ask;
-    const cents = await price({ holdId, buyer });
+    const [show, wallet] = [run.entities(Show).get(showId).ask, run.entities(Wallet).get(buyer).ask];
+    const hold = { holdId, buyer };
+    const cents = await show.price(hold);
     try {
-      await pay(cents, { undo: (_, { entities }) => entities(Wallet).get(buyer).ask.refund(cents) });
+      await wallet.pay(cents, { undo: (_, { entities }) => entities(Wallet).get(buyer).ask.refund(cents) });
     } catch (error) {
       if (isRefusal(error, Wallet, 'tooLow')) return 'too little money';
       throw error;
     }
-    await sell(
-      { holdId, buyer },
-      { undo: (_, { entities }) => entities(Show).get(showId).ask.release(holdId) },
-    );
+    await show.sell(hold, { undo: (_, { entities }) => entities(Show).get(showId).ask.release(holdId) });
     return 'sold';
   },
   { strict: true },

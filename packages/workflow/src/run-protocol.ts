@@ -22,11 +22,11 @@ export type RunRefusals = {
   /** The details identify the final failure that cancelled the run, if it is a `FinalError` or a refusal. */
   readonly WORKFLOW_CANCELLED: {
     /** The `code` of the `FinalError`. */
-    readonly code?: string;
+    readonly code?: string | undefined;
     /** The name of the refusal. */
-    readonly refusal?: string;
+    readonly refusal?: string | undefined;
     /** The details of the refusal, if it belongs to the exposed protocol. */
-    readonly details?: object;
+    readonly details?: object | undefined;
   };
   readonly WORKFLOW_DELETED: void;
   readonly WORKFLOW_ENDED: void;
