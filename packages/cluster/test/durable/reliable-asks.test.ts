@@ -79,6 +79,16 @@ test('a handler that throws stores nothing, so a repeat runs it again', async ()
   expect([await all(call('a')), await all(call('a'))]).toMatchObject([[{ code: 'ACTOR_REMOTE' }], [1]]);
 });
 
+test('a refusal that the handler has got from another entity is not stored', async () => {
+  const { keyed, all, callAsync } = await openBox();
+  let isClosed = true;
+  const other = () => (isClosed ? Promise.reject(refuse(Box, 'no', {})) : 'open');
+  const ask = keyed(() => callAsync(other, 'y'), 'actAsync');
+  expect(await all(ask('a'))).toMatchObject([{ code: 'ACTOR_REFUSED', outcome: 'unknown' }]);
+  isClosed = false;
+  expect(await all(ask('a'))).toEqual(['open']);
+});
+
 test('the same key with another payload is rejected', async () => {
   const { keyed, all, stored } = await openBox();
   expect(await all(keyed(add)('a'), keyed(add)('a'))).toMatchObject([1, { code: 'ACTOR_KEY_REUSED' }]);

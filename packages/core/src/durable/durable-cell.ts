@@ -225,8 +225,10 @@ export class DurableCell extends Cell implements GatedEntity, GroupCommitOwner, 
       result = this.#reportFailure(error, counts.name);
     }
     this.#transactions.rollBack();
+    // A refusal with an unknown outcome came from another actor, so it counts as an error of the handler.
+    const isOwnAnswer = isReliableAsk(reply) && result.error?.outcome === 'none';
     if (!isHeld) result = { outcome: 'failed', error: leaseLostError(this.address, 'unknown') };
-    else if (result.outcome === 'refused' && (reply?.isQueued === true || isReliableAsk(reply))) {
+    else if (result.outcome === 'refused' && (reply?.isQueued === true || isOwnAnswer)) {
       try {
         committed = this.#transactions.commitRefusal(receipt, result.error);
         // The write also stores the failure report for the sender, so the inbox must not get the error.
