@@ -70,7 +70,7 @@ const bugs: readonly Mutation[] = [
     bug: 'the refusal of a reliable ask is not stored',
     built: core,
     file: 'durable/durable-cell.js',
-    text: '(reply?.isQueued === true || isReliableAsk(reply))',
+    text: '(reply?.isQueued === true || isOwnAnswer)',
     replacement: '(reply?.isQueued === true)',
   },
   {
