@@ -10,6 +10,7 @@ import {
   type ItemChange,
   type NewMessage,
   type ReplyLookup,
+  sortFields,
   type StateItems,
   type StoredReply,
   toTaggedJson,
@@ -148,8 +149,3 @@ function hashPayload(payload: unknown): string {
   const canonical = JSON.stringify(JSON.parse(toTaggedJson([payload]), sortFields));
   return createHash('sha256').update(canonical).digest('base64url').slice(0, keyHashLength);
 }
-
-const sortFields = (_: string, value: unknown): unknown =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
-    ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
-    : value;

@@ -300,3 +300,12 @@ function encodeFields(value: object, depth: number, enclosing: EnclosingErrors):
   const looksLikeTag = count === 1 && lastKey.startsWith('$');
   return looksLikeTag ? { $object: plain } : plain;
 }
+
+/**
+ * A replacer or reviver for JSON that sorts the fields of each object, so that equal values get equal hashes.
+ * @experimental
+ */
+export const sortFields = (_: string, value: unknown): unknown =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
+    ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
+    : value;

@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto';
 import { toWire } from '@actor/client/wire';
 import { isActorError } from '@actor/core';
-import { type Method, reliableAskNamePrefix, withPayloadFingerprint } from '@actor/core/plugin';
+import { type Method, reliableAskNamePrefix, sortFields, withPayloadFingerprint } from '@actor/core/plugin';
 import type { ValidatedPayload } from './payload.ts';
 
 /**
@@ -15,11 +15,6 @@ export function toAskKey(deduplicationKey: string, { input }: ValidatedPayload):
   const fingerprint = createHash('sha256').update(canonical).digest('base64url').slice(0, 22);
   return withPayloadFingerprint(deduplicationKey, fingerprint);
 }
-
-const sortFields = (_: string, value: unknown): unknown =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
-    ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
-    : value;
 
 /** Returns true if the receiver rejected a reliable ask because it is not `durable()`, or its node has an older release. */
 export const isNotDurableError = (error: unknown, { name }: Method): boolean =>

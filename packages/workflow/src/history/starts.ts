@@ -2,6 +2,7 @@
 // second run. This is a stored format. An older release of this package preserves it without reading it.
 
 import { createHash } from 'node:crypto';
+import { sortFields } from '@actor/core/plugin';
 import { serializedByteLength, type Serialized } from './values.ts';
 
 /** The call that started a run or a batch. */
@@ -140,8 +141,3 @@ export function hashInputs(inputs: readonly Serialized[]): string {
 
 export const hashUser = (subject: string | undefined): string | undefined =>
   subject && hashInputs([JSON.stringify(subject)]);
-
-const sortFields = (_: string, value: unknown): unknown =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
-    ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)))
-    : value;
