@@ -20,9 +20,13 @@ export function findRemedy(
   if (code === 'WORKFLOW_STUCK') return run.children.size > 0 && mayCancel(run, true) ? 'retry' : undefined;
   if (message === loopErrors.bug) return completionsOf(run).has('bug') ? 'cancel' : undefined;
   for (const { id, name, failure, undo, hasSucceeded } of run.operations.values()) {
-    if (name !== step) continue;
     const receipt = `<${receiptOf(run, id)}>`;
-    if (undo !== undefined && message.endsWith(`undo of ${receipt}`)) return 'retry';
+    // A step whose start was recorded just before a fault is undone, although the ledger never saw its name.
+    const isUndoFailure = undo !== undefined && message.endsWith(`undo of ${receipt}`);
+    // If a step and a call have the same name, the older one's undo has its kind as a suffix.
+    if (isUndoFailure && (name === undefined || step?.replace(/ \((?:step|call)\)$/, '') === name))
+      return 'retry';
+    if (name !== step) continue;
     if (failure === 'slow' && code === 'WORKFLOW_STEP_TIMEOUT') return 'retry';
     if (message.endsWith(receipt) && !isFinalFailure(run, id)) return 'retry';
     if (failure === 'unstorable' && hasSucceeded === true && !message.includes('<')) return 'cancel';
