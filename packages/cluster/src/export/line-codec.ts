@@ -46,6 +46,22 @@ function requireIsoDates(line: string): void {
       );
 }
 
+/** Matches each string, and each number with the digits before its fraction and what follows them. */
+const tokenPattern = /"[^"\\]*(?:\\.[^"\\]*)*"|(\d+)([\d.eE+-]*)/g;
+
+/** Rejects an integer that parsing would change. An export writes a large number in its shortest form, which is accepted. */
+function requireExactIntegers(line: string): void {
+  if (!/[:,[]\s*-?\d{16}/.test(line)) return;
+  for (const { 1: digits = '', 2: rest = '', index } of line.matchAll(tokenPattern)) {
+    const number = Number(digits);
+    if (Number.isSafeInteger(number) || !/^(\.0+)?$/.test(rest) || String(number) === digits) continue;
+    if (!Number.isFinite(number) || BigInt(number) !== BigInt(digits))
+      throw new TypeError(
+        `the integer at column ${index + 1} is too large for a number, and would be rounded. Write it as a string, or as {"$bigint":"…"}`,
+      );
+  }
+}
+
 export interface LineCodecOptions {
   /** The serializer of the node. */
   readonly serializer: Serializer;
@@ -70,6 +86,7 @@ export class LineCodec {
   /** @throws if the line is not a valid record. */
   parseLine(line: string): DataRecord {
     requireIsoDates(line);
+    requireExactIntegers(line);
     return requireRecord(this.#json.decode(Buffer.from(line)));
   }
 

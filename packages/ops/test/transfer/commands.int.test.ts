@@ -2,6 +2,7 @@
 
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
 import { replicatedState } from '@actor/cluster';
 import { memoryStateStore, message, silentLogger, type StateStoreFactory } from '@actor/core';
 import { memoryStorage, raft } from '@actor/raft';
@@ -80,6 +81,9 @@ test('a file is imported however it was saved', async () => {
     text.trimEnd(),
     Buffer.from(`\uFEFF${text}`, 'utf16le'),
     Buffer.from(`\uFEFF${text}`, 'utf16le').swap16(),
+    gzipSync(text),
+    gzipSync(Buffer.from(`\uFEFF${text}`, 'utf16le')),
+    Buffer.concat([gzipSync(text.slice(0, 50)), gzipSync(text.slice(50))]),
   ];
   for (const content of saved)
     expect((await ops(['import', save(content)])).out).toBe(
@@ -93,6 +97,15 @@ test('a bad line is reported with its number and cause, and nothing is imported'
   const item = '{"record":"item","type":"cart","id":"good","collection":"notes","key":"1","value":1}';
   const cases: readonly (readonly [string | Uint8Array, string])[] = [
     ['', 'The file is empty'],
+    [gzipSync(''), 'The file is empty'],
+    [gzipSync(fileOf(good)).subarray(0, -4), 'The gzip file is cut off or damaged'],
+    ...['9007199254740993', '9007199254740993.0', '1'.repeat(400)].map(
+      (digits) =>
+        [
+          fileOf(good, cart('b', 7).replace('7', digits)),
+          'Line 3: the integer at column 79 is too large for a number',
+        ] as const,
+    ),
     [good, 'Line 1: this is not the header'],
     [fileOf(good).replace('"version":1', '"version":2'), 'Line 1: the file has format version 2'],
     [fileOf(good).replace('"version":1', '"version":"1"'), 'Line 1: "version" must be the number 1'],
@@ -132,6 +145,13 @@ test('a bad line is reported with its number and cause, and nothing is imported'
   expect((await ops(['import', 'missing.jsonl'])).stderr).toContain('ENOENT');
   expect((await ops(['import', save(fileOf(good)), '--dry-run'])).out).toContain('1 record can be imported');
   expect((await cluster.exportPage({})).lines).toEqual([]);
+});
+
+test('large numbers that an export can contain, and digits in strings, are imported unchanged', async () => {
+  const { ops, cluster } = await startTarget();
+  const line = cart('a', [2 ** 60, -(2 ** 53), 1e21, 0.123_456_789_012_345_68, '":9007199254740993']);
+  expect((await ops(['import', save(fileOf(line))])).code).toBe(0);
+  expect((await cluster.exportPage({})).lines).toEqual([line]);
 });
 
 test('an import overwrites an entity only with --replace, and then asks what to do with messages', async () => {

@@ -1,6 +1,10 @@
 // Splits the bytes of a file into lines, as editors and shells save them: in UTF-8 or UTF-16, with or without a byte
-// order mark, with any line break, and with blank lines.
+// order mark, with any line break, with blank lines, and compressed with gzip or not.
 
+import { pipeline } from 'node:stream';
+import { createGunzip } from 'node:zlib';
+import { isError } from '@actor/core/plugin';
+import { CliError, exitCode } from '../shell.ts';
 import { lineError } from './export-file.ts';
 
 export interface TextLine {
@@ -28,7 +32,7 @@ export async function* readTextLines(chunks: AsyncIterable<Uint8Array>): AsyncIt
   let pending: Buffer[] = [];
   let pendingBytes = 0;
   let afterReturn = false;
-  for await (const chunk of toUtf8(chunks)) {
+  for await (const chunk of toUtf8(decompress(chunks))) {
     let start = 0;
     for (const { index } of chunk.toString('latin1').matchAll(/[\r\n]/g)) {
       const isEndOfCrLf = afterReturn && chunk[index] === 0x0a && index === start && pendingBytes === 0;
@@ -41,6 +45,28 @@ export async function* readTextLines(chunks: AsyncIterable<Uint8Array>): AsyncIt
       throw lineError(number + 1, `the line is longer than ${lineMaxBytes} bytes`);
   }
   yield* decode(Buffer.concat(pending));
+}
+
+/** Decompresses gzip, which it recognizes by its first two bytes, and passes anything else through. */
+async function* decompress(chunks: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+  const rest = chunks[Symbol.asyncIterator]();
+  const first = await rest.next();
+  if (first.done === true) return;
+  async function* all(): AsyncIterable<Uint8Array> {
+    yield first.value;
+    yield* { [Symbol.asyncIterator]: () => rest };
+  }
+  try {
+    const isGzip = first.value[0] === 0x1f && first.value[1] === 0x8b;
+    // The pipeline's errors reach the reader of its last stream.
+    yield* isGzip ? pipeline(all(), createGunzip(), () => {}) : all();
+  } catch (error) {
+    if (!isError(error) || !('code' in error) || !String(error.code).startsWith('Z_')) throw error;
+    const why = `The gzip file is cut off or damaged (${error.message}). Copy or export it again.`;
+    throw new CliError(why, exitCode.problem);
+  } finally {
+    await rest.return?.();
+  }
 }
 
 /** Converts UTF-16, which Windows PowerShell writes, and passes anything else through. */
