@@ -8,9 +8,9 @@ import type { NewMessage, QueuedMessage } from '@actor/core/plugin';
 import { createFailureMessage, deadLetterReceiver } from '../outbox/message-codec.ts';
 import type { HandledMessage } from '../outbox/outbox-marker.ts';
 import { isNonEntityKey, parseEntityKey } from '../outbox/queue-source.ts';
-import type { QueueStore, StoreAdapter } from '../persistence/store-adapter.ts';
 import type { ExportChunk, ExportStep } from './export-steps.ts';
 import { formatLine } from './line-codec.ts';
+import { MessageOwners, queueOf, type ReceiverQueue } from './message-owners.ts';
 import { outboxMetadataOf, readKey, type StoredType, transferRefused } from './stored-type.ts';
 
 export interface MessageSelection {
@@ -34,33 +34,27 @@ const messagePage = { limit: 1_000, maxBytes: 250_000 };
 
 /** Returns one step for each store that has a queue. */
 export function stepsOfMessages(selection: MessageSelection): readonly ExportStep[] {
-  const stores = new Map<StoreAdapter, StoredType>();
-  for (const type of selection.types.values())
-    if (type.typeStore.store.queueStore !== undefined) stores.set(type.typeStore.store, type);
-  return Array.from(stores.values(), (type) => {
-    const reader = new MessageReader(selection, type, [...stores.keys()]);
+  const owners = new MessageOwners(selection.types);
+  return owners.queueHolders.map((type) => {
+    const reader = new MessageReader(selection, type, owners);
     return (from: QueuePosition = { after: '' }) => reader.read(from);
   });
 }
-
-const queueOf = ({ queueStore }: StoreAdapter): QueueStore['queue'] => (queueStore as QueueStore).queue;
 
 class MessageReader {
   readonly #selection: MessageSelection;
   /** Any entity type that uses the store. */
   readonly #type: StoredType;
-  readonly #store: StoreAdapter;
-  readonly #allStores: readonly StoreAdapter[];
+  readonly #owners: MessageOwners;
 
-  constructor(selection: MessageSelection, type: StoredType, allStores: readonly StoreAdapter[]) {
+  constructor(selection: MessageSelection, type: StoredType, owners: MessageOwners) {
     this.#selection = selection;
     this.#type = type;
-    this.#store = type.typeStore.store;
-    this.#allStores = allStores;
+    this.#owners = owners;
   }
 
   async *read({ after, within }: QueuePosition): AsyncIterable<ExportChunk<QueuePosition>> {
-    const queue = queueOf(this.#store);
+    const queue = queueOf(this.#type);
     // `heads` may answer from a replica that lags behind. A read makes the replica catch up.
     await queue.read(deadLetterReceiver, { limit: 1, maxBytes: 1 });
     for (
@@ -82,42 +76,24 @@ class MessageReader {
     after: string,
     sequence: number | undefined,
   ): AsyncIterable<ExportChunk<QueuePosition>> {
-    const queue = queueOf(this.#store);
+    const queue = queueOf(this.#type);
     const handled = await this.#readHandled(receiver);
     // An export doesn't visit a receiver that was deleted, so the messages that it has applied are removed here.
     await this.#type.dequeueHandled?.(
       receiver,
       handled?.filter(({ failure }) => failure === undefined) ?? [],
     );
-    const twins = await this.#findStoresWithSameQueue(receiver);
+    const waiting = await this.#owners.open(this.#type, receiver);
     for (;;) {
       const page = await queue.read(receiver, { ...messagePage, after: sequence });
       sequence = page.at(-1)?.sequence;
       if (sequence === undefined) return;
       const lines = page
-        .filter((message) => this.#isReadThroughThisStore(message, twins))
+        .filter(waiting.includes)
         .flatMap((message) => this.#settle(message, handled))
-        .flatMap((message) => this.#format(message, twins, handled === undefined));
+        .flatMap((message) => this.#format(message, waiting, handled === undefined));
       yield { lines, position: { after, within: [receiver, sequence] } };
     }
-  }
-
-  /** Two store objects can share one queue, for example if both connect to the same database. */
-  async #findStoresWithSameQueue(receiver: string): Promise<readonly StoreAdapter[]> {
-    if (this.#allStores.length === 1) return this.#allStores;
-    const firstIds = await Promise.all(
-      this.#allStores.map(
-        async (store) => (await queueOf(store).read(receiver, { limit: 1, maxBytes: 1 }))[0]?.id,
-      ),
-    );
-    const own = firstIds[this.#allStores.indexOf(this.#store)];
-    return this.#allStores.filter((_, at) => firstIds[at] === own);
-  }
-
-  /** Prefers the sender's store, because only its wrapper can decrypt the message. */
-  #isReadThroughThisStore({ sender }: QueuedMessage, twins: readonly StoreAdapter[]): boolean {
-    const sendersStore = this.#selection.types.get(parseEntityKey(sender).kind)?.typeStore.store;
-    return (twins.find((store) => store === sendersStore) ?? twins[0]) === this.#store;
   }
 
   /** Resolves with undefined if only other nodes can read the receiver's state. */
@@ -139,14 +115,10 @@ class MessageReader {
 
   #format(
     { id: messageId, sender, receiver, sentMs, content }: NewMessage,
-    twins: readonly StoreAdapter[],
+    { ownerOf }: ReceiverQueue,
     mayBeHandled: boolean,
   ): readonly string[] {
-    // A message belongs to the entity in whose store it waits. For the report of a failure, that is its receiver.
-    const parties = [sender, receiver].filter((key) => !isNonEntityKey(key)).map(parseEntityKey);
-    const isStoredHere = ({ kind }: { kind: string }): boolean =>
-      twins.some((store) => store === this.#selection.types.get(kind)?.typeStore.store);
-    const { kind: type, id } = parties.find(isStoredHere) ?? parties[0] ?? parseEntityKey(this.#type.name);
+    const { kind: type, id } = ownerOf({ sender, receiver });
     if (!this.#selection.includes(type, id)) return [];
     if (mayBeHandled)
       throw transferRefused(
