@@ -85,3 +85,4 @@ export {
   ReplicatedState,
   replicatedState,
 } from './state/replicated-state.ts';
+export type { EntityKey, EntityParts } from './entities/entity-parts.ts';

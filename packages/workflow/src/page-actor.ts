@@ -1,6 +1,7 @@
 // The entity of a page, which holds results of a run whose history is too large for one stored value. A page
 // is written once, before the run refers to it. The run deletes its pages when it discards its history. In
 // case that message is lost or the store expires the run, a page also checks daily whether it is still used.
+// It takes two checks to delete a page, because an import writes a page, whose check may be overdue, before its run.
 
 import {
   type Actor,
@@ -20,6 +21,8 @@ interface PageState {
   /** The id of the run that the page belongs to. */
   run: string;
   values: Page;
+  /** True if the last check found that the run doesn't refer to the page. */
+  wasUnused?: boolean;
 }
 
 type PageMessages = {
@@ -59,7 +62,11 @@ export const pageActor = (
       async check(ctx) {
         // Set the next reminder first, so that a failed check is repeated.
         await ctx.remind('check', { afterMs: usageCheckIntervalMs }, message('check'));
-        if (!(await runOf(ctx.state.run).ask['workflow-has-page'](ctx.entityId ?? ''))) await ctx.delete();
+        const isUnused = !(await runOf(ctx.state.run).ask['workflow-has-page'](ctx.entityId ?? ''));
+        if (isUnused && ctx.state.wasUnused === true) return ctx.delete();
+        if (isUnused === (ctx.state.wasUnused ?? false)) return;
+        ctx.state.wasUnused = isUnused;
+        await ctx.save();
       },
     },
   });

@@ -5,7 +5,7 @@ import type { ClusterManager, EntityFinder, EntityOptions } from '@actor/cluster
 import type { Protocol, StateStoreFactory } from '@actor/core';
 import { optionRules as rules, OptionTable } from '@actor/core/plugin';
 import { type ArgsOption, withArgs } from './args.ts';
-import { batchPositionOf } from './batches/ids.ts';
+import { batchPositionOf, runIdAt } from './batches/ids.ts';
 import { startAll, type StartAllOptions } from './batches/start-all.ts';
 import { WorkflowDirectory } from './directory.ts';
 import { withoutTombstones } from './finder.ts';
@@ -221,6 +221,13 @@ function hostWorkflow(cluster: ClusterManager, workflow: Workflow, options: Host
     refuseDelete: (id) =>
       batchPositionOf(id) &&
       'its batch also holds data of this run. Call delete() on the handle from workflows(…).get(id).',
+    parts: {
+      list: ({ pages: pageIds = [], seats = [] }, batch) => [
+        ...pageIds.map((id) => ({ type: pages.name, id })),
+        ...seats.map((_, at) => ({ type: name, id: runIdAt({ batch, at }) })),
+      ],
+      holderOf: (id) => batchPositionOf(id)?.batch,
+    },
     // Pass only the indexed fields, because the history is an internal format that applications must not
     // depend on.
     inspect: inspect && ((history) => inspect(runIndex.fields(history))),

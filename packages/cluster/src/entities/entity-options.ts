@@ -6,6 +6,7 @@ import { indexOptions, IndexDefinition } from '../queries/index-definition.ts';
 import type { AnyFields, IndexOptions } from '../queries/query.ts';
 import type { StoreAdapter } from '../persistence/store-adapter.ts';
 import type { EntityTypeConfig } from './entities.ts';
+import type { EntityParts } from './entity-parts.ts';
 
 /**
  * Evaluates to true if the config type has an enabled consensus that orders all commands totally, such as
@@ -91,6 +92,12 @@ export type EntityOptions<A, Ordered extends boolean = boolean, S = unknown> = {
    * @defaultValue none: every entity can be deleted
    */
   readonly refuseDelete?: ((id: string) => string | undefined) | undefined;
+  /**
+   * Names the other entities that hold data of an entity. An export or import with `--id` includes them.
+   * @defaultValue none
+   * @experimental
+   */
+  readonly parts?: EntityParts<S> | undefined;
 } & ([A] extends [void]
   ? { readonly args?: undefined }
   : {
@@ -128,6 +135,7 @@ export const entityOptions: OptionTable<
   | 'balanceBy'
   | 'inspect'
   | 'refuseDelete'
+  | 'parts'
   | 'deduplicateForMs'
 > = new OptionTable(
   {
@@ -155,6 +163,13 @@ export const entityOptions: OptionTable<
       change: { restart: 'it is application code' },
     },
     refuseDelete: { rule: rules.callable, change: { restart: 'it is application code' } },
+    parts: {
+      rule: rules.that(
+        (value) => typeof Object(value).list === 'function',
+        'an object with a function "list"',
+      ),
+      change: { restart: 'it is application code' },
+    },
     deduplicateForMs: {
       rule: rules.whole(60_000, 315_360_000_000),
       change: { restart: 'it is part of the store configuration' },
@@ -232,6 +247,7 @@ export function createEntityType<M extends Messages, S, A>(
     singletonId: undefined,
     inspect: options.inspect,
     refuseDelete: checked.refuseDelete,
+    parts: checked.parts,
     deduplicateForMs: checked.deduplicateForMs,
     store: opened,
     index: index && new IndexDefinition(index, actor.definition),

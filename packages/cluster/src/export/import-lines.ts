@@ -2,6 +2,7 @@
 
 import { isActorError } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
+import type { EntityKey } from '../entities/entity-parts.ts';
 import type { Progress } from './import-ledger.ts';
 import type { DataRecord } from './records.ts';
 import type { ImportLine } from './requests.ts';
@@ -55,6 +56,9 @@ export async function runConcurrently(tasks: readonly (() => Promise<void>)[]): 
 export class ImportTally {
   repeated = 0;
   readonly omitted: Map<string, number> = new Map();
+
+  /** The parts of the one entity that a check is about. */
+  parts: readonly EntityKey[] | undefined;
 
   omit(what: string): void {
     this.omitted.set(what, (this.omitted.get(what) ?? 0) + 1);

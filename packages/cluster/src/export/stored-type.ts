@@ -3,6 +3,7 @@
 import { ActorError, type Runtime } from '@actor/core';
 import type { StateIndex, StoredState } from '@actor/core/plugin';
 import type { EntityTypeConfig } from '../entities/entities.ts';
+import type { EntityKey } from '../entities/entity-parts.ts';
 import type { EntityTypeStore } from '../entities/entity-type-store.ts';
 import type { Replacement } from '../entities/state-loader.ts';
 import { decodeOutboxMarker, type HandledMessage, type OutboxMetadata } from '../outbox/outbox-marker.ts';
@@ -38,6 +39,17 @@ export function readKey({ name, typeStore, runtime }: StoredType, key: string): 
   const { read } = typeStore.store;
   if (read !== undefined) return retryStoreCall(runtime, () => read(key));
   throw transferRefused(`The store of "${name}" can't be exported, because it has no "read" method.`);
+}
+
+/** Returns the entities that the option `parts` names for a stored state. @throws if the state can't be decoded. */
+export function partsOf(
+  { config, typeStore }: StoredType,
+  id: string,
+  stored: Pick<StoredState, 'value' | 'events'>,
+): readonly EntityKey[] {
+  if (config.parts === undefined) return [];
+  const decoded = typeStore.decodeState(stored, () => config.actor.definition.state?.(config.args(id)));
+  return decoded === undefined ? [] : config.parts.list(decoded.state, id);
 }
 
 /** Returns the outbox metadata, which is stored with the last snapshot or event. */

@@ -11,7 +11,7 @@ import { KeyWriter, type WriteTarget } from './key-writer.ts';
 import type { DataRecord, EntityRecord, EventRecord, MessageRecord } from './records.ts';
 import type { ImportRequest } from './requests.ts';
 import { ShardListChanges } from './shard-lists.ts';
-import { readKey, type StoredType } from './stored-type.ts';
+import { partsOf, readKey, type StoredType } from './stored-type.ts';
 
 export interface TypeImportOptions {
   readonly type: StoredType;
@@ -135,7 +135,9 @@ export class TypeImport {
       this.#lists.setReminders(record.id, reminders);
     }
     if (request.isCheck) {
-      encoder.encodeAsSnapshot(record, encoder.outboxMarkers(record));
+      const value = encoder.encodeAsSnapshot(record, encoder.outboxMarkers(record));
+      if (request.entity !== undefined)
+        this.#options.tally.parts = partsOf(type, record.id, { value, events: [] });
       if (!request.replace && typeStore.store.read !== undefined)
         requireFree(await readKey(type, encoder.key));
       return;

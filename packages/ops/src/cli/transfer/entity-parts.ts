@@ -1,0 +1,74 @@
+// Finds the entities of a file that belong to the one entity that an import selects, such as the history pages of a
+// workflow run. Only the application can tell them from a state, so the cluster is asked.
+
+import type { EntityKey, ImportRequest, ImportResult } from '@actor/cluster';
+import type { Header, Selection } from './export-file.ts';
+import { type FileRecord, readRecords } from './file-records.ts';
+
+export interface PartsSearch extends Selection {
+  readonly attemptId: string;
+  readonly open: () => AsyncIterable<Uint8Array>;
+  readonly sendBatch: (request: ImportRequest) => Promise<ImportResult>;
+}
+
+export interface SelectedEntity {
+  readonly entity: EntityKey;
+  /** 0 for the selected entity, 1 for its parts, 2 for their parts, and so on. */
+  readonly depth: number;
+}
+
+/** One entity and all its parts. It is empty if an import is not about one entity. */
+export class EntityParts {
+  readonly #entities = new Map<string, SelectedEntity>();
+  #depth = 0;
+
+  /** Reads the file once for each level of parts. */
+  static async find({ open, sendBatch, attemptId, ...selection }: PartsSearch): Promise<EntityParts> {
+    const found = new EntityParts();
+    const { exportId, ...header } = await readHeader(open());
+    const { type = header.type, id = header.id } = selection;
+    if (type === undefined || id === undefined) return found;
+    found.#add({ type, id }, 0);
+    const request = { exportId, digest: 'parts', attemptId, replace: true, isCheck: true };
+    for (let depth = 0; depth <= found.#depth; depth += 1)
+      for await (const record of readRecords(open())) {
+        const owner = record.record === 'entity' ? found.entityOf(record) : undefined;
+        if (owner?.depth !== depth) continue;
+        const { number, position, text } = record;
+        // The check of all records reports a problem with this one.
+        const { parts = [] } = await sendBatch({
+          ...request,
+          entity: owner.entity,
+          lines: [{ number, position, text }],
+        });
+        for (const part of parts) found.#add(part, depth + 1);
+      }
+    return found;
+  }
+
+  /** The levels in the order of an import. Parts come first, because an entity may run as soon as it is written. */
+  get depths(): readonly number[] {
+    return Array.from({ length: this.#depth + 1 }, (_, at) => this.#depth - at);
+  }
+
+  /** Returns the selected entity or the part that a record belongs to, if any. */
+  entityOf({ type, id }: FileRecord): SelectedEntity | undefined {
+    return id === undefined ? undefined : this.#entities.get(`${type}/${id}`);
+  }
+
+  #add(entity: EntityKey, depth: number): void {
+    const key = `${entity.type}/${entity.id}`;
+    if (this.#entities.has(key)) return;
+    this.#entities.set(key, { entity, depth });
+    this.#depth = depth;
+  }
+}
+
+async function readHeader(chunks: AsyncIterable<Uint8Array>): Promise<Header> {
+  let header: Header | undefined;
+  const records = readRecords(chunks, (found) => (header = found))[Symbol.asyncIterator]();
+  await records.next();
+  await records.return?.();
+  // `readRecords` has thrown unless the file has a header.
+  return header as Header;
+}
