@@ -64,9 +64,14 @@ export async function openDataDirectory<Content>(
   try {
     await files.makeDirectory(dir);
     lock = await files.lock(dir);
-    assertFileOrEmpty(await files.list(dir), directory);
-    file = new LmdbFile(files, `${dir}/${fileName}`);
-    await file.assertNotTruncated();
+    const names = await files.list(dir);
+    if (!names.includes(fileName)) {
+      assertUnused(names, directory);
+      await LmdbFile.create(files, `${dir}/${fileName}`);
+      // The name must be durable before LMDB's lock file appears, which proves that the file existed.
+      await files.syncDirectory(dir);
+    }
+    file = await LmdbFile.open(files, `${dir}/${fileName}`);
     return { lock, file, content: await read(file, checkIdentity(file, directory)) };
   } catch (error) {
     // Ignore cleanup errors, so that the original error is reported.
@@ -85,17 +90,19 @@ export async function closeDataDirectory({ lock, file }: OpenDataDirectory<unkno
 }
 
 /**
- * Checks that a directory either contains the LMDB file or is empty apart from lock files. If only the
- * subdirectory exists, the file was lost, because the subdirectory is always created after it.
+ * Checks that a directory without the LMDB file has never held a store. The subdirectory and LMDB's lock file
+ * are created after the file, so either of them means that the file was lost or not copied.
  */
-function assertFileOrEmpty(names: readonly string[], { fileName, subdirectory }: DataDirectory): void {
-  if (names.includes(fileName)) return;
-  // LMDB keeps a lock file for its readers next to the data file.
-  const others = names.filter((name) => !name.startsWith('lock-') && name !== `${fileName}-lock`);
-  const foreignName = others.find((name) => name !== subdirectory);
+function assertUnused(names: readonly string[], { fileName, subdirectory }: DataDirectory): void {
+  // A new volume has `lost+found` at its root.
+  const others = names.filter(
+    (name) => name !== 'lost+found' && !name.startsWith('lock-') && !name.startsWith(`${fileName}.tmp`),
+  );
+  const foreignName = others.find((name) => name !== subdirectory && name !== `${fileName}-lock`);
   if (foreignName !== undefined)
     throw storageForeign(`it contains ${JSON.stringify(foreignName)} but no ${fileName}`);
-  if (others.length > 0) throw storageCorrupt(`${fileName} is missing`);
+  if (others.length > 0)
+    throw storageCorrupt(`${fileName} is missing. Restore it, or empty the directory to start without data`);
 }
 
 /** Checks and returns the file's identity record. Returns undefined for a new file. */

@@ -1,4 +1,4 @@
-import { mkdir, mkdtemp, readFile, rm, truncate, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, rm, rmdir, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
@@ -53,7 +53,7 @@ class Disk {
 
 /** Modifies the file directly, as a disk fault or another program would. */
 async function change(body: (file: LmdbFile) => void): Promise<void> {
-  const file = new LmdbFile(files, path);
+  const file = await LmdbFile.open(files, path);
   await file.commit(() => body(file));
   await file.close();
 }
@@ -171,14 +171,27 @@ describe('a log directory', () => {
     await writeFile(path, 'something else'.repeat(1_000));
     expect(await startCode(make())).toBe('ACTOR_STORAGE_FOREIGN');
     expect(await readFile(path, 'utf8')).toBe('something else'.repeat(1_000));
-    await rm(path);
+    await LmdbFile.create(files, path);
     await change((file) => file.put(Buffer.from('key'), Buffer.from('value')));
     expect(await startCode(make())).toBe('ACTOR_STORAGE_FOREIGN');
   });
 
   test('a log directory left by an interrupted first start is treated as new', async () => {
     await mkdir(dir, { recursive: true });
-    await writeFile(`${path}-lock`, '');
+    await writeFile(`${path}.tmp`, 'half a header');
+    await writeFile(`${path}.tmp-lock`, '');
     expect(await startCode(make())).toBeUndefined();
+    expect(await readdir(dir)).toEqual(['logs.mdb', 'logs.mdb-lock', 'snapshots']);
+  });
+
+  test('a copy that ended before the log file is rejected', async () => {
+    await writeFile(`${path}-lock`, '');
+    expect(await startCode(make())).toBe('ACTOR_STORAGE_CORRUPT');
+  });
+
+  test('a new volume with an unreadable lost+found is treated as new', async () => {
+    await mkdir(`${dir}/lost+found`, { mode: 0 });
+    expect(await startCode(make())).toBeUndefined();
+    await rmdir(`${dir}/lost+found`);
   });
 });

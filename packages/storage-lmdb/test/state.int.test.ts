@@ -168,7 +168,8 @@ describe('states in an LMDB file', () => {
 
 test('the store evicts the metadata of empty entities to make room, but never of an entity with a state or reminders', async () => {
   const dir = await mkdtemp(join(tmpdir(), 'actor-lmdb-'));
-  const file = new LmdbFile(context.files, `${dir}/states.mdb`);
+  await LmdbFile.create(context.files, `${dir}/states.mdb`);
+  const file = await LmdbFile.open(context.files, `${dir}/states.mdb`);
   const records = new StateRecords({ file, valueMaxBytes: 100, slots: 10, isUpgraded: true });
   type Change = readonly [at: number, StateChange];
   const subject = (at: number) => ({ key: `k/${at}`, digest: digestOf(`k/${at}`) });

@@ -1,0 +1,71 @@
+// Decides whether an LMDB file that is shorter than its header says has been cut off. The length alone doesn't
+// tell, because LMDB never writes a page that one commit both allocates and frees, so a whole file may lack its
+// last pages. A file is whole if it contains every page that its two trees, the records and the list of free
+// pages, refer to. The library can't check that, because it reads through a memory map, where a missing page
+// ends the process with SIGBUS.
+//
+// The offsets are those of the structures in LMDB's `mdb.c`, on a 64-bit little-endian machine. A short file
+// with another layout counts as cut off.
+
+import type { FileHandle } from '@actor/core/plugin';
+
+/** The offsets in `MDB_page_header`, which is followed by the offset of each node. */
+const pageLayout = { flags: 18, nodeOffsetsBytes: 20, body: 24 } as const;
+/** The offsets in the first two pages, each of which holds an `MDB_meta`. */
+const metaLayout = { magic: 24, freeRoot: 88, mainRoot: 136, transactionId: 152 } as const;
+/** The offsets in `MDB_node`. A branch node starts with the number of its child page, in 6 bytes. */
+const nodeLayout = { flags: 4, keyBytes: 6, key: 8 } as const;
+/** The offsets in `MDB_ovpage`, which follows the key of a value that has pages of its own. */
+const overflowLayout = { firstPage: 0, pageCount: 16 } as const;
+const magic = 0xbe_ef_c0_de;
+const branchPageFlag = 1;
+const overflowNodeFlag = 1;
+/** The root of an empty tree. */
+const noPage = 2n ** 64n - 1n;
+
+/** Returns whether the file contains every page that is in use. It may read all pages of both trees. */
+export async function hasAllUsedPages(file: FileHandle, pageBytes: number): Promise<boolean> {
+  const pageCount = Math.floor((await file.size()) / pageBytes);
+  const readPage = async (number: number): Promise<Buffer> => {
+    const page = Buffer.alloc(pageBytes);
+    await file.read(page, number * pageBytes);
+    return page;
+  };
+  const [first, second] = [await readPage(0), await readPage(1)];
+  if (pageCount < 2 || first.readUInt32LE(metaLayout.magic) !== magic) return false;
+  const pending = rootsOf(transactionIdOf(first) > transactionIdOf(second) ? first : second);
+  let visitedCount = 0;
+  for (let number = pending.pop(); number !== undefined; number = pending.pop()) {
+    visitedCount += 1;
+    // A tree refers to each page once, so more visits than pages mean that a damaged page forms a cycle.
+    if (number >= pageCount || visitedCount > pageCount) return false;
+    const page = await readPage(number);
+    const nodes = nodesOf(page);
+    if ((page.readUInt16LE(pageLayout.flags) & branchPageFlag) !== 0)
+      pending.push(...nodes.map((node) => node.readUIntLE(0, 6)));
+    else if (nodes.some((node) => overflowEndOf(node) > pageCount)) return false;
+  }
+  return true;
+}
+
+const transactionIdOf = (meta: Buffer): bigint => meta.readBigUInt64LE(metaLayout.transactionId);
+
+function rootsOf(meta: Buffer): number[] {
+  const roots = [metaLayout.mainRoot, metaLayout.freeRoot].map((offset) => meta.readBigUInt64LE(offset));
+  return roots.filter((root) => root !== noPage).map(Number);
+}
+
+function nodesOf(page: Buffer): Buffer[] {
+  const body = page.subarray(pageLayout.body);
+  const length = page.readUInt16LE(pageLayout.nodeOffsetsBytes) / 2;
+  return Array.from({ length }, (_, index) => body.subarray(body.readUInt16LE(2 * index)));
+}
+
+/** Returns the number of the page after a leaf node's value, or 0 if the value is stored in the leaf. */
+function overflowEndOf(node: Buffer): number {
+  if ((node.readUInt16LE(nodeLayout.flags) & overflowNodeFlag) === 0) return 0;
+  const value = node.subarray(nodeLayout.key + node.readUInt16LE(nodeLayout.keyBytes));
+  return Number(
+    value.readBigUInt64LE(overflowLayout.firstPage) + value.readBigUInt64LE(overflowLayout.pageCount),
+  );
+}
