@@ -15,7 +15,7 @@ export interface ProjectTarget {
 
 /** Matches the files that Git, an editor or the operating system leave in an otherwise empty directory. */
 const ignorableFilePattern =
-  /^(\.git|\.gitattributes|\.DS_Store|Thumbs\.db|\.idea|\.vscode|LICEN[CS]E(\.\w+)?)$/;
+  /^(\.git|\.gitattributes|\.DS_Store|Thumbs\.db|lost\+found|\.idea|\.vscode|LICEN[CS]E(\.\w+)?)$/;
 /**
  * The maximum length of a project name. It is short enough that the name, and the container names that Docker
  * derives from it, fit in a DNS label.

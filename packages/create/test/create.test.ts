@@ -68,8 +68,8 @@ describe('the project name', () => {
     expect(output).toContain(`cd "Ada's Shop"\n`);
   });
 
-  test('a directory that contains only .git and a licence is accepted, and its files are kept', () => {
-    mkdirSync(join(cwd, '.git'));
+  test('a directory that contains only .git, lost+found and a licence is accepted, and its files are kept', () => {
+    for (const name of ['.git', 'lost+found']) mkdirSync(join(cwd, name));
     writeFileSync(join(cwd, 'LICENSE'), 'mine');
     runCreate(['.']);
     expect(read('LICENSE')).toBe('mine');

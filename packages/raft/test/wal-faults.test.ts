@@ -94,6 +94,7 @@ describe('a damaged WAL', () => {
     ['an empty segment file', (m: Machine, path: string) => m.disk.faults.cut(path, 0)],
     ['a missing segment', (m: Machine, path: string) => m.disk.faults.lose(path)],
     ['a missing identity file', (m: Machine) => m.disk.faults.lose(`${dir}/identity`)],
+    ['an empty identity file', (m: Machine) => m.disk.faults.cut(`${dir}/identity`, 0)],
   ])('the WAL detects %s', async (_what, damage) => {
     const machine = new Machine();
     await writeLog(machine, 5);
@@ -306,6 +307,23 @@ describe('the WAL directory', () => {
     await machine.settle(file.close());
     expect(await machine.settle(errorCodeOf(machine.make().start()))).toBe('ACTOR_STORAGE_FOREIGN');
     expect(await machine.settle(tool.list(dir))).toEqual(['photos.zip', 'snapshots']);
+  });
+
+  test.each([0, 512])('a copy that ended after %i bytes of its first segment is rejected', async (bytes) => {
+    const machine = new Machine();
+    await writeLog(machine, 1);
+    const { tool, disk } = machine;
+    disk.faults.cut(await onlySegment(machine), bytes);
+    disk.faults.lose(`${dir}/identity`);
+    await machine.settle(tool.rename(`${dir}/snapshots`, 'elsewhere'));
+    expect(await machine.settle(errorCodeOf(machine.make().start()))).toBe('ACTOR_STORAGE_CORRUPT');
+  });
+
+  test('a new volume that holds only lost+found is accepted', async () => {
+    const machine = new Machine();
+    await machine.settle(machine.tool.makeDirectory(`${dir}/lost+found`));
+    await writeLog(machine, 1);
+    expect((await machine.open()).state(1).last.index).toBe(1);
   });
 
   test('a locked directory is rejected until the process that holds it exits', async () => {

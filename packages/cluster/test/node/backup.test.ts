@@ -101,6 +101,41 @@ test('a restore rejects a damaged backup, another kind of file, and a storage th
   expect(await settle(files.list('.'))).toEqual(['backup', 'data']);
 });
 
+/** Backs up a sole node, and returns a disk for node x that holds only the backup. */
+async function diskWithBackup() {
+  const node = await world.start('a', { ...world.withRaft('a'), joinAddresses: [] });
+  await settle(node.backup('backup'));
+  world.disks.set('x', world.disks.get('a')!.image('x'));
+  const { files, restore } = diskOf('x');
+  await settle(files.rename('data', 'old'));
+  const storage = fileStorage({ dir: 'data', segmentBytes: 65_536 });
+  const start = () => world.start('x', { ...world.withRaft('x'), joinAddresses: [] });
+  return { files, start, restore: (through = files) => restore({ storage, files: through }) };
+}
+
+test('a node does not start on an interrupted restore until the restore is repeated', async () => {
+  const { files, start, restore } = await diskWithBackup();
+  const rename: typeof files.rename = async (from, to) => {
+    if (to.includes('snapshots/')) throw Object.assign(new Error('EIO'), { code: 'EIO' });
+    await files.rename(from, to);
+  };
+  const failing = new Proxy(files, {
+    get: (_, name: 'open') => (String(name) === 'rename' ? rename : files[name].bind(files)),
+  });
+  expect(await failureOf(restore(failing))).toMatch(/^ACTOR_STORAGE_IO/);
+  await expect(start()).rejects.toThrow(/Run restoreBackup\(\) again/);
+  await settle(restore());
+  expect((await start()).isPaused()).toBe(true);
+});
+
+test.each([0, 100])('a node does not start on a copy whose snapshot has only %i bytes', async (bytes) => {
+  const { files, start, restore } = await diskWithBackup();
+  await settle(restore());
+  const [name] = await settle(files.list('data/snapshots'));
+  world.disks.get('x')!.faults.cut(`data/snapshots/${name}`, bytes);
+  await expect(start()).rejects.toMatchObject({ code: 'ACTOR_STORAGE_CORRUPT' });
+});
+
 test('a node of the original cluster that still runs does not mix with the restored cluster', async () => {
   const read = async (name: string) =>
     Buffer.from(await settle(world.node(name).plugin(RaftConsensus).read({ timeoutMs: 20_000 }))).toString();

@@ -21,6 +21,7 @@ import { bootstrapTimeAfterRecovery } from '../members/bootstrap-time.ts';
 import { storage } from '../options.ts';
 import type { FileStorageContext } from '../storage/wal/wal.ts';
 import { type BackupGroup, type BackupHeader, BackupReader, requireBackupMagic } from './backup-format.ts';
+import { withRestoreMarker } from './restore-marker.ts';
 
 export interface RestoreOptions {
   /** The path of the backup. */
@@ -89,14 +90,27 @@ export async function restoreBackup(options: RestoreOptions): Promise<BackupDesc
 async function fillLog(
   log: LogStorage,
   context: FileStorageContext,
+  header: BackupHeader,
+  reader: BackupReader,
+): Promise<void> {
+  await log.start();
+  try {
+    requireEmptyDisk(log);
+    await withRestoreMarker(log, context.files, () => writeGroups(log, context, header, reader));
+  } finally {
+    await log.stop();
+  }
+}
+
+async function writeGroups(
+  log: LogStorage,
+  context: FileStorageContext,
   { nodeId, place, bootstrapTime, groups }: BackupHeader,
   reader: BackupReader,
 ): Promise<void> {
   const { runtime } = context;
-  await log.start();
   const snapshots = createSnapshotStore(log, context);
   try {
-    requireEmptyDisk(log);
     await snapshots.start();
     const id = randomMemberId(runtime);
     const members = configuration([id], [], { [id]: place });
@@ -120,7 +134,6 @@ async function fillLog(
     await log.append([...writes, writeIdentity({ id, nodeId, founding, isPaused: true, version: 1 })]);
   } finally {
     snapshots.stop();
-    await log.stop();
   }
 }
 

@@ -8,6 +8,7 @@ import {
   type LogStorage,
   type PluginContext,
 } from '@actor/core/plugin';
+import { requireFinishedRestore } from '../backup/restore-marker.ts';
 import { memoryFiles } from '../snapshot/memory-files.ts';
 import { SnapshotStore } from '../snapshot/store.ts';
 import { openChannel } from './channels.ts';
@@ -75,6 +76,7 @@ export class Disk {
       const frameMaxBytes = openChannel(context, 'raft-snapshots').frameMaxBytes - chunkHeaderBytes;
       const snapshots = createSnapshotStore(log, context, Math.min(chunkMaxBytes, frameMaxBytes));
       await snapshots.start();
+      await requireFinishedRestore(log, context.files);
       const groups = charter === undefined ? [] : await readGroups({ log, snapshots }, charter.configuration);
       return new Disk({ log, snapshots, groups }, options);
     } catch (error) {

@@ -26,6 +26,7 @@ export async function readIdentity(
 ): Promise<LogIdentity | undefined> {
   const bytes = await readFirstSector(files, `${dir}/${identityFile}`);
   if (bytes === undefined) return undefined;
+  if (bytes.length < fileHeaderBytes) throw storageCorrupt('its identity file is cut off');
   const body = decodeFileHeader(magic, bytes);
   if (body === 'foreign') throw storageForeign('its identity file has an unknown format');
   if (body === 'future') throw storageForeign('it was written by a newer version');
@@ -56,11 +57,11 @@ async function readFirstSector(files: FileSystem, path: string): Promise<Buffer 
   const bytes = Buffer.alloc(fileHeaderBytes);
   try {
     const file = await files.open(path, 'read');
-    await file.read(bytes, 0);
+    const length = await file.read(bytes, 0);
     await file.close();
+    return bytes.subarray(0, length);
   } catch (error) {
     if (systemCode(error) === 'ENOENT') return undefined;
     throw error;
   }
-  return bytes;
 }

@@ -18,6 +18,7 @@ import {
   activateSpareFile,
   randomHexId,
   parseSegmentFile,
+  readSegmentHeader,
   type Segment,
   type SegmentDirectory,
 } from './segment.ts';
@@ -80,8 +81,12 @@ async function createLog(location: OpenLogOptions): Promise<LogIdentity> {
   const { files, dir, runtime, segmentBytes, clusterName } = location;
   const names = await files.list(dir);
   for (const name of names) {
-    if (!isWalFile(name)) throw storageForeign(`it contains ${JSON.stringify(name)} but no Raft log`);
-    if (isSegment(name) && (await segmentHasFrames(files, `${dir}/${name}`)))
+    // A new volume has `lost+found` at its root.
+    if (!isWalFile(name) && name !== snapshotsDirectory && name !== 'lost+found')
+      throw storageForeign(`it contains ${JSON.stringify(name)} but no Raft log`);
+  }
+  for (const name of names) {
+    if (name === snapshotsDirectory || (isSegment(name) && !(await isUnusedSegment(files, `${dir}/${name}`))))
       throw storageCorrupt('its identity file is missing');
   }
   // Delete the leftovers of an earlier attempt to create the log.
@@ -143,12 +148,14 @@ async function repairTail(
   await files.syncDirectory(dir);
 }
 
-async function segmentHasFrames(files: FileSystem, path: string): Promise<boolean> {
+/** Returns whether a segment is complete and has no frames, as an interrupted `createLog` leaves it. */
+async function isUnusedSegment(files: FileSystem, path: string): Promise<boolean> {
   const file = await files.open(path, 'read');
   try {
-    const bytes = Buffer.alloc(firstFrameOffset);
-    const read = await file.read(bytes, firstFrameOffset);
-    return bytes.subarray(0, read).some((byte) => byte !== 0);
+    const bytes = Buffer.alloc(2 * firstFrameOffset);
+    await file.read(bytes, 0);
+    const isComplete = readSegmentHeader(bytes)?.sizeBytes === (await file.size());
+    return isComplete && bytes.subarray(firstFrameOffset).every((byte) => byte === 0);
   } finally {
     await file.close();
   }
