@@ -18,6 +18,7 @@ import { guardPool } from './connection/connection-guard.ts';
 import { assertConnectionString } from './connection/connection-string.ts';
 import { SharedPool } from './connection/shared-pool.ts';
 import type { Database } from './connection/database.ts';
+import { halfOf, snapshotConnectionsOf } from './store/entity-snapshots.ts';
 import { EntityStore, Transaction } from './store/entity-store.ts';
 import { ClusterTables } from './log/cluster-tables.ts';
 import { PostgresConsensus, type PostgresGuarantees } from './log/consensus.ts';
@@ -100,6 +101,7 @@ export class Postgres {
       max: 1,
       reservesConnection: true,
     });
+    const snapshotConnections = pool === undefined ? halfOf(max) : snapshotConnectionsOf(pool);
     this.state = ({ clusterName, runtime, logger, onCreated }) => {
       const store = new EntityStore({
         owner: this,
@@ -108,6 +110,7 @@ export class Postgres {
         logger,
         schema,
         valueMaxBytes,
+        snapshotConnections,
         keepsEvents: keepEvents,
         retentionMs: keepEvents ? keepDeletedEventsMs : 0,
         open: () => this.#connections.open(runtime, logger, storeTimeoutMs),

@@ -7,6 +7,7 @@ import {
   stateIndexSuite,
   stateItemsSuite,
   stateQueueSuite,
+  stateSnapshotSuite,
 } from '@actor/core/testkit';
 import { Pool } from 'pg';
 import { afterAll, beforeAll, describe, test } from 'vitest';
@@ -56,6 +57,7 @@ describe.skipIf(!hasPostgres)('state conformance', () => {
     ['index', stateIndexSuite],
     ['queue', stateQueueSuite],
     ['items', stateItemsSuite],
+    ['snapshot', stateSnapshotSuite],
   ] as const)('%s', (_, suiteOf) => {
     const cases = suiteOf(fixture).filter(({ requires }) => requires !== 'bounded');
     for (const c of cases) test(c.name, () => c.run());

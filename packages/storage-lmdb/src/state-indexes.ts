@@ -14,6 +14,7 @@ import {
   type IndexRange,
   type IndexRow,
   isShapeBehind,
+  type OtherKinds,
   type RowShape,
   shapeOfRow,
   type TombstonePage,
@@ -116,6 +117,16 @@ function updateRowShapeGroups(
   const key = tableKey(tablePrefixes.ids, tag, Buffer.from(id));
   if (step === 1) batch.put(key, encodeDataRecord(key, emptyBytes));
   else batch.remove(key);
+}
+
+/** Implements `StateIndex.otherKinds`. The file has only a hash of each entity type's name. */
+export function findOtherKinds(file: LmdbFile, known: readonly string[]): OtherKinds {
+  const hashes = known.map((kind) => tableKey(tablePrefixes.groups, shortHashOf(kind)));
+  let statesOfUnnamedKinds = 0;
+  for (const { key, value } of file.range(prefixRange(tableKey(tablePrefixes.groups))))
+    if (!hashes.some((prefix) => prefix.equals(key.subarray(0, prefix.length))))
+      statesOfUnnamedKinds += (requireJson(key, value, 'a key group record') as RowShapeGroup).size;
+  return { kinds: [], statesOfUnnamedKinds };
 }
 
 /**

@@ -9,6 +9,7 @@ import {
   stateIndexSuite,
   stateItemsSuite,
   stateQueueSuite,
+  stateSnapshotSuite,
   stateStoreSuite,
   type StateStoreFixture,
 } from '@actor/core/testkit';
@@ -48,6 +49,7 @@ describe.each([
   ['index', stateIndexSuite],
   ['queue', stateQueueSuite],
   ['items', stateItemsSuite],
+  ['snapshot', stateSnapshotSuite],
 ])('state %s conformance, lmdb', (_, suiteOf) => {
   const cases = suiteOf(fixture).filter(({ requires }) => requires === undefined || requires === 'durable');
   for (const c of cases) test(c.name, () => c.run());

@@ -22,7 +22,12 @@ export type QueueQuery =
   | { readonly call: 'items'; readonly names: readonly Uint8Array[] }
   | { readonly call: 'itemRange'; readonly range: ItemRange; readonly options: ItemPageOptions };
 
-export type IndexQuery = CatalogQuestion | QueueQuery | { readonly call: 'status' };
+/** Opens, reads or closes a view of the local replica. `query` is any other encoded query. */
+export type ViewQuery =
+  | { readonly call: 'openView' | 'closeView'; readonly id: string }
+  | { readonly call: 'readView'; readonly id: string; readonly query: Uint8Array };
+
+export type IndexQuery = CatalogQuestion | QueueQuery | ViewQuery | { readonly call: 'status' };
 
 export interface IndexStatus {
   readonly isUpgraded: boolean;

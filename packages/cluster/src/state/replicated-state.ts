@@ -36,6 +36,7 @@ import {
   type StateLimits,
   type StateQueue,
   stateRefused,
+  type StateSnapshot,
   type StateStoreContext,
   stateStoreOptions,
   stateTaken,
@@ -57,6 +58,7 @@ import {
 import { decodeIndexResult, encodeIndexQuery, encodeIndexedCommand } from './index-codec.ts';
 import { encodeQueueCommand } from './queue-codec.ts';
 import { createQueueAndItems } from './replicated-queue.ts';
+import { openReplicaView } from './replicated-snapshot.ts';
 import { addsData, EntityStateMachine } from './state-machine.ts';
 import { propose, proposalRetryMs, unsupportedCommandError } from './state-proposal.ts';
 import { UpgradeGate } from './upgrade-gate.ts';
@@ -197,6 +199,12 @@ export class ReplicatedState implements StateStore {
   async read(key: string): Promise<StoredState> {
     return toStoredState(await this.#query({ kind: 'state', key: hashKey(key) }, 'linearizable'));
   }
+
+  /** @experimental */
+  readonly snapshot = async (): Promise<StateSnapshot> => {
+    const { readOwned, ...view } = await openReplicaView(this.#context.runtime, () => this.#lifecycle.store);
+    return { ...view, store: this, read: async (key) => toStoredState(await readOwned(key)) };
+  };
 
   save(key: string, value: Uint8Array, fence: Fence, options?: RowOptions & ChangeOptions): Promise<void> {
     return this.#write(key, { kind: 'save', bytes: value }, fence, options);

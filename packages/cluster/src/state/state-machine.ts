@@ -6,7 +6,15 @@
 // key's name is kept only while the key has data or pending reminders.
 
 import type { StateMachine } from '@actor/core';
-import { assert, hasWake, type ListingChange, StateTable, type TableChanges } from '@actor/core/plugin';
+import {
+  assert,
+  hasWake,
+  type ListingChange,
+  snapshotReleased,
+  StateTable,
+  type TableChanges,
+  type TableView,
+} from '@actor/core/plugin';
 import {
   decodeIndexCommand,
   decodeIndexQuery,
@@ -46,7 +54,11 @@ export function addsData(command: StateCommand, change: ListingChange | undefine
   return change?.times !== undefined && hasWake(change.times);
 }
 
+type ReadableTable = Omit<TableView, 'release'>;
+
 export class EntityStateMachine implements StateMachine {
+  /** The views that this node's snapshots read, by id. They are local, and not part of the replicated state. */
+  readonly #views = new Map<string, TableView>();
   #table = new StateTable();
   #isUpgraded = false;
   #isQueueEnabled = false;
@@ -62,16 +74,7 @@ export class EntityStateMachine implements StateMachine {
   }
 
   query(query: Uint8Array): Uint8Array {
-    const read = decodeReadQuery(query);
-    if (read !== undefined) return encodeReadResult(this.#table.queue.read(read.receiver, read.options));
-    const indexed = decodeIndexQuery(query);
-    if (indexed !== undefined) return encodeIndexResult(this.#queryIndex(indexed));
-    const request = decodeQuery(query);
-    assert(request !== undefined, 'queries come only from this node, so they are always valid');
-    const state = this.#table.read(request.key);
-    return encodeState(
-      request.kind === 'state' ? state : { ...state, value: undefined, events: [], listing: undefined },
-    );
+    return this.#query(this.#table, query);
   }
 
   snapshot(): AsyncIterable<Uint8Array> {
@@ -99,9 +102,33 @@ export class EntityStateMachine implements StateMachine {
     this.#isQueueEnabled = mark === 'queue';
   }
 
-  #queryIndex(request: IndexQuery): unknown {
-    const { queue, items, catalog, unnamed } = this.#table;
+  #query(table: ReadableTable, query: Uint8Array): Uint8Array {
+    const read = decodeReadQuery(query);
+    if (read !== undefined) return encodeReadResult(table.queue.read(read.receiver, read.options));
+    const indexed = decodeIndexQuery(query);
+    if (indexed?.call === 'readView') {
+      const view = this.#views.get(indexed.id);
+      if (view === undefined) throw snapshotReleased();
+      return this.#query(view, indexed.query);
+    }
+    if (indexed !== undefined) return encodeIndexResult(this.#queryIndex(table, indexed));
+    const request = decodeQuery(query);
+    assert(request !== undefined, 'queries come only from this node, so they are always valid');
+    const state = table.read(request.key);
+    return encodeState(
+      request.kind === 'state' ? state : { ...state, value: undefined, events: [], listing: undefined },
+    );
+  }
+
+  #queryIndex(table: ReadableTable, request: Exclude<IndexQuery, { call: 'readView' }>): unknown {
+    const { queue, items, catalog, unnamed } = table;
     switch (request.call) {
+      case 'openView':
+        this.#views.get(request.id)?.release();
+        return void this.#views.set(request.id, this.#table.openView());
+      case 'closeView':
+        this.#views.get(request.id)?.release();
+        return this.#views.delete(request.id);
       case 'status':
         return {
           isUpgraded: this.#isUpgraded,
@@ -121,6 +148,7 @@ export class EntityStateMachine implements StateMachine {
       case 'due':
       case 'find':
       case 'keys':
+      case 'otherKinds':
       case 'tally':
       case 'tombstones':
         return catalog.answer(request);

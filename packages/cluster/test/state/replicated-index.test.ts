@@ -1,4 +1,10 @@
-import { stateIndexSuite, stateItemsSuite, stateQueueSuite, virtualTime } from '@actor/core/testkit';
+import {
+  stateIndexSuite,
+  stateItemsSuite,
+  stateQueueSuite,
+  stateSnapshotSuite,
+  virtualTime,
+} from '@actor/core/testkit';
 import { assert, describe, expect, test } from 'vitest';
 import type { ReplicatedState } from '../../src/index.ts';
 import { RaftNodes } from './raft-nodes.ts';
@@ -9,6 +15,7 @@ describe.each([
   ['index', stateIndexSuite],
   ['queue', stateQueueSuite],
   ['items', stateItemsSuite],
+  ['snapshot', stateSnapshotSuite],
 ] as const)('state %s conformance, replicated', (_, suiteOf) => {
   const suite = suiteOf(async () => {
     const nodes = await RaftNodes.running('abc');

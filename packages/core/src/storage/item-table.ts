@@ -22,7 +22,7 @@ const entrySizeBytes = (entry: Entry | undefined): number =>
 
 /** Implements the operations of `StateItems` synchronously. It copies all bytes that it stores or returns. */
 export class ItemTable {
-  readonly #entries = new SnapshotMap<Entry>();
+  #entries = new SnapshotMap<Entry>();
   #heldBytes = 0;
 
   /** The bytes that count towards `totalMaxBytes`. */
@@ -72,6 +72,14 @@ export class ItemTable {
     const entry = value && { key, value: packBytes(value) };
     const replaced = entry === undefined ? this.#entries.delete(key) : this.#entries.set(entry);
     this.#heldBytes += entrySizeBytes(entry) - entrySizeBytes(replaced);
+  }
+
+  /** Returns an independent table with the same items. The two share their memory until one changes. */
+  copy(): ItemTable {
+    const copy = new ItemTable();
+    copy.#entries = this.#entries.copy();
+    copy.#heldBytes = this.#heldBytes;
+    return copy;
   }
 
   /** Returns a snapshot of all items, which later changes don't affect. The bytes must not be changed. */

@@ -12,7 +12,8 @@ import { encodeRow } from './state-row.ts';
 import { encodeTimes } from './state-times.ts';
 import type { Fence, LoadOptions, StateStore, StateStoreContext, StoredState } from './state-store.ts';
 import { type StateLimits, type StateStoreOptions, stateStoreOptions } from './state-limits.ts';
-import { StateTable } from './state-table.ts';
+import { snapshotReleased, type StateSnapshot } from './state-snapshot.ts';
+import { type OwnedState, StateTable, type TableView } from './state-table.ts';
 import { demandEpoch, type StateRefusal, stateRefused, stateTaken, type StateWrite } from './state-write.ts';
 import { StorageLife } from './storage-life.ts';
 import type { ChangeOptions } from './write-changes.ts';
@@ -46,6 +47,13 @@ function createTable(): StateTable {
   table.dropUnusedNames();
   return table;
 }
+
+const copyState = ({ fence, value, events, listing }: OwnedState): StoredState => ({
+  fence,
+  value: value?.slice(),
+  events: events.map((event) => event.slice()),
+  ...rowAndTimesOf(listing),
+});
 
 /**
  * An in-memory state store. Create one with {@link memoryStateStore}.
@@ -129,14 +137,31 @@ export class MemoryStateStore implements StateStore {
   }
 
   async read(key: string): Promise<StoredState> {
-    const { fence, value, events, listing } = this.#lifecycle.store.read(digestOf(key));
-    return {
-      fence,
-      value: value?.slice(),
-      events: events.map((event) => event.slice()),
-      ...rowAndTimesOf(listing),
-    };
+    return copyState(this.#lifecycle.store.read(digestOf(key)));
   }
+
+  /** @experimental */
+  readonly snapshot = async (): Promise<StateSnapshot> => {
+    let view: TableView | undefined = this.#lifecycle.store.openView();
+    const open = (): TableView => {
+      if (view === undefined || this.#lifecycle.running === undefined) throw snapshotReleased();
+      return view;
+    };
+    return {
+      store: this,
+      read: async (key) => copyState(open().read(digestOf(key))),
+      index: catalogReads(async (query) => open().catalog.answer(query)),
+      queue: {
+        read: async (receiver, options) => open().queue.read(receiver, options),
+        heads: async (after, limit) => open().queue.heads(after, limit),
+      },
+      items: { range: async (range, options) => open().items.range(range, options) },
+      async release() {
+        view?.release();
+        view = undefined;
+      },
+    };
+  };
 
   save(key: string, value: Uint8Array, fence: Fence, options?: RowOptions & ChangeOptions): Promise<void> {
     return this.#write(key, { kind: 'save', bytes: value }, fence, options);

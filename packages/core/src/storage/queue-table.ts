@@ -52,7 +52,7 @@ function toMessage(entry: Entry, content: Uint8Array): QueuedMessage {
 export class QueueTable {
   /** The last sequence number that was assigned, for any receiver. A copy of the table must continue from it. */
   lastSequence = 0;
-  readonly #sorted = new SnapshotMap<SortedEntry>();
+  #sorted = new SnapshotMap<SortedEntry>();
   /** The newest messages by receiver, oldest first. Each is newer than all sorted ones, and no list is empty. */
   readonly #unsorted = new Map<string, Entry[]>();
   #unsortedCount = 0;
@@ -147,6 +147,16 @@ export class QueueTable {
     this.#sortAll();
     this.#putSorted({ ...message, content: packBytes(message.content) });
     this.#heldBytes += messageSizeBytes(message);
+  }
+
+  /** Returns an independent table with the same messages. The two share their memory until one changes. */
+  copy(): QueueTable {
+    this.#sortAll();
+    const copy = new QueueTable();
+    copy.#sorted = this.#sorted.copy();
+    copy.#heldBytes = this.#heldBytes;
+    copy.lastSequence = this.lastSequence;
+    return copy;
   }
 
   /** Returns a snapshot of all messages, which later changes don't affect. The bytes must not be changed. */

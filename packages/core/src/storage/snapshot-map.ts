@@ -17,7 +17,7 @@ interface Chunk<E> {
 /** A sorted map of immutable entries. Keys compare by UTF-16 code unit. */
 export class SnapshotMap<E extends { readonly key: string }> {
   /** The chunks in order. No chunk is empty. */
-  readonly #chunks: Chunk<E>[] = [];
+  #chunks: Chunk<E>[] = [];
   #generation = 0;
 
   get isEmpty(): boolean {
@@ -80,6 +80,14 @@ export class SnapshotMap<E extends { readonly key: string }> {
     return (function* () {
       for (const { entries } of chunks) for (const entry of entries) yield convert(entry);
     })();
+  }
+
+  /** Returns an independent map with the same entries. */
+  copy(): SnapshotMap<E> {
+    const copy = new SnapshotMap<E>();
+    copy.#chunks = [...this.#chunks];
+    copy.#generation = this.#generation += 1;
+    return copy;
   }
 
   #createChunk(entries: E[]): Chunk<E> {

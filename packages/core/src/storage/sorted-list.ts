@@ -10,9 +10,11 @@ export type IsBefore<T> = (item: T) => boolean;
 
 export class SortedList<T> {
   /** The chunks in order. No chunk is empty. */
-  readonly #chunks: T[][] = [];
+  #chunks: T[][] = [];
   readonly #compare: (a: T, b: T) => number;
   #size = 0;
+  /** The chunks that a copy of the list also uses. Such a chunk is copied before it is changed. */
+  #sharedChunks: WeakSet<T[]> | undefined;
 
   constructor(compare: (a: T, b: T) => number) {
     this.#compare = compare;
@@ -22,10 +24,19 @@ export class SortedList<T> {
     return this.#size;
   }
 
+  /** Returns an independent list with the same items. It copies one pointer per chunk. */
+  copy(): SortedList<T> {
+    const copy = new SortedList(this.#compare);
+    copy.#chunks = [...this.#chunks];
+    copy.#size = this.#size;
+    copy.#sharedChunks = this.#sharedChunks = new WeakSet(this.#chunks);
+    return copy;
+  }
+
   /** Adds an item. The list must not already contain an equal one. */
   add(item: T): void {
     const [index, at] = this.#locate((other) => this.#compare(other, item) < 0);
-    const chunk = (this.#chunks[index] ??= []);
+    const chunk = this.#writableChunk(index);
     chunk.splice(at, 0, item);
     this.#size += 1;
     if (chunk.length > chunkMaxItems) this.#chunks.splice(index + 1, 0, chunk.splice(chunkMaxItems / 2));
@@ -34,8 +45,8 @@ export class SortedList<T> {
   /** Removes an item. The list must contain an equal one. */
   delete(item: T): void {
     const [index, at] = this.#locate((other) => this.#compare(other, item) < 0);
-    const [chunk, next] = [this.#chunks[index], this.#chunks[index + 1]];
-    assert(chunk !== undefined && at < chunk.length, 'the item to delete is in the list');
+    const [chunk, next] = [this.#writableChunk(index), this.#chunks[index + 1]];
+    assert(at < chunk.length, 'the item to delete is in the list');
     chunk.splice(at, 1);
     this.#size -= 1;
     if (chunk.length === 0) this.#chunks.splice(index, 1);
@@ -64,6 +75,11 @@ export class SortedList<T> {
       for (let at = isDescending ? edge - 1 : edge; at >= 0 && at < chunk.length; at += step)
         yield chunk[at] as T;
     }
+  }
+
+  #writableChunk(index: number): T[] {
+    const chunk = (this.#chunks[index] ??= []);
+    return this.#sharedChunks?.has(chunk) === true ? (this.#chunks[index] = chunk.slice()) : chunk;
   }
 
   /**

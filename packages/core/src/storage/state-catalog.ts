@@ -14,7 +14,7 @@ interface EntityTypeIndexes {
   readonly tombstones: SortedList<string>;
 }
 
-type ReadCall = 'keys' | 'countKeys' | 'find' | 'count' | 'due' | 'tally' | 'tombstones';
+type ReadCall = 'keys' | 'countKeys' | 'find' | 'count' | 'due' | 'tally' | 'tombstones' | 'otherKinds';
 
 const tombstonesPerPage = 256;
 
@@ -29,6 +29,12 @@ export class StateCatalog {
 
   /** Executes a read-only index call and returns its result. */
   answer({ call, args }: CatalogQuestion): Awaited<ReturnType<NonNullable<StateIndex[ReadCall]>>> {
+    if (call === 'otherKinds') {
+      const others = [...this.#byEntityType].filter(
+        ([kind, { rows }]) => rows.size > 0 && !args[0].includes(kind),
+      );
+      return { kinds: others.map(([kind]) => kind), statesOfUnnamedKinds: 0 };
+    }
     const { rows, wakes, tombstones } = this.#indexesFor(
       typeof args[0] === 'string' ? args[0] : args[0].kind,
     );
@@ -48,6 +54,14 @@ export class StateCatalog {
       case 'tombstones':
         return readTombstonePage(tombstones, args[1]);
     }
+  }
+
+  /** Returns an independent catalog with the same content. The two share their memory until one changes. */
+  copy(): StateCatalog {
+    const copy = new StateCatalog();
+    for (const [kind, { rows, wakes, tombstones }] of this.#byEntityType)
+      copy.#byEntityType.set(kind, { rows: rows.copy(), wakes: wakes.copy(), tombstones: tombstones.copy() });
+    return copy;
   }
 
   /** Updates the indexes after a key's record has changed. */
@@ -117,5 +131,6 @@ export function catalogReads(
     due: createReader('due'),
     tally: createReader('tally'),
     tombstones: createReader('tombstones'),
+    otherKinds: createReader('otherKinds'),
   };
 }

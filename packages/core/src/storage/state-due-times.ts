@@ -36,6 +36,13 @@ export class DueTimeIndex {
     return this.#shards.size === 0;
   }
 
+  copy(): DueTimeIndex {
+    const copy = new DueTimeIndex();
+    for (const [number, shard] of this.#shards)
+      copy.#shards.set(number, { ...shard, waiting: shard.waiting.copy() });
+    return copy;
+  }
+
   addOrDeleteEntry(operation: 'add' | 'delete', name: string, times: string): void {
     const { wake } = decodeNextDueTime(times);
     const shard = this.#shards.get(wake.shard) ?? createShardDueList(wake);

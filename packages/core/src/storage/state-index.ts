@@ -159,6 +159,14 @@ export interface TombstoneCount {
   readonly next: string | undefined;
 }
 
+/** The result of {@link StateIndex.otherKinds}. */
+export interface OtherKinds {
+  /** The names of the entity types, in any order. */
+  readonly kinds: readonly string[];
+  /** The number of states of further entity types, of whose names the store has only a hash. */
+  readonly statesOfUnnamedKinds: number;
+}
+
 /** A summary of the pending reminders in one shard. */
 export interface ShardTally {
   readonly shard: number;
@@ -248,6 +256,12 @@ export interface StateIndex {
    * @defaultValue the store knows the key of every tombstone
    */
   readonly countUnnamedTombstones?: ((after: string | undefined) => Promise<TombstoneCount>) | undefined;
+  /**
+   * Finds the entity types besides the `known` ones for which `keys` lists anything. Its cost may grow with the number
+   * of entity types, but not with the number of states.
+   * @defaultValue an export can't tell that it lacks the entity types that no node hosts
+   */
+  readonly otherKinds?: ((known: readonly string[]) => Promise<OtherKinds>) | undefined;
 }
 
 /**

@@ -35,6 +35,17 @@ export class RowIndex {
     return [...this.#groupsByRowShape.values()].reduce((sum, { names }) => sum + names.size, 0);
   }
 
+  copy(): RowIndex {
+    const copy = new RowIndex();
+    for (const [id, { shape, names, lists }] of this.#groupsByRowShape)
+      copy.#groupsByRowShape.set(id, {
+        shape,
+        names: names.copy(),
+        lists: new Map(Array.from(lists, ([name, list]) => [name, list.copy()])),
+      });
+    return copy;
+  }
+
   addOrDeleteRow(operation: 'add' | 'delete', { name, row = '' }: Listing): void {
     const decoded = row === '' ? undefined : decodeRow(fromLatin1(row));
     const id = decoded === undefined ? '' : JSON.stringify(shapeOfRow(decoded));

@@ -10,6 +10,7 @@ import type { Fence } from './state-fence.ts';
 import type { IndexRow, RowOptions, StateIndex, StateTimes } from './state-index.ts';
 import type { StateItems } from './state-items.ts';
 import type { StateQueue } from './state-queue.ts';
+import type { StateSnapshot } from './state-snapshot.ts';
 import type { ChangeOptions } from './write-changes.ts';
 
 export type { Fence };
@@ -146,6 +147,14 @@ export interface StateStore extends Startable, CapacitySource {
    * @defaultValue false: a `durable()` handler can record one event, and can't also delete the entity or add statements
    */
   readonly savesHistory?: boolean | undefined;
+  /**
+   * Opens a snapshot, which the caller must release. Resolves with undefined if the store, as it is configured, can
+   * never hold one.
+   * @throws {@link ActorError} ACTOR_STORAGE_UNAVAILABLE if it can hold no further snapshot at the moment.
+   * @defaultValue an export shows one moment only in maintenance mode
+   * @experimental
+   */
+  readonly snapshot?: (() => Promise<StateSnapshot | undefined>) | undefined;
 }
 
 /** An event in the history of a single key. */

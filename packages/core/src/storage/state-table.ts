@@ -51,6 +51,12 @@ export interface OwnedState extends StoredState {
   readonly listing?: Listing | undefined;
 }
 
+/** The content of a {@link StateTable} at one moment. @experimental */
+export interface TableView extends Pick<StateTable, 'read' | 'catalog' | 'queue' | 'items' | 'unnamed'> {
+  /** Lets the table forget the records that have been replaced. The view must not be read afterwards. */
+  release(): void;
+}
+
 interface StateRecord extends StateMark {
   /** The saved value. Like the events, it is allocated from the bucket's memory. */
   readonly value: Uint8Array | undefined;
@@ -87,6 +93,8 @@ const emptyRecordsMaxBytes = 131_072;
 /** A deterministic in-memory table of fenced states, for building state stores. */
 export class StateTable {
   readonly #buckets: Bucket[] = Array.from({ length: bucketCount }, createBucket);
+  /** For each open {@link TableView}, the records that have been replaced since it was opened. */
+  readonly #replacedRecords = new Set<Map<string, StateRecord>>();
   #heldBytes = 0;
   #hashOnlyKeyCount = 0;
   #shouldDropUnusedKeyNames = false;
@@ -257,6 +265,20 @@ export class StateTable {
     return entriesOf(this.#buckets.map((bucket) => (bucket.view ??= new BucketView(bucket))));
   }
 
+  /** Opens a view, which later changes don't affect. Its memory grows with the number of keys that change. */
+  openView(): TableView {
+    const replaced = new Map<string, StateRecord>();
+    this.#replacedRecords.add(replaced);
+    return {
+      read: (key) => toOwnedState(replaced.get(key) ?? getRecord(this.#bucketOf(key), key)),
+      catalog: this.catalog.copy(),
+      queue: this.queue.copy(),
+      items: this.items.copy(),
+      unnamed: this.unnamed,
+      release: () => void this.#replacedRecords.delete(replaced),
+    };
+  }
+
   #hasDroppedName(record: StateRecord): boolean {
     return this.#shouldDropUnusedKeyNames && !hasContentOrReminders(record);
   }
@@ -291,6 +313,7 @@ export class StateTable {
   #storeRecord(bucket: Bucket, key: string, record: StateRecord): void {
     detachView(bucket);
     const before = getRecord(bucket, key);
+    for (const replaced of this.#replacedRecords) if (!replaced.has(key)) replaced.set(key, before);
     this.#heldBytes += bytesCountedTowardsLimit(key, record) - bytesCountedTowardsLimit(key, before);
     this.#hashOnlyKeyCount +=
       Number(hasContentWithoutKeyName(record)) - Number(hasContentWithoutKeyName(before));

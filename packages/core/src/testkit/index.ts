@@ -29,6 +29,7 @@ export * from './simulation.ts';
 export * from './state-index-suite.ts';
 export * from './state-items-suite.ts';
 export * from './state-queue-suite.ts';
+export * from './state-snapshot-suite.ts';
 export * from './state-store-suite.ts';
 export * from './trace-hash.ts';
 export * from './transport-fixture.ts';

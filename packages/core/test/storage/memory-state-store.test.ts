@@ -5,6 +5,7 @@ import {
   stateIndexSuite,
   stateItemsSuite,
   stateQueueSuite,
+  stateSnapshotSuite,
   stateStoreSuite,
   virtualTime,
 } from '../../src/testkit/index.ts';
@@ -14,6 +15,7 @@ describe.each([
   ['index', stateIndexSuite],
   ['queue', stateQueueSuite],
   ['items', stateItemsSuite],
+  ['snapshot', stateSnapshotSuite],
 ] as const)('state %s conformance, memory', (_, suiteOf) => {
   const totalMaxBytes = 1_000_000;
   const suite = suiteOf(() =>

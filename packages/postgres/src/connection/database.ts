@@ -86,6 +86,10 @@ export class Database {
     this.#options = options;
   }
 
+  get timeoutMs(): number {
+    return this.#options.timeoutMs;
+  }
+
   get logger(): Logger | undefined {
     return this.#options.logger;
   }
@@ -155,6 +159,11 @@ export class Database {
     );
   }
 
+  /** Checks out a connection, which the caller must close. */
+  async openSession(operation: string): Promise<Session> {
+    return new Session(this.#options, operation, await this.#connect(operation));
+  }
+
   /**
    * The SQL that starts a transaction. It also sets server-side timeouts, so that the server releases the
    * transaction's locks if this process hangs.
@@ -181,7 +190,7 @@ export class Database {
   }
 
   async #withSession<T>(operation: string, body: (session: Session) => Promise<T>): Promise<T> {
-    const session = new Session(this.#options, operation, await this.#connect(operation));
+    const session = await this.openSession(operation);
     try {
       return await body(session);
     } finally {
@@ -205,7 +214,7 @@ export class Database {
 }
 
 /** A connection that is checked out for one statement or transaction. */
-class Session {
+export class Session {
   readonly connection: Connection;
   readonly #options: DatabaseOptions;
   readonly #operation: string;

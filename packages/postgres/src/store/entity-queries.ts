@@ -8,6 +8,7 @@ import type {
   DueQuery,
   IndexPage,
   IndexRange,
+  OtherKinds,
   ShardTally,
   StateIndex,
   TombstoneCount,
@@ -25,6 +26,8 @@ import {
 import {
   decodeWtf8,
   encodeWtf8,
+  entityTypeOf,
+  hashBytes,
   type IndexNames,
   fromBinaryKey,
   toBinaryKey,
@@ -40,12 +43,19 @@ export interface OpenTables {
   readonly readiness: SchemaStatus;
 }
 
+/** The tables as the store or one of its snapshots reads them. */
+export interface ReadableTables extends Pick<OpenTables, 'readiness'> {
+  readonly database: Pick<Database, 'query'>;
+  /** True in a read-only transaction, which can't lock rows. */
+  readonly isReadOnly?: boolean;
+}
+
 export interface EntityQueriesOptions extends Pick<StateIndex, 'putRow' | 'putTimes'> {
   /**
    * Returns the open tables.
    * @throws if the store is not open.
    */
-  readonly tables: () => OpenTables;
+  readonly tables: () => ReadableTables;
   readonly schema: string;
   readonly names: IndexNames;
 }
@@ -65,7 +75,7 @@ const keyUpperBound = Buffer.of(0xff);
 export class EntityQueries implements StateIndex {
   readonly putRow: StateIndex['putRow'];
   readonly putTimes: StateIndex['putTimes'];
-  readonly #tables: () => OpenTables;
+  readonly #tables: () => ReadableTables;
   readonly #schema: string;
   readonly #indexNames: IndexNames;
 
@@ -150,6 +160,21 @@ export class EntityQueries implements StateIndex {
   readonly countUnnamed = async (): Promise<number> => {
     const countSql = `(select count(*) from ${this.#schema}.entity_key where shape = $1)`;
     return Number(await this.#selectAfterBackfill(countSql, [this.#indexNames.entityTypePrefix('/')]));
+  };
+
+  /** Jumps from the first key of one entity type to that of the next. */
+  readonly otherKinds = async (known: readonly string[]): Promise<OtherKinds> => {
+    const firstAfter = (name: string): string =>
+      `(select name, cluster from ${this.#schema}.entity_key where name > ${name} order by name limit 1)`;
+    const names = await this.#selectAfterBackfill(
+      `array(with recursive first_key as (
+        ${firstAfter("''::bytea")} union all
+        select next_key.* from first_key, lateral ${firstAfter(`substr(first_key.name, 1, ${hashBytes}) || $2::bytea`)} as next_key
+      ) select name from first_key where cluster = $1)`,
+      [this.#indexNames.clusterName, keyUpperBound],
+    );
+    const kinds = (names as readonly Buffer[]).flatMap((name) => entityTypeOf(fromBinaryKey(name)) ?? []);
+    return { kinds: kinds.filter((kind) => !known.includes(kind)), statesOfUnnamedKinds: 0 };
   };
 
   readonly tombstones = async (kind: string, after = ''): Promise<TombstonePage> => {

@@ -162,18 +162,30 @@ export class EntityStatements {
    * @param isConfirming - Whether the statement waits until what it has read is as durable as a write.
    */
   read(id: Buffer, isConfirming = false): Statement {
-    const row = `select * from ${this.#entityTable} where id = $1 ${isConfirming ? confirmingLockSql : ''}`;
+    return {
+      text: `${this.#readSql('$1', isConfirming ? confirmingLockSql : '')} order by place`,
+      values: [id],
+    };
+  }
+
+  /** Builds the statement that reads several entities like `read`. The column `nth` says which one, starting at 1. */
+  readAll(ids: readonly Buffer[]): Statement {
     return {
       text: `
+        select nth, found.* from unnest($1::bytea[]) with ordinality as given (wanted, nth),
+        lateral (${this.#readSql('wanted', '')} order by place) as found order by nth, place`,
+      values: [encodeArray('bytea', ids)],
+    };
+  }
+
+  #readSql(id: string, lock: string): string {
+    return `
         select owner, epoch, version, bytes as size, events, program, state::text as json, content as bytes, 0 as place${this.#indexAndReminderColumns('read')}
-        from (${row}) as entity
+        from (select * from ${this.#entityTable} where id = ${id} ${lock}) as entity
         union all
         select null, null, event.version, null, null, event.program, event.event::text, event.content, event.version${this.#sqlIfIndexTablesExist(', null, null')}
         from ${this.#eventTable} as event join ${this.#entityTable} as entity using (id)
-        where id = $1 and event.version > entity.version - entity.events and event.version <= entity.version
-        order by place`,
-      values: [id],
-    };
+        where id = ${id} and event.version > entity.version - entity.events and event.version <= entity.version`;
   }
 
   /**

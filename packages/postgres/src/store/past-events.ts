@@ -9,7 +9,7 @@ import type { Database } from '../connection/database.ts';
 import { quoteIdentifier } from '../schema/schema.ts';
 
 export interface EventHistory {
-  readonly database: Database;
+  readonly database: Pick<Database, 'query'>;
   readonly schema: string;
   readonly clusterName: string;
   /** Whether the schema has the `entity_deletion` table. */

@@ -3,14 +3,14 @@
 import { confirmingLockSql } from '../connection/confirming-lock.ts';
 import type { Row } from '../connection/pool.ts';
 import { quoteIdentifier } from '../schema/schema.ts';
-import type { OpenTables } from './entity-queries.ts';
+import type { ReadableTables } from './entity-queries.ts';
 
 export interface QueueTablesOptions {
   /**
    * Returns the open tables.
    * @throws if the store is not open.
    */
-  readonly tables: () => OpenTables;
+  readonly tables: () => ReadableTables;
   readonly schema: string;
   readonly clusterName: string;
 }
@@ -36,10 +36,10 @@ export async function callQueueFunction(
   name: string,
   given: readonly unknown[],
 ): Promise<readonly Row[]> {
-  const { database, readiness } = tables();
+  const { database, readiness, isReadOnly } = tables();
   if (!(await readiness.hasQueueTables())) return [];
   const values = [clusterName, ...given];
-  const condition = confirmationConditions.get(name);
+  const condition = isReadOnly === true ? undefined : confirmationConditions.get(name);
   const confirmation =
     condition === undefined
       ? ''

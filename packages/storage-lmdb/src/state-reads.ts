@@ -1,0 +1,53 @@
+// The read methods that the state store and its snapshots share. The store runs them on the last commit, and a
+// snapshot on the commit at which it was opened.
+
+import { notUpgraded, type StateSnapshot, type StateIndex } from '@actor/core/plugin';
+
+import { readItemPage } from './item-records.ts';
+import type { LmdbFile } from './lmdb-file.ts';
+import { findDueReminders } from './reminder-index.ts';
+import { EntityTypeIndexes, findOtherKinds } from './state-indexes.ts';
+import { digestOf } from './state-keys.ts';
+import type { StateRecords } from './state-records.ts';
+
+export interface ReadableFile {
+  readonly file: LmdbFile;
+  readonly records: StateRecords;
+  readonly hasIndex: boolean;
+}
+
+export interface StateReads extends Pick<StateSnapshot, 'read'> {
+  readonly index: Pick<StateIndex, keyof NonNullable<StateSnapshot['index']>>;
+  readonly queue: NonNullable<StateSnapshot['queue']>;
+  readonly items: NonNullable<StateSnapshot['items']>;
+}
+
+/** @param open - returns the file, and throws if it can't be read any more */
+export function createStateReads(open: () => ReadableFile): StateReads {
+  const openIndexed = (): LmdbFile => {
+    const { file, hasIndex } = open();
+    if (!hasIndex) throw notUpgraded('find entities');
+    return file;
+  };
+  return {
+    async read(key) {
+      const { owner: _, ...state } = open().records.read(digestOf(key));
+      return state;
+    },
+    index: {
+      keys: async (kind, page) => new EntityTypeIndexes(openIndexed(), kind).keys(page, page.after),
+      async tombstones(kind, after) {
+        const { keys, next } = new EntityTypeIndexes(openIndexed(), kind).tombstones(after);
+        // An older version of this package leaves the id in the list when it replaces or removes a tombstone.
+        return { keys: keys.filter((key) => open().records.isTombstone(digestOf(key))), next };
+      },
+      due: async (query) => findDueReminders(open().file, query),
+      otherKinds: async (known) => findOtherKinds(openIndexed(), known),
+    },
+    queue: {
+      read: async (receiver, options) => open().records.queue.read(receiver, options),
+      heads: async (after, limit) => open().records.queue.heads(after, limit),
+    },
+    items: { range: async (range, options) => readItemPage(open().file, range, options) },
+  };
+}
