@@ -19,6 +19,7 @@ x-environment: &environment
   DRAIN_MS: '5000'
   CLUSTER_SECRET: ${CLUSTER_SECRET:?openssl rand -base64 32}
   ADMIN_TOKEN: ${ADMIN_TOKEN:?openssl rand -base64 32}
+  METRICS_TOKEN: ${METRICS_TOKEN:-}
   BACKUP_TOKEN: ${BACKUP_TOKEN:-}
 
 services:

@@ -50,6 +50,10 @@ spec:
             - { name: DRAIN_MS, value: '5000' }
             - { name: CLUSTER_SECRET, valueFrom: { secretKeyRef: { name: shop, key: cluster } } }
             - { name: ADMIN_TOKEN, valueFrom: { secretKeyRef: { name: shop, key: admin } } }
+            - {
+                name: METRICS_TOKEN,
+                valueFrom: { secretKeyRef: { name: shop, key: metrics, optional: true } },
+              }
           ports:
             - { name: http, containerPort: 8080 }
             - { name: cluster, containerPort: 8081 }

@@ -52,6 +52,10 @@ spec:
             - { name: DRAIN_MS, value: '5000' }
             - { name: CLUSTER_SECRET, valueFrom: { secretKeyRef: { name: shop, key: cluster } } }
             - { name: ADMIN_TOKEN, valueFrom: { secretKeyRef: { name: shop, key: admin } } }
+            - {
+                name: METRICS_TOKEN,
+                valueFrom: { secretKeyRef: { name: shop, key: metrics, optional: true } },
+              }
             - { name: BACKUP_TOKEN, valueFrom: { secretKeyRef: { name: shop, key: backup, optional: true } } }
           ports:
             - { name: http, containerPort: 8080 }

@@ -21,7 +21,8 @@ const {
   NODES = '127.0.0.1:8081', // the addresses of all nodes, identical on every machine
   NODES_NAME, // instead of NODES: a DNS name that resolves to all nodes
   CLUSTER_SECRET, // identical on every machine; generate it with: openssl rand -base64 32
-  ADMIN_TOKEN, // required to read the metrics from other machines
+  ADMIN_TOKEN, // for operators; without it, the admin endpoint listens only on this machine
+  METRICS_TOKEN, // for Prometheus; it can only read metrics and health
   BACKUP_TOKEN, // required to download backups
   DATA_DIR, // a directory on a persistent disk; if unset, the Raft log is in memory
   REQUEST_TIMEOUT_MS = '5000', // the maximum time that a request waits for an actor
@@ -47,7 +48,11 @@ const server = createServer(api(carts));
 
 stopOnSignal(cluster, { servers: [server], drainMs: Number(DRAIN_MS), leave: DATA_DIR === undefined });
 process.off('SIGTERM', exitImmediately);
-const tokens = { token: ADMIN_TOKEN, backupToken: BACKUP_TOKEN || undefined };
+const tokens = {
+  token: ADMIN_TOKEN,
+  metricsToken: METRICS_TOKEN || undefined,
+  backupToken: BACKUP_TOKEN || undefined,
+};
 await cluster.open(admin({ metrics, ...tokens, host: ADMIN_TOKEN ? '::' : '127.0.0.1' }));
 await cluster.start();
 server.listen(8080); // all interfaces, IPv4 and IPv6

@@ -40,7 +40,14 @@ test.for(Object.keys(variants))(
 
     await expect(readme.run('ops.js import', { ADMIN_TOKEN: 'x'.repeat(64) })).rejects.toThrow('token');
     const asMonitoring = { ACTOR_OPS_TOKEN: readme.secrets['METRICS_TOKEN'] ?? '' };
-    const denied = ['workflows list', 'workflows show', 'workflows retry', 'workflows cancel', 'import'];
+    const denied = [
+      'status',
+      'workflows list',
+      'workflows show',
+      'workflows retry',
+      'workflows cancel',
+      'import',
+    ];
     for (const command of denied)
       await expect(readme.run(`ops.js ${command}`, asMonitoring)).rejects.toThrow('permission');
     rmSync(join(readme.folder, 'ada.jsonl'));

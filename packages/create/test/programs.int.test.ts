@@ -67,6 +67,7 @@ describe('the application with all features', () => {
     const headers = { authorization: `Bearer ${one.env['METRICS_TOKEN']}` };
     expect((await fetch(metrics)).status).toBe(401);
     expect(await (await fetch(metrics, { headers })).text()).toMatch(/^actor_\w+/m);
+    expect((await fetch(new URL('/cluster.json', metrics), { headers })).status).toBe(403);
     expect((await fetch(new URL('/leave', metrics), { method: 'POST', headers })).status).toBe(403);
     const ops = apps.launch({ ...image, file: 'ops.js', env: one.env }, 'shards');
     for (const { env } of [one, two]) await ops.says(`127.0.0.1-${env['NODE_PORT']}`);

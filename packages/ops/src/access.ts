@@ -1,7 +1,7 @@
 // Authorization for the admin endpoint. The admin token grants the `see` and `change` permissions, and the
-// application's `authenticate` function grants the permissions that it returns. If neither is configured,
-// requests from this machine get `see`. Credentials that a browser adds automatically, such as cookies, are
-// never accepted on a cross-site request.
+// application's `authenticate` function grants the permissions that it returns. The metrics token opens only
+// the monitoring routes. If none of them is configured, requests from this machine get `see`. Credentials that
+// a browser adds automatically, such as cookies, are never accepted on a cross-site request.
 
 import { Buffer } from 'node:buffer';
 import { timingSafeEqual } from 'node:crypto';
@@ -43,6 +43,7 @@ interface Denial extends Pick<Rejection, 'reason' | 'subject'> {
 interface AuthOptions {
   readonly token?: string | undefined;
   readonly backupToken?: string | undefined;
+  readonly metricsToken?: string | undefined;
   readonly authenticate?: Authenticate<AdminUser> | undefined;
   /**
    * The random key that `actor-ops dev` generates to protect the console. A development endpoint uses it
@@ -55,6 +56,9 @@ interface AuthOptions {
 
 const allPermissions: readonly AdminRight[] = ['see', 'change', 'read', 'call', 'backup', 'export', 'import'];
 const backupUser: AdminUser = { subject: 'backup token', may: ['backup', 'export'] };
+const metricsUser: AdminUser = { subject: 'metrics token', may: [] };
+/** The only routes that accept the metrics token. */
+const monitoringRoutes: readonly string[] = ['GET /metrics', 'GET /health/live', 'GET /health/ready'];
 const tokenUser: AdminUser = { subject: 'token', may: ['see', 'change'] };
 const maintenanceTokenUser: AdminUser = { subject: 'token', may: [...tokenUser.may, 'export', 'import'] };
 const developerUser: AdminUser = { subject: 'developer', may: ['see', 'read', 'call', 'export', 'import'] };
@@ -85,7 +89,8 @@ export class AccessControl {
 
   /** Whether requests must carry credentials. */
   get requiresAuthentication(): boolean {
-    return this.#auth.token !== undefined || this.#auth.authenticate !== undefined;
+    const { token, metricsToken, authenticate } = this.#auth;
+    return (token ?? metricsToken ?? authenticate) !== undefined;
   }
 
   /**
@@ -97,7 +102,7 @@ export class AccessControl {
   async check(request: IncomingMessage, route: string, permission: AdminRight): Promise<AccessDecision> {
     // Read the address first, because a socket that closes during `authenticate` no longer has one.
     const { remoteAddress } = request.socket;
-    const decision = await this.#decide(request.headers, permission);
+    const decision = await this.#decide(request.headers, route, permission);
     if (!('refusal' in decision)) return decision;
     const { refusal, ...denial } = decision;
     // The console sends such a request to find out whether it must prompt for a token.
@@ -106,10 +111,15 @@ export class AccessControl {
     return { refusal };
   }
 
-  async #decide(headers: IncomingHttpHeaders, permission: AdminRight): Promise<AdminUser | Denial> {
+  async #decide(
+    headers: IncomingHttpHeaders,
+    route: string,
+    permission: AdminRight,
+  ): Promise<AdminUser | Denial> {
     const { token } = credentialsOf(headers, { withCookies: false });
     if (backupUser.may.includes(permission) && secretsMatch(this.#auth.backupToken?.trim(), token))
       return backupUser;
+    if (secretsMatch(this.#auth.metricsToken?.trim(), token)) return checkMetricsUser(route);
     if (!this.requiresAuthentication) return authorizeLocalRequest(headers, permission, this.#auth.key);
     const { authenticate } = this.#auth;
     const site = classifyOrigin(headers);
@@ -165,6 +175,12 @@ function checkUser({ subject, may }: AdminUser, permission: AdminRight): AdminUs
   return { ...denyAccess(403, 'missing permission', message), subject };
 }
 
+function checkMetricsUser(route: string): AdminUser | Denial {
+  if (monitoringRoutes.includes(route)) return metricsUser;
+  const message = 'The metricsToken can only read /metrics and the health checks. Use the admin token.';
+  return { ...denyAccess(403, 'missing permission', message), subject: metricsUser.subject };
+}
+
 /** Says who lacks a permission. For the admin token, it also says where to get the permission. */
 function describeLack(subject: string, permission: AdminRight): string {
   if (subject !== tokenUser.subject) return `${subject} does not have.`;
@@ -185,7 +201,7 @@ const unauthenticatedReason = (headers: IncomingHttpHeaders): Denial['reason'] =
   hasCredentials(headers) ? 'invalid credentials' : 'no credentials';
 
 /**
- * Authorizes a request to an endpoint that has no token and no `authenticate`. The `Host` header must be
+ * Authorizes a request to an endpoint that requires no authentication. The `Host` header must be
  * local, which prevents DNS rebinding: another site could point its own name at 127.0.0.1.
  */
 function authorizeLocalRequest(

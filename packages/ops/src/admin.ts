@@ -44,18 +44,23 @@ export interface AdminOptions {
   readonly metrics?: PrometheusMetrics | undefined;
   /**
    * A secret token. A request with `Authorization: Bearer <token>` may view and change the cluster. Either
-   * `token` or `authenticate` is required if `host` is not a loopback address, and to change anything through
-   * this endpoint. Surrounding whitespace is ignored.
+   * `token` or `authenticate` is required to change anything through this endpoint. If `host` is not a loopback
+   * address, one of them or `metricsToken` is required. Surrounding whitespace is ignored.
    */
   readonly token?: string | undefined;
   /**
    * A second secret token, which may run `actor-ops backup` and `actor-ops export`. `token` may not, because a
-   * backup contains all data, and monitoring systems hold that token.
+   * backup contains all data.
    */
   readonly backupToken?: string | undefined;
   /**
+   * A secret token for monitoring systems, which can only read `/metrics` and the health checks. It must differ
+   * from the other tokens.
+   */
+  readonly metricsToken?: string | undefined;
+  /**
    * Returns the user who sent a request, with their permissions. It is not called for a request that carries
-   * `token`, or for a health probe without credentials.
+   * `token` or `metricsToken`, or for a health probe without credentials.
    *
    * @example
    * admin({ authenticate: ({ cookies }) => isAnn(cookies['session']) && { subject: 'ann', may: ['see', 'change'] } });
@@ -101,33 +106,39 @@ const tokenLengthRule = rules.that(
 const tokenRule: OptionRule = (value, show) =>
   tokenLengthRule(value, show) ?? findTokenProblem(String(value).trim());
 
-export const adminOptions: OptionTable<AdminOptions, 'metrics' | 'token' | 'backupToken' | 'authenticate'> =
-  new OptionTable(
-    {
-      host: { rule: rules.string, default: '127.0.0.1' },
-      port: { rule: rules.whole(0, 65_535), default: 9_464 },
-      metrics: { rule: rules.object },
-      token: { rule: tokenRule, secret: true },
-      backupToken: { rule: tokenRule, secret: true },
-      authenticate: { rule: rules.callable },
-    },
-    {
-      together: ({ host, token, authenticate }) => ({
-        token:
-          token === undefined &&
-          authenticate === undefined &&
-          !loopbackHostPattern.test(host) &&
-          `is required, because other machines can reach the admin endpoint on ${host}`,
-      }),
-    },
-  );
+export const adminOptions: OptionTable<
+  AdminOptions,
+  'metrics' | 'token' | 'backupToken' | 'metricsToken' | 'authenticate'
+> = new OptionTable(
+  {
+    host: { rule: rules.string, default: '127.0.0.1' },
+    port: { rule: rules.whole(0, 65_535), default: 9_464 },
+    metrics: { rule: rules.object },
+    token: { rule: tokenRule, secret: true },
+    backupToken: { rule: tokenRule, secret: true },
+    metricsToken: { rule: tokenRule, secret: true },
+    authenticate: { rule: rules.callable },
+  },
+  {
+    together: ({ host, token, backupToken, metricsToken, authenticate }) => ({
+      token:
+        (token ?? metricsToken ?? authenticate) === undefined &&
+        !loopbackHostPattern.test(host) &&
+        `is required, because other machines can reach the admin endpoint on ${host}`,
+      metricsToken:
+        metricsToken !== undefined &&
+        [token?.trim(), backupToken?.trim()].includes(metricsToken.trim()) &&
+        'must differ from token and backupToken',
+    }),
+  },
+);
 
 /**
  * Creates the admin endpoint of a node, which serves health checks, metrics and the console. Start it with
  * `cluster.open()`.
  *
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID if the port is invalid, or if other machines could reach
- * the endpoint and neither `token` nor `authenticate` is set.
+ * the endpoint without authentication.
  *
  * @example
  * await cluster.open(admin({ metrics }));
@@ -319,7 +330,7 @@ async function serveHealth(
   const maySee = !isProbe && 'subject' in (await access.check(request, `GET /health/${check}`, 'see'));
   const { live, ready, reasons, warnings } = node.health();
   // The `reasons` and `warnings` contain node names and errors, so they are sent only to a user with the
-  // `see` permission.
+  // `see` permission or the metrics token.
   const body = maySee ? { live, ready, reasons, warnings } : { live, ready };
   return jsonResponse(body[check] ? 200 : 503, body);
 }

@@ -8,7 +8,8 @@ import { ClusterManager } from '@actor/cluster';
 import { type Credentials, type Logger, silentLogger } from '@actor/core';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { admin, type AdminOptions, type AdminRight, type AdminUser } from '../src/index.ts';
+import { admin, type AdminOptions, type AdminRight, type AdminUser, prometheus } from '../src/index.ts';
+import { routes } from '../src/routes.ts';
 import { hasChromium, launch } from './chromium.int.ts';
 
 const permissionsByUser: Record<string, AdminRight[]> = { ann: ['change'], bob: ['read', 'call'], eve: [] };
@@ -56,6 +57,28 @@ test('a user needs any permission to view the cluster, and the `change` permissi
   expect(await send(leave, bearer('ann'))).toMatch(/^200/);
   expect(lines).toContainEqual(expect.objectContaining({ subject: 'bob', right: 'change' }));
   expect(lines).toContainEqual({ subject: 'ann', route: 'POST /leave', status: 200 });
+});
+
+const metricsToken = 'the token of the monitoring system';
+
+test('the metrics token reads the metrics and the health checks, and nothing else', async () => {
+  const acceptAll = (): AdminUser => ({ subject: 'anyone', may: ['change', 'read', 'export', 'import'] });
+  const { send } = await startEndpoint({ metrics: prometheus(), metricsToken, authenticate: acceptAll });
+  expect(await send('GET /metrics', bearer(metricsToken))).toMatch(/^200/);
+  for (const check of ['live', 'ready'])
+    expect(await send(`GET /health/${check}`, bearer(metricsToken))).toMatch(/^200 .*"reasons"/);
+  for (const route of Object.keys(routes).filter((name) => name !== 'GET /metrics'))
+    expect(await send(route, bearer(metricsToken)), route).toMatch(/^403 The metricsToken can only read/);
+});
+
+test('an endpoint with only a metrics token rejects requests without it', async () => {
+  const { send } = await startEndpoint({ metrics: prometheus(), metricsToken });
+  expect(await send('GET /metrics', bearer(metricsToken))).toMatch(/^200/);
+  for (const route of ['GET /metrics', 'GET /cluster.json']) expect(await send(route)).toMatch(/^401/);
+});
+
+test.each(['token', 'backupToken'])('the metrics token must differ from %s', (name) => {
+  expect(() => admin({ metricsToken, [name]: `${metricsToken}\n` })).toThrow(/metricsToken.* must differ/);
 });
 
 test('when authenticate throws, users get 503, but the admin token and health probes are still accepted', async () => {

@@ -10,10 +10,9 @@ const operator: AdminUser = {
   subject: 'operator',
   may: ['change', 'read', 'call', 'backup', 'export', 'import'],
 };
-const monitoring: AdminUser = { subject: 'monitoring', may: ['see'] };
 
-function matches(token: string | undefined, secret: string | undefined): boolean {
-  if (!token || !secret) return false;
+function matches(token: string | undefined, secret: string): boolean {
+  if (!token) return false;
   // Hashes have the same length, so the time of the comparison reveals nothing about the secret.
   const hash = (text: string) => createHash('sha256').update(text).digest();
   return timingSafeEqual(hash(token), hash(secret));
@@ -23,8 +22,6 @@ export const adminEndpoint = admin({
   host: settings.httpHost,
   port: settings.adminPort,
   metrics,
-  authenticate({ token }) {
-    if (matches(token, settings.adminToken)) return operator;
-    return matches(token, settings.metricsToken) ? monitoring : undefined;
-  },
+  metricsToken: settings.metricsToken,
+  authenticate: ({ token }) => (matches(token, settings.adminToken) ? operator : undefined),
 });
