@@ -10,10 +10,12 @@ import { expect, test } from 'vitest';
 import { freePorts } from '../../../tools/program.ts';
 import { buildImage, type Image, type Variables } from './containers.int.ts';
 import { GeneratedApps, kill, type RunningApp } from './generated-apps.int.ts';
-import { get, patiently, post, untilReady } from './shopping.int.ts';
+import { checkOut, get, patiently, post, untilReady } from './shopping.int.ts';
 
 const cartCount = Number(process.env['MOVED_CARTS'] ?? 100_000);
 const orderCount = cartCount / 20;
+/** The id of each customer's order, by the customer's number. */
+const orderIds: string[] = [];
 const secret = 's'.repeat(32);
 const maintenance = { ACTOR_MAINTENANCE: '1' };
 const printPeakMemory = `--import=data:text/javascript,${encodeURIComponent('process.on("exit",()=>console.log("peak",process.resourceUsage().maxRSS))')}`;
@@ -117,7 +119,7 @@ async function exportFrom(
 
 async function ship({ url }: RunningApp, from: number, to: number): Promise<void> {
   await forEachNumber(from, to, async (number) => {
-    const order = `${url}/orders/customer-${number}-1`;
+    const order = `${url}/orders/${orderIds[number]}`;
     await expect.poll(() => get(order), patiently).toMatchObject({ state: 'waiting' });
     await expect.poll(() => post(`${order}/shipped`), patiently).toEqual([202, undefined]);
     await expect.poll(() => get(order), { ...patiently, interval: 20 }).toMatchObject({ state: 'done' });
@@ -156,7 +158,7 @@ test(
       ).toMatchObject([200, [{}]]);
     });
     await forEachNumber(0, orderCount, async (number) => {
-      expect((await post(`${first.url}/carts/customer-${number}/checkout`))[0]).toBeOneOf([200, 202]);
+      orderIds[number] = await checkOut(`${first.url}/carts/customer-${number}`);
     });
     // The last checkouts still have messages and steps in flight.
     await kill([first]);
@@ -172,7 +174,7 @@ test(
     const [last] = await onPostgres({});
     await ship(last, orderCount / 5, orderCount);
     await forEachNumber(0, orderCount, async (number) => {
-      const orderId = `customer-${number}-1`;
+      const orderId = orderIds[number];
       expect(await get(`${last.url}/orders/${orderId}`)).toMatchObject({
         result: `${orderId} is on its way`,
       });

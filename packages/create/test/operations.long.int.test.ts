@@ -7,7 +7,7 @@ import { beforeAll, expect, test } from 'vitest';
 import { run } from '../../../tools/release/packing.ts';
 import { GeneratedApps, kill } from './generated-apps.int.ts';
 import { Readme } from './readme.int.ts';
-import { get, patiently, post, tea } from './shopping.int.ts';
+import { checkOut, get, patiently, post, tea } from './shopping.int.ts';
 
 const variants = { raft: ['workflow'], postgres: ['workflow', 'postgres'] } as const;
 const apps = new GeneratedApps(variants);
@@ -32,11 +32,17 @@ test.for(Object.keys(variants))(
     await readme.run('ops.js import');
     expect(await get(cart)).toEqual(tea);
 
-    await post(`${cart}/checkout`);
-    await expect.poll(() => get(`${url}/orders/ada-1`), patiently).toMatchObject({ state: 'waiting' });
-    expect(await readme.run('ops.js workflows list order --state waiting')).toContain('ada-1');
-    expect(await readme.run('ops.js workflows show')).toContain('order/ada-1 is waiting');
-    expect(await readme.run('ops.js workflows retry order ada')).toContain('order/ada-1 is waiting');
+    const earlierId = await checkOut(cart);
+    await readme.run('ops.js import');
+    const ORDER_ID = await checkOut(cart);
+    expect(ORDER_ID, 'the restored cart starts a new order').not.toBe(earlierId);
+    const order = `${url}/orders/${ORDER_ID}`;
+    await expect.poll(() => get(order), patiently).toMatchObject({ state: 'waiting' });
+    expect(await readme.run('ops.js workflows list order --state waiting')).toContain(ORDER_ID);
+    for (const command of ['show', 'retry'])
+      expect(await readme.run(`ops.js workflows ${command}`, { ORDER_ID })).toContain(
+        `${ORDER_ID} is waiting`,
+      );
 
     await expect(readme.run('ops.js import', { ADMIN_TOKEN: 'x'.repeat(64) })).rejects.toThrow('token');
     const asMonitoring = { ACTOR_OPS_TOKEN: readme.secrets['METRICS_TOKEN'] ?? '' };
@@ -49,14 +55,14 @@ test.for(Object.keys(variants))(
       'import',
     ];
     for (const command of denied)
-      await expect(readme.run(`ops.js ${command}`, asMonitoring)).rejects.toThrow('permission');
+      await expect(readme.run(`ops.js ${command}`, asMonitoring)).rejects.toThrow('can only read');
     rmSync(join(readme.folder, 'ada.jsonl'));
-    await expect(readme.run('ops.js export', asMonitoring)).rejects.toThrow('permission');
+    await expect(readme.run('ops.js export', asMonitoring)).rejects.toThrow('can only read');
     if (name === 'raft')
       await expect(readme.run('ops.js backup', asMonitoring)).rejects.toThrow('denied the backup');
 
-    await readme.run('ops.js workflows cancel');
-    await expect.poll(() => get(`${url}/orders/ada-1`), patiently).toMatchObject({ state: 'cancelled' });
+    await readme.run('ops.js workflows cancel', { ORDER_ID });
+    await expect.poll(() => get(order), patiently).toMatchObject({ state: 'cancelled' });
     const shards = run(
       readme.folder,
       'env',

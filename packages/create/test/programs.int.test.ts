@@ -41,7 +41,7 @@ describe('the application with all features', () => {
     const settings = { ...readServices(folder)[0]?.environment, DATABASE_URL: apps.databaseUrl ?? '' };
     const one = await apps.start(image, settings);
     await untilReady(one);
-    await buyTea(one.url, 'ada', features);
+    const orderId = await buyTea(one.url, 'ada', features);
     await post(`${one.url}/carts/bob`, tea[0]);
 
     const ink = { product: 'ink' };
@@ -71,8 +71,8 @@ describe('the application with all features', () => {
     expect((await fetch(new URL('/leave', metrics), { method: 'POST', headers })).status).toBe(403);
     const ops = apps.launch({ ...image, file: 'ops.js', env: one.env }, 'shards');
     for (const { env } of [one, two]) await ops.says(`127.0.0.1-${env['NODE_PORT']}`);
-    const show = ['workflows', 'show', 'order', 'ada-1'];
-    await apps.launch({ ...image, file: 'ops.js', env: one.env }, ...show).says('order/ada-1 is done');
+    const show = ['workflows', 'show', 'order', orderId];
+    await apps.launch({ ...image, file: 'ops.js', env: one.env }, ...show).says(`order/${orderId} is done`);
     // Kill the nodes, because a graceful shutdown would wait for load balancers.
     await kill([one, two]);
   });

@@ -49,12 +49,15 @@ export class Readme {
     );
   }
 
-  /** Runs the first command that starts with the prefix, ignoring its directory. Rejects if it fails. */
+  /**
+   * Runs the first command that starts with the prefix, ignoring its directory. Rejects if it fails. A word of
+   * the command that names one of `changes`, such as `ORDER_ID`, is replaced by its value.
+   */
   async run(prefix: string, changes: Variables = {}): Promise<string> {
     const commands = this.#text.match(/(?<=node )(dist\/scripts\/|ops\.js )[^`\n]+/g) ?? [];
     const command = commands.find((one) => one.replace('dist/scripts/', '').startsWith(prefix));
     if (command === undefined) throw new Error(`The README has no command "${prefix}".`);
-    const [file = '', ...args] = command.split(' ');
+    const [file = '', ...args] = command.split(' ').map((word) => changes[word] ?? word);
     const env = { ADMIN_PORT: this.#nodes[0]?.['ADMIN_PORT'], ...changes };
     const program = this.#apps.launch({ file, cwd: this.folder, env }, ...args);
     const [code] = (await once(program.process, 'close')) as [number];

@@ -23,8 +23,19 @@ export async function untilReady({ env }: RunningApp): Promise<void> {
   await expect.poll(() => get(url), patiently).toMatchObject({ ready: true });
 }
 
-/** Fills the customer's cart while watching it, checks out twice, and follows the one order to its end. */
-export async function buyTea(url: string, customer: string, features: readonly Feature[]): Promise<void> {
+/** Checks out a cart, and returns the id of the order. */
+export async function checkOut(cart: string): Promise<string> {
+  const [status, receipt] = await post(`${cart}/checkout`);
+  // On a busy machine, the checkout may reply before the order is paid.
+  expect(status).toBeOneOf([200, 202]);
+  return (receipt as { orderId: string }).orderId;
+}
+
+/**
+ * Fills the customer's cart while watching it, checks out twice, and follows the one order to its end. Returns
+ * the id of the order.
+ */
+export async function buyTea(url: string, customer: string, features: readonly Feature[]): Promise<string> {
   const cart = `${url}/carts/${customer}`;
   const { sold } = (await get(`${url}/products/tea`)) as { sold: number };
   const watch = await fetch(`${url}/actors/stream/cart/items`, {
@@ -38,12 +49,12 @@ export async function buyTea(url: string, customer: string, features: readonly F
     if ((events += text).includes('tea')) break;
   expect(events).toContain(`data: ${JSON.stringify(tea)}`);
 
-  const order = `${url}/orders/${customer}-1`;
-  for (const early of [fetch(order), fetch(`${order}/shipped`, { method: 'POST' })])
+  const unknown = `${url}/orders/unknown`;
+  for (const early of [fetch(unknown), fetch(`${unknown}/shipped`, { method: 'POST' })])
     expect((await early).status).toBe(404);
-  const receipt = { orderId: `${customer}-1`, cents: 500 };
-  // On a busy machine, the checkout may reply before the order is paid.
-  expect(await post(`${cart}/checkout`)).toEqual([expect.toBeOneOf([200, 202]), receipt]);
+  const orderId = await checkOut(cart);
+  const order = `${url}/orders/${orderId}`;
+  const receipt = { orderId, cents: 500 };
   expect(await post(`${cart}/checkout`)).toMatchObject([422, { details: { lastReceipt: receipt } }]);
   await expect.poll(() => get(`${url}/products/tea`), patiently).toEqual({ sold: sold + 1 });
 
@@ -55,6 +66,7 @@ export async function buyTea(url: string, customer: string, features: readonly F
   if (features.includes('workflow')) {
     await expect.poll(() => get(order), patiently).toMatchObject({ state: 'waiting' });
     expect(await post(`${order}/shipped`)).toEqual([202, undefined]);
-    await expect.poll(() => get(order), patiently).toMatchObject({ result: `${customer}-1 is on its way` });
+    await expect.poll(() => get(order), patiently).toMatchObject({ result: `${orderId} is on its way` });
   }
+  return orderId;
 }

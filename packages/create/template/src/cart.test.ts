@@ -73,7 +73,7 @@ test('a repeated checkout places only one order', async (t) => { // #if workflow
   await simulation.settle(ada.ask.add({ product: 'tea' }));
 
   const lastReceipt = await simulation.settle(ada.ask.checkOut());
-  assert.deepEqual(lastReceipt, { orderId: 'ada-1', cents: 500 });
+  assert.equal(lastReceipt.cents, 500);
   await assert.rejects(simulation.settle(ada.ask.checkOut()), { details: { lastReceipt } });
 
   await simulation.advance(5_000); // the outbox delivers its messages in the background

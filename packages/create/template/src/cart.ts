@@ -9,7 +9,6 @@ import { Cart, type Item, Order, Product, type Receipt } from './protocol.ts'; /
 
 interface State {
   items: Item[];
-  orderCount: number;
   lastReceipt: Receipt | null;
   /** The items of each order that is not yet shipped or cancelled. */ // #if workflow
   openOrders: Record<string, Item[]>; // #if workflow
@@ -27,11 +26,11 @@ const expireAfterMs = 15 * 60_000;
 
 export const cart = durable(Cart, {
   // #if workflow
-  state: (): State => ({ items: [], orderCount: 0, lastReceipt: null, openOrders: {} }), // #if !postgres
-  state: (_: Args): State => ({ items: [], orderCount: 0, lastReceipt: null, openOrders: {} }), // #if postgres
+  state: (): State => ({ items: [], lastReceipt: null, openOrders: {} }), // #if !postgres
+  state: (_: Args): State => ({ items: [], lastReceipt: null, openOrders: {} }), // #if postgres
   // #else
-  state: (): State => ({ items: [], orderCount: 0, lastReceipt: null }), // #if !postgres
-  state: (_: Args): State => ({ items: [], orderCount: 0, lastReceipt: null }), // #if postgres
+  state: (): State => ({ items: [], lastReceipt: null }), // #if !postgres
+  state: (_: Args): State => ({ items: [], lastReceipt: null }), // #if postgres
   // #end
   views: { items: ({ state }) => state.items },
   on: {
@@ -57,10 +56,11 @@ export const cart = durable(Cart, {
       let cents = 0;
       for (const { product } of items) cents += await ctx.entities(Product).get(product).ask.price();
 
+      // An id that leaves the entity is random. A counter would repeat its ids after the cart is restored.
+      const receipt = { orderId: crypto.randomUUID(), cents };
+      ctx.state = { ...ctx.state, items: [], lastReceipt: receipt };
+
       // To change another entity, use the outbox. A crash can neither lose nor repeat its messages.
-      const orderCount = ctx.state.orderCount + 1;
-      const receipt = { orderId: `${ctx.entityId}-${orderCount}`, cents };
-      ctx.state = { ...ctx.state, items: [], orderCount, lastReceipt: receipt };
       for (const { product } of items) ctx.outbox(Product, product).tell.sold();
       ctx.state.openOrders[receipt.orderId] = items; // #if workflow
       ctx.outbox(Order, receipt.orderId).start({ ...receipt, cartId: ctx.entityId, card }); // #if workflow
