@@ -140,4 +140,9 @@ test('with "module": "commonjs", every entry point has types and loads in Jest w
 
   const report = run(app.cwd, process.execPath, installed('jest/bin/jest.js'), '--json', '-i', 'test.js');
   expect(JSON.parse(report)).toMatchObject({ success: true, numPassedTests: entryPoints.length + 1 });
+
+  // The guide's simulation also runs if Jest installs its fake timers before any import.
+  const withFakeTimers = ['--config', '{"fakeTimers":{"enableGlobally":true}}', '--json', 'counter.test.js'];
+  const faked = run(app.cwd, process.execPath, installed('jest/bin/jest.js'), ...withFakeTimers);
+  expect(JSON.parse(faked)).toMatchObject({ success: true, numPassedTests: 1 });
 });
