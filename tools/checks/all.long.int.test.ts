@@ -1,5 +1,5 @@
 // Packs the root of the repository, as `npm install git+URL` does, and runs an application on the result.
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
@@ -9,6 +9,8 @@ import { install, program, threadOfPool } from './installed-app.ts';
 
 // The timeouts are long because the setup installs packages from a registry.
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
+
+const readme = readFileSync(join(root, 'README.md'), 'utf8');
 
 describe('@actor/all, installed from the git URL or from `npm pack` in the root', () => {
   let folder = '';
@@ -27,6 +29,26 @@ describe('@actor/all, installed from the git URL or from `npm pack` in the root'
       .join('');
     writeFileSync(join(folder, 'entry-points.js'), `${imports}console.log('all');`);
     expect(run(folder, process.execPath, 'entry-points.js')).toBe('all\n');
+  });
+
+  test('the README lists exactly the entry points that need an optional package', () => {
+    const names = entryPoints.map((name) => name.replace('@actor/', '@actor/all/'));
+    const printFailures = `for (const name of ${JSON.stringify(names)}) await import(name).catch(() => console.log(name));`;
+    writeFileSync(join(folder, 'failures.js'), printFailures);
+    const needs = Object.keys(json<Manifest>('package.json').peerDependencies ?? {}).flatMap((peer) => {
+      const path = join(folder, 'node_modules', peer);
+      renameSync(path, `${path}-hidden`);
+      const failures = run(folder, process.execPath, 'failures.js').match(/.+/g) ?? [];
+      renameSync(`${path}-hidden`, path);
+      return failures.map((name) => `${name} ${peer}`);
+    });
+    const rows = [...readme.matchAll(/^\| `(@actor\/all\/.+?)` +\| `(.+?)`/gm)];
+    expect(rows.map(([, name, peer]) => `${name} ${peer}`).toSorted()).toEqual(needs.toSorted());
+  });
+
+  test('@actor/all has the alert rules and the dashboard where the README says', () => {
+    const path = /`(node_modules\/@actor\/all\/[^`]+)`/.exec(readme)?.[1] ?? '';
+    expect(readdirSync(join(folder, path))).toEqual(['alerts.yaml', 'dashboard.json']);
   });
 
   test('@actor/all includes the CLI', () => {

@@ -2,7 +2,7 @@
 // its root. npm, pnpm and yarn run this as `prepare`, in a clone that has only the root's dependencies
 // installed.
 import { execFileSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { buildFormats } from './formats.mjs';
@@ -20,6 +20,7 @@ if (!existsSync(tsc)) {
 }
 rmSync(dist, { recursive: true, force: true });
 execFileSync(process.execPath, [tsc, '-p', 'tsconfig.all.json'], { cwd: root, stdio: 'inherit' });
+cpSync(join(root, 'packages/ops/monitoring'), join(dist, 'ops/monitoring'), { recursive: true });
 for (const file of readdirSync(dist, { recursive: true, withFileTypes: true })) {
   if (!file.isFile()) continue;
   const path = join(file.parentPath ?? file.path, file.name);
