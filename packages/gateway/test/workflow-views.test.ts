@@ -1,9 +1,11 @@
 import { live } from '@actor/client/live';
-import { ask, type LiveView, memoryStateStore, protocol } from '@actor/core';
+import { ask, type LiveView, memoryStateStore, protocol, tell, view } from '@actor/core';
 import { runProtocol, type RunView, workflow, workflows } from '@actor/workflow';
 import { expect, expectTypeOf, test } from 'vitest';
+import { z } from 'zod';
 import type { Access } from '../src/index.ts';
-import { ink, openShop } from './orders.ts';
+import { record } from './list-world.ts';
+import { ink, openShop, Order, type OrderRun } from './orders.ts';
 import { World } from './world.ts';
 
 test.each(['a', 'ab'])(
@@ -34,6 +36,39 @@ test.each(['a', 'ab'])(
     expect(world.internet.wires.flatMap(({ down }) => down).join()).not.toContain('hidden');
   },
 );
+
+test.each([
+  ['narrower', { percent: 50 }],
+  ['no', undefined],
+])('a gateway whose version has a %s progress strips what the run adds', async (kind, progress) => {
+  const cents = z.number().transform((euros) => euros * 100);
+  const Older = protocol('order', {
+    run: ask(Order.messages.run.payload, z.object({ points: cents })),
+    approved: tell(),
+    ...(kind !== 'no' && { progress: view(undefined, z.object({ percent: cents })) }),
+  });
+  const Newer = protocol('order', {
+    ...Order.messages,
+    progress: view(undefined, z.object({ percent: cents, secret: z.string() })),
+  });
+  const world = await World.of('ab');
+  const newer = workflow(Newer, (run) => {
+    run.progress({ percent: 0.5, secret: 'hidden' });
+    return { receipt: 'hidden', points: 1, by: world.node('a').ref(Older, 'memory://a.test:1/room') };
+  });
+  workflows(world.node('a'), newer, { store: memoryStateStore(), stateLoss: 'accepted' });
+  const orders = workflows(world.node('b'), Older);
+  const to = ({ key }: Access): unknown => orders.get(key);
+  world.internet.gateways.get('b')?.exposures.add(runProtocol(Older), { messages: ['run', 'status'], to });
+  world.internet.only = 'b';
+  const ref = world.client().client.ref<typeof OrderRun>('order', '7');
+  const status = record(live(ref).status());
+  await world.settle(ref.ask.run(ink, { timeoutMs: 30_000 }));
+  await world.pass(1_000);
+  const expected = { state: 'done', steps: [], progress, result: { points: 100 } };
+  expect([status.last.value, await world.settle(live(ref).status().get())]).toEqual([expected, expected]);
+  expect(world.wire.down.join()).not.toContain('hidden');
+});
 
 test('the view of a stuck or cancelled run has no error text', async () => {
   const { world, orders, orderOf } = await openShop();

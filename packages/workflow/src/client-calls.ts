@@ -68,7 +68,7 @@ function deliver(target: ClientCallTarget, envelope: Envelope): SendResult {
   const subject = headers?.['subject'];
   if (known?.view !== undefined) {
     const renamed = new Method(`workflow-view${method.name.slice(name.length)}`, method.kind);
-    const params: ViewParams = { isForClient: true };
+    const params: ViewParams = { isForClient: true, withStored: true };
     return sendEnvelope(ref, new Envelope(renamed, params, undefined, reply, headers));
   }
   if (known?.kind !== method.kind || subject === undefined || reply?.kind === 'stream') {

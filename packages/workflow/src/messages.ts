@@ -104,6 +104,8 @@ interface IsStillNeededRequest {
 export interface ViewParams {
   /** True for a gateway's client, which sees the progress only if the workflow's protocol declares it. */
   readonly isForClient: boolean;
+  /** True to add the values before any schema, for a gateway that applies its own. */
+  readonly withStored?: boolean | undefined;
 }
 
 export interface SendRequest {

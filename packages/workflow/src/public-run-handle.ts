@@ -2,9 +2,11 @@
 
 import { type ActorRef, live, type LiveOptions, type LiveView, protocol, type Protocol } from '@actor/core';
 import { type ClientCallTarget, createClientRef } from './client-calls.ts';
+import type { ValueCodec } from './history/values.ts';
 import { disablePayloadTransform } from './run-actor.ts';
 import { RemoteRunHandle } from './run-handle.ts';
 import { runProtocol } from './run-protocol.ts';
+import { createRunViewDecoder } from './run-view.ts';
 import type { WorkflowMessages } from './run.ts';
 import type { RunView } from './status.ts';
 
@@ -30,12 +32,18 @@ export class PublicRunHandle extends RemoteRunHandle {
  * @param isHosted - True if this node has the workflow's code. Only then is it certain that the run strips the same
  * fields from an input as the gateway, which can therefore forward the input as the client sent it.
  */
-export function toClientProtocol(workflowProtocol: Protocol, isHosted: boolean): Protocol {
+export function toClientProtocol(
+  workflowProtocol: Protocol,
+  isHosted: boolean,
+  values: ValueCodec,
+): Protocol {
   const derived: Protocol = runProtocol(workflowProtocol as Protocol<WorkflowMessages>);
-  if (!isHosted) return derived;
   const messages = Object.entries(derived.messages).map(([name, spec]) => {
+    const method = derived.methods.get(name);
+    if (method?.view !== undefined && method.reply !== undefined)
+      return [name, { ...spec, reply: createRunViewDecoder(method.reply, values) }] as const;
     const isStart = name === 'run' || (name === 'start' && !workflowProtocol.methods.has(name));
-    return [name, isStart ? disablePayloadTransform(spec) : spec] as const;
+    return [name, isStart && isHosted ? disablePayloadTransform(spec) : spec] as const;
   });
   return protocol(derived.name, Object.fromEntries(messages));
 }

@@ -7,7 +7,7 @@ import { type BatchPosition, batchPositionOf } from './batches/ids.ts';
 import { hasEnded, type History } from './history/history.ts';
 import type { ViewParams } from './messages.ts';
 import { retryAsk } from './retry-ask.ts';
-import { buildDeletedRunView, buildRunView, createRunViewSchema } from './run-view.ts';
+import { buildDeletedRunView, buildRunView, createRunViewSchema, type GatewayRunView } from './run-view.ts';
 import type { Runner } from './runs/runner.ts';
 import type { WorkflowHost } from './runs/workflow-node.ts';
 import type { RunView } from './status.ts';
@@ -29,22 +29,26 @@ export interface ViewMemory {
   batchedRun?: RunView | undefined;
 }
 
-type ViewFunction = (ctx: ViewContext<unknown, ViewMemory>, params: ViewParams | undefined) => RunView;
+type ViewFunction = (ctx: ViewContext<unknown, ViewMemory>, params: ViewParams | undefined) => GatewayRunView;
 
 export function createViewFunction({ node, workflow, keepMs }: WorkflowHost): ViewFunction {
   // The function applies the schema, because the workflow's schemas may transform values and a view's schema must not.
-  const schema = createRunViewSchema(workflow.protocol);
-  const declaresProgress = workflow.protocol.methods.get('progress')?.view !== undefined;
+  const nodeSchema = createRunViewSchema(workflow.protocol, 'node');
+  const clientSchema = createRunViewSchema(workflow.protocol, 'client');
   const findView = (history: History, { batchedRun }: Readonly<ViewMemory>): RunView =>
     (isUnused(history) ? batchedRun : undefined) ??
     (keepMs < watchableKeepMinMs ? buildDeletedRunView(history, node.values) : undefined) ??
     buildRunView(history, node.values);
+  const serialize = ({ progress, result }: RunView): GatewayRunView['stored'] => ({
+    progress: node.values.write(progress, 'The progress', Infinity),
+    result: node.values.write(result, 'The result', Infinity),
+  });
   return preparedView<ViewFunction, History, { runner: Runner; watchers?: Watchers }, ViewMemory>(
     (ctx, params) => {
       const view = findView(ctx.state as History, ctx.local);
-      const hidesProgress = params?.isForClient === true && !declaresProgress;
-      const checked = conform(schema, hidesProgress ? { ...view, progress: undefined } : view);
-      if (checked.why === undefined) return checked.value as RunView;
+      const stored = params?.withStored === true ? serialize(view) : undefined;
+      const checked = conform(params?.isForClient === true ? clientSchema : nodeSchema, view);
+      if (checked.why === undefined) return { ...(checked.value as RunView), ...(stored && { stored }) };
       const why = `The status of a run of "${workflow.protocol.name}" does not match its schema: ${checked.why}.`;
       throw new ActorError('ACTOR_PAYLOAD_INVALID', why);
     },

@@ -189,7 +189,7 @@ export function workflows(
     values: new ValueCodec(cluster.system),
     refOf: (id: string) => runs.get(id),
   };
-  const clientProtocol = toClientProtocol(protocol, isHosted);
+  const clientProtocol = toClientProtocol(protocol, isHosted, target.values);
   return {
     startAll: (inputs, settings) => startAll(target, inputs, settings),
     get: (id) => new PublicRunHandle({ id, ref: runs.get(id), protocol, clientProtocol, runtime }),
