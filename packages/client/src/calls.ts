@@ -120,8 +120,8 @@ export function stream(
         )
           .catch((error: Error) => (failure = error))
           .then(() => ((hasEnded = true), wake?.()));
-        for (let consumed = 0; !controller.signal.aborted && (!hasEnded || buffer.length > 0);) {
-          if (buffer.length === 0) await new Promise<void>((resolve) => (wake = resolve));
+        for (let consumed = 0; !controller.signal.aborted && (!hasEnded || buffer.length);) {
+          if (!buffer.length) await new Promise<void>((resolve) => (wake = resolve));
           else {
             // Let the gateway send more values once half of `aheadMax` has been consumed. Granting this
             // credit early means that the stream handler doesn't have to pause for it.

@@ -159,7 +159,7 @@ export function connect(options: ClientOptions): Client {
             // those as message names.
             get: (plain, m) =>
               typeof m === 'symbol' || /^(then|toJSON)$/.test(m) || m in plain
-                ? (Reflect.get(plain, m) as unknown)
+                ? (plain as Record<PropertyKey, unknown>)[m]
                 : (payload: unknown, options?: O) => call(session, { to, key, m }, payload, options),
           },
         );

@@ -56,6 +56,10 @@ export class Session {
   status: ClientStatus = 'idle';
   /** The session id, or undefined between sessions. */
   id: string | undefined;
+  /** The welcome frame of the latest connection. */
+  welcome: Welcome | undefined;
+  /** The number of counted frames that have arrived in this session. */
+  seen = 0;
   closing: Promise<void> | undefined;
   readonly #connection: Connection;
   /** The identity of the user that this client is permanently bound to. */
@@ -66,7 +70,6 @@ export class Session {
    */
   #userChangedFrame: Frame | undefined;
   #hasHadToken = false;
-  #receivedFrameCount = 0;
   #unackedBytes = 0;
   /** True if a frame that needs an acknowledgement was sent, and no frame has arrived since. */
   #isAwaitingFrame = false;
@@ -148,7 +151,7 @@ export class Session {
       hello: 1,
       token,
       session: this.id,
-      seen: this.#receivedFrameCount,
+      seen: this.seen,
       identity: this.#userIdentity,
       subject: this.settings.subject,
     });
@@ -163,12 +166,12 @@ export class Session {
       return this.#connection.fail('a frame is not JSON');
     }
     if (counts(kind)) {
-      this.#receivedFrameCount += 1;
+      this.seen += 1;
       this.#unackedBytes += weightOf(text);
     }
     if (this.#unackedBytes > (kind === 'beat' ? 0 : unackedMaxBytes)) {
       this.#unackedBytes = 0;
-      this.#sendControl({ seen: this.#receivedFrameCount });
+      this.#sendControl({ seen: this.seen });
     }
     const id = frame[kind as 'n'];
     try {
@@ -240,6 +243,7 @@ export class Session {
     this.#userChangedFrame = undefined;
     this.#userIdentity ??= welcome.identity;
     if (welcome.welcome !== this.id) this.#endSession(lost);
+    this.welcome = welcome;
     this.id = welcome.welcome;
     this.#connection.onWelcome(welcome.beatMs);
     this.sendQueue.setConnection(welcome);
@@ -275,7 +279,7 @@ export class Session {
 
   #endSession(error: (outcome: Outcome) => ActorError, isFinal?: boolean): void {
     this.id = undefined;
-    this.#receivedFrameCount = this.#unackedBytes = 0;
+    this.seen = this.#unackedBytes = 0;
     this.sendQueue.end(error, isFinal);
   }
 
@@ -294,10 +298,10 @@ function toActorError(
   { code, message, outcome, retryable, refusal }: Failure,
   details?: unknown,
 ): ActorError {
-  return new ActorError(code as ActorErrorCode, message ?? `${code}${refusal ? `: ${refusal}` : ''}`, {
+  return new ActorError(code as ActorErrorCode, message ?? (refusal ? `${code}: ${refusal}` : code), {
     outcome,
     retryable,
     details: details as ActorError['details'],
-    refusal: refusal === undefined ? undefined : { protocol: '', name: refusal },
+    refusal: refusal ? { protocol: '', name: refusal } : undefined,
   });
 }

@@ -36,6 +36,7 @@ export {
   presenceProtocol,
   type PresentUser,
 } from './contract/presence.ts';
+export { withProfile } from './ref/with-profile.ts';
 export * from './contract/event.ts';
 export type * from './contract/outbox.ts';
 export * from './feed.ts';

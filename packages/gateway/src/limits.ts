@@ -15,7 +15,7 @@ const logTextByLimit = {
   openCallsMax: 'further asks of a client are delayed or rejected, or further streams are rejected',
   topicsMax: 'a subscription was rejected',
   nodeTopicsMax: 'a subscription to another topic was rejected',
-  viewsMax: 'a watch of a view was rejected',
+  viewsMax: 'a watch of a view or a presence join was rejected',
   subjectViewsMax: 'a watch of another distinct view by the same user was rejected',
   nodeViewsMax: 'a watch of another distinct view was rejected',
   sessionMaxBytes: 'a value was too large to send, or a client is lagging and its calls are paused',
@@ -29,12 +29,14 @@ const logTextByLimit = {
   beatMs: 'a connection was closed because it did not answer a ping',
   // Limits that are options of an actor.
   streamsMax: 'an actor rejected a stream; this is an option of the actor',
+  viewStreamsMax: 'an actor rejected a watch of a view; this is an option of the actor',
   subjectStreamsMax: 'an actor rejected another stream of the same user; this is an option of the actor',
   // Limits that can't be configured.
   helloMaxBytes: 'a connection was rejected because its first frame, with the token, is too large',
   helloMs: 'a connection was closed because it sent no hello',
   windowBytes: 'a session was ended because its client ignored flow control',
   controlFramesPerSecond: 'a connection was closed because it sent too many control frames',
+  watchesPerSecond: 'a watch of a view or a presence join was rejected',
   nameMaxChars: 'a call was rejected because a name or key is too long',
   payloadDepthMax: 'a call was rejected because its payload is nested too deeply',
   decisionMs: 'a call was rejected because to() or allow() took too long',
@@ -51,6 +53,9 @@ const logTextByLimit = {
 } as const;
 
 export type Limit = keyof typeof logTextByLimit;
+
+/** The number of watches and presence joins that a client may open per second: all of its views, and 100 more. */
+export const watchesPerSecond = ({ viewsMax }: Settings): number => viewsMax + 100;
 
 export const limitNames = Object.keys(logTextByLimit) as readonly Limit[];
 
@@ -118,7 +123,7 @@ export class Limits {
     const marked = limitByError.get(error);
     if (marked !== undefined) return this.recordHit(marked, fields);
     if (error.code !== 'ACTOR_STREAMS_FULL') return;
-    for (const limit of ['streamsMax', 'subjectStreamsMax'] as const) {
+    for (const limit of ['streamsMax', 'subjectStreamsMax', 'viewStreamsMax'] as const) {
       const max = error.details?.[limit];
       if (max !== undefined) this.recordHit(limit, { max, actor: error.details?.['actor'], ...fields });
     }

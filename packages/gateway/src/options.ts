@@ -88,7 +88,8 @@ export interface GatewayOptions<U extends User = User> {
    */
   readonly nodeTopicsMax?: number | undefined;
   /**
-   * The maximum number of views that a session watches. They don't count towards `openCallsMax`.
+   * The maximum number of watches and presence joins of a session. They count towards neither `openCallsMax` nor
+   * `callsPerSecond`.
    * @defaultValue 100
    */
   readonly viewsMax?: number | undefined;
@@ -105,7 +106,7 @@ export interface GatewayOptions<U extends User = User> {
   readonly nodeViewsMax?: number | undefined;
   /**
    * The number of bytes that a client may leave unacknowledged before its streams pause and its calls wait.
-   * It is also the maximum size of a reply, and of a view's frame.
+   * It is also the maximum size of a reply. A view's whole value must be 1 KiB smaller.
    * @defaultValue 1,048,576
    */
   readonly sessionMaxBytes?: number | undefined;

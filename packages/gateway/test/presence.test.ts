@@ -1,15 +1,18 @@
 // Tests presence lists with real clients, gateways and nodes in virtual time.
+import { live as liveInPage } from '@actor/client/live';
 import { type Presence, presence } from '@actor/client/presence';
-import { live, memoryStateStore, presenceProtocol, withHeaders } from '@actor/core';
+import { live, memoryStateStore, presenceProtocol, withHeaders, withProfile } from '@actor/core';
 import { expect, expectTypeOf, test } from 'vitest';
 import { z } from 'zod';
 import { type Access, presenceEntity, type PresenceOptions } from '../src/index.ts';
-import { World } from './world.ts';
+import { record } from './list-world.ts';
+import type { Room } from './room.ts';
+import { collectStream, World } from './world.ts';
 
 const People = presenceProtocol('people', z.object({ doing: z.string() }));
 
-async function start(names = 'a', options: PresenceOptions = {}, hosting = {}) {
-  const world = new World();
+async function start(names = 'a', options: PresenceOptions = {}, hosting = {}, gateway = {}) {
+  const world = new World(gateway);
   const startNode = async (name: string): Promise<void> => {
     await world.start(name);
     const people = world.node(name).entities(presenceEntity(People, options), hosting);
@@ -32,7 +35,7 @@ async function start(names = 'a', options: PresenceOptions = {}, hosting = {}) {
     await world.pass(300);
     const { wire } = world;
     const set = (next: string) => (people.update({ doing: next }), world.pass(300));
-    return { ref, people, seen, leave, wire, set, close: () => wire.socket.close(1_001) };
+    return { client, ref, people, seen, leave, wire, set, close: () => wire.socket.close(1_001) };
   }
   const lobbyOn = (name: string) => world.node(name).entities(People).get('lobby');
   return { world, open, startNode, lobbyOn };
@@ -165,8 +168,87 @@ test("after a move, a user's tabs keep their order, and an absent user is shown 
     users: [{ subject: 'ada' }, { subject: 'bob' }],
     refillingSinceMs: expect.any(Number),
   });
+  expect(bob.people.current.status).toBe('stale');
   await world.pass(2_000);
-  expect(bob.seen.at(-1)).toBe('ada:newer bob:idle');
+  expect([bob.seen.at(-1), bob.people.current.status]).toEqual(['ada:newer bob:idle', 'live']);
+});
+
+test('a page that returns to a restarted list after a long time shows the real users at once', async () => {
+  const { world, open } = await start('a', {}, { passivateAfterMs: 1_000 });
+  const [ada, bob] = [await open('ada'), await open('bob', 'typing')];
+  world.internet.only = 'nowhere';
+  ada.wire.cut();
+  bob.leave();
+  await world.pass(60_000);
+  world.internet.only = undefined;
+  await world.pass(5_500);
+  expect([ada.seen.at(-1), ada.people.current.status]).toEqual(['ada:idle', 'live']);
+});
+
+test('a tab that could not join a full list joins when a user has left, and is not live before', async () => {
+  const { world, open } = await start('a', { usersMax: 1 });
+  const [ada, bob] = [await open('ada'), await open('bob')];
+  await world.pass(20_000);
+  expect([bob.seen, bob.people.current.status]).toEqual([[], 'failed']);
+  ada.leave();
+  await world.pass(6_500);
+  expect([bob.seen.at(-1), bob.people.current.status]).toEqual(['bob:idle', 'live']);
+});
+
+test('joins count towards viewsMax, and towards no limit of calls', async () => {
+  const limits = { viewsMax: 5, openCallsMax: 1, callsPerSecond: 1 };
+  const { world, open } = await start('a', {}, {}, limits);
+  const { client, set, seen } = await open('ada');
+  for (const doing of 'abc') await set(doing);
+  const [second, third] = ['second', 'third'].map((key) => {
+    const people = presence(client.ref<typeof People>('people', key), { doing: key });
+    people.subscribe(() => {});
+    return people;
+  });
+  const lobby = client.ref<typeof Room>('room', 'lobby');
+  await world.settle(lobby.ask.say('hi', { timeoutMs: 200 }));
+  const lines = collectStream(lobby.stream.lines({ after: 0 }));
+  await world.pass(2_000);
+  expect([seen.at(-1), second?.current.status, lines.values.length]).toEqual(['ada:c', 'live', 1]);
+  expect(third?.current.error).toMatchObject({ message: expect.stringContaining('viewsMax') });
+});
+
+test('the server sets a profile that a client cannot, and a narrower exposed protocol strips fields', async () => {
+  const state = z.object({ doing: z.string().transform((text) => `${text}!`) });
+  const name = z.object({ name: z.string() });
+  const Staff = presenceProtocol(
+    'staff',
+    state.extend({ note: z.string() }),
+    name.extend({ email: z.string() }),
+  );
+  const Public = presenceProtocol('public', state, name);
+  const world = await World.of('ab');
+  const people = world.node('a').entities(presenceEntity(Staff));
+  const remote = world.node('b').entities(Staff);
+  const to = ({ user }: Access) =>
+    withProfile(remote.get('lobby'), { name: 'Ada', email: `${user.subject}@x.test` });
+  const exposures = world.internet.gateways.get('b')?.exposures;
+  exposures?.add(Staff, { messages: ['join', 'list'], to });
+  exposures?.add(Public, { messages: ['list'], to });
+  world.internet.only = 'b';
+  const { client } = world.client();
+  const own = { doing: 'idle', note: 'secret', profile: { name: 'Root' } };
+  const staff = record(presence(client.ref<typeof Staff>('staff'), own));
+  await world.pass(5_000);
+  expectTypeOf(staff.last.value?.[0]?.profile).toEqualTypeOf<{ name: string; email: string } | undefined>();
+  expect(staff.last.value).toEqual([
+    {
+      subject: 'ada',
+      state: { doing: 'idle!', note: 'secret' },
+      profile: { name: 'Ada', email: 'ada@x.test' },
+    },
+  ]);
+  const { users } = await world.settle(liveInPage(client.ref<typeof Public>('public')).list().get());
+  expect(users).toEqual([{ subject: 'ada', state: { doing: 'idle!' }, profile: { name: 'Ada' } }]);
+  const lobby = people.get('lobby');
+  expect(() => withProfile(lobby, { name: 7 } as never)).toThrow(/profile for "staff" is invalid: name/);
+  expect(() => withProfile(lobby, { name: 'é'.repeat(600), email: '' })).toThrow(/limit is 1024/);
+  expect(() => withProfile(lobby.as(People), {} as never)).toThrow(/declares no profile/);
 });
 
 test('an invalid or oversized state is reported, and the previous state stays', async () => {
@@ -204,7 +286,8 @@ test('a full list refuses new users but not new tabs, and one user has a bounded
   const [first, second] = [await open('ada', 'first'), await open('ada', 'second')];
   const bob = await open('bob');
   expect(bob.ref.isRefusal(bob.people.current.error, 'full')).toBe(true);
-  await open('ada', 'third');
+  const third = await open('ada', 'third');
+  expect(third.people.current.error).toMatchObject({ code: 'ACTOR_STREAMS_FULL' });
   expect(first.seen.at(-1)).toBe('ada:second');
   second.close();
   await world.pass(3_000);

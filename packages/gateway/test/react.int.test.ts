@@ -48,8 +48,8 @@ async function page() {
   };
   const list = (key: string) => client.ref<typeof List>('list', key);
   const restarts: (() => void)[] = [];
-  const Search = ({ id, start = '' }: { id?: string; start?: string }) => {
-    const { status, value, restart } = useView(id !== undefined && live(list(id)).search(start));
+  const Search = ({ id, start = '', initial }: { id?: string; start?: string; initial?: string[] }) => {
+    const { status, value, restart } = useView(id !== undefined && live(list(id)).search(start), { initial });
     if (status === 'live') expectTypeOf(value).toEqualTypeOf<string[]>();
     restarts.push(restart);
     return shown(`[${id}/${start} ${status} ${value?.join() ?? ''}]`);
@@ -279,5 +279,21 @@ test('useView is pending and opens no socket during server rendering, and hydrat
   const root = hydrateRoot(element as never, app, { onRecoverableError });
   onTestFinished(() => root.unmount());
   await shows('[a/ live ]');
+  expect(onRecoverableError).not.toHaveBeenCalled();
+});
+
+test('useView renders its initial value as stale on the server, and keeps it until the watch has a value', async () => {
+  const { Search, element, shows, sockets, renders } = await page();
+  const app = strict([
+    h(Search, { key: 1, id: 'a', initial: ['pen'] }),
+    h(Search, { key: 2, id: 'private', initial: ['ink'] }),
+  ]);
+  element.innerHTML = renderToString(app);
+  expect([element.textContent, sockets]).toEqual(['[a/ stale pen][private/ stale ink]', []]);
+  const onRecoverableError = vi.fn<() => void>();
+  const root = hydrateRoot(element as never, app, { onRecoverableError });
+  onTestFinished(() => root.unmount());
+  await shows('[a/ live ][private/ failed ink]');
+  expect(renders.join()).not.toContain('pending');
   expect(onRecoverableError).not.toHaveBeenCalled();
 });

@@ -71,7 +71,8 @@ describe('a view shows the effect of', () => {
     await world.pass(1);
     world.internet.only = node;
     world.wire.cut();
-    expect(await stateAfter(added)).toEqual(showing('pen'));
+    // The resent patch precedes the reply. The gateway's confirmation for the new connection follows it.
+    expect(await stateAfter(added)).toEqual({ ...showing('pen'), status: 'stale' });
     expect(world.service('c').inspect()['relayed']).toBe(Number(node === 'c'));
     expect(await stateAfter(ref.ask.add('ink'))).toEqual(showing('pen', 'ink'));
   });

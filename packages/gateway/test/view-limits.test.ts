@@ -1,7 +1,11 @@
 // Tests that views stay within the gateway's limits on counts and bytes.
+import { live } from '@actor/client/live';
+import { actor, protocol, view } from '@actor/core';
 import { expect, test } from 'vitest';
+import { z } from 'zod';
+import type { List } from './list.ts';
 import { listWorld, record } from './list-world.ts';
-import { collectStream, numbers } from './world.ts';
+import { collectStream, numbers, World } from './world.ts';
 import type { Room } from './room.ts';
 
 const full = (limit: string) => ({ code: 'ACTOR_STREAMS_FULL', message: expect.stringContaining(limit) });
@@ -61,14 +65,14 @@ test('a disconnected session gives up its views when its user is at subjectViews
   expect(items.last.status).toBe('live');
 });
 
-test('at nodeViewsMax, a watch of another view waits until one is closed', async () => {
+test('at nodeViewsMax, a watch of another view reports the limit until one is closed', async () => {
   const { world, page } = await listWorld('a', { nodeViewsMax: 1 });
   const first = record(page().views.texts());
   await world.pass(200);
   const { views } = page({ token: 'bob' });
   const [same, other] = [record(views.texts()), record(views.items())];
   await world.pass(500);
-  expect([same.last.status, other.last.status]).toEqual(['live', 'pending']);
+  expect([same.last, other.last]).toMatchObject([{ status: 'live' }, { error: full('nodeViewsMax') }]);
   for (const { unsubscribe } of [first, same]) unsubscribe();
   await world.pass(2_500);
   expect(other.last.status).toBe('live');
@@ -81,6 +85,74 @@ test('a value larger than sessionMaxBytes fails the watch', async () => {
   await add('x'.repeat(70_000));
   await world.pass(200);
   expect(texts.last).toMatchObject({ status: 'failed', value: [], error: { code: 'ACTOR_FRAME_TOO_LARGE' } });
+});
+
+test('a view that grows past sessionMaxBytes in small steps fails in open and in reloaded pages alike', async () => {
+  const { world, page, add } = await listWorld('a', { sessionMaxBytes: 65_536 });
+  const open = record(page().views.texts());
+  for (const status of ['live', 'live', 'live', 'failed']) {
+    await add('x'.repeat(21_000));
+    const reloaded = record(page().views.texts());
+    await world.pass(200);
+    expect([open.last.status, reloaded.last.status]).toEqual([status, status]);
+  }
+  expect(world.log).toEqual([expect.stringContaining('the limit sessionMaxBytes was hit')]);
+});
+
+test("a watch beyond the actor's viewStreamsMax reports the limit until another has ended", async () => {
+  const world = await World.of('a');
+  const Echo = protocol('echo', { text: view(z.string(), z.string()) });
+  const echo = actor(Echo, { viewStreamsMax: 1, views: { text: (_, text) => text }, on: {} });
+  const ref = world.node('a').system.spawn(echo);
+  world.internet.gateways.get('a')?.exposures.add(Echo, { messages: ['text'], to: () => ref });
+  const views = live(world.client().client.ref<typeof Echo>('echo'));
+  const [first, second] = [record(views.text('a')), record(views.text('b'))];
+  await world.pass(500);
+  expect(second.last).toMatchObject({ status: 'failed', error: { code: 'ACTOR_STREAMS_FULL' } });
+  first.unsubscribe();
+  await world.pass(5_000);
+  expect(second.last).toEqual({ status: 'live', value: 'b' });
+});
+
+test('watches are authorized concurrently, and delay no call by their number or by a slow to()', async () => {
+  const { world, page } = await listWorld('a', { callsPerSecond: 1 });
+  const { client, ref } = page();
+  world.allows = async ({ key }) => {
+    if (key === 'slow') await new Promise<void>((resolve) => world.simulation.after(1_000, resolve));
+    return true;
+  };
+  const views = live(client.ref<typeof List>('list', 'slow'));
+  const watches = numbers(100).map((start) => record(views.search(start)));
+  await world.settle(ref.ask.add('99', { timeoutMs: 200 }));
+  await world.pass(1_200);
+  expect(watches.map(({ last }) => last.status)).toEqual(Array(100).fill('live'));
+  expect(watches[99]?.last.value).toEqual(['99']);
+});
+
+test('a watch that is cancelled during to() never opens, and counts towards viewsMax until to() returns', async () => {
+  const { world } = await listWorld('a', { viewsMax: 2 });
+  const decisions: ((isAllowed: boolean) => void)[] = [];
+  world.allows = () => new Promise((resolve) => decisions.push(resolve));
+  const { say, frames } = await world.raw();
+  for (const id of [1, 2, 3]) await say({ ...watchTexts, stream: id }, { cancel: id });
+  expect(decisions).toHaveLength(2);
+  for (const decide of decisions) decide(true);
+  await world.pass(200);
+  expect([frames('item'), world.service().inspect()['watches']]).toEqual([[], 0]);
+});
+
+test('a client that opens watches faster than watchesPerSecond is told so, and its calls go on', async () => {
+  const { world } = await listWorld('a', { viewsMax: 1 });
+  const { say, frames } = await world.raw();
+  await say(watchTexts, { cancel: 1 });
+  const { socket } = world.wire;
+  for (let id = 2; id < 400; id += 1) {
+    for (const frame of [{ ...watchTexts, stream: id }, { cancel: id }]) socket.send(JSON.stringify(frame));
+    await world.pass(2);
+  }
+  await say({ ask: 400, to: 'list', m: 'add', p: 'pen' });
+  expect(frames('error')).toContainEqual(expect.objectContaining(full('watchesPerSecond')));
+  expect(frames('value')).toEqual([{ value: 400 }]);
 });
 
 test('a client that acknowledges nothing gets a bounded number of patches, and then one to the newest value', async () => {

@@ -3,14 +3,19 @@
 
 import type { PresenceList, PresentUser } from '@actor/core';
 
-export class KnownUsers<S> {
-  #shown: readonly PresentUser<S>[] = [];
-  #list: PresenceList<S> | undefined;
+export class KnownUsers<S, P> {
+  #shown: readonly PresentUser<S, P>[] = [];
+  #list: PresenceList<S, P> | undefined;
   /** The users who have not rejoined since the entity moved. */
-  #awaited: readonly PresentUser<S>[] = [];
+  #awaited: readonly PresentUser<S, P>[] = [];
+
+  /** True if the server has confirmed every user that `update` has returned. */
+  get isConfirmed(): boolean {
+    return this.#awaited.length === 0;
+  }
 
   /** Applies a value of the list's view, and returns the users to show. */
-  update(list: PresenceList<S>): readonly PresentUser<S>[] {
+  update(list: PresenceList<S, P>): readonly PresentUser<S, P>[] {
     if (list === this.#list) return this.#shown;
     const { users, refillingSinceMs } = list;
     if (refillingSinceMs === null) this.#awaited = [];
@@ -18,10 +23,9 @@ export class KnownUsers<S> {
     const subjects = new Set(users.map(({ subject }) => subject));
     this.#awaited = this.#awaited.filter(({ subject }) => !subjects.has(subject));
     this.#list = list;
-    this.#shown =
-      this.#awaited.length === 0
-        ? users
-        : [...users, ...this.#awaited].sort((a, b) => (a.subject < b.subject ? -1 : 1));
+    this.#shown = this.isConfirmed
+      ? users
+      : [...users, ...this.#awaited].sort((a, b) => (a.subject < b.subject ? -1 : 1));
     return this.#shown;
   }
 }

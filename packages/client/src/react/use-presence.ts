@@ -15,10 +15,10 @@ import { useView, type WatchedView } from './use-view.ts';
  * @example
  * const { value: users } = usePresence(client.ref<typeof People>('people', id), { isTyping: draft !== '' });
  */
-export function usePresence<S>(
-  ref: ClientRef<PresenceProtocol<S>> | undefined | null | false,
+export function usePresence<S, P = never>(
+  ref: ClientRef<PresenceProtocol<S, P>> | undefined | null | false,
   state: NoInfer<S>,
-): WatchedView<readonly PresentUser<S>[]> {
+): WatchedView<readonly PresentUser<S, P>[]> {
   const [session, to, key] = (ref && targetsByRef.get(ref)) || [];
   const people = useMemo(() => (ref ? presence(ref, state) : undefined), [session, to, key]);
   useEffect(() => people?.update(state));

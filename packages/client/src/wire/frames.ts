@@ -52,6 +52,11 @@ export interface Welcome {
    * all later frames.
    */
   readonly seen: number;
+  /**
+   * The number of frames that the gateway had sent in this session before this connection. A resent patch doesn't
+   * show that a view is current, so each watch gets another one. Gateways of older releases do neither.
+   */
+  readonly sent?: number | undefined;
   readonly frameMaxBytes: number;
   /**
    * The size of the flow control window. The client stops sending calls while its unacknowledged frames add

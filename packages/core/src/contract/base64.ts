@@ -10,7 +10,7 @@ const chunkBytes = 8_192;
  */
 export function toBase64({ buffer, byteOffset, byteLength }: ArrayBufferView): string {
   const { Buffer } = globalThis as Partial<typeof globalThis>;
-  if (Buffer !== undefined) return Buffer.from(buffer, byteOffset, byteLength).toString('base64');
+  if (Buffer) return Buffer.from(buffer, byteOffset, byteLength).toString('base64');
   const bytes = new Uint8Array(buffer, byteOffset, byteLength);
   let text = '';
   for (let at = 0; at < byteLength; at += chunkBytes)
@@ -24,6 +24,6 @@ export function toBase64({ buffer, byteOffset, byteLength }: ArrayBufferView): s
  */
 export function fromBase64(text: string): Uint8Array<ArrayBuffer> {
   const { Buffer } = globalThis as Partial<typeof globalThis>;
-  if (Buffer !== undefined) return new Uint8Array(Buffer.from(text, 'base64'));
+  if (Buffer) return new Uint8Array(Buffer.from(text, 'base64'));
   return Uint8Array.from(atob(text), (character) => character.charCodeAt(0));
 }

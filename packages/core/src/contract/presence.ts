@@ -3,6 +3,7 @@
 
 import { ActorError } from '../errors.ts';
 import type { Method } from './method.ts';
+import { filterList } from './presence-filter.ts';
 import {
   type Protocol,
   protocol,
@@ -15,11 +16,13 @@ import {
 import { type SchemaResult, type StandardSchema, validate } from './standard-schema.ts';
 
 /** A user in a presence list. */
-export interface PresentUser<S> {
+export interface PresentUser<S, P = never> {
   /** The user's id, as returned by the gateway's `authenticate`. */
   readonly subject: string;
-  /** The state of the user's tab that joined or changed last. */
+  /** The state of the user's tab that joined or changed last. The client chooses it. */
   readonly state: S;
+  /** The fields that the server has set for that tab with `withProfile`, if any. A client can't change them. */
+  readonly profile?: P | undefined;
 }
 
 /** The payload with which a tab joins a presence list. */
@@ -30,9 +33,9 @@ export interface PresenceJoin<S> {
 }
 
 /** The value of a presence protocol's view. */
-export interface PresenceList<S> {
+export interface PresenceList<S, P = never> {
   /** The users, sorted by subject. */
-  readonly users: readonly PresentUser<S>[];
+  readonly users: readonly PresentUser<S, P>[];
   /**
    * The time at which the entity started with an empty list, for example after a move. It is null once all
    * tabs have had time to rejoin.
@@ -40,40 +43,53 @@ export interface PresenceList<S> {
   readonly refillingSinceMs: number | null;
 }
 
-/** The protocol of a presence list whose users have the state `S`. Create one with {@link presenceProtocol}. */
-export type PresenceProtocol<S> = Protocol<{
+/**
+ * The protocol of a presence list whose users have the state `S` and the profile `P`. Create one with
+ * {@link presenceProtocol}.
+ */
+export type PresenceProtocol<S, P = never> = Protocol<{
   /** Lists the caller while the stream is open. It yields once, to confirm. */
   readonly join: StreamSpec<
     PresenceJoin<S>,
     true,
     { full: void; anonymous: void; tooLarge: { bytes: number; stateMaxBytes: number } }
   >;
-  readonly list: ViewSpec<void, PresenceList<S>>;
+  readonly list: ViewSpec<void, PresenceList<S, P>>;
 }>;
 
-const joinSchemas = /* @__PURE__ */ new WeakSet<StandardSchema>();
+/** The schema of the profiles, if any, by the schema of `join`. */
+const profileSchemas = /* @__PURE__ */ new WeakMap<StandardSchema, StandardSchema | undefined>();
 
 /**
  * Returns true if the message is the `join` stream of a presence protocol.
  * @experimental
  */
 export const isPresenceJoin = ({ payload }: Method): boolean =>
-  payload !== undefined && joinSchemas.has(payload);
+  payload !== undefined && profileSchemas.has(payload);
+
+/** Returns the schema of a presence protocol's profiles, or undefined if it declares none. */
+export function profileSchemaOf({ methods }: Protocol): StandardSchema | undefined {
+  const join = methods.get('join')?.payload;
+  return join && profileSchemas.get(join);
+}
 
 /**
  * Declares a presence list. Pass the protocol to `presenceEntity` on the server, and use its type in the page.
  * @param state - The schema of a user's state. Every user who can read the list sees its output.
- * @throws {@link ActorError} ACTOR_CONFIG_INVALID if the name or the schema is invalid.
+ * @param profile - The schema of the fields that only the server can set, such as a display name.
+ * @throws {@link ActorError} ACTOR_CONFIG_INVALID if the name or a schema is invalid.
  * @example
  * export const People = presenceProtocol('people', z.object({ isTyping: z.boolean() }));
  */
-export function presenceProtocol<S>(name: string, state: StandardSchema<S>): PresenceProtocol<S> {
-  if (typeof (state as Partial<StandardSchema> | undefined)?.['~standard']?.validate !== 'function') {
-    const why = `presenceProtocol("${name}") needs a schema for the state of a user, such as z.object({}).`;
-    throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'state' } });
-  }
+export function presenceProtocol<S, P = never>(
+  name: string,
+  state: StandardSchema<S>,
+  profile?: StandardSchema<P>,
+): PresenceProtocol<S, P> {
+  requireSchema(name, 'state', state);
+  if (profile !== undefined) requireSchema(name, 'profile', profile);
   const join = schemaOf((payload) => parseJoin(payload, state));
-  joinSchemas.add(join);
+  profileSchemas.set(join, profile);
   return protocol(name, {
     join: stream(
       join,
@@ -84,8 +100,17 @@ export function presenceProtocol<S>(name: string, state: StandardSchema<S>): Pre
         tooLarge: trusted<{ bytes: number; stateMaxBytes: number }>(),
       }),
     ),
-    list: view(undefined, trusted<PresenceList<S>>()),
+    list: view(
+      undefined,
+      schemaOf((list) => ({ value: filterList(list as PresenceList<S, P>, state, profile) })),
+    ),
   });
+}
+
+function requireSchema(name: string, path: string, schema: Partial<StandardSchema> | undefined): void {
+  if (typeof schema?.['~standard']?.validate === 'function') return;
+  const why = `presenceProtocol("${name}") needs a schema for the ${path} of a user, such as z.object({}).`;
+  throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path } });
 }
 
 function parseJoin<S>(payload: unknown, schema: StandardSchema<S>): SchemaResult<PresenceJoin<S>> {
@@ -102,8 +127,5 @@ const schemaOf = <T>(parse: (value: unknown) => SchemaResult<T>): StandardSchema
   '~standard': { version: 1, vendor: 'actor', validate: parse },
 });
 
-/**
- * Returns a schema for the values that the entity builds itself. Each state in them passed its schema when it
- * arrived, and a second pass would repeat the schema's transforms.
- */
+/** Returns a schema for the values that the entity builds itself. */
 const trusted = <T>(): StandardSchema<T> => schemaOf((value) => ({ value: value as T }));

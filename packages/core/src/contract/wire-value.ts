@@ -62,7 +62,7 @@ export function toWire(value: unknown, tag: Tag = wrapInTag, depth = 0): unknown
   if (type !== 'Object') throw new TypeError(`unsupported type ${type}`);
   const entries = Object.entries(value as object).filter(([, part]) => part !== undefined);
   const fields = Object.fromEntries(entries.map(([key, part]) => [key, encodeChild(part)]));
-  return findTag(Object.keys(fields)) === undefined ? fields : tag('$object', fields);
+  return findTag(Object.keys(fields)) ? tag('$object', fields) : fields;
 }
 
 /**
@@ -74,7 +74,7 @@ export function fromWire(json: unknown): unknown {
   if (typeof json !== 'object' || json === null) return json;
   if (Array.isArray(json)) return json.map(fromWire);
   const tag = findTag(Object.keys(json));
-  const content: unknown = tag === undefined ? json : Reflect.get(json, tag);
+  const content: unknown = tag ? (json as Record<string, unknown>)[tag] : json;
   switch (tag) {
     case undefined:
     case '$object':

@@ -45,8 +45,8 @@ export interface ViewObserver {
    * came from an earlier stream, and is empty if a new stream starts with the same value.
    */
   onValue(position: ViewPosition, patch: Patch): void;
-  /** Called when a stream has broken, before the backoff. */
-  onStale(): void;
+  /** Called when a stream has broken, before the backoff, with its error if it had one. */
+  onStale(error?: unknown): void;
 }
 
 /**
@@ -128,6 +128,7 @@ export class ViewReader {
       observer.onValue(position, patch);
     };
     while (!signal.aborted) {
+      let failure: unknown;
       try {
         observer.onOpening?.();
         await this.#readStream(signal, onValue);
@@ -138,9 +139,10 @@ export class ViewReader {
           isActorError(error, 'ACTOR_UNKNOWN_MESSAGE') && this.#recipient.uid === undefined;
         if (!isAwaitingDeploy && !this.#mayRetry(error)) throw error;
         if (failures === silentFailuresMax) this.#warnOfRetries(error);
+        failure = error;
       }
       if (signal.aborted) return;
-      observer.onStale();
+      observer.onStale(failure);
       if (runtime.monotonicMs() - liveSinceMs >= recoveredAfterMs) failures = 0;
       liveSinceMs = Infinity;
       await waitBeforeRetry(this.#kernel, (failures += 1), Infinity, signal);

@@ -3,7 +3,13 @@
 
 import { reliablePrefix, viewPrefix } from '@actor/client/wire';
 import { ActorError, type ActorRef, type Protocol, type Topic, type User } from '@actor/core';
-import { type ClientTarget, type Method, optionRules as rules, OptionTable } from '@actor/core/plugin';
+import {
+  type ClientTarget,
+  isPresenceJoin,
+  type Method,
+  optionRules as rules,
+  OptionTable,
+} from '@actor/core/plugin';
 import { publicError } from './failures.ts';
 
 /** The user and the key of a request, as passed to `to` and `allow`. */
@@ -29,8 +35,8 @@ export interface ActorExposure<P extends Protocol = Protocol, U extends User = U
   readonly allowGet?: readonly (keyof P['messages'] & string)[] | undefined;
   /**
    * Returns the actor that receives a message, or undefined to deny access. It is called for every message,
-   * and again periodically for open streams and watches. It may take up to five seconds, during which later messages of
-   * the session wait.
+   * and again periodically for open streams and watches. It may take up to five seconds. Meanwhile, later messages
+   * of the session wait, except behind a watch or a presence join.
    */
   readonly to: (
     access: Access<U> & { readonly message: keyof P['messages'] & string },
@@ -147,6 +153,12 @@ export class Exposures {
     const declared = hasViewPrefix(message) ? message.slice(viewPrefix.length) : message;
     const exposed = this.#messagesByProtocol.get(name)?.get(declared);
     return exposed?.method.view === undefined ? undefined : exposed;
+  }
+
+  /** Returns the view or the presence join that a client's stream names. Both count towards the limits for views. */
+  findWatched(name: unknown, message: unknown): ExposedMessage | undefined {
+    const exposed = this.#messagesByProtocol.get(name as string)?.get(message as string);
+    return exposed !== undefined && isPresenceJoin(exposed.method) ? exposed : this.findView(name, message);
   }
 
   /**

@@ -6,19 +6,20 @@ import type { ServerResponse } from 'node:http';
 import type { ActorError } from '@actor/core';
 import { publicError } from '../access/failures.ts';
 import type { GatewayContext } from '../context.ts';
-import type { Limit } from '../limits.ts';
+import { type Limit, watchesPerSecond } from '../limits.ts';
 import { TokenBucket } from '../token-bucket.ts';
 
 export interface OpenRequest {
   /** True for server-sent events, whether of a stream or a view. */
   readonly isStream: boolean;
+  /** True for a view or a presence join. */
   readonly isView: boolean;
   readonly response: ServerResponse;
   readonly controller: AbortController;
 }
 
 interface Quota {
-  readonly rate: TokenBucket;
+  readonly rates: Readonly<Record<'callsPerSecond' | 'watchesPerSecond', TokenBucket>>;
   readonly open: Set<OpenRequest>;
   readonly counts: { streams: number; views: number; requests: number };
   usedMs: number;
@@ -52,11 +53,17 @@ export class RequestQuotas {
    */
   acquire(subject: string, request: OpenRequest): () => void {
     const { runtime, settings } = this.#context;
-    const { callsPerSecond } = settings;
+    const perSecond = {
+      callsPerSecond: settings.callsPerSecond,
+      watchesPerSecond: watchesPerSecond(settings),
+    };
     const nowMs = runtime.monotonicMs();
     if (nowMs - this.#lastSweepAtMs > quotaIdleMs) this.#deleteIdleQuotas(nowMs);
     const quota = this.#quotaBySubject.get(subject) ?? {
-      rate: new TokenBucket(callsPerSecond),
+      rates: {
+        callsPerSecond: new TokenBucket(perSecond.callsPerSecond),
+        watchesPerSecond: new TokenBucket(perSecond.watchesPerSecond),
+      },
       open: new Set(),
       counts: { streams: 0, views: 0, requests: 0 },
       usedMs: 0,
@@ -67,11 +74,12 @@ export class RequestQuotas {
     const limit = request.isView ? 'viewsMax' : 'openCallsMax';
     if (quota.counts[kind] >= settings[limit])
       throw this.#createLimitError(limit, subject, `already has ${settings[limit]} open ${kind}`);
-    if (quota.rate.take(nowMs) > 0)
+    const rate = request.isView ? 'watchesPerSecond' : 'callsPerSecond';
+    if (quota.rates[rate].take(nowMs) > 0)
       throw this.#createLimitError(
-        'callsPerSecond',
+        rate,
         subject,
-        `is sending more than ${callsPerSecond} requests per second`,
+        `is sending more than ${perSecond[rate]} requests per second`,
       );
     quota.open.add(request);
     quota.counts[kind] += 1;

@@ -239,7 +239,7 @@ export class HttpRequests {
       const isLeaving = this.#isShuttingDown(upload.request);
       if (this.#state === 'stopped' || (isStream && isLeaving)) throw shuttingDownError('none');
       if (isLeaving) response.shouldKeepAlive = false;
-      const isView = isStream && exposures.findView(name, message) !== undefined;
+      const isView = isStream && exposures.findWatched(name, message) !== undefined;
       return { user, leave: this.#quotas.acquire(user.subject, { isStream, isView, response, controller }) };
     });
     const { user, leave } = await authenticating.finally(() => (this.#authenticatingCount -= 1));

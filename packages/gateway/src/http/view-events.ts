@@ -5,7 +5,7 @@ import type { ServerResponse } from 'node:http';
 import { overBudgetError } from '../access/failures.ts';
 import type { Watcher } from '../views/shared-view.ts';
 import type { ViewsContext } from '../views/shared-views.ts';
-import { type ViewRequest, viewTooLargeError } from '../views/view-request.ts';
+import type { ViewRequest } from '../views/view-request.ts';
 import { BodyBudget } from './body-budget.ts';
 import { sendEvent, startEventStream } from './responses.ts';
 
@@ -25,7 +25,7 @@ export async function sendViewEvents(
   response: ServerResponse,
   controller: AbortController,
 ): Promise<never> {
-  const { views, runtime, settings, subjects } = context;
+  const { views, runtime, subjects } = context;
   const { signal } = controller;
   let wake = (): void => {};
   const watcher: Watcher = {
@@ -47,7 +47,6 @@ export async function sendViewEvents(
         continue;
       }
       const { tree, plainJson } = view.value;
-      if (plainJson.length > settings.sessionMaxBytes) throw viewTooLargeError(request);
       if (!budget.tryReserveBytes(plainJson.length)) throw overBudgetError();
       sentTree = tree;
       start();

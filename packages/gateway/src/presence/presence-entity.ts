@@ -3,7 +3,7 @@
 
 import { once } from 'node:events';
 import { type Entity, entity, type PresenceProtocol, refuse, type Timer } from '@actor/core';
-import { optionRules as rules, OptionTable, TaggedJson } from '@actor/core/plugin';
+import { optionRules as rules, OptionTable, readProfile, TaggedJson } from '@actor/core/plugin';
 import { Roster } from './roster.ts';
 
 /** The options of {@link presenceEntity}. */
@@ -20,7 +20,7 @@ export interface PresenceOptions {
   readonly usersMax?: number | undefined;
   /**
    * The maximum number of `join` streams of one user in one list. A tab holds one, and a second while it changes
-   * its state. A further stream waits until another has closed.
+   * its state. A further tab has the status `failed` until another has closed.
    * @defaultValue 32
    */
   readonly subjectStreamsMax?: number | undefined;
@@ -53,15 +53,15 @@ export const presenceOptions: OptionTable<PresenceOptions> = new OptionTable({
  * const people = cluster.entities(presenceEntity(People));
  * web.expose(People, { messages: ['join', 'list'], to: ({ user, key }) => user.rooms.has(key) && people.get(key) });
  */
-export function presenceEntity<S>(
-  protocol: PresenceProtocol<S>,
+export function presenceEntity<S, P = never>(
+  protocol: PresenceProtocol<S, P>,
   options: PresenceOptions = {},
-): Entity<PresenceProtocol<S>['messages'], undefined, void> {
+): Entity<PresenceProtocol<S, P>['messages'], undefined, void> {
   const { stateMaxBytes, usersMax, subjectStreamsMax, lingerMs, refillMs } = presenceOptions.read(options);
   const json = new TaggedJson();
-  return entity(protocol as PresenceProtocol<unknown>, {
+  return entity(protocol as PresenceProtocol<unknown, unknown>, {
     local: () => ({
-      roster: new Roster<unknown>(),
+      roster: new Roster(),
       removalTimers: new Map<string, Timer>(),
       refillingSinceMs: null as number | null,
     }),
@@ -84,7 +84,7 @@ export function presenceEntity<S>(
         if (roster.size >= usersMax && !roster.has(subject)) throw refuse(protocol, 'full');
         const bytes = json.encode(state).length;
         if (bytes > stateMaxBytes) throw refuse(protocol, 'tooLarge', { bytes, stateMaxBytes });
-        const tab = { state, changedAtMs: (ctx.now?.() ?? 0) - ageMs };
+        const tab = { state, profile: readProfile(ctx.headers), changedAtMs: (ctx.now?.() ?? 0) - ageMs };
         const remove = (): void => {
           removalTimers.delete(subject);
           roster.remove(subject);
@@ -99,5 +99,5 @@ export function presenceEntity<S>(
         }
       },
     },
-  }) as Entity<PresenceProtocol<S>['messages'], undefined, void>;
+  }) as Entity<PresenceProtocol<S, P>['messages'], undefined, void>;
 }

@@ -3,19 +3,20 @@
 
 import type { PresentUser } from '@actor/core';
 
-export interface Tab<S> {
-  readonly state: S;
+export interface Tab {
+  readonly state: unknown;
+  readonly profile: unknown;
   readonly changedAtMs: number;
 }
 
-interface Member<S> {
-  readonly tabs: Set<Tab<S>>;
+interface Member {
+  readonly tabs: Set<Tab>;
   /** The open tab that changed last, or the last tab that was closed if none is open. */
-  shown: Tab<S>;
+  shown: Tab;
 }
 
-export class Roster<S> {
-  readonly #members = new Map<string, Member<S>>();
+export class Roster {
+  readonly #members = new Map<string, Member>();
 
   get size(): number {
     return this.#members.size;
@@ -26,20 +27,20 @@ export class Roster<S> {
   }
 
   /** Returns the users, sorted by subject so that their order is the same after a move. */
-  users(): PresentUser<S>[] {
+  users(): PresentUser<unknown, unknown>[] {
     return [...this.#members]
-      .map(([subject, { shown }]) => ({ subject, state: shown.state }))
+      .map(([subject, { shown }]) => ({ subject, state: shown.state, profile: shown.profile }))
       .sort((a, b) => (a.subject < b.subject ? -1 : 1));
   }
 
-  openTab(subject: string, tab: Tab<S>): void {
-    const tabs = (this.#members.get(subject)?.tabs ?? new Set<Tab<S>>()).add(tab);
+  openTab(subject: string, tab: Tab): void {
+    const tabs = (this.#members.get(subject)?.tabs ?? new Set<Tab>()).add(tab);
     this.#members.set(subject, { tabs, shown: newest(tabs) });
   }
 
   /** Returns true if the user has no open tab left. */
-  closeTab(subject: string, tab: Tab<S>): boolean {
-    const member = this.#members.get(subject) as Member<S>;
+  closeTab(subject: string, tab: Tab): boolean {
+    const member = this.#members.get(subject) as Member;
     member.tabs.delete(tab);
     if (member.tabs.size > 0) member.shown = newest(member.tabs);
     return member.tabs.size === 0;
@@ -50,5 +51,5 @@ export class Roster<S> {
   }
 }
 
-const newest = <S>(tabs: ReadonlySet<Tab<S>>): Tab<S> =>
+const newest = (tabs: ReadonlySet<Tab>): Tab =>
   [...tabs].reduce((found, tab) => (tab.changedAtMs >= found.changedAtMs ? tab : found));

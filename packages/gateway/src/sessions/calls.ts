@@ -77,6 +77,7 @@ export class SessionCalls implements ServingLine {
   readonly #caller: CallerSession;
   readonly #openCalls = new Map<number, OpenCall>();
   #openAskCount = 0;
+  #presenceJoinCount = 0;
 
   constructor(context: CallsContext, caller: CallerSession) {
     this.#context = context;
@@ -95,6 +96,11 @@ export class SessionCalls implements ServingLine {
     return this.#openCalls.size;
   }
 
+  /** Presence joins count towards `viewsMax` instead of `openCallsMax`. */
+  get presenceJoinCount(): number {
+    return this.#presenceJoinCount;
+  }
+
   /**
    * True if the session has reached its limit of open asks. Further asks are delayed instead of rejected,
    * because every open ask has a deadline and will free its slot.
@@ -108,7 +114,8 @@ export class SessionCalls implements ServingLine {
    * ones may never end.
    */
   get areStreamsFull(): boolean {
-    return this.#openCalls.size - this.#openAskCount >= this.#context.settings.openCallsMax;
+    const streamCount = this.#openCalls.size - this.#openAskCount - this.#presenceJoinCount;
+    return streamCount >= this.#context.settings.openCallsMax;
   }
 
   async start(call: Waiting): Promise<void> {
@@ -130,7 +137,7 @@ export class SessionCalls implements ServingLine {
           requireShortString('message', reliableName ?? fields['m']),
           [kind],
         );
-      if (kind === 'stream' && this.areStreamsFull) {
+      if (kind === 'stream' && this.areStreamsFull && !isPresenceJoin(exposed.method)) {
         const reason = `This client already has ${settings.openCallsMax} open streams (openCallsMax).`;
         throw markCausedByLimit('openCallsMax', publicError('ACTOR_STREAMS_FULL', reason));
       }
@@ -283,11 +290,13 @@ export class SessionCalls implements ServingLine {
     // never end, and would leave less of the budget for asks.
     const heldBytes = sink.kind === 'ask' ? call.frameBytes : 0;
     const isTimeoutCapped = this.#isTimeoutCapped(call);
+    const isJoin = isPresenceJoin(details.exposed.method);
     subject.reserveIncoming(heldBytes);
     const closed = (): void => {
       this.#openCalls.delete(id);
       subject.releaseIncoming(heldBytes);
       if (sink.kind === 'ask') this.#openAskCount -= 1;
+      if (isJoin) this.#presenceJoinCount -= 1;
       if (sink.withdrawn === 'expired' && isTimeoutCapped)
         this.#reportLimit('askMaxMs', { message: sink.method });
       if (sink.withdrawn === 'expired') this.#sendError(id, timeoutError('unknown'), undefined);
@@ -296,6 +305,7 @@ export class SessionCalls implements ServingLine {
     sink.onAnswer = closed;
     this.#openCalls.set(id, { ...details, sink });
     if (sink.kind === 'ask') this.#openAskCount += 1;
+    if (isJoin) this.#presenceJoinCount += 1;
     this.serving.add(sink);
     return sink;
   }

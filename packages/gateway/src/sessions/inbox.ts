@@ -5,7 +5,7 @@
 import type { Timer } from '@actor/core';
 import { badFrameError } from '../access/failures.ts';
 import type { GatewayContext } from '../context.ts';
-import { markCausedByLimit, type Limit } from '../limits.ts';
+import { markCausedByLimit, type Limit, watchesPerSecond } from '../limits.ts';
 import { type Subject, windowBytes } from '../subjects.ts';
 import { TokenBucket } from '../token-bucket.ts';
 import type { CallFrame } from './frame.ts';
@@ -20,8 +20,11 @@ export interface InboxReader {
    * called.
    */
   findBlockingLimit(call: QueuedCall): Limit | 'other' | undefined;
-  /** Returns true for a stream that `start` will reject immediately, because too many streams are open. */
-  isExcessStream(call: QueuedCall): boolean;
+  /**
+   * Returns true for a watch or a presence join, which have their own limits, and for a stream that `start` will
+   * reject immediately, because too many streams are open.
+   */
+  isExemptFromCallRate(call: QueuedCall): boolean;
   /** Starts a call. Never rejects. */
   start(call: QueuedCall): Promise<void>;
   /** Called when a call has left the queue, so that it can be acknowledged to the client. */
@@ -29,9 +32,9 @@ export interface InboxReader {
 }
 
 /**
- * The maximum number of stream requests per second that the gateway rejects for a session that has too many
- * open streams. These requests don't count towards `callsPerSecond`. Otherwise a client that keeps retrying
- * them would use up the rate limit that its asks need.
+ * The maximum number of streams per second that the gateway rejects for a session before it slows the session down.
+ * They don't count towards `callsPerSecond`. Otherwise a client that keeps retrying them would use up the rate limit
+ * that its asks need.
  */
 const streamRejectionsPerSecondMax = 1_000;
 
@@ -41,7 +44,7 @@ export class Inbox {
   readonly #subject: Subject;
   readonly #queue: QueuedCall[] = [];
   #callRateLimiter: TokenBucket | undefined;
-  #excessStreamRateLimiter: TokenBucket | undefined;
+  #exemptRateLimiter: TokenBucket | undefined;
   #rateLimitTimer: Timer | undefined;
   #receivedFrameCount = 0;
   /** The number of upcoming frames on the current connection that are retransmissions. */
@@ -147,13 +150,15 @@ export class Inbox {
       return false;
     }
     const { runtime, settings } = this.#context;
-    const isExcessStream = this.#reader.isExcessStream(call);
-    const rate = isExcessStream
-      ? (this.#excessStreamRateLimiter ??= new TokenBucket(streamRejectionsPerSecondMax))
+    const isExempt = this.#reader.isExemptFromCallRate(call);
+    const rate = isExempt
+      ? (this.#exemptRateLimiter ??= new TokenBucket(
+          watchesPerSecond(settings) + streamRejectionsPerSecondMax,
+        ))
       : (this.#callRateLimiter ??= new TokenBucket(settings.callsPerSecond));
     const waitMs = rate.take(runtime.monotonicMs());
     if (waitMs === 0) return true;
-    if (!isExcessStream) this.#reportDelay(call, 'callsPerSecond');
+    if (!isExempt) this.#reportDelay(call, 'callsPerSecond');
     this.#rateLimitTimer = runtime.after(waitMs, () => {
       this.#rateLimitTimer = undefined;
       this.resumeProcessing();

@@ -4,7 +4,7 @@
 import { weightOf } from '@actor/client/wire';
 import { highWaterMarkBytes } from '../connection.ts';
 import type { SharedView, Watcher } from '../views/shared-view.ts';
-import { type ViewAccess, viewTooLargeError } from '../views/view-request.ts';
+import type { ViewAccess } from '../views/view-request.ts';
 import type { SendQueue } from './send-queue.ts';
 
 /** The session's side of a watch. */
@@ -38,6 +38,8 @@ export class Watch implements Watcher {
   #sentTree: unknown;
   /** True if the client considers its value current. */
   #isLive = false;
+  /** True from a reconnect until the next patch, which is sent even if it is empty. */
+  #needsConfirmation = false;
   /** No value is sent until the view has passed this barrier. */
   #requiredBarrier: number;
   /** The session's frame count after this watch's latest value. */
@@ -52,6 +54,10 @@ export class Watch implements Watcher {
     this.#credit = call.credit;
     this.view = join(this);
     this.#requiredBarrier = this.view.requestBarrier(this);
+  }
+
+  scheduleConfirmation(): void {
+    this.#needsConfirmation = this.takesPatches;
   }
 
   grant(added: number): void {
@@ -100,15 +106,11 @@ export class Watch implements Watcher {
   #trySendValue(): boolean {
     const { value } = this.view;
     const { sendQueue, sessionMaxBytes } = this.#owner;
-    if (this.#isLive && this.#sentTree === value.tree) return true;
+    if (this.#isLive && !this.#needsConfirmation && this.#sentTree === value.tree) return true;
     if (sendQueue.unackedBytes >= sessionMaxBytes) return false;
     const { text, bytes } = this.takesPatches
       ? value.patchFrame(this.id, this.#sentTree)
       : value.wholeFrame(this.id);
-    if (text.length > sessionMaxBytes) {
-      this.onFailure(viewTooLargeError(this.access));
-      return true;
-    }
     if (!this.#owner.tryFitInBudget(weightOf(text))) {
       this.#sendStaleNotice();
       return false;
@@ -116,6 +118,7 @@ export class Watch implements Watcher {
     sendQueue.write(text, bytes);
     this.#sentTree = value.tree;
     this.#isLive = true;
+    this.#needsConfirmation = false;
     this.#credit -= 1;
     this.#lastFrameNumber = sendQueue.writtenFrameCount;
     return true;

@@ -3,7 +3,7 @@
 // clients there are.
 
 import { fromWire } from '@actor/client/wire';
-import type { PatchSource } from '@actor/core/plugin';
+import type { Patch, PatchSource } from '@actor/core/plugin';
 import { toPlainJson } from '../plain-json.ts';
 
 /** An `item` frame. `bytes` is the same text as UTF-8, if the frame is shared. */
@@ -27,6 +27,8 @@ export class EncodedValue {
   #cachedTree: unknown;
   readonly #framesByPatch = new Map<string, Map<number, ItemFrame>>();
   #plainJson: string | undefined;
+  /** The value's JSON text is at most this long. */
+  #lengthBound = 0;
 
   constructor(source: PatchSource) {
     this.#source = source;
@@ -41,6 +43,16 @@ export class EncodedValue {
   get plainJson(): string {
     this.#clearOutdatedCaches();
     return (this.#plainJson ??= toPlainJson(fromWire(this.tree)));
+  }
+
+  /**
+   * Returns true if the value's JSON text has at most `maxLength` characters. Call it with each patch that was applied.
+   * A patch adds less than its own length, so the whole value is measured only when it may be too long.
+   */
+  fitsAfter(patch: Patch, maxLength: number): boolean {
+    this.#lengthBound += JSON.stringify(patch).length;
+    if (this.#lengthBound > maxLength) this.#lengthBound = this.#source.valueText().length;
+    return this.#lengthBound <= maxLength;
   }
 
   wholeFrame(id: number): ItemFrame {

@@ -1,19 +1,19 @@
 // One view with fixed parameters, and the single stream from its actor that all watchers on this node share.
 
 import { isActorError, type Timer } from '@actor/core';
-import { aboutEntity, PatchSource, type ViewPosition, type ViewReader } from '@actor/core/plugin';
+import { aboutEntity, type Patch, PatchSource, type ViewPosition, type ViewReader } from '@actor/core/plugin';
 import { isForClient } from '../access/failures.ts';
 import type { GatewayContext } from '../context.ts';
 import { Barriers } from './barriers.ts';
 import { EncodedValue } from './encoded-value.ts';
-import type { ViewSource } from './view-request.ts';
+import { type ViewSource, viewTooLargeError } from './view-request.ts';
 
 export interface Watcher {
   /** Called when the view's value or `isStale` may have changed. */
   onChange(): void;
   /** Called when the view has passed a barrier or has become stale, while the watcher waits for a barrier. */
   onBarrier(): void;
-  /** Called when the view has failed permanently. The watcher must leave it. */
+  /** Called when the view has failed, or has hit a limit. The watcher must leave it. */
   onFailure(error: unknown): void;
 }
 
@@ -24,6 +24,8 @@ export interface Watcher {
 const updateIntervalMinMs = 50;
 /** How long an open stream may take to pass a barrier before it counts as broken. */
 const barrierTimeoutMs = 5_000;
+/** The part of `sessionMaxBytes` that is left for the frame around a value, and for the fixed weight of a frame. */
+const frameOverheadBytes = 1_024;
 
 export class SharedView {
   readonly id: string;
@@ -36,8 +38,9 @@ export class SharedView {
   readonly #address: string;
   readonly #context: GatewayContext;
   readonly #reader: ViewReader;
-  /** Updates `value` if it is not simply the reader's value. */
-  readonly #applySchema: (() => void) | undefined;
+  readonly #name: string;
+  /** Updates `value` if it is not simply the reader's value, and returns the change. */
+  readonly #applySchema: (() => Patch) | undefined;
   readonly #barriers = new Barriers();
   readonly #watchers = new Set<Watcher>();
   /** The watchers that wait for a barrier, each with its latest one. */
@@ -48,8 +51,9 @@ export class SharedView {
   #updateTimer: Timer | undefined;
   #updatedAtMs = -Infinity;
 
-  constructor(context: GatewayContext, { id, address, createReader, applySchema }: ViewSource) {
+  constructor(context: GatewayContext, { id, name, address, createReader, applySchema }: ViewSource) {
     this.id = id;
+    this.#name = name;
     this.#address = address;
     this.#context = context;
     const { source } = (this.#reader = createReader());
@@ -94,14 +98,17 @@ export class SharedView {
     this.#reader
       .watch(signal, {
         onOpening: () => this.#barriers.streamOpening(),
-        onValue: (position) => this.#onValue(position),
-        onStale: () => this.#onStreamBroken(),
+        onValue: (position, patch) => this.#onValue(position, patch),
+        onStale: (error) =>
+          isActorError(error, 'ACTOR_STREAMS_FULL') ? this.#fail(error) : this.#onStreamBroken(),
       })
       .catch((error: unknown) => this.#fail(error));
   }
 
-  #onValue(position: ViewPosition): void {
-    this.#applySchema?.();
+  #onValue(position: ViewPosition, patch: Patch): void {
+    // The limit applies to the whole value, so that an open page holds only what a reloaded page can load.
+    const maxLength = this.#context.settings.sessionMaxBytes - frameOverheadBytes;
+    if (!this.value.fitsAfter(this.#applySchema?.() ?? patch, maxLength)) throw viewTooLargeError(this.#name);
     this.isStale = false;
     const wasRoundOpen = this.#barriers.isRoundOpen;
     this.#barriers.valueReceived(position);
