@@ -30,10 +30,10 @@ export const handleExport = (call: TransferCall): Promise<AdminResponse> =>
 
 export const handleImport = (call: TransferCall): Promise<AdminResponse> =>
   serve(call, batchMaxBytes, async (body: ImportRequest) => {
-    call.audit.add(describeSelection(body.entity ?? {}));
+    call.audit.add(describeSelection(body.entity ?? body.selection ?? {}));
     const result = await call.node.importBatch?.(body);
-    const { exportId, replace, isCheck, lines } = body;
-    if (result !== undefined) call.audit.add({ exportId, replace, isCheck, records: lines.length });
+    const { exportId, replace, isCheck, phase, lines } = body;
+    if (result !== undefined) call.audit.add({ exportId, replace, isCheck, phase, records: lines.length });
     if (result?.problem !== undefined) call.audit.add({ code: 'ACTOR_PAYLOAD_INVALID' });
     return result;
   });

@@ -60,6 +60,7 @@ export class EntityQueries {
       kind,
       index,
       store: typeStore?.store,
+      importMarker: typeStore?.importMarker,
       owners: this.#shardOwnersOf(kind),
       shards,
       runtime,

@@ -28,6 +28,7 @@ import type { ReminderStore } from '../reminders/reminder-store.ts';
 import type { ReminderStorage } from '../reminders/reminder-record.ts';
 import type { EntityLocation, Shard } from '../shards/shard.ts';
 import { addDeletion, DeletedKeys } from './deleted-keys.ts';
+import { ImportMarker } from './import-marker.ts';
 import { applyChange, RememberedIds } from './remembered-ids.ts';
 
 export interface EntityTypeStoreOptions {
@@ -41,6 +42,7 @@ export interface EntityTypeStoreOptions {
   readonly runtime: Runtime;
   readonly logger: Logger;
   readonly ref: BridgePort['ref'];
+  readonly isInMaintenance: boolean;
   /**
    * Raises a shard's ownership epoch above `seen`, a higher epoch that the store has already recorded for it.
    */
@@ -69,6 +71,7 @@ export class EntityTypeStore {
    * of reminders.
    */
   readonly payloadFormat: StateFormat;
+  readonly importMarker: ImportMarker;
   readonly #options: EntityTypeStoreOptions;
   readonly #serializer: Serializer;
   readonly #stateFormat: StateFormat;
@@ -81,6 +84,7 @@ export class EntityTypeStore {
   constructor(options: EntityTypeStoreOptions) {
     const { kind, actor, store, serializer, logger, ref } = options;
     this.store = store;
+    this.importMarker = new ImportMarker(kind, store, options.isInMaintenance);
     this.#options = options;
     this.#serializer = store.format === 'json' ? new TaggedJson(ref) : serializer;
     this.#logger = logger.child({ entities: kind });
@@ -254,11 +258,12 @@ export class EntityTypeStore {
 
   /**
    * Loads a record with the shard's epoch. If the store rejects the load because it has seen a higher epoch,
-   * the shard's epoch is raised so that the next attempt succeeds.
+   * the shard's epoch is raised so that the next attempt succeeds. Entities, reminders and remembered entities all
+   * start with such a load, so none of them runs while an import is unfinished.
    */
   async #loadRecord({ number, epoch }: Shard, options: LoadStateOptions): Promise<EntityState> {
     try {
-      return await EntityState.load(options, epoch);
+      return await this.importMarker.ifOpen(() => EntityState.load(options, epoch));
     } catch (error) {
       const { epoch: seen } = isActorError(error, 'ACTOR_LEASE_LOST') ? error.details : {};
       if (epoch !== undefined && typeof seen === 'number') await this.#options.surpass(number, epoch, seen);

@@ -1,6 +1,7 @@
 // Records in the target store how far the import of one file has come for one entity type. A store accepts messages
 // and items only with the write of a key, and this record is that key. A message is therefore inserted by the same write
-// that marks it as imported, and no repeated import sends it again, even after it was delivered.
+// that marks it as imported, and no repeated import sends it again, even after it was delivered. Only an
+// import that replaces the waiting messages disregards the progress of earlier attempts.
 //
 // This is a stored format. The key is `TYPE:import:EXPORT_ID`, and the value is a `Progress` object.
 
@@ -16,6 +17,8 @@ export interface Progress {
   readonly messages: number;
   /** The position up to which all other records have been imported. */
   readonly records: number;
+  /** The attempt that has imported the last message. */
+  readonly attemptId?: string | undefined;
 }
 
 const changesPerWriteMax = 1_000;
@@ -55,11 +58,11 @@ export class ImportLedger {
   }
 
   async send(
-    digest: string,
+    { digest, attemptId }: Pick<Progress, 'digest' | 'attemptId'>,
     messages: readonly { readonly position: number; readonly message: NewMessage }[],
   ): Promise<void> {
     for (const part of this.#split(messages, ({ message }) => message.content.length)) {
-      const progress = { ...this.#progress, digest, messages: part.at(-1)?.position ?? 0 };
+      const progress = { ...this.#progress, digest, attemptId, messages: part.at(-1)?.position ?? 0 };
       await this.#write(progress, { send: part.map(({ message }) => message), items: [] });
     }
   }

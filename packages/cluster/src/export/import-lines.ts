@@ -5,7 +5,7 @@ import { messageOf } from '@actor/core/plugin';
 import type { EntityKey } from '../entities/entity-parts.ts';
 import type { Progress } from './import-ledger.ts';
 import type { DataRecord } from './records.ts';
-import type { ImportLine } from './requests.ts';
+import type { ImportLine, ImportResult } from './requests.ts';
 import { transferRefused } from './stored-type.ts';
 
 export interface ParsedLine<R = DataRecord> extends Omit<ImportLine, 'text'> {
@@ -54,14 +54,40 @@ export async function runConcurrently(tasks: readonly (() => Promise<void>)[]): 
 }
 
 export class ImportTally {
-  repeated = 0;
-  readonly omitted: Map<string, number> = new Map();
+  readonly uncountedTypes: string[] = [];
+  readonly obsoleteParts: EntityKey[] = [];
+  #repeated = 0;
+  readonly #omitted = new Map<string, number>();
+  readonly #counts = {
+    expired: 0,
+    importedStates: 0,
+    storedStates: 0,
+    removedStates: 0,
+    storedMessages: 0,
+    removedMessages: 0,
+  };
+
+  get result(): ImportResult {
+    const { uncountedTypes, parts, obsoleteParts } = this;
+    return {
+      repeated: this.#repeated,
+      omitted: [...this.#omitted],
+      counts: this.#counts,
+      uncountedTypes,
+      parts,
+      obsoleteParts,
+    };
+  }
 
   /** The parts of the one entity that a check is about. */
   parts: readonly EntityKey[] | undefined;
 
   omit(what: string): void {
-    this.omitted.set(what, (this.omitted.get(what) ?? 0) + 1);
+    this.#omitted.set(what, (this.#omitted.get(what) ?? 0) + 1);
+  }
+
+  count(what: keyof NonNullable<ImportResult['counts']>, count = 1): void {
+    this.#counts[what] += count;
   }
 
   /** Returns the lines that come after the progress of earlier attempts. */
@@ -76,7 +102,7 @@ export class ImportTally {
         'Another version of this file has been imported into this store, in part or in full. Import the unchanged file, or start with an empty store.',
       );
     const left = lines.filter(({ position }) => position > progress[counter]);
-    this.repeated += lines.length - left.length;
+    this.#repeated += lines.length - left.length;
     return left;
   }
 }

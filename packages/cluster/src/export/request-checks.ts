@@ -26,6 +26,7 @@ export function requireExportRequest(request: ExportRequest): ExportRequest {
 
 export function requireImportRequest(request: Partial<ImportRequest>): ImportRequest {
   const { exportId, digest, attemptId, entity, replace, isCheck, lines } = request;
+  const { phase, selection, replacesMessages = false, isRemoval = false, cursor } = request;
   const isLine = (line: Partial<ImportLine> | null): boolean =>
     isCount(line?.number) && isCount(line?.position) && isText(line?.text);
   requireAll({
@@ -40,6 +41,16 @@ export function requireImportRequest(request: Partial<ImportRequest>): ImportReq
       typeof replace === 'boolean' && typeof isCheck === 'boolean',
     'lines: must be an array of objects with a number, a position and a text.':
       Array.isArray(lines) && lines.every(isLine),
+    'phase: must be begin, write, sweep, end or abandon. With an entity, it must be sweep.':
+      phase === undefined ||
+      (entity === undefined ? ['begin', 'write', 'sweep', 'end', 'abandon'] : ['sweep']).includes(phase),
+    'selection.type, selection.id and cursor must be strings.':
+      selection !== null &&
+      [selection?.type, selection?.id, cursor].every((value) => value === undefined || isText(value)),
+    'isRemoval: must be true or false.': typeof isRemoval === 'boolean',
+    'replacesMessages: must be true or false. True needs replace and a phase, and excludes an entity.':
+      replacesMessages === false ||
+      (replacesMessages === true && replace === true && phase !== undefined && entity === undefined),
   });
   return request as ImportRequest;
 }

@@ -2,9 +2,10 @@
 // the shards, and the ledger last. A check takes the same path, but writes nothing.
 
 import { type ItemChange, notUpgraded, type StateTimes } from '@actor/core/plugin';
+import { deadlineOf } from '../reminders/expiry-rule.ts';
 import { EntityCopy } from './entity-copy.ts';
 import { EntityEncoder } from './entity-encoder.ts';
-import { restoreEntity } from './entity-restore.ts';
+import { createRestoreToken, findObsoleteParts, isRestoredBy, restoreEntity } from './entity-restore.ts';
 import { ImportLedger } from './import-ledger.ts';
 import { atLine, type ImportTally, type ParsedLine, runConcurrently } from './import-lines.ts';
 import { KeyWriter, type WriteTarget } from './key-writer.ts';
@@ -23,6 +24,8 @@ type StateLine = ParsedLine<EntityRecord | EventRecord>;
 
 const alreadyExists = (key: string): Error =>
   new Error(`${key} already exists. To overwrite it, pass --replace`);
+
+const hasState = ({ state, events = [] }: EntityRecord): boolean => state !== undefined || events.length > 0;
 
 export class TypeImport {
   readonly #options: TypeImportOptions;
@@ -48,6 +51,8 @@ export class TypeImport {
     );
     const lines = tally.skipImported(all, ledger.progress, 'records', digest);
     for (const line of lines) await atLine(line, () => this.#collect(line));
+    for (const { record, ...line } of all)
+      if (record.record === 'entity') await atLine(line, () => this.#count(record));
     if (!isCheck) await ledger.putItems(this.#items);
     await runConcurrently(
       Array.from(
@@ -61,6 +66,18 @@ export class TypeImport {
     if (isCheck || last === undefined) return;
     await runConcurrently(this.#lists.writes);
     if (!this.#isRestore) await ledger.markImported(digest, last.position);
+  }
+
+  #count(record: EntityRecord): void {
+    const { type, tally } = this.#options;
+    if (hasState(record)) tally.count('importedStates');
+    const deadlineMs = deadlineOf(this.#encoderOf(record.id).decodeReminders(record)) ?? Infinity;
+    if (deadlineMs <= type.runtime.wallMs()) tally.count('expired');
+  }
+
+  #omitRepeat(hasCountedState: boolean): void {
+    this.#options.tally.omit('repeated records of an entity');
+    if (hasCountedState) this.#options.tally.count('importedStates', -1);
   }
 
   async #collect(line: ParsedLine<Exclude<DataRecord, MessageRecord>>): Promise<void> {
@@ -111,9 +128,10 @@ export class TypeImport {
   }
 
   async #copy(copy: EntityCopy, encoder: EntityEncoder, { record, position }: StateLine): Promise<void> {
-    const { type, tally } = this.#options;
+    const { type } = this.#options;
     if (copy.isTakenFor(record)) throw alreadyExists(encoder.key);
-    if (copy.isCompleteBefore(position)) return tally.omit('repeated records of an entity');
+    if (copy.isCompleteBefore(position))
+      return this.#omitRepeat(record.record === 'entity' && hasState(record));
     if (record.record === 'event') return copy.copyEvent(record, position);
     const reminders = encoder.decodeReminders(record);
     if (type.typeStore.store.indexed === undefined && reminders.size > 0)
@@ -122,7 +140,7 @@ export class TypeImport {
   }
 
   async #restore(encoder: EntityEncoder, record: EntityRecord): Promise<void> {
-    const { type, request } = this.#options;
+    const { type, request, tally } = this.#options;
     const { typeStore, replaceRunning } = type;
     const requireFree = (stored: KeyWriter['stored']): void => {
       if (!request.replace && (typeStore.isEntityState(stored) || stored.times?.wake !== undefined))
@@ -135,9 +153,11 @@ export class TypeImport {
       this.#lists.setReminders(record.id, reminders);
     }
     if (request.isCheck) {
-      const value = encoder.encodeAsSnapshot(record, encoder.outboxMarkers(record));
-      if (request.entity !== undefined)
-        this.#options.tally.parts = partsOf(type, record.id, { value, events: [] });
+      const markers = [...encoder.outboxMarkers(record), createRestoreToken(request.attemptId, type)];
+      const value = encoder.encodeAsSnapshot(record, markers);
+      if (request.entity !== undefined) tally.parts = partsOf(type, record.id, { value, events: [] });
+      if (request.isRemoval === true && typeStore.store.read !== undefined)
+        tally.count('storedStates', Number(typeStore.isEntityState(await readKey(type, encoder.key))));
       if (!request.replace && typeStore.store.read !== undefined)
         requireFree(await readKey(type, encoder.key));
       return;
@@ -148,7 +168,13 @@ export class TypeImport {
         discardsDamaged: request.replace,
       });
       requireFree(writer.stored);
-      return restoreEntity(type, encoder, record, writer);
+      const { stored } = writer;
+      const isRepeat = isRestoredBy(request.attemptId, type, stored);
+      if (isRepeat && request.isRemoval === true) return stored.times;
+      if (isRepeat) this.#omitRepeat(typeStore.isEntityState(stored));
+      if (request.isRemoval === true && typeStore.isEntityState(stored)) tally.count('removedStates');
+      for (const part of findObsoleteParts(type, encoder, record, stored)) tally.obsoleteParts.push(part);
+      return restoreEntity(type, encoder, record, { ...request, writer });
     };
     await (replaceRunning?.(record.id, { discardsDamaged: request.replace, write }) ?? write());
   }

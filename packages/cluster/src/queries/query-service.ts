@@ -39,6 +39,8 @@ export interface QueryServiceOptions {
   readonly kind: string;
   readonly index: IndexDefinition | undefined;
   readonly store: Pick<StoreAdapter, 'scope' | 'read' | 'indexed'> | undefined;
+  /** Rejects queries while an import of the type is unfinished. */
+  readonly importMarker?: { ifOpen(body: () => Promise<unknown>): Promise<unknown> } | undefined;
   readonly stateOf: StoredRowsOptions['stateOf'];
   /** Returns whether a record holds a state, as opposed to nothing or a tombstone. */
   readonly holdsState: (stored: Parameters<StoredRowsOptions['stateOf']>[1]) => boolean;
@@ -137,8 +139,9 @@ export class QueryService {
    * @param options - apply to the requests that are sent to other nodes
    */
   async answer(request: Request, options?: AskOptions): Promise<unknown> {
+    const answer = async (): Promise<unknown> => this.#answer(request, options);
     try {
-      return await this.#answer(request, options);
+      return await (this.#options.importMarker?.ifOpen(answer) ?? answer());
     } catch (error) {
       options?.signal?.throwIfAborted();
       throw storageError(error, `finding entities of "${this.#options.kind}"`);

@@ -1,16 +1,21 @@
-// Tests that an export or an import in maintenance mode notices every node that runs entities meanwhile.
-import { ask, entity, protocol } from '@actor/core';
+// Tests that an export or an import in maintenance mode has the stores to itself, whichever nodes join meanwhile.
+import { ask, entity, message, protocol, tell } from '@actor/core';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { type ClusterManager, type ImportResult, replicatedState } from '../../src/index.ts';
+import {
+  type ClusterManager,
+  type ImportRequest,
+  type ImportResult,
+  replicatedState,
+} from '../../src/index.ts';
 import { World } from '../world.ts';
 
 let world: World;
 beforeEach(() => (world = new World()));
 afterEach(() => world.stop());
 
-const counter = entity(protocol('counter', { add: ask() }), {
+const counter = entity(protocol('counter', { add: ask(), tick: tell() }), {
   state: () => ({ count: 0 }),
-  on: { add: ({ state }) => void (state.count += 1) },
+  on: { add: ({ state }) => void (state.count += 1), tick: () => {} },
 });
 const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
 const failureOf = (promise: Promise<unknown>): Promise<string> =>
@@ -69,12 +74,46 @@ test('an export fails if a normal node joins during its last page', async () => 
   expect(await failureOf(page)).toContain("This export can't be continued");
 });
 
-test('an import fails once if a normal node has joined and left between two batches', async () => {
+function sendPhase(cluster: ClusterManager, fields: Partial<ImportRequest>): Promise<ImportResult> {
+  const request = { exportId: 'e', digest: 'd', attemptId: 'a', replace: false, isCheck: false, lines: [] };
+  return cluster.importBatch({ ...request, ...fields });
+}
+
+test('a normal node that joins during an import is not ready, and runs no entity even as the only node', async () => {
   const a = await start('a', true);
+  await settle(sendPhase(a, { phase: 'begin' }));
   await settle(importCounter(a, 1));
-  await visit(false);
-  expect(await failureOf(importCounter(a, 2))).toContain('may have run entities on incomplete data');
-  expect(await failureOf(importCounter(a, 2))).toBe('no failure');
+  const b = await start('b', false);
+  expect(b.health()).toMatchObject({ ready: false, reasons: [expect.stringContaining('import --abandon')] });
+  await settle(a.leave());
+  await world.simulation.advance(5_000);
+  const counters = b.entities(counter.protocol);
+  for (const call of [
+    () => counters.get('1').ask.add(),
+    () => counters.remind('1', 'soon', { afterMs: 1 }, message('tick')),
+    () => counters.delete('1'),
+    () => counters.count(),
+  ])
+    expect(await failureOf(call())).toContain('An import of "counter" is unfinished');
+});
+
+test('only the latest attempt of the same command can continue an unfinished import', async () => {
+  const a = await start('a', true);
+  await settle(sendPhase(a, { phase: 'begin' }));
+  for (const other of [{ exportId: 'other' }, { replace: true }, { selection: { type: 'counter' } }])
+    expect(await failureOf(sendPhase(a, { phase: 'begin', ...other }))).toContain(
+      'exportId e, with no options',
+    );
+  await settle(sendPhase(a, { phase: 'begin', attemptId: 'later' }));
+  for (const phase of ['write', 'sweep', 'end'] as const)
+    expect(await failureOf(sendPhase(a, { phase }))).toContain('has taken over');
+  await settle(sendPhase(a, { phase: 'end', attemptId: 'later' }));
+  expect((await start('b', false)).health().ready).toBe(true);
+});
+
+test('the batches of an older command, which has no phases, leave the type open', async () => {
+  await settle(importCounter(await start('a', true), 1));
+  expect((await start('b', false)).health().ready).toBe(true);
 });
 
 test('an import continues after another node in maintenance mode has joined', async () => {

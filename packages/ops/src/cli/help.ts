@@ -73,6 +73,7 @@ to continue after an interruption, run the same command again):
   --replace          import: overwrite entities that exist
   --messages CHOICE  import with --type or --replace: send or skip undelivered messages
   --dry-run          import: only check the file
+  --abandon          import without FILE: let the types of an unfinished import run
   --allow-inconsistent
                      import: accept the export of a cluster that was running
 

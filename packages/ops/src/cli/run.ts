@@ -15,7 +15,7 @@ import { raftNodesPanel, shardsPanel, shardRows } from './tables.ts';
 import { colourize, plainOutputFormat, formatPanelLines, sanitizeText } from './text.ts';
 import { formatTopLines } from './top.ts';
 import { runExport } from './transfer/export-command.ts';
-import { runImport } from './transfer/transfer-commands.ts';
+import { runImport } from './transfer/import-command.ts';
 import { runUpgrade } from './upgrade.ts';
 import { runWorkflowsCommand } from './workflows.ts';
 import { raftGroups } from '../page/raft-groups.ts';

@@ -1,5 +1,6 @@
 // Moves a bank from cluster to cluster while transfers, reminders and workflows are in flight. Each cluster is killed
-// at a random moment, and each export and import is interrupted several times. No effect may be lost or repeated.
+// at a random moment, and each export and import is interrupted several times. The last cluster makes a trial run,
+// which `--replace` undoes. No effect may be lost or repeated.
 
 import { ClusterManager, type ImportRequest, replicatedState } from '@actor/cluster';
 import {
@@ -198,40 +199,72 @@ async function exportWithInterruptions(
   }
 }
 
-const startImport = (file: Buffer, batchLinesMax: number, sendBatch: ClusterManager['importBatch']) =>
+const startImport = (
+  file: Buffer,
+  random: RandomStream,
+  sendBatch: ClusterManager['importBatch'],
+  replace = false,
+) =>
   importRecords({
-    attemptId: 'attempt',
+    attemptId: `attempt-${random.below(1e9)}`,
     open: () => chunksOf(file),
     sendBatch,
-    batchLinesMax,
+    batchLinesMax: 5 + random.below(40),
     onProgress: () => {},
-    replace: false,
+    replace,
     allowsInconsistent: false,
-    messages: undefined,
+    messages: replace ? 'send' : undefined,
     isDryRun: false,
   });
 
-/** Kills the target in the middle of a few batches, and then imports the file to its end. */
+/**
+ * Kills the target in the middle of a few requests, and then imports the file to its end. In between, the target may
+ * start without maintenance mode.
+ */
 async function importWithCrashes(
   simulation: Simulation,
   bank: Bank,
-  file: Buffer,
+  { file, replace }: { readonly file: Buffer; readonly replace: boolean },
   random: RandomStream,
-): Promise<Node> {
+): Promise<void> {
   for (let crashes = 2; ; crashes -= 1) {
-    const node = await bank.restart(true);
-    let [batchesLeft, hasEnded] = [crashes > 0 ? 1 + random.below(8) : Infinity, false];
-    const run = startImport(file, 5 + random.below(40), (request: ImportRequest) => {
-      if (!request.isCheck && (batchesLeft -= 1) === 0)
+    const { cluster } = await bank.restart(true);
+    // The first crash hits any request, and the second one of the last, which sweep and insert the messages.
+    let requestsLeft = crashes > 0 ? 1 + random.below(crashes === 2 ? 8 : 4) : Infinity;
+    let [isCounting, hasEnded] = [crashes === 2 || !replace, false];
+    const phases = new Set<ImportRequest['phase']>();
+    const sendBatch = (request: ImportRequest) => {
+      if (!request.isCheck) phases.add(request.phase);
+      isCounting ||= request.phase === 'sweep';
+      if (!request.isCheck && isCounting && (requestsLeft -= 1) === 0)
         simulation.after(random.below(60), () => (hasEnded = true));
-      return node.cluster.importBatch(request);
-    });
-    if (crashes === 0) return simulation.settle(run.then(() => node));
+      return cluster.importBatch(request);
+    };
+    const run = startImport(file, random, sendBatch, replace);
+    if (crashes === 0)
+      return void expect(await simulation.settle(run)).toMatchObject({ keptEntities: 0, keptMessages: 0 });
     run.then(
       () => (hasEnded = true),
       () => (hasEnded = true),
     );
     await simulation.runUntil(() => hasEnded);
+    if (!phases.has('write') || phases.has('end') || random.chance(0.5)) continue;
+    const { accounts } = await bank.restart(false);
+    await expect(simulation.settle(accounts.get('ann').ask.read())).rejects.toThrow('is unfinished');
+  }
+}
+
+/** Runs the bank with further payments, and leaves it in the middle of them. */
+async function runTrial(simulation: Simulation, bank: Bank, random: RandomStream): Promise<void> {
+  const node = await bank.restart(false);
+  for (let count = 0; count < 30; count += 1) {
+    const [from, to, way] = [
+      random.pick(payers),
+      random.pick(payees),
+      random.pick(['now', 'reminder'] as const),
+    ];
+    order(node, { id: `trial${count}`, way, afterMs: 50, from, to, cents: 7 }).catch(() => {});
+    await simulation.advance(random.below(8));
   }
 }
 
@@ -260,7 +293,11 @@ export async function moveBank(seed: number): Promise<void> {
     file = await exportWithInterruptions(simulation, await bank.restart(true), random);
     bank.kill();
     bank = new Bank(simulation, name, random);
-    await importWithCrashes(simulation, bank, file, random);
+    await importWithCrashes(simulation, bank, { file, replace: false }, random);
+    if (name === 'third') {
+      await runTrial(simulation, bank, random);
+      await importWithCrashes(simulation, bank, { file, replace: true }, random);
+    }
     node = await bank.restart(false);
     // Callers repeat their orders, because they can't know which ones arrived.
     await simulation.settle(Promise.all(orders.map((one) => order(node, one))));
@@ -268,7 +305,7 @@ export async function moveBank(seed: number): Promise<void> {
   await simulation.advance(10_000);
   const { cluster } = await bank.restart(true);
   expect(
-    await simulation.settle(startImport(file, 500, (request) => cluster.importBatch(request))),
+    await simulation.settle(startImport(file, random, (request) => cluster.importBatch(request))),
   ).toMatchObject({ imported: 0 });
   node = await bank.restart(false);
   await simulation.advance(100_000);

@@ -51,6 +51,10 @@ export class EntityParts {
     return Array.from({ length: this.#depth + 1 }, (_, at) => this.#depth - at);
   }
 
+  get all(): readonly SelectedEntity[] {
+    return [...this.#entities.values()];
+  }
+
   /** Returns the selected entity or the part that a record belongs to, if any. */
   entityOf({ type, id }: FileRecord): SelectedEntity | undefined {
     return id === undefined ? undefined : this.#entities.get(`${type}/${id}`);

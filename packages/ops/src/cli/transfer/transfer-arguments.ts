@@ -10,6 +10,7 @@ export const transferOptions = {
   messages: { type: 'string' },
   'allow-inconsistent': { type: 'boolean' },
   'dry-run': { type: 'boolean' },
+  abandon: { type: 'boolean' },
 } as const;
 
 type OptionName = keyof typeof transferOptions;
@@ -19,6 +20,8 @@ type TransferValues = {
 
 export interface TransferCommand extends ImportChoices {
   readonly file: string;
+  /** True for `import --abandon`, which has no file. */
+  readonly abandons: boolean;
 }
 
 /**
@@ -37,13 +40,18 @@ export function readTransferCommand(
   if (supported.length === 0) return undefined;
   const [file = ''] = operands;
   const { type, id, messages } = values;
-  if (operands.length !== 1 || file === '' || file === '-')
+  const abandons = values.abandon === true;
+  const hasOtherOption = all.some((one) => values[one] !== undefined && one !== 'abandon' && one !== 'type');
+  if (abandons && (operands.length > 0 || hasOtherOption))
+    throw usageError('Usage: import --abandon [--type TYPE].');
+  if (!abandons && (operands.length !== 1 || file === '' || file === '-'))
     throw usageError(`Usage: ${name} FILE [--type TYPE [--id ID]].`);
   if (id !== undefined && type === undefined) throw usageError('--id needs --type.');
   if (messages !== undefined && messages !== 'send' && messages !== 'skip')
     throw usageError(`--messages must be send or skip, not "${messages}".`);
   return {
     file,
+    abandons,
     type,
     id,
     messages,

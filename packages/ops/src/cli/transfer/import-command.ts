@@ -4,17 +4,19 @@ import { createReadStream, promises as files } from 'node:fs';
 import type { AdminClient } from '../admin-client.ts';
 import { CliError, exitCode, type Shell } from '../shell.ts';
 import { sanitizeText } from '../text.ts';
-import { importRecords } from './import-run.ts';
+import { abandonImport, importRecords } from './import-run.ts';
+import { formatSummary } from './import-summary.ts';
 import { type Command, createProgressReporter, formatRecords, newId, toCliError } from './transfer-shell.ts';
 
 export async function runImport(command: Command, endpoint: AdminClient, shell: Shell): Promise<number> {
+  if (command.abandons) return runAbandon(command, endpoint, shell);
   const { file, isDryRun, isJson } = command;
   const report = createProgressReporter(shell);
   let mayHaveWritten = false;
   try {
     if (!(await files.stat(file)).isFile())
       throw new CliError(
-        `${file} is not a regular file. An import reads its file three times.`,
+        `${file} is not a regular file. An import reads its file several times.`,
         exitCode.problem,
       );
     const summary = await importRecords({
@@ -30,18 +32,9 @@ export async function runImport(command: Command, endpoint: AdminClient, shell: 
           `${pass === 'check' ? 'Checked' : 'Imported'} ${records.toLocaleString('en-US')} of ${formatRecords(total)}`,
         ),
     });
-    const lines = [
-      isDryRun
-        ? `${formatRecords(summary.imported)} can be imported. Nothing was written.`
-        : `Imported ${formatRecords(summary.imported)}.`,
-      ...(summary.repeated === 0
-        ? []
-        : [`Skipped ${formatRecords(summary.repeated)} that an earlier run had imported.`]),
-      ...Object.entries(summary.omitted).map(
-        ([reason, count]) => `Left out ${formatRecords(count)}: ${reason}.`,
-      ),
-    ];
+    const lines = formatSummary(summary, isDryRun);
     shell.print(`${isJson ? JSON.stringify(summary) : lines.map(sanitizeText).join('\n')}\n`);
+    for (const warning of summary.warnings) shell.printError(`Warning: ${sanitizeText(warning)}\n`);
     return exitCode.ok;
   } catch (error) {
     shell.printError(
@@ -51,4 +44,18 @@ export async function runImport(command: Command, endpoint: AdminClient, shell: 
     );
     throw toCliError(error);
   }
+}
+
+async function runAbandon({ type, isJson }: Command, endpoint: AdminClient, shell: Shell): Promise<number> {
+  const abandoned = await abandonImport({
+    type,
+    attemptId: newId(),
+    sendBatch: (one) => endpoint.importBatch(one),
+  });
+  const text =
+    abandoned.length === 0
+      ? 'No import is unfinished.'
+      : `Abandoned the import of ${abandoned.join(', ')}. The stores keep what it has written, and may lack entities and messages.`;
+  shell.print(`${isJson ? JSON.stringify({ abandoned }) : sanitizeText(text)}\n`);
+  return exitCode.ok;
 }
