@@ -91,6 +91,16 @@ export class ItemNames {
     };
   }
 
+  /** Returns the range of all keys whose window expires after `afterMs`. */
+  keyWindowsRangeAfter(afterMs: number): ItemRange {
+    return { from: this.keyWindowRange(afterMs).to, to: this.withSuffix('l') };
+  }
+
+  /** Returns the expiry time in a name that `nameOfDeduplicationKey` has built. */
+  windowOf(name: Uint8Array): number {
+    return Number.parseInt(this.suffixOf(name).slice(1, 13), 16);
+  }
+
   /** Returns the part of a name after the generation. */
   suffixOf(name: Uint8Array): string {
     return Buffer.from(name.subarray(this.#prefix.length)).toString();

@@ -63,21 +63,8 @@ export class KeyArchivePolicy {
 
   /** Returns the expiry time of the window for keys that are stored now. */
   currentWindowMs(): number {
-    const lengthMs = this.#windowLengthMs;
+    const lengthMs = Math.ceil(this.retentionMs * windowToRetentionRatio);
     return Math.ceil((this.#options.runtime.wallMs() + this.retentionMs) / lengthMs) * lengthMs;
-  }
-
-  /** Returns the expiry times of all windows that may hold keys, including one that only a faster clock has opened. */
-  unexpiredWindowsMs(): readonly number[] {
-    const [lengthMs, nowMs] = [this.#windowLengthMs, this.#options.runtime.wallMs()];
-    const times: number[] = [];
-    for (let dueMs = this.currentWindowMs() + lengthMs; dueMs > nowMs; dueMs -= lengthMs)
-      times.unshift(dueMs);
-    return times;
-  }
-
-  get #windowLengthMs(): number {
-    return Math.ceil(this.retentionMs * windowToRetentionRatio);
   }
 
   /**

@@ -2,7 +2,8 @@
 // is named like a moved deduplication key (see key-archive.ts), and is removed with its window in the same way.
 //
 // Nothing in the state refers to these items, because a reply must also outlast a deletion, and a refusal must
-// create no entity. So they have a fixed generation, and their windows follow from the clock.
+// create no entity. So they have a fixed generation, and each activation finds their windows in the store. It
+// can't calculate them, because `deduplicateForMs` may have changed since they were written.
 
 import { createHash } from 'node:crypto';
 import { ActorError, type ActorErrorOptions, type Runtime } from '@actor/core';
@@ -47,6 +48,8 @@ interface ReplyRecord {
 
 const replyMaxBytes = 100_000;
 const repliesPerLookupMax = 100;
+/** The limit of `StateItems.get`. */
+const namesPerReadMax = 1_000;
 
 export class StoredReplies {
   readonly #options: StoredRepliesOptions;
@@ -54,6 +57,9 @@ export class StoredReplies {
   readonly #lookups = new KeyLookups((receipts) => this.#read(receipts));
   /** The replies that belong to a write that has not ended, by receipt. */
   readonly #unwritten = new Map<string, Uint8Array>();
+  /** The expiry times of the windows that this activation has found in the store, or has written to. */
+  readonly #windows = new Set<number>();
+  #hasFoundWindows = false;
   /** The ask that was last found to be new. Its handler runs next. */
   #newAsk: { readonly receipt: string; readonly request: string } | undefined;
   /** The expiry time of the last window for which this activation has stored a cleanup message. */
@@ -116,6 +122,7 @@ export class StoredReplies {
     const { runtime, policy } = this.#options;
     const dueMs = policy.currentWindowMs();
     const range = this.#names.keyWindowRange(dueMs);
+    this.#windows.add(dueMs);
     return {
       items: replies.map(({ receipt, bytes }) => ({ name: this.#nameOf(receipt, dueMs), value: bytes })),
       send: this.#lastScheduledCleanupMs === dueMs ? [] : [cleanupMessage(range, runtime, dueMs)],
@@ -129,13 +136,29 @@ export class StoredReplies {
   }
 
   async #read(receipts: readonly string[]): Promise<readonly (Uint8Array | false)[]> {
-    const windows = this.#options.policy.unexpiredWindowsMs();
-    const values = await this.#options.items.get(
-      receipts.flatMap((receipt) => windows.map((dueMs) => this.#nameOf(receipt, dueMs))),
-    );
+    const windows = await this.#unexpiredWindows();
+    const names = receipts.flatMap((receipt) => windows.map((dueMs) => this.#nameOf(receipt, dueMs)));
+    const values: (Uint8Array | undefined)[] = [];
+    for (let at = 0; at < names.length; at += namesPerReadMax)
+      values.push(...(await this.#options.items.get(names.slice(at, at + namesPerReadMax))));
     return receipts.map(
       (_, at) => values.slice(at * windows.length, (at + 1) * windows.length).findLast(Boolean) ?? false,
     );
+  }
+
+  async #unexpiredWindows(): Promise<readonly number[]> {
+    const { runtime, items } = this.#options;
+    const nowMs = Math.floor(runtime.wallMs());
+    for (let afterMs = nowMs; !this.#hasFoundWindows;) {
+      const page = await items.range(this.#names.keyWindowsRangeAfter(afterMs), { limit: 1, maxBytes: 1 });
+      for (const { name } of page.items) {
+        afterMs = this.#names.windowOf(name);
+        this.#windows.add(afterMs);
+      }
+      if (!page.hasMore) this.#hasFoundWindows = true;
+    }
+    for (const dueMs of this.#windows) if (dueMs <= nowMs) this.#windows.delete(dueMs);
+    return [...this.#windows];
   }
 
   #nameOf(receipt: string, dueMs: number): Uint8Array {

@@ -1,5 +1,6 @@
-import { actor, memoryStateStore, refuse, reliable } from '@actor/core';
-import { expect, test } from 'vitest';
+import { actor, ask, durable, memoryStateStore, protocol, refuse, reliable } from '@actor/core';
+import { expect, test, vi } from 'vitest';
+import { World } from '../world.ts';
 import { Box, type Context, open, type Setup, Witness, writeMs } from './harness.ts';
 
 const hour = 3_600_000;
@@ -149,6 +150,31 @@ test('a reply is removed after deduplicateForMs, and a later repeat is still not
   expect([await settle(call('a')), await countItems()]).toEqual([1, 1]);
   await simulation.advance(hour / 30);
   expect([await all(call('a')), await countItems()]).toMatchObject([[{ code: 'ACTOR_REPLY_EXPIRED' }], 0]);
+});
+
+test('the replies of a stateless entity outlast deploys that change deduplicateForMs', async () => {
+  const world = new World();
+  const store = memoryStateStore()();
+  await store.start();
+  store.start = store.stop = async () => {}; // the store outlives the nodes
+  const get = vi.spyOn(store.items, 'get');
+  let runs = 0;
+  const ticket = durable(protocol('ticket', { draw: ask<void, number>() }), {
+    state: () => ({}),
+    on: { draw: () => (runs += 1) },
+  });
+  const keys: string[] = [];
+  // Each deploy opens another window, so the last lookup of 100 asks needs more names than one read allows.
+  for (const hours of [5, 1, 24, 2, 700, 3, 7, 11, 13, 17, 19, 23]) {
+    const node = await world.start('a', { joinAddresses: [] });
+    const options = { store: () => store, stateLoss: 'accepted', deduplicateForMs: hours * hour } as const;
+    const ref = reliable(node.entities(ticket, options).get('x'));
+    keys.push(...Array.from({ length: hours === 23 ? 100 : 1 }, (_, at) => `${hours}-${at}`));
+    const replies = Promise.all(keys.map((key) => ref.ask.draw(undefined, { key })));
+    expect(await world.simulation.settle(replies)).toEqual(keys.map((_, at) => at + 1));
+    await world.simulation.settle(node.stop());
+  }
+  expect(Math.max(...get.mock.calls.map(([names]) => names.length))).toBe(1_000);
 });
 
 test('another kind of receiver rejects the ask without running its handler', async () => {
