@@ -57,6 +57,8 @@ export type {
   GroupInspection,
   Guarantees,
   LogPlace,
+  MachineStorage,
+  MachineView,
   ProposeOptions,
   ReadLevel,
   ReadOptions,

@@ -155,6 +155,10 @@ export class Coordination {
   /** Joins or creates another consensus group. @throws {@link ActorError} ACTOR_CONFIG_INVALID if the plugin doesn't support groups. */
   replicate(name: string, machine: StateMachine): Promise<ConsensusGroup> {
     if (this.#consensus.replicate === undefined) throw consensusRequiredError('replicate a state machine');
+    if (machine.storage !== undefined && this.#consensus.supportsMachineStorage !== true) {
+      const message = `The group "${name}" stores its own state, which this consensus doesn't support. Use a current release of raft(), or keep the state in memory.`;
+      throw new ActorError('ACTOR_CONFIG_INVALID', message, { details: { path: 'consensus', name } });
+    }
     return this.#consensus.replicate(name, machine);
   }
 
