@@ -30,6 +30,8 @@ export function dataKind(value: object): DataKind {
     case 'set':
       return isSubclass(value) ? 'opaque' : kind;
     case 'date':
+      // Fake timers replace the global `Date` with a subclass.
+      return isSubclass(value) && Object.getPrototypeOf(value) !== Date.prototype ? 'opaque' : 'leaf';
     case 'array-buffer':
       return isSubclass(value) ? 'opaque' : 'leaf';
     case 'view':
