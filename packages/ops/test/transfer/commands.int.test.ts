@@ -154,6 +154,22 @@ test('large numbers that an export can contain, and digits in strings, are impor
   expect((await cluster.exportPage({})).lines).toEqual([line]);
 });
 
+test('an interrupted import keeps other imports out until it is abandoned', async () => {
+  const { ops, cluster } = await startTarget();
+  const importBatch = cluster.importBatch.bind(cluster);
+  const failing = vi
+    .spyOn(cluster, 'importBatch')
+    .mockImplementation((one) => importBatch(one.phase === 'end' ? { ...one, attemptId: 'other' } : one));
+  expect((await ops(['import', save(fileOf(cart('a')))])).stderr).toContain('The import is unfinished');
+  failing.mockRestore();
+  const other = save(fileOf(cart('b')).replace('e1', 'e2'));
+  expect((await ops(['import', other])).stderr).toMatch(/^Nothing was imported.\n.*Another import.*--abandon/);
+  expect((await ops(['import', other, '--abandon'])).stderr).toContain('Usage: import --abandon');
+  expect((await ops(['import', '--abandon'])).out).toContain('Abandoned the import of cart.');
+  expect((await ops(['import', '--abandon'])).out).toBe('No import is unfinished.\n');
+  expect((await ops(['import', other])).out).toContain('Kept 1 entity that the file lacks.');
+});
+
 test('an import overwrites an entity only with --replace, and then asks what to do with messages', async () => {
   const { ops, cluster } = await startTarget();
   const stored = async (): Promise<string> => (await cluster.exportPage({})).lines.join('\n');
