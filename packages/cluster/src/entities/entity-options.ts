@@ -165,7 +165,7 @@ export const entityOptions: OptionTable<
     refuseDelete: { rule: rules.callable, change: { restart: 'it is application code' } },
     parts: {
       rule: rules.that(
-        (value) => typeof Object(value).list === 'function',
+        (value) => typeof (Object(value) as Record<string, unknown>)['list'] === 'function',
         'an object with a function "list"',
       ),
       change: { restart: 'it is application code' },

@@ -106,6 +106,11 @@ export class EntityTypeStore {
     return { serializer, logger, ref };
   }
 
+  /** Returns the same formats and keys for another store, such as a snapshot, and optionally for another entity type. */
+  withStore(store: StoreAdapter, kind: string = this.#options.kind): EntityTypeStore {
+    return new EntityTypeStore({ ...this.#options, store, kind });
+  }
+
   get shardCountKey(): string {
     return `${this.#options.kind}:shards`;
   }

@@ -1,67 +1,73 @@
 // Reads one entity as export lines: the `entity` record, then its retained events, then its items. An entity can be
-// larger than a page, so it is read in steps, and each step returns the position of the next.
+// larger than a page, so it is read in chunks.
 
-import { messageOf, readVersion, shardOf, type StoredState } from '@actor/core/plugin';
-import { ItemNames } from '../outbox/item-names.ts';
+import {
+  type ItemPage,
+  type ItemRange,
+  messageOf,
+  readVersion,
+  shardOf,
+  type StoredState,
+} from '@actor/core/plugin';
+import type { EntityKey } from '../entities/entity-parts.ts';
+import { appendedKeyOf, ItemNames } from '../outbox/item-names.ts';
 import type { OutboxMetadata } from '../outbox/outbox-marker.ts';
 import { hashDeduplicationKey } from '../persistence/key-hashes.ts';
 import { outboxMarkerPrefix, type Tombstone, writeTokenPrefix } from '../persistence/state-format.ts';
 import { type RemindersByName, renewalTokenOf } from '../reminders/reminder.ts';
 import { formatLine } from './line-codec.ts';
 import type { EntityRecord, ExportedPart } from './records.ts';
-import { outboxMetadataOf, readKey, type StoredType, transferRefused } from './stored-type.ts';
+import { type ExportedType, outboxMetadataOf, partsOf, readKey, transferRefused } from './stored-type.ts';
 
-/** The part of an entity that is still to be read. It is plain JSON, because it becomes part of a cursor. */
-export interface EntityRest {
-  readonly id: string;
-  /** The versions of the retained events: above the first number, and up to the second. */
-  readonly history?: readonly [after: number, until: number] | undefined;
-  readonly generation?: string | undefined;
-  /** The name of the last item that was read, in hexadecimal. */
-  readonly afterItem?: string | undefined;
-}
+/** Export lines in chunks of a bounded size. A page of an export ends between two chunks. */
+export type LineChunks = AsyncIterable<readonly string[]>;
 
 export interface EntityLines {
   readonly lines: readonly string[];
-  readonly rest?: EntityRest | undefined;
+  /** The lines that follow, if there may be any. */
+  readonly rest?: LineChunks | undefined;
+  readonly parts?: readonly EntityKey[] | undefined;
 }
 
 const itemPage = { limit: 1_000, maxBytes: 250_000 };
 
-/** Reads the entities of one type for one page of an export. It caches the reminder lists of their shards. */
+const isInRange = (name: Uint8Array, { from, to }: ItemRange): boolean =>
+  Buffer.compare(name, from) >= 0 && Buffer.compare(name, to) < 0;
+
+/** Reads the entities of one type for an export. It caches the reminder lists of their shards. */
 export class EntityReader {
-  readonly #type: StoredType;
+  readonly #type: ExportedType;
   readonly #reminderLists = new Map<number, Promise<ReadonlyMap<string, RemindersByName>>>();
 
-  constructor(type: StoredType) {
+  constructor(type: ExportedType) {
     this.#type = type;
   }
 
   /**
    * Reads the start of an entity. The result has no lines if nothing is stored for it.
-   * @param only - `stateless` skips an entity that has a state. For one without a state, `stateful` reads only its tombstone
+   * @param mode - `stateless` skips an entity that has a state. For one without a state, `stateful` reads only its
+   * tombstone. `with-parts` also lists the entity's parts
    */
-  async read(id: string, only?: 'stateless' | 'stateful'): Promise<EntityLines> {
+  async read(id: string, mode?: 'stateless' | 'stateful' | 'with-parts'): Promise<EntityLines> {
     const { name, typeStore, shards } = this.#type;
     const stored = await readKey(this.#type, `${name}/${id}`);
     const hasState = typeStore.isEntityState(stored);
-    if (only === 'stateless' && hasState) return { lines: [] };
+    if (mode === 'stateless' && hasState) return { lines: [] };
     // A store lists a tombstone among the states if a wrapper has dropped the options of its write.
-    if (only === 'stateful' && !hasState) return { lines: await this.readDeletedKeys(id) };
+    if (mode === 'stateful' && !hasState) return { lines: await this.readDeletedKeys(id) };
     const listed = (await this.reminderListOf(shardOf(id, shards))).get(id);
     const metadata = this.#decode(id, () => outboxMetadataOf(this.#type, stored));
-    const entity = this.#decode(id, () => this.#toLines(id, { ...stored, metadata }, hasState, listed));
+    const lines = this.#decode(id, () => this.#toLines(id, { ...stored, metadata }, hasState, listed));
+    const parts = mode === 'with-parts' ? this.#decode(id, () => partsOf(this.#type, id, stored)) : undefined;
     // The file doesn't say which messages the entity has handled. If only the entity moves to another store, a message
     // that stays in its sender's queue would be delivered again.
     const { handled } = metadata;
     if (handled !== undefined) await this.#type.dequeueHandled?.(`${name}/${id}`, handled);
-    if (entity.rest === undefined) return entity;
-    const { lines, rest } = await this.readRest(entity.rest);
-    return { lines: [...entity.lines, ...lines], rest };
-  }
-
-  readRest(rest: EntityRest): Promise<EntityLines> {
-    return rest.history === undefined ? this.#readItems(rest) : this.#readHistory(rest, rest.history);
+    if (!hasState) return { lines };
+    // The first chunk is read at once, because the caller reads several entities concurrently.
+    const rest = this.#readRest(id, stored, metadata);
+    const first = await rest.next();
+    return first.done === true ? { lines, parts } : { lines: [...lines, ...first.value], rest, parts };
   }
 
   async readTombstone(id: string): Promise<Tombstone | undefined> {
@@ -98,29 +104,23 @@ export class EntityReader {
     stored: StoredState & { readonly metadata: OutboxMetadata },
     hasState: boolean,
     listed: RemindersByName | undefined,
-  ): EntityLines {
-    const { name: type, typeStore, codec } = this.#type;
+  ): readonly string[] {
+    const { name: type, codec } = this.#type;
     const reminders = this.#remindersOf(stored, listed);
     const base: EntityRecord = { record: 'entity', type, id };
     const exported = reminders.length === 0 ? undefined : codec.exportValue(reminders);
-    if (!hasState)
-      return { lines: exported === undefined ? [] : [formatLine({ ...base, reminders: exported })] };
-    const { value, events, fence } = stored;
+    if (!hasState) return exported === undefined ? [] : [formatLine({ ...base, reminders: exported })];
+    const { value, events } = stored;
     const { generation, appended, keys } = stored.metadata;
-    const line = formatLine({
-      ...base,
-      state: value && this.#exportPart(value),
-      events: events.length === 0 ? undefined : events.map((event) => this.#exportPart(event)),
-      reminders: exported,
-      items: generation === undefined ? undefined : { appended, keys },
-    });
-    const { retainsEvents, eventsOf } = typeStore.store;
-    const hasHistory = retainsEvents && eventsOf !== undefined && value !== undefined;
-    const history = hasHistory ? ([0, fence.version - events.length] as const) : undefined;
-    return {
-      lines: [line],
-      rest: (history ?? generation) === undefined ? undefined : { id, history, generation },
-    };
+    return [
+      formatLine({
+        ...base,
+        state: value && this.#exportPart(value),
+        events: events.length === 0 ? undefined : events.map((event) => this.#exportPart(event)),
+        reminders: exported,
+        items: generation === undefined ? undefined : { appended, keys },
+      }),
+    ];
   }
 
   #remindersOf(
@@ -151,37 +151,70 @@ export class EntityReader {
     };
   }
 
-  async #readHistory(rest: EntityRest, [after, until]: readonly [number, number]): Promise<EntityLines> {
-    const { name: type, typeStore } = this.#type;
-    const { id } = rest;
-    const page = (await typeStore.store.eventsOf?.(`${type}/${id}`, after)) ?? [];
-    const events = page.filter(({ version }) => version <= until);
-    const last = events.at(-1);
-    if (last === undefined) return this.#readItems({ ...rest, history: undefined });
-    const lines = this.#decode(id, () =>
-      events.map(({ event, recordedMs }) =>
-        formatLine({ record: 'event', type, id, recordedMs, ...this.#exportPart(event) }),
-      ),
-    );
-    return { lines, rest: { ...rest, history: [last.version, until] } };
+  async *#readRest(
+    id: string,
+    stored: StoredState,
+    metadata: OutboxMetadata,
+  ): AsyncGenerator<readonly string[]> {
+    const { value, events, fence } = stored;
+    if (this.#type.typeStore.store.retainsEvents && value !== undefined)
+      yield* this.#readHistory(id, fence.version - events.length);
+    if (metadata.generation !== undefined) yield* this.#readItems(id, metadata.generation, metadata);
   }
 
-  async #readItems(rest: EntityRest): Promise<EntityLines> {
+  /** Reads the retained events up to a version. */
+  async *#readHistory(id: string, until: number): LineChunks {
     const { name: type, typeStore } = this.#type;
-    const { id, generation, afterItem } = rest;
-    if (generation === undefined) return { lines: [] };
+    for (let after = 0; ;) {
+      const page = (await typeStore.store.eventsOf?.(`${type}/${id}`, after)) ?? [];
+      const events = page.filter(({ version }) => version <= until);
+      const last = events.at(-1);
+      if (last === undefined) return;
+      yield this.#decode(id, () =>
+        events.map(({ event, recordedMs }) =>
+          formatLine({ record: 'event', type, id, recordedMs, ...this.#exportPart(event) }),
+        ),
+      );
+      after = last.version;
+    }
+  }
+
+  async *#readItems(id: string, generation: string, metadata: OutboxMetadata): LineChunks {
+    const { name: type, typeStore } = this.#type;
     const items = typeStore.store.queueStore?.items;
     if (items === undefined)
       throw transferRefused(`${type}/${id} has items, but its store doesn't expose "queue" and "items".`);
     const names = new ItemNames(`${type}/${id}`, generation);
-    const { from, to } = names.allItemsRange;
-    const start = afterItem === undefined ? from : Buffer.from(`${afterItem}00`, 'hex');
-    const page = await items.range({ from: start, to }, itemPage);
-    const lines = this.#decode(id, () =>
-      page.items.map(({ name, value }) => this.#formatItem(id, names, name, value)),
+    const { to } = names.allItemsRange;
+    for (let from: Uint8Array | undefined = names.allItemsRange.from; from !== undefined;) {
+      const page: ItemPage = await items.range({ from, to }, itemPage);
+      const newer = await this.#findAppendedSince(id, names, metadata);
+      const kept = page.items.filter(({ name }) => !newer.some((range) => isInRange(name, range)));
+      yield this.#decode(id, () => kept.map(({ name, value }) => this.#formatItem(id, names, name, value)));
+      const last = page.hasMore ? page.items.at(-1) : undefined;
+      from = last && Buffer.concat([last.name, Uint8Array.of(0)]);
+    }
+  }
+
+  /**
+   * Without a snapshot, an entity can append items after its state was read. The file must not have them, because the
+   * restored state would give their keys to the next items.
+   */
+  async #findAppendedSince(
+    id: string,
+    names: ItemNames,
+    before: OutboxMetadata,
+  ): Promise<readonly ItemRange[]> {
+    if (this.#type.isFixed) return [];
+    const stored = await readKey(this.#type, `${this.#type.name}/${id}`);
+    const { appended = {} } = this.#decode(id, () => outboxMetadataOf(this.#type, stored));
+    return Object.entries(appended).map(([collection, count]) =>
+      names.collectionRangeBetween(
+        collection,
+        appendedKeyOf(before.appended?.[collection] ?? 0),
+        `${appendedKeyOf(count)}\0`,
+      ),
     );
-    const last = page.hasMore ? page.items.at(-1) : undefined;
-    return { lines, rest: last && { ...rest, afterItem: Buffer.from(last.name).toString('hex') } };
   }
 
   #formatItem(id: string, names: ItemNames, name: Uint8Array, value: Uint8Array): string {

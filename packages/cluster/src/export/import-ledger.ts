@@ -50,11 +50,15 @@ export class ImportLedger {
     return this.#progress;
   }
 
-  async putItems(items: readonly ItemChange[]): Promise<void> {
+  /** @param messagesFor - returns the messages to write together with some of the items, at most one for each */
+  async putItems(
+    items: readonly ItemChange[],
+    messagesFor: (items: readonly ItemChange[]) => readonly NewMessage[] = () => [],
+  ): Promise<void> {
     // A write must not name an item twice.
     const unique = new Map(items.map((item) => [Buffer.from(item.name).toString('latin1'), item]));
     for (const part of this.#split([...unique.values()], ({ value }) => value?.length ?? 0))
-      await this.#write(this.#progress, { send: [], items: part });
+      await this.#write(this.#progress, { send: messagesFor(part), items: part });
   }
 
   async send(

@@ -8,37 +8,27 @@ import type { NewMessage, QueuedMessage } from '@actor/core/plugin';
 import { createFailureMessage, deadLetterReceiver } from '../outbox/message-codec.ts';
 import type { HandledMessage } from '../outbox/outbox-marker.ts';
 import { isNonEntityKey, parseEntityKey } from '../outbox/queue-source.ts';
-import type { ExportChunk, ExportStep } from './export-steps.ts';
+import type { LineChunks } from './entity-reader.ts';
+import type { ExportSource } from './export-source.ts';
 import { formatLine } from './line-codec.ts';
 import { MessageOwners, queueOf, type ReceiverQueue } from './message-owners.ts';
 import { outboxMetadataOf, readKey, type StoredType, transferRefused } from './stored-type.ts';
 
-export interface MessageSelection {
-  /** All stored types of this node, by name. */
-  readonly types: ReadonlyMap<string, StoredType>;
-  /** The stored types that only other nodes host. A consistent export can't settle the messages to them. */
-  readonly typesElsewhere: readonly string[];
+interface MessageSelection extends Pick<ExportSource, 'types' | 'typesElsewhere'> {
   /** Returns true if the export includes the outbox of this entity. */
   readonly includes: (type: string, id: string) => boolean;
-}
-
-interface QueuePosition {
-  /** The position of the last receiver whose messages have all been read. */
-  readonly after: string;
-  /** The receiver that is being read, and the sequence number of its last message so far. */
-  readonly within?: readonly [receiver: string, sequence: number] | undefined;
 }
 
 const receiversPerPage = 500;
 const messagePage = { limit: 1_000, maxBytes: 250_000 };
 
-/** Returns one step for each store that has a queue. */
-export function stepsOfMessages(selection: MessageSelection): readonly ExportStep[] {
-  const owners = new MessageOwners(selection.types);
-  return owners.queueHolders.map((type) => {
-    const reader = new MessageReader(selection, type, owners);
-    return (from: QueuePosition = { after: '' }) => reader.read(from);
-  });
+export async function* readMessages(
+  { types, typesElsewhere }: ExportSource,
+  includes: MessageSelection['includes'],
+): LineChunks {
+  const owners = new MessageOwners(types);
+  for (const type of owners.queueHolders)
+    yield* new MessageReader({ types, typesElsewhere, includes }, type, owners).read();
 }
 
 class MessageReader {
@@ -53,7 +43,8 @@ class MessageReader {
     this.#owners = owners;
   }
 
-  async *read({ after, within }: QueuePosition): AsyncIterable<ExportChunk<QueuePosition>> {
+  async *read(): LineChunks {
+    let after = '';
     const queue = queueOf(this.#type);
     // `heads` may answer from a replica that lags behind. A read makes the replica catch up.
     await queue.read(deadLetterReceiver, { limit: 1, maxBytes: 1 });
@@ -64,18 +55,13 @@ class MessageReader {
     )
       for (const { receiver, position } of heads) {
         // An import creates new cleanup requests, because it gives the items new names.
-        if (receiver === deadLetterReceiver || !isNonEntityKey(receiver))
-          yield* this.#readReceiver(receiver, after, within?.[0] === receiver ? within[1] : undefined);
+        if (receiver === deadLetterReceiver || !isNonEntityKey(receiver)) yield* this.#readReceiver(receiver);
         after = position;
-        yield { lines: [], position: { after } };
+        yield [];
       }
   }
 
-  async *#readReceiver(
-    receiver: string,
-    after: string,
-    sequence: number | undefined,
-  ): AsyncIterable<ExportChunk<QueuePosition>> {
+  async *#readReceiver(receiver: string): LineChunks {
     const queue = queueOf(this.#type);
     const handled = await this.#readHandled(receiver);
     // An export doesn't visit a receiver that was deleted, so the messages that it has applied are removed here.
@@ -84,15 +70,14 @@ class MessageReader {
       handled?.filter(({ failure }) => failure === undefined) ?? [],
     );
     const waiting = await this.#owners.open(this.#type, receiver);
-    for (;;) {
+    for (let sequence: number | undefined; ;) {
       const page = await queue.read(receiver, { ...messagePage, after: sequence });
       sequence = page.at(-1)?.sequence;
       if (sequence === undefined) return;
-      const lines = page
+      yield page
         .filter(waiting.includes)
         .flatMap((message) => this.#settle(message, handled))
         .flatMap((message) => this.#format(message, waiting, handled === undefined));
-      yield { lines, position: { after, within: [receiver, sequence] } };
     }
   }
 

@@ -75,6 +75,17 @@ export interface DeletedKeysRecord {
   readonly hashes: readonly string[];
 }
 
+/** The stored reply to a reliable ask. It can outlast its entity, whose id is then not stored. */
+export interface ReplyRecord extends ExportedValue {
+  readonly record: 'reply';
+  readonly type: string;
+  /** The hash of the entity's key. */
+  readonly entity: string;
+  /** The hash of the deduplication key. */
+  readonly key: string;
+  readonly expiresMs: number;
+}
+
 /** An outbox message or a dead letter. `type` and `id` name the sender, or the receiver if the sender is no entity. */
 export interface MessageRecord extends OfEntity, ExportedValue {
   readonly record: 'message';
@@ -91,6 +102,7 @@ export type DataRecord =
   | KeysRecord
   | RememberedRecord
   | DeletedKeysRecord
+  | ReplyRecord
   | MessageRecord;
 
 /** Returns the problem of a value, as a sentence that starts with its path. */
@@ -187,6 +199,17 @@ const recordRules: Readonly<Record<DataRecord['record'], Rule>> = {
     shards: integer,
     atMs: that(Number.isFinite, 'a number'),
     hashes: listOf(text),
+  }),
+  reply: objectOf({
+    record: text,
+    type: text,
+    entity: matching(/^[\da-f]{16}$/, 'a hash that an export wrote'),
+    key: matching(/^[\w-]{1,100}$/, 'a hash that an export wrote'),
+    expiresMs: that(
+      (ms) => Number.isInteger(ms) && Number(ms) > 0 && Number(ms) < 2 ** 48,
+      'a time in milliseconds',
+    ),
+    ...valueFields,
   }),
   message: objectOf({
     ...entityFields,

@@ -13,13 +13,16 @@ function requireAll(checks: Readonly<Record<string, boolean>>): void {
 }
 
 export function requireExportRequest(request: ExportRequest): ExportRequest {
-  const { type, id, cursor, limit } = request;
+  const { type, id, cursor, limit, includesUnhosted = false, isCancel = false } = request;
   requireAll({
     'type, id and cursor must be strings.': [type, id, cursor].every(
       (value) => value === undefined || isText(value),
     ),
     'id: needs a type.': id === undefined || type !== undefined,
     'limit: must be a positive integer.': limit === undefined || isCount(limit),
+    'includesUnhosted and isCancel must be true or false.':
+      typeof includesUnhosted === 'boolean' && typeof isCancel === 'boolean',
+    'isCancel: needs a cursor.': !isCancel || cursor !== undefined,
   });
   return request;
 }
@@ -39,6 +42,9 @@ export function requireImportRequest(request: Partial<ImportRequest>): ImportReq
       entity === undefined || (isText(entity?.type) && isText(entity.id)),
     'replace and isCheck must be true or false.':
       typeof replace === 'boolean' && typeof isCheck === 'boolean',
+    'optionalTypes: must be an array of strings.':
+      request.optionalTypes === undefined ||
+      (Array.isArray(request.optionalTypes) && request.optionalTypes.every(isText)),
     'lines: must be an array of objects with a number, a position and a text.':
       Array.isArray(lines) && lines.every(isLine),
     'phase: must be begin, write, sweep, end or abandon. With an entity, it must be sweep.':

@@ -27,6 +27,17 @@ export interface StoredType {
   readonly dequeueHandled: ((key: string, handled: readonly HandledMessage[]) => Promise<void>) | undefined;
 }
 
+/** An entity type whose `typeStore` reads the export's snapshot, if there is one. */
+export interface ExportedType extends StoredType {
+  /** False if entities can change between two reads. */
+  readonly isFixed: boolean;
+}
+
+/** An entity type that is exported as a whole. */
+export interface ListedType extends ExportedType {
+  readonly index: StateIndex;
+}
+
 /** Creates the error for an export or import that can't succeed until the operator changes something. */
 export const transferRefused = (why: string): ActorError =>
   new ActorError('ACTOR_CONFIG_INVALID', why, { outcome: 'none' });

@@ -10,6 +10,7 @@ import { ImportLedger } from './import-ledger.ts';
 import { atLine, type ImportTally, type ParsedLine, runConcurrently } from './import-lines.ts';
 import { KeyWriter, type WriteTarget } from './key-writer.ts';
 import type { DataRecord, EntityRecord, EventRecord, MessageRecord } from './records.ts';
+import { clearReplies, ReplyImport } from './reply-import.ts';
 import type { ImportRequest } from './requests.ts';
 import { ShardListChanges } from './shard-lists.ts';
 import { partsOf, readKey, type StoredType } from './stored-type.ts';
@@ -32,12 +33,14 @@ export class TypeImport {
   /** True if entities are written with one write each, and without a record of the progress. */
   readonly #isRestore: boolean;
   readonly #lists: ShardListChanges;
+  readonly #replies: ReplyImport;
   readonly #items: ItemChange[] = [];
   readonly #statesById = new Map<string, StateLine[]>();
 
   constructor(options: TypeImportOptions) {
     this.#options = options;
     this.#isRestore = options.request.replace || options.request.entity !== undefined;
+    this.#replies = new ReplyImport(options.type);
     this.#lists = new ShardListChanges(options.type);
   }
 
@@ -59,11 +62,12 @@ export class TypeImport {
         this.#statesById,
         ([id, states]) =>
           () =>
-            this.#importStates(id, states),
+            this.#importStates(id, states, ledger),
       ),
     );
     const last = lines.at(-1);
     if (isCheck || last === undefined) return;
+    await this.#replies.write(ledger);
     await runConcurrently(this.#lists.writes);
     if (!this.#isRestore) await ledger.markImported(digest, last.position);
   }
@@ -93,6 +97,9 @@ export class TypeImport {
     } else if (record.record === 'item' || record.record === 'keys') {
       await requireQueue(type);
       this.#items.push(this.#encoderOf(record.id).encodeItem(record));
+    } else if (record.record === 'reply') {
+      await requireQueue(type);
+      this.#replies.add(record);
     } else if (record.record === 'event' && this.#isRestore)
       tally.omit('past events, because a restored entity keeps the history that the store has');
     else if (record.record === 'event' && !store.retainsEvents)
@@ -104,14 +111,14 @@ export class TypeImport {
     }
   }
 
-  async #importStates(id: string, lines: readonly StateLine[]): Promise<void> {
+  async #importStates(id: string, lines: readonly StateLine[], ledger: ImportLedger): Promise<void> {
     const encoder = this.#encoderOf(id);
     let copy: EntityCopy | undefined;
     for (const line of lines)
       await atLine(line, async () => {
         const { record } = line;
         if (record.record === 'entity' && record.items !== undefined) await requireQueue(this.#options.type);
-        if (this.#isRestore) return this.#restore(encoder, record as EntityRecord);
+        if (this.#isRestore) return this.#restore(encoder, record as EntityRecord, ledger);
         return this.#copy((copy ??= await this.#openCopy(encoder)), encoder, line);
       });
   }
@@ -139,7 +146,7 @@ export class TypeImport {
     await copy.copyEntity(record, position, reminders);
   }
 
-  async #restore(encoder: EntityEncoder, record: EntityRecord): Promise<void> {
+  async #restore(encoder: EntityEncoder, record: EntityRecord, ledger: ImportLedger): Promise<void> {
     const { type, request, tally } = this.#options;
     const { typeStore, replaceRunning } = type;
     const requireFree = (stored: KeyWriter['stored']): void => {
@@ -174,7 +181,12 @@ export class TypeImport {
       if (isRepeat) this.#omitRepeat(typeStore.isEntityState(stored));
       if (request.isRemoval === true && typeStore.isEntityState(stored)) tally.count('removedStates');
       for (const part of findObsoleteParts(type, encoder, record, stored)) tally.obsoleteParts.push(part);
-      return restoreEntity(type, encoder, record, { ...request, writer });
+      const times = await restoreEntity(type, encoder, record, { ...request, writer });
+      // The file's replies follow its entities.
+      if (request.replace) await clearReplies(type, encoder.key);
+      // A running entity looks for its replies once, so they must be there before it starts again.
+      if (request.entity !== undefined) await this.#replies.write(ledger);
+      return times;
     };
     await (replaceRunning?.(record.id, { discardsDamaged: request.replace, write }) ?? write());
   }

@@ -28,7 +28,7 @@ import type { QueueStore } from '../persistence/store-adapter.ts';
 import { backlogMax } from './backlog-guard.ts';
 import { cleanupMessage } from './item-cleanup.ts';
 import { decodeItem, encodeItem } from './item-format.ts';
-import { ItemNames, replyGeneration, requireItemKey } from './item-names.ts';
+import { appendedKeyOf, ItemNames, replyGeneration, requireItemKey } from './item-names.ts';
 import { readPageWithChanges, toMapKey } from './item-pages.ts';
 import { KeyArchive } from './key-archive.ts';
 import type { KeyArchivePolicy } from './key-archive-policy.ts';
@@ -70,7 +70,6 @@ const changeOverheadBytes = 64;
 const handledMessageOverheadBytes = 1_000;
 /** An upper estimate of the size of a reply's name and cleanup message. */
 export const replyOverheadBytes = 500;
-const appendedKeyDigits = 16;
 
 /** The stored outcome of a queued message that the entity has handled. */
 export interface MessageOutcome {
@@ -225,7 +224,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     const { name } = collection;
     const unstored = this.#stagedChanges?.appended.get(name) ?? this.#detachedAppendCounts?.get(name);
     const count = (unstored ?? this.#appendCountsByCollection.get(name) ?? 0) + 1;
-    const key = String(count).padStart(appendedKeyDigits, '0');
+    const key = appendedKeyOf(count);
     this.putItem(collection, key, value);
     this.#stagedChanges?.appended.set(name, count);
     return key;

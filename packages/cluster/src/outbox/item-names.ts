@@ -18,12 +18,30 @@ export const replyGeneration: string = '00'.repeat(8);
 
 const toSortableHex = (number: number): string => number.toString(16).padStart(12, '0');
 
+export const hashEntityKey = (entityKey: string): string => queuePosition(entityKey).slice(0, 16);
+
+/** Returns the key of a collection's item that was appended as the given number, starting at 1. */
+export const appendedKeyOf = (count: number): string => String(count).padStart(16, '0');
+
 export class ItemNames {
   readonly #prefix: Buffer;
 
-  /** @param generation - 8 bytes in hexadecimal */
-  constructor(entityKey: string, generation: string) {
-    this.#prefix = Buffer.from(queuePosition(entityKey).slice(0, 16) + generation, 'hex');
+  /**
+   * @param entity - the entity's key, or the hash that {@link hashEntityKey} returns for it
+   * @param generation - 8 bytes in hexadecimal
+   */
+  constructor(entity: string | { readonly hash: string }, generation: string) {
+    this.#prefix = Buffer.from(
+      (typeof entity === 'string' ? hashEntityKey(entity) : entity.hash) + generation,
+      'hex',
+    );
+  }
+
+  /** Splits a name that `nameOfDeduplicationKey` has built. `entity` is the hash of the entity's key. */
+  static parseDeduplicationKey(name: Uint8Array): { entity: string; dueMs: number; hash: string } {
+    const bytes = Buffer.from(name);
+    const dueMs = Number.parseInt(bytes.toString('latin1', 17, 29), 16);
+    return { entity: bytes.toString('hex', 0, 8), dueMs, hash: bytes.toString('latin1', 30) };
   }
 
   /** Returns the generation in an item's name, in hexadecimal. */
@@ -94,11 +112,6 @@ export class ItemNames {
   /** Returns the range of all keys whose window expires after `afterMs`. */
   keyWindowsRangeAfter(afterMs: number): ItemRange {
     return { from: this.keyWindowRange(afterMs).to, to: this.withSuffix('l') };
-  }
-
-  /** Returns the expiry time in a name that `nameOfDeduplicationKey` has built. */
-  windowOf(name: Uint8Array): number {
-    return Number.parseInt(this.suffixOf(name).slice(1, 13), 16);
   }
 
   /** Returns the part of a name after the generation. */

@@ -39,7 +39,9 @@ export interface EncodedReply {
 }
 
 /** The value of an item. This is a stored format. */
-interface ReplyRecord {
+export interface ReplyItem {
+  /** The entity type, which an export needs. The item's name has only a hash of the entity's key. */
+  readonly type: string;
   /** The hash of the request's payload. */
   readonly request: string;
   readonly value?: unknown;
@@ -80,7 +82,7 @@ export class StoredReplies {
     if (found instanceof ActorError) throw found;
     const request = hashPayload(payload);
     if (found === false) return void (this.#newAsk = { receipt, request });
-    const record = this.#options.payloads.decodeEvent(found) as ReplyRecord;
+    const record = this.#options.payloads.decodeEvent(found) as ReplyItem;
     if (record.request !== request) return 'other-payload';
     if (record.refusal === undefined) return { value: record.value };
     const { message, ...options } = record.refusal;
@@ -99,7 +101,8 @@ export class StoredReplies {
       refusal: error.refusal,
       outcome: error.outcome,
     };
-    const record: ReplyRecord = refusal === undefined ? { request, value } : { request, refusal };
+    const { kind: type } = parseEntityKey(this.#options.entityKey);
+    const record: ReplyItem = refusal === undefined ? { type, request, value } : { type, request, refusal };
     const bytes = this.#options.payloads.encodePayload(record);
     const limitBytes = Math.min(replyMaxBytes, freeBytes);
     if (bytes.length <= limitBytes) return { receipt, bytes };
@@ -152,7 +155,7 @@ export class StoredReplies {
     for (let afterMs = nowMs; !this.#hasFoundWindows;) {
       const page = await items.range(this.#names.keyWindowsRangeAfter(afterMs), { limit: 1, maxBytes: 1 });
       for (const { name } of page.items) {
-        afterMs = this.#names.windowOf(name);
+        afterMs = ItemNames.parseDeduplicationKey(name).dueMs;
         this.#windows.add(afterMs);
       }
       if (!page.hasMore) this.#hasFoundWindows = true;

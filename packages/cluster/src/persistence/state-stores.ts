@@ -31,7 +31,7 @@ export class StateStores {
   readonly #options: StateStoresOptions;
   /** One store for each factory. Several entity types may share a store. */
   readonly #stores = new Map<StateStoreFactory, StoreAdapter>();
-  #isStopped = false;
+  readonly #stopping = new AbortController();
   readonly #joinedGroups = new Map<string, Promise<ConsensusGroup>>();
   /**
    * This node's state machine for each consensus group, by group name. All stores of a group share it, and
@@ -60,6 +60,11 @@ export class StateStores {
     return store;
   }
 
+  /** Aborts when the stores begin to stop. */
+  get stopSignal(): AbortSignal {
+    return this.#stopping.signal;
+  }
+
   valueMaxBytesOf(factory: StateStoreFactory): number {
     return this.open(factory, true).valueMaxBytes;
   }
@@ -74,10 +79,10 @@ export class StateStores {
    * group can reach a quorum.
    */
   joinGroup(group: string): void {
-    if (this.#isStopped || this.#joinedGroups.has(group)) return;
+    if (this.stopSignal.aborted || this.#joinedGroups.has(group)) return;
     this.#joinGroupOnce(group, new EntityStateMachine()).catch((error: unknown) => {
       const { logger, runtime } = this.#options.context;
-      if (this.#isStopped) return;
+      if (this.stopSignal.aborted) return;
       logger.debug({ err: error, group }, 'failed to join a group that replicates states; retrying');
       runtime.after(joinRetryMs, () => this.joinGroup(group));
     });
@@ -95,7 +100,7 @@ export class StateStores {
   }
 
   async stop(options: StopOptions): Promise<void> {
-    this.#isStopped = true;
+    this.#stopping.abort();
     const stops = await Promise.allSettled([...this.#stores.values()].map((store) => store.stop(options)));
     for (const stop of stops) if (stop.status === 'rejected') throw stop.reason;
   }

@@ -29,6 +29,7 @@ import { readCapacity } from '../capacity.ts';
 import { ReplicatedState } from '../state/replicated-state.ts';
 import { type CallObserver, queueFullError } from '../store-calls.ts';
 import { OutboxSupportCheck } from './change-check.ts';
+import { openSnapshotStore } from './snapshot-store.ts';
 import { StoreMonitor } from './store-monitor.ts';
 import { ReminderWriteCheck, type WriteCall } from './reminder-write-check.ts';
 import { WrapperCheck } from './wrapper-check.ts';
@@ -186,6 +187,26 @@ export class StoreAdapter implements StateStore {
       () => true,
       () => false,
     );
+  }
+
+  /**
+   * Opens a snapshot as a read-only store, which the caller must stop. Resolves with undefined if the store has none.
+   * @throws {@link ActorError} ACTOR_STORAGE_UNAVAILABLE if the store can hold no further snapshot at the moment.
+   */
+  async openSnapshot(): Promise<StoreAdapter | undefined> {
+    let opening: Promise<StateStore | undefined> | undefined;
+    try {
+      const store = await this.#startAndCall(
+        'snapshot',
+        'none',
+        () => (opening = openSnapshotStore(this.#store, this)),
+      );
+      return store && new StoreAdapter(store, this.#runtime);
+    } catch (error) {
+      // The snapshot may still arrive after the timeout.
+      opening?.then((late) => late?.stop()).catch(() => {});
+      throw error;
+    }
   }
 
   get saveWithin(): StateStore['saveWithin'] {
@@ -350,7 +371,10 @@ export class StoreAdapter implements StateStore {
     const countUnnamed = index.countUnnamed?.bind(index);
     const tombstones = index.tombstones?.bind(index);
     const countTombstones = index.countUnnamedTombstones?.bind(index);
+    const otherKinds = index.otherKinds?.bind(index);
     return {
+      otherKinds:
+        otherKinds && ((known) => this.#startAndCall('otherKinds', 'none', () => otherKinds(known))),
       countUnnamedTombstones:
         countTombstones &&
         ((after) => this.#startAndCall('countUnnamedTombstones', 'none', () => countTombstones(after))),

@@ -64,7 +64,8 @@ test('an export fails if a normal node joins during its last page', async () => 
   const factory = replicatedState();
   const a = await start('a', true, (context) => {
     const store = factory(context);
-    vi.spyOn(store.index, 'keys').mockImplementation(() => hasJoined.then(() => []));
+    const { snapshot } = store;
+    vi.spyOn(store, 'snapshot').mockImplementation(() => hasJoined.then(snapshot));
     return store;
   });
   const page = a.exportPage({});
@@ -127,5 +128,5 @@ test('a cluster that is partly in maintenance mode names the other nodes, and on
   const [a, b] = [await start('a', true), await start('b', false)];
   for (const request of [() => a.exportPage({}), () => importCounter(a, 1), () => importCounter(b, 1)])
     expect(await failureOf(request())).toContain('needs all nodes in maintenance mode, and these are not: b');
-  expect(await settle(b.exportPage({}))).toMatchObject({ isConsistent: false });
+  expect(await settle(b.exportPage({}))).toMatchObject({ isConsistent: true });
 });

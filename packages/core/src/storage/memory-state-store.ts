@@ -10,11 +10,18 @@ import { listingChangeOf, rowAndTimesOf } from './state-listing.ts';
 import type { StateQueue } from './state-queue.ts';
 import { encodeRow } from './state-row.ts';
 import { encodeTimes } from './state-times.ts';
-import type { Fence, LoadOptions, StateStore, StateStoreContext, StoredState } from './state-store.ts';
+import type {
+  Fence,
+  LoadOptions,
+  StateSnapshot,
+  StateStore,
+  StateStoreContext,
+  StoredState,
+} from './state-store.ts';
 import { type StateLimits, type StateStoreOptions, stateStoreOptions } from './state-limits.ts';
-import { snapshotReleased, type StateSnapshot } from './state-snapshot.ts';
 import { type OwnedState, StateTable, type TableView } from './state-table.ts';
 import { demandEpoch, type StateRefusal, stateRefused, stateTaken, type StateWrite } from './state-write.ts';
+import { snapshotReleased } from './storage-error.ts';
 import { StorageLife } from './storage-life.ts';
 import type { ChangeOptions } from './write-changes.ts';
 

@@ -10,7 +10,6 @@ import type { Fence } from './state-fence.ts';
 import type { IndexRow, RowOptions, StateIndex, StateTimes } from './state-index.ts';
 import type { StateItems } from './state-items.ts';
 import type { StateQueue } from './state-queue.ts';
-import type { StateSnapshot } from './state-snapshot.ts';
 import type { ChangeOptions } from './write-changes.ts';
 
 export type { Fence };
@@ -155,6 +154,33 @@ export interface StateStore extends Startable, CapacitySource {
    * @experimental
    */
   readonly snapshot?: (() => Promise<StateSnapshot | undefined>) | undefined;
+}
+
+/**
+ * The read methods of a store, fixed at one moment. An export reads one while entities keep writing.
+ * `stateSnapshotSuite` in `@actor/core/testkit` tests that an implementation guarantees:
+ *
+ * - **All reads show the same moment**, at which each write is either complete or absent. It includes every write that
+ *   was acknowledged before `snapshot()` was called, and none that starts after that call has resolved.
+ * - **It delays no write**, and doesn't keep the store from stopping.
+ * - **Reads reject** after `release()` and after the store has stopped.
+ *
+ * It has each optional member that its store has. Methods may be called concurrently.
+ * @experimental
+ */
+export interface StateSnapshot {
+  /**
+   * The store whose reads this snapshot fixes. The cluster ignores the snapshot of another store, because a wrapper
+   * that merely passes `snapshot` on would be bypassed.
+   */
+  readonly store: StateStore;
+  read(key: string): Promise<StoredState>;
+  readonly index?: Pick<StateIndex, 'keys' | 'due' | 'tombstones' | 'otherKinds'> | undefined;
+  readonly queue?: Pick<StateQueue, 'read' | 'heads'> | undefined;
+  readonly items?: Pick<StateItems, 'range'> | undefined;
+  readonly eventsOf?: StateStore['eventsOf'];
+  /** Frees what the snapshot holds. It can be called repeatedly, and never rejects. */
+  release(): Promise<void>;
 }
 
 /** An event in the history of a single key. */

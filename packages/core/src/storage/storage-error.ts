@@ -66,3 +66,7 @@ export function storageForeign(why: string): ActorError {
     details: { why },
   });
 }
+
+/** Creates the error for a read from a snapshot that has been released. @experimental */
+export const snapshotReleased = (): ActorError =>
+  new ActorError('ACTOR_TERMINATED', 'The snapshot of the store has been released.', { outcome: 'none' });

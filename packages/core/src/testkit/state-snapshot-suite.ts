@@ -3,8 +3,7 @@
 import { strict as assert } from 'node:assert';
 
 import type { RowOptions } from '../storage/state-index.ts';
-import type { StateSnapshot } from '../storage/state-snapshot.ts';
-import type { StateStore } from '../storage/state-store.ts';
+import type { StateSnapshot, StateStore } from '../storage/state-store.ts';
 import { type Case, rejection } from './case.ts';
 import {
   type ChangesCase,

@@ -23,6 +23,7 @@ import { exitCode, CliError } from './shell.ts';
 const requestTimeoutMs = 10_000;
 /** The timeout for one page of an export or one batch of an import. */
 const transferTimeoutMs = 120_000;
+const cancelTimeoutMs = 2_000;
 
 export class AdminClient {
   readonly #command: Pick<Command, 'url' | 'token'>;
@@ -167,6 +168,12 @@ export class AdminClient {
     );
     if (page !== undefined) return page;
     throw this.#createError('is not an @actor/ops admin endpoint');
+  }
+
+  /** Ends an export, even if the command has been interrupted. @throws {@link CliError} if the request fails. */
+  cancelExport(request: ExportRequest): Promise<unknown> {
+    const uninterrupted = new AdminClient(this.#command, new AbortController().signal);
+    return uninterrupted.#request('export', 'POST', cancelTimeoutMs, request);
   }
 
   /** @throws {@link CliError} if the request fails. */

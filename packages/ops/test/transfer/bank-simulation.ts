@@ -1,5 +1,5 @@
-// Moves a bank from cluster to cluster while transfers, reminders and workflows are in flight. Each cluster is killed
-// at a random moment, and each export and import is interrupted several times. The last cluster makes a trial run,
+// Moves a bank from cluster to cluster while transfers, reminders and workflows are in flight. Each cluster is
+// exported while it runs or is killed at a random moment, and each export and import is interrupted several times. The last cluster makes a trial run,
 // which `--replace` undoes. No effect may be lost or repeated.
 
 import { ClusterManager, type ImportRequest, replicatedState } from '@actor/cluster';
@@ -20,8 +20,8 @@ import { fileStorage, raft } from '@actor/raft';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { workflow, workflows } from '@actor/workflow';
 import { assert, expect } from 'vitest';
-import { exportRecords, findResumePoint } from '../../src/cli/transfer/export-run.ts';
 import { importRecords } from '../../src/cli/transfer/import-run.ts';
+import { exportText } from './files.ts';
 
 interface Payment {
   readonly id: string;
@@ -80,16 +80,19 @@ const [payers, payees] = [
   ['dee', 'eve', 'closed'],
 ];
 
-/** One cluster, whose disks survive its processes. Accounts and savings use different stores. */
+/** One cluster, whose disks survive its processes. */
 class Bank {
   readonly #simulation: Simulation;
   readonly #disks: ReadonlyMap<string, SimulatedFiles>;
   readonly #shards: number;
+  /** True if accounts and savings share a store. The bank can then be exported while it runs. */
+  readonly hasOneStore: boolean;
 
   constructor(simulation: Simulation, name: string, random: RandomStream) {
     const names = random.pick([[`${name}-1`], [`${name}-1`, `${name}-2`, `${name}-3`]]);
     this.#simulation = simulation;
     this.#shards = random.pick([1, 2, 5]);
+    this.hasOneStore = random.chance(0.5);
     this.#disks = new Map(names.map((node) => [node, new SimulatedFiles({ simulation, node })]));
   }
 
@@ -128,7 +131,10 @@ class Bank {
       return {
         cluster,
         accounts,
-        savings: cluster.entities(savings, { store: replicatedState({ group: 'savings' }), shards }),
+        savings: cluster.entities(savings, {
+          store: replicatedState(this.hasOneStore ? {} : { group: 'savings' }),
+          shards,
+        }),
         payouts: workflows(cluster, payout, { store, shards }),
       };
     });
@@ -163,39 +169,29 @@ async function* chunksOf(bytes: Buffer): AsyncIterable<Uint8Array> {
   yield bytes;
 }
 
+/** Loses some responses, which the caller requests again as an earlier command does, and abandons some attempts. */
 async function exportWithInterruptions(
   simulation: Simulation,
   { cluster }: Node,
   random: RandomStream,
 ): Promise<Buffer> {
-  let file = Buffer.alloc(0);
-  const identity = { exportId: `export-${random.below(1e9)}`, createdAt: '' };
-  const append = async (text: string): Promise<void> => {
-    const bytes = Buffer.from(text);
-    const isCut = random.chance(0.2);
-    file = Buffer.concat([file, isCut ? bytes.subarray(0, random.below(bytes.length + 1)) : bytes]);
-    if (isCut) throw interrupted;
-  };
-  for (;;) {
-    const from = await findResumePoint(chunksOf(file));
-    file = file.subarray(0, from?.bytes ?? 0);
-    const run = exportRecords(
-      {
-        identity,
-        append,
-        onProgress: () => {},
-        fetchPage: (request) => cluster.exportPage({ ...request, limit: 1 + random.below(20) }),
-      },
-      from,
-    );
-    const error = await simulation.settle(
-      run.then(
-        () => undefined,
-        (cause: unknown) => cause,
-      ),
-    );
-    if (error === undefined) return file;
-    expect(error).toBe(interrupted);
+  for (let interruptions = 2; ; interruptions -= 1) {
+    const fetchPage: ClusterManager['exportPage'] = async (request) => {
+      await new Promise<void>((resolve) => simulation.after(random.below(20), resolve));
+      const page = await cluster.exportPage({ ...request, limit: 1 + random.below(20) });
+      if (interruptions > 0 && random.chance(0.2)) throw interrupted;
+      return request.cursor !== undefined && page.cursor !== undefined && random.chance(0.2)
+        ? fetchPage(request)
+        : page;
+    };
+    try {
+      const cancel = random.chance(0.5) ? async () => {} : cluster.exportPage.bind(cluster);
+      const { text, consistent } = await exportText(cluster, { fetchPage, cancel });
+      expect(consistent).toBe(true);
+      return Buffer.from(text);
+    } catch (error) {
+      if (error !== interrupted) throw error;
+    }
   }
 }
 
@@ -276,7 +272,10 @@ export async function moveBank(seed: number): Promise<void> {
   let node = await bank.restart(false);
   let file: Buffer = Buffer.alloc(0);
   for (const name of ['second', 'third']) {
+    let liveExport: Promise<Buffer> | undefined;
+    const exportAt = bank.hasOneStore ? 20 + random.below(70) : undefined;
     for (let count = 0; count < 90; count += 1) {
+      if (count === exportAt) liveExport = exportWithInterruptions(simulation, node, random);
       const way = random.pick(['now', 'now', 'now', 'reminder', 'workflow'] as const);
       const afterMs = random.pick([1, 50, 30_000, 90_000]);
       orders.push({
@@ -290,7 +289,9 @@ export async function moveBank(seed: number): Promise<void> {
       order(node, orders.at(-1) as Order).catch(() => {});
       await simulation.advance(random.below(8));
     }
-    file = await exportWithInterruptions(simulation, await bank.restart(true), random);
+    file = await simulation.settle(
+      liveExport ?? exportWithInterruptions(simulation, await bank.restart(true), random),
+    );
     bank.kill();
     bank = new Bank(simulation, name, random);
     await importWithCrashes(simulation, bank, { file, replace: false }, random);

@@ -1,7 +1,7 @@
 // Tests `actor-ops export` and `actor-ops import` as an operator uses them, with files and an admin endpoint.
 
-import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { replicatedState } from '@actor/cluster';
 import { memoryStateStore, message, silentLogger, type StateStoreFactory } from '@actor/core';
@@ -163,7 +163,9 @@ test('an interrupted import keeps other imports out until it is abandoned', asyn
   expect((await ops(['import', save(fileOf(cart('a')))])).stderr).toContain('The import is unfinished');
   failing.mockRestore();
   const other = save(fileOf(cart('b')).replace('e1', 'e2'));
-  expect((await ops(['import', other])).stderr).toMatch(/^Nothing was imported.\n.*Another import.*--abandon/);
+  expect((await ops(['import', other])).stderr).toMatch(
+    /^Nothing was imported.\n.*Another import.*--abandon/,
+  );
   expect((await ops(['import', other, '--abandon'])).stderr).toContain('Usage: import --abandon');
   expect((await ops(['import', '--abandon'])).out).toContain('Abandoned the import of cart.');
   expect((await ops(['import', '--abandon'])).out).toBe('No import is unfinished.\n');
@@ -192,7 +194,7 @@ test('an import overwrites an entity only with --replace, and then asks what to 
   expect(await stored()).toBe(`${cart('a', 'new')}\n${cart('b')}\n${messageLine}`);
 });
 
-test('an interrupted export continues, unless the nodes have restarted', async () => {
+test('an interrupted export leaves no file, and of two overlapping exports only one writes it', async () => {
   const { ops, cluster } = await startTarget();
   const notes = Array.from(
     { length: 12 },
@@ -204,22 +206,27 @@ test('an interrupted export continues, unless the nodes have restarted', async (
   const file = join(createFolder(), 'out.jsonl');
   const interrupt = new AbortController();
   const exportPage = cluster.exportPage.bind(cluster);
-  vi.spyOn(cluster, 'exportPage')
+  const spy = vi
+    .spyOn(cluster, 'exportPage')
     .mockImplementationOnce(exportPage)
     .mockImplementationOnce((request) => (interrupt.abort(), exportPage(request)));
-  expect(await ops(['export', file], token, interrupt.signal)).toMatchObject({
-    code: 130,
-    stderr: expect.stringContaining('Run the same command'),
+  expect(await ops(['export', file], token, interrupt.signal)).toMatchObject({ code: 130 });
+  expect(spy.mock.lastCall?.[0]).toMatchObject({ isCancel: true });
+  expect(readdirSync(dirname(file))).toEqual([]);
+  // Another export to the same file runs between two pages of this one.
+  spy.mockImplementationOnce(exportPage).mockImplementationOnce(async (request) => {
+    expect(await ops(['export', file])).toEqual({
+      code: 0,
+      out: `Exported 14 records to ${file}.\n`,
+      stderr: '',
+    });
+    return exportPage(request);
   });
-  expect(existsSync(file)).toBe(false);
-  expect((await (await startTarget()).ops(['export', file])).stderr).toContain(
-    "This export can't be continued",
-  );
-  expect((await ops(['export', file, '--type', 'cart'])).stderr).toContain('another --type or --id');
   expect(await ops(['export', file])).toMatchObject({
-    out: `Exported 14 records to ${file}.\n`,
-    stderr: expect.stringContaining('Continuing the export'),
+    code: 1,
+    stderr: expect.stringContaining('already exists'),
   });
+  expect(readdirSync(dirname(file))).toEqual(['out.jsonl']);
   expect(readLines(file).filter((line) => line.includes('"type":"cart"'))).toEqual(records);
   if (process.platform !== 'win32') expect(statSync(file).mode & 0o777).toBe(0o600);
   expect((await ops(['export', file])).stderr).toContain('already exists');
@@ -243,14 +250,16 @@ test('a running cluster exports for users with the permission, writes audit line
   const lines: object[] = [];
   const log = (fields: object | string): void => void lines.push(Object(fields) as object);
   const logger = { ...silentLogger, info: log, warn: log, error: log, child: () => logger };
-  const { ops, carts } = await startShop(memoryStateStore(), { logger }, false);
+  const withoutSnapshots: StateStoreFactory = () =>
+    Object.assign(memoryStateStore()(), { snapshot: undefined });
+  const { ops, carts } = await startShop(withoutSnapshots, { logger }, false);
   await carts.get('a').ask.put('a secret');
   const file = join(createFolder(), 'out.jsonl');
   expect(await ops(['export', file], token)).toMatchObject({
     code: 3,
     stderr: expect.stringMatching(/"export" permission.*ACTOR_MAINTENANCE/),
   });
-  expect(existsSync(`${file}.partial`)).toBe(false);
+  expect(readdirSync(dirname(file))).toEqual([]);
   expect((await ops(['export', file, '--type', 'cart', '--id', 'b'])).stderr).toBe(
     'Nothing is stored for cart/b.\n',
   );

@@ -302,3 +302,15 @@ test('a store that could hide entities is not exported', async () => {
   });
   expect(await exportError(withUnnamed)).toContain("stored 2 of the store's states without their ids");
 });
+
+test('an export of LMDB counts the entities of types that no node hosts, and calls the file incomplete', async () => {
+  const [backend, file] = [onLmdb(createFolder()), join(createFolder(), 'shop.jsonl')];
+  const first = await start(backend, false);
+  await first.approvals.get('run-1').start('the order');
+  await first.cluster.stop();
+  expect(await (await start(backend, true, false)).ops(['export', file])).toEqual({
+    code: 0,
+    out: `Exported 0 records to ${file}, but the file is incomplete.\n`,
+    stderr: expect.stringContaining('lacks 1 entity of types that no node hosts'),
+  });
+});

@@ -2,6 +2,7 @@
 // workflow run. Only the application can tell them from a state, so the cluster is asked.
 
 import type { EntityKey, ImportRequest, ImportResult } from '@actor/cluster';
+import { queuePosition } from '@actor/core/plugin';
 import type { Header, Selection } from './export-file.ts';
 import { type FileRecord, readRecords } from './file-records.ts';
 
@@ -20,6 +21,7 @@ export interface SelectedEntity {
 /** One entity and all its parts. It is empty if an import is not about one entity. */
 export class EntityParts {
   readonly #entities = new Map<string, SelectedEntity>();
+  readonly #entitiesByHash = new Map<string, SelectedEntity>();
   #depth = 0;
 
   /** Reads the file once for each level of parts. */
@@ -56,14 +58,17 @@ export class EntityParts {
   }
 
   /** Returns the selected entity or the part that a record belongs to, if any. */
-  entityOf({ type, id }: FileRecord): SelectedEntity | undefined {
+  entityOf({ type, id, entityHash }: FileRecord): SelectedEntity | undefined {
+    if (entityHash !== undefined) return this.#entitiesByHash.get(entityHash);
     return id === undefined ? undefined : this.#entities.get(`${type}/${id}`);
   }
 
   #add(entity: EntityKey, depth: number): void {
     const key = `${entity.type}/${entity.id}`;
     if (this.#entities.has(key)) return;
-    this.#entities.set(key, { entity, depth });
+    const selected = { entity, depth };
+    this.#entities.set(key, selected);
+    this.#entitiesByHash.set(queuePosition(key).slice(0, 16), selected);
     this.#depth = depth;
   }
 }

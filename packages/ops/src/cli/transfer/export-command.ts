@@ -1,48 +1,55 @@
 // The `export` command. It connects the run to a file, the admin endpoint and the terminal.
 
-import { createReadStream, existsSync, promises as files } from 'node:fs';
+import { existsSync, promises as files } from 'node:fs';
 import type { AdminClient } from '../admin-client.ts';
 import { CliError, exitCode, type Shell } from '../shell.ts';
 import { sanitizeText } from '../text.ts';
-import { exportRecords, type ExportSummary, findResumePoint } from './export-run.ts';
+import { exportRecords, type ExportSummary } from './export-run.ts';
 import { type Command, createProgressReporter, formatRecords, newId, toCliError } from './transfer-shell.ts';
 
 export async function runExport(command: Command, endpoint: AdminClient, shell: Shell): Promise<number> {
   const { file, type, id, isJson } = command;
-  if (existsSync(file))
-    throw new CliError(`${file} already exists. Choose another name, or delete it.`, exitCode.problem);
-  // The file gets its name only when it is complete.
-  const partial = `${file}.partial`;
+  if (existsSync(file)) throw alreadyExists(file);
+  // The file gets its name only when it is whole. Another export to the same name may be running.
+  const partial = `${file}.${newId()}.partial`;
   let summary: ExportSummary;
   try {
     summary = await writeExport(partial, command, endpoint, shell);
-    await files.rename(partial, file);
+    if (id !== undefined && summary.records === 0)
+      throw new CliError(`Nothing is stored for ${type}/${id}.`, exitCode.problem);
+    await publish(partial, file);
   } catch (error) {
-    const size = await files.stat(partial).then(
-      (stats) => stats.size,
-      () => undefined,
-    );
-    if (size === 0) await files.rm(partial);
-    else if (size !== undefined)
-      shell.printError(
-        `The export is unfinished. Run the same command to continue it, or delete ${partial} to start again.\n`,
-      );
     throw toCliError(error);
+  } finally {
+    await files.rm(partial, { force: true }).catch(() => {});
   }
-  const { records, consistent, warnings = [] } = summary;
-  if (id !== undefined && records === 0) {
-    await files.rm(file);
-    throw new CliError(`Nothing is stored for ${type}/${id}.`, exitCode.problem);
-  }
-  shell.print(
-    `${isJson ? JSON.stringify({ file, ...summary }) : `Exported ${formatRecords(records)} to ${file}.`}\n`,
-  );
+  const { records, consistent, complete, warnings = [], unhosted } = summary;
+  const result = `Exported ${formatRecords(records)} to ${file}${complete ? '' : ', but the file is incomplete'}.`;
+  shell.print(`${isJson ? JSON.stringify({ file, ...summary }) : result}\n`);
   for (const warning of warnings) shell.printError(`Warning: ${sanitizeText(warning)}\n`);
+  if (unhosted !== undefined)
+    shell.printError(
+      `The file includes entity types that no node hosts: ${sanitizeText(unhosted.join(', '))}.\n`,
+    );
   if (!consistent && id === undefined)
     shell.printError(
-      'The cluster was running, so the entities are from different moments. To move data, restart all nodes with ACTOR_MAINTENANCE=1 and export again.\n',
+      'The cluster was running, and no single snapshot covers its stores, so the entities are from different moments. For a backup or a move, restart all nodes with ACTOR_MAINTENANCE=1 and export again.\n',
     );
   return exitCode.ok;
+}
+
+const alreadyExists = (file: string): CliError =>
+  new CliError(`${file} already exists. Choose another name, or delete it.`, exitCode.problem);
+
+/** Gives the file its name, without replacing another file. */
+async function publish(partial: string, file: string): Promise<void> {
+  try {
+    await files.link(partial, file);
+  } catch {
+    if (existsSync(file)) throw alreadyExists(file);
+    // Some file systems have no hard links. Two exports that end at once may then replace each other's whole file.
+    await files.rename(partial, file);
+  }
 }
 
 async function writeExport(
@@ -51,26 +58,18 @@ async function writeExport(
   endpoint: AdminClient,
   shell: Shell,
 ): Promise<ExportSummary> {
-  const from = existsSync(path) ? await findResumePoint(createReadStream(path)) : undefined;
-  if (existsSync(path)) await files.truncate(path, from?.bytes ?? 0);
-  if (from !== undefined)
-    shell.printError(
-      `Continuing the export of ${sanitizeText(from.header.createdAt)} after ${formatRecords(from.last.records)}.\n`,
-    );
-  const handle = await files.open(path, 'a', 0o600);
+  const handle = await files.open(path, 'wx', 0o600);
   const report = createProgressReporter(shell);
   try {
-    const summary = await exportRecords(
-      {
-        type,
-        id,
-        identity: { exportId: newId(), createdAt: new Date().toISOString() },
-        fetchPage: (request) => endpoint.exportPage(request),
-        append: (text) => handle.appendFile(text),
-        onProgress: (records) => report(`Exported ${formatRecords(records)}`),
-      },
-      from,
-    );
+    const summary = await exportRecords({
+      type,
+      id,
+      identity: { exportId: newId(), createdAt: new Date().toISOString() },
+      fetchPage: (request) => endpoint.exportPage(request),
+      cancel: (request) => endpoint.cancelExport(request),
+      append: (text) => handle.appendFile(text),
+      onProgress: (records) => report(`Exported ${formatRecords(records)}`),
+    });
     await handle.sync();
     return summary;
   } finally {

@@ -1,4 +1,4 @@
-// The records that frame an export file: its header, its checkpoints and its end. This is a stored format, which
+// The records that frame an export file: its header and its end. This is a stored format, which
 // docs/reference/export.md describes. The data records belong to `@actor/cluster`.
 
 import { CliError, exitCode } from '../shell.ts';
@@ -17,16 +17,10 @@ export interface Header extends Selection {
   readonly exportId: string;
   readonly cluster: string;
   readonly createdAt: string;
-  /** True if the cluster was in maintenance mode. */
+  /** True if the file shows one moment. */
   readonly consistent: boolean;
-}
-
-/** Marks the end of a page, from which an interrupted export continues. */
-export interface Checkpoint {
-  readonly record: 'checkpoint';
-  /** The number of data records before this line. */
-  readonly records: number;
-  readonly cursor: string;
+  /** The entity types in the file that no node hosted. */
+  readonly unhosted?: readonly string[] | undefined;
 }
 
 /** The last line, which shows that the file is complete. */
@@ -45,7 +39,7 @@ export const lineError = (line: number, cause: string): CliError =>
 
 /** @throws {@link CliError} unless the record is a header that this release can read. */
 export function requireHeader(record: Readonly<Record<string, unknown>>, line: number): Header {
-  const { format, version, exportId, consistent } = record;
+  const { format, version, exportId, consistent, unhosted = [] } = record;
   if (record['record'] !== 'header' || format !== formatName)
     throw lineError(line, 'this is not the header with which "actor-ops export" starts a file');
   if (typeof version !== 'number') throw lineError(line, `"version" must be the number ${formatVersion}`);
@@ -57,5 +51,7 @@ export function requireHeader(record: Readonly<Record<string, unknown>>, line: n
   if (typeof exportId !== 'string' || !/^[\w-]{1,64}$/.test(exportId))
     throw lineError(line, '"exportId" must have 1 to 64 letters, digits, "-" or "_"');
   if (typeof consistent !== 'boolean') throw lineError(line, '"consistent" must be true or false');
+  if (!Array.isArray(unhosted) || unhosted.some((type) => typeof type !== 'string'))
+    throw lineError(line, '"unhosted" must be an array of strings');
   return record as unknown as Header;
 }

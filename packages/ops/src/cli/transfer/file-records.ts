@@ -11,6 +11,8 @@ export interface FileRecord extends ImportLine {
   readonly record: string;
   readonly type: string;
   readonly id: string | undefined;
+  /** The hash by which a stored reply names its entity. */
+  readonly entityHash?: string | undefined;
 }
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -55,6 +57,8 @@ export async function* readRecords(
     count += 1;
     const data = { ...line, record, type, id: typeof id === 'string' ? id : undefined };
     if (record === 'entity') entity = { ...data, hasItems: fields['items'] !== undefined };
+    else if (record === 'reply')
+      yield { ...data, entityHash: String(fields['entity']), position: (position += 1) };
     else yield { ...data, position: (position += 1) };
   }
   if (phase === 'header') throw new CliError('The file is empty.', exitCode.problem);

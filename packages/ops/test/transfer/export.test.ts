@@ -1,0 +1,292 @@
+// Tests in simulated time what an export covers, and how long it holds its snapshot.
+
+import { ClusterManager, replicatedState } from '@actor/cluster';
+import {
+  ask,
+  collection,
+  durable,
+  entity,
+  memoryStateStore,
+  protocol,
+  reliable,
+  silentLogger,
+  type StateStore,
+  type StateStoreFactory,
+  tell,
+} from '@actor/core';
+import { Simulation } from '@actor/core/testkit';
+import { memoryStorage, raft } from '@actor/raft';
+import { memory, memoryFabric } from '@actor/transport-memory';
+import { workflow, workflows } from '@actor/workflow';
+import { beforeEach, describe, expect, test } from 'vitest';
+import { exportText, importText } from './files.ts';
+
+const Log = collection<string>('log');
+const Counter = protocol('counter', {
+  add: ask<void, number>(),
+  close: ask<void, string>(),
+  post: ask<string[]>(),
+});
+const counter = durable(Counter, {
+  state: () => ({ count: 0 }),
+  on: {
+    add: ({ state }) => (state.count += 1),
+    close: (ctx) => (ctx.delete(), `closed at ${ctx.state.count}`),
+    post: (ctx, texts) => void texts.map((text) => ctx.collection(Log).append(text)),
+  },
+});
+const invoice = entity(protocol('invoice', { issue: ask() }), {
+  state: () => ({ issued: 0 }),
+  on: { issue: (ctx) => ((ctx.state.issued += 1), ctx.save()) },
+});
+const Report = protocol('report', { run: ask<number, number>(), approve: tell() });
+const report = workflow(Report, async (run, parts) => {
+  let chars = 0;
+  for (let part = 0; part < parts; part += 1)
+    chars += (await run.step('part', () => 'x'.repeat(90_000))).length;
+  if (parts > 0) await run.until('approve');
+  return chars;
+});
+
+let simulation: Simulation;
+let fabric: ReturnType<typeof memoryFabric>;
+let openSnapshots: number;
+beforeEach(() => {
+  [simulation, fabric, openSnapshots] = [new Simulation({ seed: 1 }), memoryFabric(), 0];
+});
+const settle = <T>(promise: PromiseLike<T>): Promise<T> => simulation.settle(promise);
+
+/** Returns a store that all nodes share, that outlasts them, and that counts its open snapshots. */
+function createStore(): StateStoreFactory {
+  const store = memoryStateStore()();
+  const { snapshot: open } = store;
+  const snapshot: StateStore['snapshot'] = async () => {
+    const opened = await open();
+    openSnapshots += 1;
+    return { ...opened, release: () => ((openSnapshots -= 1), opened.release()) };
+  };
+  Object.assign(store, { scope: 'cluster', snapshot, stop: () => Promise.resolve() });
+  return () => store;
+}
+
+let nodes = 0;
+async function start(
+  store: StateStoreFactory,
+  { maintenance = false, hostsInvoices = true, hasRaft = false, joins = '' } = {},
+) {
+  const name = `node-${(nodes += 1)}`;
+  const runtime = simulation.runtime(name);
+  const cluster = new ClusterManager({
+    ...{ clusterName: 'shop', nodeName: name, host: name, port: 1, maintenance },
+    joinAddresses: joins === '' ? [] : [{ host: joins, port: 1 }],
+    transport: memory({ fabric }),
+    runtime,
+    logger: silentLogger,
+    ...(hasRaft && { consensus: raft({ storage: memoryStorage() }), bootstrapExpect: 1 }),
+  });
+  const counters = cluster.entities(counter, { store, shards: 2 });
+  if (hostsInvoices) cluster.entities(invoice, { store, shards: 3 });
+  const reports = workflows(cluster, report, { store, shards: 2 });
+  await settle(cluster.start());
+  await simulation.advance(3_000);
+  return { name, runtime, cluster, counters, reports, invoices: cluster.entities(invoice.protocol) };
+}
+
+async function startWithCounters(store = createStore()) {
+  const node = await start(store);
+  for (const id of ['a', 'b', 'c', 'd']) await settle(node.counters.get(id).ask.add());
+  return { ...node, firstPage: () => settle(node.cluster.exportPage({ limit: 1 })) };
+}
+
+describe('the snapshot of an export', () => {
+  test('is released after the last page, a failure of the command, an idle minute and a stop', async () => {
+    const { cluster, firstPage } = await startWithCounters();
+    expect(await settle(exportText(cluster))).toMatchObject({ records: 4, consistent: true, complete: true });
+    const failing = exportText(cluster, {
+      fetchPage: (request) => cluster.exportPage({ ...request, limit: 1 }),
+      append: () => Promise.reject(new Error('disk full')),
+    });
+    await expect(settle(failing)).rejects.toThrow('disk full');
+    expect(openSnapshots).toBe(0);
+
+    const first = await firstPage();
+    await simulation.advance(59_000);
+    const { cursor } = await settle(cluster.exportPage({ cursor: first.cursor, limit: 1 }));
+    await simulation.advance(59_000);
+    expect(openSnapshots).toBe(1);
+    await simulation.advance(2_000);
+    expect(openSnapshots).toBe(0);
+    await expect(settle(cluster.exportPage({ cursor }))).rejects.toThrow("This export can't be continued");
+
+    await firstPage();
+    await settle(cluster.stop());
+    expect(openSnapshots).toBe(0);
+  });
+
+  test('is one of at most four, and a further export waits for a limited time', async () => {
+    const { cluster, firstPage } = await startWithCounters();
+    for (let count = 0; count < 4; count += 1) await firstPage();
+    await expect(firstPage()).rejects.toThrow('already running 4 exports');
+    expect(openSnapshots).toBe(4);
+    const many = Array.from({ length: 30 }, () => cluster.exportPage({ type: 'counter', id: 'a' }));
+    expect((await settle(Promise.all(many))).map(({ lines }) => lines.length)).toEqual(Array(30).fill(1));
+    await simulation.advance(1_000);
+    expect(openSnapshots).toBe(0);
+  });
+
+  test('is read through any node, and repeats a page whose response was lost', async () => {
+    const store = createStore();
+    const { name, counters, firstPage } = await startWithCounters(store);
+    const { cluster } = await start(store, { joins: name });
+    const { cursor } = await firstPage();
+    await settle(counters.get('b').ask.add());
+    const second = await settle(cluster.exportPage({ cursor, limit: 1 }));
+    expect(second.lines).toEqual([expect.stringContaining('"id":"b","state":{"value":{"count":1}')]);
+    expect(await settle(cluster.exportPage({ cursor, limit: 1 }))).toEqual(second);
+    await expect(settle(cluster.exportPage({ cursor, type: 'counter' }))).rejects.toThrow('another type');
+    await settle(cluster.exportPage({ cursor: second.cursor, limit: 1 }));
+    for (const invalid of [cursor, '{"fingerprint":"of an earlier release","step":0}', 'null'])
+      await expect(settle(cluster.exportPage({ cursor: invalid }))).rejects.toThrow('export again');
+  });
+});
+
+test.each(['with', 'without'])(
+  'an export %s a snapshot omits the items appended since the state was read',
+  async (mode) => {
+    const store = createStore();
+    const { cluster, counters } = await start((context) =>
+      Object.assign(store(context), mode === 'without' && { snapshot: undefined }),
+    );
+    await settle(counters.get('a').ask.post(Array.from({ length: 4 }, () => 'x'.repeat(100_000))));
+    const { text, consistent } = await settle(
+      exportText(cluster, {
+        async fetchPage(request) {
+          if (request.cursor !== undefined) await counters.get('a').ask.post(['newer']);
+          return cluster.exportPage({ ...request, limit: 1 });
+        },
+      }),
+    );
+    expect([text.match(/"record":"item"/g)?.length, consistent]).toEqual([4, mode === 'with']);
+  },
+);
+
+test('stored replies move with their entities, also deleted ones, and --replace removes newer replies', async () => {
+  const call = (
+    { counters }: Awaited<ReturnType<typeof start>>,
+    id: string,
+    name: 'add' | 'close',
+    key: string,
+  ) => settle<unknown>(reliable(counters.get(id)).ask[name](undefined, { key }));
+  const source = await start(createStore());
+  for (const id of ['kept', 'closed']) await call(source, id, 'add', 'first');
+  await call(source, 'closed', 'close', 'last');
+  // The scan for replies must pass more items than it reads at once.
+  await settle(source.counters.get('kept').ask.post(Array.from({ length: 300 }, String)));
+  const all = await settle(exportText(source.cluster));
+  const one = await settle(exportText(source.cluster, { type: 'counter', id: 'kept' }));
+  expect([all, one].map(({ text }) => text.match(/"record":"reply"/g)?.length)).toEqual([3, 1]);
+
+  const store = createStore();
+  const { cluster } = await start(store, { maintenance: true });
+  await settle(importText(cluster, all.text));
+  await settle(cluster.stop());
+  const target = await start(store);
+  expect(await call(target, 'closed', 'close', 'last')).toBe('closed at 1');
+  for (const { text } of [all, one]) {
+    expect([await call(target, 'kept', 'add', 'first'), await call(target, 'kept', 'add', 'second')]).toEqual(
+      [1, 2],
+    );
+    expect(await settle(target.counters.get('kept').ask.add())).toBe(3);
+    await settle(importText(target.cluster, text, { type: 'counter', id: 'kept', replace: true }));
+  }
+  expect(await call(target, 'kept', 'add', 'first')).toBe(1);
+
+  target.runtime.jump(86_400_000);
+  await simulation.advance(20_000);
+  const { items } = await settle(
+    store(undefined as never).items!.range(
+      { from: Uint8Array.of(0), to: new Uint8Array(9).fill(255) },
+      { limit: 1_000, maxBytes: 1e6 },
+    ),
+  );
+  expect(items).toHaveLength(300);
+});
+
+describe('a workflow run', () => {
+  async function expectToFinish({ reports }: Awaited<ReturnType<typeof start>>, id: string): Promise<void> {
+    await settle(Promise.resolve(reports.get(id).tell.approve()));
+    expect(await settle(reports.get(id).result())).toBe(9 * 90_000);
+  }
+
+  test('is restored with its pages, from its own export or from one of all data, even days later', async () => {
+    const source = await start(createStore());
+    for (const id of ['q3', 'other']) await settle(source.reports.get(id).start(9));
+    await simulation.advance(1_000);
+    const selection = { type: 'report', id: 'q3' };
+    const [one, all] = [
+      await settle(exportText(source.cluster, selection)),
+      await settle(exportText(source.cluster)),
+    ];
+    expect(all.records).toBe(2 * one.records);
+    await settle(source.cluster.stop());
+    for (const [text, options] of [
+      [one.text, {}],
+      [all.text, selection],
+    ] as const) {
+      const target = await start(createStore());
+      target.runtime.jump(3 * 86_400_000);
+      // The overdue check of each page runs before the run is written.
+      const sendBatch: ClusterManager['importBatch'] = async (request) => {
+        await new Promise<void>((resolve) => simulation.after(request.isCheck ? 0 : 5_000, resolve));
+        return target.cluster.importBatch(request);
+      };
+      expect(await settle(importText(target.cluster, text, { ...options, sendBatch }))).toMatchObject({
+        imported: one.records,
+      });
+      await expectToFinish(target, 'q3');
+    }
+  });
+
+  test('of startAll is exported with its batch, which an export of the run alone names', async () => {
+    const source = await start(createStore());
+    const [short = '', long = ''] = await settle(source.reports.startAll([0, 9], { key: 'night' }));
+    await simulation.advance(1_000);
+    await expect(settle(exportText(source.cluster, { type: 'report', id: short }))).rejects.toThrow(
+      'stored in report/night/batch-0',
+    );
+    const { text } = await settle(exportText(source.cluster, { type: 'report', id: 'night/batch-0' }));
+    const target = await start(createStore());
+    await settle(importText(target.cluster, text));
+    expect(await settle(target.reports.get(short).result())).toBe(0);
+    await expectToFinish(target, long);
+  });
+});
+
+describe('an entity type that no node hosts', () => {
+  test('is exported, and is imported if the target hosts it, and counted otherwise', async () => {
+    const store = createStore();
+    const first = await start(store);
+    await settle(first.invoices.get('1').ask.issue());
+    await settle(first.cluster.stop());
+    const { cluster } = await start(store, { hostsInvoices: false });
+    expect((await settle(cluster.exportPage({}))).warnings).toEqual([expect.stringContaining('"invoice"')]);
+    const { text, ...summary } = await settle(exportText(cluster));
+    expect(summary).toMatchObject({ records: 1, complete: true, unhosted: ['invoice'] });
+
+    const without = await start(createStore(), { maintenance: true, hostsInvoices: false });
+    expect(Object.entries((await settle(importText(without.cluster, text))).omitted)).toEqual([
+      [expect.stringContaining('"invoice"'), 1],
+    ]);
+    const target = await start(createStore(), { maintenance: true });
+    expect(await settle(importText(target.cluster, text))).toMatchObject({ imported: 1 });
+  });
+
+  test('is exported from a replicated store after its last host has left', async () => {
+    const first = await start(replicatedState(), { hasRaft: true, hostsInvoices: false });
+    const host = await start(replicatedState(), { hasRaft: true, joins: first.name });
+    await settle(host.invoices.get('1').ask.issue());
+    await settle(host.cluster.leave());
+    await simulation.advance(30_000);
+    expect(await settle(exportText(first.cluster))).toMatchObject({ records: 1, complete: true });
+  });
+});
