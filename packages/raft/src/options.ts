@@ -83,7 +83,8 @@ export interface RaftOptions {
   readonly pendingMaxBytes?: number | undefined;
   /**
    * The amount of memory, in bytes, that the entries applied since the last snapshot may use before a new
-   * snapshot is taken. Each entry counts as its length plus 160 bytes.
+   * snapshot is taken. If the last snapshot was larger, its size is the limit instead. Each entry counts as its
+   * length plus 160 bytes.
    * @defaultValue 67_108_864
    */
   readonly snapshotAfterBytes?: number | undefined;

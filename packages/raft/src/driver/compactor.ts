@@ -1,68 +1,45 @@
-// Compacts the log of one Raft group: takes a snapshot once enough entries have been applied, then discards
-// the entries that it covers. All groups share the log's segment files, so a group with few writes also takes
-// a snapshot when the other groups have written a lot. Otherwise its old entries would keep those segments
-// from being deleted.
+// Compacts the log of a group whose state is in memory: writes a snapshot file when one is due, then discards
+// the entries that it covers.
 import type { Logger } from '@actor/core';
-import { heldBytesOf, type Entry, type SnapshotMark } from '../core/entry.ts';
-import type { Raft } from '../core/raft.ts';
+import type { Entry } from '../core/entry.ts';
 import type { SnapshotStore } from '../snapshot/store.ts';
-import type { Journal } from './journal.ts';
+import { CompactionPolicy, type CompactionPolicyOptions } from './compaction-policy.ts';
 import { stoppedError } from './leader-tracker.ts';
 import { toStoredMark } from './log-codec.ts';
 import type { Replica } from './replica.ts';
 
-export interface CompactorOptions {
+export interface CompactorOptions extends CompactionPolicyOptions {
   readonly number: number;
-  readonly core: Raft;
   readonly replica: Replica;
   readonly store: SnapshotStore;
-  readonly journal: Journal;
   readonly logger: Logger;
-  /** The size of the entries to apply between two snapshots, in bytes. */
-  readonly snapshotAfterBytes: number;
-  /** The number of entries before the snapshot to retain in memory for slow followers. */
-  readonly keepEntries: number;
   readonly onFailure: (error: unknown) => void;
 }
 
-/**
- * The multiple of `snapshotAfterBytes` that all groups together must write before a group with few writes of
- * its own takes a snapshot.
- */
-const idleSnapshotThresholdMultiplier = 4;
-/**
- * Controls how soon a failed snapshot is retried. A snapshot is due when the applied bytes reach
- * `snapshotAfterBytes`. After a failure, the count restarts at this fraction of that threshold instead of at
- * zero, so the retry comes after a quarter of the usual amount.
- */
-const failedSnapshotCarryOverFraction = 0.75;
-/**
- * The size of a group's entries since its last snapshot, below which it takes no snapshot just to free disk
- * space. All groups share the log's segment files, so a rarely written group can keep an old file from being
- * deleted. If its entries are this small, the write-ahead log copies them to a newer file instead.
- */
-const idleSnapshotMinBytes = 524_288;
-const idleSnapshotMinAppendFraction = 1 / 8;
-
 export class Compactor {
   readonly #options: CompactorOptions;
-  #bytesSinceSnapshot = 0;
-  /** The total bytes that all groups had written when the last snapshot was taken. */
-  #journalBytesAtLastSnapshot = 0;
+  readonly #policy: CompactionPolicy;
+  #lastSnapshotBytes: number;
   #isSnapshotDamaged = false;
   #runningCompaction: Promise<void> | undefined;
   #isStopped = false;
 
   constructor(options: CompactorOptions) {
     this.#options = options;
+    this.#policy = new CompactionPolicy(options);
+    this.#lastSnapshotBytes = options.replica.restoredBytes;
   }
 
   /**
    * Counts newly applied entries and takes a snapshot if one is due. The replica and the core must be at the
-   * same index.
+   * same index. `entries` is empty if the replica was restored from a snapshot.
    */
   onApplied(entries: readonly Entry[]): void {
-    for (const entry of entries) this.#bytesSinceSnapshot += heldBytesOf(entry);
+    if (entries.length === 0) {
+      this.#lastSnapshotBytes = this.#options.replica.restoredBytes;
+      this.#policy.reset();
+    }
+    this.#policy.count(entries);
     this.maybeSnapshot();
   }
 
@@ -78,15 +55,13 @@ export class Compactor {
 
   /** Takes a snapshot if one is due. The replica and the core must be at the same index. */
   maybeSnapshot(): void {
-    const { core, journal, onFailure } = this.#options;
+    const { core, onFailure } = this.#options;
     // Take no snapshot while one from the leader is waiting to be applied, because the applied index is then
     // no longer in the log.
     if (core.isRestoring) return;
-    if (!this.#isSnapshotDue || this.#runningCompaction !== undefined || this.#isStopped) return;
-    const bytes = this.#bytesSinceSnapshot;
-    this.#bytesSinceSnapshot = 0;
-    this.#journalBytesAtLastSnapshot = journal.writtenBytes;
-    this.#runningCompaction = this.#compact(bytes)
+    const isDue = this.#isSnapshotDamaged || this.#policy.isDue(this.#lastSnapshotBytes);
+    if (!isDue || this.#runningCompaction !== undefined || this.#isStopped) return;
+    this.#runningCompaction = this.#compact(this.#policy.reset())
       .catch(onFailure)
       .finally(() => {
         this.#runningCompaction = undefined;
@@ -103,37 +78,24 @@ export class Compactor {
     await this.#runningCompaction;
   }
 
-  get #isSnapshotDue(): boolean {
-    const { journal, snapshotAfterBytes } = this.#options;
-    if (this.#isSnapshotDamaged || this.#bytesSinceSnapshot >= snapshotAfterBytes) return true;
-    const isOld =
-      journal.writtenBytes - this.#journalBytesAtLastSnapshot >=
-      idleSnapshotThresholdMultiplier * snapshotAfterBytes;
-    return (
-      isOld &&
-      this.#bytesSinceSnapshot >
-        Math.min(idleSnapshotMinBytes, idleSnapshotMinAppendFraction * journal.entryMaxBytes)
-    );
-  }
-
   /**
    * Writes a snapshot and compacts the log.
    * @param bytes - The size of the entries applied since the last snapshot.
    */
   async #compact(bytes: number): Promise<void> {
-    const { number: group, core, store, journal, logger, snapshotAfterBytes } = this.#options;
+    const { number: group, core, store, journal, logger } = this.#options;
     const mark = core.markAt(core.appliedIndex);
     const key = { group, index: mark.index, term: mark.term };
     try {
-      await store.write(key, this.#captureState());
+      this.#lastSnapshotBytes = (await store.write(key, this.#captureState())).sizeBytes;
     } catch (error) {
       // Nothing is lost, because the log still has all entries. Retry after some more entries are applied.
-      this.#bytesSinceSnapshot += Math.min(bytes, snapshotAfterBytes * failedSnapshotCarryOverFraction);
+      this.#policy.retrySoon(bytes, this.#lastSnapshotBytes);
       if (!this.#isStopped)
         logger.warn({ err: error, ...key }, 'failed to write a Raft snapshot; will retry');
       return;
     }
-    if (this.#isStopped || !core.compact(mark, this.#countRetainedEntries(mark))) return;
+    if (this.#isStopped || !core.compact(mark, this.#policy.countRetainedEntries(mark.index))) return;
     const dropThrough = { index: mark.index, term: mark.term };
     const write = { group, snapshot: toStoredMark(mark), dropThrough };
     journal.write(write, () => void store.retain(group, mark.index));
@@ -149,20 +111,5 @@ export class Compactor {
         yield piece;
       }
     })();
-  }
-
-  /**
-   * Returns how many entries before the snapshot to retain: at most
-   * `keepEntries`, and at most `snapshotAfterBytes` in size.
-   */
-  #countRetainedEntries({ index }: SnapshotMark): number {
-    const { core, keepEntries, snapshotAfterBytes } = this.#options;
-    let bytes = 0;
-    for (let count = 0; count < keepEntries; count += 1) {
-      const entry = core.entryAt(index - count);
-      bytes += entry === undefined ? Infinity : heldBytesOf(entry);
-      if (bytes > snapshotAfterBytes) return count;
-    }
-    return keepEntries;
   }
 }

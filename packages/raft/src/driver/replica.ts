@@ -31,9 +31,15 @@ export class Replica {
   readonly #sessions = new Sessions();
   readonly #namedGroups = new Map<string, NamedGroup>();
   readonly #bannedNodes = new Set<NodeId>();
+  #restoredBytes = 0;
 
   constructor(machine: StateMachine) {
     this.#machine = machine;
+  }
+
+  /** The size of the last snapshot that the replica was restored from, or 0. */
+  get restoredBytes(): number {
+    return this.#restoredBytes;
   }
 
   group(name: string): NamedGroup | undefined {
@@ -130,6 +136,7 @@ export class Replica {
     this.#namedGroups.clear();
     for (const [name, text] of driverState.groups) this.#addGroup(name, Buffer.from(text, 'base64'));
     await this.#machine.restore(reader.remainingChunks());
+    this.#restoredBytes = reader.readBytes;
   }
 
   #addGroup(name: string, configuration: Uint8Array): void {
@@ -182,6 +189,7 @@ const isArrayOf = (value: unknown, isItem: (one: unknown) => boolean): boolean =
 class ChunkReader {
   readonly #chunks: AsyncIterator<Uint8Array>;
   #buffered: Uint8Array = emptyBytes;
+  readBytes = 0;
 
   constructor(chunks: AsyncIterable<Uint8Array>) {
     this.#chunks = chunks[Symbol.asyncIterator]();
@@ -190,7 +198,7 @@ class ChunkReader {
   async take(length: number): Promise<Uint8Array> {
     const parts = [this.#buffered];
     for (let bytes = this.#buffered.length; bytes < length;) {
-      const next = await this.#chunks.next();
+      const next = await this.#next();
       if (next.done === true)
         throw new ActorError('ACTOR_STORAGE_CORRUPT', 'The Raft snapshot is truncated.');
       parts.push(next.value);
@@ -203,7 +211,12 @@ class ChunkReader {
 
   async *remainingChunks(): AsyncGenerator<Uint8Array> {
     if (this.#buffered.length > 0) yield this.#buffered;
-    for (let next = await this.#chunks.next(); next.done !== true; next = await this.#chunks.next())
-      yield next.value;
+    for (let next = await this.#next(); next.done !== true; next = await this.#next()) yield next.value;
+  }
+
+  async #next(): Promise<IteratorResult<Uint8Array>> {
+    const next = await this.#chunks.next();
+    if (next.done !== true) this.readBytes += next.value.length;
+    return next;
   }
 }

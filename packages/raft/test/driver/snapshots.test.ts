@@ -1,7 +1,7 @@
 // @module-tag long
 
 import { Chronicle } from '@actor/core/testkit';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { bytes, World } from './world.ts';
 
 /** Options that take snapshots often and retain no older entries. */
@@ -228,4 +228,21 @@ test('groups that remove their old snapshots at the same time log no warning', a
   for (let round = 0; round < 20; round += 1)
     await world.settle(Promise.all([raft, ...named].map((group) => group.propose(bytes('A'.repeat(3_000))))));
   expect(warnings).toEqual([]);
+});
+
+test('a large state is not rewritten until the log has grown as large, even after a restart', async () => {
+  const world = await World.running('a', options);
+  await write(world, 'a', 1, 50_000);
+  await world.simulation.advance(1_000);
+  for (const _ of ['before the restart', 'after it']) {
+    const snapshot = vi.spyOn(world.node('a').machine, 'snapshot');
+    await write(world, 'a', 20, 800);
+    await world.simulation.advance(1_000);
+    expect(snapshot).not.toHaveBeenCalled();
+    await world.stop('a');
+    await world.start('a');
+  }
+  const snapshot = vi.spyOn(world.node('a').machine, 'snapshot');
+  await write(world, 'a', 20, 800);
+  expect(snapshot).toHaveBeenCalledOnce();
 });
