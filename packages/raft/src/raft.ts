@@ -111,6 +111,7 @@ const pollIntervalMs = 20;
  */
 export class RaftConsensus implements Consensus<RaftGuarantees> {
   readonly guarantees: RaftGuarantees;
+  readonly supportsMachineStorage = true;
   readonly #context: ConsensusContext;
   #options: ResolvedRaftOptions;
   readonly #configuredTiming: TickTiming;
@@ -315,11 +316,12 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
   }
 
   /**
-   * The current health problem, if any: ACTOR_STORAGE_FULL while this node's disk is full, or ACTOR_NO_QUORUM
+   * The current health problem, if any: ACTOR_STORAGE_FULL while this node's disk is full,
+   * ACTOR_STORAGE_CORRUPT while a group waits for the leader's copy of its stored state, or ACTOR_NO_QUORUM
    * while a peer follows a different leader.
    */
   get trouble(): ActorError | undefined {
-    return this.#disk?.writeError ?? this.#peerReports?.conflict;
+    return this.#disk?.writeError ?? this.#groupHost?.stateLoss ?? this.#peerReports?.conflict;
   }
 
   /**
@@ -520,6 +522,9 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
   }
 
   async #replicate(name: string, machine: StateMachine): Promise<ConsensusGroup> {
+    // A node reads the groups' initial members from the control group's snapshot file, before any machine is open.
+    if (this.#context.machine.storage !== undefined)
+      throw invalidOptionError('name', name, "named groups need the plugin's own machine to be in memory");
     const [host, named] = await this.#withControlClient(
       proposeOptions,
       undefined,

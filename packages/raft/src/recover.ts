@@ -69,7 +69,7 @@ const risks = [
   "Acknowledged entries that are missing from this node's log will be lost. Compare the logs of all surviving nodes first.",
   'Proposals that were never acknowledged may be applied.',
   'A lost node that restarts with its data continues as the old cluster. Delete its data first.',
-  'Every other surviving node must start with an empty data directory, and joins as a new member.',
+  'Every other surviving node must start with empty data directories, and joins as a new member.',
 ];
 
 /**
@@ -122,7 +122,10 @@ export async function recover(options: RecoverOptions): Promise<Recovery> {
       const clusterId = Buffer.from(runtime.randomBytes(8)).toString('hex');
       const foundedMs = bootstrapTimeAfterRecovery(runtime, charter.foundedMs ?? 0);
       const renamed = { ...founding, charter: { ...charter, clusterId, foundedMs } };
-      writes.push(writeIdentity({ ...identity, founding: renamed, version: identity.version + 1 }));
+      const formerClusterIds = [...(identity.formerClusterIds ?? []), charter.clusterId];
+      writes.push(
+        writeIdentity({ ...identity, formerClusterIds, founding: renamed, version: identity.version + 1 }),
+      );
       await log.append(writes);
     }
     return { groups, isDone: acceptLoss, risks };

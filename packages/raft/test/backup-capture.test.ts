@@ -28,8 +28,11 @@ async function captureDuring(writes: number, leaders: 'hold' | 'ignore the hold'
       await pause(runtime, roundTripMs);
       core.appliedIndex = receivesPromptly ? committed() : readIndex;
     };
-    const replica = { groupNames: new Map(), async *snapshot() {} };
-    return { group: { core, replica, isReadable: true }, client: { catchUp, requestHold } } as never;
+    const replica = { groupNames: new Map() };
+    return {
+      group: { core, replica, isReadable: true, capture: () => {} },
+      client: { catchUp, requestHold },
+    } as never;
   };
   const groups = new Map([
     [1, follow(false)],

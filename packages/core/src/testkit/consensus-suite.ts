@@ -10,6 +10,7 @@ import * as rules from '../options/rules.ts';
 import { OptionTable } from '../options/table.ts';
 import { type Case, type Passage, rejection } from './case.ts';
 import { Chronicle } from './chronicle.ts';
+import { SelfStoringMachine } from './self-storing-machine.ts';
 import { createCases, type CaseDefinition } from './case-definition.ts';
 
 /** The optional features of a consensus implementation or its fixture. */
@@ -318,6 +319,24 @@ const totalOrderCases: readonly ConsensusCase[] = [
         for (const group of groups) assert.equal(await harness.read(group), `${name} ${name} ${name}`);
       }
       assert.equal(await harness.read(nodes[0]), '');
+    },
+  },
+  {
+    name: "a consensus that supports a machine's own storage commits it when it is full",
+    requires: 'groups',
+    run: async (harness) => {
+      const nodes = await harness.startThreeNodes();
+      if (nodes[0].supportsMachineStorage !== true) return;
+      let commits = 0;
+      const disk = { read: async () => undefined, write: async () => void (commits += 1) };
+      const replicating = nodes.map(
+        (node) =>
+          node.replicate?.('orders', new SelfStoringMachine(new Chronicle(), disk, 1)) ?? Promise.reject(),
+      );
+      const groups = await harness.settle(Promise.all(replicating));
+      for (const group of groups) await harness.propose(group, 'one');
+      for (const group of groups) assert.equal(await harness.read(group), 'one one one');
+      await harness.eventually(() => commits >= 9, 'every node has committed every entry');
     },
   },
 ];

@@ -2,6 +2,7 @@
 export * from './agenda.ts';
 export * from './case.ts';
 export * from './chronicle.ts';
+export { type MachineDisk, SelfStoringMachine } from './self-storing-machine.ts';
 export * from './consensus-suite.ts';
 export * from './discovery-suite.ts';
 export { DiskFaults } from './disk-faults.ts';

@@ -6,7 +6,7 @@ import { type ConsensusContext, optionRules as rules, OptionTable } from '@actor
 import { formatMemberAddress } from '../members/member-address.ts';
 import { withEventLoopYields } from '../snapshot/event-loop-yields.ts';
 import { encodeBackup } from './backup-format.ts';
-import { captureGroups, type CaptureOptions } from './capture.ts';
+import { type CapturedGroup, captureGroups, type CaptureOptions } from './capture.ts';
 
 const backupOptions = new OptionTable<BackupOptions, 'signal'>({
   timeoutMs: { rule: rules.duration(1), default: 10_000 },
@@ -37,10 +37,11 @@ export class BackupSource {
     if (this.#isBusy)
       throw new ActorError('ACTOR_PROPOSAL_DROPPED', 'This node is already making a backup. Retry later.');
     this.#isBusy = true;
+    let captured: readonly CapturedGroup[] = [];
     try {
       const groups = await waitForGroups({ timeoutMs, signal });
       const holdMs = electionTimeoutMs();
-      const captured = await captureGroups({ groups, runtime, holdMs, timeoutMs, signal });
+      captured = await captureGroups({ groups, runtime, holdMs, timeoutMs, signal });
       const header = {
         clusterName,
         nodeId,
@@ -49,13 +50,14 @@ export class BackupSource {
         bootstrapTime: bootstrapTime(),
         groups: captured.map(({ snapshot: _, ...group }) => group),
       };
-      const snapshots = captured.map(({ snapshot }) => withEventLoopYields(snapshot, runtime));
+      const snapshots = captured.map(({ snapshot }) => withEventLoopYields(snapshot.chunks, runtime));
       for await (const chunk of encodeBackup(header, snapshots)) {
         signal?.throwIfAborted();
         yield chunk;
       }
     } finally {
       this.#isBusy = false;
+      for (const { snapshot } of captured) snapshot.release();
     }
   }
 }

@@ -5,14 +5,14 @@
 // every replica was complete at the start of that round. To make such a round likely under load, the leaders
 // hold back new proposals meanwhile. Correctness doesn't depend on that hold.
 
-import { ActorError, type Runtime } from '@actor/core';
+import { ActorError, type MachineView, type Runtime } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import type { HostedGroup } from '../driver/group-host.ts';
 import { controlGroup } from '../driver/replica.ts';
 import type { BackupGroup } from './backup-format.ts';
 
 export interface CapturedGroup extends BackupGroup {
-  readonly snapshot: AsyncIterable<Uint8Array>;
+  readonly snapshot: MachineView;
 }
 
 export interface CaptureOptions {
@@ -26,7 +26,8 @@ export interface CaptureOptions {
 }
 
 /**
- * Resolves with a snapshot of each group, which includes every entry that was committed before the call.
+ * Resolves with a snapshot of each group, which includes every entry that was committed before the call. The
+ * caller must release the snapshots.
  * @throws {@link ActorError} ACTOR_NO_QUORUM; ACTOR_CONFIG_INVALID if a group is not open on this node;
  * ACTOR_ASK_TIMEOUT if the writes never paused; or the signal's reason.
  */
@@ -74,14 +75,13 @@ const findUnopenedGroup = (groups: Groups): string | undefined =>
   [...groupNamesOf(groups)].find(([number]) => !groups.has(number))?.[1];
 
 const isComplete = (groups: Groups): boolean =>
-  findUnopenedGroup(groups) === undefined &&
-  [...groups.values()].every(({ group }) => group.isReadable && !group.core.isRestoring);
+  findUnopenedGroup(groups) === undefined && [...groups.values()].every(({ group }) => group.isReadable);
 
 function snapshotAll(groups: Groups): readonly CapturedGroup[] {
   const names = groupNamesOf(groups);
   return Array.from(groups, ([number, { group }]) => {
     const { index, term } = group.core.markAt(group.core.appliedIndex);
-    return { number, name: names.get(number) ?? 'cluster', index, term, snapshot: group.replica.snapshot() };
+    return { number, name: names.get(number) ?? 'cluster', index, term, snapshot: group.capture() };
   }).sort((a, b) => a.number - b.number);
 }
 

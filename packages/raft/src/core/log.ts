@@ -2,7 +2,7 @@
 // and `commit ≤ last`, and tracks the active configuration: the last one in the log, or else the snapshot's.
 import { assert, ByteArena } from '@actor/core/plugin';
 import type { Configuration } from './configuration.ts';
-import { sizeOf, type Entry, type SnapshotMark } from './entry.ts';
+import { heldBytesOf, sizeOf, type Entry, type SnapshotMark } from './entry.ts';
 import { TermRuns } from './term-runs.ts';
 
 interface IndexedConfiguration {
@@ -18,6 +18,7 @@ export class Log {
    */
   #baseIndex: number;
   #entries: Entry[] = [];
+  #heldBytes = 0;
   /**
    * The memory into which the data of appended commands is copied. The original data is a view of a larger
    * buffer, such as Node's buffer pool, and storing that view would keep the whole buffer in memory.
@@ -54,6 +55,10 @@ export class Log {
   }
   get last(): number {
     return this.#baseIndex + this.#entries.length;
+  }
+  /** The memory that the entries use. */
+  get heldBytes(): number {
+    return this.#heldBytes;
   }
   get lastTerm(): number {
     return this.#terms.termAt(this.last);
@@ -119,6 +124,7 @@ export class Log {
       this.#entries.push(
         entry.kind === 'command' ? { ...entry, data: this.#commandArena.own(entry.data) } : entry,
       );
+      this.#heldBytes += heldBytesOf(entry);
       this.#terms.append(entry.index, entry.term);
       if (entry.kind === 'config') this.#configurations.push(entry);
     }
@@ -139,7 +145,7 @@ export class Log {
    */
   truncate(index: number): void {
     assert(index > this.#commitIndex, `entry ${index} is committed and must not be truncated`);
-    this.#entries.length = index - this.#baseIndex - 1;
+    this.#release(this.#entries.splice(index - this.#baseIndex - 1));
     this.#terms.truncate(index);
     while (this.#configurations.length > 1 && this.configIndex >= index) this.#configurations.pop();
   }
@@ -172,7 +178,7 @@ export class Log {
     this.#snapshot = mark;
     if (base <= this.#baseIndex) return;
     this.#terms.compact(base);
-    this.#entries.splice(0, base - this.#baseIndex);
+    this.#release(this.#entries.splice(0, base - this.#baseIndex));
     this.#baseIndex = base;
     const firstRetained = this.#configurations.findLastIndex((config) => config.index <= base);
     this.#configurations.splice(0, Math.max(firstRetained, 0));
@@ -187,8 +193,13 @@ export class Log {
     this.#snapshot = snapshot;
     this.#baseIndex = snapshot.index;
     this.#entries = [];
+    this.#heldBytes = 0;
     this.#terms = new TermRuns(snapshot.index, snapshot.term);
     this.#configurations = [snapshot];
     this.#commitIndex = snapshot.index;
+  }
+
+  #release(entries: readonly Entry[]): void {
+    for (const entry of entries) this.#heldBytes -= heldBytesOf(entry);
   }
 }

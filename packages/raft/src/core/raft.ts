@@ -131,9 +131,17 @@ export class Raft {
   get appliedIndex(): number {
     return this.#readyTracker.applied;
   }
-  /** Whether a snapshot has replaced the log and has not been applied to the state machine yet. */
+  /** The memory that the entries in the log use, in bytes. */
+  get heldBytes(): number {
+    return this.#log.heldBytes;
+  }
+  /** Whether the state machine has yet to be restored from a snapshot. Until then, this node doesn't campaign. */
   get isRestoring(): boolean {
-    return this.#readyTracker.applied < this.#log.base;
+    return this.#readyTracker.applied < this.#log.base || !this.#readyTracker.hasState;
+  }
+  /** Whether `stateLost` was called, and no snapshot has arrived since. */
+  get needsSnapshot(): boolean {
+    return this.#readyTracker.needsSnapshot;
   }
   /** Whether this node lost entries that it may have acknowledged, and has not recovered them yet. */
   get isDamaged(): boolean {
@@ -353,6 +361,15 @@ export class Raft {
     this.#readyTracker.reportApplied(index);
   }
 
+  /**
+   * Reports, before the first batch, that the state machine has lost its state. The log is intact, so this node
+   * still votes and stores entries. It applies nothing until the driver has fetched a snapshot that is at least
+   * as recent as the log's own, and has passed it in an `install-snapshot` message.
+   */
+  stateLost(): void {
+    this.#readyTracker.reportStateLost();
+  }
+
   #tickOnce(): void {
     this.#electionTimer.tick();
     this.#writeTracker.tick();
@@ -384,7 +401,7 @@ export class Raft {
    * §4.2.2).
    */
   #canCampaign(): boolean {
-    if (this.#leadership !== undefined || this.isDamaged) return false;
+    if (this.#leadership !== undefined || this.isDamaged || this.isRestoring) return false;
     return isVoter(this.configuration, this.id) || isVoter(this.#log.committedConfiguration, this.id);
   }
 
@@ -513,6 +530,8 @@ export class Raft {
         this.#onLeaderMessage(message.from, message.snapshot.index > this.#log.commit);
         if (restoreFromSnapshot(this.#log, this.#writeTracker, message.snapshot))
           this.#readyTracker.onSnapshotRestored(message.snapshot);
+        else if (this.needsSnapshot && message.snapshot.index >= this.#log.snapshot.index)
+          this.#readyTracker.applySnapshot(message.snapshot);
         this.#sendAppendReply(message, createAcceptedResult(this.#log.commit));
         return this.#clearDamagedFlagIfRecovered();
       case 'append-reply':

@@ -27,6 +27,8 @@ export class ReadyTracker {
   #snapshotToApply: SnapshotMark | undefined;
   #applyingThroughIndex: number;
   #appliedIndex: number;
+  /** Whether the state machine has its state, has lost it, or is about to get it back from a snapshot. */
+  #state: 'present' | 'lost' | 'returning' = 'present';
 
   constructor(
     parts: {
@@ -51,17 +53,37 @@ export class ReadyTracker {
     return this.#appliedIndex;
   }
 
+  get hasState(): boolean {
+    return this.#state === 'present';
+  }
+
+  get needsSnapshot(): boolean {
+    return this.#state === 'lost';
+  }
+
+  reportStateLost(): void {
+    this.#state = 'lost';
+  }
+
   reportApplied(index: number): void {
     assert(
       index >= this.#appliedIndex && index <= this.#applyingThroughIndex,
       `applied index ${index} is out of range: entries were handed out up to ${this.#applyingThroughIndex}`,
     );
     this.#appliedIndex = index;
+    this.#state = 'present';
   }
 
   /** Records that a snapshot replaced the log. The snapshot is persisted first and applied afterwards. */
   onSnapshotRestored(snapshot: SnapshotMark): void {
-    this.#snapshotToPersist = this.#snapshotToApply = snapshot;
+    this.#snapshotToPersist = snapshot;
+    this.applySnapshot(snapshot);
+  }
+
+  /** Hands a snapshot to the state machine, in place of the entries that it covers. */
+  applySnapshot(snapshot: SnapshotMark): void {
+    this.#snapshotToApply = snapshot;
+    if (this.#state === 'lost') this.#state = 'returning';
   }
 
   takeChangesToPersist({ term, vote }: TermAndVote): Persist | undefined {
@@ -102,7 +124,7 @@ export class ReadyTracker {
       return { snapshot, entries: [] };
     }
     const to = Math.min(durable, this.#appliedIndex + applyMaxEntries);
-    if (to <= this.#applyingThroughIndex) return undefined;
+    if (to <= this.#applyingThroughIndex || !this.hasState) return undefined;
     const entries = this.#log.slice(this.#applyingThroughIndex + 1, to, applyMaxBytes);
     this.#applyingThroughIndex += entries.length;
     return { snapshot: undefined, entries };

@@ -5,8 +5,10 @@ import type { ApplyResult, Replica } from './replica.ts';
 
 export interface ApplierOptions {
   readonly replica: Replica;
-  /** Reads the data of a snapshot that is stored on this node. */
-  readonly load: (mark: SnapshotMark) => AsyncIterable<Uint8Array>;
+  /** Restores the replica from a snapshot that is stored on this node. */
+  readonly restore: (mark: SnapshotMark) => Promise<void>;
+  /** While this returns true, no entry is applied. Call `resume` when that may have changed. */
+  readonly isPaused: () => boolean;
   readonly onEntryApplied: (entry: Entry, answer: ApplyResult) => void;
   /**
    * Called when the replica has reached `index`. `entries` is empty if the replica was restored from a
@@ -20,7 +22,7 @@ const emptyResult: ApplyResult = { result: new Uint8Array(0) };
 
 export class Applier {
   readonly #options: ApplierOptions;
-  /** The batches that arrived while a snapshot was being restored. */
+  /** The batches that arrived while a snapshot was being restored, or applying was paused. */
   #queue: Apply[] = [];
   #isRestoring = false;
   #isStopped = false;
@@ -35,7 +37,13 @@ export class Applier {
   }
 
   enqueue(apply: Apply): void {
+    // A snapshot covers all earlier batches. The log no longer has their entries, so they can't be committed.
+    if (apply.snapshot !== undefined) this.#queue = [];
     this.#queue.push(apply);
+    this.resume();
+  }
+
+  resume(): void {
     if (!this.#isRestoring) this.#drainQueue();
   }
 
@@ -52,9 +60,12 @@ export class Applier {
           this.#restoreSnapshot(snapshot);
           return;
         }
-        for (const entry of entries) this.#applyEntry(entry);
-        const last = entries.at(-1);
-        if (last !== undefined) this.#options.onApplied(last.index, entries);
+        const applied = this.#applyUntilPaused(entries);
+        const isPaused = applied.length < entries.length;
+        if (isPaused) this.#queue.unshift({ snapshot, entries: entries.slice(applied.length) });
+        const last = applied.at(-1);
+        if (last !== undefined) this.#options.onApplied(last.index, applied);
+        if (isPaused) return;
       }
     } catch (error) {
       this.#stopWithError(error);
@@ -62,7 +73,7 @@ export class Applier {
   }
 
   #restoreSnapshot(mark: SnapshotMark): void {
-    const { replica, load, onApplied } = this.#options;
+    const { restore, onApplied } = this.#options;
     this.#isRestoring = true;
     const onRestored = (): void => {
       if (this.#isStopped) return;
@@ -70,15 +81,21 @@ export class Applier {
       onApplied(mark.index, []);
       this.#drainQueue();
     };
-    replica
-      .restore(load(mark))
+    restore(mark)
       .then(onRestored)
       .catch((error: unknown) => this.#stopWithError(error));
   }
 
-  #applyEntry(entry: Entry): void {
-    const { replica, onEntryApplied } = this.#options;
-    onEntryApplied(entry, entry.kind === 'command' ? replica.apply(entry.data, entry) : emptyResult);
+  /** Returns the entries that were applied. */
+  #applyUntilPaused(entries: readonly Entry[]): readonly Entry[] {
+    const { replica, isPaused, onEntryApplied } = this.#options;
+    let count = 0;
+    for (const entry of entries) {
+      if (isPaused()) return entries.slice(0, count);
+      onEntryApplied(entry, entry.kind === 'command' ? replica.apply(entry.data, entry) : emptyResult);
+      count += 1;
+    }
+    return entries;
   }
 
   /**

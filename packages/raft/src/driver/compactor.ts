@@ -1,12 +1,28 @@
 // Compacts the log of a group whose state is in memory: writes a snapshot file when one is due, then discards
 // the entries that it covers.
-import type { Logger } from '@actor/core';
-import type { Entry } from '../core/entry.ts';
+import type { Logger, MachineView } from '@actor/core';
+import type { Entry, SnapshotMark } from '../core/entry.ts';
 import type { SnapshotStore } from '../snapshot/store.ts';
 import { CompactionPolicy, type CompactionPolicyOptions } from './compaction-policy.ts';
 import { stoppedError } from './leader-tracker.ts';
 import { toStoredMark } from './log-codec.ts';
 import type { Replica } from './replica.ts';
+
+/** Saves and restores the state of one replica, so that its log can be discarded. */
+export interface Compaction {
+  /** Whether the replica must not apply entries now. */
+  readonly isPaused: boolean;
+  /** Counts newly applied entries, of which there are none after a restore, and calls `maybeCompact`. */
+  onApplied(entries: readonly Entry[]): void;
+  /** Compacts the log if that is due. The replica and the core must be at the same index. */
+  maybeCompact(): void;
+  /** Restores the replica from a snapshot file. */
+  restore(mark: SnapshotMark): Promise<void>;
+  /** Returns a snapshot of the replica as of this call. */
+  capture(): MachineView;
+  /** Stops compacting, and resolves once the replica no longer uses the disk. */
+  stop(): Promise<void>;
+}
 
 export interface CompactorOptions extends CompactionPolicyOptions {
   readonly number: number;
@@ -16,7 +32,8 @@ export interface CompactorOptions extends CompactionPolicyOptions {
   readonly onFailure: (error: unknown) => void;
 }
 
-export class Compactor {
+export class Compactor implements Compaction {
+  readonly isPaused = false;
   readonly #options: CompactorOptions;
   readonly #policy: CompactionPolicy;
   #lastSnapshotBytes: number;
@@ -30,21 +47,13 @@ export class Compactor {
     this.#lastSnapshotBytes = options.replica.restoredBytes;
   }
 
-  /**
-   * Counts newly applied entries and takes a snapshot if one is due. The replica and the core must be at the
-   * same index. `entries` is empty if the replica was restored from a snapshot.
-   */
   onApplied(entries: readonly Entry[]): void {
-    if (entries.length === 0) {
-      this.#lastSnapshotBytes = this.#options.replica.restoredBytes;
-      this.#policy.reset();
-    }
     this.#policy.count(entries);
-    this.maybeSnapshot();
+    this.maybeCompact();
   }
 
   /**
-   * Marks the last snapshot as unreadable, so that the next `maybeSnapshot` takes a new one. Returns false if
+   * Marks the last snapshot as unreadable, so that the next `maybeCompact` takes a new one. Returns false if
    * it was already marked.
    */
   markSnapshotDamaged(): boolean {
@@ -53,8 +62,7 @@ export class Compactor {
     return isFirstReport;
   }
 
-  /** Takes a snapshot if one is due. The replica and the core must be at the same index. */
-  maybeSnapshot(): void {
+  maybeCompact(): void {
     const { core, onFailure } = this.#options;
     // Take no snapshot while one from the leader is waiting to be applied, because the applied index is then
     // no longer in the log.
@@ -72,7 +80,17 @@ export class Compactor {
       });
   }
 
-  /** Stops compacting, and resolves once a snapshot in progress has finished with the disk. */
+  async restore({ index, term }: SnapshotMark): Promise<void> {
+    const { number: group, replica, store } = this.#options;
+    await replica.restore(store.read({ group, index, term }));
+    this.#lastSnapshotBytes = replica.restoredBytes;
+    this.#policy.reset();
+  }
+
+  capture(): MachineView {
+    return { chunks: this.#options.replica.snapshot(), release: () => {} };
+  }
+
   async stop(): Promise<void> {
     this.#isStopped = true;
     await this.#runningCompaction;

@@ -34,6 +34,7 @@ import type { PeerReport, PeerReports } from './peer-reports.ts';
 import { decodeHoldRequest } from './proposal-hold.ts';
 import { controlGroup, Replica } from './replica.ts';
 import { StaleDiskDetector } from './stale-disk.ts';
+import { StoredState } from './stored-state.ts';
 import { type Tunables, LiveOptions } from './live-options.ts';
 import type { GroupMessage } from './wire.ts';
 
@@ -66,9 +67,11 @@ export interface HostedGroup {
   readonly leaderTracker: LeaderTracker;
   readonly client: GroupClient;
   readonly members: Members;
+  /** Why the state machine had no usable state when the group was opened. */
+  readonly loss: ActorError | undefined;
 }
 
-const appendMaxBytes = 1_048_576;
+const messageEntriesMaxBytes = 1_048_576;
 
 const toTickerIntervals = ({
   tickMs,
@@ -112,6 +115,8 @@ export class GroupHost {
   readonly #scheduledGroups = new Set<Group>();
   readonly #snapshotInstaller: SnapshotInstaller;
   readonly #earlyMessages = new EarlyMessages();
+  readonly #openings = new Set<Promise<unknown>>();
+  readonly #stopController = new AbortController();
   #isStopped = false;
   #currentGroup: Group | undefined;
   #isRunScheduled = false;
@@ -162,31 +167,66 @@ export class GroupHost {
 
   /**
    * Opens a group and starts participating in it.
-   * @throws {@link ActorError} ACTOR_STORAGE_CORRUPT, ACTOR_STORAGE_IO.
+   * @throws {@link ActorError} ACTOR_STORAGE_CORRUPT, ACTOR_STORAGE_FOREIGN, ACTOR_STORAGE_IO.
    */
-  async open({ number, machine, configuration, leaderTracker }: OpenGroupOptions): Promise<HostedGroup> {
+  async open(options: OpenGroupOptions): Promise<HostedGroup> {
+    const { number, machine } = options;
+    const { context, disk, clusterId } = this.#options;
+    if (this.#isStopped) throw stoppedError();
+    const replica = new Replica(machine);
+    if (machine.storage === undefined) return this.#open(options, replica, undefined);
+    const state = new StoredState({
+      number,
+      replica,
+      clusterId,
+      storage: machine.storage,
+      log: disk.log,
+      store: disk.snapshots,
+      logger: context.logger,
+      formerClusterIds: disk.identity.formerClusterIds,
+      signal: this.#stopController.signal,
+    });
+    const opening = this.#open(options, replica, state).catch(async (error: unknown) => {
+      await state.close();
+      throw error;
+    });
+    this.#openings.add(opening);
+    return opening.finally(() => this.#openings.delete(opening));
+  }
+
+  async #open(
+    { number, configuration, leaderTracker }: OpenGroupOptions,
+    replica: Replica,
+    state: StoredState | undefined,
+  ): Promise<HostedGroup> {
     const { context, options, tickTiming, disk, onFailure } = this.#options;
     const { runtime, logger, metrics } = context;
     const { log, snapshots: store, journal, identity } = disk;
     const { electionTicks, heartbeatTicks } = tickTiming;
-    const replica = new Replica(machine);
     const entryMaxBytes = Math.min(this.#transport.entryMaxBytes, journal.entryMaxBytes);
-    const core = await openCore({
+    const appendMaxBytes = Math.min(messageEntriesMaxBytes, entryMaxBytes);
+    const { core, loss } = await openCore({
       number,
       configuration,
       log,
       store,
       replica,
+      state,
       core: {
         id: identity.id,
         electionTicks,
         heartbeatTicks,
         lease: options.lease,
         random: () => runtime.random(),
-        appendMaxBytes: Math.min(appendMaxBytes, entryMaxBytes),
+        appendMaxBytes,
       },
     });
     if (this.#isStopped) throw stoppedError();
+    if (loss !== undefined)
+      logger.warn(
+        { err: loss },
+        "the stored state of a Raft group is unusable, and will be replaced with the leader's",
+      );
     if (core.id !== identity.id) core.rename(identity.id);
     core.limit(this.#options.options.pendingMaxBytes);
     const nodeOf = (id: number): NodeId | undefined => this.#transport.nodeOf(id);
@@ -195,6 +235,9 @@ export class GroupHost {
         number,
         core,
         replica,
+        state,
+        log,
+        appendMaxBytes,
         journal,
         store,
         runtime,
@@ -215,7 +258,7 @@ export class GroupHost {
     );
     const client = this.#createClient(group, leaderTracker, entryMaxBytes);
     const members = this.#createMembers(group, leaderTracker);
-    const hosted = { group, leaderTracker, client, members };
+    const hosted = { group, leaderTracker, client, members, loss };
     this.#groups.set(number, hosted);
     this.#staleDiskDetector.onGroupOpened(group);
     leaderTracker.start();
@@ -231,6 +274,11 @@ export class GroupHost {
   /** The open groups, by number. */
   get groups(): ReadonlyMap<number, HostedGroup> {
     return this.#groups;
+  }
+
+  /** The reason why a group is waiting for the leader's state, if one is. */
+  get stateLoss(): ActorError | undefined {
+    return [...this.#groups.values()].find(({ group }) => group.core.needsSnapshot)?.loss;
   }
 
   /** Applies changed options to all groups. */
@@ -315,6 +363,7 @@ export class GroupHost {
   /** Stops all groups immediately. Resolves once they no longer use the disk. */
   async stopImmediately(error: ActorError): Promise<void> {
     this.#isStopped = true;
+    this.#stopController.abort(error);
     this.#ticker.stop();
     const hostedGroups = [...this.#groups.values()];
     for (const { leaderTracker } of hostedGroups) leaderTracker.stop();
@@ -324,7 +373,7 @@ export class GroupHost {
     this.#transport.close();
     this.#rpc.close();
     this.#snapshotRpc.close();
-    await Promise.all([...stopping, this.#snapshotInstaller.stop(error)]);
+    await Promise.all([...stopping, this.#snapshotInstaller.stop(error), Promise.allSettled(this.#openings)]);
     this.#pendingRequests.disarmIfIdle();
   }
 
@@ -395,9 +444,11 @@ export class GroupHost {
   }
 
   async #serveSnapshot(request: Uint8Array, to: NodeId): Promise<Uint8Array> {
-    const { kind, key } = readRequest(request);
+    const parsed = readRequest(request);
+    const { kind, key } = parsed;
     const group = this.#groups.get(key.group)?.group;
     group?.onSnapshotRequest(to);
+    if (group?.catchUp !== undefined) return group.catchUp.serve(parsed, to);
     try {
       const response = await this.#snapshotTransfer.serve(request);
       const last = this.#options.disk.log.state(key.group).snapshot?.index;
@@ -435,6 +486,8 @@ export class GroupHost {
         message.kind === 'install-snapshot' && message.snapshot.index > group.core.commitIndex;
       if (needsSnapshot) this.#snapshotInstaller.install(group, message, nodeId);
       else this.#runOrFail(() => group.step(message));
+      const request = message.kind === 'heartbeat' ? group.takeStateRequest(message) : undefined;
+      if (request !== undefined) this.#snapshotInstaller.install(group, request, nodeId);
     }
   }
 

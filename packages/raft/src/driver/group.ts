@@ -1,28 +1,35 @@
 // Connects the Raft core of one group to the log, the network and the state machine. An incoming message,
 // proposal or tick only schedules the group for processing. The resulting work is then done in one batch per
 // event loop turn.
-import type { ActorError, Logger, Metrics, NodeId, Runtime } from '@actor/core';
-import { type LogWrite, pause } from '@actor/core/plugin';
+import type { ActorError, Logger, MachineView, Metrics, NodeId, Runtime } from '@actor/core';
+import { type LogStorage, type LogWrite, pause } from '@actor/core/plugin';
 import type { Refusal } from '../core/results.ts';
 import type { MembersProposal } from '../core/confchange.ts';
 import type { PeerId } from '../core/peer.ts';
-import type { Message } from '../core/message.ts';
+import type { Heartbeat, InstallSnapshot, Message } from '../core/message.ts';
 import type { Raft } from '../core/raft.ts';
 import type { Batch, Persist, SoftState } from '../core/ready.ts';
 import type { SnapshotStore } from '../snapshot/store.ts';
 import { Applier } from './applier.ts';
-import { Compactor } from './compactor.ts';
+import { CatchUp } from './catch-up.ts';
+import { Checkpointer } from './checkpointer.ts';
+import { type Compaction, Compactor } from './compactor.ts';
 import type { Journal } from './journal.ts';
 import { PendingProposals, type ProposalWaiter } from './proposals.ts';
 import { ReadBatcher, type ReadCallback } from './read-batcher.ts';
 import { encodeVote, toLogEntry, toStoredMark } from './log-codec.ts';
+import { LogRetention } from './log-retention.ts';
 import type { Replica } from './replica.ts';
+import type { StoredState } from './stored-state.ts';
 
 /** The node's components and settings that a group uses. */
 export interface GroupOptions {
   readonly number: number;
   readonly core: Raft;
   readonly replica: Replica;
+  /** Present if the state machine has its own storage. */
+  readonly state: StoredState | undefined;
+  readonly log: LogStorage;
   readonly journal: Journal;
   readonly store: SnapshotStore;
   readonly runtime: Runtime;
@@ -32,6 +39,9 @@ export interface GroupOptions {
   readonly electionTimeoutMs: number;
   readonly snapshotAfterBytes: number;
   readonly keepEntries: number;
+  readonly pendingMaxBytes: number;
+  /** The maximum size of the entries in one message. */
+  readonly appendMaxBytes: number;
   readonly firstReadId: number;
   readonly nodeOf: (peer: PeerId) => NodeId | undefined;
   readonly isLinked: (peer: PeerId) => boolean;
@@ -59,22 +69,25 @@ export class Group {
   readonly number: number;
   readonly core: Raft;
   readonly replica: Replica;
+  /** Present if the state machine has its own storage. */
+  readonly catchUp: CatchUp | undefined;
   readonly #options: GroupOptions;
   readonly #applier: Applier;
-  readonly #compactor: Compactor;
+  readonly #compaction: Compaction;
   readonly #proposals = new PendingProposals();
   readonly #readBatcher: ReadBatcher;
-  /** The time of the last chunk request from each follower that is receiving a snapshot. */
-  readonly #lastChunkRequestMsByPeer = new Map<PeerId, number>();
+  /** The time of the last progress of each follower that is behind the log in memory. */
+  readonly #lastProgressMsByPeer = new Map<PeerId, number>();
   /** The last index of the log on disk once all queued writes complete. */
   #lastWrittenIndex: number;
   /** The ticks since this node was last the leader. */
   #ticksSinceLeading = 0;
+  #nextStateRequestMs = 0;
   #isBroadcastScheduled = false;
   #isStopped = false;
 
   constructor(options: GroupOptions) {
-    const { number, core, replica, store, metrics, onFailure } = options;
+    const { number, core, replica, state, metrics, onFailure } = options;
     const counter = metrics.counter(
       'actor_raft_entries_applied_total',
       'Log entries applied on this node, across all Raft groups.',
@@ -84,16 +97,27 @@ export class Group {
     this.replica = replica;
     this.#options = options;
     this.#lastWrittenIndex = core.lastIndex;
-    this.#compactor = new Compactor(options);
+    if (state === undefined) {
+      this.#compaction = new Compactor(options);
+    } else {
+      const retention = new LogRetention(options);
+      this.#compaction = new Checkpointer(options, {
+        state,
+        retention,
+        resume: () => this.#applier.resume(),
+      });
+      this.catchUp = new CatchUp(options, retention, this.#compaction);
+    }
     this.#readBatcher = new ReadBatcher(core, options.firstReadId);
     this.#applier = new Applier({
       replica,
-      load: ({ index, term }) => store.read({ group: number, index, term }),
+      restore: (mark) => this.#compaction.restore(mark),
+      isPaused: () => this.#compaction.isPaused,
       onEntryApplied: (entry, answer) => this.#proposals.onApplied(entry, answer),
       onApplied: (index, entries) => {
         core.applied(index);
         if (entries.length === 0) this.#proposals.onSnapshotRestored(index);
-        this.#compactor.onApplied(entries);
+        this.#compaction.onApplied(entries);
         counter.add(entries.length);
         options.schedule();
       },
@@ -103,12 +127,33 @@ export class Group {
 
   /** Whether the state machine can be read. It is false while a snapshot is being restored. */
   get isReadable(): boolean {
-    return this.#applier.isReadable;
+    return this.#applier.isReadable && !this.core.isRestoring;
   }
 
   step(message: Message): void {
+    // The leader sends the entries again later.
+    if (message.kind === 'append-entries' && message.entries.length > 0 && this.#isBacklogged) return;
     this.core.step(message);
+    if (message.kind === 'append-reply' && this.catchUp?.onReply(message) === true)
+      this.#lastProgressMsByPeer.set(message.from, this.#options.runtime.monotonicMs());
     this.#options.schedule();
+  }
+
+  /**
+   * Returns the snapshot to ask the sender of a heartbeat for, if the state machine has lost its state. The
+   * leader can't tell that from this node's log.
+   */
+  takeStateRequest({ from, to, term, session }: Heartbeat): InstallSnapshot | undefined {
+    const { core, runtime, electionTimeoutMs } = this.#options;
+    if (!core.needsSnapshot || term !== core.term || runtime.monotonicMs() < this.#nextStateRequestMs)
+      return undefined;
+    this.#nextStateRequestMs = runtime.monotonicMs() + 2 * electionTimeoutMs;
+    return { kind: 'install-snapshot', from, to, term, session, snapshot: core.markAt(core.appliedIndex) };
+  }
+
+  /** Returns a snapshot of the replica as of this call. The caller must release it. */
+  capture(): MachineView {
+    return this.#compaction.capture();
   }
 
   tick(ticks: number): void {
@@ -118,7 +163,8 @@ export class Group {
     // still reveal their outcome.
     this.#ticksSinceLeading = this.core.role === 'leader' ? 0 : this.#ticksSinceLeading + ticks;
     if (this.#ticksSinceLeading >= this.#options.electionTicks) this.#proposals.onLeadershipLost();
-    if (this.isReadable) this.#compactor.maybeSnapshot();
+    if (this.isReadable) this.#compaction.maybeCompact();
+    this.catchUp?.tick();
     // A leader whose disk is full hands over to a node that can still write.
     const successor = this.#options.journal.writeError && this.successor;
     if (successor !== undefined) this.core.transfer(successor);
@@ -130,6 +176,8 @@ export class Group {
    * reason for the rejection is returned, for example that this node is not the leader.
    */
   propose(command: Uint8Array, waiter: ProposalWaiter): Refusal | undefined {
+    if (this.core.role === 'leader' && this.#isBacklogged)
+      return { isAccepted: false, reason: 'full', leader: this.core.leader };
     const proposed = this.core.propose([command]);
     if (!proposed.isAccepted) return proposed;
     this.#proposals.add(proposed.firstIndex, proposed.term, waiter);
@@ -159,8 +207,8 @@ export class Group {
   /** Records that a node requested part of a snapshot, so that its transfer doesn't time out. */
   onSnapshotRequest(by: NodeId): void {
     const { nodeOf, runtime } = this.#options;
-    for (const id of this.#lastChunkRequestMsByPeer.keys())
-      if (nodeOf(id) === by) this.#lastChunkRequestMsByPeer.set(id, runtime.monotonicMs());
+    for (const id of this.#lastProgressMsByPeer.keys())
+      if (nodeOf(id) === by) this.#lastProgressMsByPeer.set(id, runtime.monotonicMs());
   }
 
   /**
@@ -170,7 +218,7 @@ export class Group {
   onSnapshotDamaged(error: unknown): void {
     const message =
       'the Raft snapshot on this disk is missing or damaged and will be rewritten; check the disk';
-    if (this.#compactor.markSnapshotDamaged())
+    if (this.#compaction instanceof Compactor && this.#compaction.markSnapshotDamaged())
       this.#options.logger.warn({ err: error, group: this.number }, message);
   }
 
@@ -214,12 +262,24 @@ export class Group {
     this.#applier.stop();
     this.#proposals.rejectAll(error);
     this.#readBatcher.close();
-    await this.#compactor.stop();
+    this.catchUp?.stop();
+    await this.#compaction.stop();
+  }
+
+  /**
+   * Whether the log in memory has reached its limit because the state machine's storage is behind. The replica
+   * then takes no more entries. It has work to do without them, so this can't last.
+   */
+  get #isBacklogged(): boolean {
+    const { core, snapshotAfterBytes, pendingMaxBytes } = this.#options;
+    if (!(this.#compaction instanceof Checkpointer)) return false;
+    const isBehind = this.#compaction.isBusy || core.isRestoring || core.appliedIndex < core.commitIndex;
+    return isBehind && core.heldBytes > 2 * snapshotAfterBytes + pendingMaxBytes;
   }
 
   #processBatch({ send, persist, apply, reads, softState }: Batch): void {
     if (softState !== undefined) {
-      if (softState.role !== 'leader') this.#lastChunkRequestMsByPeer.clear();
+      if (softState.role !== 'leader') this.#lastProgressMsByPeer.clear();
       this.#options.onSoftStateChange(softState);
     }
     if (send.length > 0) this.#send(send);
@@ -247,10 +307,14 @@ export class Group {
   }
 
   #send(messages: readonly Message[]): void {
-    for (const { kind, to } of messages)
-      if (kind === 'install-snapshot')
-        this.#lastChunkRequestMsByPeer.set(to, this.#options.runtime.monotonicMs());
-    this.#options.post(messages);
+    const { runtime, post } = this.#options;
+    const { catchUp } = this;
+    for (const message of messages) {
+      if (message.kind !== 'install-snapshot') continue;
+      this.#lastProgressMsByPeer.set(message.to, runtime.monotonicMs());
+      catchUp?.start(message);
+    }
+    post(catchUp === undefined ? messages : messages.filter(({ kind }) => kind !== 'install-snapshot'));
   }
 
   #write(persist: Persist): void {
@@ -294,11 +358,11 @@ export class Group {
    */
   #failIdleSnapshotTransfers(): void {
     const { runtime, electionTimeoutMs } = this.#options;
-    for (const [to, lastRequestMs] of this.#lastChunkRequestMsByPeer) {
+    for (const [to, lastProgressMs] of this.#lastProgressMsByPeer) {
       const isDone = this.core.progress(to)?.state !== 'snapshot';
-      // Treat a transfer as failed only if the follower has requested no chunk for two election timeouts.
-      if (!isDone && runtime.monotonicMs() - lastRequestMs < 2 * electionTimeoutMs) continue;
-      this.#lastChunkRequestMsByPeer.delete(to);
+      // Treat a transfer as failed only if the follower has made no progress for two election timeouts.
+      if (!isDone && runtime.monotonicMs() - lastProgressMs < 2 * electionTimeoutMs) continue;
+      this.#lastProgressMsByPeer.delete(to);
       if (!isDone) this.core.snapshotReported(to, false);
     }
   }

@@ -40,6 +40,8 @@ export interface IdentityRecord {
   readonly runs?: readonly SoleVoterRun[] | undefined;
   /** The groups in which this member is the sole voter. */
   readonly sole?: Readonly<Record<number, SoleVoterPeriod>> | undefined;
+  /** The ids that the cluster had before `recover`. A state machine's checkpoint may still have one of them. */
+  readonly formerClusterIds?: readonly string[] | undefined;
   /** True while the cluster is paused, which it is after a restore from a backup. */
   readonly isPaused?: true | undefined;
   /** The number of times that the record has been written. */
@@ -128,6 +130,10 @@ export class Identity {
   }
   get founding(): BootstrapState | undefined {
     return this.#record.founding;
+  }
+
+  get formerClusterIds(): readonly string[] {
+    return this.#record.formerClusterIds ?? [];
   }
 
   get isPaused(): boolean {

@@ -21,6 +21,7 @@ export interface ApplyResult {
 }
 
 const emptyBytes = new Uint8Array(0);
+const lengthBytes = 4;
 const sessionsSerializedPerYield = 256;
 /** The number of the group that holds the cluster's own state, including the names of all other groups. */
 export const controlGroup = 1;
@@ -90,11 +91,16 @@ export class Replica {
     return this.#machine.query(query);
   }
 
-  /**
-   * Returns a snapshot as a byte stream. It starts with the sessions, named groups and banned nodes as
-   * length-prefixed JSON, followed by the state machine's own snapshot.
-   */
+  /** Returns a snapshot of the state as of this call: the driver's state, and then the state machine's. */
   snapshot(): AsyncIterable<Uint8Array> {
+    const parts = [this.serializeDriverState(), this.#machine.snapshot()];
+    return (async function* () {
+      for (const part of parts) yield* part;
+    })();
+  }
+
+  /** Returns the sessions, named groups and banned nodes as of this call, as length-prefixed JSON. */
+  serializeDriverState(): AsyncIterable<Uint8Array> {
     const groups = [...this.#namedGroups].map(([name, { configuration }]) => [
       name,
       Buffer.from(configuration).toString('base64'),
@@ -102,7 +108,6 @@ export class Replica {
     const barred = [...this.#bannedNodes];
     // Capture the state now, not when the stream is first read.
     const sessions = this.#sessions.records();
-    const rest = this.#machine.snapshot();
     return (async function* () {
       const serialized: string[] = [];
       for (const session of sessions) {
@@ -114,29 +119,42 @@ export class Replica {
       }
       const others = JSON.stringify({ groups, barred }).slice(1);
       const driverState = Buffer.from(`{"sessions":[${serialized.join(',')}],${others}`);
-      const length = Buffer.alloc(4);
+      const length = Buffer.alloc(lengthBytes);
       length.writeUInt32BE(driverState.length);
       yield length;
       yield driverState;
-      yield* rest;
     })();
   }
 
   /**
    * Replaces the state with the content of a snapshot.
+   * @param restoreMachine - Consumes the state machine's part of the snapshot.
    * @throws {@link ActorError} ACTOR_STORAGE_CORRUPT if the snapshot is malformed.
    */
-  async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
+  async restore(
+    chunks: AsyncIterable<Uint8Array>,
+    restoreMachine: (rest: AsyncIterable<Uint8Array>, driverState: Uint8Array) => Promise<void> = (rest) =>
+      this.#machine.restore(rest),
+  ): Promise<void> {
     const reader = new ChunkReader(chunks);
-    const length = Buffer.from(await reader.take(4)).readUInt32BE();
-    const driverState = parseDriverState(await reader.take(length));
+    const length = Buffer.from(await reader.take(lengthBytes));
+    const driverState = Buffer.concat([length, await reader.take(length.readUInt32BE())]);
+    this.restoreDriverState(driverState);
+    await restoreMachine(reader.remainingChunks(), driverState);
+    this.#restoredBytes = reader.readBytes;
+  }
+
+  /**
+   * Replaces the driver's state with the output of `serializeDriverState`.
+   * @throws {@link ActorError} ACTOR_STORAGE_CORRUPT if it is malformed.
+   */
+  restoreDriverState(bytes: Uint8Array): void {
+    const driverState = parseDriverState(bytes.subarray(lengthBytes));
     this.#sessions.restore(driverState.sessions);
     this.#bannedNodes.clear();
     for (const nodeId of driverState.barred) this.#bannedNodes.add(nodeId);
     this.#namedGroups.clear();
     for (const [name, text] of driverState.groups) this.#addGroup(name, Buffer.from(text, 'base64'));
-    await this.#machine.restore(reader.remainingChunks());
-    this.#restoredBytes = reader.readBytes;
   }
 
   #addGroup(name: string, configuration: Uint8Array): void {

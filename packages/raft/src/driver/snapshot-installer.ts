@@ -8,6 +8,7 @@ import type { SnapshotTransfer } from '../snapshot/transfer.ts';
 import type { RaftRpc } from './rpc.ts';
 import type { Disk } from './disk.ts';
 import type { Group } from './group.ts';
+import { decodeConfiguration } from './log-codec.ts';
 
 export interface SnapshotInstallerOptions {
   readonly rpc: RaftRpc;
@@ -91,7 +92,7 @@ export class SnapshotInstaller {
     const { signal } = this.#abortController;
     const isCurrent = (): boolean => this.#downloadsByGroup.get(group.number) === install;
     try {
-      await transfer.download(
+      const { index, term, configuration } = await transfer.download(
         key,
         async (request, options) => {
           const response = await rpc.call(from, 'snapshot', request, options);
@@ -101,8 +102,12 @@ export class SnapshotInstaller {
         { signal },
       );
       disk.recordSnapshotResult();
+      const snapshot =
+        configuration === undefined
+          ? mark
+          : { index, term, configuration: decodeConfiguration(configuration) };
       // This node's member id may have changed during the download.
-      if (isCurrent()) onDownloaded(group, { ...install.message, to: group.core.id, snapshot: mark });
+      if (isCurrent()) onDownloaded(group, { ...install.message, to: group.core.id, snapshot });
     } catch (error) {
       // No retry is needed here, because the leader announces this snapshot or a newer one again.
       disk.recordSnapshotResult(error);

@@ -1,6 +1,7 @@
 // The format of a snapshot on disk and on the wire: a one-sector header, then fixed-size chunks and a shorter
 // last chunk. Each chunk's checksum is seeded with the snapshot id and the chunk number, so a chunk can be
-// verified on its own.
+// verified on its own. A stream is a snapshot that the sender has no file for. Its header has another magic
+// and no size, and is followed by the group's configuration.
 
 import { crc32 } from 'node:zlib';
 
@@ -22,11 +23,15 @@ export interface SnapshotFile extends SnapshotKey {
    * with the same id are identical.
    */
   readonly id: string;
+  /** It is `Infinity` for a stream whose end hasn't been reached. */
   readonly sizeBytes: number;
   readonly chunkBytes: number;
+  /** The encoded configuration of a stream, whose key may be later than the one that was announced. */
+  readonly configuration?: Uint8Array | undefined;
 }
 
 const magic = 'actorsnp';
+const streamMagic = 'actorstm';
 const headerBodyBytes = 48;
 /** The size of the checksum that precedes each chunk. */
 export const checksumBytes = 4;
@@ -40,15 +45,19 @@ export function writeHeader(file: SnapshotFile): Buffer {
   body.writeUInt32LE(file.chunkBytes, 20);
   body.writeBigUInt64LE(BigInt(file.index), 24);
   body.writeBigUInt64LE(BigInt(file.term), 32);
+  if (file.sizeBytes === Infinity)
+    return Buffer.concat([encodeFileHeader(streamMagic, body), file.configuration ?? Buffer.alloc(0)]);
   body.writeBigUInt64LE(BigInt(file.sizeBytes), 40);
   return encodeFileHeader(magic, body);
 }
 
 /** Parses a snapshot header. Returns undefined if it is invalid or belongs to another snapshot. */
 export function readHeader(bytes: Uint8Array, key: SnapshotKey): SnapshotFile | undefined {
-  const body = decodeFileHeader(magic, Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length));
-  if (typeof body === 'string' || body.length !== headerBodyBytes || bytes.length !== fileHeaderBytes)
-    return undefined;
+  if (bytes.length < fileHeaderBytes) return undefined;
+  const isStream = bytes.length > fileHeaderBytes;
+  const header = Buffer.from(bytes.buffer, bytes.byteOffset, fileHeaderBytes);
+  const body = decodeFileHeader(isStream ? streamMagic : magic, header);
+  if (typeof body === 'string' || body.length !== headerBodyBytes) return undefined;
   const file = {
     group: body.readUInt32LE(16),
     index: Number(body.readBigUInt64LE(24)),
@@ -59,8 +68,12 @@ export function readHeader(bytes: Uint8Array, key: SnapshotKey): SnapshotFile | 
   };
   const isBounded =
     file.chunkBytes > 0 && file.chunkBytes <= chunkMaxBytes && Number.isSafeInteger(file.sizeBytes);
-  const matchesKey = file.group === key.group && file.index === key.index && file.term === key.term;
-  return isBounded && matchesKey && chunkCount(file) < 2 ** 32 ? file : undefined;
+  if (!isBounded || file.group !== key.group) return undefined;
+  if (isStream)
+    return file.index >= key.index
+      ? { ...file, sizeBytes: Infinity, configuration: bytes.subarray(fileHeaderBytes) }
+      : undefined;
+  return file.index === key.index && file.term === key.term && chunkCount(file) < 2 ** 32 ? file : undefined;
 }
 
 /**
@@ -94,6 +107,30 @@ export function isChunkValid(stored: Uint8Array, chunk: number, file: SnapshotFi
 function checksum(stored: Uint8Array, chunk: number, id: string): number {
   const seed = (Number.parseInt(id.slice(0, 8), 16) + chunk) % 2 ** 32;
   return crc32(stored.subarray(checksumBytes), seed);
+}
+
+/**
+ * Regroups a byte stream into chunks with space for a checksum. The buffer is reused, so each chunk is valid
+ * only until the next is requested.
+ */
+export async function* toChunks(
+  pieces: AsyncIterable<Uint8Array>,
+  chunkBytes: number,
+): AsyncIterable<Buffer> {
+  const stored = Buffer.alloc(checksumBytes + chunkBytes);
+  let end = checksumBytes;
+  for await (const piece of pieces) {
+    for (let at = 0; at < piece.length;) {
+      const taken = piece.subarray(at, at + stored.length - end);
+      stored.set(taken, end);
+      at += taken.length;
+      end += taken.length;
+      if (end < stored.length) continue;
+      yield stored;
+      end = checksumBytes;
+    }
+  }
+  yield stored.subarray(0, end);
 }
 
 export function snapshotCorruptError(key: SnapshotKey, why: string): ActorError {

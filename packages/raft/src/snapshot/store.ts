@@ -22,6 +22,8 @@ import {
   readFileHeader,
   isChunkValid,
   readChunk,
+  storedChunkBytes,
+  toChunks,
   writeChunkChecksum,
   type SnapshotFile,
   type SnapshotKey,
@@ -42,8 +44,8 @@ export interface SnapshotStoreOptions {
 }
 
 export class SnapshotStore {
+  readonly chunkBytes: number;
   readonly #directory: SnapshotDirectory;
-  readonly #chunkBytes: number;
   readonly #retention: SnapshotRetention;
 
   /**
@@ -55,7 +57,7 @@ export class SnapshotStore {
     requireWhole('chunkBytes', chunkBytes, 1, chunkMaxBytes);
     requireWhole('idleMs', idleMs, 1_000);
     this.#directory = directory;
-    this.#chunkBytes = chunkBytes;
+    this.chunkBytes = chunkBytes;
     this.#retention = new SnapshotRetention(directory, idleMs);
   }
 
@@ -85,7 +87,7 @@ export class SnapshotStore {
   write({ group, index, term }: SnapshotKey, pieces: AsyncIterable<Uint8Array>): Promise<SnapshotFile> {
     const key = { group, index, term };
     const id = randomHexId(this.#directory.runtime, 16);
-    const chunkBytes = this.#chunkBytes;
+    const { chunkBytes } = this;
     const yielding = withEventLoopYields(pieces, this.#directory.runtime);
     return this.#withWriter(key, 'draft', async (writer) => {
       let chunk = 0;
@@ -121,17 +123,24 @@ export class SnapshotStore {
         signal.throwIfAborted();
         chunk += 1;
       }
+      let received = file;
       for await (const stored of source(chunk)) {
-        if (!isChunkValid(stored, chunk, file))
+        // The size of a stream is known once its last chunk arrives, which is the only short one.
+        if (file.sizeBytes === Infinity && stored.length < storedChunkBytes(chunk, file)) {
+          const sizeBytes = chunk * file.chunkBytes + Math.max(stored.length - checksumBytes, 0);
+          received = { ...file, sizeBytes };
+        }
+        if (!isChunkValid(stored, chunk, received))
           throw new ActorError(
             'ACTOR_BAD_FRAME',
             `Chunk ${chunk} of a snapshot does not match its checksum.`,
           );
         await writer.writeChunk(stored, chunk, file);
         chunk += 1;
+        if (chunk === chunkCount(received)) break;
       }
-      assert(chunk === chunkCount(file), 'the source must yield every chunk of the snapshot');
-      return file;
+      assert(chunk === chunkCount(received), 'the source must yield every chunk of the snapshot');
+      return received;
     });
   }
 
@@ -222,25 +231,4 @@ export class SnapshotStore {
       throw storageError(error, 'reading a snapshot');
     }
   }
-}
-
-/**
- * Regroups a byte stream into chunks with space for a checksum. The buffer is reused, so each chunk is valid
- * only until the next is requested.
- */
-async function* toChunks(pieces: AsyncIterable<Uint8Array>, chunkBytes: number): AsyncIterable<Buffer> {
-  const stored = Buffer.alloc(checksumBytes + chunkBytes);
-  let end = checksumBytes;
-  for await (const piece of pieces) {
-    for (let at = 0; at < piece.length;) {
-      const taken = piece.subarray(at, at + stored.length - end);
-      stored.set(taken, end);
-      at += taken.length;
-      end += taken.length;
-      if (end < stored.length) continue;
-      yield stored;
-      end = checksumBytes;
-    }
-  }
-  yield stored.subarray(0, end);
 }

@@ -85,7 +85,7 @@ export class SnapshotTransfer {
 
   /**
    * Downloads a snapshot, and resolves once it is durable. A new download cancels the group's previous one,
-   * and resumes it if the snapshot is the same.
+   * and resumes it if the snapshot is the same. If the peer sends a stream, the result may have a later key.
    * @throws {@link ActorError} ACTOR_STORAGE_FULL or ACTOR_STORAGE_IO for this node's disk; ACTOR_REMOTE or
    * ACTOR_BAD_FRAME if the peer can't serve the snapshot; or the signal's reason.
    */

@@ -21,6 +21,7 @@ function createInstaller() {
     download: async ({ index }: { readonly index: number }, fetch: () => Promise<unknown>) => {
       await fetch();
       await new Promise<void>((end) => downloads.push({ from, index, end }));
+      return { index };
     },
   };
   const installs = new SnapshotInstaller({
