@@ -42,11 +42,12 @@ test.each([
   ['no', undefined],
 ])('a gateway whose version has a %s progress strips what the run adds', async (kind, progress) => {
   const cents = z.number().transform((euros) => euros * 100);
-  const Older = protocol('order', {
-    run: ask(Order.messages.run.payload, z.object({ points: cents })),
-    approved: tell(),
-    ...(kind !== 'no' && { progress: view(undefined, z.object({ percent: cents })) }),
-  });
+  const messages = { run: ask(Order.messages.run.payload, z.object({ points: cents })), approved: tell() };
+  const progressView = view(undefined, z.object({ percent: cents }));
+  const Older = protocol(
+    'order',
+    (kind === 'no' ? messages : { ...messages, progress: progressView }) as typeof messages,
+  );
   const Newer = protocol('order', {
     ...Order.messages,
     progress: view(undefined, z.object({ percent: cents, secret: z.string() })),

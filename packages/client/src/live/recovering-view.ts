@@ -1,7 +1,7 @@
 // Makes a page's watch last until its last subscriber leaves: after any failure, the watch starts again.
 
 import type { ActorError, LiveView } from '@actor/core';
-import { createLiveView, type ViewSource } from '@actor/core/plugin';
+import { createLiveView, messageOf, type ViewSource } from '@actor/core/plugin';
 import type { Session } from '../session.ts';
 import { toText } from './equal-parts.ts';
 
@@ -9,7 +9,7 @@ const retryMinMs = 250;
 const retryMaxMs = 5_000;
 
 const describe = (error: unknown): string =>
-  toText([String(error), (error as ActorError | undefined)?.details]);
+  toText([messageOf(error), (error as ActorError | undefined)?.details]);
 
 /**
  * Creates a view that retries a failed watch with backoff, and whenever the client connects. A client that is not
