@@ -116,6 +116,52 @@ describe('the size of a patch', () => {
     ]);
   });
 
+  const seats = fc.sample(fc.constantFrom('free', 'sold'), { numRuns: 10_000, seed: 1 });
+  const positions = (maxLength: number, below: number) => fc.uniqueArray(fc.nat(below - 1), { maxLength });
+
+  test('each changed cell of a board takes one operation, even if the cells and rows repeat', () => {
+    const boardOf = (cells: readonly number[]) =>
+      Array.from({ length: 20 }, (_, y) =>
+        Array.from({ length: 20 }, (_cell, x) => Number(cells.includes(y * 20 + x))),
+      );
+    fc.assert(
+      fc.property(positions(2, 400), positions(2, 400), (first, second) => {
+        const cells = [...first, ...second];
+        const changed = cells.filter((cell) => first.includes(cell) !== second.includes(cell));
+        const patch = diff(boardOf(first), boardOf(second));
+        expect(patch.length).toBeLessThanOrEqual(changed.length);
+        if (changed.length <= 2) expect(text(patch).length).toBeLessThan(30);
+      }),
+    );
+  });
+
+  test('a few changes, insertions and removals among repeating items send no more items than that', () => {
+    const edit = fc.tuple(fc.nat(990), fc.nat(1), fc.constantFrom([], ['free'], ['sold'], ['held']));
+    fc.assert(
+      fc.property(fc.array(edit, { maxLength: 10 }), (edits) => {
+        const before = seats.slice(0, 1_000);
+        const after = edits.reduce((all, [at, count, items]) => all.toSpliced(at, count, ...items), before);
+        const patch = diff(before, after);
+        expect(text(applyPatch(before, patch))).toBe(text(after));
+        expect(patch.length).toBeLessThanOrEqual(edits.length);
+        expect(text(patch).match(/free|sold|held/g)?.length ?? 0).toBeLessThanOrEqual(edits.length);
+      }),
+    );
+  });
+
+  test('thousands of scattered changes take one operation each', () => {
+    const after = seats.map((seat, at) => (at % 5 === 0 ? 'held' : seat));
+    const patch = diff(seats, after);
+    expect([patch.length, patch.every((operation) => operation.length === 2)]).toEqual([2_000, true]);
+  });
+
+  test('a window that slides far takes two splices', () => {
+    expect(diff(rows(0, 3_000), rows(1_000, 4_000))).toEqual([
+      [[], 0, 1_000, []],
+      [[], 2_000, 0, rows(3_000, 4_000)],
+    ]);
+  });
+
   test('the splices of one array are limited', () => {
     const before = rows(0, 10_000);
     expect(
@@ -126,7 +172,7 @@ describe('the size of a patch', () => {
     ).toHaveLength(65);
   });
 
-  test('the changed items of one array are limited', () => {
+  test('a long range of changed items ends with one splice', () => {
     const before = Array.from({ length: 5_000 }, (_, index) => index);
     const after = before.map((number) => number + 0.5);
     const patch = diff(before, after);
