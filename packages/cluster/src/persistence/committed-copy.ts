@@ -1,5 +1,5 @@
-// The copy of an entity's state that its views read. It is decoded from the bytes that the store has acknowledged, so it
-// is what a load would restore, whatever handlers have done to the state in memory.
+// The copy of an `entity()`'s state that its views read. It is decoded from the bytes that the store has acknowledged, so
+// it is what a load would restore, whatever handlers have done to the state in memory.
 
 import type { CommittedState } from '@actor/core/plugin';
 import type { StateFormat } from './state-format.ts';

@@ -185,3 +185,20 @@ test('a view sees the state after migrations and the codec', async () => {
   await world.act(log, (ctx) => (ctx.state.lines.push('new'), ctx.save()));
   await watch.shows(['SAVED', 'new']);
 });
+
+test('reads decode the stored state once for each write', async () => {
+  let decodes = 0;
+  const { world, log, watch } = await open({
+    stored: {
+      encode: ({ lines }) => lines,
+      decode: (lines: string[]) => ((decodes += 1), { lines }),
+    },
+  });
+  watch.unsubscribe();
+  for (const line of ['first', 'second']) {
+    await world.act(log, (ctx) => (ctx.state.lines.push(line), ctx.save()));
+    decodes = 0;
+    for (let reads = 0; reads < 5; reads += 1) expect((await world.read(log)).at(-1)).toBe(line);
+    expect(decodes).toBe(1);
+  }
+});

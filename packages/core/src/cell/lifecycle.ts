@@ -26,6 +26,7 @@ import { RefHandle } from '../ref/ref-handle.ts';
 import type { TreeNode } from './tree-node.ts';
 import { isGracefulStop, type SystemCommand } from './system-command.ts';
 import { UnsavedChangeGuard } from './unsaved-change-guard.ts';
+import type { ViewedState } from './view-values.ts';
 import { Views } from './views.ts';
 
 /** Describes a failure that occurred in a message handler. */
@@ -78,16 +79,21 @@ export abstract class Lifecycle extends UnsavedChangeGuard {
       this.recordFailure(error, view);
       kernel.log('warn', { ...this.logFields, view, err: error }, 'a view failed');
     };
-    const [initialState, memory] = [() => this.initialState(), () => this.context];
     return new Views(this, blueprint, {
       kernel,
       ownership,
       counts: blueprint.counts,
-      initialState,
-      memory,
+      committed: this.followCommits(),
+      memory: () => this.context,
       isHandling: () => this.isAwaitingHandler,
       onFailure,
     });
+  }
+
+  /** Returns the stored state for the views. The constructor calls it, before the fields of a subclass exist. */
+  protected followCommits(): ViewedState | undefined {
+    const onCommit = (): void => this.lazyFields?.views?.noteCommit();
+    return this.ownership?.keeper?.followCommits?.(() => this.initialState(), onCommit);
   }
 
   /**

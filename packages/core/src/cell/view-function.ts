@@ -15,6 +15,8 @@ import { isThenable } from './thenable.ts';
 /** The data that a view is computed from. `local` is a function, so that its caller learns whether the view needs it. */
 export interface ViewInput {
   readonly state: unknown;
+  /** Copies a value that may contain drafts of the state, which is much faster than walking them. */
+  readonly toPlain: ((value: unknown) => unknown) | undefined;
   readonly local: () => unknown;
   readonly entityId: string | undefined;
   readonly subject: string | undefined;
@@ -71,7 +73,8 @@ export class ViewFunction {
     const calls = (this.#calls += 1);
     const isChecked = this.#hasFailedCheck || calls <= checkedCallsMin || Number.isInteger(Math.log2(calls));
     if (isChecked) this.#rejectMutation(input);
-    const tree = this.#encode(this.#call(input, (part) => part));
+    const value = this.#call(input, (part) => part);
+    const tree = this.#encode(input.toPlain === undefined ? value : input.toPlain(value));
     if (isChecked) this.#rejectTransform(tree);
     return tree;
   }

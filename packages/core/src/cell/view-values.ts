@@ -7,15 +7,19 @@ import type { ProtocolCounts } from '../kernel/counts.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { CommittedState, Tenure } from '../kernel/ownership.ts';
 import type { Timer } from '../runtime/runtime.ts';
-import type { ViewFunction } from './view-function.ts';
+import type { ViewFunction, ViewInput } from './view-function.ts';
 import { ViewSeries } from './view-series.ts';
+
+/** The state that the store has acknowledged. */
+export type ViewedState = CommittedState & Partial<Pick<ViewInput, 'toPlain'>>;
 
 /** The actor whose views are computed. */
 export interface ViewedActor {
   readonly kernel: Kernel;
   readonly ownership: Tenure | undefined;
   readonly counts: ProtocolCounts;
-  readonly initialState: () => unknown;
+  /** Undefined if the actor has no store, or its cluster is too old. */
+  readonly committed: ViewedState | undefined;
   /** Returns the actor's data in memory. It is called only while the actor is running. */
   readonly memory: () => { readonly state: unknown; readonly local: unknown } | undefined;
   /** Returns true while a handler is awaiting something. */
@@ -51,7 +55,7 @@ const keyOf = ({ view, params, subject }: ViewQuery): string =>
 
 export class ViewValues {
   readonly #actor: ViewedActor;
-  readonly #committed: CommittedState | undefined;
+  readonly #committed: ViewedState | undefined;
   readonly #entries = new Map<string, Entry>();
   #writeCount = 0;
   #touchCount = 0;
@@ -65,10 +69,14 @@ export class ViewValues {
 
   constructor(actor: ViewedActor) {
     this.#actor = actor;
-    this.#committed = actor.ownership?.keeper?.followCommits?.(actor.initialState, () => {
-      this.#writeCount += 1;
-      this.#scheduleUpdate();
-    });
+    this.#committed = actor.committed;
+  }
+
+  /** Notes that the committed state has changed. A copy that only single reads have used lasts until then. */
+  noteCommit(): void {
+    this.#writeCount += 1;
+    if (this.#entries.size === 0) this.#committed?.release();
+    this.#scheduleUpdate();
   }
 
   /** Notes that the actor's code has run, and may have changed its state or `local`. */
@@ -124,7 +132,6 @@ export class ViewValues {
     this.#pollTimer?.cancel();
     this.#timer = this.#pollTimer = undefined;
     this.#readsMemory = false;
-    this.#committed?.release();
   }
 
   #scheduleUpdate(): void {
@@ -204,6 +211,7 @@ export class ViewValues {
     const { view, params, subject } = entry.query;
     return view.evaluate({
       state: this.#committed === undefined ? readMemory()?.state : this.#committed.read(),
+      toPlain: this.#committed?.toPlain,
       local: () => readMemory()?.local,
       entityId: ownership?.entityId,
       subject,

@@ -54,6 +54,10 @@ export class Views {
     this.#values.touch();
   }
 
+  noteCommit(): void {
+    this.#values.noteCommit();
+  }
+
   followWork(work: PromiseLike<unknown>): Promise<unknown> {
     return this.#values.followWork(work);
   }

@@ -10,7 +10,9 @@ import type { RunFailure } from '../cell/activity.ts';
 import type { CellInit, Hook } from '../cell/lifecycle.ts';
 import type { Mailbox } from '../cell/mailbox.ts';
 import { MessageScope } from '../cell/message-scope.ts';
+import type { SystemCommand } from '../cell/system-command.ts';
 import { isThenable } from '../cell/thenable.ts';
+import type { ViewedState } from '../cell/view-values.ts';
 import {
   handlerCancelledError,
   keyReusedError,
@@ -23,7 +25,8 @@ import { isDeletion } from '../contract/entity-protocol.ts';
 import { isOfReminder, isReliableAsk, payloadFingerprintOf, receiptOf } from '../contract/envelope.ts';
 import type { Method } from '../contract/method.ts';
 import type { ReplySink } from '../contract/reply.ts';
-import { endedError } from '../draft/draft.ts';
+import { Draft, endedError } from '../draft/draft.ts';
+import { plainCopy } from '../draft/plain-copy.ts';
 import { ActorError, isActorError } from '../errors.ts';
 import { type MessageCounts, outcomeOf } from '../kernel/counts.ts';
 import type { ChangeStager, Tenure } from '../kernel/ownership.ts';
@@ -45,6 +48,7 @@ export interface DurableSettings {
 
 /** The transactions of asynchronous handlers, by the `Run` that their async context carries. */
 const transactionsByRun = new WeakMap<Caller, Transaction>();
+const viewsOnlyRead = "A view can't change the state. Work on a copy, as with toSorted() or slice().";
 const noSender = { sender: undefined, headers: undefined };
 
 export class DurableCell extends Cell implements GatedEntity, GroupCommitOwner, TransactionHost {
@@ -56,6 +60,8 @@ export class DurableCell extends Cell implements GatedEntity, GroupCommitOwner, 
   #transactions!: Transactions;
   /** True if no message may start until all finished calls are stored. */
   #waitsForStore = false;
+  /** The context keeps the last state for `onStop`, but views must not show it after a deletion. */
+  #isDeleted = false;
 
   constructor(init: CellInit, settings: DurableSettings) {
     if (init.ownership?.openTransactions === undefined || init.ownership.keeper === undefined) {
@@ -83,6 +89,20 @@ export class DurableCell extends Cell implements GatedEntity, GroupCommitOwner, 
     // The write starts after the turn, so that all calls of the turn share it.
     this.#groups.flush();
     return count;
+  }
+
+  /** A stored state is never changed, so the views share it. A read-only draft costs only as much as they read. */
+  protected override followCommits(): ViewedState {
+    const stored = (): unknown => (this.#isDeleted ? this.initialState() : this.context?.peekState());
+    return { read: () => new Draft(stored(), viewsOnlyRead).state, toPlain: plainCopy, release() {} };
+  }
+
+  override enqueueCommand(command: SystemCommand): void {
+    if (command.kind === 'stop' && command.reason.kind === 'deleted') {
+      this.#isDeleted = true;
+      this.lazyFields?.views?.noteCommit();
+    }
+    super.enqueueCommand(command);
   }
 
   protected override createState(context: CellContext): boolean {
@@ -334,7 +354,10 @@ export class DurableCell extends Cell implements GatedEntity, GroupCommitOwner, 
       if (!this.logIfRefusal(notStored.error))
         this.log.warn({ err: notStored.error }, "failed to persist the entity's state");
     } else if (write.deletes) this.enqueueCommand({ kind: 'stop', reason: { kind: 'deleted' } });
-    else if (this.context !== undefined) this.context.state = write.state;
+    else if (this.context !== undefined && !Object.is(this.context.peekState(), write.state)) {
+      this.context.state = write.state;
+      this.lazyFields?.views?.noteCommit();
+    }
   }
 
   onReleased(isIdle: boolean): void {

@@ -223,7 +223,8 @@ export interface StateComparer {
 }
 
 /**
- * A copy of an entity's state that contains only acknowledged writes. It shares no objects with the actor's state.
+ * A copy of an entity's state that contains only acknowledged writes. Neither the copy nor the actor's state can be
+ * changed through the other.
  * @experimental
  */
 export interface CommittedState {
