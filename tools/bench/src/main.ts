@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { cluster, failoverWithDefaults } from './cluster/section.ts';
-import { durableSection } from './durable/section.ts';
+import { durableSection, viewerSection } from './durable/section.ts';
 import { local } from './local/section.ts';
 import { load, machine } from './machine.ts';
 import { outbox } from './outbox/section.ts';
@@ -36,7 +36,7 @@ const sections: Readonly<Record<string, readonly Section[]>> = {
   index: [indexedSaves],
   find: [pages],
   outbox: [outbox],
-  durable: [durableSection],
+  durable: [durableSection, viewerSection],
   threads: [threads],
   web: [web, views],
   workflow: [workflow, jobs],
@@ -57,6 +57,7 @@ const sections: Readonly<Record<string, readonly Section[]>> = {
     pages,
     outbox,
     durableSection,
+    viewerSection,
     threads,
     web,
     views,

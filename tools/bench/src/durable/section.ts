@@ -45,3 +45,23 @@ export const durableSection: Section = {
   ),
   comparisons: [],
 };
+
+/** The length of the list in the state, by the name of the workload. An item takes about 100 bytes. */
+export const itemCounts = { 'viewer-5-KB': 50, 'viewer-500-KB': 5_000 } as const;
+
+export const viewerSection: Section = {
+  title: 'A write of durable() with a watched view of one number (floor: no viewer)',
+  timing: { rounds: 15, roundMs: 200 },
+  process: new URL('viewer.js', import.meta.url),
+  columns: [
+    { name: 'ours', role: 'ours', contender: 'watched', shapes: 'one' },
+    { name: 'floor', role: 'floor', contender: 'unwatched', shapes: 'one' },
+  ],
+  workloads: Object.keys(itemCounts).map((name) => ({
+    name,
+    measures: [
+      { key: 'cpuUs', label: `${name}: Node.js CPU time`, unit: 'µs each', scale: 1, better: 'less' },
+    ],
+  })),
+  comparisons: [{ of: 'ours', to: 'floor' }],
+};
