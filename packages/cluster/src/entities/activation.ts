@@ -4,6 +4,7 @@ import {
   ActorError,
   type ActorRef,
   isActorError,
+  type Protocol,
   type Runtime,
   type StopReason,
   type Timer,
@@ -21,6 +22,7 @@ import {
   type TransactionStore,
   type WorkMeter,
 } from '@actor/core/plugin';
+import { QueuedDelivery } from '../outbox/queued-delivery.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
 import { Delivery } from '../reminders/delivery.ts';
 import type { EntityReminders } from '../reminders/entity-reminders.ts';
@@ -29,11 +31,13 @@ import { EntityTransactions } from '../transactions/entity-transactions.ts';
 import { recordArrival } from './arrivals.ts';
 import type { EntityMail } from './entity-mail.ts';
 import { ExpiryGate, isExpiryCheck } from './expiry-gate.ts';
+import { readOnlyError, ReadOnlyMode } from './read-only-mode.ts';
 
 /** The host that an activation belongs to. */
 export interface ActivationHost {
   readonly isHeld: boolean;
   readonly runtime: Runtime;
+  readonly protocol: Protocol;
   refOf(id: string): ActorRef;
   /** Connects an entity whose state has been loaded to the outbox. */
   createMail(activation: Activation, state: EntityState): EntityMail;
@@ -132,6 +136,7 @@ export class Activation implements Tenure {
    * message.
    */
   #expiryGate: ExpiryGate | undefined;
+  #readOnly: ReadOnlyMode | undefined;
   readonly #isPersistent: boolean;
   readonly #isTriggeredByMessage: boolean;
   /** The number of messages that were sent to the actor. */
@@ -173,7 +178,42 @@ export class Activation implements Tenure {
   }
 
   get self(): ActorRef {
-    return this.#host.refOf(this.entityId);
+    return this.#readOnly?.self ?? this.#host.refOf(this.entityId);
+  }
+
+  /**
+   * Makes an entity that has nothing stored read-only, unless a message waits for it. Returns true if it did.
+   */
+  async enterReadOnlyMode(isRemembered: boolean): Promise<boolean> {
+    const mode = new ReadOnlyMode(this.self, this.#host.protocol, isRemembered);
+    const hasMessage = (): boolean => this.hasWaitingMessage((envelope) => mode.isEndedBy(envelope));
+    if (hasMessage()) return false;
+    // An outbox message that has ended the previous activation must not find this one read-only too.
+    this.openInbox();
+    await this.mail?.inbox.untilDeliveryOrIdle();
+    if (hasMessage()) return false;
+    this.#readOnly = mode;
+    return true;
+  }
+
+  #leaveReadOnlyMode({ reply }: Envelope): void {
+    if (this.#readOnly?.needsNewActivation !== true) this.#readOnly = undefined;
+    else {
+      this.end({ kind: 'passivated' });
+      // Other messages are routed again, but the next activation must read this one from its queue.
+      if (reply instanceof QueuedDelivery) this.notifyOfQueuedMessages(reply.source);
+    }
+  }
+
+  rejectWrite(): ActorError | undefined {
+    if (this.#readOnly === undefined) return undefined;
+    this.#readOnly.hasRejectedWrite = true;
+    this.mail?.changes.discard();
+    return readOnlyError();
+  }
+
+  get hasRejectedWrite(): boolean {
+    return this.#readOnly?.hasRejectedWrite === true;
   }
 
   get isHeld(): boolean {
@@ -184,6 +224,8 @@ export class Activation implements Tenure {
 
   send(envelope: Envelope): void {
     const tenant = this.#actor;
+    if (tenant !== undefined && !this.isEnding && this.#readOnly?.isEndedBy(envelope) === true)
+      this.#leaveReadOnlyMode(envelope);
     if (tenant === undefined || this.#stopReason !== undefined) {
       this.#queueMessage(envelope, this.#host.runtime.monotonicMs());
       return;
@@ -223,6 +265,7 @@ export class Activation implements Tenure {
       reminders: this.reminders,
       changes,
       stager,
+      rejectWrite: () => this.rejectWrite(),
       ...state.storage,
     });
   }
@@ -455,6 +498,9 @@ export class Activation implements Tenure {
   }
 
   ended(): void {
+    // The messages that a read-only entity has sent to itself would create it in its next activation.
+    const self = this.#readOnly?.self;
+    if (self !== undefined) this.rejectWaitingMessages(({ sender }) => sender === self, readOnlyError());
     const older = this.takeMatchingWaiting((envelope) => this.#leftInMailbox?.has(envelope) === true);
     this.#host.ended(this, [...older, ...this.takeWaitingMessages()]);
     this.onEnd?.();

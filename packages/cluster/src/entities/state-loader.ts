@@ -184,7 +184,7 @@ export class StateLoader {
           if (isNeeded()) this.#releaseUnusedKey(entityId, loaded);
           return 'unneeded';
         }
-        if (remembered !== undefined) await remembered.remember(entityId, shard.number);
+        await this.#rememberOrMakeReadOnly(activation, loaded);
         if (!isNeeded()) return 'unneeded';
         holder.isStarted = true;
         activation.keeper = loaded;
@@ -216,6 +216,20 @@ export class StateLoader {
         return { fault: isError(error) ? notLoadedError(error) : error };
       }
     }
+  }
+
+  /** Makes the entity read-only if it has nothing stored and no message waits for it. Otherwise it may be remembered. */
+  async #rememberOrMakeReadOnly(activation: Activation, state: EntityState): Promise<void> {
+    const { entityId, shard } = activation;
+    const { singletonId, remembered } = this.#options;
+    // The list of remembered entities is unavailable in a shard that is moving away.
+    const exists =
+      singletonId !== undefined ||
+      state.hasState ||
+      state.times?.wake !== undefined ||
+      (await remembered?.has(entityId, shard.number).catch(() => false)) === true;
+    if (exists || !(await activation.enterReadOnlyMode(remembered !== undefined)))
+      await remembered?.remember(entityId, shard.number);
   }
 
   /** Returns the outcome for a lasting load error. It is logged if outbox messages caused the load, because no caller receives it. */

@@ -89,6 +89,8 @@ export class EntityTransactions implements TransactionStore {
       this.#target.owner.addDeduplicationKey(receipt, false);
       return undefined;
     }
+    const rejection = this.#target.rejectWrite();
+    if (rejection !== undefined) throw rejection;
     const content = this.#running ?? new WriteContent();
     if (staged !== undefined) content.addStaged(staged);
     if (receipt !== undefined) this.#addReceipt(content, receipt, transaction, hasState);

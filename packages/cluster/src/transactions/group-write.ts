@@ -21,6 +21,8 @@ export interface WriteTarget extends StateStorage {
   readonly changes: () => EntityChanges | undefined;
   /** Like `changes`, but creates them if necessary. */
   readonly stager: () => EntityChanges;
+  /** Returns an error if the entity may not write. */
+  readonly rejectWrite: () => Error | undefined;
 }
 
 /** The first transaction of a write. */

@@ -241,6 +241,7 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
     const all = ownReceipt === undefined ? receipts : [...receipts, ownReceipt];
     const { runId } = this.#cell;
     const written = this.#trackStoreWrite((keeper) => {
+      this.#requireWritable();
       const guarded = options?.within
         ? { ...options, within: this.#cell.guardTransaction(options.within) }
         : options;
@@ -273,6 +274,7 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
     return this.#persist(async (keeper) => {
       if (apply === undefined)
         throw storeConfigError('ctx.record() requires an `apply` function. Add one to the actor definition.');
+      this.#requireWritable();
       await keeper.record({ event, receipt }, root, applyEvent, this.#withHeaders(options));
       if (isApplied) return;
       try {
@@ -287,12 +289,14 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
   work(promise: PromiseLike<unknown>, onStopping?: () => void): void {
     const cell = this.#cell;
     const { pendingWork } = cell;
-    const failed = (error: unknown): void =>
-      cell.kernel.log(
-        'warn',
-        { ...cell.logFields, err: error },
-        'background work registered with ctx.work() failed',
-      );
+    const failed = (err: unknown): void => {
+      if (!cell.logIfReadOnly(err))
+        cell.kernel.log(
+          'warn',
+          { ...cell.logFields, err },
+          'background work registered with ctx.work() failed',
+        );
+    };
     const stop = (): void => {
       try {
         onStopping?.();
@@ -322,6 +326,7 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
     const all = ownReceipt === undefined ? receipts : [...receipts, ownReceipt];
     await this.#persist(async (keeper) => {
       if (keeper.delete === undefined) throw storeConfigError('Upgrade @actor/cluster to use ctx.delete().');
+      this.#requireWritable();
       await keeper.delete(all);
     });
     this.#cell.enqueueCommand({ kind: 'stop', reason: { kind: 'deleted' } });
@@ -351,7 +356,7 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
 
   remind(name: string, time: ReminderTime, message: Message): Promise<void> {
     const { headers } = this;
-    return this.#withReminders(async (reminders) =>
+    return this.#changeReminders(async (reminders) =>
       reminders.stageSet !== undefined && this.#cell.stagesReminder(this.#belongsToRunningHandler())
         ? reminders.stageSet(name, time, message, headers)
         : reminders.set(name, time, message, headers),
@@ -359,7 +364,7 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
   }
 
   forget(name: string): Promise<void> {
-    return this.#withReminders(async (reminders) =>
+    return this.#changeReminders(async (reminders) =>
       reminders.stageForget !== undefined && this.#cell.stagesReminder(this.#belongsToRunningHandler())
         ? reminders.stageForget(name)
         : reminders.forget(name),
@@ -521,6 +526,18 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
     return this.#logRejection(this.#trackStoreWrite(body), "failed to persist the entity's state");
   }
 
+  #requireWritable(): void {
+    const error = this.#cell.ownership?.rejectWrite?.();
+    if (error !== undefined) throw error;
+  }
+
+  #changeReminders(body: (reminders: ReminderKeeper) => Promise<void>): Promise<void> {
+    return this.#withReminders((reminders) => {
+      this.#requireWritable();
+      return body(reminders);
+    });
+  }
+
   #withReminders<T>(body: (reminders: ReminderKeeper) => Promise<T>): Promise<T> {
     const result = this.#trackStoreWrite((_, reminders) => {
       if (reminders === undefined) throw storeConfigError('Upgrade @actor/cluster to use reminders.');
@@ -555,6 +572,7 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
   #logRejection<T>(promise: Promise<T>, failure: string, savingRunId?: number): Promise<T> {
     const cell = this.#cell;
     promise.catch((error: unknown) => {
+      if (cell.logIfReadOnly(error)) return;
       if (savingRunId !== undefined) cell.onSaveRejected(savingRunId);
       cell.kernel.log('warn', { ...cell.logFields, err: error }, failure);
     });

@@ -218,7 +218,7 @@ export abstract class Committer extends BackgroundWriteGuard {
       this.blueprint.definition.onStart !== undefined ||
       this.pendingWork?.hasBackgroundWork === true ||
       mayReferToState(this.context?.local);
-    if (this.phase !== 'running' || !isAffected) return;
+    if (this.phase !== 'running' || !isAffected || this.ownership?.hasRejectedWrite === true) return;
     const error = new ActorError('ACTOR_TERMINATED', 'The actor restarts because its state was rolled back.');
     const history = this.lazyFields?.restarts?.history ?? [];
     this.enqueueCommand({ kind: 'verdict', decision: { kind: 'restart', delayMs: 0, history }, error });

@@ -57,6 +57,8 @@ export interface ContextOwner {
    */
   owns(context: object): boolean;
   enqueueCommand(command: SystemCommand): void;
+  /** Returns true if the entity is read-only and has tried to write, and logs the error at debug level. */
+  logIfReadOnly(error: unknown): boolean;
 
   /**
    * The sender and headers of the current message if the calling code is that message's handler. It is

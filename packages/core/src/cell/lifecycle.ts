@@ -200,7 +200,7 @@ export abstract class Lifecycle extends UnsavedChangeGuard {
       () => this.callHook('onStart', context),
       isAsync(definition.onStart),
       (failure) => {
-        if (failure === undefined) this.onStarted();
+        if (failure === undefined || this.logIfReadOnly(failure.error)) this.onStarted();
         else this.fail(failure.error);
       },
     );
@@ -256,6 +256,7 @@ export abstract class Lifecycle extends UnsavedChangeGuard {
   protected fail(error: unknown, circumstances?: MessageFailure): void {
     // An actor that failed while starting has no state to resume with.
     const mayResume = this.phase === 'running';
+    if (mayResume && this.logIfReadOnly(error)) return;
     if (!mayResume || !this.logIfRefusal(error))
       this.applyDecision(this.decideSupervision(error, mayResume, circumstances), error);
   }
@@ -271,11 +272,21 @@ export abstract class Lifecycle extends UnsavedChangeGuard {
   }
 
   /**
+   * Returns true if the entity is read-only and has tried to write, and logs the error at debug level. Its code is then
+   * expected to fail, and a restart would only interrupt its views.
+   */
+  logIfReadOnly(err: unknown): boolean {
+    if (this.ownership?.hasRejectedWrite !== true) return false;
+    this.kernel.log('debug', { ...this.logFields, err }, 'ignored a failure of a read-only entity');
+    return true;
+  }
+
+  /**
    * Applies the supervision strategy to an error from one of the actor's streams, or from a child that
    * escalated its failure.
    */
   protected handleExternalFailure(error: unknown, circumstances?: MessageFailure): void {
-    if (!this.isRunning) return;
+    if (!this.isRunning || this.logIfReadOnly(error)) return;
     const decision = this.decideSupervision(error, true, circumstances);
     if (decision.kind !== 'resume') this.enqueueCommand({ kind: 'verdict', decision, error });
   }
@@ -409,7 +420,7 @@ export abstract class Lifecycle extends UnsavedChangeGuard {
       () => this.callHook('onStop', context.unbound(), stopReason),
       isAsync(definition.onStop),
       (failure) => {
-        if (failure !== undefined) {
+        if (failure !== undefined && !this.logIfReadOnly(failure.error)) {
           this.kernel.log('error', { ...this.logFields, err: failure.error }, 'onStop failed');
         }
         this.afterOnStop();

@@ -39,6 +39,13 @@ export interface Tenure {
   readonly reminders?: ReminderKeeper | undefined;
   /** The meter for the entity's load, or undefined if load is not measured. */
   readonly work?: WorkMeter | undefined;
+  /**
+   * Called before each write of the state or of a reminder. Returns an error if the entity may not write, because it has
+   * nothing stored and only readers of its views have activated it.
+   */
+  rejectWrite?(): ActorError | undefined;
+  /** True once `rejectWrite` has returned an error. The activation then only serves views, and its failures are ignored. */
+  readonly hasRejectedWrite?: boolean | undefined;
   /** Returns the entity's staged changes. It is called only for an entity with a `keeper`. */
   stager?(): ChangeStager;
   /** Returns the store for the transactions of a `durable()` entity. It is called once, and only with a `keeper`. */

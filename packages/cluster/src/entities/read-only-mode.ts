@@ -1,0 +1,43 @@
+// Keeps the readers of views from creating an entity. A deleted entity leaves no trace, so this is also what keeps them
+// from bringing one back. If an entity has nothing stored, its activation is read-only until it receives a message.
+
+import { ActorError, type ActorRef, type Protocol } from '@actor/core';
+import { declaredNameOf, type Envelope } from '@actor/core/plugin';
+import { isExpiryCheck } from './expiry-gate.ts';
+
+/** Returns true for a request that reads a view, even one that this version of the application lacks. */
+function isViewRequest({ method: { name } }: Envelope, protocol: Protocol): boolean {
+  return declaredNameOf(name) !== name || protocol.methods.get(name)?.view !== undefined;
+}
+
+export class ReadOnlyMode {
+  /** The activation's `ctx.self`. No other activation has this object, so it identifies the messages that this one sends. */
+  readonly self: ActorRef;
+  hasRejectedWrite = false;
+  readonly #protocol: Protocol;
+  readonly #isRemembered: boolean;
+
+  /** @param isRemembered - true if the entity type has `remember: true` */
+  constructor(self: ActorRef, protocol: Protocol, isRemembered: boolean) {
+    this.self = self;
+    this.#protocol = protocol;
+    this.#isRemembered = isRemembered;
+  }
+
+  /** Returns true if the message may create the entity. */
+  isEndedBy(envelope: Envelope): boolean {
+    const isIgnored = envelope.reply?.closed === true || isExpiryCheck(envelope);
+    return !isIgnored && envelope.sender !== this.self && !isViewRequest(envelope, this.#protocol);
+  }
+
+  /** True if the activation has omitted a write, so that only a new one may handle messages. */
+  get needsNewActivation(): boolean {
+    return this.hasRejectedWrite || this.#isRemembered;
+  }
+}
+
+export function readOnlyError(): ActorError {
+  const why =
+    "The entity has nothing stored, and only a reader of its views has activated it, so it can't write. Send it a message to create it.";
+  return new ActorError('ACTOR_TERMINATED', why, { outcome: 'none' });
+}
