@@ -29,6 +29,7 @@ const pageEntry = `
   import { SvelteMap } from 'svelte/reactivity';
   import { createApp, h as vueH, ref } from 'vue';
   import { listRef } from './client.ts';
+  import Editor from './Editor.tsx';
   import './events.js';
   import SvelteItems from './Items.svelte';
   import ReactItems from './Items.tsx';
@@ -37,7 +38,8 @@ const pageEntry = `
 
   const container = () => document.body.appendChild(document.createElement('div'));
   const [react, svelteProps, vueId] = [createRoot(container()), new SvelteMap(), ref()];
-  window.add = (id, text) => listRef(id).ask.add(text);
+  window.add = (id, text) => listRef(id).ask.add({ id: crypto.randomUUID(), text });
+  window.edit = (id) => createRoot(container()).render(h(StrictMode, null, h(Editor, { id })));
   window.show = (id, draft = '') => {
     react.render(h(StrictMode, null, h(ReactItems, { id }), h(Typing, { id, draft })));
     svelteProps.set('id', id);
@@ -46,6 +48,15 @@ const pageEntry = `
   show('kitchen');
   mount(SvelteItems, { target: container(), props: { get id() { return svelteProps.get('id'); } } });
   createApp(() => vueH(VueItems, { id: vueId.value })).mount(container());`;
+
+/** Mounts the editor, and records each content of its form in `forms`. */
+const editScript = `
+  window.forms = [];
+  new MutationObserver(() => {
+    const text = document.querySelector('form')?.textContent;
+    if (text && text !== forms.at(-1)) forms.push(text);
+  }).observe(document.body, { childList: true, characterData: true, subtree: true });
+  edit('garden');`;
 
 const components: Plugin = {
   name: 'components',
@@ -92,7 +103,7 @@ test("the guide's React components compile", () => {
     extends: join(root, 'tsconfig.base.json'),
     compilerOptions: { ...compilerOptions, declarationMap: false, customConditions: [], rootDir: '.' },
     include: [],
-    files: ['Items.tsx', 'Typing.tsx'],
+    files: ['Editor.tsx', 'Items.tsx', 'Typing.tsx'],
   };
   writeFileSync(join(scratch, 'tsconfig.json'), JSON.stringify(config));
   const { stdout, status } = spawnSync(join(root, 'node_modules/.bin/tsc'), ['-p', scratch], {
@@ -102,7 +113,7 @@ test("the guide's React components compile", () => {
 });
 
 test.skipIf(!hasChromium)(
-  "the guide's React, Svelte, Vue and EventSource examples follow the list, and show who is typing",
+  "the guide's React, Svelte, Vue and EventSource examples follow the list, show who is typing, and add items optimistically",
   { timeout: 200_000 },
   async () => {
     writeGuideFiles();
@@ -136,6 +147,26 @@ test.skipIf(!hasChromium)(
     await bob.shows('p', ['bob is typing']);
     await bob.page.evaluate("show('garden')");
     await bob.shows('ul.failed', ['', '', '']);
+
+    await ada.page.evaluate(editScript);
+    await ada.shows('form', ['seeds (ada)']);
+    async function submit(text: string): Promise<void> {
+      await ada.page.fill('input', text);
+      await ada.page.press('input', 'Enter');
+    }
+    await submit('hose');
+    await ada.page.waitForFunction("document.querySelector('input').value === ''");
+    expect(await ada.page.evaluate('forms')).toEqual([
+      'seeds (ada)',
+      'seeds (ada)hose (saving…)',
+      'seeds (ada)hose (ada)',
+    ]);
+
+    await ada.page.evaluate("Promise.all(Array.from({ length: 98 }, () => add('garden', 'pea')))");
+    await submit('rake');
+    await ada.shows('output', ['The list is full.']);
+    await ada.shows('form div:has-text("rake")', []);
+    expect(await ada.page.evaluate("forms.some((text) => text.includes('rake (saving…)'))")).toBe(true);
     expect(errors).toEqual([]);
   },
 );
