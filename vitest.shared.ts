@@ -50,6 +50,7 @@ export const withGossip = {
 
 /** The `*.long.int.test.ts` files that `pnpm test:nightly` runs instead of `pnpm test:long`. */
 export const nightlyFiles = [
+  'examples/chat/test/recovery.long.int.test.ts',
   'examples/production/test/copied.long.int.test.ts',
   'examples/production/test/deploys.long.int.test.ts',
   'examples/replicated-kv/test/faults.long.int.test.ts',

@@ -94,6 +94,7 @@ describe.skipIf(!hasChromium)('the chat in Chromium', { timeout: 400_000 }, () =
 
   test('users see who is present and who is typing, and HTML in a post is displayed as text', async () => {
     for (const { page } of [ann, ben]) await page.waitForSelector('#people li:nth-child(2)');
+    for (const tab of [ann, ben]) expect((await tab.seen()).counts).not.toContain('0 here');
     await until(async () => {
       await ben.page.type('#text', 'a');
       expect(await ann.page.textContent('#typing')).toMatch(/^\w+ \w+ is typing…$/);
@@ -184,7 +185,7 @@ describe.skipIf(!hasChromium)('the chat in Chromium', { timeout: 400_000 }, () =
 
   test('a tab that was offline while lines left the view shows no gap', async () => {
     const restore = ben.proxy.down();
-    await ben.page.waitForSelector('#status[data-status="connecting"]');
+    await ben.page.waitForSelector('#status[data-status="connecting"]', { state: 'attached' });
     for (let n = 1; n <= pageLines + 5; n += 1)
       await until(async () => expect(await ann.say(`${n}`)).toBe(true));
     await ann.page.waitForSelector('#unsent:empty', { state: 'attached' });

@@ -17,8 +17,9 @@ export const until = <T>(check: () => T | Promise<T>): Promise<T> =>
 
 export type Demo = ReturnType<typeof startDemo>;
 
-export function startDemo() {
-  const main = fileURLToPath(new URL('../dist/main.js', import.meta.url));
+/** @param folder - The folder that has the demo's `dist` and `public`. */
+export function startDemo(folder = fileURLToPath(new URL('..', import.meta.url))) {
+  const main = join(folder, 'dist/main.js');
   const scratch = mkdtempSync(join(tmpdir(), 'chat-test-'));
   // Use a separate process group, as a terminal does.
   const child = spawn(process.execPath, [main, '--port', '0'], {
@@ -54,13 +55,14 @@ function isRunning(pid: number): boolean {
   }
 }
 
-/** A page script that records when the user list changed and each status displayed, counts the removed lines, and records each text that replaced a text which it doesn't continue. */
+/** A page script that records when the user list changed and each status and user count displayed, counts the removed lines, and records each text that replaced a text which it doesn't continue. */
 const recorderScript = `
-  window.seen = { statuses: [], removed: 0, rewritten: [] };
+  window.seen = { statuses: [], counts: [], removed: 0, rewritten: [] };
   new MutationObserver((records) => {
     for (const { target, addedNodes, removedNodes } of records) {
       if (target.id === 'people') seen.peopleChangedAtMs = Date.now();
       if (target.id === 'status') seen.statuses.push(target.dataset.status);
+      if (target.id === 'count') seen.counts.push(addedNodes[0]?.textContent);
       if (target.id === 'lines') seen.removed += removedNodes.length;
       const [before, after] = [removedNodes[0]?.textContent ?? '', addedNodes[0]?.textContent ?? ''];
       if (target.className === 'text' && !after.startsWith(before)) seen.rewritten.push([before, after]);
@@ -95,6 +97,7 @@ export async function openTab(browser: Browser, address: string, width: number) 
       read<{
         peopleChangedAtMs: number;
         statuses: string[];
+        counts: string[];
         removed: number;
         rewritten: string[][];
       }>('seen'),

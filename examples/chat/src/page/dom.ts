@@ -1,6 +1,6 @@
 // DOM helpers. Strings are inserted as text nodes, never as HTML, so user input can't inject markup.
 
-import type { LiveView } from '@actor/client/live';
+import type { LiveView, ViewState } from '@actor/client/live';
 
 export function element<K extends keyof HTMLElementTagNameMap>(
   tag: K,
@@ -28,15 +28,22 @@ export function avatar(user: string): HTMLElement {
   return created;
 }
 
-/** Logs a permanent failure and shows the error banner. */
-export function showFatalError(error: unknown): void {
-  console.error(error);
-  byId('trouble').hidden = false;
-}
+const failedViews = new Set<object>();
 
-/** Calls `render` with each value of a view. Returns a function that stops watching. */
-export const watch = <T>(view: Pick<LiveView<T>, 'subscribe'>, render: (value: T) => void): (() => void) =>
-  view.subscribe((state) => {
-    if (state.status === 'failed') showFatalError(state.error);
-    else if (state.status === 'live') render(state.value);
+/** Calls `render` with each state of a view, and shows a notice while it has failed. Returns a function that stops. */
+export function watch<T>(
+  view: Pick<LiveView<T>, 'subscribe'>,
+  render: (state: ViewState<T>) => void,
+): () => void {
+  const setFailed = (hasFailed: boolean): void => {
+    failedViews[hasFailed ? 'add' : 'delete'](view);
+    byId('trouble').hidden = failedViews.size === 0;
+  };
+  const unsubscribe = view.subscribe((state) => {
+    // The client retries a failed watch by itself.
+    if (state.status === 'failed') console.warn(state.error);
+    setFailed(state.status === 'failed');
+    render(state);
   });
+  return () => (unsubscribe(), setFailed(false));
+}

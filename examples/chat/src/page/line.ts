@@ -3,7 +3,7 @@
 import { type ClientRef, reliable } from '@actor/client';
 import type { Line, Room } from '../contract.ts';
 import { bot } from '../rules.ts';
-import { avatar, button, element, displayName, showFatalError } from './dom.ts';
+import { avatar, button, element, displayName } from './dom.ts';
 import { me } from './session.ts';
 
 export type RoomRef = ClientRef<typeof Room>;
@@ -20,7 +20,8 @@ export function lineView(room: RoomRef, line: Line): HTMLElement {
   );
   const kind = by === me ? 'mine' : by === bot ? 'bot' : '';
   const view = element('li', `line ${kind}`, avatar(by), head, element('p', 'text'));
-  const stop = (): void => void reliable(room).tell.stop({ id }).catch(showFatalError);
+  // If this fails, the answer continues and its button stays.
+  const stop = (): void => void reliable(room).tell.stop({ id }).catch(console.warn);
   if (line.status === 'writing') view.append(button('stop', 'Stop', stop));
   updateLine(view, line);
   return view;

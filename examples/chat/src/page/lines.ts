@@ -14,7 +14,9 @@ export function showLines(room: RoomRef, onLine: (line: Line) => void): () => vo
   const left = new AbortController();
   const watchTop = loadOlderOnScroll(room, left.signal);
   list.replaceChildren();
-  const stop = watch(live(room).recent(), (recent) => {
+  const stop = watch(live(room).recent(), ({ status, value: recent }) => {
+    list.ariaBusy = String(recent === undefined);
+    if (status !== 'live') return;
     const firstId = recent[0]?.id ?? 1;
     const unfinished = list.querySelector('[data-status="writing"]');
     // A tab that was offline may have missed lines that have left the view. It reloads them from the history.

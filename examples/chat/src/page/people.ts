@@ -17,7 +17,11 @@ export function showPeople(room: string, input: HTMLInputElement): () => void {
     clearTimeout(timer);
     timer = setTimeout(() => people.update({ isTyping: false }), typingTimeoutMs);
   };
-  return watch(people, (users) => {
+  return watch(people, ({ status, value = [] }) => {
+    // The list can arrive before this tab has joined it.
+    const hasJoined = value.some(({ subject }) => subject === me);
+    const users = hasJoined ? value : [];
+    const isCurrent = hasJoined && status === 'live';
     const items = users.map(({ subject }) =>
       element(
         'li',
@@ -27,8 +31,9 @@ export function showPeople(room: string, input: HTMLInputElement): () => void {
       ),
     );
     byId('people').replaceChildren(...items);
-    byId('count').textContent = `${users.length} here`;
-    const typing = users.filter(({ subject, state }) => state.isTyping && subject !== me);
+    byId('people').ariaBusy = String(!isCurrent);
+    byId('count').textContent = isCurrent ? `${users.length} here` : 'Loading…';
+    const typing = users.filter(({ subject, state }) => isCurrent && state.isTyping && subject !== me);
     byId('typing').textContent = describeTyping(typing.map(({ subject }) => displayName(subject)));
   });
 }

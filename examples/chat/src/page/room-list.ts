@@ -23,7 +23,7 @@ export class RoomList {
   constructor() {
     for (const name of roomNames) {
       this.#links.set(name, Object.assign(element('a', '', name), { href: `#${name}` }));
-      watch(live(client.ref<typeof Room>('room', name)).lastId(), (id) => {
+      watch(live(client.ref<typeof Room>('room', name)).lastId(), ({ value: id = 0 }) => {
         this.#latestIds[name] = id;
         this.#render();
       });
@@ -31,7 +31,7 @@ export class RoomList {
     byId('rooms').append(...this.#links.values());
     document.addEventListener('visibilitychange', () => this.#render());
     void this.#syncReadMarks();
-    watch(live(this.#reader).marks(), (marks) => {
+    watch(live(this.#reader).marks(), ({ value: marks = {} }) => {
       this.#read = marks;
       this.#render();
     });
