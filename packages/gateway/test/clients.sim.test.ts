@@ -11,7 +11,7 @@ import { runViewSeed } from './clients-sim/views/run.ts';
 /** The default seeds. Together they cover every kind of scenario, and one uses Raft. */
 const usualSeeds = [1, 2, 13, 22, 27, 44, 48];
 /** The default seeds for views. Together they check every rule and inject every fault. */
-const usualViewSeeds = [25, 34, 35, 41, 44];
+const usualViewSeeds = [26, 34, 35, 49, 63];
 /** The number of random seeds that check every rule and inject every fault, with near certainty. */
 const coveringSeedsMin = 200;
 

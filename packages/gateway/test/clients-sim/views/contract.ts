@@ -6,8 +6,9 @@ import { z } from 'zod';
 /**
  * A line has the form `<verb subject number>`. `revoke` and `restore` control the subject's access to `mine`. The
  * store rejects a write with a `rejected` line, and handlers fail or undo their change after adding a `draft`.
+ * The view `last` throws while the newest line is a `poison`.
  */
-export type Verb = 'add' | 'revoke' | 'restore' | 'rejected' | 'draft';
+export type Verb = 'add' | 'revoke' | 'restore' | 'rejected' | 'draft' | 'poison';
 export const linePattern = /<[a-z]+ [a-z]+ \d+>/g;
 
 const line = z.string();
@@ -29,20 +30,40 @@ const messages = {
   block: ask(line),
 };
 
-/** The protocol of the application version to which a rollback returns. */
-export const DocumentWithoutViews = protocol('document', messages);
+/** The versions of the application. Version 0 has no views, and version 2 adds a view and two fields. */
+export type Version = 0 | 1 | 2;
 
-export const Document = protocol('document', {
-  ...messages,
-  all: view(undefined, z.object({ lines, filler: z.string() })),
+export const DocumentV0 = protocol('document', messages);
+
+const whole = z.object({ lines, filler: z.string() });
+const firstViews = {
+  all: view(undefined, whole),
   last: view(z.number(), lines),
   mine: userView(undefined, z.object({ subject: z.string(), lines }), refusals({ revoked: undefined })),
+};
+export const DocumentV1 = protocol('document', { ...messages, ...firstViews });
+
+const secondMessages = { ...messages, ...firstViews, recent: view(undefined, lines) };
+/** What the gateways of version 2 expose. */
+export const Document = protocol('document', {
+  ...secondMessages,
+  all: view(undefined, whole.extend({ count: z.number() })),
 });
+/** What the entities of version 2 implement. No gateway exposes `notes`. */
+export const InternalDocument = protocol('document', {
+  ...secondMessages,
+  all: view(undefined, whole.extend({ count: z.number(), notes: z.string() })),
+});
+
+export const exposedProtocols = [DocumentV0, DocumentV1, Document] as const;
+/** The sorted fields of the view `all` that a gateway of each version sends. */
+export const exposedFields = ['', 'filler,lines', 'count,filler,lines'] as const;
+export const recentCount = 4;
 
 export const documentIds = ['a', 'b'] as const;
 
 export type Query =
-  | { readonly view: 'all' }
+  | { readonly view: 'all' | 'recent' }
   | { readonly view: 'last'; readonly count: number }
   | { readonly view: 'mine'; readonly subject: string };
 
@@ -54,11 +75,15 @@ export const isRevoked = (all: readonly string[], subject: string): boolean =>
     .findLast((one) => /^<(revoke|restore) /.test(one))
     ?.startsWith('<revoke') === true;
 
-/** The outcome of a view that has refused its user. Any other outcome is the text of the view's lines. */
+export const isPoisoned = (all: readonly string[]): boolean => all.at(-1)?.startsWith('<poison') === true;
+
+/** The outcomes of a view that has refused its user, or has thrown. Any other outcome is the text of its lines. */
 export const refused = 'a refusal';
+export const thrown = 'an exception';
 
 export function expectedOutcome(query: Query, all: readonly string[]): string {
-  if (query.view === 'all') return all.join('');
-  if (query.view === 'last') return all.slice(-query.count).join('');
-  return isRevoked(all, query.subject) ? refused : linesOf(all, query.subject).join('');
+  if (query.view === 'last') return isPoisoned(all) ? thrown : all.slice(-query.count).join('');
+  if (query.view === 'mine')
+    return isRevoked(all, query.subject) ? refused : linesOf(all, query.subject).join('');
+  return (query.view === 'all' ? all : all.slice(-recentCount)).join('');
 }

@@ -1,15 +1,27 @@
-// The entity of the simulated application, in a version with views and one without. Its handlers keep changes in
+// The entity of the simulated application, in each of its versions. Its handlers keep changes in
 // memory for a while before they save or drop them, so a view that read the working state would show them.
 import { entity, type EntityContext, type Intercepted, refuse } from '@actor/core';
 import type { SimulatedProcess } from '@actor/testkit';
-import { Document, documentIds, DocumentWithoutViews, isRevoked, linesOf } from './contract.ts';
+import {
+  Document,
+  documentIds,
+  DocumentV0,
+  DocumentV1,
+  InternalDocument,
+  isPoisoned,
+  isRevoked,
+  linesOf,
+  recentCount,
+  type Version,
+} from './contract.ts';
 import type { Shared } from './shared.ts';
 
 interface State {
   lines: string[];
   filler: string;
 }
-type Context = EntityContext<(typeof DocumentWithoutViews)['messages'], State, void>;
+type ViewContext = { readonly state: { readonly lines: readonly string[]; readonly filler: string } };
+type Context = EntityContext<(typeof DocumentV0)['messages'], State, void>;
 
 function createHandlers({ runtime, random }: SimulatedProcess, shared: Shared) {
   const { findings } = shared;
@@ -50,7 +62,7 @@ function createHandlers({ runtime, random }: SimulatedProcess, shared: Shared) {
       throw new Error('This handler fails on purpose.');
     },
     async forward(ctx: Context, line: string) {
-      ctx.outbox(DocumentWithoutViews, documentIds[0]).tell.receive(line);
+      ctx.outbox(DocumentV0, documentIds[0]).tell.receive(line);
       if (random.chance(0.7)) return;
       await addAndWait(ctx, shared.newLine('draft', 'server'), 80);
       rollBack();
@@ -73,7 +85,7 @@ function createHandlers({ runtime, random }: SimulatedProcess, shared: Shared) {
 function createInterceptor({ runtime, random }: SimulatedProcess, { findings }: Shared) {
   return {
     handle({ name, headers }: Intercepted, next: () => unknown): unknown {
-      if (DocumentWithoutViews.methods.has(name)) return next();
+      if (DocumentV0.methods.has(name)) return next();
       const subject = headers?.['subject'];
       findings.check(
         'interceptor',
@@ -86,26 +98,35 @@ function createInterceptor({ runtime, random }: SimulatedProcess, { findings }: 
   };
 }
 
-export function createDocument(process: SimulatedProcess, shared: Shared, hasViews: boolean) {
+export function createDocument(process: SimulatedProcess, shared: Shared, version: Version) {
   const definition = {
     state: (): State => ({ lines: [], filler: shared.filler }),
     apply: (state: State, line: string) => void state.lines.push(line),
     interceptors: shared.scenario.hasInterceptors ? [createInterceptor(process, shared)] : undefined,
     on: createHandlers(process, shared),
   };
-  if (!hasViews) {
+  if (version === 0) {
     const onStart = (): void => shared.findings.count('owner without views');
-    return entity(DocumentWithoutViews, { ...definition, onStart });
+    return entity(DocumentV0, { ...definition, onStart });
   }
-  return entity(Document, {
+  const views = {
+    last({ state }: ViewContext, count: number) {
+      if (isPoisoned(state.lines)) throw new Error('This view fails on purpose.');
+      return state.lines.slice(-count);
+    },
+    mine({ state, subject }: ViewContext & { readonly subject: string }) {
+      if (isRevoked(state.lines, subject)) throw refuse(Document, 'revoked');
+      return { subject, lines: linesOf(state.lines, subject) };
+    },
+  };
+  if (version === 1)
+    return entity(DocumentV1, { ...definition, views: { ...views, all: ({ state }) => state } });
+  return entity(InternalDocument, {
     ...definition,
     views: {
-      all: ({ state }) => state,
-      last: ({ state }, count) => state.lines.slice(-count),
-      mine({ state, subject }) {
-        if (isRevoked(state.lines, subject)) throw refuse(Document, 'revoked');
-        return { subject, lines: linesOf(state.lines, subject) };
-      },
+      ...views,
+      all: ({ state }) => ({ ...state, count: state.lines.length, notes: 'for the staff' }),
+      recent: ({ state }) => state.lines.slice(-recentCount),
     },
   });
 }

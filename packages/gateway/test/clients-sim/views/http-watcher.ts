@@ -4,6 +4,7 @@ import { EventEmitter } from 'node:events';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Failure } from '@actor/client/wire';
 import type { RandomStream, SimulatedRuntime } from '@actor/core/testkit';
+import type { SimulatedGateway } from '../../internet.ts';
 import { documentIds, type Query } from './contract.ts';
 import { Reader } from './reader.ts';
 import type { Shared } from './shared.ts';
@@ -65,11 +66,14 @@ export class HttpWatcher implements Watcher {
   readonly #shared: Shared;
   readonly #runtime: SimulatedRuntime;
   readonly #random: RandomStream;
-  #connection: { readonly response: SimulatedResponse; readonly server: SimulatedRuntime } | undefined;
+  #connection: { readonly response: SimulatedResponse; readonly gateway: SimulatedGateway } | undefined;
   #isClosed = false;
 
   constructor(shared: Shared, name: string, user: string, query: Query) {
-    this.readers = [new Reader(shared, { kind: 'http', name, user, documentId: documentIds[0], query })];
+    const uplink = () => this.#connection;
+    this.readers = [
+      new Reader(shared, { kind: 'http', name, user, documentId: documentIds[0], query, uplink }),
+    ];
     this.#shared = shared;
     this.#runtime = shared.simulation.runtime(name);
     this.#random = shared.simulation.random(name);
@@ -90,7 +94,7 @@ export class HttpWatcher implements Watcher {
       server.input(this.#random.exponential(60), () => response.drain());
       if (this.#connection?.response === response) this.#onText(text);
     });
-    this.#connection = { response, server };
+    this.#connection = { response, gateway };
     const route = {
       path: `/stream/document/${query.view}`,
       query: `key=${documentId}${query.view === 'last' ? `&params=${query.count}` : ''}`,
@@ -111,7 +115,8 @@ export class HttpWatcher implements Watcher {
     if (this.#isClosed) return;
     const { simulation, scenario } = this.#shared;
     const connection = this.#connection;
-    const isLost = connection === undefined || connection.response.destroyed || connection.server.isDead;
+    const isLost =
+      connection === undefined || connection.response.destroyed || connection.gateway.runtime.isDead;
     if (isLost || (simulation.nowMs < scenario.calmMs && this.#random.chance(0.2))) this.restart();
     this.#runtime.after(reconnectMs, () => this.#keepConnected());
   }
@@ -119,7 +124,7 @@ export class HttpWatcher implements Watcher {
   #disconnect(): void {
     const connection = this.#connection;
     this.#connection = undefined;
-    connection?.server.input(1, () => connection.response.destroy());
+    connection?.gateway.runtime.input(1, () => connection.response.destroy());
   }
 
   /** Handles an event, a heartbeat or the body of an error response. */

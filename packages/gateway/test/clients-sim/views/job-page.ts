@@ -5,8 +5,8 @@ import { ask, isActorError, protocol, type Runtime, view, type ViewState } from 
 import type { RandomStream, SimulatedRuntime } from '@actor/core/testkit';
 import { runProtocol, type RunView, workflow } from '@actor/workflow';
 import { z } from 'zod';
-import { connectAs } from './connect.ts';
 import type { Shared } from './shared.ts';
+import { Uplink } from './uplink.ts';
 import type { FeaturePages } from './watch.ts';
 
 const Job = protocol('job', { run: ask(z.number(), z.string()), progress: view(undefined, z.number()) });
@@ -71,7 +71,7 @@ export class JobPage implements FeaturePages {
   }
 
   #open(): void {
-    this.#client = connectAs(this.#shared, this.#runtime, 'jo');
+    this.#client = new Uplink(this.#shared, this.#runtime, 'jo').client;
     const status = live(this.#run).status();
     this.#unsubscribe = status.subscribe((state) => {
       this.#state = state;

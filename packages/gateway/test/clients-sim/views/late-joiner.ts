@@ -3,10 +3,10 @@
 import type { Client } from '@actor/client';
 import { live } from '@actor/client/live';
 import type { SimulatedRuntime } from '@actor/core/testkit';
-import { connectAs } from './connect.ts';
 import { type Document, documentIds } from './contract.ts';
 import { Reader } from './reader.ts';
 import type { Shared } from './shared.ts';
+import { Uplink } from './uplink.ts';
 import { watch, type Watcher } from './watch.ts';
 
 const [documentId] = documentIds;
@@ -26,10 +26,14 @@ export class LateJoiner implements Watcher {
       user,
       documentId,
       query: { view: 'last', count: 3 },
+      uplink: () => uplink,
     } as const;
     this.readers = [new Reader(shared, options), new Reader(shared, options)];
     this.#runtime = shared.simulation.runtime(options.name);
-    this.#client = connectAs(shared, this.#runtime, user);
+    const uplink: Uplink = new Uplink(shared, this.#runtime, user, () =>
+      this.readers.forEach((one) => one.onDial()),
+    );
+    this.#client = uplink.client;
     this.#watch(0, documentId);
     this.restart();
   }

@@ -1,14 +1,16 @@
-// A simulated browser tab. It watches the views of one document at a time, writes to it, and is reloaded often.
+// A simulated browser tab. It watches the views of one document at a time. While its user works, it writes to that
+// document and is reloaded often.
 import { type Client, type ClientRef, reliable } from '@actor/client';
 import { live } from '@actor/client/live';
 import { isActorError } from '@actor/core';
 import type { RandomStream, SimulatedRuntime } from '@actor/core/testkit';
-import { connectAs } from './connect.ts';
+import { faultsFromMs } from '../scenario.ts';
 import { type Document, documentIds, type Query, type Verb } from './contract.ts';
 import { Reader, selectView } from './reader.ts';
 import { workEndMsOf } from './scenario.ts';
 import type { Shared } from './shared.ts';
 import type { Position } from './store-history.ts';
+import { Uplink } from './uplink.ts';
 import { watch, type Watcher } from './watch.ts';
 
 const callOptions = { timeoutMs: 3_000 };
@@ -20,7 +22,7 @@ export class Page implements Watcher {
   readonly #runtime: SimulatedRuntime;
   readonly #random: RandomStream;
   readonly #allReaders: readonly Reader[];
-  #client: Client;
+  #uplink: Uplink;
   #documentId: string = documentIds[0];
   #unsubscribers: (() => void)[] = [];
 
@@ -30,10 +32,11 @@ export class Page implements Watcher {
     this.#user = user;
     this.#runtime = shared.simulation.runtime(name);
     this.#random = shared.simulation.random(name);
+    const uplink = (): Uplink => this.#uplink;
     this.#allReaders = documentIds.flatMap((documentId) =>
-      queries.map((query) => new Reader(shared, { kind: 'page', name, user, documentId, query })),
+      queries.map((query) => new Reader(shared, { kind: 'page', name, user, documentId, query, uplink })),
     );
-    this.#client = connectAs(this.#shared, this.#runtime, this.#user);
+    this.#uplink = this.#connect();
     this.#watch();
   }
 
@@ -52,6 +55,14 @@ export class Page implements Watcher {
       });
       this.work(everyMs);
     });
+  }
+
+  /** Takes the page offline once during the faults, often for longer than its session lasts. */
+  planOutage(): void {
+    const { simulation, scenario } = this.#shared;
+    const fromMs = this.#random.between(faultsFromMs, scenario.calmMs - 5_000);
+    const forMs = this.#random.between(500, scenario.calmMs + 2_000 - fromMs);
+    this.#runtime.after(fromMs - simulation.nowMs, () => this.#uplink.goOffline(forMs));
   }
 
   /** Reloads the page, and opens the first document. */
@@ -81,12 +92,23 @@ export class Page implements Watcher {
     return this.#client.close();
   }
 
+  get #client(): Client {
+    return this.#uplink.client;
+  }
+
   get #document(): ClientRef<typeof Document> {
     return this.#client.ref<typeof Document>('document', this.#documentId);
   }
 
   get #history() {
     return this.#shared.historyOf(`document/${this.#documentId}`);
+  }
+
+  #connect(): Uplink {
+    const uplink: Uplink = new Uplink(this.#shared, this.#runtime, this.#user, () => {
+      if (uplink === this.#uplink) for (const reader of this.readers) reader.onDial();
+    });
+    return uplink;
   }
 
   #pickAction(): () => unknown {
@@ -97,6 +119,7 @@ export class Page implements Watcher {
     const weighted: [weight: number, action: () => unknown][] = [
       [20, () => this.write(how)],
       [2, () => this.write(how, random.pick(['revoke', 'restore', 'restore']), random.pick(['ada', 'bob']))],
+      [1, () => this.write(how, 'poison')],
       [1, () => this.write(random.pick(['save', 'record']), 'rejected')],
       [3, () => ask.tryOut(line('draft', 'rejected'), callOptions)],
       [1, () => ask.crash(line('draft'), callOptions)],
@@ -145,7 +168,7 @@ export class Page implements Watcher {
   #reload(documentId: string): void {
     this.#shared.findings.count('page reload');
     void this.close();
-    this.#client = connectAs(this.#shared, this.#runtime, this.#user);
+    this.#uplink = this.#connect();
     this.#documentId = documentId;
     this.#watch();
   }

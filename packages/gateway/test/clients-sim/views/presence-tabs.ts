@@ -1,23 +1,24 @@
 // Tabs that join one presence list, change their state and leave, and the checks of what they see.
-import type { Client } from '@actor/client';
 import { live } from '@actor/client/live';
 import { type Presence, presence } from '@actor/client/presence';
 import { presenceProtocol, type PresentUser } from '@actor/core';
 import { z } from 'zod';
 import { faultsFromMs } from '../scenario.ts';
-import { connectAs } from './connect.ts';
 import { workEndMsOf } from './scenario.ts';
 import type { Shared } from './shared.ts';
+import { Uplink } from './uplink.ts';
 import type { FeaturePages } from './watch.ts';
 
 export const People = presenceProtocol('people', z.string());
 
 const stayingUsers = ['pia', 'quinn'];
 const leavingUser = 'rob';
+/** This user is offline while the other one leaves. */
+const sleepingUser = 'sam';
 
 interface Tab {
   readonly user: string;
-  readonly client: Client;
+  readonly uplink: Uplink;
   readonly people: Presence<string>;
   readonly leave: () => void;
   state: string;
@@ -36,6 +37,10 @@ export class PresenceTabs implements FeaturePages {
     simulation.after(leavesAtMs - simulation.nowMs, () => this.#close(leaving));
     const [first] = stayingUsers.map((user) => this.#open(user));
     if (first !== undefined) this.#countMoves(first);
+    const { uplink } = this.#open(sleepingUser);
+    simulation.after(leavesAtMs - 200 - simulation.nowMs, () =>
+      uplink.goOffline(workEndMsOf(scenario) - leavesAtMs),
+    );
   }
 
   /** Returns a violation for each open tab that doesn't list exactly the open tabs, with their latest states. */
@@ -59,12 +64,25 @@ export class PresenceTabs implements FeaturePages {
   #open(user: string): Tab {
     const { simulation, scenario } = this.#shared;
     const runtime = simulation.runtime(`${user}-tab`);
-    const client = connectAs(this.#shared, runtime, user);
+    /** The users in the lists that the server has sent on the current connection. */
+    const confirmed = new Set<string>();
+    const uplink = new Uplink(this.#shared, runtime, user, () => confirmed.clear());
+    const { client } = uplink;
+    const ref = client.ref<typeof People>('people', 'lobby');
+    // The client shares this watch with `presence`, and calls the first subscriber first.
+    const unsubscribe = live(ref)
+      .list()
+      .subscribe(({ status, value }) => {
+        if (status === 'live') for (const { subject } of value.users) confirmed.add(subject);
+      });
     const state = this.#newState(user);
-    const people = presence(client.ref<typeof People>('people', 'lobby'), state);
+    const people = presence(ref, state);
     const listed = new Set<string>();
-    const leave = people.subscribe(({ value }) => value && this.#checkList(user, value, listed));
-    const tab = { user, client, people, leave, state };
+    const leave = people.subscribe(({ status, value }) => {
+      if (value !== undefined) this.#checkList(user, value, listed);
+      if (status === 'live') this.#checkNoGhosts(user, value, confirmed);
+    });
+    const tab = { user, uplink, people, leave: () => (leave(), unsubscribe()), state };
     const change = (): void => {
       if (!this.#tabs.has(tab) || simulation.nowMs > workEndMsOf(scenario)) return;
       people.update((tab.state = this.#newState(user)));
@@ -78,7 +96,7 @@ export class PresenceTabs implements FeaturePages {
   #close(tab: Tab): void {
     this.#tabs.delete(tab);
     tab.leave();
-    void tab.client.close();
+    void tab.uplink.client.close();
   }
 
   #newState(user: string): string {
@@ -102,7 +120,21 @@ export class PresenceTabs implements FeaturePages {
     findings.check('presence-gap', missing.length === 0, () => `${shown()}, without ${missing.join()}`);
   }
 
-  #countMoves({ client }: Tab): void {
+  #checkNoGhosts(
+    viewer: string,
+    users: readonly PresentUser<string>[],
+    confirmed: ReadonlySet<string>,
+  ): void {
+    const ghosts = users.map(({ subject }) => subject).filter((subject) => !confirmed.has(subject));
+    this.#shared.findings.check(
+      'presence-ghost',
+      ghosts.length === 0,
+      () =>
+        `the list of ${viewer} is live with ${ghosts.join()}, whom the server has not listed on this connection`,
+    );
+  }
+
+  #countMoves({ uplink: { client } }: Tab): void {
     const starts = new Set<number>();
     const list = live(client.ref<typeof People>('people', 'lobby')).list();
     list.subscribe(({ value }) => {

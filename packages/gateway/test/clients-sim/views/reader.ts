@@ -4,8 +4,19 @@
 // Several states can have the same value. The reader then assumes the oldest one that the rules allow, so it never
 // reports a violation that another choice would avoid.
 import { isActorError, type LiveView, type LiveViews, type ViewState } from '@actor/core';
+import type { SimulatedGateway } from '../../internet.ts';
 import { pausedMsOf } from '../scenario.ts';
-import { type Document, expectedOutcome, linesOf, type Query, refused } from './contract.ts';
+import {
+  type Document,
+  expectedOutcome,
+  exposedFields,
+  exposedProtocols,
+  linesOf,
+  type Query,
+  refused,
+  thrown,
+  type Version,
+} from './contract.ts';
 import type { ReaderKind, Rule } from './findings.ts';
 import { bannedUser, type Shared } from './shared.ts';
 import type { ConfirmedState, Position, StoreHistory } from './store-history.ts';
@@ -13,7 +24,16 @@ import type { ConfirmedState, Position, StoreHistory } from './store-history.ts'
 /** The gateways' `recheckMs`. */
 export const recheckMs = 2_000;
 
-type Value = string[] | { lines: string[]; filler?: string; subject?: string };
+type Value = string[] | { lines: string[]; filler?: string; count?: number; subject?: string };
+
+interface Connection {
+  readonly gateway: SimulatedGateway | undefined;
+}
+
+const outcomesByCode = new Map<string | undefined, string>([
+  ['ACTOR_REFUSED', refused],
+  ['ACTOR_REMOTE', thrown],
+]);
 
 export interface ReaderOptions {
   readonly kind: ReaderKind;
@@ -21,6 +41,8 @@ export interface ReaderOptions {
   readonly user: string;
   readonly documentId: string;
   readonly query: Query;
+  /** Returns the reader's current connection. A node has none. */
+  readonly uplink?: () => Connection | undefined;
 }
 
 export function selectView(views: LiveViews<(typeof Document)['messages']>, query: Query): LiveView<Value> {
@@ -37,7 +59,8 @@ export class Reader {
   readonly #required = new Map<Rule, Position>();
   #seen: Position = 0n;
   #outcome: string | undefined;
-  #isForbidden = false;
+  /** The code of the last failure, unless a value has followed it. */
+  #failureCode: string | undefined;
 
   constructor(shared: Shared, options: ReaderOptions) {
     this.options = options;
@@ -52,9 +75,13 @@ export class Reader {
 
   /** True if the reader has the newest value, or has been told why it can't have it. */
   get isCurrent(): boolean {
-    if (this.options.user === bannedUser) return this.#isForbidden;
+    if (this.options.user === bannedUser) return this.#failureCode === 'ACTOR_FORBIDDEN';
+    if (!this.#isExposedBy(this.#shared.scenario.versions.at(-1)))
+      return this.#failureCode === 'ACTOR_UNKNOWN_MESSAGE';
     const expected = expectedOutcome(this.options.query, this.#history.newest.lines);
-    return this.#outcome === expected && (this.status === 'live' || expected === refused);
+    if (expected === refused || expected === thrown)
+      return outcomesByCode.get(this.#failureCode) === expected;
+    return this.#outcome === expected && this.status === 'live';
   }
 
   checkCurrent(rule: Rule): void {
@@ -62,7 +89,7 @@ export class Reader {
       rule,
       this.isCurrent,
       () =>
-        `${this.description} is ${this.status} with ${brief(this.#outcome)}, but the document is ${brief(this.#history.newest.lines.join(''))}`,
+        `${this.description} is ${this.status} (${this.#failureCode ?? 'no error'}) with ${brief(this.#outcome)}, but the document is ${brief(this.#history.newest.lines.join(''))}`,
     );
   }
 
@@ -72,7 +99,20 @@ export class Reader {
     this.#required.set(`fresh (${this.options.kind})`, this.#history.acknowledged);
   }
 
+  /** Call this when the reader's client opens a socket. A value from an earlier socket may lack a newer write. */
+  onDial(): void {
+    this.#shared.findings.check(
+      'confirmed',
+      this.status !== 'live',
+      () => `${this.description} is live without a socket`,
+    );
+    this.#required.set('confirmed', this.#history.acknowledged);
+  }
+
   onState({ status, value, error }: ViewState<Value>): void {
+    if (status === 'live' && this.status === 'failed' && this.options.kind === 'page')
+      this.#shared.findings.count('page recovered');
+    if (status === 'live') this.#failureCode = undefined;
     this.status = status;
     if (status === 'stale') this.#shared.findings.count('stale view');
     else if (status === 'live') this.#onOutcome(this.#outcomeOf(value));
@@ -88,13 +128,16 @@ export class Reader {
 
   /** Reads the view once, and checks the result. Resolves with false if the read has failed. */
   async read(view: LiveView<Value>): Promise<boolean> {
+    // The page may be reloaded before the result arrives.
+    const uplink = this.options.uplink?.();
     const required = new Map<Rule, Position>([[`fresh (${this.options.kind})`, this.#history.acknowledged]]);
     try {
-      this.#locate(this.#outcomeOf(await view.get({ timeoutMs: 3_000 })), required);
+      this.#locate(this.#outcomeOf(await view.get({ timeoutMs: 3_000 }), uplink), required);
     } catch (error) {
       if (!isActorError(error)) throw error;
-      if (error.code !== 'ACTOR_REFUSED') return false;
-      this.#locate(refused, required);
+      const outcome = outcomesByCode.get(error.code);
+      if (outcome === undefined) return this.#isGatewayWithoutView(error.code, uplink);
+      this.#locate(outcome, required);
     }
     return true;
   }
@@ -104,21 +147,39 @@ export class Reader {
     this.#seen = this.#locate(outcome, this.#required)?.position ?? this.#seen;
     this.#required.clear();
     this.#outcome = outcome;
-    this.#isForbidden = false;
   }
 
   #onFailure(error: unknown): void {
     const { findings, scenario, simulation, bannedFromMs } = this.#shared;
-    const { kind, user } = this.options;
+    const { kind, query, user } = this.options;
     const { code } = error as { readonly code?: string };
-    if (code === 'ACTOR_REFUSED') {
-      findings.count('revoked');
-      this.#onOutcome(refused);
-    } else if (code === 'ACTOR_FORBIDDEN' && user === bannedUser && simulation.nowMs >= bannedFromMs)
-      this.#isForbidden = true;
-    else if (code === 'ACTOR_UNKNOWN_MESSAGE' && kind !== 'node' && !scenario.gatewaysKeepViews)
-      findings.count('gateway without views');
-    else findings.fail('survival', `${this.description} failed with ${code}: ${String(error)}`);
+    const outcome = outcomesByCode.get(code);
+    const mayLackField =
+      query.view === 'all' && this.#gatewayVersion() === 2 && scenario.versions.includes(1);
+    const isBanned = user === bannedUser && simulation.nowMs >= bannedFromMs;
+    this.#failureCode = code;
+    if (outcome !== undefined) {
+      findings.count(outcome === refused ? 'revoked' : 'thrown');
+      // A gateway passes the failure of a shared stream to a watch that has only just joined it, so the failure may
+      // be older than a value would have to be. The client retries.
+      if (kind === 'node') this.#onOutcome(outcome);
+      else this.#locate(outcome, new Map());
+    } else if (this.#isGatewayWithoutView(code)) findings.count('gateway without the view');
+    else if (code === 'ACTOR_PAYLOAD_INVALID' && mayLackField) findings.count('owner without a field');
+    else if (code !== 'ACTOR_FORBIDDEN' || !isBanned)
+      findings.fail('survival', `${this.description} failed with ${code}: ${String(error)}`);
+  }
+
+  #gatewayVersion(uplink = this.options.uplink?.()): Version | undefined {
+    return this.#shared.exposedVersions.get(uplink?.gateway);
+  }
+
+  #isExposedBy(version: Version | undefined): boolean {
+    return version === undefined || exposedProtocols[version].methods.has(this.options.query.view);
+  }
+
+  #isGatewayWithoutView(code: string | undefined, uplink?: Connection): boolean {
+    return code === 'ACTOR_UNKNOWN_MESSAGE' && !this.#isExposedBy(this.#gatewayVersion(uplink));
   }
 
   /** Checks an outcome, and returns the oldest state that explains it. */
@@ -141,12 +202,20 @@ export class Reader {
     return states.find((state) => [...required.values()].every((position) => state.position >= position));
   }
 
-  #outcomeOf(value: Value): string {
+  #outcomeOf(value: Value, uplink?: Connection): string {
     if (Array.isArray(value)) return value.join('');
-    const { lines, subject, filler } = value;
+    const { lines, subject, filler, count = lines.length } = value;
     const { kind, user, query } = this.options;
-    if (query.view === 'all')
-      return (filler === this.#shared.filler ? '' : 'a wrong filler') + lines.join('');
+    if (query.view === 'all') {
+      const [fields, version] = [Object.keys(value).toSorted().join(), this.#gatewayVersion(uplink) ?? 0];
+      this.#shared.findings.check(
+        kind === 'page' ? 'schema (page)' : 'schema (http)',
+        fields === exposedFields[version],
+        () => `${this.description} has got the fields ${fields} from a gateway of version ${version}`,
+      );
+      const isWhole = filler === this.#shared.filler && count === lines.length;
+      return (isWhole ? '' : 'a wrong filler or count') + lines.join('');
+    }
     this.#shared.findings.check(
       `privacy (${kind})`,
       subject === user && linesOf(lines, user).length === lines.length,

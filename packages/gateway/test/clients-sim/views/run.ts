@@ -108,16 +108,24 @@ class Run {
       new Page(shared, 'bob-tab', 'bob', [all, last(5), mine('bob')]),
     );
     for (const page of this.#writers) page.work(load === 'large' ? 1_500 : 400);
+    // No reload hides a watch of these pages that never recovers.
+    const [kiosk, laptop] = ['kiosk', 'laptop'].map(
+      (name) => new Page(shared, name, 'ada', [all, last(3), mine('ada'), { view: 'recent' }]),
+    ) as [Page, Page];
+    laptop.planOutage();
     const joiner = new LateJoiner(shared);
     shared.onAcknowledged = () => joiner.onAcknowledged();
     this.#watchers.push(
       ...this.#writers,
+      kiosk,
+      laptop,
       joiner,
       new Page(shared, 'eve-tab', bannedUser, [last(3)]),
       new HttpWatcher(shared, 'bob-http', 'bob', mine('bob')),
       new HttpWatcher(shared, 'cy-http', 'cy', last(3)),
       new HttpWatcher(shared, 'eve-http', bannedUser, last(5)),
     );
+    if (load !== 'large') this.#watchers.push(new HttpWatcher(shared, 'di-http', 'di', all));
     if (hasPresence) this.#featurePages.push(new PresenceTabs(shared));
     if (hasWorkflow) this.#featurePages.push(new JobPage(shared, 1), new JobPage(shared, 2));
     for (let at = 0; load === 'crowd' && at < crowdSize; at += 1)
@@ -155,6 +163,9 @@ class Run {
 
   /** Without faults, a view must show its page's write at the reply. Being stale would also satisfy `own-write`. */
   async #checkViewsStayLive(): Promise<void> {
+    // The newest line may be a poison, and a failed watch takes a while to recover.
+    await this.#writers[0]?.write('save');
+    await this.#checkReadersCatchUp('convergence', settleMs);
     for (const page of this.#writers) {
       await page.write('save');
       for (const reader of page.readers) reader.checkCurrent('own-write');

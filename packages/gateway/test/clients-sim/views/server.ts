@@ -6,15 +6,14 @@ import { workflows } from '@actor/workflow';
 import { type Access, presenceEntity } from '../../../src/index.ts';
 import type { SimulatedGateway } from '../../internet.ts';
 import { createGateway } from '../gateways.ts';
-import { faultsFromMs } from '../scenario.ts';
-import { Document, documentIds, DocumentWithoutViews } from './contract.ts';
+import { Document, documentIds, type DocumentV0, exposedProtocols } from './contract.ts';
 import { createDocument } from './document.ts';
 import { createJob, JobRun } from './job-page.ts';
 import { NodeWatcher } from './node-watcher.ts';
 import { observeStore } from './observed-store.ts';
 import { People } from './presence-tabs.ts';
 import { recheckMs } from './reader.ts';
-import { redeployMs } from './scenario.ts';
+import { versionAt } from './scenario.ts';
 import { bannedUser, type Shared } from './shared.ts';
 
 function createStore({ runtime }: SimulatedProcess, shared: Shared): StateStoreFactory {
@@ -49,26 +48,26 @@ function exposeJobs(
 export async function serve(process: SimulatedProcess, shared: Shared): Promise<NodeWatcher> {
   const { cluster, nodeId } = process;
   const { simulation, scenario, internet, bannedFromMs } = shared;
-  const isRolledBack =
-    scenario.kind === 'rollback' && simulation.nowMs > faultsFromMs && simulation.nowMs < redeployMs;
+  const version = versionAt(scenario, simulation.nowMs);
   const store = createStore(process, shared);
-  const definition = createDocument(process, shared, !isRolledBack) as Entity<
-    (typeof DocumentWithoutViews)['messages'],
+  const definition = createDocument(process, shared, version) as Entity<
+    (typeof DocumentV0)['messages'],
     unknown,
     void
   >;
   const documents = cluster.entities(definition, { store, shards: 4, passivateAfterMs: 1_000 });
-  const documentOf = (id: string) => documents.get(id).as(Document);
   const web = createGateway(process, simulation, { recheckMs });
-  const exposed = isRolledBack && !scenario.gatewaysKeepViews ? DocumentWithoutViews : Document;
+  const exposedVersion = version === 0 && scenario.gatewaysKeepViews ? 2 : version;
+  const exposed = exposedProtocols[exposedVersion];
+  shared.exposedVersions.set(web, exposedVersion);
   web.exposures.add(exposed, {
     messages: [...exposed.methods.keys()].filter((name) => name !== 'receive' && name !== 'block'),
     to: ({ user, key }: Access) =>
-      (user.subject !== bannedUser || simulation.nowMs < bannedFromMs) && documentOf(key.toLowerCase()),
+      (user.subject !== bannedUser || simulation.nowMs < bannedFromMs) && documents.get(key.toLowerCase()),
   });
   if (scenario.hasPresence) exposePresence(process, web);
   if (scenario.hasWorkflow) exposeJobs(process, web, store);
   internet.gateways.set(nodeId, web);
   await Promise.all([cluster.open(web), process.started]);
-  return new NodeWatcher(process, shared, documentOf(documentIds[0]));
+  return new NodeWatcher(process, shared, documents.get(documentIds[0]).as(Document));
 }

@@ -1,9 +1,9 @@
 // The state that the nodes and pages of one run share.
 import type { Simulation } from '@actor/core/testkit';
 import { UnreliableDatabase } from '../../../../../tools/sim/src/transfers/unreliable-database.ts';
-import { Internet } from '../../internet.ts';
+import { Internet, type SimulatedGateway } from '../../internet.ts';
 import { faultsFromMs } from '../scenario.ts';
-import type { Verb } from './contract.ts';
+import type { Verb, Version } from './contract.ts';
 import { type Counts, Findings } from './findings.ts';
 import type { ViewScenario } from './scenario.ts';
 import { StoreHistory } from './store-history.ts';
@@ -20,6 +20,8 @@ export class Shared {
   /** A text in each document's state, which gives it the size that the scenario asks for. */
   readonly filler: string;
   readonly bannedFromMs: number;
+  /** The version of the protocol that each gateway exposes. */
+  readonly exposedVersions = new Map<SimulatedGateway | undefined, Version>();
   /** Called by the `block` handler, which waits for the result. */
   whileBlocked: () => Promise<void> = () => Promise.resolve();
   /** Called when a handler's write has succeeded. */
