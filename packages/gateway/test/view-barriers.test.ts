@@ -47,6 +47,24 @@ test('the first value of a watch includes a write that the shared stream has not
   expect(late.states.slice(1)).toEqual([showing('pen')]);
 });
 
+test('the first live value after a reconnect includes a write that the shared stream has not delivered yet', async () => {
+  const { world, add, texts } = await watchingPage();
+  const lost = world.wire;
+  lost.cut();
+  await world.simulation.runUntil(() => world.internet.wires.at(-1) !== lost);
+  world.wire.stall();
+  await world.pass(200);
+  const seenCount = texts.states.length;
+  await add('pen');
+  await world.pass(5);
+  await add('ink');
+  world.wire.flow();
+  await world.pass(200);
+  expect(texts.states.slice(seenCount).filter(({ status }) => status === 'live')).toEqual([
+    showing('pen', 'ink'),
+  ]);
+});
+
 describe('a view shows the effect of', () => {
   test('an ask when it resolves', async () => {
     const { ref, stateAfter, texts } = await watchingPage();

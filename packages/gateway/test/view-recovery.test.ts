@@ -128,7 +128,10 @@ test('a reconnect without a change costs one empty patch', async () => {
   world.wire.cut();
   await world.pass(1_000);
   expect(content.statuses).toEqual(['pending', 'live', 'stale', 'live']);
-  expect(world.wire.down.filter((text) => text.startsWith('{"item"'))).toEqual(['{"item":1,"p":[]}']);
+  expect(world.wire.down.filter((text) => text.startsWith('{"item"'))).toEqual([
+    '{"item":1,"p":null}',
+    '{"item":1,"p":[]}',
+  ]);
 });
 
 test('equal parts keep their identity in a new session, also if they have moved', async () => {

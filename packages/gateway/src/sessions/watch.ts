@@ -38,8 +38,6 @@ export class Watch implements Watcher {
   #sentTree: unknown;
   /** True if the client considers its value current. */
   #isLive = false;
-  /** True from a reconnect until the next patch, which is sent even if it is empty. */
-  #needsConfirmation = false;
   /** No value is sent until the view has passed this barrier. */
   #requiredBarrier: number;
   /** The session's frame count after this watch's latest value. */
@@ -56,8 +54,11 @@ export class Watch implements Watcher {
     this.#requiredBarrier = this.view.requestBarrier(this);
   }
 
+  /** After a reconnect, the next patch is as fresh as a first value, and is sent even if it is empty. */
   scheduleConfirmation(): void {
-    this.#needsConfirmation = this.takesPatches;
+    if (!this.takesPatches) return;
+    this.#requiredBarrier = this.view.requestBarrier(this);
+    this.#sendStaleNotice();
   }
 
   grant(added: number): void {
@@ -106,7 +107,7 @@ export class Watch implements Watcher {
   #trySendValue(): boolean {
     const { value } = this.view;
     const { sendQueue, sessionMaxBytes } = this.#owner;
-    if (this.#isLive && !this.#needsConfirmation && this.#sentTree === value.tree) return true;
+    if (this.#isLive && this.#sentTree === value.tree) return true;
     if (sendQueue.unackedBytes >= sessionMaxBytes) return false;
     const { text, bytes } = this.takesPatches
       ? value.patchFrame(this.id, this.#sentTree)
@@ -118,7 +119,6 @@ export class Watch implements Watcher {
     sendQueue.write(text, bytes);
     this.#sentTree = value.tree;
     this.#isLive = true;
-    this.#needsConfirmation = false;
     this.#credit -= 1;
     this.#lastFrameNumber = sendQueue.writtenFrameCount;
     return true;

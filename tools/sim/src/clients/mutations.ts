@@ -12,8 +12,9 @@ export const clientBugs: { readonly built: string; readonly mutations: readonly 
       row: 'V1',
       bug: "A new watch gets the gateway's cached value without a barrier",
       file: 'sessions/watch.js',
-      text: 'this.#requiredBarrier = this.view.requestBarrier(this);',
-      replacement: 'this.#requiredBarrier = Math.min(1, this.view.requestBarrier(this)); this.onChange();',
+      text: 'this.view = join(this);',
+      replacement:
+        'this.view = join(this); this.#requiredBarrier = Math.min(1, this.view.requestBarrier(this)); this.onChange(); return;',
     },
     {
       row: 'V2',
