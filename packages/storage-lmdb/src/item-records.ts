@@ -10,7 +10,7 @@ import {
   storageCorrupt,
 } from '@actor/core/plugin';
 
-import type { KeyRange, LmdbFile } from './lmdb-file.ts';
+import type { KeyRange, RecordReader } from './record-file.ts';
 import { dataBytesOf, encodeDataRecord, readData, readHeader } from './record.ts';
 import { tableKey, tablePrefixes } from './state-keys.ts';
 import type { WriteBatch } from './write-batch.ts';
@@ -23,7 +23,7 @@ export const itemKeyRange = ({ from, to }: ItemRange): KeyRange => ({
 });
 
 /** Returns an item's value as of the last commit, or undefined if there is no such item. */
-export function readItem(file: LmdbFile, name: Uint8Array): Uint8Array | undefined {
+export function readItem(file: RecordReader, name: Uint8Array): Uint8Array | undefined {
   const key = itemKey(name);
   const record = file.get(key);
   return record && decodeValue(key, record);
@@ -31,7 +31,7 @@ export function readItem(file: LmdbFile, name: Uint8Array): Uint8Array | undefin
 
 /** Returns a page of items as of the last commit. It reads at most one record more than it returns. */
 export function readItemPage(
-  file: LmdbFile,
+  file: RecordReader,
   range: ItemRange,
   { limit, maxBytes, reverse = false }: ItemPageOptions,
 ): ItemPage {
@@ -56,7 +56,7 @@ export function putOrRemoveItem(batch: WriteBatch, { name, value }: ItemChange):
  * It doesn't see items that were added earlier in the same uncommitted batch. There are none, because a range
  * is cleared only once no entity can write to it.
  */
-export function clearItems(file: LmdbFile, batch: WriteBatch, range: KeyRange, limit: number): boolean {
+export function clearItems(file: RecordReader, batch: WriteBatch, range: KeyRange, limit: number): boolean {
   let count = 0;
   for (const key of file.keys(range)) {
     if (count >= limit) return false;

@@ -17,7 +17,7 @@ import {
   storageCorrupt,
 } from '@actor/core/plugin';
 
-import type { KeyRange, LmdbFile } from './lmdb-file.ts';
+import type { KeyRange, RecordReader } from './record-file.ts';
 import { copyMessage, QueueCache } from './queue-cache.ts';
 import {
   encodeDataRecord,
@@ -26,6 +26,7 @@ import {
   readData,
   readHeader,
   readJson,
+  undefinedIfCorrupt,
 } from './record.ts';
 import { prefixRange, tableKey, tablePrefixes } from './state-keys.ts';
 import type { WriteBatch } from './write-batch.ts';
@@ -51,12 +52,10 @@ const lastSequenceKey = tableKey(tablePrefixes.lastSequence);
 
 /** The queue of a state file. Its reads see the last commit. */
 export class QueueRecords {
-  readonly #file: LmdbFile;
+  readonly #file: RecordReader;
   readonly #cache = new QueueCache();
-  /** The last sequence number that was assigned. It is read from the file when it is first needed. */
-  #lastSequence: number | undefined;
 
-  constructor(file: LmdbFile) {
+  constructor(file: RecordReader) {
     this.#file = file;
   }
 
@@ -134,8 +133,7 @@ export class QueueRecords {
   }
 
   insert(batch: WriteBatch, { id, receiver, sender, sentMs, content }: NewMessage): void {
-    const sequence = (this.#lastSequence ?? this.#readLastSequence()) + 1;
-    this.#lastSequence = sequence;
+    const sequence = this.#readLastSequence(batch) + 1;
     batch.putJson(lastSequenceKey, { sequence });
     const key = entryKey(receiverKeyPrefix(receiver), { sequence, id });
     putEntry(batch, key, { receiver, sender, sentMs, attempts: 0, dueMs: 0, contentBytes: content.length });
@@ -205,9 +203,8 @@ export class QueueRecords {
   }
 
   /** Reads the last sequence number. If its record is missing or corrupt, the highest one in the queue is used. */
-  #readLastSequence(): number {
-    const record = this.#file.get(lastSequenceKey);
-    const stored = record && readJson(lastSequenceKey, record);
+  #readLastSequence(batch: WriteBatch): number {
+    const stored = undefinedIfCorrupt(() => batch.text(lastSequenceKey, 'the last sequence number'));
     if (hasIntegerFields(stored, 'sequence')) return stored.sequence;
     let highest = 0;
     for (const key of this.#file.keys(allMessageEntriesRange))

@@ -7,6 +7,7 @@
 
 import { crc32 } from 'node:zlib';
 
+import { isActorError } from '@actor/core';
 import { type LogDamage, type LogEntry, storageCorrupt } from '@actor/core/plugin';
 
 const headerBytes = 17;
@@ -92,6 +93,15 @@ export function hasIntegerFields<K extends string>(
     const count: unknown = Reflect.get(value, field);
     return Number.isSafeInteger(count) && Number(count) >= 0;
   });
+}
+
+export function undefinedIfCorrupt<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (!isActorError(error, 'ACTOR_STORAGE_CORRUPT')) throw error;
+    return undefined;
+  }
 }
 
 /** Decodes a log entry, or returns a description of the damage. */

@@ -12,7 +12,7 @@ import {
 } from '@actor/core/plugin';
 
 import { requireJson, type WriteBatch } from './write-batch.ts';
-import type { LmdbFile } from './lmdb-file.ts';
+import type { RecordReader } from './record-file.ts';
 import { readRequiredRecordData, encodeDataRecord } from './record.ts';
 import type { EntityKey } from './state-indexes.ts';
 import {
@@ -58,7 +58,7 @@ export function updateReminderIndex(
   if (after !== undefined) change(after, 1);
 }
 
-export function findDueReminders(file: LmdbFile, { kind, shards, untilMs, after, limit }: DueQuery): DuePage {
+export function findDueReminders(file: RecordReader, { kind, shards, untilMs, after, limit }: DueQuery): DuePage {
   const tag = shortHashOf(kind);
   const from = after === undefined ? Buffer.of() : keyAfter(Buffer.from(after, 'base64url'));
   const before = encodeTime(Math.min(Math.floor(untilMs), Number.MAX_SAFE_INTEGER) + 1);
@@ -92,7 +92,7 @@ export function findDueReminders(file: LmdbFile, { kind, shards, untilMs, after,
 }
 
 export function readReminderCountsByShard(
-  file: LmdbFile,
+  file: RecordReader,
   kind: string,
   shards: readonly number[],
 ): ShardTally[] {

@@ -6,7 +6,7 @@
 import { decodeTimes, type ShardTally } from '@actor/core/plugin';
 
 import type { WriteBatch } from './write-batch.ts';
-import type { LmdbFile } from './lmdb-file.ts';
+import type { RecordReader } from './record-file.ts';
 import { readData, readHeader, readJson } from './record.ts';
 import {
   tableKey,
@@ -26,7 +26,7 @@ const reminderShardPrefixBytes = 15;
  * Removes a key's metadata, value, events, index row and reminders. Returns the highest version that had a
  * record, or 0.
  */
-export function removeRecords(file: LmdbFile, batch: WriteBatch, digest: Buffer): number {
+export function removeRecords(file: RecordReader, batch: WriteBatch, digest: Buffer): number {
   let version = 0;
   for (const { key } of file.range(prefixRange(tableKey(tablePrefixes.states, digest)))) {
     version = Math.max(version, key.readDoubleBE(33));
@@ -36,7 +36,7 @@ export function removeRecords(file: LmdbFile, batch: WriteBatch, digest: Buffer)
 }
 
 /** Removes an entity from the list of its type's keys and from all secondary indexes. */
-export function removeFromIndexes(file: LmdbFile, batch: WriteBatch, { kind, id }: EntityKey): void {
+export function removeFromIndexes(file: RecordReader, batch: WriteBatch, { kind, id }: EntityKey): void {
   const groups = tableKey(tablePrefixes.groups, shortHashOf(kind));
   const name = Buffer.from(id);
   for (const groupKey of Array.from(file.range(prefixRange(groups)), ({ key }) => Buffer.from(key))) {
@@ -57,7 +57,7 @@ export function removeFromIndexes(file: LmdbFile, batch: WriteBatch, { kind, id 
  * entities.
  */
 export function removeFromReminderIndex(
-  file: LmdbFile,
+  file: RecordReader,
   batch: WriteBatch,
   { kind }: EntityKey,
   digest: Buffer,
@@ -85,7 +85,7 @@ export function removeFromReminderIndex(
   } satisfies ShardTally);
 }
 
-function findReminderIndexKey(file: LmdbFile, kind: string, digest: Buffer): Buffer | undefined {
+function findReminderIndexKey(file: RecordReader, kind: string, digest: Buffer): Buffer | undefined {
   for (const { key } of file.range(prefixRange(tableKey(tablePrefixes.wakes, shortHashOf(kind)))))
     if (digest.equals(key.subarray(reminderKeyDigestOffset))) return Buffer.from(key);
   return undefined;

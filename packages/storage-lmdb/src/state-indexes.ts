@@ -21,7 +21,7 @@ import {
 } from '@actor/core/plugin';
 
 import { requireJson, type WriteBatch } from './write-batch.ts';
-import type { KeyRange, LmdbFile } from './lmdb-file.ts';
+import type { KeyRange, RecordReader } from './record-file.ts';
 import { readRequiredRecordData, encodeDataRecord } from './record.ts';
 import {
   digestOf,
@@ -120,7 +120,7 @@ function updateRowShapeGroups(
 }
 
 /** Implements `StateIndex.otherKinds`. The file has only a hash of each entity type's name. */
-export function findOtherKinds(file: LmdbFile, known: readonly string[]): OtherKinds {
+export function findOtherKinds(file: RecordReader, known: readonly string[]): OtherKinds {
   const hashes = known.map((kind) => tableKey(tablePrefixes.groups, shortHashOf(kind)));
   let statesOfUnnamedKinds = 0;
   for (const { key, value } of file.range(prefixRange(tableKey(tablePrefixes.groups))))
@@ -134,11 +134,11 @@ export function findOtherKinds(file: LmdbFile, known: readonly string[]): OtherK
  * `await`.
  */
 export class EntityTypeIndexes {
-  readonly #file: LmdbFile;
+  readonly #file: RecordReader;
   readonly #kind: string;
   readonly #rowShapeGroups: readonly TaggedRowShapeGroup[];
 
-  constructor(file: LmdbFile, kind: string) {
+  constructor(file: RecordReader, kind: string) {
     this.#file = file;
     this.#kind = kind;
     const prefix = tableKey(tablePrefixes.groups, shortHashOf(kind));

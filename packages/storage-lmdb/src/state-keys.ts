@@ -1,4 +1,4 @@
-// The key layout of the state file, with sizes in bytes. This is a stored format: format 1 has the first four lines, format 2 those up to prefix 8, and format 3 all.
+// The key layout of the state file, with sizes in bytes. This is a stored format: format 1 has the first four lines, format 2 those up to prefix 8, and format 3 those up to 12.
 // Names are hashed to bound the key length. A group is the set of keys of one entity type (kind) whose rows have the same field and index names.
 //
 //   0                                           the identity record: cluster name and format
@@ -16,10 +16,13 @@
 //  10 | position 32 | sequence 8 | id           a queued message's body
 //  11                                           the last sequence number that a message was given
 //  12 | name                                    an item
+//  13                                           only in a replica: the next slot of the eviction ring
+//  14                                           only in a replica: the size that counts towards `totalMaxBytes`
+// 255                                           only in a replica: its checkpoint
 
 import { hash } from 'node:crypto';
 
-import type { KeyRange } from './lmdb-file.ts';
+import type { KeyRange } from './record-file.ts';
 
 export const tablePrefixes = {
   slots: 1,
@@ -34,6 +37,9 @@ export const tablePrefixes = {
   messageBodies: 10,
   lastSequence: 11,
   items: 12,
+  evictionCursor: 13,
+  heldBytes: 14,
+  checkpoint: 255,
 } as const;
 
 /**

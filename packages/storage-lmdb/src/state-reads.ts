@@ -4,14 +4,14 @@
 import { notUpgraded, type StateSnapshot, type StateIndex } from '@actor/core/plugin';
 
 import { readItemPage } from './item-records.ts';
-import type { LmdbFile } from './lmdb-file.ts';
+import type { RecordReader } from './record-file.ts';
 import { findDueReminders } from './reminder-index.ts';
 import { EntityTypeIndexes, findOtherKinds } from './state-indexes.ts';
 import { digestOf } from './state-keys.ts';
 import type { StateRecords } from './state-records.ts';
 
 export interface ReadableFile {
-  readonly file: LmdbFile;
+  readonly file: RecordReader;
   readonly records: StateRecords;
   readonly hasIndex: boolean;
 }
@@ -24,7 +24,7 @@ export interface StateReads extends Pick<StateSnapshot, 'read'> {
 
 /** @param open - returns the file, and throws if it can't be read any more */
 export function createStateReads(open: () => ReadableFile): StateReads {
-  const openIndexed = (): LmdbFile => {
+  const openIndexed = (): RecordReader => {
     const { file, hasIndex } = open();
     if (!hasIndex) throw notUpgraded('find entities');
     return file;

@@ -6,7 +6,6 @@
 // A file in format 1 must stay readable by older versions of this package, so it never gets a type of record
 // that they don't know. It may get new metadata fields, because those versions preserve unknown fields.
 
-import { isActorError } from '@actor/core';
 import {
   bytesAfter,
   decodeRow,
@@ -28,8 +27,9 @@ import {
 } from '@actor/core/plugin';
 
 import { WriteBatch } from './write-batch.ts';
+import type { EvictionRing } from './eviction-ring.ts';
 import { putOrRemoveItem } from './item-records.ts';
-import type { LmdbFile } from './lmdb-file.ts';
+import type { RecordReader } from './record-file.ts';
 import { MemoryClaims } from './memory-claims.ts';
 import { QueueRecords } from './queue-records.ts';
 import {
@@ -38,6 +38,7 @@ import {
   readData,
   readHeader,
   encodeDataRecord,
+  undefinedIfCorrupt,
   writeRecord,
 } from './record.ts';
 import { removeRecords, removeFromIndexes, removeFromReminderIndex } from './state-damage.ts';
@@ -102,10 +103,8 @@ interface ScanCount {
 }
 
 export interface StateRecordsOptions {
-  readonly file: LmdbFile;
-  readonly valueMaxBytes: number;
-  /** The maximum number of deleted or never-saved entities whose metadata is kept. */
-  readonly slots: number;
+  readonly file: RecordReader;
+  readonly evictionRing: EvictionRing;
   readonly isUpgraded: boolean;
 }
 
@@ -118,7 +117,6 @@ export class StateRecords {
   readonly #options: StateRecordsOptions;
   /** An empty write batch, used to read the committed state of the file. */
   readonly #committedView: WriteBatch;
-  #nextEvictionSlot = 0;
 
   constructor(options: StateRecordsOptions) {
     this.isUpgraded = options.isUpgraded;
@@ -169,6 +167,11 @@ export class StateRecords {
     };
   }
 
+  /** Returns the epoch that owns an entity according to the file, or 0. */
+  ownerOf(digest: Buffer): number {
+    return readMetadata(this.#committedView, digest).owner;
+  }
+
   /**
    * Returns whether an entity is missing from the indexes because its key is unknown. File format 1 stores
    * only a hash of each key. After an upgrade to format 2, the key is therefore unknown until the entity is
@@ -217,7 +220,7 @@ export class StateRecords {
    * Adds a change to the write batch. Returns the reason for a rejection, or undefined if the change is
    * accepted.
    */
-  change(batch: WriteBatch, subject: StateKey, change: StateChange): StateRefusal | undefined {
+  change(batch: WriteBatch, subject: StateKey, change: StateChange, valueMaxBytes: number): StateRefusal | undefined {
     if (change.kind === 'discard') return this.#discardCorruptEntity(batch, subject, change.epoch);
     const mark = this.#withCurrentOwner(subject, readMetadata(batch, subject.digest));
     switch (change.kind) {
@@ -226,7 +229,7 @@ export class StateRecords {
         this.#putMetadata(batch, subject, mark, { ...mark, owner: change.epoch }, { row: 'same' });
         return undefined;
       case 'write':
-        return this.#write(batch, subject, mark, change);
+        return this.#write(batch, subject, mark, change, valueMaxBytes);
       case 'row': {
         const hasSameFence =
           mark.fence.epoch === change.fence.epoch && mark.fence.version === change.fence.version;
@@ -235,7 +238,7 @@ export class StateRecords {
       }
       case 'times': {
         if (change.epoch !== mark.owner || mark === emptyMetadata) return 'outdated';
-        const verdict = this.#checkRemindersWrite(batch, subject, mark, change.times);
+        const verdict = judgeTimes(readOptionalRecord(batch, subject.digest, mark, 'times'), change.times, valueMaxBytes);
         if (verdict === 'taken')
           this.#putMetadata(batch, subject, mark, mark, { row: 'same', times: change.times });
         if (verdict === 'taken' || verdict === 'repeated') return undefined;
@@ -254,12 +257,13 @@ export class StateRecords {
     subject: StateKey,
     mark: KeyMetadata,
     change: Extract<StateChange, { kind: 'write' }>,
+    valueMaxBytes: number,
   ): StateRefusal | undefined {
     const { digest } = subject;
     const { write, fence, times } = change;
-    const verdict = judgeWrite(mark, write, fence, this.#options.valueMaxBytes);
+    const verdict = judgeWrite(mark, write, fence, valueMaxBytes);
     if (verdict !== 'taken' && verdict !== 'repeated') return verdict;
-    const ofTimes = times === undefined ? verdict : this.#checkRemindersWrite(batch, subject, mark, times);
+    const ofTimes = times === undefined ? verdict : judgeTimes(readOptionalRecord(batch, digest, mark, 'times'), times, valueMaxBytes);
     if (verdict === 'repeated') {
       const isSame =
         (ofTimes === 'repeated' || ofTimes === 'passed') &&
@@ -307,7 +311,7 @@ export class StateRecords {
     // If the entity can be read now, it is no longer corrupt: an earlier request has already deleted it, and
     // it may have a new state since. In that case, take ownership but delete nothing.
     if (undefinedIfCorrupt(() => this.read(digest, batch)) !== undefined)
-      return this.change(batch, subject, { kind: 'claim', epoch });
+      return this.change(batch, subject, { kind: 'claim', epoch }, Infinity);
     const entity = parseEntityKey(subject.key);
     if (entity !== undefined) {
       removeFromIndexes(file, batch, entity);
@@ -318,15 +322,6 @@ export class StateRecords {
     const empty = { owner: epoch, fence: { epoch, version }, bytes: 0, first: version + 1 };
     this.#putMetadata(batch, subject, emptyMetadata, empty, {});
     return undefined;
-  }
-
-  #checkRemindersWrite(
-    batch: WriteBatch,
-    { digest }: StateKey,
-    mark: KeyMetadata,
-    times: Uint8Array,
-  ): ReturnType<typeof judgeTimes> {
-    return judgeTimes(readOptionalRecord(batch, digest, mark, 'times'), times, this.#options.valueMaxBytes);
   }
 
   #putMetadata(
@@ -364,13 +359,8 @@ export class StateRecords {
    * that had this position is deleted if it is still empty.
    */
   #takeEvictionSlot(batch: WriteBatch, digest: Buffer): number {
-    const slot = this.#nextEvictionSlot;
-    this.#nextEvictionSlot = (slot + 1) % this.#options.slots;
-    const key = Buffer.alloc(5, tablePrefixes.slots);
-    key.writeUInt32BE(slot, 1);
-    const before = batch.get(key);
-    if (before !== undefined && !before.equals(digest)) evictKey(batch, before, slot);
-    batch.put(key, digest);
+    const { slot, previous } = this.#options.evictionRing(batch, digest);
+    if (previous !== undefined && !previous.equals(digest)) evictKey(batch, previous, slot);
     return slot;
   }
 }
@@ -456,15 +446,6 @@ function evictKey(batch: WriteBatch, digest: Buffer, slot: number): void {
   if (mark?.slot !== slot) return;
   batch.remove(stateKey(digest, reservedVersionNumbers.mark));
   if (hasFlag(mark, 'times')) batch.remove(stateKey(digest, reservedVersionNumbers.times));
-}
-
-function undefinedIfCorrupt<T>(read: () => T): T | undefined {
-  try {
-    return read();
-  } catch (error) {
-    if (!isActorError(error, 'ACTOR_STORAGE_CORRUPT')) throw error;
-    return undefined;
-  }
 }
 
 function readMetadata(batch: WriteBatch, digest: Buffer): KeyMetadata {

@@ -13,7 +13,8 @@ import {
 
 import type { PreparedCommit } from './committer.ts';
 import { clearItems } from './item-records.ts';
-import type { KeyRange, LmdbFile } from './lmdb-file.ts';
+import type { LmdbFile } from './lmdb-file.ts';
+import type { KeyRange } from './record-file.ts';
 import { type StateFormat, stateFormats } from './state-format.ts';
 import { tableKey, tablePrefixes } from './state-keys.ts';
 import type { StateChange, StateKey, StateRecords } from './state-records.ts';
@@ -41,6 +42,7 @@ export type StateRequest = (
 export interface StateContent {
   readonly records: StateRecords;
   readonly format: StateFormat;
+  readonly valueMaxBytes: number;
 }
 
 export const allKeysKnownMarkerKey: Buffer = tableKey(tablePrefixes.allNamed);
@@ -53,14 +55,15 @@ const recordOverheadBytes = 128;
 /** Applies requests to a new batch, and sets the `refusal` of those that are rejected. */
 export function prepareCommit(
   file: LmdbFile,
-  { records, format }: StateContent,
+  content: StateContent,
   requests: readonly StateRequest[],
 ): PreparedCommit {
+  const { records, format } = content;
   const batch = new WriteBatch(file);
   let neededFormat = 0;
   for (const request of requests) {
     try {
-      request.refusal = batch.runWithRollback(() => applyRequest(file, records, batch, request));
+      request.refusal = batch.runWithRollback(() => applyRequest(file, content, batch, request));
     } catch (error) {
       // One corrupt record must not fail the whole commit.
       request.refusal = storageError(error, 'reading a state');
@@ -74,7 +77,7 @@ export function prepareCommit(
     records.isUpgraded = format.hasIndex;
   };
   const store = (): (() => void) => {
-    batch.flush();
+    batch.flush(file);
     return onDurable;
   };
   return { scatteredRecords: batch.size, store };
@@ -82,11 +85,11 @@ export function prepareCommit(
 
 function applyRequest(
   file: LmdbFile,
-  records: StateRecords,
+  { records, valueMaxBytes }: StateContent,
   batch: WriteBatch,
   request: StateRequest,
 ): StateRefusal | undefined {
-  if (request.kind === 'state') return records.change(batch, request.subject, request.change);
+  if (request.kind === 'state') return records.change(batch, request.subject, request.change, valueMaxBytes);
   if (request.kind === 'update') records.queue.update(batch, request.receiver, request.updates);
   else if (request.kind === 'clear') request.isEmpty = clearItems(file, batch, request.range, request.limit);
   else if (request.kind === 'all-named') batch.putJson(allKeysKnownMarkerKey, {});

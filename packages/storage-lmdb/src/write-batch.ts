@@ -3,7 +3,7 @@
 
 import { assert, storageCorrupt } from '@actor/core/plugin';
 
-import { keyMaxBytes, type LmdbFile } from './lmdb-file.ts';
+import { keyMaxBytes, type RecordReader, type RecordWriter } from './record-file.ts';
 import { readJson, encodeJsonRecord } from './record.ts';
 
 /** A pending change to one key. If it has neither a binary `record` nor a JSON value, the key is removed. */
@@ -14,7 +14,7 @@ interface PendingChange {
 }
 
 export class WriteBatch {
-  readonly #file: LmdbFile;
+  readonly #file: RecordReader;
   readonly #changes = new Map<string, PendingChange>();
   /**
    * The undo log of the current `runWithRollback()` call: each key that it modified, with the change that was pending
@@ -23,7 +23,7 @@ export class WriteBatch {
   #undoLog: (readonly [string, PendingChange | undefined])[] = [];
   readonly #commitCallbacks: (() => void)[] = [];
 
-  constructor(file: LmdbFile) {
+  constructor(file: RecordReader) {
     this.#file = file;
   }
 
@@ -86,11 +86,11 @@ export class WriteBatch {
     }
   }
 
-  /** Writes the changes to the file. Must be called inside a commit. */
-  flush(): void {
+  /** Writes the changes to `target`. For a file, it must be called inside a commit. */
+  flush(target: RecordWriter): void {
     for (const { key, text, record = text && encodeJsonRecord(key, text) } of this.#changes.values()) {
-      if (record === undefined) this.#file.remove(key);
-      else this.#file.put(key, record);
+      if (record === undefined) target.remove(key);
+      else target.put(key, record);
     }
   }
 
