@@ -2,3 +2,4 @@
 export type { LmdbStorageContext } from './data-directory.ts';
 export * from './lmdb.ts';
 export * from './lmdb-state.ts';
+export * from './lmdb-replica.ts';

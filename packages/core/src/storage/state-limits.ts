@@ -27,9 +27,9 @@ export const stateStoreOptions: OptionTable<StateStoreOptions> = new OptionTable
     valueMaxBytes: { rule: rules.whole(1), default: 1_000_000 },
     totalMaxBytes: { rule: rules.whole(1), default: 268_435_456 },
   },
-  // The name `group` is accepted and ignored. It is an option of `replicatedState()`, and a test should be
+  // The names `group` and `storage` are accepted and ignored. They are options of `replicatedState()`, and a test should be
   // able to pass the same options to an in-memory store.
-  { others: ['group'] },
+  { others: ['group', 'storage'] },
 );
 
 /**

@@ -52,7 +52,7 @@ export interface OwnedState extends StoredState {
 }
 
 /** The content of a {@link StateTable} at one moment. @experimental */
-export interface TableView extends Pick<StateTable, 'read' | 'catalog' | 'queue' | 'items' | 'unnamed'> {
+export interface TableView extends Pick<StateTable, 'read' | 'ownerOf' | 'catalog' | 'queue' | 'items' | 'unnamed'> {
   /** Lets the table forget the records that have been replaced. The view must not be read afterwards. */
   release(): void;
 }
@@ -149,6 +149,11 @@ export class StateTable {
   /** Returns the state of a key. The bytes belong to the table and must not be changed. */
   read(key: string): OwnedState {
     return toOwnedState(getRecord(this.#bucketOf(key), key));
+  }
+
+  /** Returns the epoch that last loaded the key, or 0. */
+  ownerOf(key: string): number {
+    return getRecord(this.#bucketOf(key), key).owner;
   }
 
   /**
@@ -269,8 +274,10 @@ export class StateTable {
   openView(): TableView {
     const replaced = new Map<string, StateRecord>();
     this.#replacedRecords.add(replaced);
+    const recordOf = (key: string): StateRecord => replaced.get(key) ?? getRecord(this.#bucketOf(key), key);
     return {
-      read: (key) => toOwnedState(replaced.get(key) ?? getRecord(this.#bucketOf(key), key)),
+      read: (key) => toOwnedState(recordOf(key)),
+      ownerOf: (key) => recordOf(key).owner,
       catalog: this.catalog.copy(),
       queue: this.queue.copy(),
       items: this.items.copy(),

@@ -1,0 +1,29 @@
+// The durable part of a replica. LMDB implements it, and so does the stand-in for simulations.
+
+import type { PluginContext } from '@actor/core/plugin';
+
+import type { RecordReader } from '../record-file.ts';
+
+export type ReplicaContext = Pick<PluginContext, 'clusterName' | 'runtime' | 'files'>;
+
+export interface RecordChange {
+  readonly key: Buffer;
+  /** The new record, or undefined to remove the key. */
+  readonly record: Buffer | undefined;
+}
+
+/** The records of one commit. */
+export interface CommitView {
+  readonly file: RecordReader & { lengthOf(key: Buffer): number | undefined };
+  release(): void;
+}
+
+/** Calls of `commit`, `replace` and `close` must not overlap. No view may be open during the last two. */
+export interface CommittedRecords {
+  openView(): CommitView;
+  /** Applies the changes in order, atomically and durably. */
+  commit(changes: readonly RecordChange[]): Promise<void>;
+  /** Replaces all records, atomically and durably. */
+  replace(batches: AsyncIterable<readonly RecordChange[]>): Promise<void>;
+  close(): Promise<void>;
+}
