@@ -20,7 +20,7 @@ import { toAddresses } from '../config/config-check.ts';
 import { NodeConsole } from '../console/node-console.ts';
 import { maintenanceWarning } from '../entities/maintenance.ts';
 import { DataTransfer, transferRequestNames } from '../export/data-transfer.ts';
-import { indexUpgradeLevel, queueUpgradeLevel } from '../ownership/upgrade-level.ts';
+import { diskUpgradeLevel, indexUpgradeLevel, queueUpgradeLevel } from '../ownership/upgrade-level.ts';
 import { StateStores } from '../persistence/state-stores.ts';
 import { Services } from '../services/services.ts';
 import { createClusterContext } from './cluster-context.ts';
@@ -249,6 +249,7 @@ export class ClusterNode<Facade extends MonitoredFacade> {
         timing: createLiveTimingView(() => this.settings.config),
         excludeEarlier: (when) => excludeOldReleasesForStore(indexUpgradeLevel, when, this),
         excludeNodesWithoutQueue: (when) => excludeOldReleasesForStore(queueUpgradeLevel, when, this),
+        excludeNodesWithoutDiskReplicas: (when) => excludeOldReleasesForStore(diskUpgradeLevel, when, this),
       },
       replicate: consensus && ((name, machine) => this.replicate(name, machine)),
     });

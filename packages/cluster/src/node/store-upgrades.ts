@@ -6,7 +6,7 @@ import { messageOf } from '@actor/core/plugin';
 import type { StoreAdapter } from '../persistence/store-adapter.ts';
 import type { EntityTypeConfig } from '../entities/entities.ts';
 import { isListOf, isRecord, isString, isNonNegativeInteger } from '../ownership/table-command.ts';
-import { indexUpgradeLevel, queueUpgradeLevel, type UpgradeLevel } from '../ownership/upgrade-level.ts';
+import { diskUpgradeLevel, indexUpgradeLevel, queueUpgradeLevel, type UpgradeLevel } from '../ownership/upgrade-level.ts';
 import {
   decodeJson,
   encodeJson,
@@ -23,6 +23,7 @@ import {
 const featuresByUpgradeLevel: Readonly<Record<UpgradeLevel, string>> = {
   [indexUpgradeLevel]: 'state-rows',
   [queueUpgradeLevel]: 'state-queue',
+  [diskUpgradeLevel]: 'state-disk',
 };
 
 /** The result of `cluster.upgrade()` for one store. */
@@ -97,6 +98,7 @@ export class StoreUpgrades {
       },
     });
     options.features.offer(featuresByUpgradeLevel[queueUpgradeLevel]);
+    options.features.offer(featuresByUpgradeLevel[diskUpgradeLevel]);
   }
 
   /** Returns whether the peer's release supports the upgrade level. */

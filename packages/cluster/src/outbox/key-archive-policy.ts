@@ -58,7 +58,7 @@ export class KeyArchivePolicy {
 
   get retentionMs(): number {
     const { retentionMs, store } = this.#options;
-    return retentionMs ?? (store.memoryUsage() === undefined ? diskRetentionMs : memoryRetentionMs);
+    return retentionMs ?? (store.isHeldInMemory ? memoryRetentionMs : diskRetentionMs);
   }
 
   /** Returns the expiry time of the window for keys that are stored now. */
@@ -100,7 +100,7 @@ export class KeyArchivePolicy {
 
   #hasStoreCapacity(): boolean {
     const { store, runtime, logger } = this.#options;
-    const usage = store.memoryUsage();
+    const usage = store.sizeUsage();
     if (usage === undefined || usage.used < usage.max * storeUsageFractionMax) return true;
     const nowMs = runtime.monotonicMs();
     if (nowMs - this.#warnedAtMs < warningIntervalMs) return false;

@@ -12,5 +12,10 @@ export const indexUpgradeLevel = 4;
  * erases the ids of deleted entities.
  */
 export const queueUpgradeLevel = 6;
+/**
+ * The upgrade level that lets `replicatedState()` keep its replicas on disk. Only such a store raises the cluster to it,
+ * and `cluster.upgrade()` doesn't.
+ */
+export const diskUpgradeLevel = 7;
 
-export type UpgradeLevel = typeof indexUpgradeLevel | typeof queueUpgradeLevel;
+export type UpgradeLevel = typeof indexUpgradeLevel | typeof queueUpgradeLevel | typeof diskUpgradeLevel;

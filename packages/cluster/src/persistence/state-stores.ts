@@ -12,7 +12,9 @@ import {
 } from '@actor/core';
 import { checkPlugin, type StateStoreContext } from '@actor/core/plugin';
 
-import { ReplicatedState } from '../state/replicated-state.ts';
+import { diskGroupOf } from '../state/disk-group.ts';
+import { DiskStateMachine } from '../state/disk-machine.ts';
+import type { ReplicatedState } from '../state/replicated-state.ts';
 import { EntityStateMachine } from '../state/state-machine.ts';
 import { StoreAdapter } from './store-adapter.ts';
 
@@ -89,14 +91,24 @@ export class StateStores {
   }
 
   capacity(): readonly CapacityUsage[] {
-    return [...this.#stores.values()].flatMap((store) => [
-      ...store.capacity(),
-      ...store.backends.flatMap((one) => (one instanceof ReplicatedState ? this.#capacityUsageOf(one) : [])),
-    ]);
+    const machines = [...this.#stateMachinesByGroup.values()];
+    return [
+      ...[...this.#stores.values()].flatMap((store) => [
+        ...store.capacity(),
+        ...store.replicatedBackends.map((one) => this.#capacityUsageOf(one)),
+      ]),
+      ...machines.flatMap((machine) => (machine instanceof DiskStateMachine ? machine.capacity() : [])),
+    ];
   }
 
   get warnings(): readonly string[] {
-    return [...new Set([...this.#stores.values()].flatMap(({ warnings }) => warnings))];
+    const stores = [...this.#stores.values()];
+    const opened = stores.flatMap(({ replicatedBackends }) => replicatedBackends).filter(({ isOnDisk }) => isOnDisk);
+    const missing = [...this.#stateMachinesByGroup]
+      .filter(([, machine]) => machine instanceof EntityStateMachine && machine.isOnDisk)
+      .filter(([name]) => !opened.some(({ group }) => group === name))
+      .map(([name]) => `the store "${name}" is on disk, but this node has no replica of it, which can cost the store its quorum; register its entity types here with replicatedState({ storage })`);
+    return [...new Set([...stores.flatMap(({ warnings }) => warnings), ...missing])];
   }
 
   async stop(options: StopOptions): Promise<void> {
@@ -105,9 +117,9 @@ export class StateStores {
     for (const stop of stops) if (stop.status === 'rejected') throw stop.reason;
   }
 
-  #capacityUsageOf({ group, totalMaxBytes }: ReplicatedState): CapacityUsage {
-    const machine = this.#stateMachinesByGroup.get(group);
-    const used = machine instanceof EntityStateMachine ? machine.heldBytes : 0;
+  #capacityUsageOf({ group, isOnDisk, totalMaxBytes }: ReplicatedState): CapacityUsage {
+    const machine = this.#stateMachinesByGroup.get(isOnDisk ? diskGroupOf(group) : group);
+    const used = machine instanceof EntityStateMachine || machine instanceof DiskStateMachine ? machine.heldBytes : 0;
     return { limit: 'store.totalMaxBytes', scope: group, used, max: totalMaxBytes };
   }
 

@@ -134,8 +134,12 @@ export class StoreAdapter implements StateStore {
     return this.#outboxSupportCheck.transformError;
   }
 
-  /** Returns how much of its `totalMaxBytes` a store that is held in memory uses. Returns undefined for other stores. */
-  memoryUsage(): CapacityUsage | undefined {
+  get isHeldInMemory(): boolean {
+    return this.sizeUsage() !== undefined && !this.replicatedBackends.some(({ isOnDisk }) => isOnDisk);
+  }
+
+  /** Returns how much of its `totalMaxBytes` the store uses, or undefined if it has no such limit. */
+  sizeUsage(): CapacityUsage | undefined {
     return this.backends
       .flatMap((one) =>
         one instanceof ReplicatedState ? (this.#usageOfReplicated?.(one) ?? []) : readCapacity(one),

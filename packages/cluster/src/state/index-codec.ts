@@ -2,6 +2,7 @@
 // runs on its own replica. The basic commands are in `state-codec.ts`. Numbers below are sizes in bytes.
 //
 // - upgrade (enables the index): type 1 | whether it applies only if every state has a stored key name 1
+// - use-disk (see `disk-group.ts`): type 1
 // - listed (a basic command plus index data): type 1 | flags 1 | { length 4 | bytes } for each of key name
 //   (UTF-16), index row and reminders that is present | the basic command
 //
@@ -32,6 +33,8 @@ export type IndexQuery = CatalogQuestion | QueueQuery | ViewQuery | { readonly c
 export interface IndexStatus {
   readonly isUpgraded: boolean;
   readonly isQueueEnabled: boolean;
+  readonly isOnDisk: boolean;
+  readonly hasDataInMemory: boolean;
   readonly unnamed: number;
 }
 
@@ -39,11 +42,15 @@ export interface IndexStatus {
  * The type bytes of index commands and queries. They start above those in `state-codec.ts`, so that both sets
  * can share one log.
  */
-const commandTypeCodes = { upgrade: 16, listed: 17, query: 16 };
+const commandTypeCodes = { upgrade: 16, listed: 17, useDisk: 22, query: 16 };
 const flagBits = { name: 1, row: 2, times: 4, same: 8, unlisted: 16 };
 
 export const encodeUpgrade = (ifAllNamed: boolean): Uint8Array =>
   Uint8Array.of(commandTypeCodes.upgrade, Number(ifAllNamed));
+
+export const encodeUseDisk = (): Uint8Array => Uint8Array.of(commandTypeCodes.useDisk);
+export const isUseDisk = (entry: Uint8Array): boolean =>
+  entry[0] === commandTypeCodes.useDisk && entry.length === 1;
 
 export function encodeIndexedCommand({ name, row, times }: ListingChange, command: Uint8Array): Uint8Array {
   const rowBytes = typeof row === 'object' ? row : undefined;

@@ -9,6 +9,7 @@ import type { QueueUpdate, StateItems, StateQueue } from '@actor/core/plugin';
 import { decodeIndexResult, encodeIndexQuery, type QueueQuery } from './index-codec.ts';
 import { decodeReadResult, encodeQueueCommand, encodeReadQuery, type QueueCommand } from './queue-codec.ts';
 import type { CommandResult } from './state-codec.ts';
+import { storedOnDiskError } from './state-machine.ts';
 import { type ProposalContext, propose, unsupportedCommandError } from './state-proposal.ts';
 import type { UpgradeGate } from './upgrade-gate.ts';
 
@@ -29,6 +30,7 @@ export function createQueueAndItems(
 
   async function commit(command: QueueCommand): Promise<CommandResult> {
     const [result] = await propose(context, getGroup(), encodeQueueCommand(command));
+    if (result === 'other-storage') throw storedOnDiskError();
     if (result === 'unknown') throw unsupportedCommandError();
     return result;
   }

@@ -12,6 +12,7 @@ import {
   type StateStoreOptions,
 } from '@actor/core';
 import {
+  assert,
   type CatalogQuestion,
   catalogReads,
   type ChangeOptions,
@@ -30,6 +31,7 @@ import {
   pause,
   queueNotEnabled,
   rowAndTimesOf,
+  type ReplicaStorage,
   type RowOptions,
   type StateIndex,
   type StateItems,
@@ -55,11 +57,12 @@ import {
   type StateCommand,
   type StateQuery,
 } from './state-codec.ts';
+import { createDiskGroupJoin, type DiskGroupContext } from './disk-group.ts';
 import { decodeIndexResult, encodeIndexQuery, encodeIndexedCommand } from './index-codec.ts';
 import { encodeQueueCommand } from './queue-codec.ts';
 import { createQueueAndItems } from './replicated-queue.ts';
 import { openReplicaView } from './replicated-snapshot.ts';
-import { addsData, EntityStateMachine } from './state-machine.ts';
+import { addsData, EntityStateMachine, storedOnDiskError } from './state-machine.ts';
 import { propose, proposalRetryMs, unsupportedCommandError } from './state-proposal.ts';
 import { UpgradeGate } from './upgrade-gate.ts';
 
@@ -70,21 +73,32 @@ export interface ReplicatedStateOptions extends StateStoreOptions {
    * @defaultValue 'entity-state'
    */
   readonly group?: string | undefined;
+  /**
+   * Keeps each node's replica on disk, such as `lmdbReplica()` from `@actor/storage-lmdb`. Every node needs it, and it
+   * can't be added or removed once the store has data. With it, `totalMaxBytes` defaults to 10 GB.
+   * @defaultValue the replicas are in memory
+   */
+  readonly storage?: ReplicaStorage | undefined;
 }
 
 export type ReplicatedStateContext = Pick<
   StateStoreContext,
   'runtime' | 'timing' | 'replicate' | 'excludeEarlier' | 'excludeNodesWithoutQueue' | 'onCreated'
->;
+> &
+  // Only a store with `storage` needs these.
+  Partial<Pick<StateStoreContext, 'clusterName' | 'nodeId' | 'files' | 'excludeNodesWithoutDiskReplicas'>>;
 
-export const replicatedStateOptions: OptionTable<ReplicatedStateOptions> = new OptionTable({
+const diskTotalMaxBytes = 10_000_000_000;
+
+export const replicatedStateOptions: OptionTable<ReplicatedStateOptions, 'storage'> = new OptionTable({
   ...stateStoreOptions.rows,
   group: { rule: rules.string, default: 'entity-state' },
+  storage: { rule: rules.callable },
 });
 
 /**
  * Creates a state store that replicates entity states to every node of the cluster. It requires a total-order
- * consensus such as `raft()`, and enough memory on each node for all states.
+ * consensus such as `raft()`. Each node holds all states, in memory unless `storage` is given.
  *
  * @example
  * const state = replicatedState({ totalMaxBytes: 1_000_000_000 });
@@ -94,9 +108,10 @@ export const replicatedStateOptions: OptionTable<ReplicatedStateOptions> = new O
 export function replicatedState(
   options: ReplicatedStateOptions = {},
 ): (context: ReplicatedStateContext) => ReplicatedState {
-  const { group, ...limits } = replicatedStateOptions.read(options);
+  const { group, storage, ...limits } = replicatedStateOptions.read(options);
+  if (storage !== undefined) limits.totalMaxBytes = options.totalMaxBytes ?? diskTotalMaxBytes;
   return (context) => {
-    const store = new ReplicatedState(context, group, limits);
+    const store = new ReplicatedState(context, group, limits, storage);
     context.onCreated?.(store);
     return store;
   };
@@ -112,6 +127,8 @@ export class ReplicatedState implements StateStore {
   readonly scope = 'cluster';
   /** The name of the consensus group that stores the states. */
   readonly group: string;
+  /** True if the store has the option `storage`. */
+  readonly isOnDisk: boolean;
   readonly valueMaxBytes: number;
   /** The maximum total size of all states in the group, in bytes. */
   readonly totalMaxBytes: number;
@@ -138,7 +155,7 @@ export class ReplicatedState implements StateStore {
   };
 
   /** @internal */
-  constructor(context: ReplicatedStateContext, name: string, limits: StateLimits) {
+  constructor(context: ReplicatedStateContext, name: string, limits: StateLimits, storage?: ReplicaStorage) {
     const { replicate } = context;
     if (replicate === undefined) {
       const message =
@@ -146,6 +163,7 @@ export class ReplicatedState implements StateStore {
       throw new ActorError('ACTOR_CONFIG_INVALID', message, { details: { path: 'consensus' } });
     }
     this.group = name;
+    this.isOnDisk = storage !== undefined;
     this.valueMaxBytes = limits.valueMaxBytes;
     this.totalMaxBytes = limits.totalMaxBytes;
     this.#context = context;
@@ -154,7 +172,10 @@ export class ReplicatedState implements StateStore {
     const { queue, items } = createQueueAndItems(context, () => this.#lifecycle.store, this.#upgradeGate);
     this.queue = queue;
     this.items = items;
-    this.#replicate = () => replicate(name, new EntityStateMachine());
+    this.#replicate =
+      storage === undefined
+        ? () => replicate(name, new EntityStateMachine())
+        : createDiskGroupJoin(requireDiskContext(context), replicate, name, storage);
   }
 
   /** Resolves once this node has joined the consensus group, which requires a quorum. */
@@ -283,9 +304,8 @@ export class ReplicatedState implements StateStore {
         ...(await propose(this.#context, group, encodeQueueCommand({ kind: 'write', ...write }))),
       );
     }
-    const entry = gate.isOpen
-      ? encodeIndexedCommand(addsData(command, change) ? named : (change ?? {}), bytes)
-      : bytes;
+    const isNamed = this.isOnDisk || addsData(command, change);
+    const entry = gate.isOpen ? encodeIndexedCommand(isNamed ? named : (change ?? {}), bytes) : bytes;
     const [result, outcome] = await propose(this.#context, group, entry);
     if (result !== 'unnamed') return this.#assertAccepted(result, outcome);
     gate.markOpen();
@@ -300,6 +320,7 @@ export class ReplicatedState implements StateStore {
 
   #assertAccepted(result: CommandResult, outcome: Outcome): void {
     if (result === 'taken') return;
+    if (result === 'other-storage') throw storedOnDiskError();
     if (result === 'unknown' || result === 'unnamed' || result === 'partial') throw unsupportedCommandError();
     throw stateRefused(result, this.#limits, outcome);
   }
@@ -318,6 +339,12 @@ export class ReplicatedState implements StateStore {
       await pause(this.#context.runtime, proposalRetryMs, signal);
     }
   }
+}
+
+function requireDiskContext(context: ReplicatedStateContext): DiskGroupContext {
+  const { clusterName, nodeId, files } = context;
+  assert(clusterName !== undefined && nodeId !== undefined && files !== undefined, 'a store on disk gets the whole context');
+  return { ...context, clusterName, nodeId, files };
 }
 
 /**

@@ -54,12 +54,13 @@ export type StateCommand =
 /**
  * The result of a command. `taken` means success. `unknown` means that this release doesn't support the
  * command. `unnamed` means that the command must be sent again with the key's name instead of only its hash.
- * `partial` means that a `clear` command has left items in its range.
+ * `partial` means that a `clear` command has left items in its range. `other-storage` means that the proposer is
+ * wrong about whether the store is in memory or on disk.
  */
-export type CommandResult = 'taken' | StateRefusal | 'unknown' | 'unnamed' | 'partial';
+export type CommandResult = 'taken' | StateRefusal | 'unknown' | 'unnamed' | 'partial' | 'other-storage';
 
 export interface StateQuery {
-  /** The type of the query. `owner` returns the state without its content. */
+  /** The type of the query. `owner` returns a state that has only its owner. */
   readonly kind: 'owner' | 'state';
   readonly key: string;
 }
@@ -67,7 +68,7 @@ export interface StateQuery {
 /**
  * The marker at the start of a snapshot. `upgraded` means that the state index is enabled. `queue` means that
  * the outbox queue and collection items are enabled as well, and that the keys of deleted entities are
- * erased.
+ * erased. `disk` means that the data is in another group.
  */
 export type SnapshotMark = keyof typeof snapshotMarkers;
 
@@ -81,9 +82,10 @@ const resultCodes: readonly CommandResult[] = [
   'unknown',
   'unnamed',
   'partial',
+  'other-storage',
 ];
 const flagBits = { value: 1, name: 2, row: 4, times: 8 };
-const snapshotMarkers = { upgraded: '\0\0\0\x04rows', queue: '\0\0\0\x04msgs' };
+const snapshotMarkers = { upgraded: '\0\0\0\x04rows', queue: '\0\0\0\x04msgs', disk: '\0\0\0\x04disk' };
 const endOfStatesMarker = '\0\0\0\x04ends';
 
 const hashedKeyBytes = 32;
@@ -225,6 +227,7 @@ export async function* decodeEntries(
       else if (text === endOfStatesMarker) isAfterStates = true;
       else if (text === snapshotMarkers.upgraded) marked?.('upgraded');
       else if (text === snapshotMarkers.queue) marked?.('queue');
+      else if (text === snapshotMarkers.disk) marked?.('disk');
       else entries.push([readHashedStateKey(bytes, at + 4), parseState(bytes, state, end)]);
     }
     yield entries;

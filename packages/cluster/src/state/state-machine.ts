@@ -3,44 +3,29 @@
 // At first it stores states only under a hash of their key, in the format of earlier releases. The `upgrade`
 // command enables the state index, and each state is then stored with its key's name. The
 // `enable` command of `queue-codec.ts` then enables the outbox queue and collection items. From then on, a
-// key's name is kept only while the key has data or pending reminders.
+// key's name is kept only while the key has data or pending reminders. After the `use-disk` command of
+// `disk-group.ts`, the machine is empty and rejects everything else.
 
-import type { StateMachine } from '@actor/core';
-import {
-  assert,
-  hasWake,
-  type ListingChange,
-  snapshotReleased,
-  StateTable,
-  type TableChanges,
-  type TableView,
-} from '@actor/core/plugin';
-import {
-  decodeIndexCommand,
-  decodeIndexQuery,
-  encodeIndexResult,
-  type IndexQuery,
-  type IndexStatus,
-} from './index-codec.ts';
+import { ActorError, type StateMachine } from '@actor/core';
+import { hasWake, type ListingChange, StateTable, type TableChanges } from '@actor/core/plugin';
+import { decodeIndexCommand, isUseDisk } from './index-codec.ts';
 import {
   decodeQueueCommand,
-  decodeReadQuery,
   encodeQueueRecords,
-  encodeReadResult,
   type QueueCommand,
   restoreQueueRecord,
 } from './queue-codec.ts';
 import {
   decodeCommand,
   decodeEntries,
-  decodeQuery,
   encodeResult,
   encodeEntries,
-  encodeState,
   type SnapshotMark,
   type CommandResult,
   type StateCommand,
 } from './state-codec.ts';
+import { executeQueueCommand, executeStateCommand } from './table-commands.ts';
+import { TableQueries } from './table-queries.ts';
 
 /** The size of a snapshot chunk, unless one state is larger. The reader can pause between chunks. */
 const snapshotChunkBytes = 65_536;
@@ -54,14 +39,36 @@ export function addsData(command: StateCommand, change: ListingChange | undefine
   return change?.times !== undefined && hasWake(change.times);
 }
 
-type ReadableTable = Omit<TableView, 'release'>;
+/** Creates the error for using a store without the option `storage`, although its replicas are on disk. */
+export function storedOnDiskError(): ActorError {
+  const message =
+    'The replicas of this store are on disk. Pass the option "storage" to replicatedState() on every node, with the directory that it had before.';
+  return new ActorError('ACTOR_CONFIG_INVALID', message, { details: { path: 'storage' }, outcome: 'none' });
+}
 
 export class EntityStateMachine implements StateMachine {
-  /** The views that this node's snapshots read, by id. They are local, and not part of the replicated state. */
-  readonly #views = new Map<string, TableView>();
+  readonly #queries = new TableQueries({
+    table: () => {
+      if (this.#isOnDisk) throw storedOnDiskError();
+      return this.#table;
+    },
+    status: () => ({
+      isUpgraded: this.#isUpgraded,
+      isQueueEnabled: this.#isQueueEnabled,
+      isOnDisk: this.#isOnDisk,
+      hasDataInMemory: this.heldBytes > 0,
+      unnamed: this.#table.unnamed,
+    }),
+  });
   #table = new StateTable();
   #isUpgraded = false;
   #isQueueEnabled = false;
+  #isOnDisk = false;
+
+  /** True if the store's data is in another group, whose replicas are on disk. */
+  get isOnDisk(): boolean {
+    return this.#isOnDisk;
+  }
 
   /** The bytes that count towards `totalMaxBytes`. */
   get heldBytes(): number {
@@ -69,19 +76,21 @@ export class EntityStateMachine implements StateMachine {
   }
 
   apply(entry: Uint8Array): Uint8Array {
+    if (isUseDisk(entry)) return encodeResult(this.#useDisk());
+    if (this.#isOnDisk) return encodeResult('other-storage');
     const command = decodeQueueCommand(entry);
     return encodeResult(command === undefined ? this.#execute(entry) : this.#executeQueueCommand(command));
   }
 
   query(query: Uint8Array): Uint8Array {
-    return this.#query(this.#table, query);
+    return this.#queries.answer(query);
   }
 
   snapshot(): AsyncIterable<Uint8Array> {
-    const mark = this.#isQueueEnabled ? 'queue' : this.#isUpgraded ? 'upgraded' : undefined;
+    const mark = this.#snapshotMark;
     // Capture the entries now, not when the snapshot is read.
     const pieces = encodeEntries(this.#table.entries(), snapshotChunkBytes, mark);
-    const queuePieces = this.#isQueueEnabled ? encodeQueueRecords(this.#table, snapshotChunkBytes) : [];
+    const queuePieces = mark === 'queue' ? encodeQueueRecords(this.#table, snapshotChunkBytes) : [];
     return (async function* () {
       yield* pieces;
       yield* queuePieces;
@@ -99,60 +108,21 @@ export class EntityStateMachine implements StateMachine {
       for (const [key, state] of entries) table.put(key, state);
     this.#table = table;
     this.#isUpgraded = mark !== undefined;
-    this.#isQueueEnabled = mark === 'queue';
+    this.#isOnDisk = mark === 'disk';
+    this.#isQueueEnabled = mark === 'queue' || mark === 'disk';
   }
 
-  #query(table: ReadableTable, query: Uint8Array): Uint8Array {
-    const read = decodeReadQuery(query);
-    if (read !== undefined) return encodeReadResult(table.queue.read(read.receiver, read.options));
-    const indexed = decodeIndexQuery(query);
-    if (indexed?.call === 'readView') {
-      const view = this.#views.get(indexed.id);
-      if (view === undefined) throw snapshotReleased();
-      return this.#query(view, indexed.query);
-    }
-    if (indexed !== undefined) return encodeIndexResult(this.#queryIndex(table, indexed));
-    const request = decodeQuery(query);
-    assert(request !== undefined, 'queries come only from this node, so they are always valid');
-    const state = table.read(request.key);
-    return encodeState(
-      request.kind === 'state' ? state : { ...state, value: undefined, events: [], listing: undefined },
-    );
+  get #snapshotMark(): SnapshotMark | undefined {
+    if (this.#isOnDisk) return 'disk';
+    return this.#isQueueEnabled ? 'queue' : this.#isUpgraded ? 'upgraded' : undefined;
   }
 
-  #queryIndex(table: ReadableTable, request: Exclude<IndexQuery, { call: 'readView' }>): unknown {
-    const { queue, items, catalog, unnamed } = table;
-    switch (request.call) {
-      case 'openView':
-        this.#views.get(request.id)?.release();
-        return void this.#views.set(request.id, this.#table.openView());
-      case 'closeView':
-        this.#views.get(request.id)?.release();
-        return this.#views.delete(request.id);
-      case 'status':
-        return {
-          isUpgraded: this.#isUpgraded,
-          isQueueEnabled: this.#isQueueEnabled,
-          unnamed,
-        } satisfies IndexStatus;
-      case 'heads':
-        return queue.heads(request.after, request.limit);
-      case 'messageCount':
-        return queue.count(request.receiver);
-      case 'items':
-        return items.get(request.names);
-      case 'itemRange':
-        return items.range(request.range, request.options);
-      case 'count':
-      case 'countKeys':
-      case 'due':
-      case 'find':
-      case 'keys':
-      case 'otherKinds':
-      case 'tally':
-      case 'tombstones':
-        return catalog.answer(request);
-    }
+  #useDisk(): CommandResult {
+    if (this.heldBytes > 0) return 'other-storage';
+    this.#table = new StateTable();
+    // A store without `storage` then skips no call as unsupported, so each of its calls reports the mistake.
+    this.#isOnDisk = this.#isUpgraded = this.#isQueueEnabled = true;
+    return 'taken';
   }
 
   #executeQueueCommand(command: QueueCommand): CommandResult {
@@ -161,17 +131,8 @@ export class EntityStateMachine implements StateMachine {
     // entries.
     this.#isUpgraded = this.#isQueueEnabled = true;
     this.#table.dropUnusedNames();
-    switch (command.kind) {
-      case 'enable':
-        return 'taken';
-      case 'write':
-        return this.#execute(command.command, command.changes);
-      case 'update':
-        this.#table.queue.update(command.receiver, command.updates);
-        return 'taken';
-      case 'clear':
-        return this.#table.items.clear(command.range, command.limit) ? 'taken' : 'partial';
-    }
+    if (command.kind === 'write') return this.#execute(command.command, command.changes);
+    return executeQueueCommand(this.#table, command);
   }
 
   #execute(entry: Uint8Array, changes?: TableChanges): CommandResult {
@@ -192,16 +153,8 @@ export class EntityStateMachine implements StateMachine {
   ): CommandResult {
     const [table, command] = [this.#table, decodeCommand(entry)];
     if (command === undefined) return 'unknown';
-    const { key } = command;
-    if (command.kind === 'claim') return table.claim(key, command.epoch, change?.name) ? 'taken' : 'outdated';
-    if (this.#isUpgraded && change?.name === undefined && table.needsName(key, addsData(command, change)))
-      return 'unnamed';
-    const { kind, fence, limits } = command;
-    if (kind === 'write') return table.write(key, command.write, fence, limits, change, changes) ?? 'taken';
-    const { name, row, times } = change ?? {};
-    if (kind === 'row' && typeof row === 'object')
-      return table.putRow(key, row, fence, limits, name) ?? 'taken';
-    if (kind === 'row' || times === undefined) return 'unknown';
-    return table.putTimes(key, times, fence.epoch, limits, name) ?? 'taken';
+    const mayNeedName = this.#isUpgraded && command.kind !== 'claim' && change?.name === undefined;
+    if (mayNeedName && table.needsName(command.key, addsData(command, change))) return 'unnamed';
+    return executeStateCommand(table, command, change, changes);
   }
 }

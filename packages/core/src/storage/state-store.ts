@@ -304,6 +304,11 @@ export interface StateStoreContext extends Pick<
    */
   readonly excludeNodesWithoutQueue?: ((when: 'now' | 'if-new') => Promise<boolean>) | undefined;
   /**
+   * Like `excludeEarlier`, but for the releases whose `replicatedState()` has no option `storage`.
+   * @defaultValue the store has no information about other nodes
+   */
+  readonly excludeNodesWithoutDiskReplicas?: ((when: 'now' | 'if-new') => Promise<boolean>) | undefined;
+  /**
    * A callback that a store factory calls with the store that it has created. It matters if the application
    * wraps the store, for example to encrypt values. The node then still knows the inner store, so it can
    * report that store's capacity, and can detect that reminders and index rows don't pass through the

@@ -1,0 +1,29 @@
+// Executes the decoded commands of the replicated state store on a replica, in memory or on disk.
+
+import type { ListingChange, ReplicaTable, TableChanges } from '@actor/core/plugin';
+import type { QueueCommand } from './queue-codec.ts';
+import type { CommandResult, StateCommand } from './state-codec.ts';
+
+export function executeStateCommand(
+  table: ReplicaTable,
+  command: StateCommand,
+  change: ListingChange | undefined,
+  changes: TableChanges | undefined,
+): CommandResult {
+  const { key } = command;
+  if (command.kind === 'claim') return table.claim(key, command.epoch, change?.name) ? 'taken' : 'outdated';
+  const { kind, fence, limits } = command;
+  if (kind === 'write') return table.write(key, command.write, fence, limits, change, changes) ?? 'taken';
+  const { name, row, times } = change ?? {};
+  if (kind === 'row' && typeof row === 'object') return table.putRow(key, row, fence, limits, name) ?? 'taken';
+  if (kind === 'row' || times === undefined) return 'unknown';
+  return table.putTimes(key, times, fence.epoch, limits, name) ?? 'taken';
+}
+
+export function executeQueueCommand(
+  table: ReplicaTable,
+  command: Exclude<QueueCommand, { kind: 'write' }>,
+): CommandResult {
+  if (command.kind === 'update') table.queue.update(command.receiver, command.updates);
+  return command.kind === 'clear' && !table.items.clear(command.range, command.limit) ? 'partial' : 'taken';
+}
