@@ -1,6 +1,7 @@
 // The faults. Each resolves when it has ended, which may be before the cluster has recovered.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { RandomStream } from '@actor/core/testkit';
+import { pollUntil } from './clock.ts';
 import type { Cluster } from './cluster/cluster.ts';
 import type { NodeProcess } from './cluster/node-process.ts';
 
@@ -13,12 +14,15 @@ interface FaultContext {
   readonly durationMs: number;
   readonly random: RandomStream;
   readonly hasDatabase: boolean;
+  readonly isOnDisk: boolean;
+  /** Counts an event for the summary and the coverage check. */
+  readonly observe: (event: string) => void;
   /** Waits until the cluster serves every kind of call. */
   readonly recover: () => Promise<void>;
 }
 
 export interface Fault {
-  readonly needs?: 'raft' | 'database' | 'standby';
+  readonly needs?: 'raft' | 'disk' | 'database' | 'standby';
   readonly inject: (context: FaultContext) => Promise<unknown>;
 }
 
@@ -52,6 +56,21 @@ async function cut(
 
 const isolate = (context: FaultContext): Promise<void> => cut(context, context.others, context.hasDatabase);
 
+export const killDuringTransfer = 'kills during a snapshot transfer';
+const transferTimeoutMs = 30_000;
+
+/** Makes a node fetch a snapshot, and meanwhile kills it or the two nodes that may be sending it. */
+async function interruptTransfer(context: FaultContext, side: 'receiver' | 'senders'): Promise<void> {
+  const { cluster, victim, others, random, observe } = context;
+  await cluster.end(victim, 'SIGTERM');
+  cluster.wipeDisk(victim);
+  const receiver = cluster.start(victim);
+  if (!(await pollUntil(() => receiver.isInstalling, transferTimeoutMs, 5))) return;
+  await sleep(random.between(0, 200));
+  if (receiver.isInstalling) observe(killDuringTransfer);
+  await restart(cluster, side === 'receiver' ? [receiver] : others, 'SIGKILL');
+}
+
 export const faults: Readonly<Record<string, Fault>> = {
   kill: { inject: ({ cluster, victim, durationMs }) => restart(cluster, [victim], 'SIGKILL', durationMs) },
   'kill-and-restart': { inject: ({ cluster, victim }) => restart(cluster, [victim], 'SIGKILL') },
@@ -68,6 +87,8 @@ export const faults: Readonly<Record<string, Fault>> = {
       cluster.start(victim);
     },
   },
+  'kill-snapshot-receiver': { needs: 'disk', inject: (context) => interruptTransfer(context, 'receiver') },
+  'kill-snapshot-senders': { needs: 'disk', inject: (context) => interruptTransfer(context, 'senders') },
   // A Kubernetes Deployment replaces a pod in this way.
   replace: {
     async inject({ cluster, victim, recover }) {
@@ -93,10 +114,12 @@ export const faults: Readonly<Record<string, Fault>> = {
   'drop-connections': { inject: async ({ cluster }) => cluster.network.dropConnections() },
   'disk-full': {
     needs: 'raft',
-    async inject({ victim, durationMs }) {
+    async inject({ cluster, victim, durationMs, isOnDisk }) {
       await victim.request('setDiskFull', true);
       await sleep(durationMs);
       await victim.request('setDiskFull', false);
+      // A replica on disk that can't commit stops its node, which a supervisor then restarts.
+      if (isOnDisk) await restart(cluster, [victim], 'SIGKILL');
     },
   },
   'database-restart': {

@@ -12,6 +12,8 @@ export interface NodeConfig {
   readonly joinPorts: readonly number[];
   readonly secret: string;
   readonly dataDir: string;
+  /** True if the replicas of the store are in LMDB. */
+  readonly isOnDisk: boolean;
   /** The file with the bundle of the current packages. */
   readonly bundle: string;
   readonly connectionString: string | undefined;
@@ -138,6 +140,7 @@ export const stepCount = 3;
 
 export type NodeMessage =
   | { readonly kind: 'started' }
+  | { readonly kind: 'installing'; readonly isInstalling: boolean }
   | { readonly kind: 'response'; readonly requestId: number; readonly response: Response<unknown> }
   | { readonly kind: 'sample'; readonly sample: Sample }
   | { readonly kind: 'effect'; readonly effect: Effect }

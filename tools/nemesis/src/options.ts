@@ -12,6 +12,7 @@ export const usage = `Usage: pnpm nemesis raft|postgres [options]
   --gap-seconds N           the shortest time between two faults (default: 0.5)
   --rate N                  client calls per second (default: 10)
   --external-store          with raft, stores half of the counters in PostgreSQL
+  --disk                    with raft, keeps the replicas of the store in LMDB
   --check-growth            fails a run of at least 10 minutes if memory or disk usage keeps growing
   --sabotage                skips saves, to show that the run then fails
   --keep                    keeps the logs and the history of a run that passes`;
@@ -19,6 +20,7 @@ export const usage = `Usage: pnpm nemesis raft|postgres [options]
 export interface Options {
   readonly consensus: 'raft' | 'postgres';
   readonly hasDatabase: boolean;
+  readonly isOnDisk: boolean;
   readonly durationMs: number;
   readonly seed: number;
   readonly release: string | undefined;
@@ -44,6 +46,7 @@ const flags = {
   'gap-seconds': string,
   rate: string,
   'external-store': flag,
+  disk: flag,
   'check-growth': flag,
   sabotage: flag,
   keep: flag,
@@ -66,6 +69,8 @@ export function parseOptions(args: string[]): Options {
   if (values.minutes !== undefined && values.seconds !== undefined)
     throw new TypeError('Pass either --minutes or --seconds.');
   const { release } = values;
+  if (values.disk && (consensus !== 'raft' || release !== undefined))
+    throw new TypeError("--disk needs raft, and can't be used with --release.");
   const bundle = new URL(`../../released/releases/${release}/packages.mjs.br`, import.meta.url);
   if (release !== undefined && !existsSync(bundle))
     throw new TypeError(`The release "${release}" has no packages.mjs.br in tools/released/releases.`);
@@ -73,6 +78,7 @@ export function parseOptions(args: string[]): Options {
   return {
     consensus,
     hasDatabase: consensus === 'postgres' || values['external-store'],
+    isOnDisk: values.disk,
     durationMs,
     seed: numberOf('seed') ?? randomInt(1_000_000),
     release,

@@ -6,7 +6,7 @@ import { checkGrowth } from './checks/growth.ts';
 import { checkProgress } from './checks/progress.ts';
 import { nowMs } from './clock.ts';
 import { Cluster } from './cluster/cluster.ts';
-import { restart } from './faults.ts';
+import { killDuringTransfer, restart } from './faults.ts';
 import type { History } from './history.ts';
 import { Load } from './load.ts';
 import type { Options } from './options.ts';
@@ -89,8 +89,9 @@ export class Run {
     history.faults.add(name);
     history.write('fault', { name, victim: victim.name, durationMs, leader: (await cluster.leader())?.name });
     const recover = (): Promise<void> => this.#recover(name);
-    const { hasDatabase } = this.#options;
-    await fault.inject({ cluster, victim, others, durationMs, random, hasDatabase, recover });
+    const { hasDatabase, isOnDisk } = this.#options;
+    const observe = (event: string): void => history.observed.add(event);
+    await fault.inject({ cluster, victim, others, durationMs, random, hasDatabase, isOnDisk, recover, observe });
     history.write('fault-ended', { name });
     await recover();
     if (this.#options.checksGrowth) await this.#measureUsage();
@@ -133,7 +134,10 @@ export class Run {
     const { acknowledged, observed } = this.#history;
     const minimum = Math.max(recoveryOperations, Math.floor(this.#options.durationMs / 10_000));
     const samples = ['entity', 'lock.isHeld', 'lock.signal'].map((source) => `samples of ${source}`);
+    const { faults } = this.#history;
+    const transferFaults = faults.of('kill-snapshot-receiver') + faults.of('kill-snapshot-senders');
     const minimums = [
+      [killDuringTransfer, Math.floor(transferFaults / 2)] as const,
       ...[...this.#operations, ...samples].map((event) => [event, minimum] as const),
       ...(this.#deploy?.requiredEvents ?? []).map((event) => [event, 1] as const),
     ];

@@ -21,10 +21,9 @@ export class Schedule {
   #count = 0;
 
   /** @throws TypeError if the options name a fault that this run can't have. */
-  constructor({ consensus, hasDatabase, faultNames, leaseMs, seed }: Options) {
-    const possible = Object.entries(faults).filter(
-      ([, { needs }]) => needs === undefined || (needs === 'raft' ? consensus === 'raft' : hasDatabase),
-    );
+  constructor({ consensus, hasDatabase, isOnDisk, faultNames, leaseMs, seed }: Options) {
+    const has = { raft: consensus === 'raft', disk: isOnDisk, database: hasDatabase, standby: hasDatabase };
+    const possible = Object.entries(faults).filter(([, { needs }]) => needs === undefined || has[needs]);
     const names = possible.map(([name]) => name);
     const unknown = faultNames?.find((name) => !names.includes(name));
     if (unknown !== undefined)

@@ -44,6 +44,8 @@ export interface Size {
   readonly transfers?: boolean;
   /** True to run only the money transfers on `durable()`, with deploys from and to `entity()`. */
   readonly durable?: boolean;
+  /** True to keep the replicas of the store on simulated disks, and to compare them. Requires consensus. */
+  readonly disk?: boolean;
   /** True to start a node twice, and to restart it with a clock that is behind. Requires PostgreSQL. */
   readonly duplicates?: boolean;
   /** True if every seed of the ledger simulation has strict workflows. */
@@ -85,8 +87,9 @@ export function replayCommand({ simulation, seed, size }: Job): string {
   const workflows = size?.workflows === true ? ' --workflows' : '';
   const transfers = size?.transfers === true ? ' --transfers' : '';
   const durable = size?.durable === true ? ' --durable' : '';
+  const disk = size?.disk === true ? ' --disk' : '';
   const duplicates = size?.duplicates === true ? ' --duplicates' : '';
   const strict = size?.strict === true ? ' --strict' : '';
   const without = size?.without === undefined ? '' : ` --without ${size.without.join(',')}`;
-  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${renewals}${images}${tickets}${subscriptions}${workflows}${transfers}${durable}${duplicates}${strict}${without}`;
+  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${renewals}${images}${tickets}${subscriptions}${workflows}${transfers}${durable}${disk}${duplicates}${strict}${without}`;
 }

@@ -25,6 +25,7 @@ const usage = `Usage:
   pnpm sim cluster | postgres --transfers   only money transfers through the outbox (default: some runs)
   pnpm sim cluster | postgres --durable     only money transfers on durable(), with deploys from and to entity() (default: some runs)
   pnpm sim cluster --workflows           only workflows with a limit, children and cancellation (default: some runs)
+  pnpm sim cluster --disk                tickets, subscriptions or transfers on replicatedState({ storage }), and compares the replicas
   pnpm sim ledger [--seeds N] [--first-seed S | --fresh] [--minutes m]   generated workflows under retries, cancels, deploys and crashes
   pnpm sim ledger --strict               only strict workflows (default: half of the seeds)
   pnpm sim ledger --without a,b          disables features: ${features.join(', ')}
@@ -54,6 +55,7 @@ const options = {
   subscriptions: { type: 'boolean' },
   transfers: { type: 'boolean' },
   durable: { type: 'boolean' },
+  disk: { type: 'boolean' },
   duplicates: { type: 'boolean' },
   strict: { type: 'boolean' },
   without: { type: 'string' },
@@ -99,6 +101,8 @@ async function main(): Promise<boolean> {
     throw new TypeError('--without applies only to "pnpm sim ledger".');
   if (values.strict === true && simulation !== 'ledger')
     throw new TypeError('--strict applies only to "pnpm sim ledger".');
+  if (values.disk === true && simulation !== 'cluster')
+    throw new TypeError('--disk applies only to "pnpm sim cluster".');
   if (values.duplicates === true && simulation !== 'postgres')
     throw new TypeError('--duplicates applies only to "pnpm sim postgres".');
   const firstSeed = values.fresh === true ? randomInt(...freshSeeds) : number('first-seed', 1);
@@ -145,6 +149,7 @@ const sizeOf = (
     workflows,
     transfers,
     durable,
+    disk,
     duplicates,
     strict,
     without,
@@ -161,6 +166,7 @@ const sizeOf = (
   ...(workflows === undefined ? {} : { workflows }),
   ...(transfers === undefined ? {} : { transfers }),
   ...(durable === undefined ? {} : { durable }),
+  ...(disk === undefined ? {} : { disk }),
   ...(duplicates === undefined ? {} : { duplicates }),
   ...(strict === undefined ? {} : { strict }),
   ...(without === undefined ? {} : { without: parseFeatures(without) }),

@@ -66,11 +66,11 @@ export class Cluster {
   /** Starts a process. A node with the same name has the same disk. */
   start({ name, slot, release }: NodeIdentity): NodeProcess {
     if (this.#isClosed) throw new Error('The run has ended.');
-    const { consensus, leaseMs, isSabotaged, hasDatabase } = this.#options;
+    const { consensus, leaseMs, isSabotaged, hasDatabase, isOnDisk } = this.#options;
     const dataDir = join(this.#scratch.nodesDir, name);
     mkdirSync(dataDir, { recursive: true });
     const config = {
-      ...{ name, release, consensus, leaseMs, isSabotaged, dataDir },
+      ...{ name, release, consensus, leaseMs, isSabotaged, dataDir, isOnDisk },
       port: this.network.portOf(slot),
       routes: this.network.routesOf(slot),
       joinPorts: [...this.#usedSlots].filter((one) => one !== slot).map((one) => this.network.portOf(one)),

@@ -20,6 +20,7 @@ export class NodeProcess {
   #requestCount = 0;
   #phase: 'starting' | 'running' | 'ending' = 'starting';
   #hasExited = false;
+  #isInstalling = false;
 
   constructor(config: NodeConfig, slot: number, history: History) {
     this.name = config.name;
@@ -40,6 +41,11 @@ export class NodeProcess {
 
   get isRunning(): boolean {
     return this.#phase === 'running' && !this.#hasExited;
+  }
+
+  /** Whether the node is writing a snapshot to its replica on disk, or was when it died. */
+  get isInstalling(): boolean {
+    return this.#isInstalling;
   }
 
   get pendingCount(): number {
@@ -82,6 +88,9 @@ export class NodeProcess {
     switch (message.kind) {
       case 'started':
         if (this.#phase === 'starting') this.#phase = 'running';
+        return;
+      case 'installing':
+        this.#isInstalling = message.isInstalling;
         return;
       case 'response':
         return this.#pending.get(message.requestId)?.(message.response);

@@ -9,12 +9,13 @@ import { LockContender } from './locks.ts';
 import { lineLogger } from './logger.ts';
 import { orderWorkflow } from './order-workflow.ts';
 import { loadPackages } from './packages.ts';
+import { watchedReplica } from './replica.ts';
 import { report } from './report.ts';
 import { redirectConnections } from './routes.ts';
 
 process.once('disconnect', () => process.exit());
 const config = JSON.parse(process.argv[2] ?? '') as NodeConfig;
-const { connectionString, dataDir, isSabotaged } = config;
+const { connectionString, dataDir, isSabotaged, isOnDisk } = config;
 redirectConnections(config.routes);
 const packages = await loadPackages(config.release, config.bundle);
 const { core, raft } = packages;
@@ -35,14 +36,17 @@ const cluster = new packages.cluster.ClusterManager({
     ? {
         joinAddresses: config.joinPorts.map((port) => `127.0.0.1:${port}`),
         consensus: raft.raft({
-          storage: raft.fileStorage({ dir: dataDir, segmentBytes: 4 * 2 ** 20 }),
+          storage: raft.fileStorage({ dir: isOnDisk ? `${dataDir}/raft` : dataDir, segmentBytes: 4 * 2 ** 20 }),
           bootstrapExpect: 3,
+          // With so short a log, a node needs a snapshot after most faults.
+          ...(isOnDisk && { snapshotAfterBytes: 20_000, keepEntries: 10 }),
         }),
       }
     : { discovery: clusterDb.discovery, consensus: clusterDb.consensus }),
 });
 
-const store = clusterDb?.state ?? packages.cluster.replicatedState();
+const onDisk = isOnDisk ? { storage: watchedReplica(packages, `${dataDir}/states`) } : {};
+const store = clusterDb?.state ?? packages.cluster.replicatedState(onDisk);
 // An entity is passivated before its round is audited, so the audit reads the store.
 const hosting = { shards: 6, store, passivateAfterMs: 20_000 };
 const counters = {

@@ -1,12 +1,14 @@
 // Simulates a whole cluster in one of four modes: without plugins, with Raft, with gossip, or with both.
+import type { StateStoreFactory } from '@actor/core';
 import { type Fault, type FaultSchedule, planFaults, RandomStream } from '@actor/core/testkit';
 import { gossip } from '@actor/gossip';
 import { fileStorage, raft } from '@actor/raft';
 import type { SimulatedConfig } from '@actor/testkit';
-import { type Job, type Outcome, replayCommand } from '../job.ts';
+import { type Job, type Outcome, replayCommand, type Size } from '../job.ts';
 import { eagerBalancing } from '../subscriptions/subscription.ts';
 import { Deploys } from '../transfers/deploys.ts';
 import { situations } from '../transfers/transfer.ts';
+import { diskSituations, diskStore } from './disk-store.ts';
 import { load } from './subject.ts';
 import { subscriptionRun, withOneWrongClock } from './subscription-run.ts';
 import { type Program, ticketRun } from './ticket-run.ts';
@@ -14,7 +16,10 @@ import { transferRun } from './transfer-run.ts';
 import { withValues } from './value-run.ts';
 import { workflowRun } from './workflow-run.ts';
 
-const consensus = raft({ storage: fileStorage({ dir: 'data', segmentBytes: 65_536 }) });
+const storage = fileStorage({ dir: 'data', segmentBytes: 65_536 });
+const consensus = raft({ storage });
+/** Its log is so short that a node needs a snapshot after most faults. */
+const consensusWithShortLog = raft({ storage, snapshotAfterBytes: 20_000, keepEntries: 10 });
 
 const modes: Readonly<Record<string, Partial<SimulatedConfig>>> = {
   alone: {},
@@ -89,9 +94,21 @@ function subscriptionFaults(seed: number, count: number, faultsMs: number): Faul
   return withOneWrongClock({ faults }, seed, count);
 }
 
+const diskWorkloads = ['tickets', 'subscriptions', 'transfers', 'durable'] as const;
+
+/** Chooses the workload and the mode of a run on disk, unless the job does. */
+function withDiskDefaults(seed: number, size: Size): Size {
+  if (size.workflows === true || modes[size.mode ?? 'raft']?.consensus === undefined)
+    throw new TypeError("--disk needs a mode with Raft, and can't be used with --workflows.");
+  const workload =
+    diskWorkloads.find((name) => size[name] === true) ?? new RandomStream(seed).fork('disk').pick(diskWorkloads);
+  return { mode: 'raft', ...size, [workload]: true };
+}
+
 /** Returns the cluster, workload and faults of a run. The seed decides whatever the job leaves open. */
 function planOf(job: Job) {
-  const { seed, size = {}, schedule } = job;
+  const { seed, schedule } = job;
+  const size = job.size?.disk === true ? withDiskDefaults(seed, job.size) : (job.size ?? {});
   const mode =
     size.mode ??
     (size.durable === true ? chooseModeWithoutGossip(seed) : undefined) ??
@@ -134,7 +151,7 @@ function planOf(job: Job) {
     (subscriptions ? subscriptionFaults : isDeploy ? planRollingDeploy : undefined)?.(seed, nodes, faultsMs);
   const durationMs = faultsMs + (config.gossip === undefined ? faultFreeMs : gossipFaultFreeMs);
   return {
-    config,
+    config: size.disk === true ? { ...config, consensus: consensusWithShortLog } : config,
     nodes,
     faultsMs,
     durationMs,
@@ -151,14 +168,14 @@ function planOf(job: Job) {
 }
 
 /** Returns the test application of a run, or undefined for the default workload. */
-async function programOf({ mutant }: Job, plan: ReturnType<typeof planOf>): Promise<Program | undefined> {
+async function programOf({ mutant }: Job, plan: ReturnType<typeof planOf>, onDisk: StateStoreFactory | undefined): Promise<Program | undefined> {
   const { config, nodes, faults, faultsMs, deploys } = plan;
   const hasConsensus = config.consensus !== undefined;
   if (plan.workflows) return workflowRun(mutant);
-  if (plan.tickets) return ticketRun(hasConsensus, mutant === undefined);
-  if (plan.subscriptions && faults !== undefined) return subscriptionRun(faults, nodes);
+  if (plan.tickets) return ticketRun(hasConsensus, mutant === undefined, onDisk);
+  if (plan.subscriptions && faults !== undefined) return subscriptionRun(faults, nodes, onDisk);
   if (!plan.transfers) return undefined;
-  return transferRun(hasConsensus, deploys && { deploys, callsMs: faultsStartMs + faultsMs + 1_000 });
+  return transferRun(hasConsensus, deploys && { deploys, callsMs: faultsStartMs + faultsMs + 1_000 }, onDisk);
 }
 
 let testkit: ReturnType<typeof load> | undefined;
@@ -170,7 +187,8 @@ export async function simulateCluster(job: Job): Promise<Outcome> {
   const { describeFailure, simulate } = await testkit;
   const plan = planOf(job);
   const { config, nodes, durationMs, faults, renewals, images, reconfigure, subscriptions, deploys } = plan;
-  const program = await programOf(job, plan);
+  const disk = size.disk === true ? await diskStore() : undefined;
+  const program = await programOf(job, plan, disk?.store);
   const hasValues =
     program !== undefined && !plan.transfers && config.consensus !== undefined && job.mutant === undefined;
   const { workload, check, judged } = hasValues ? withValues(program) : (program ?? {});
@@ -188,7 +206,9 @@ export async function simulateCluster(job: Job): Promise<Outcome> {
     check,
     onViolation: 'return',
   });
-  const result = judged?.(ran) ?? ran;
+  const violations = [...(disk?.violations ?? []), ...ran.violations];
+  const compared = { ...ran, violations, ok: ran.ok && violations.length === ran.violations.length };
+  const result = judged?.(compared) ?? compared;
   const { traceHash, stats } = result;
   const failure = result.ok ? undefined : describeFailure(result, replayCommand(job));
   return {
@@ -198,5 +218,6 @@ export async function simulateCluster(job: Job): Promise<Outcome> {
     failure,
     ...(program?.counts && { counts: program.counts }),
     ...(deploys && { expected: situations }),
+    ...(disk && { counts: disk.counts, expected: diskSituations }),
   };
 }

@@ -1,7 +1,7 @@
 // The workload for expiring entities with long handlers under load balancing. Each process runs one of two
 // versions, so a run includes deploys and rollbacks across a `migrate` step. In most runs, one node's clock
 // is far off for a while.
-import { isActorError } from '@actor/core';
+import { isActorError, type StateStoreFactory } from '@actor/core';
 import { type Fault, type FaultSchedule, RandomStream } from '@actor/core/testkit';
 import type { SimulatedProcess, Violation } from '@actor/testkit';
 import { type ClockChange, clockErrors } from '../subscriptions/clock-errors.ts';
@@ -47,10 +47,10 @@ function clockChanges({ faults }: FaultSchedule): readonly ClockChange[] {
   });
 }
 
-export async function subscriptionRun(schedule: FaultSchedule, nodeCount: number): Promise<Program> {
+export async function subscriptionRun(schedule: FaultSchedule, nodeCount: number, onDisk?: StateStoreFactory): Promise<Program> {
   // Import lazily, because the package may have been replaced by a copy with an injected bug.
   const { replicatedState } = await import('@actor/cluster');
-  const store = replicatedState();
+  const store = onDisk ?? replicatedState();
   const violations: Violation[] = [];
   const broken = (text: string): void => void violations.push({ promise: 'check', text });
   const errors = clockErrors(clockChanges(schedule), nodeCount < 3);

@@ -1,6 +1,6 @@
 // The workload for indexed entities with reminders. Each process runs one of two versions, so a run includes
 // both deploys and rollbacks.
-import { isActorError, memoryStateStore } from '@actor/core';
+import { isActorError, memoryStateStore, type StateStoreFactory } from '@actor/core';
 import type { SimulatedProcess, SimulateOptions, SimulationResult, Violation } from '@actor/testkit';
 import { inspectTicket } from '../tickets/operator.ts';
 import { TicketClients, type TicketNode } from '../tickets/ticket-clients.ts';
@@ -21,10 +21,10 @@ const consoleReadMs = 1_000;
 const upgradeMs = 15_000;
 
 /** Creates the ticket workload. Without consensus, each node stores the state of its own shards. */
-export async function ticketRun(hasConsensus: boolean, hasOperator: boolean): Promise<Program> {
+export async function ticketRun(hasConsensus: boolean, hasOperator: boolean, onDisk?: StateStoreFactory): Promise<Program> {
   // Import lazily, because the package may have been replaced by a copy with an injected bug.
   const { replicatedState } = await import('@actor/cluster');
-  const store = hasConsensus ? replicatedState() : memoryStateStore();
+  const store = hasConsensus ? (onDisk ?? replicatedState()) : memoryStateStore();
   const failures: { readonly text: string; readonly unlessClockOf?: string }[] = [];
   const broken = (text: string): void => void failures.push({ text });
   const clients = new TicketClients({ areKept: hasConsensus, broken });

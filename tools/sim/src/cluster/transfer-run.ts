@@ -1,6 +1,6 @@
 // The workload for the outbox and collections: accounts that transfer money. The first store is replicated if the
 // cluster has a consensus. Every other store is a simulated database.
-import { isActorError } from '@actor/core';
+import { isActorError, type StateStoreFactory } from '@actor/core';
 import type { SimulatedProcess, Violation } from '@actor/testkit';
 import { hostAccounts } from '../transfers/accounts.ts';
 import type { Deploys } from '../transfers/deploys.ts';
@@ -18,7 +18,7 @@ export interface DurableRun {
   readonly callsMs: number;
 }
 
-export async function transferRun(hasConsensus: boolean, durable?: DurableRun): Promise<Program> {
+export async function transferRun(hasConsensus: boolean, durable?: DurableRun, onDisk?: StateStoreFactory): Promise<Program> {
   // Import lazily, because the package may have been replaced by a copy with an injected bug.
   const { replicatedState } = await import('@actor/cluster');
   const violations: Violation[] = [];
@@ -46,7 +46,7 @@ export async function transferRun(hasConsensus: boolean, durable?: DurableRun): 
       const hostsAllTypes = nodeId !== 'node-3';
       const callAccounts = hostAccounts(cluster, {
         stores: [
-          hasConsensus ? replicatedState() : () => first.connect(runtime, calm),
+          hasConsensus ? (onDisk ?? replicatedState()) : () => first.connect(runtime, calm),
           () => second.connect(runtime, calm),
         ],
         hostsAllTypes,
