@@ -1,6 +1,6 @@
 // A test harness of simulated nodes that run only Raft.
 import { formatAddress, type NodeAddress, pluginHost, type PluginHost, silentLogger } from '@actor/core';
-import { Simulation } from '@actor/core/testkit';
+import { SimulatedFiles, Simulation } from '@actor/core/testkit';
 import { memoryStorage, raft, type RaftConsensus } from '@actor/raft';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { replicatedState, type ReplicatedState, type ReplicatedStateOptions } from '../../src/index.ts';
@@ -83,7 +83,9 @@ export class RaftNodes {
   }
 
   #make(nodeId: string): RaftNode {
-    const simulated = { runtime: this.simulation.runtime(nodeId), logger: silentLogger };
+    const runtime = this.simulation.runtime(nodeId);
+    const files = new SimulatedFiles({ simulation: this.simulation, node: nodeId }).of(runtime);
+    const simulated = { runtime, files, logger: silentLogger };
     const host = pluginHost({
       ...simulated,
       nodeId,

@@ -5,7 +5,7 @@ import { type ClusterConfig, replicatedState } from '@actor/cluster';
 import { ActorError, memoryStateStore, reliable, type StateStore, type StateStoreFactory } from '@actor/core';
 import { postgres } from '@actor/postgres';
 import { fileStorage, raft } from '@actor/raft';
-import { lmdbStateStore } from '@actor/storage-lmdb';
+import { lmdbReplica, lmdbStateStore } from '@actor/storage-lmdb';
 import { expect, onTestFinished, test } from 'vitest';
 import { hasPostgres, PostgresServer } from '../../../postgres/test/server.int.ts';
 import { createFolder, expectShop, fillShop, oddId, readLines, type Shop, startShop } from './shop.int.ts';
@@ -81,6 +81,17 @@ test('every kind of data moves from LMDB through memory to Raft, and back to LMD
     file = await passThrough(backend, file);
   await expectWorkingShop(onRaft);
   await expectWorkingShop(onLmdb(join(folder, 'last')));
+});
+
+test('a replicated store moves from memory to disk under a new group name', async () => {
+  const folder = createFolder();
+  const config = () => ({ preset: 'fast', consensus: raft({ storage: fileStorage({ dir: join(folder, 'raft') }) }) }) as const;
+  const storage = lmdbReplica({ dir: join(folder, 'states'), pendingMaxBytes: 20_000 });
+  const onDisk: Backend = () => [replicatedState({ group: 'on-disk', storage }), config()];
+  const file = join(folder, 'shop.jsonl');
+  await exportShop(() => [replicatedState(), config()], file);
+  await passThrough(onDisk, file);
+  await expectWorkingShop(onDisk);
 });
 
 test.skipIf(!hasPostgres)(
