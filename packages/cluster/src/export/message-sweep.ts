@@ -50,6 +50,20 @@ export class MessageSweep {
     return next.store < this.#owners.queueHolders.length ? JSON.stringify(next) : undefined;
   }
 
+  /** A receiver that the import keeps may have handled the file's message, which would then have its effect twice. */
+  async requireNoKeptReceiver(): Promise<void> {
+    const { absentReceivers = [] } = this.#request;
+    await runConcurrently(
+      absentReceivers.map((key) => async () => {
+        const isCovered = this.#isSelected(key) && this.#types.has(parseEntityKey(key).kind);
+        if (isCovered && (await this.#statusOf(key)) !== 'stateless')
+          throw transferRefused(
+            `The file has a message for ${key}, but lacks that entity. The store has it, and it may have handled the message already. Import into empty stores, delete the entity first, or pass --messages skip.`,
+          );
+      }),
+    );
+  }
+
   /** Removes the copies of the file's messages that the sweep has left, because the file lacks their senders. */
   async removeCopies(records: readonly MessageRecord[]): Promise<void> {
     const ids = new Set<string>();

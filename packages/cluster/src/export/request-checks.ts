@@ -29,7 +29,14 @@ export function requireExportRequest(request: ExportRequest): ExportRequest {
 
 export function requireImportRequest(request: Partial<ImportRequest>): ImportRequest {
   const { exportId, digest, attemptId, entity, replace, isCheck, lines } = request;
-  const { phase, selection, replacesMessages = false, isRemoval = false, cursor } = request;
+  const {
+    phase,
+    selection,
+    replacesMessages = false,
+    isRemoval = false,
+    absentReceivers = [],
+    cursor,
+  } = request;
   const isLine = (line: Partial<ImportLine> | null): boolean =>
     isCount(line?.number) && isCount(line?.position) && isText(line?.text);
   requireAll({
@@ -53,6 +60,8 @@ export function requireImportRequest(request: Partial<ImportRequest>): ImportReq
     'selection.type, selection.id and cursor must be strings.':
       selection !== null &&
       [selection?.type, selection?.id, cursor].every((value) => value === undefined || isText(value)),
+    'absentReceivers: must be an array of strings.':
+      Array.isArray(absentReceivers) && absentReceivers.every(isText),
     'isRemoval: must be true or false.': typeof isRemoval === 'boolean',
     'replacesMessages: must be true or false. True needs replace and a phase, and excludes an entity.':
       replacesMessages === false ||

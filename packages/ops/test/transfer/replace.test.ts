@@ -184,6 +184,15 @@ test('a receiver that remembers a message as handled gets it again', async () =>
   expect(await bank.balances(ann, bob)).toEqual([70, 30]);
 });
 
+test('a message is not sent again to an entity that it has created, which the file lacks', async () => {
+  const bank = new Bank();
+  const file = [account(ann, 70), credit('ann', 'bob', 30)];
+  await bank.import(file);
+  expect(await bank.balances(ann, bob)).toEqual([70, 30]);
+  await expect(bank.import(file, replace)).rejects.toThrow('a message for payee/bob, but lacks that entity');
+  expect(await bank.balances(ann, bob)).toEqual([70, 30]);
+});
+
 test('the refund of an undone payment is removed, although the file lacks the entity that refused', async () => {
   const bank = new Bank();
   const value = { name: 'refund', payload: { to: 'closed', payload: 30 } };

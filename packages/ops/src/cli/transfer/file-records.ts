@@ -11,11 +11,15 @@ export interface FileRecord extends ImportLine {
   readonly record: string;
   readonly type: string;
   readonly id: string | undefined;
+  /** The receiver of a message. */
+  readonly receiver: string | undefined;
   /** The hash by which a stored reply names its entity. */
   readonly entityHash?: string | undefined;
 }
 
 type Fields = Readonly<Record<string, unknown>>;
+
+const asText = (value: unknown): string | undefined => (typeof value === 'string' ? value : undefined);
 
 const partsOfEntity = new Set(['event', 'item', 'keys']);
 
@@ -30,7 +34,7 @@ export async function* readRecords(
   for await (const line of readTextLines(chunks)) {
     const { number } = line;
     const fields = parseLine(line);
-    const { record, type, id } = fields;
+    const { record, type, id, receiver } = fields;
     lastLine = number;
     if (phase === 'ended')
       throw lineError(number, 'the file continues after its "end" record. Import each export on its own');
@@ -55,7 +59,7 @@ export async function* readRecords(
       throw lineError(number, 'the file has a second header. Import each export on its own');
     if (typeof type !== 'string') throw lineError(number, '"type" is missing or is not a string');
     count += 1;
-    const data = { ...line, record, type, id: typeof id === 'string' ? id : undefined };
+    const data = { ...line, record, type, id: asText(id), receiver: asText(receiver) };
     if (record === 'entity') entity = { ...data, hasItems: fields['items'] !== undefined };
     else if (record === 'reply')
       yield { ...data, entityHash: String(fields['entity']), position: (position += 1) };

@@ -1,6 +1,7 @@
 // Sends the requests of one pass over a file, which either checks or writes its records.
 
 import type { EntityKey, ImportLine, ImportRequest, ImportResult } from '@actor/cluster';
+import { findAbsentReceivers } from './absent-receivers.ts';
 import { lineError } from './export-file.ts';
 import type { FileRecord } from './file-records.ts';
 import { ImportTotals } from './import-summary.ts';
@@ -44,15 +45,19 @@ export class ImportPass {
   }
 
   async run(): Promise<ImportTotals> {
+    const { records, hasMessages } = this.#options;
     const { entity, replace, replacesMessages, isCheck } = this.#request;
     if (replace && replacesMessages !== true) await this.#sweep({ isCheck: true });
     for (const part of replace ? this.#options.absentParts : [])
       await this.#send({ ...removalOf(part), entity: part, isCheck: true, replacesMessages: false });
     if (entity === undefined) await this.#send({ phase: 'begin' });
+    if (replacesMessages === true && isCheck && hasMessages)
+      for await (const absentReceivers of findAbsentReceivers(records))
+        await this.#send({ phase: 'begin', absentReceivers });
     if (replacesMessages === true && !isCheck) {
       await this.#sendRecords(({ record }) => record !== 'message');
       await this.#sweep({});
-      if (this.#options.hasMessages) await this.#sendRecords(({ record }) => record === 'message');
+      if (hasMessages) await this.#sendRecords(({ record }) => record === 'message');
     } else await this.#sendRecords(() => true);
     if (entity === undefined && !isCheck) await this.#send({ phase: 'end' });
     return this.#totals;
