@@ -81,7 +81,6 @@ export class ExportService {
     if (open.request.type !== request.type || open.request.id !== request.id)
       throw transferRefused('cursor: belongs to an export with another type or id.');
     const { lines, warnings, isLast } = await open.attempt.readPage(page, request.limit);
-    // An earlier check only saves work. The one after the last page covers the whole export.
     if (open.fingerprint !== undefined) await this.#requireSameMembers(open);
     const cursor: Cursor = { node, attempt: id, page: page + 1 };
     return { ...open.summary, lines, ...(isLast ? { warnings } : { cursor: JSON.stringify(cursor) }) };

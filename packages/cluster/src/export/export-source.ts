@@ -22,7 +22,7 @@ export interface ExportSource {
   readonly types: ReadonlyMap<string, ExportedType>;
   /** The types that are exported as a whole. It is empty if the request selects one entity. */
   readonly listed: readonly ListedType[];
-  /** Those of them that no node hosts, if any. */
+  /** The names of the listed types that no node hosts, if there are any. */
   readonly unhostedTypes: readonly string[] | undefined;
   /** The types that only other nodes host, if the export must know which messages they have handled. */
   readonly typesElsewhere: readonly string[];

@@ -58,12 +58,8 @@ async function start(backend: string, maintenance: boolean) {
   onTestFinished(() => cluster.stop());
   const accounts = cluster.entities(account, { store, shards: 2, stateLoss: 'accepted' });
   await cluster.start();
-  await expect
-    .poll(() => cluster.health().ready && cluster.locate(accounts.get('0')), {
-      timeout: 30_000,
-      interval: 10,
-    })
-    .toBeTruthy();
+  // The request fails until the entity type has started.
+  await expect.poll(() => cluster.exportPage({}), { timeout: 30_000, interval: 10 }).toBeDefined();
   return { cluster, accounts };
 }
 

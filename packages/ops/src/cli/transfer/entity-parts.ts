@@ -18,7 +18,7 @@ export interface SelectedEntity {
   readonly depth: number;
 }
 
-/** One entity and all its parts. It is empty if an import is not about one entity. */
+/** Holds the selected entity and all its parts, or nothing if an import is not about one entity. */
 export class EntityParts {
   readonly #entities = new Map<string, SelectedEntity>();
   readonly #entitiesByHash = new Map<string, SelectedEntity>();
