@@ -195,6 +195,41 @@ test('a tab that could not join a full list joins when a user has left, and is n
   expect([bob.seen.at(-1), bob.people.current.status]).toEqual(['bob:idle', 'live']);
 });
 
+test('a tab that may not read the list never appears in it', async () => {
+  const { world, open } = await start();
+  world.allows = (access) => access.user.subject === 'ada' || Reflect.get(access, 'message') === 'join';
+  const [ada, bob] = [await open('ada'), await open('bob')];
+  await world.pass(30_000);
+  expect([ada.seen.at(-1), bob.people.current.status]).toEqual(['ada:idle', 'failed']);
+  expect(ada.seen.join()).not.toContain('bob');
+});
+
+test('a tab rejoins with its last accepted state, not with a rejected one', async () => {
+  const { world, open } = await start();
+  const ada = await open('ada');
+  await ada.set('typing');
+  await ada.set(7 as never);
+  world.allows = () => false;
+  await world.settle(world.service().recheck('ada'));
+  await world.pass(3_000);
+  world.allows = () => true;
+  await world.pass(6_000);
+  expect([ada.seen.at(-1), ada.people.current.status]).toEqual(['ada:typing', 'live']);
+});
+
+test('a state whose schema rejects its own output is listed', async () => {
+  const state = z.object({ since: z.string().transform((text) => new Date(text)) });
+  const Dated = presenceProtocol<unknown>('dated', state);
+  const world = await World.of('a');
+  const people = world.node('a').entities(presenceEntity(Dated));
+  world.internet.gateways
+    .get('a')
+    ?.exposures.add(Dated, { messages: ['join', 'list'], to: () => people.get('1') });
+  const users = record(presence(world.client().client.ref<typeof Dated>('dated'), { since: '2030-01-01' }));
+  await world.pass(5_000);
+  expect(users.last.value).toEqual([{ subject: 'ada', state: { since: new Date('2030-01-01') } }]);
+});
+
 test('joins count towards viewsMax, and towards no limit of calls', async () => {
   const limits = { viewsMax: 5, openCallsMax: 1, callsPerSecond: 1 };
   const { world, open } = await start('a', {}, {}, limits);

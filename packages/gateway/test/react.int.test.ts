@@ -297,3 +297,12 @@ test('useView renders its initial value as stale on the server, and keeps it unt
   expect(renders.join()).not.toContain('pending');
   expect(onRecoverableError).not.toHaveBeenCalled();
 });
+
+test('useView does not show the initial value of one view for another', async () => {
+  const { Search, render, shows } = await page();
+  const initial = ['pen'];
+  render(h(Search, { id: 'a', initial }));
+  await shows('[a/ live ]');
+  render(h(Search, { id: 'private', initial }));
+  await shows('[private/ failed ]');
+});

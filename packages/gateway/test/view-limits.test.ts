@@ -93,7 +93,7 @@ test('a view that grows past sessionMaxBytes in small steps fails in open and in
   for (const status of ['live', 'live', 'live', 'failed']) {
     await add('x'.repeat(21_000));
     const reloaded = record(page().views.texts());
-    await world.pass(200);
+    await world.pass(1_200);
     expect([open.last.status, reloaded.last.status]).toEqual([status, status]);
   }
   expect(world.log).toEqual([expect.stringContaining('the limit sessionMaxBytes was hit')]);
@@ -107,7 +107,7 @@ test("a watch beyond the actor's viewStreamsMax reports the limit until another 
   world.internet.gateways.get('a')?.exposures.add(Echo, { messages: ['text'], to: () => ref });
   const views = live(world.client().client.ref<typeof Echo>('echo'));
   const [first, second] = [record(views.text('a')), record(views.text('b'))];
-  await world.pass(500);
+  await world.pass(1_500);
   expect(second.last).toMatchObject({ status: 'failed', error: { code: 'ACTOR_STREAMS_FULL' } });
   first.unsubscribe();
   await world.pass(5_000);
@@ -127,6 +127,15 @@ test('watches are authorized concurrently, and delay no call by their number or 
   await world.pass(1_200);
   expect(watches.map(({ last }) => last.status)).toEqual(Array(100).fill('live'));
   expect(watches[99]?.last.value).toEqual(['99']);
+});
+
+test('the unacknowledged values of views delay no call', async () => {
+  const { world, add } = await listWorld('a', { sessionMaxBytes: 65_536 });
+  await add('x'.repeat(60_000));
+  const { say, frames } = await world.raw();
+  await say(watchTexts, { ...watchTexts, stream: 2 });
+  await say({ ask: 3, to: 'room', key: 'lobby', m: 'say', p: 'hi' });
+  expect([frames('item').length, frames('value').length]).toEqual([2, 1]);
 });
 
 test('a watch that is cancelled during to() never opens, and counts towards viewsMax until to() returns', async () => {

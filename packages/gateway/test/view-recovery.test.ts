@@ -2,10 +2,11 @@
 import type { ClientOptions } from '@actor/client';
 import { live } from '@actor/client/live';
 import { actor, ask, live as liveOnNode, protocol, view } from '@actor/core';
-import { expect, test } from 'vitest';
+import { ViewReader } from '@actor/core/plugin';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
-import { record } from './list-world.ts';
-import { collectStream, World } from './world.ts';
+import { listWorld, record } from './list-world.ts';
+import { collectStream, numbers, World } from './world.ts';
 
 const Box = protocol('box', {
   set: ask(z.unknown()),
@@ -59,7 +60,7 @@ test('a watch whose view throws for one state recovers by itself, and reports th
   expect(decisions.length).toBeGreaterThan(12);
   expect(decisions.length).toBeLessThan(30);
   await set(1);
-  await world.pass(5_100);
+  await world.pass(6_100);
   expect(content.statuses).toEqual(['pending', 'live', 'stale', 'failed', 'live']);
   expect(content.last.value).toBe(1);
 });
@@ -71,7 +72,7 @@ test('a new subscriber retries a failed watch at once, and the last one to leave
   await world.pass(60_000);
   await set(1);
   const second = record(views.content());
-  await world.pass(100);
+  await world.pass(1_100);
   expect([first.last, second.last]).toEqual(Array(2).fill({ status: 'live', value: 1 }));
   await set('broken');
   for (const { unsubscribe } of [first, second]) unsubscribe();
@@ -87,6 +88,29 @@ test('a loop throws when its watch fails', async () => {
   await world.pass(200);
   await set('broken');
   expect(loop).toMatchObject({ values: [0], error: { code: 'ACTOR_REMOTE' } });
+});
+
+test('however many pages retry a failed view, the gateway opens it at most once a second', async () => {
+  const { world, set } = await start();
+  await set('broken');
+  for (const token of numbers(20))
+    record(live(world.client({ token }).client.ref<typeof Box>('box')).content());
+  const opened = vi.spyOn(ViewReader.prototype, 'watch');
+  onTestFinished(() => opened.mockRestore());
+  await world.pass(20_000);
+  expect(opened.mock.calls.length).toBeLessThanOrEqual(25);
+});
+
+test('a watch whose to() keeps throwing is failed, while a loop over it waits', async () => {
+  const { world, page } = await listWorld('a');
+  const { views } = page();
+  world.allows = () => Promise.reject(new Error('The database is unavailable.'));
+  const [texts, loop] = [record(views.texts()), collectStream(views.texts())];
+  await world.pass(1_000);
+  expect(texts.last).toMatchObject({ status: 'failed', error: { code: 'ACTOR_REMOTE' } });
+  world.allows = () => true;
+  await world.pass(5_000);
+  expect([texts.last.status, loop]).toEqual(['live', { values: [[]], hasEnded: false }]);
 });
 
 test('a refused client does not poll, and its watch recovers when a call connects it again', async () => {

@@ -6,7 +6,7 @@ import type { Session } from '../session.ts';
 
 /**
  * Opens a stream, and opens it again after each retryable error. It rejects when the signal aborts, and with any error
- * that the page should see, which includes a limit.
+ * that the page should see: one that is not retryable, and a limit or an error of the application that occurs twice.
  * @param getPayload - Called for each attempt.
  * @param onBreak - Called when an attempt has failed.
  */
@@ -19,19 +19,22 @@ export async function keepOpen(
   onBreak?: () => void,
 ): Promise<never> {
   let retry = createRetryBackoff(session, Infinity, signal);
+  let hasFailed = false;
   const next = (item: unknown): void => {
     retry = createRetryBackoff(session, Infinity, signal);
+    hasFailed = false;
     onItem(item);
   };
-  for (let attempts = 0; ; attempts += 1)
-    await request(session, ['stream', target], getPayload(), { signal }, next).catch((error: unknown) => {
-      // This must be the first handler of the promise. A view is then stale before the caller of an ask sees a
-      // reply that arrived after the error.
-      onBreak?.();
-      if ((error as ActorError | undefined)?.code !== 'ACTOR_STREAMS_FULL') return retry(error);
-      // When a page replaces its views, the new watches reach the gateway before the old ones are cancelled.
-      // So a limit may be gone by now.
-      if (attempts > 0) throw error;
-      return undefined;
-    });
+  const onError = (error: ActorError | undefined): Promise<void> => {
+    onBreak?.();
+    if (error?.code !== 'ACTOR_STREAMS_FULL' && error?.code !== 'ACTOR_REMOTE') return retry(error);
+    if (hasFailed) throw error;
+    hasFailed = true;
+    // When a page replaces its views, the new watches reach the gateway before the old ones are cancelled.
+    // So a limit may be gone by now.
+    return error.code === 'ACTOR_STREAMS_FULL' ? Promise.resolve() : retry(error);
+  };
+  // `onError` must be the first handler of the promise. A view is then stale before the caller of an ask sees a
+  // reply that arrived after the error.
+  for (;;) await request(session, ['stream', target], getPayload(), { signal }, next).catch(onError);
 }

@@ -3,7 +3,6 @@
 
 import { ActorError } from '../errors.ts';
 import type { Method } from './method.ts';
-import { filterList } from './presence-filter.ts';
 import {
   type Protocol,
   protocol,
@@ -14,6 +13,7 @@ import {
   type ViewSpec,
 } from './protocol.ts';
 import { type SchemaResult, type StandardSchema, validate } from './standard-schema.ts';
+import { stripFields } from './strip-fields.ts';
 
 /** A user in a presence list. */
 export interface PresentUser<S, P = never> {
@@ -76,7 +76,8 @@ export function profileSchemaOf({ methods }: Protocol): StandardSchema | undefin
 /**
  * Declares a presence list. Pass the protocol to `presenceEntity` on the server, and use its type in the page.
  * @param state - The schema of a user's state. Every user who can read the list sees its output.
- * @param profile - The schema of the fields that only the server can set, such as a display name.
+ * @param profile - The schema of the fields that only the server can set, such as a display name. Like the schema of a view, it
+ * must accept its own output unchanged.
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID if the name or a schema is invalid.
  * @example
  * export const People = presenceProtocol('people', z.object({ isTyping: z.boolean() }));
@@ -121,6 +122,20 @@ function parseJoin<S>(payload: unknown, schema: StandardSchema<S>): SchemaResult
   if (result.issues !== undefined)
     return { issues: result.issues.map(({ message, path = [] }) => ({ message, path: ['state', ...path] })) };
   return { value: { state: result.value, ageMs } };
+}
+
+/** A state was parsed when its tab joined, so it is only stripped. A profile that its schema rejects is left out. */
+function filterList<S, P>(
+  list: PresenceList<S, P>,
+  stateSchema: StandardSchema<S>,
+  profileSchema: StandardSchema<P> | undefined,
+): PresenceList<S, P> {
+  const users = list.users.map(({ subject, state, profile }) => {
+    const user = { subject, state: stripFields(stateSchema, state) as S };
+    const result = profile === undefined ? undefined : profileSchema && validate(profileSchema, profile);
+    return result === undefined || result.issues !== undefined ? user : { ...user, profile: result.value };
+  });
+  return { ...list, users };
 }
 
 const schemaOf = <T>(parse: (value: unknown) => SchemaResult<T>): StandardSchema<T> => ({

@@ -37,6 +37,9 @@ export function withProfile<S, P>(
   const checked = conform(schema, profile);
   if (checked.why !== undefined) throw invalid(checked.why);
   const json = JSON.stringify(toWire(checked.value));
+  const again = conform(schema, checked.value);
+  if (again.why !== undefined || JSON.stringify(toWire(again.value)) !== json)
+    throw invalid('its schema must accept its own output unchanged, because each gateway applies it again');
   const bytes = new TextEncoder().encode(json).length;
   if (bytes > profileMaxBytes) throw invalid(`it has ${bytes} bytes, but the limit is ${profileMaxBytes}`);
   return RefHandle.withHeaders(ref, { [profileHeader]: json });

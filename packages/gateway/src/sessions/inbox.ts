@@ -36,7 +36,7 @@ export interface InboxReader {
  * They don't count towards `callsPerSecond`. Otherwise a client that keeps retrying them would use up the rate limit
  * that its asks need.
  */
-const streamRejectionsPerSecondMax = 1_000;
+const streamRejectionsPerSecondMax = 10_000;
 
 export class Inbox {
   readonly #context: GatewayContext;

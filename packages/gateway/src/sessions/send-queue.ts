@@ -5,14 +5,21 @@ import { weightOf } from '@actor/client/wire';
 import type { Connection } from '../connection.ts';
 import type { Subject } from '../subjects.ts';
 
+interface UnackedFrame {
+  readonly text: string;
+  readonly isView: boolean;
+}
+
 export class SendQueue {
   /** The current connection, or undefined while the client is disconnected. */
   connection: Connection | undefined;
   /** The total size of the unacknowledged frames, including a fixed overhead for each. */
   unackedBytes = 0;
+  /** The part of `unackedBytes` that belongs to the values of views. */
+  unackedViewBytes = 0;
   readonly subject: Subject;
   /** The unacknowledged frames, or undefined once the session has ended. */
-  #unackedFrames: string[] | undefined = [];
+  #unackedFrames: UnackedFrame[] | undefined = [];
   #ackedCount = 0;
 
   constructor(subject: Subject) {
@@ -33,15 +40,17 @@ export class SendQueue {
     return this.#ackedCount;
   }
 
+  /** Sends a frame, and buffers it until the client acknowledges it. */
+  write(text: string): void {
+    this.#write({ text, isView: false });
+  }
+
   /**
-   * Sends a frame, and buffers it until the client acknowledges it.
+   * Like `write`, for the value of a view.
    * @param bytes - The same text as UTF-8, so that a frame for many clients is encoded only once.
    */
-  write(text: string, bytes?: Uint8Array): void {
-    if (this.#unackedFrames === undefined) return;
-    this.#unackedFrames.push(text);
-    this.#addUnackedBytes(weightOf(text));
-    this.connection?.send(text, bytes);
+  writeViewValue(text: string, bytes: Uint8Array | undefined): void {
+    this.#write({ text, isView: true }, bytes);
   }
 
   /**
@@ -60,21 +69,30 @@ export class SendQueue {
     const added = Number.isInteger(count) ? (count as number) - this.#ackedCount : -1;
     if (added < 0 || added > unacked.length) return false;
     this.#ackedCount += added;
-    for (const text of unacked.splice(0, added)) this.#addUnackedBytes(-weightOf(text));
+    for (const frame of unacked.splice(0, added)) this.#count(frame, -1);
     return true;
   }
 
   resend(): void {
-    for (const text of this.#unackedFrames ?? []) this.connection?.send(text);
+    for (const { text } of this.#unackedFrames ?? []) this.connection?.send(text);
   }
 
   end(): void {
+    for (const frame of this.#unackedFrames ?? []) this.#count(frame, -1);
     this.#unackedFrames = undefined;
-    this.#addUnackedBytes(-this.unackedBytes);
   }
 
-  #addUnackedBytes(unackedBytes: number): void {
-    this.unackedBytes += unackedBytes;
-    this.subject.outgoingBytes += unackedBytes;
+  #write(frame: UnackedFrame, bytes?: Uint8Array): void {
+    if (this.#unackedFrames === undefined) return;
+    this.#unackedFrames.push(frame);
+    this.#count(frame, 1);
+    this.connection?.send(frame.text, bytes);
+  }
+
+  #count({ text, isView }: UnackedFrame, sign: 1 | -1): void {
+    const weight = sign * weightOf(text);
+    this.unackedBytes += weight;
+    this.subject.outgoingBytes += weight;
+    if (isView) this.unackedViewBytes += weight;
   }
 }

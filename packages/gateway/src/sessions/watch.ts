@@ -116,7 +116,7 @@ export class Watch implements Watcher {
       this.#sendStaleNotice();
       return false;
     }
-    sendQueue.write(text, bytes);
+    sendQueue.writeViewValue(text, bytes);
     this.#sentTree = value.tree;
     this.#isLive = true;
     this.#credit -= 1;

@@ -39,6 +39,8 @@ export class SharedView {
   readonly #context: GatewayContext;
   readonly #reader: ViewReader;
   readonly #name: string;
+  readonly #onFailure: (error: unknown) => void;
+  readonly #openTimer: Timer | undefined;
   /** Updates `value` if it is not simply the reader's value, and returns the change. */
   readonly #applySchema: (() => Patch) | undefined;
   readonly #barriers = new Barriers();
@@ -51,7 +53,21 @@ export class SharedView {
   #updateTimer: Timer | undefined;
   #updatedAtMs = -Infinity;
 
-  constructor(context: GatewayContext, { id, name, address, createReader, applySchema }: ViewSource) {
+  /**
+   * @param delayMs - How long the view is stale before it opens its stream.
+   * @param onFailure - Called before the watchers learn that the view has failed.
+   */
+  constructor(
+    context: GatewayContext,
+    { id, name, address, createReader, applySchema }: ViewSource,
+    delayMs: number,
+    onFailure: (error: unknown) => void,
+  ) {
+    this.#onFailure = onFailure;
+    if (delayMs > 0) {
+      this.isStale = true;
+      this.#openTimer = context.runtime.after(delayMs, () => this.#openStream());
+    }
     this.id = id;
     this.#name = name;
     this.#address = address;
@@ -75,6 +91,7 @@ export class SharedView {
     this.#waitingWatchers.delete(watcher);
     if (!this.isClosed) return;
     this.#stream?.abort();
+    this.#openTimer?.cancel();
     this.#updateTimer?.cancel();
     this.#endPositionRequest();
   }
@@ -83,7 +100,7 @@ export class SharedView {
   requestBarrier(watcher: Watcher): number {
     const barrier = this.#barriers.draw();
     this.#waitingWatchers.set(watcher, barrier);
-    if (this.#stream === undefined) this.#openStream();
+    if (this.#stream === undefined && this.#openTimer === undefined) this.#openStream();
     else this.#requestPositionIfNeeded();
     return barrier;
   }
@@ -182,6 +199,7 @@ export class SharedView {
       this.#context.clientLog.warn({ err: error, ...aboutEntity(this.#address) }, 'a view failed');
     // Replies that are released while the watchers leave must not count on the last value.
     this.isStale = this.hasFailed = true;
+    this.#onFailure(error);
     for (const watcher of this.#watchers) watcher.onFailure(error);
   }
 }

@@ -2,21 +2,27 @@
 // the actor. Each distinct view costs the actor an evaluation for every change, so their number is limited for
 // each user and for the node.
 
+import { isActorError } from '@actor/core';
 import type { AccessContext } from '../access/access.ts';
 import { publicError } from '../access/failures.ts';
 import { markCausedByLimit } from '../limits.ts';
 import { SharedView, type Watcher } from './shared-view.ts';
-import { toViewSource, type ViewRequest } from './view-request.ts';
+import { toViewSource, type ViewRequest, type ViewSource } from './view-request.ts';
 
 export interface ViewsContext extends AccessContext {
   readonly views: SharedViews;
 }
+
+/** Every page retries a failed watch, and each attempt may cost the actor a whole value. */
+const reopenDelayMs = 1_000;
 
 export class SharedViews {
   readonly #context: AccessContext;
   readonly #viewsById = new Map<string, SharedView>();
   /** For each user, the number of their watches of each view. */
   readonly #watchCountsBySubject = new Map<string, Map<SharedView, number>>();
+  /** The time until which each view that has just failed is not opened again, earliest first. */
+  readonly #reopenAtMsById = new Map<string, number>();
   #watchCount = 0;
 
   constructor(context: AccessContext) {
@@ -42,7 +48,7 @@ export class SharedViews {
     const source = toViewSource(request, this.#context.authorizer);
     this.#requireCapacity(subject, source.id);
     const existing = this.#viewsById.get(source.id);
-    const view = existing?.hasFailed === false ? existing : new SharedView(this.#context, source);
+    const view = existing?.hasFailed === false ? existing : this.#create(source);
     this.#viewsById.set(view.id, view);
     const counts = this.#watchCountsBySubject.get(subject) ?? new Map<SharedView, number>();
     this.#watchCountsBySubject.set(subject, counts.set(view, (counts.get(view) ?? 0) + 1));
@@ -61,6 +67,22 @@ export class SharedViews {
     this.#watchCount -= 1;
     view.remove(watcher);
     if (view.isClosed && this.#viewsById.get(view.id) === view) this.#viewsById.delete(view.id);
+  }
+
+  #create(source: ViewSource): SharedView {
+    const { runtime } = this.#context;
+    const nowMs = runtime.monotonicMs();
+    for (const [id, atMs] of this.#reopenAtMsById) {
+      if (atMs > nowMs) break;
+      this.#reopenAtMsById.delete(id);
+    }
+    const delayMs = (this.#reopenAtMsById.get(source.id) ?? nowMs) - nowMs;
+    return new SharedView(this.#context, source, delayMs, (error) => {
+      // A page that was refused often asks for access, and then watches again at once.
+      if (isActorError(error, 'ACTOR_REFUSED')) return;
+      this.#reopenAtMsById.delete(source.id);
+      this.#reopenAtMsById.set(source.id, runtime.monotonicMs() + reopenDelayMs);
+    });
   }
 
   #requireCapacity(subject: string, id: string): void {
