@@ -62,5 +62,13 @@ export const clientBugs: { readonly built: string; readonly mutations: readonly 
       text: "known.isConfirmed ? 'live' : 'stale'",
       replacement: "'live'",
     },
+    {
+      row: 'V8',
+      bug: 'A watch creates the entity that it activates',
+      built: buildOf('cluster'),
+      file: 'entities/activation.js',
+      text: 'this.#readOnly = mode;',
+      replacement: '',
+    },
   ],
 };

@@ -16,6 +16,7 @@ const rules = [
   'revoked',
   'thrown',
   'forbidden',
+  'deleted',
   'interceptor',
   'presence-state',
   'presence-gap',

@@ -6,6 +6,7 @@ import { type CalmCluster, simulate, type SimulatedProcess } from '@actor/testki
 import { findLeaks } from '../gateways.ts';
 import { openMs } from '../scenario.ts';
 import { remainingAfter, throwIfViolated } from '../violations.ts';
+import { AccountPage } from './account-page.ts';
 import { Document, documentIds, type Query } from './contract.ts';
 import type { Counts } from './findings.ts';
 import { HttpWatcher } from './http-watcher.ts';
@@ -64,6 +65,7 @@ class Run {
   readonly #watchers: Watcher[] = [];
   readonly #writers: Page[] = [];
   readonly #featurePages: FeaturePages[] = [];
+  #accountPage: AccountPage | undefined;
 
   constructor(shared: Shared) {
     this.shared = shared;
@@ -74,7 +76,7 @@ class Run {
   }
 
   async serve(process: SimulatedProcess): Promise<void> {
-    const watcher = await serve(process, this.shared);
+    const watcher = await serve(process, this.shared, () => this.#accountPage);
     this.#watchers.push(watcher);
   }
 
@@ -126,6 +128,7 @@ class Run {
       new HttpWatcher(shared, 'eve-http', bannedUser, last(5)),
     );
     if (load !== 'large') this.#watchers.push(new HttpWatcher(shared, 'di-http', 'di', all));
+    this.#featurePages.push((this.#accountPage = new AccountPage(shared)));
     if (hasPresence) this.#featurePages.push(new PresenceTabs(shared));
     if (hasWorkflow) this.#featurePages.push(new JobPage(shared, 1), new JobPage(shared, 2));
     for (let at = 0; load === 'crowd' && at < crowdSize; at += 1)

@@ -1,4 +1,4 @@
-// The application of each simulated node: documents, a presence list and a workflow behind a gateway.
+// The application of each simulated node: documents, an account, a presence list and a workflow behind a gateway.
 import { replicatedState } from '@actor/cluster';
 import type { Entity, StateStoreFactory } from '@actor/core';
 import type { SimulatedProcess } from '@actor/testkit';
@@ -6,6 +6,7 @@ import { workflows } from '@actor/workflow';
 import { type Access, presenceEntity } from '../../../src/index.ts';
 import type { SimulatedGateway } from '../../internet.ts';
 import { createGateway } from '../gateways.ts';
+import { Account, accountId, type AccountPage, createAccount } from './account-page.ts';
 import { Document, documentIds, type DocumentV0, exposedProtocols } from './contract.ts';
 import { createDocument } from './document.ts';
 import { createJob, JobRun } from './job-page.ts';
@@ -44,8 +45,15 @@ function exposeJobs(
   });
 }
 
-/** Starts the application, and resolves with the node's own watcher once the node has joined the cluster. */
-export async function serve(process: SimulatedProcess, shared: Shared): Promise<NodeWatcher> {
+/**
+ * Starts the application, and resolves with the node's own watcher once the node has joined the cluster.
+ * @param accountPage - Returns the page that watches the account, once it is open.
+ */
+export async function serve(
+  process: SimulatedProcess,
+  shared: Shared,
+  accountPage: () => AccountPage | undefined,
+): Promise<NodeWatcher> {
   const { cluster, nodeId } = process;
   const { simulation, scenario, internet, bannedFromMs } = shared;
   const version = versionAt(scenario, simulation.nowMs);
@@ -65,9 +73,12 @@ export async function serve(process: SimulatedProcess, shared: Shared): Promise<
     to: ({ user, key }: Access) =>
       (user.subject !== bannedUser || simulation.nowMs < bannedFromMs) && documents.get(key.toLowerCase()),
   });
+  const accounts = cluster.entities(createAccount(shared), { store, shards: 4, passivateAfterMs: 1_000 });
+  web.exposures.add(Account, { messages: ['open', 'creation'], to: () => accounts.get(accountId) });
   if (scenario.hasPresence) exposePresence(process, web);
   if (scenario.hasWorkflow) exposeJobs(process, web, store);
   internet.gateways.set(nodeId, web);
   await Promise.all([cluster.open(web), process.started]);
+  process.every(2_000, () => accountPage()?.deleteIfDue(() => accounts.delete(accountId)));
   return new NodeWatcher(process, shared, documents.get(documentIds[0]).as(Document));
 }
