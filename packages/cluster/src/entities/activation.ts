@@ -182,7 +182,7 @@ export class Activation implements Tenure {
   }
 
   /**
-   * Makes an entity that has nothing stored read-only, unless a message waits for it. Returns true if it did.
+   * Makes a deleted entity read-only, unless a message waits for it. Returns true if it did.
    */
   async enterReadOnlyMode(isRemembered: boolean): Promise<boolean> {
     const mode = new ReadOnlyMode(this.self, this.#host.protocol, isRemembered);

@@ -1,5 +1,4 @@
-// Keeps the readers of views from creating an entity. A deleted entity leaves no trace, so this is also what keeps them
-// from bringing one back. If an entity has nothing stored, its activation is read-only until it receives a message.
+// Keeps the readers of views from bringing back a deleted entity. Its activation is read-only until it receives a message.
 
 import { ActorError, type ActorRef, type Protocol } from '@actor/core';
 import { declaredNameOf, type Envelope } from '@actor/core/plugin';
@@ -38,6 +37,6 @@ export class ReadOnlyMode {
 
 export function readOnlyError(): ActorError {
   const why =
-    "The entity has nothing stored, and only a reader of its views has activated it, so it can't write. Send it a message to create it.";
+    "The entity was deleted, and only a reader of its views has activated it, so it can't write. Send it a message to create it again.";
   return new ActorError('ACTOR_TERMINATED', why, { outcome: 'none' });
 }

@@ -218,17 +218,18 @@ export class StateLoader {
     }
   }
 
-  /** Makes the entity read-only if it has nothing stored and no message waits for it. Otherwise it may be remembered. */
+  /** Makes the entity read-only if it was deleted and no message waits for it. Otherwise it may be remembered. */
   async #rememberOrMakeReadOnly(activation: Activation, state: EntityState): Promise<void> {
     const { entityId, shard } = activation;
     const { singletonId, remembered } = this.#options;
     // The list of remembered entities is unavailable in a shard that is moving away.
-    const exists =
+    const mayWrite =
       singletonId !== undefined ||
+      state.isUnwritten ||
       state.hasState ||
       state.times?.wake !== undefined ||
       (await remembered?.has(entityId, shard.number).catch(() => false)) === true;
-    if (exists || !(await activation.enterReadOnlyMode(remembered !== undefined)))
+    if (mayWrite || !(await activation.enterReadOnlyMode(remembered !== undefined)))
       await remembered?.remember(entityId, shard.number);
   }
 

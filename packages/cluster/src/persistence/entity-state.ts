@@ -374,7 +374,7 @@ export class EntityState implements StateKeeper {
    */
   async releaseUnwrittenKey(): Promise<void> {
     const { store, key } = this.#options;
-    if (this.#record.writer.isUnwritten) await store.forget(key, this.epoch);
+    if (this.isUnwritten) await store.forget(key, this.epoch);
   }
 
   /**
@@ -409,6 +409,11 @@ export class EntityState implements StateKeeper {
   /** True if neither a snapshot nor events are stored. */
   get isEmpty(): boolean {
     return this.stored.isEmpty;
+  }
+
+  /** True if the store has no record of any write. It retains the version of a deleted entity, within its limits. */
+  get isUnwritten(): boolean {
+    return this.#record.writer.isUnwritten;
   }
 
   /** False if nothing is stored, or only a tombstone. */

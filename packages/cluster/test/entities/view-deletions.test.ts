@@ -1,4 +1,4 @@
-// A reader of views never creates an entity, and so never brings back a deleted one.
+// A reader of views never brings back a deleted entity.
 
 import {
   ask,
@@ -38,13 +38,27 @@ interface Setup {
   readonly onStop?: (ctx: Context) => unknown;
   readonly remember?: boolean;
   readonly loadMs?: number;
+  /** By default, the entity has been deleted. */
+  readonly isNew?: boolean;
 }
 
-async function open({ define = entity, onStart = create, onStop, remember = false, loadMs }: Setup = {}) {
+async function open({
+  define = entity,
+  onStart = create,
+  onStop,
+  remember = false,
+  loadMs,
+  isNew,
+}: Setup = {}) {
   const world = new World();
   const { simulation } = world;
   // The store outlives its node, as a database does.
   const store: StateStore = Object.assign(memoryStateStore()(), { stop: async () => {} });
+  if (isNew !== true) {
+    await store.start();
+    await store.load('account/one', 1);
+    await store.delete('account/one', { epoch: 1, version: 1 });
+  }
   const seen = { starts: 0, writes: 0, warnings: [] as unknown[] };
   for (const method of ['save', 'append'] as const) {
     const write = store[method].bind(store) as (...all: unknown[]) => Promise<void>;
@@ -122,6 +136,13 @@ describe.each([
       }
     },
   );
+
+  test('onStart may save an entity that has never existed, even if only a watch activates it', async () => {
+    const { watch, shows, storedIds } = await open({ define, isNew: true });
+    watch();
+    expect(await storedIds()).toEqual(['one']);
+    await shows('hello  true');
+  });
 
   test('an outbox message creates a watched entity, even if the watch reconnects during the load', async () => {
     const { simulation, accounts, watch, shows, storedIds } = await open({ define, loadMs: 300 });

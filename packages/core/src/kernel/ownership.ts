@@ -40,8 +40,8 @@ export interface Tenure {
   /** The meter for the entity's load, or undefined if load is not measured. */
   readonly work?: WorkMeter | undefined;
   /**
-   * Called before each write of the state or of a reminder. Returns an error if the entity may not write, because it has
-   * nothing stored and only readers of its views have activated it.
+   * Called before each write of the state or of a reminder. Returns an error if the entity may not write, because it was
+   * deleted and only readers of its views have activated it.
    */
   rejectWrite?(): ActorError | undefined;
   /** True once `rejectWrite` has returned an error. The activation then only serves views, and its failures are ignored. */
