@@ -178,7 +178,7 @@ export interface StateSnapshot {
   readonly index?: Pick<StateIndex, 'keys' | 'due' | 'tombstones' | 'otherKinds'> | undefined;
   readonly queue?: Pick<StateQueue, 'read' | 'heads'> | undefined;
   readonly items?: Pick<StateItems, 'range'> | undefined;
-  readonly eventsOf?: StateStore['eventsOf'];
+  readonly eventsOf?: StateStore['eventsOf'] | undefined;
   /** Frees what the snapshot holds. It can be called repeatedly, and never rejects. */
   release(): Promise<void>;
 }
