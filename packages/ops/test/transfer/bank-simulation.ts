@@ -238,7 +238,7 @@ async function importWithCrashes(
     };
     const run = startImport(file, random, sendBatch, replace);
     if (crashes === 0)
-      return void expect(await simulation.settle(run)).toMatchObject({ keptEntities: 0, keptMessages: 0 });
+      return expect(await simulation.settle(run)).toMatchObject({ keptEntities: 0, keptMessages: 0 });
     run.then(
       () => (hasEnded = true),
       () => (hasEnded = true),

@@ -1,7 +1,7 @@
 // Parses the operands and options of `export` and `import`.
 
 import { usageError } from '../shell.ts';
-import type { ImportChoices } from './import-run.ts';
+import type { Selection } from './export-file.ts';
 
 export const transferOptions = {
   type: { type: 'string' },
@@ -17,6 +17,15 @@ type OptionName = keyof typeof transferOptions;
 type TransferValues = {
   readonly [N in OptionName]?: (typeof transferOptions)[N]['type'] extends 'string' ? string : boolean;
 };
+
+/** The choices of the operator. */
+export interface ImportChoices extends Selection {
+  readonly replace: boolean;
+  readonly allowsInconsistent: boolean;
+  readonly messages: 'send' | 'skip' | undefined;
+  /** True to stop after the check. */
+  readonly isDryRun: boolean;
+}
 
 export interface TransferCommand extends ImportChoices {
   readonly file: string;
