@@ -29,6 +29,8 @@ export interface Size {
   readonly renewals?: boolean;
   /** True if the cluster grows from one voter, and nodes are restored from arbitrarily old disk images. */
   readonly images?: boolean;
+  /** The number of uncommitted entries at which a Raft machine's own storage is full, or 0 if it has none. */
+  readonly uncommittedMax?: number;
   /** True if nodes change their own and the cluster's settings. */
   readonly reconfigure?: boolean;
   /** True to run only the workload of indexed entities with reminders. */

@@ -9,11 +9,13 @@ import {
   type PluginHost,
   pluginHost,
   silentLogger,
+  type StateMachine,
   type TransportFactory,
 } from '@actor/core';
 import {
   type FaultyNode,
   type LinkModel,
+  SelfStoringMachine,
   SimulatedFiles,
   type SimulatedRuntime,
   type Simulation,
@@ -22,6 +24,7 @@ import type { RaftConsensus } from '@actor/raft';
 import type { Damage } from './faults.ts';
 import { hostileChannel } from '../hostile-channel.ts';
 import type { Invariants } from './invariants.ts';
+import { MachineFile, machinePath } from './machine-file.ts';
 import { Member } from './member.ts';
 import type { Oracle } from './oracle.ts';
 import type { Plan } from './plan.ts';
@@ -103,8 +106,7 @@ export class Node implements FaultyNode {
   start(): void {
     if (this.#isLeaving) this.crash();
     if (this.#process !== undefined) return;
-    const { nodeId, simulation, subject, transport, nodeIds, plan, hostile, oracle, eventLog } =
-      this.#options;
+    const { nodeId, simulation, subject, transport, nodeIds, plan, hostile, eventLog } = this.#options;
     const runtime = simulation.runtime(nodeId, { offsetMs: this.#offsetMs, rate: this.#rate });
     const host = pluginHost({
       nodeId,
@@ -127,10 +129,7 @@ export class Node implements FaultyNode {
       storage: (own) => new WatchedLog(storage(own), member),
     })({
       ...host.context,
-      machine: member.createStateMachine(oracle, {
-        paddingBytes: plan.snapshots.paddingBytes,
-        beforeSnapshot: () => pause(runtime, plan.snapshots.durationMs),
-      }),
+      machine: this.#createMachine(host.context),
       channel: (name, lane) => {
         const channel = host.context.channel(name, lane);
         if (name !== 'raft' && name !== 'raft-entries') return channel;
@@ -184,13 +183,16 @@ export class Node implements FaultyNode {
     this.start();
   }
 
-  /** Flips one bit in the newest snapshot. */
+  /** Flips one bit in the newest snapshot, or deletes the state machine's own file. */
   corruptSnapshot(): void {
     const { faults } = this.#disk;
-    const found = faults.files().findLast(({ path }) => path.endsWith('.snapshot'));
+    const found = faults
+      .files()
+      .findLast(({ path }) => path.endsWith('.snapshot') || path.endsWith(machinePath));
     if (found === undefined) return;
     this.#member.isDamaged = true;
-    faults.rot(found.path, found.sizeBytes - 1);
+    if (found.path.endsWith(machinePath)) faults.lose(found.path);
+    else faults.rot(found.path, found.sizeBytes - 1);
   }
 
   leave(): void {
@@ -279,6 +281,19 @@ export class Node implements FaultyNode {
     else if (how === 'cut') faults.cut(hit.path, position);
     else if (how === 'loss') faults.lose(hit.path);
     else faults.misdirect(hit.path, position);
+  }
+
+  #createMachine({ runtime, files }: PluginHost['context']): StateMachine {
+    const { plan, oracle } = this.#options;
+    const { paddingBytes, durationMs } = plan.snapshots;
+    if (plan.uncommittedMax === 0) {
+      const beforeSnapshot = (): Promise<void> => pause(runtime, durationMs);
+      return this.#member.createStateMachine(oracle, { paddingBytes, beforeSnapshot });
+    }
+    // Commits are far more frequent than snapshots, so they are smaller and faster.
+    const machine = this.#member.createStateMachine(oracle, { paddingBytes: paddingBytes / 10 });
+    const file = new MachineFile(files, () => pause(runtime, durationMs / 10));
+    return new SelfStoringMachine(machine, file, plan.uncommittedMax);
   }
 
   async #run(process: Process): Promise<void> {

@@ -21,6 +21,11 @@ export interface Plan {
   readonly snapshots: SnapshotProfile;
   /** Whether the first node bootstraps the group alone and is imaged before the others join. */
   readonly images: boolean;
+  /**
+   * The number of uncommitted entries at which a state machine with its own storage is full, or 0 for a state
+   * machine in memory.
+   */
+  readonly uncommittedMax: number;
 }
 
 /** The size and duration of the state machine's snapshots. */
@@ -81,6 +86,7 @@ export function createPlan(seed: number, overrides: Size = {}): Plan {
     },
     snapshots: { paddingBytes: random.pick([0, 0, 50_000]), durationMs: random.pick([0, 0, 300, 2_000]) },
     images: random.chance(0.4),
+    uncommittedMax: random.pick([0, 0, 0, 50, 200, 10_000]),
   };
   return { ...plan, ...overrides };
 }

@@ -13,7 +13,7 @@ const reportedViolationsMax = 5;
 
 export async function simulateRaft(job: Job): Promise<Outcome> {
   const { seed, size, isTold, mutant } = job;
-  const plan = createPlan(seed, mutant === undefined ? size : { images: false, ...size });
+  const plan = createPlan(seed, mutant === undefined ? size : { images: false, uncommittedMax: 0, ...size });
   const group = new Group({ seed, plan, subject: await load(mutant), isTold });
   const injection = new GroupInjection(group);
   const { simulation, violations, eventLog } = group;
@@ -40,7 +40,7 @@ export async function simulateRaft(job: Job): Promise<Outcome> {
   } catch (error) {
     group.fail(`a simulation event threw an error: ${error instanceof Error ? error.stack : String(error)}`);
   }
-  const { nodes: count, clients: clientsCount, faultsMs, images } = plan;
+  const { nodes: count, clients: clientsCount, faultsMs, images, uncommittedMax } = plan;
   const stats = {
     virtualMs: Math.round(simulation.nowMs),
     events: simulation.events,
@@ -49,7 +49,11 @@ export async function simulateRaft(job: Job): Promise<Outcome> {
   };
   const traceHash = simulation.traceHash();
   return {
-    job: { ...job, size: { nodes: count, clients: clientsCount, faultsMs, images }, schedule },
+    job: {
+      ...job,
+      size: { nodes: count, clients: clientsCount, faultsMs, images, uncommittedMax },
+      schedule,
+    },
     traceHash,
     stats,
     failure: violations.length === 0 ? undefined : describeFailure(job, { violations, traceHash, stats }),
