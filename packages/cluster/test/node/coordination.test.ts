@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import type { DiscoveryFactory, StateMachine } from '@actor/core';
+import { Chronicle, SelfStoringMachine } from '@actor/core/testkit';
 import { staticDiscovery } from '@actor/discovery-static';
 import { RaftConsensus } from '@actor/raft';
 import type { ClusterConfig } from '../../src/index.ts';
@@ -81,6 +82,15 @@ test('an application’s state machine is replicated to all nodes', async () => 
   await expect(alone.replicate('notes', machineOf('d'))).rejects.toMatchObject({
     code: 'ACTOR_CONFIG_INVALID',
   });
+});
+
+test('replicate() rejects a machine with its own storage if the consensus would not open it', async () => {
+  const node = await world.start('a', { ...withRaft('a'), joinAddresses: [] });
+  Object.assign(node.plugin(RaftConsensus), { supportsMachineStorage: undefined });
+  const disk = { read: async () => undefined, write: async () => {} };
+  await expect(node.replicate('notes', new SelfStoringMachine(new Chronicle(), disk, 1))).rejects.toThrow(
+    'stores its own state',
+  );
 });
 
 test('a node fails when its disk fails, and the other nodes keep running', async () => {

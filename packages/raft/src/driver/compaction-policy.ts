@@ -15,7 +15,7 @@ export interface CompactionPolicyOptions {
 }
 
 /**
- * What all groups together must write before a group with few writes of its own compacts, as multiples of
+ * A group with few writes compacts once all groups together have written these multiples of
  * `snapshotAfterBytes` and of the cost. The cost counts twice because the journal overestimates small writes.
  */
 const idleMultipliers = { snapshotAfterBytes: 4, cost: 2 };

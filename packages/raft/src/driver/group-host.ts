@@ -222,11 +222,6 @@ export class GroupHost {
       },
     });
     if (this.#isStopped) throw stoppedError();
-    if (loss !== undefined)
-      logger.warn(
-        { err: loss },
-        "the stored state of a Raft group is unusable, and will be replaced with the leader's",
-      );
     if (core.id !== identity.id) core.rename(identity.id);
     core.limit(this.#options.options.pendingMaxBytes);
     const nodeOf = (id: number): NodeId | undefined => this.#transport.nodeOf(id);
@@ -259,6 +254,15 @@ export class GroupHost {
     const client = this.#createClient(group, leaderTracker, entryMaxBytes);
     const members = this.#createMembers(group, leaderTracker);
     const hosted = { group, leaderTracker, client, members, loss };
+    this.#startGroup(hosted);
+    return hosted;
+  }
+
+  #startGroup(hosted: HostedGroup): void {
+    const { group, leaderTracker, members, loss } = hosted;
+    const { number, core } = group;
+    const message = "the stored state of a Raft group is unusable, and will be replaced with the leader's";
+    if (loss !== undefined) this.#options.context.logger.warn({ err: loss }, message);
     this.#groups.set(number, hosted);
     this.#staleDiskDetector.onGroupOpened(group);
     leaderTracker.start();
@@ -268,7 +272,6 @@ export class GroupHost {
     const [first, ...others] = core.configuration.voters;
     if (first === core.id && (others.length === 0 || core.lastIndex === 0)) core.campaign();
     this.#schedule(group);
-    return hosted;
   }
 
   /** The open groups, by number. */

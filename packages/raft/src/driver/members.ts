@@ -86,6 +86,8 @@ export class Members {
     const { group, rpc, place } = this.#options;
     const { committedConfiguration, id, leader, role } = group.core;
     if (role === 'leader') return this.changes.joinStatusOf(id) === 'settled';
+    // A stored state may be minutes behind, and only the leader can tell.
+    if (group.catchUp !== undefined) return false;
     const { voters, learners, places } = committedConfiguration;
     const own = parseMemberAddress(place).nodeId;
     const isConnected = (voter: PeerId): boolean => {
@@ -229,8 +231,10 @@ export class Members {
   }
 
   #applyJoinStatus(status: JoinStatus): void {
-    if (status !== 'member')
-      this.#joinedMemberId = status === 'settled' ? this.#options.group.core.id : nobody;
+    const { core } = this.#options.group;
+    // The leader sees only the log, which is up to date before the state machine has installed its snapshot.
+    if (status === 'member' || (status === 'settled' && core.isRestoring)) return;
+    this.#joinedMemberId = status === 'settled' ? core.id : nobody;
   }
 
   /** Sends a join request to the leader. Returns the join status, or undefined if there is no response. */

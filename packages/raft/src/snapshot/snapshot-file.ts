@@ -23,7 +23,7 @@ export interface SnapshotFile extends SnapshotKey {
    * with the same id are identical.
    */
   readonly id: string;
-  /** It is `Infinity` for a stream whose end hasn't been reached. */
+  /** The size of the data, or `Infinity` for a stream whose last chunk hasn't arrived. */
   readonly sizeBytes: number;
   readonly chunkBytes: number;
   /** The encoded configuration of a stream, whose key may be later than the one that was announced. */

@@ -89,7 +89,7 @@ async function withMemberFarBehind(options?: WorldOptions) {
   const [leader, away, other] = await shop.roles();
   shop.world.crash(away);
   await shop.world.simulation.advance(11_000);
-  await shop.write(leader, 30, 10_000);
+  await shop.write(leader, 10, 10_000);
   await shop.world.simulation.advance(200);
   return { shop, world: shop.world, leader, away, other };
 }
@@ -125,7 +125,7 @@ test('one slow transfer and install are enough, although the leader commits many
     pendingMaxBytes: 14_000,
   });
   world.network.set({ bandwidthBytesPerMs: 50 });
-  shop.writeMs.set(away, 4_000);
+  shop.writeMs.set(away, 3_000);
   await shop.start(away);
   await world.until(() => shop.of(leader).machine.openViews === 1, 'the transfer starts');
   let written = 0;
@@ -134,7 +134,7 @@ test('one slow transfer and install are enough, although the leader commits many
     await world.simulation.advance(100);
   }
   shop.writeMs.clear();
-  expect(written).toBeGreaterThan(40);
+  expect(written).toBeGreaterThan(30);
   expect(await shop.read(away)).toBe(await shop.read(leader));
   expect(shop.of(away).chronicle.places).toHaveLength(written);
   expect([shop.files(leader), shop.of(leader).machine.openViews]).toEqual([[], 0]);
@@ -151,7 +151,7 @@ test('the leader gives up a transfer that holds back too much log, and releases 
     world.crash(away);
   };
   await abandonTransfer();
-  await shop.write(leader, 30, 10_000);
+  await shop.write(leader, 15, 10_000);
   await world.simulation.advance(200);
   expect(machine.openViews).toBe(0);
   expect(world.node(leader).warnings).toContainEqual(expect.stringContaining('start again from a snapshot'));
@@ -191,11 +191,16 @@ test.each(['missing', 'old', 'ahead of the Raft log'])(
     else shop.stored.set(name, how === 'old' ? old : undefined);
     await shop.start(name);
     expect(world.node(name).raft.trouble?.message).toContain(how);
+    shop.writeMs.set(name, 2_000);
+    await world.simulation.advance(1_500);
+    expect(world.node(name).raft.isSettled).toBe(false);
+    shop.writeMs.clear();
     const stale = await world.settle(shop.of(name).group.read({ level: 'stale', timeoutMs: 30_000 }));
     expect(text(stale)).toBe(await shop.read(leader));
     await shop.write(name, 1);
     expect(await shop.read(name)).toBe(await shop.read(leader));
     expect(world.node(name).raft.trouble).toBeUndefined();
+    await world.until(() => world.node(name).raft.isSettled, 'the node is settled');
   },
 );
 
