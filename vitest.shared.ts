@@ -56,6 +56,7 @@ export const nightlyFiles = [
   'examples/replicated-kv/test/faults.long.int.test.ts',
   'packages/cluster/test/processes/entity-faults.long.int.test.ts',
   'packages/cluster/test/processes/process-faults.long.int.test.ts',
+  'packages/cluster/test/state/disk-conformance.long.int.test.ts',
   'packages/create/test/variants.long.int.test.ts',
   'packages/create/test/operations.long.int.test.ts',
   'packages/create/test/move.long.int.test.ts',
@@ -74,6 +75,7 @@ export const nightlyFiles = [
   'tools/released/test/outbox.long.int.test.ts',
   'tools/released/test/outbox-postgres.long.int.test.ts',
   'tools/released/test/tombstones.long.int.test.ts',
+  'tools/sim/test/disk.long.int.test.ts',
   'tools/sim/test/postgres.long.int.test.ts',
   'tools/sim/test/seeds.long.int.test.ts',
 ];

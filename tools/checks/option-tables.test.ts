@@ -47,6 +47,7 @@ import { postgresOptions } from '../../packages/postgres/src/options.ts';
 import { coreOptions } from '../../packages/raft/src/core/settings.ts';
 import { raftOptions } from '../../packages/raft/src/options.ts';
 import { fileStorageOptions } from '../../packages/raft/src/storage/wal/wal.ts';
+import { lmdbReplicaOptions } from '../../packages/storage-lmdb/src/lmdb-replica.ts';
 import { lmdbStateOptions } from '../../packages/storage-lmdb/src/lmdb-state.ts';
 import { lmdbStorageOptions } from '../../packages/storage-lmdb/src/lmdb.ts';
 import { fakePostgresOptions } from '../../packages/testkit/src/fake-postgres.ts';
@@ -113,6 +114,7 @@ const documented: readonly (readonly [pages: string[], table: { rows: Rows }, of
   [[page('state-stores')], stateStoreOptions, 'memory'],
   [[page('state-stores')], replicatedStateOptions, 'replicated'],
   [[page('state-stores')], lmdbStateOptions, 'lmdb'],
+  [[page('replicas-on-disk')], lmdbReplicaOptions],
   [[page('backups')], restoreOptions],
   [[page('raft-log')], fileStorageOptions],
   [[readme('discovery-consul')], consulOptions],

@@ -46,7 +46,7 @@ import { tracing } from '../../packages/otel/src/index.ts';
 import { postgres } from '../../packages/postgres/src/index.ts';
 import { configuration, Raft } from '../../packages/raft/src/core/index.ts';
 import { fileStorage, memoryStorage, raft, recover, restoreBackup } from '../../packages/raft/src/index.ts';
-import { lmdbStateStore, lmdbStorage } from '../../packages/storage-lmdb/src/index.ts';
+import { lmdbReplica, lmdbStateStore, lmdbStorage, simulatedReplica } from '../../packages/storage-lmdb/src/index.ts';
 import { mixedWorkload, simulate } from '../../packages/testkit/src/index.ts';
 import { memory } from '../../packages/transport-memory/src/index.ts';
 import { tcp } from '../../packages/transport-tcp/src/index.ts';
@@ -176,6 +176,8 @@ const factories: readonly Case[] = [
   ['restoreBackup', restoreBackup, { file: 'backup' }, 'storage'],
   ['lmdbStorage', lmdbStorage, { dir: 'log' }, 'groupsMax'],
   ['lmdbStateStore', lmdbStateStore, { dir: 'state' }, 'valueMaxBytes'],
+  ['lmdbReplica', lmdbReplica, { dir: 'states' }, 'pendingMaxBytes'],
+  ['simulatedReplica', simulatedReplica, { dir: 'states' }, 'pendingMaxBytes'],
   ['simulate', simulate, { seed: 1 }, 'renewals'],
   ['mixedWorkload', mixedWorkload, {}, 'clients'],
   ['tcp', tcp, {}, 'insecure'],

@@ -7,6 +7,7 @@ test
   .skipIf(!hasPostgres)
   .for([
     'raft --minutes 1 --rate 100 --external-store --faults wipe,replace,database-restart,disk-full,drop-connections',
+    'raft --minutes 1 --disk --faults kill-snapshot-receiver,kill-snapshot-senders,kill-all,disk-full',
     'raft --minutes 1 --release da64e3d6',
     'postgres --minutes 1 --release da64e3d6',
   ])('pnpm nemesis %s finds no violation', { timeout: timeoutMs }, async (args, context) => {

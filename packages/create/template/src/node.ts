@@ -29,7 +29,7 @@ import { ClusterManager, replicatedState } from '@actor/cluster';
 import { staticDiscovery } from '@actor/discovery-static';
 import { prometheus } from '@actor/ops';
 import { fileStorage, raft } from '@actor/raft';
-import { lmdbStateStore } from '@actor/storage-lmdb';
+import { lmdbReplica, lmdbStateStore } from '@actor/storage-lmdb';
 import { memory } from '@actor/transport-memory';
 import { tcp } from '@actor/transport-tcp';
 import { isDevelopment, readClusterSettings, settings } from './settings.ts';
@@ -56,7 +56,8 @@ function clustered() {
     discovery: staticDiscovery(nodes.split(/\s*,\s*/)),
     consensus: raft({ storage: fileStorage({ dir: `${settings.dataDir}/raft` }) }),
   });
-  return { cluster, storage: { store: replicatedState() } };
+  const storage = settings.hasStatesOnDisk ? lmdbReplica({ dir: `${settings.dataDir}/states` }) : undefined;
+  return { cluster, storage: { store: replicatedState({ storage }) } };
 }
 
 const node = settings.isStandalone ? standalone() : clustered();
