@@ -10,7 +10,7 @@ import { crc32 } from 'node:zlib';
 import { isActorError } from '@actor/core';
 import { type LogDamage, type LogEntry, storageCorrupt } from '@actor/core/plugin';
 
-const headerBytes = 17;
+export const recordHeaderBytes = 17;
 
 export interface RecordHeader {
   readonly term: number;
@@ -31,8 +31,8 @@ export function parseEntryKey(key: Buffer): { readonly group: number; readonly i
 }
 
 export function writeRecord(key: Buffer, { term, kind }: RecordHeader, data: Uint8Array): Buffer {
-  const record = Buffer.allocUnsafe(headerBytes + data.length);
-  record.set(data, headerBytes);
+  const record = Buffer.allocUnsafe(recordHeaderBytes + data.length);
+  record.set(data, recordHeaderBytes);
   record.writeUInt32LE(crc32(data), 4);
   record.writeDoubleLE(term, 8);
   record[16] = kind;
@@ -42,18 +42,18 @@ export function writeRecord(key: Buffer, { term, kind }: RecordHeader, data: Uin
 
 /** Parses a record's header. Returns undefined if the checksum doesn't match the header and key. */
 export function readHeader(key: Buffer, record: Buffer): RecordHeader | undefined {
-  if (record.length < headerBytes || record.readUInt32LE(0) !== headerCrc(key, record)) return undefined;
+  if (record.length < recordHeaderBytes || record.readUInt32LE(0) !== headerCrc(key, record)) return undefined;
   return { term: record.readDoubleLE(8), kind: record.readUInt8(16) };
 }
 
 /** Returns a view of the data of a record with a valid header, or undefined if the checksum doesn't match. */
 export function readData(record: Buffer): Uint8Array | undefined {
-  const data = new Uint8Array(record.buffer, record.byteOffset + headerBytes, record.length - headerBytes);
+  const data = new Uint8Array(record.buffer, record.byteOffset + recordHeaderBytes, record.length - recordHeaderBytes);
   return record.readUInt32LE(4) === crc32(data) ? data : undefined;
 }
 
 /** Returns the length of a record's data, without verifying the record. */
-export const dataBytesOf = (record: Buffer): number => record.length - headerBytes;
+export const dataBytesOf = (record: Buffer): number => record.length - recordHeaderBytes;
 
 /** Encodes a record that has only data, with no term or kind. */
 export const encodeDataRecord = (key: Buffer, data: Uint8Array): Buffer =>
@@ -117,4 +117,4 @@ export function readEntry(key: Buffer, record: Buffer | undefined): LogEntry | L
   return { index, term, kind, data };
 }
 
-const headerCrc = (key: Buffer, record: Buffer): number => crc32(record.subarray(4, headerBytes), crc32(key));
+const headerCrc = (key: Buffer, record: Buffer): number => crc32(record.subarray(4, recordHeaderBytes), crc32(key));

@@ -18,7 +18,6 @@ import {
   type ListingChange,
   noState,
   type OwnedState,
-  type StateMark,
   type StateRefusal,
   type StateWrite,
   storageCorrupt,
@@ -30,11 +29,11 @@ import { WriteBatch } from './write-batch.ts';
 import type { EvictionRing } from './eviction-ring.ts';
 import { putOrRemoveItem } from './item-records.ts';
 import type { RecordReader } from './record-file.ts';
+import type { KeyMetadata, MetadataFormat } from './key-metadata.ts';
 import { MemoryClaims } from './memory-claims.ts';
 import { QueueRecords } from './queue-records.ts';
 import {
   readRequiredRecordData,
-  hasIntegerFields,
   readData,
   readHeader,
   encodeDataRecord,
@@ -61,28 +60,6 @@ export type StateChange =
   | { readonly kind: 'row'; readonly row: Uint8Array; readonly fence: Fence }
   | { readonly kind: 'times'; readonly times: Uint8Array; readonly epoch: number };
 
-interface KeyMetadata extends StateMark {
-  /**
-   * The version of the entity's oldest stored state or event. If the entity has no stored state or events,
-   * this is the version that its next write will have.
-   */
-  readonly first: number;
-  /**
-   * The entity's position in the eviction ring, a fixed-size circular list of the entities that have no
-   * state, events or reminders. The entity's metadata is deleted when that position is reused. It is absent
-   * if the entity has data.
-   */
-  readonly slot?: number | undefined;
-  /**
-   * The entity version at which a write hid this entity from queries, if any. The entity is hidden only while
-   * this equals its current version. A boolean would not work: older versions of this package don't know the
-   * field and never clear it, so the entity would stay hidden after they write it again.
-   */
-  readonly unlisted?: number | undefined;
-  /** A bit set of {@link metadataFlags}, which says which optional records the entity has. */
-  readonly has?: number | undefined;
-}
-
 /**
  * The bits of the metadata's `has` field. `name`: the entity's key is in the indexes, because it has been
  * loaded or written in file format 2. `row`: it has a record with its indexed fields. `times`: it has a
@@ -105,6 +82,7 @@ interface ScanCount {
 export interface StateRecordsOptions {
   readonly file: RecordReader;
   readonly evictionRing: EvictionRing;
+  readonly metadataFormat: MetadataFormat;
   readonly isUpgraded: boolean;
 }
 
@@ -130,7 +108,7 @@ export class StateRecords {
    * needs a commit.
    */
   tryClaimInMemory({ key, digest }: StateKey, epoch: number): boolean {
-    const mark = readMetadata(this.#committedView, digest);
+    const mark = this.#readMetadata(this.#committedView, digest);
     const owner = Math.max(mark.owner, this.claims.epochOf(key));
     const isKeyMissing = this.isUpgraded && mark !== emptyMetadata && !hasFlag(mark, 'name');
     if (epoch < owner || (epoch === owner && !isKeyMissing)) return true;
@@ -144,7 +122,7 @@ export class StateRecords {
    * @throws {@link ActorError} ACTOR_STORAGE_CORRUPT if a record is missing or corrupt.
    */
   read(digest: Buffer, from: WriteBatch = this.#committedView): OwnedState {
-    const mark = readMetadata(from, digest);
+    const mark = this.#readMetadata(from, digest);
     const { owner, fence, first } = mark;
     const events: Uint8Array[] = [];
     let value: Uint8Array | undefined;
@@ -169,7 +147,7 @@ export class StateRecords {
 
   /** Returns the epoch that owns an entity according to the file, or 0. */
   ownerOf(digest: Buffer): number {
-    return readMetadata(this.#committedView, digest).owner;
+    return this.#readMetadata(this.#committedView, digest).owner;
   }
 
   /**
@@ -199,7 +177,7 @@ export class StateRecords {
   }
 
   #hasMetadata(digest: Buffer, matches: (mark: KeyMetadata) => boolean): boolean {
-    const mark = undefinedIfCorrupt(() => readMetadata(this.#committedView, digest));
+    const mark = undefinedIfCorrupt(() => this.#readMetadata(this.#committedView, digest));
     return mark !== undefined && matches(mark);
   }
 
@@ -222,7 +200,7 @@ export class StateRecords {
    */
   change(batch: WriteBatch, subject: StateKey, change: StateChange, valueMaxBytes: number): StateRefusal | undefined {
     if (change.kind === 'discard') return this.#discardCorruptEntity(batch, subject, change.epoch);
-    const mark = this.#withCurrentOwner(subject, readMetadata(batch, subject.digest));
+    const mark = this.#withCurrentOwner(subject, this.#readMetadata(batch, subject.digest));
     switch (change.kind) {
       case 'claim':
         if (change.epoch < mark.owner) return 'outdated';
@@ -285,7 +263,7 @@ export class StateRecords {
       batch,
       subject,
       mark,
-      { ...mark, fence, bytes: bytesAfter(mark, write), first, unlisted },
+      { owner: mark.owner, fence, bytes: bytesAfter(mark, write), first, unlisted },
       change,
     );
     if (change.changes !== undefined) this.#applyChanges(batch, subject.key, change.changes);
@@ -306,7 +284,7 @@ export class StateRecords {
   #discardCorruptEntity(batch: WriteBatch, subject: StateKey, epoch: number): StateRefusal | undefined {
     const { file } = this.#options;
     const { digest } = subject;
-    const { owner, fence } = undefinedIfCorrupt(() => readMetadata(batch, digest)) ?? emptyMetadata;
+    const { owner, fence } = undefinedIfCorrupt(() => this.#readMetadata(batch, digest)) ?? emptyMetadata;
     if (epoch < Math.max(owner, this.claims.epochOf(subject.key))) return 'outdated';
     // If the entity can be read now, it is no longer corrupt: an earlier request has already deleted it, and
     // it may have a new state since. In that case, take ownership but delete nothing.
@@ -350,7 +328,7 @@ export class StateRecords {
       unlisted,
       has: rowFlags | tombstoneFlag | ofTimes || undefined,
     };
-    batch.putJson(stateKey(digest, reservedVersionNumbers.mark), mark);
+    this.#options.metadataFormat.write(batch, stateKey(digest, reservedVersionNumbers.mark), mark);
     batch.afterCommit(() => this.claims.remove({ key: subject.key, epoch: owner }));
   }
 
@@ -360,8 +338,23 @@ export class StateRecords {
    */
   #takeEvictionSlot(batch: WriteBatch, digest: Buffer): number {
     const { slot, previous } = this.#options.evictionRing(batch, digest);
-    if (previous !== undefined && !previous.equals(digest)) evictKey(batch, previous, slot);
+    if (previous !== undefined && !previous.equals(digest)) this.#evict(batch, previous, slot);
     return slot;
+  }
+
+  /**
+   * Deletes the metadata of an empty entity whose position in the eviction ring is being reused. Corrupt
+   * metadata is left in place, and is reported when that entity is read.
+   */
+  #evict(batch: WriteBatch, digest: Buffer, slot: number): void {
+    const mark = undefinedIfCorrupt(() => this.#readMetadata(batch, digest));
+    if (mark?.slot !== slot) return;
+    batch.remove(stateKey(digest, reservedVersionNumbers.mark));
+    if (hasFlag(mark, 'times')) batch.remove(stateKey(digest, reservedVersionNumbers.times));
+  }
+
+  #readMetadata(batch: WriteBatch, digest: Buffer): KeyMetadata {
+    return this.#options.metadataFormat.read(batch, stateKey(digest, reservedVersionNumbers.mark)) ?? emptyMetadata;
   }
 }
 
@@ -435,29 +428,6 @@ function putReminders(batch: WriteBatch, subject: StateKey, before: KeyMetadata,
   if (entity !== undefined)
     updateReminderIndex(batch, entity, digest, stored && decodeTimes(stored).wake, decodeTimes(times).wake);
   return metadataFlags.times | (hasWake(times) ? metadataFlags.wake : 0);
-}
-
-/**
- * Deletes the metadata of an empty entity whose position in the eviction ring is being reused. Corrupt
- * metadata is left in place, and is reported when that entity is read.
- */
-function evictKey(batch: WriteBatch, digest: Buffer, slot: number): void {
-  const mark = undefinedIfCorrupt(() => readMetadata(batch, digest));
-  if (mark?.slot !== slot) return;
-  batch.remove(stateKey(digest, reservedVersionNumbers.mark));
-  if (hasFlag(mark, 'times')) batch.remove(stateKey(digest, reservedVersionNumbers.times));
-}
-
-function readMetadata(batch: WriteBatch, digest: Buffer): KeyMetadata {
-  const mark = batch.text(stateKey(digest, reservedVersionNumbers.mark), "a state's metadata record");
-  if (mark === undefined) return emptyMetadata;
-  if (!isKeyMetadata(mark)) throw storageCorrupt("a state's metadata record does not match its checksum");
-  return mark;
-}
-
-function isKeyMetadata(value: unknown): value is KeyMetadata {
-  if (!hasIntegerFields(value, 'owner', 'bytes', 'first')) return false;
-  return hasIntegerFields((value as Partial<KeyMetadata>).fence, 'epoch', 'version');
 }
 
 function readOptionalRecord(

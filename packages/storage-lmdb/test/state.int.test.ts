@@ -18,6 +18,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { lmdbStateStore, type LmdbStateStore, lmdbStorage } from '../src/index.ts';
 import { WriteBatch } from '../src/write-batch.ts';
 import { localEvictionRing } from '../src/eviction-ring.ts';
+import { jsonMetadata } from '../src/key-metadata.ts';
 import { LmdbFile } from '../src/lmdb-file.ts';
 import { digestOf } from '../src/state-keys.ts';
 import { type StateChange, StateRecords } from '../src/state-records.ts';
@@ -173,7 +174,7 @@ test('the store evicts the metadata of empty entities to make room, but never of
   const dir = await mkdtemp(join(tmpdir(), 'actor-lmdb-'));
   await LmdbFile.create(context.files, `${dir}/states.mdb`);
   const file = await LmdbFile.open(context.files, `${dir}/states.mdb`);
-  const records = new StateRecords({ file, evictionRing: localEvictionRing(10), isUpgraded: true });
+  const records = new StateRecords({ file, evictionRing: localEvictionRing(10), metadataFormat: jsonMetadata, isUpgraded: true });
   type Change = readonly [at: number, StateChange];
   const subject = (at: number) => ({ key: `k/${at}`, digest: digestOf(`k/${at}`) });
   const change = async (...changes: readonly Change[]): Promise<readonly unknown[]> => {

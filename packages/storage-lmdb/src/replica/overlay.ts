@@ -2,6 +2,7 @@
 // A commit or a view seals it, so that both can go on reading it while later entries are applied.
 
 import { storedEvictionRing } from '../eviction-ring.ts';
+import { binaryMetadata } from '../key-metadata.ts';
 import { encodeJsonRecord } from '../record.ts';
 import { reservedVersionNumbers, tableKey, tablePrefixes } from '../state-keys.ts';
 import { StateRecords } from '../state-records.ts';
@@ -97,7 +98,8 @@ export class Overlay {
     let growth = 0;
     const add = (key: Buffer, record?: Buffer): void => {
       const name = key.toString('latin1');
-      const length = file.lengthOf(key, name);
+      // Metadata needs no lookup: it has no size, and is never counted in a range.
+      const length = isMetadata(key) ? 0 : file.lengthOf(key, name);
       changes.push({ name, record, isPresent: length !== undefined });
       if (isCounted(key)) growth += sizeOf(key, record?.length) - sizeOf(key, length);
     };
@@ -112,13 +114,14 @@ export class Overlay {
 
 const openRecords = (file: LayeredReader): OpenRecords => ({
   file,
-  records: new StateRecords({ file, evictionRing: storedEvictionRing, isUpgraded: true }),
+  records: new StateRecords({ file, evictionRing: storedEvictionRing, metadataFormat: binaryMetadata, isUpgraded: true }),
 });
 
 const sizeOf = (key: Buffer, length: number | undefined): number =>
   length === undefined ? 0 : key.length + length;
 
 const countedTables: ReadonlySet<number | undefined> = new Set([
+  tablePrefixes.states,
   tablePrefixes.places,
   tablePrefixes.messageEntries,
   tablePrefixes.messageBodies,
@@ -130,6 +133,7 @@ const countedTables: ReadonlySet<number | undefined> = new Set([
  * size succeeds in a full store. Changing this rule would make replicas of different releases diverge.
  */
 const isCounted = (key: Buffer): boolean =>
-  key[0] === tablePrefixes.states
-    ? key.readDoubleBE(33) !== reservedVersionNumbers.mark
-    : countedTables.has(key[0]);
+  countedTables.has(key[0]) && !isMetadata(key);
+
+const isMetadata = (key: Buffer): boolean =>
+  key[0] === tablePrefixes.states && key.readDoubleBE(33) === reservedVersionNumbers.mark;

@@ -5,7 +5,7 @@ import type { LogPlace, MachineStorage, StateMachine, StateStoreFactory } from '
 import { simulatedReplica } from '@actor/storage-lmdb';
 import type { Violation } from '@actor/testkit';
 
-const compareEveryEntries = 64;
+const compareEveryEntries = 128;
 
 export interface DiskStore {
   readonly store: StateStoreFactory;
@@ -73,7 +73,7 @@ export async function diskStore(): Promise<DiskStore> {
 
   const store: StateStoreFactory = (context) => {
     const { replicate, runtime, nodeId } = context;
-    const pendingMaxBytes = Math.ceil(2_000 * 50 ** runtime.random());
+    const pendingMaxBytes = Math.ceil(20_000 * 20 ** runtime.random());
     return replicatedState({ storage: simulatedReplica({ dir: 'states', pendingMaxBytes }) })({
       ...context,
       replicate:

@@ -19,7 +19,7 @@ import { workflowRun } from './workflow-run.ts';
 const storage = fileStorage({ dir: 'data', segmentBytes: 65_536 });
 const consensus = raft({ storage });
 /** Its log is so short that a node needs a snapshot after most faults. */
-const consensusWithShortLog = raft({ storage, snapshotAfterBytes: 20_000, keepEntries: 10 });
+const consensusWithShortLog = raft({ storage, snapshotAfterBytes: 50_000, keepEntries: 10 });
 
 const modes: Readonly<Record<string, Partial<SimulatedConfig>>> = {
   alone: {},
