@@ -46,7 +46,12 @@ import { tracing } from '../../packages/otel/src/index.ts';
 import { postgres } from '../../packages/postgres/src/index.ts';
 import { configuration, Raft } from '../../packages/raft/src/core/index.ts';
 import { fileStorage, memoryStorage, raft, recover, restoreBackup } from '../../packages/raft/src/index.ts';
-import { lmdbReplica, lmdbStateStore, lmdbStorage, simulatedReplica } from '../../packages/storage-lmdb/src/index.ts';
+import {
+  lmdbReplica,
+  lmdbStateStore,
+  lmdbStorage,
+  simulatedReplica,
+} from '../../packages/storage-lmdb/src/index.ts';
 import { mixedWorkload, simulate } from '../../packages/testkit/src/index.ts';
 import { memory } from '../../packages/transport-memory/src/index.ts';
 import { tcp } from '../../packages/transport-tcp/src/index.ts';

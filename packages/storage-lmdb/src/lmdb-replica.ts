@@ -46,7 +46,10 @@ export function simulatedReplica(options: LmdbReplicaOptions): ReplicaStorage {
   return createStorage(options, openSimulatedRecords);
 }
 
-function createStorage(options: LmdbReplicaOptions, openRecords: DiskReplicaOptions['openRecords']): ReplicaStorage {
+function createStorage(
+  options: LmdbReplicaOptions,
+  openRecords: DiskReplicaOptions['openRecords'],
+): ReplicaStorage {
   const { dir: root, pendingMaxBytes } = lmdbReplicaOptions.read(options);
   return (context, group) => {
     const dir = `${trimTrailingSlashes(root)}/group-${encodeURIComponent(group)}`;

@@ -42,13 +42,18 @@ export function writeRecord(key: Buffer, { term, kind }: RecordHeader, data: Uin
 
 /** Parses a record's header. Returns undefined if the checksum doesn't match the header and key. */
 export function readHeader(key: Buffer, record: Buffer): RecordHeader | undefined {
-  if (record.length < recordHeaderBytes || record.readUInt32LE(0) !== headerCrc(key, record)) return undefined;
+  if (record.length < recordHeaderBytes || record.readUInt32LE(0) !== headerCrc(key, record))
+    return undefined;
   return { term: record.readDoubleLE(8), kind: record.readUInt8(16) };
 }
 
 /** Returns a view of the data of a record with a valid header, or undefined if the checksum doesn't match. */
 export function readData(record: Buffer): Uint8Array | undefined {
-  const data = new Uint8Array(record.buffer, record.byteOffset + recordHeaderBytes, record.length - recordHeaderBytes);
+  const data = new Uint8Array(
+    record.buffer,
+    record.byteOffset + recordHeaderBytes,
+    record.length - recordHeaderBytes,
+  );
   return record.readUInt32LE(4) === crc32(data) ? data : undefined;
 }
 
@@ -117,4 +122,5 @@ export function readEntry(key: Buffer, record: Buffer | undefined): LogEntry | L
   return { index, term, kind, data };
 }
 
-const headerCrc = (key: Buffer, record: Buffer): number => crc32(record.subarray(4, recordHeaderBytes), crc32(key));
+const headerCrc = (key: Buffer, record: Buffer): number =>
+  crc32(record.subarray(4, recordHeaderBytes), crc32(key));

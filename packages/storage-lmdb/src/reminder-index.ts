@@ -58,7 +58,10 @@ export function updateReminderIndex(
   if (after !== undefined) change(after, 1);
 }
 
-export function findDueReminders(file: RecordReader, { kind, shards, untilMs, after, limit }: DueQuery): DuePage {
+export function findDueReminders(
+  file: RecordReader,
+  { kind, shards, untilMs, after, limit }: DueQuery,
+): DuePage {
   const tag = shortHashOf(kind);
   const from = after === undefined ? Buffer.of() : keyAfter(Buffer.from(after, 'base64url'));
   const before = encodeTime(Math.min(Math.floor(untilMs), Number.MAX_SAFE_INTEGER) + 1);

@@ -198,7 +198,12 @@ export class StateRecords {
    * Adds a change to the write batch. Returns the reason for a rejection, or undefined if the change is
    * accepted.
    */
-  change(batch: WriteBatch, subject: StateKey, change: StateChange, valueMaxBytes: number): StateRefusal | undefined {
+  change(
+    batch: WriteBatch,
+    subject: StateKey,
+    change: StateChange,
+    valueMaxBytes: number,
+  ): StateRefusal | undefined {
     if (change.kind === 'discard') return this.#discardCorruptEntity(batch, subject, change.epoch);
     const mark = this.#withCurrentOwner(subject, this.#readMetadata(batch, subject.digest));
     switch (change.kind) {
@@ -216,7 +221,11 @@ export class StateRecords {
       }
       case 'times': {
         if (change.epoch !== mark.owner || mark === emptyMetadata) return 'outdated';
-        const verdict = judgeTimes(readOptionalRecord(batch, subject.digest, mark, 'times'), change.times, valueMaxBytes);
+        const verdict = judgeTimes(
+          readOptionalRecord(batch, subject.digest, mark, 'times'),
+          change.times,
+          valueMaxBytes,
+        );
         if (verdict === 'taken')
           this.#putMetadata(batch, subject, mark, mark, { row: 'same', times: change.times });
         if (verdict === 'taken' || verdict === 'repeated') return undefined;
@@ -241,7 +250,10 @@ export class StateRecords {
     const { write, fence, times } = change;
     const verdict = judgeWrite(mark, write, fence, valueMaxBytes);
     if (verdict !== 'taken' && verdict !== 'repeated') return verdict;
-    const ofTimes = times === undefined ? verdict : judgeTimes(readOptionalRecord(batch, digest, mark, 'times'), times, valueMaxBytes);
+    const ofTimes =
+      times === undefined
+        ? verdict
+        : judgeTimes(readOptionalRecord(batch, digest, mark, 'times'), times, valueMaxBytes);
     if (verdict === 'repeated') {
       const isSame =
         (ofTimes === 'repeated' || ofTimes === 'passed') &&
@@ -354,7 +366,9 @@ export class StateRecords {
   }
 
   #readMetadata(batch: WriteBatch, digest: Buffer): KeyMetadata {
-    return this.#options.metadataFormat.read(batch, stateKey(digest, reservedVersionNumbers.mark)) ?? emptyMetadata;
+    return (
+      this.#options.metadataFormat.read(batch, stateKey(digest, reservedVersionNumbers.mark)) ?? emptyMetadata
+    );
   }
 }
 

@@ -174,7 +174,12 @@ test('the store evicts the metadata of empty entities to make room, but never of
   const dir = await mkdtemp(join(tmpdir(), 'actor-lmdb-'));
   await LmdbFile.create(context.files, `${dir}/states.mdb`);
   const file = await LmdbFile.open(context.files, `${dir}/states.mdb`);
-  const records = new StateRecords({ file, evictionRing: localEvictionRing(10), metadataFormat: jsonMetadata, isUpgraded: true });
+  const records = new StateRecords({
+    file,
+    evictionRing: localEvictionRing(10),
+    metadataFormat: jsonMetadata,
+    isUpgraded: true,
+  });
   type Change = readonly [at: number, StateChange];
   const subject = (at: number) => ({ key: `k/${at}`, digest: digestOf(`k/${at}`) });
   const change = async (...changes: readonly Change[]): Promise<readonly unknown[]> => {

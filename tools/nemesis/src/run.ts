@@ -91,7 +91,17 @@ export class Run {
     const recover = (): Promise<void> => this.#recover(name);
     const { hasDatabase, isOnDisk } = this.#options;
     const observe = (event: string): void => history.observed.add(event);
-    await fault.inject({ cluster, victim, others, durationMs, random, hasDatabase, isOnDisk, recover, observe });
+    await fault.inject({
+      cluster,
+      victim,
+      others,
+      durationMs,
+      random,
+      hasDatabase,
+      isOnDisk,
+      recover,
+      observe,
+    });
     history.write('fault-ended', { name });
     await recover();
     if (this.#options.checksGrowth) await this.#measureUsage();

@@ -6,7 +6,12 @@ import { messageOf } from '@actor/core/plugin';
 import type { StoreAdapter } from '../persistence/store-adapter.ts';
 import type { EntityTypeConfig } from '../entities/entities.ts';
 import { isListOf, isRecord, isString, isNonNegativeInteger } from '../ownership/table-command.ts';
-import { diskUpgradeLevel, indexUpgradeLevel, queueUpgradeLevel, type UpgradeLevel } from '../ownership/upgrade-level.ts';
+import {
+  diskUpgradeLevel,
+  indexUpgradeLevel,
+  queueUpgradeLevel,
+  type UpgradeLevel,
+} from '../ownership/upgrade-level.ts';
 import {
   decodeJson,
   encodeJson,

@@ -5,7 +5,12 @@ import { isActorError } from '@actor/core';
 import type { SettingsChange } from './agreement.ts';
 import type { EntityTypeSpec } from './entity-type-spec.ts';
 import type { Host } from './host.ts';
-import { diskUpgradeLevel, indexUpgradeLevel, queueUpgradeLevel, type UpgradeLevel } from './upgrade-level.ts';
+import {
+  diskUpgradeLevel,
+  indexUpgradeLevel,
+  queueUpgradeLevel,
+  type UpgradeLevel,
+} from './upgrade-level.ts';
 
 /** The highest command version that this release supports. */
 export const tableVersion = 7;

@@ -103,11 +103,16 @@ export class StateStores {
 
   get warnings(): readonly string[] {
     const stores = [...this.#stores.values()];
-    const opened = stores.flatMap(({ replicatedBackends }) => replicatedBackends).filter(({ isOnDisk }) => isOnDisk);
+    const opened = stores
+      .flatMap(({ replicatedBackends }) => replicatedBackends)
+      .filter(({ isOnDisk }) => isOnDisk);
     const missing = [...this.#stateMachinesByGroup]
       .filter(([, machine]) => machine instanceof EntityStateMachine && machine.isOnDisk)
       .filter(([name]) => !opened.some(({ group }) => group === name))
-      .map(([name]) => `the store "${name}" is on disk, but this node has no replica of it, which can cost the store its quorum; register its entity types here with replicatedState({ storage })`);
+      .map(
+        ([name]) =>
+          `the store "${name}" is on disk, but this node has no replica of it, which can cost the store its quorum; register its entity types here with replicatedState({ storage })`,
+      );
     return [...new Set([...stores.flatMap(({ warnings }) => warnings), ...missing])];
   }
 
@@ -119,7 +124,8 @@ export class StateStores {
 
   #capacityUsageOf({ group, isOnDisk, totalMaxBytes }: ReplicatedState): CapacityUsage {
     const machine = this.#stateMachinesByGroup.get(isOnDisk ? diskGroupOf(group) : group);
-    const used = machine instanceof EntityStateMachine || machine instanceof DiskStateMachine ? machine.heldBytes : 0;
+    const used =
+      machine instanceof EntityStateMachine || machine instanceof DiskStateMachine ? machine.heldBytes : 0;
     return { limit: 'store.totalMaxBytes', scope: group, used, max: totalMaxBytes };
   }
 

@@ -37,7 +37,9 @@ export function createDiskGroupJoin(
       if (isStopping) return;
       isStopping = true;
       // Only an error from `apply` stops a replica, so give an idle group an entry that changes nothing.
-      joining.then((group) => group.propose(encodeQueueCommand({ kind: 'enable' }))).catch(() => (isStopping = false));
+      joining
+        .then((group) => group.propose(encodeQueueCommand({ kind: 'enable' })))
+        .catch(() => (isStopping = false));
     });
     const joining = replicate(diskGroupOf(name), machine);
     return joining;
@@ -46,7 +48,9 @@ export function createDiskGroupJoin(
 
 async function reserveForDisk(context: DiskGroupContext, group: ConsensusGroup, name: string): Promise<void> {
   const readStatus = async (level: ReadLevel): Promise<IndexStatus> =>
-    decodeIndexResult(await group.read({ query: encodeIndexQuery({ call: 'status' }), level })) as IndexStatus;
+    decodeIndexResult(
+      await group.read({ query: encodeIndexQuery({ call: 'status' }), level }),
+    ) as IndexStatus;
   if ((await readStatus('stale')).isOnDisk) return;
   const { isOnDisk, hasDataInMemory } = await readStatus('linearizable');
   if (isOnDisk) return;

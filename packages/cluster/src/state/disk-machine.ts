@@ -14,7 +14,13 @@ export class DiskStateMachine implements StateMachine {
   readonly #onQueryFailure: () => void;
   readonly #queries = new TableQueries({
     table: () => this.#table,
-    status: () => ({ isUpgraded: true, isQueueEnabled: true, isOnDisk: true, hasDataInMemory: false, unnamed: 0 }),
+    status: () => ({
+      isUpgraded: true,
+      isQueueEnabled: true,
+      isOnDisk: true,
+      hasDataInMemory: false,
+      unnamed: 0,
+    }),
   });
 
   /** @param onQueryFailure - is called when a query finds the replica unreadable */

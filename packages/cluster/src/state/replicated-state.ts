@@ -343,7 +343,10 @@ export class ReplicatedState implements StateStore {
 
 function requireDiskContext(context: ReplicatedStateContext): DiskGroupContext {
   const { clusterName, nodeId, files } = context;
-  assert(clusterName !== undefined && nodeId !== undefined && files !== undefined, 'a store on disk gets the whole context');
+  assert(
+    clusterName !== undefined && nodeId !== undefined && files !== undefined,
+    'a store on disk gets the whole context',
+  );
   return { ...context, clusterName, nodeId, files };
 }
 

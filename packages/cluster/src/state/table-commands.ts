@@ -15,7 +15,8 @@ export function executeStateCommand(
   const { kind, fence, limits } = command;
   if (kind === 'write') return table.write(key, command.write, fence, limits, change, changes) ?? 'taken';
   const { name, row, times } = change ?? {};
-  if (kind === 'row' && typeof row === 'object') return table.putRow(key, row, fence, limits, name) ?? 'taken';
+  if (kind === 'row' && typeof row === 'object')
+    return table.putRow(key, row, fence, limits, name) ?? 'taken';
   if (kind === 'row' || times === undefined) return 'unknown';
   return table.putTimes(key, times, fence.epoch, limits, name) ?? 'taken';
 }

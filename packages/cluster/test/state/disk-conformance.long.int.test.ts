@@ -19,14 +19,24 @@ testConformance(async () => {
   const runtime = systemRuntime();
   const transport = memory({ fabric: memoryFabric() });
   const listen = { host: 'a', port: 1 };
-  const host = pluginHost({ nodeId: 'a', clusterName: 'test', listen, transport, runtime, logger: silentLogger });
+  const host = pluginHost({
+    nodeId: 'a',
+    clusterName: 'test',
+    listen,
+    transport,
+    runtime,
+    logger: silentLogger,
+  });
   await host.start();
   const storage = lmdbReplica({ dir: `${root}/states`, pendingMaxBytes });
   let running: RaftConsensus | undefined;
 
   async function restart(): Promise<RaftConsensus> {
     await running?.stop();
-    running = raft({ storage: fileStorage({ dir: `${root}/raft`, segmentBytes: 65_536 }) })({ ...host.context, machine });
+    running = raft({ storage: fileStorage({ dir: `${root}/raft`, segmentBytes: 65_536 }) })({
+      ...host.context,
+      machine,
+    });
     await running.start();
     return running;
   }

@@ -4,7 +4,13 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-import { type FileSystem, type MachineView, type StateMachine, systemFiles, systemRuntime } from '@actor/core';
+import {
+  type FileSystem,
+  type MachineView,
+  type StateMachine,
+  systemFiles,
+  systemRuntime,
+} from '@actor/core';
 import { encodeRow, encodeTimes, type ListingChange, type ReplicaStorage } from '@actor/core/plugin';
 import { RandomStream } from '@actor/core/testkit';
 import { lmdbReplica, simulatedReplica } from '@actor/storage-lmdb';
@@ -17,7 +23,13 @@ import {
   type IndexQuery,
 } from '../../src/state/index-codec.ts';
 import { decodeReadResult, encodeQueueCommand, encodeReadQuery } from '../../src/state/queue-codec.ts';
-import { decodeResult, decodeState, encodeCommand, encodeQuery, hashKey } from '../../src/state/state-codec.ts';
+import {
+  decodeResult,
+  decodeState,
+  encodeCommand,
+  encodeQuery,
+  hashKey,
+} from '../../src/state/state-codec.ts';
 import { EntityStateMachine } from '../../src/state/state-machine.ts';
 
 const limits = { valueMaxBytes: 2_000, totalMaxBytes: 1e9 };
@@ -50,11 +62,18 @@ const stateOf = (machine: StateMachine, name: string) =>
   decodeState(machine.query(encodeQuery({ kind: 'state', key: hashKey(name) })));
 const messagesOf = (machine: StateMachine, name: string) =>
   decodeReadResult(machine.query(encodeReadQuery(name, page)));
-const claim = (name: string, epoch = 1): Uint8Array => encodeCommand({ kind: 'claim', key: hashKey(name), epoch });
+const claim = (name: string, epoch = 1): Uint8Array =>
+  encodeCommand({ kind: 'claim', key: hashKey(name), epoch });
 
 function save(name: string, text: string, version = 1, change: ListingChange = {}): Uint8Array {
   const write = { kind: 'save', bytes: Buffer.from(text) } as const;
-  const command = encodeCommand({ kind: 'write', key: hashKey(name), write, fence: { epoch: 1, version }, limits });
+  const command = encodeCommand({
+    kind: 'write',
+    key: hashKey(name),
+    write,
+    fence: { epoch: 1, version },
+    limits,
+  });
   return encodeIndexedCommand({ name, ...change }, command);
 }
 
@@ -69,7 +88,9 @@ function randomEntry(model: StateMachine, random: RandomStream): Uint8Array {
     sentMs: 1,
     content: bytes(),
   });
-  const refs = messagesOf(model, name).flatMap(({ sequence, id }) => (random.chance(0.6) ? [{ sequence, id }] : []));
+  const refs = messagesOf(model, name).flatMap(({ sequence, id }) =>
+    random.chance(0.6) ? [{ sequence, id }] : [],
+  );
   if (owner === 0 || random.chance(0.05)) return claim(name, Math.max(1, owner + random.below(3) - 1));
   if (random.chance(0.03)) return encodeQueueCommand({ kind: 'clear', range: allItems, limit: 5 });
   if (random.chance(0.1)) {
@@ -84,22 +105,48 @@ function randomEntry(model: StateMachine, random: RandomStream): Uint8Array {
   }
   const kind = random.pick(['save', 'save', 'append', 'delete'] as const);
   const revision = listing?.times === undefined ? 1 : Buffer.from(listing.times, 'latin1').readDoubleBE() + 1;
-  const wake = { shard: 0, dueMs: 100 * random.below(50) + names.indexOf(name), setMs: 0, count: 1, failed: 0, notes: bytes() };
-  const row = encodeRow({ fields: { name }, places: { by: Uint8Array.of(random.below(200), names.indexOf(name)) } });
+  const wake = {
+    shard: 0,
+    dueMs: 100 * random.below(50) + names.indexOf(name),
+    setMs: 0,
+    count: 1,
+    failed: 0,
+    notes: bytes(),
+  };
+  const row = encodeRow({
+    fields: { name },
+    places: { by: Uint8Array.of(random.below(200), names.indexOf(name)) },
+  });
   const change = {
     name,
     row: kind === 'delete' ? undefined : random.pick([row, row, 'same', 'unlisted', undefined] as const),
-    times: random.chance(0.3) ? encodeTimes({ revision, wake: random.chance(0.7) ? wake : undefined }) : undefined,
+    times: random.chance(0.3)
+      ? encodeTimes({ revision, wake: random.chance(0.7) ? wake : undefined })
+      : undefined,
   };
   const fence = { epoch: owner, version: last.version + (random.chance(0.9) ? 1 : 2) };
   const write = kind === 'delete' ? { kind } : { kind, bytes: bytes() };
-  const command = encodeIndexedCommand(change, encodeCommand({ kind: 'write', key: hashKey(name), write, fence, limits }));
+  const command = encodeIndexedCommand(
+    change,
+    encodeCommand({ kind: 'write', key: hashKey(name), write, fence, limits }),
+  );
   if (kind === 'delete' || random.chance(0.3)) return command;
   const items = [{ name: Uint8Array.of(random.below(30)), value: random.chance(0.7) ? bytes() : undefined }];
-  return encodeQueueCommand({ kind: 'write', command, changes: { receiver: name, send: [message()], consume: refs, items } });
+  return encodeQueueCommand({
+    kind: 'write',
+    command,
+    changes: { receiver: name, send: [message()], consume: refs, items },
+  });
 }
 
-const range = { kind: 'k', list: 'by', from: Uint8Array.of(0), before: Uint8Array.of(150), fields: [], behindMax: 99 };
+const range = {
+  kind: 'k',
+  list: 'by',
+  from: Uint8Array.of(0),
+  before: Uint8Array.of(150),
+  fields: [],
+  behindMax: 99,
+};
 const queries: readonly IndexQuery[] = [
   { call: 'keys', args: ['k', { limit: 99, descending: true }] },
   { call: 'countKeys', args: ['k'] },
@@ -117,7 +164,9 @@ function contentOf(machine: StateMachine): unknown {
     const { listing, ...state } = stateOf(machine, name);
     return [state, listing?.row || undefined, listing?.times, messagesOf(machine, name)];
   });
-  const answers = queries.map((query) => decodeIndexResult(machine.query(encodeIndexQuery(query))) as unknown);
+  const answers = queries.map(
+    (query) => decodeIndexResult(machine.query(encodeIndexQuery(query))) as unknown,
+  );
   return JSON.parse(
     JSON.stringify([states, answers], function (this: Record<string, unknown>, key, value: unknown) {
       return this[key] instanceof Uint8Array ? Buffer.from(this[key]).toString('base64') : value;
@@ -226,9 +275,14 @@ test('a corrupt record stops the replica, and the reader is told that it is unav
   const path = `${root}/group-g/replica.mdb`;
   await writeFile(path, (await readFile(path, 'latin1')).replaceAll('precious', 'previous'), 'latin1');
   await machine.storage.open();
-  expect(() => stateOf(machine, 'k/1')).toThrow(expect.objectContaining({ code: 'ACTOR_STORAGE_UNAVAILABLE' }));
+  expect(() => stateOf(machine, 'k/1')).toThrow(
+    expect.objectContaining({ code: 'ACTOR_STORAGE_UNAVAILABLE' }),
+  );
   expect(onFailure).toHaveBeenCalledOnce();
-  const corrupt = { code: 'ACTOR_STORAGE_CORRUPT', message: expect.stringContaining(`${root}/group-g has stopped`) };
+  const corrupt = {
+    code: 'ACTOR_STORAGE_CORRUPT',
+    message: expect.stringContaining(`${root}/group-g has stopped`),
+  };
   expect(() => machine.apply(claim('k/2'))).toThrow(expect.objectContaining(corrupt));
 });
 
@@ -240,7 +294,9 @@ test('a commit on a full disk rejects, and leaves the last commit', async () => 
   vi.spyOn(files, 'open').mockRejectedValue(Object.assign(new Error('no space left'), { code: 'ENOSPC' }));
   for (let id = 0; id < 2_000; id += 1)
     for (const entry of [claim(`k/${id}`), save(`k/${id}`, 'x'.repeat(2_000))]) machine.apply(entry);
-  await expect(machine.storage.commit(Buffer.from('next'))).rejects.toMatchObject({ code: 'ACTOR_STORAGE_FULL' });
+  await expect(machine.storage.commit(Buffer.from('next'))).rejects.toMatchObject({
+    code: 'ACTOR_STORAGE_FULL',
+  });
   vi.mocked(files.open).mockImplementation(realOpen);
   await machine.storage.close();
   expect(await machine.storage.open()).toEqual(checkpoint);

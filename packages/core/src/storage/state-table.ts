@@ -52,7 +52,10 @@ export interface OwnedState extends StoredState {
 }
 
 /** The content of a {@link StateTable} at one moment. @experimental */
-export interface TableView extends Pick<StateTable, 'read' | 'ownerOf' | 'catalog' | 'queue' | 'items' | 'unnamed'> {
+export interface TableView extends Pick<
+  StateTable,
+  'read' | 'ownerOf' | 'catalog' | 'queue' | 'items' | 'unnamed'
+> {
   /** Lets the table forget the records that have been replaced. The view must not be read afterwards. */
   release(): void;
 }

@@ -85,7 +85,8 @@ test('every kind of data moves from LMDB through memory to Raft, and back to LMD
 
 test('a replicated store moves from memory to disk under a new group name', async () => {
   const folder = createFolder();
-  const config = () => ({ preset: 'fast', consensus: raft({ storage: fileStorage({ dir: join(folder, 'raft') }) }) }) as const;
+  const config = () =>
+    ({ preset: 'fast', consensus: raft({ storage: fileStorage({ dir: join(folder, 'raft') }) }) }) as const;
   const storage = lmdbReplica({ dir: join(folder, 'states'), pendingMaxBytes: 20_000 });
   const onDisk: Backend = () => [replicatedState({ group: 'on-disk', storage }), config()];
   const file = join(folder, 'shop.jsonl');

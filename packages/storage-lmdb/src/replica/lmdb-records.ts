@@ -3,7 +3,12 @@
 
 import { demandLock, type DirectoryLock } from '@actor/core/plugin';
 
-import { claimDataDirectory, type DataDirectory, identityRecord, openDataDirectory } from '../data-directory.ts';
+import {
+  claimDataDirectory,
+  type DataDirectory,
+  identityRecord,
+  openDataDirectory,
+} from '../data-directory.ts';
 import { LmdbFile } from '../lmdb-file.ts';
 import type { CommittedRecords, CommitView, RecordChange, ReplicaContext } from './committed-records.ts';
 
@@ -87,7 +92,11 @@ class LmdbRecords implements CommittedRecords {
   }
 }
 
-async function commitTo(file: LmdbFile, changes: readonly RecordChange[], copiedBytes: number): Promise<void> {
+async function commitTo(
+  file: LmdbFile,
+  changes: readonly RecordChange[],
+  copiedBytes: number,
+): Promise<void> {
   const bytes = changes.reduce((sum, { key, record }) => sum + key.length + (record?.length ?? 0), 0);
   // Reserve twice the size of the changes, because LMDB's pages are never completely full.
   await file.reserve(2 * bytes + copiedBytes);

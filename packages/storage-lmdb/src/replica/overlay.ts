@@ -51,7 +51,8 @@ export class Overlay {
   /** Returns whether the changes that wait for the next commit have reached the given size. */
   hasReached(pendingMaxBytes: number): boolean {
     let bytes = this.#top.bytes;
-    for (let at = this.#committingCount; at < this.#sealed.length; at += 1) bytes += this.#sealed[at]?.bytes ?? 0;
+    for (let at = this.#committingCount; at < this.#sealed.length; at += 1)
+      bytes += this.#sealed[at]?.bytes ?? 0;
     return bytes >= pendingMaxBytes || this.#sealed.length - this.#committingCount >= layersMax;
   }
 
@@ -69,7 +70,8 @@ export class Overlay {
       { key: heldBytesKey, record: encodeJsonRecord(heldBytesKey, this.#heldBytes) },
     ];
     for (const layer of this.#sealed)
-      for (const { key, record } of layer.entries()) changes.push({ key: Buffer.from(key, 'latin1'), record });
+      for (const { key, record } of layer.entries())
+        changes.push({ key: Buffer.from(key, 'latin1'), record });
     return changes;
   }
 
@@ -90,7 +92,10 @@ export class Overlay {
 
   #openCurrent(): WritableRecords {
     const file = new LayeredReader(this.#base, [...this.#sealed, this.#top]);
-    return { ...openRecords(file), tryApply: (batch, totalMaxBytes) => this.#tryApply(file, batch, totalMaxBytes) };
+    return {
+      ...openRecords(file),
+      tryApply: (batch, totalMaxBytes) => this.#tryApply(file, batch, totalMaxBytes),
+    };
   }
 
   #tryApply(file: LayeredReader, batch: WriteBatch, totalMaxBytes: number): boolean {
@@ -114,7 +119,12 @@ export class Overlay {
 
 const openRecords = (file: LayeredReader): OpenRecords => ({
   file,
-  records: new StateRecords({ file, evictionRing: storedEvictionRing, metadataFormat: binaryMetadata, isUpgraded: true }),
+  records: new StateRecords({
+    file,
+    evictionRing: storedEvictionRing,
+    metadataFormat: binaryMetadata,
+    isUpgraded: true,
+  }),
 });
 
 const sizeOf = (key: Buffer, length: number | undefined): number =>
@@ -132,8 +142,7 @@ const countedTables: ReadonlySet<number | undefined> = new Set([
  * Returns whether a record counts towards `totalMaxBytes`. Metadata and counters don't, so a load or a save of the same
  * size succeeds in a full store. Changing this rule would make replicas of different releases diverge.
  */
-const isCounted = (key: Buffer): boolean =>
-  countedTables.has(key[0]) && !isMetadata(key);
+const isCounted = (key: Buffer): boolean => countedTables.has(key[0]) && !isMetadata(key);
 
 const isMetadata = (key: Buffer): boolean =>
   key[0] === tablePrefixes.states && key.readDoubleBE(33) === reservedVersionNumbers.mark;

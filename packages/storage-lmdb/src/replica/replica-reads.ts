@@ -47,7 +47,11 @@ const toLatin1 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('lat
 
 /** The name in the listing is empty, because the records of an entity don't contain it. */
 function withListing({ row, times, ...state }: OwnedState): OwnedState {
-  const listing = { name: '', row: row && toLatin1(encodeRow(row)), times: times && toLatin1(encodeTimes(times)) };
+  const listing = {
+    name: '',
+    row: row && toLatin1(encodeRow(row)),
+    times: times && toLatin1(encodeTimes(times)),
+  };
   return { ...state, listing };
 }
 

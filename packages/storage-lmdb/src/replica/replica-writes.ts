@@ -37,7 +37,12 @@ export function createReplicaWrites(use: WithRecords<WritableRecords>): ReplicaW
       }
     });
 
-  function changeState(key: string, name: string | undefined, change: StateChange, limits: StateLimits): StateRefusal | undefined {
+  function changeState(
+    key: string,
+    name: string | undefined,
+    change: StateChange,
+    limits: StateLimits,
+  ): StateRefusal | undefined {
     if ('times' in change && !fitsReminderIndex(change.times)) return 'too-large';
     const subject = { key: name ?? '', digest: digestFrom(key) };
     const totalMaxBytes = freesSpace({ kind: 'state', subject, change }) ? Infinity : limits.totalMaxBytes;
@@ -61,7 +66,10 @@ export function createReplicaWrites(use: WithRecords<WritableRecords>): ReplicaW
       void execute(Infinity, (batch, { records }) => void records.queue.update(batch, receiver, updates)),
     clear(range, limit) {
       let isEmpty = false;
-      execute(Infinity, (batch, { file }) => void (isEmpty = clearItems(file, batch, itemKeyRange(range), limit)));
+      execute(
+        Infinity,
+        (batch, { file }) => void (isEmpty = clearItems(file, batch, itemKeyRange(range), limit)),
+      );
       return isEmpty;
     },
   };

@@ -13,7 +13,10 @@ const fileName = 'replica.sim';
 const allKeys: KeyRange = { from: Buffer.of(0), before: Buffer.of(255, 255) };
 const nameOf = (key: Buffer): string => key.toString('latin1');
 
-export async function openSimulatedRecords({ files }: ReplicaContext, dir: string): Promise<CommittedRecords> {
+export async function openSimulatedRecords(
+  { files }: ReplicaContext,
+  dir: string,
+): Promise<CommittedRecords> {
   const path = `${dir}/${fileName}`;
   let records: RecordMap = new SnapshotMap();
 
@@ -74,7 +77,10 @@ function applyTo(records: RecordMap, changes: readonly RecordChange[]): RecordMa
 }
 
 function readerOf(records: RecordMap): CommitView['file'] {
-  function* range({ from, before }: KeyRange, isDescending = false): Iterable<{ key: Buffer; value: Buffer }> {
+  function* range(
+    { from, before }: KeyRange,
+    isDescending = false,
+  ): Iterable<{ key: Buffer; value: Buffer }> {
     for (const { key, record } of records.range(nameOf(from), nameOf(before), isDescending))
       yield { key: Buffer.from(key, 'latin1'), value: record };
   }

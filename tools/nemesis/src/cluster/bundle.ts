@@ -3,7 +3,8 @@
 import { fileURLToPath } from 'node:url';
 import { build } from 'rolldown';
 
-const lmdbUrl = new URL('../node_modules/lmdb/node-index.js', import.meta.resolve('@actor/storage-lmdb')).href;
+const lmdbUrl = new URL('../node_modules/lmdb/node-index.js', import.meta.resolve('@actor/storage-lmdb'))
+  .href;
 
 export async function bundleCurrentPackages(file: string): Promise<void> {
   await build({

@@ -36,7 +36,10 @@ const cluster = new packages.cluster.ClusterManager({
     ? {
         joinAddresses: config.joinPorts.map((port) => `127.0.0.1:${port}`),
         consensus: raft.raft({
-          storage: raft.fileStorage({ dir: isOnDisk ? `${dataDir}/raft` : dataDir, segmentBytes: 4 * 2 ** 20 }),
+          storage: raft.fileStorage({
+            dir: isOnDisk ? `${dataDir}/raft` : dataDir,
+            segmentBytes: 4 * 2 ** 20,
+          }),
           bootstrapExpect: 3,
           // With so short a log, a node needs a snapshot after most faults.
           ...(isOnDisk && { snapshotAfterBytes: 20_000, keepEntries: 10 }),

@@ -78,7 +78,8 @@ export async function diskStore(): Promise<DiskStore> {
       ...context,
       replicate:
         replicate &&
-        ((name, machine) => replicate(name, machine.storage ? observed(machine, machine.storage, nodeId) : machine)),
+        ((name, machine) =>
+          replicate(name, machine.storage ? observed(machine, machine.storage, nodeId) : machine)),
     });
   };
   return { store, violations, counts };

@@ -101,7 +101,8 @@ function withDiskDefaults(seed: number, size: Size): Size {
   if (size.workflows === true || modes[size.mode ?? 'raft']?.consensus === undefined)
     throw new TypeError("--disk needs a mode with Raft, and can't be used with --workflows.");
   const workload =
-    diskWorkloads.find((name) => size[name] === true) ?? new RandomStream(seed).fork('disk').pick(diskWorkloads);
+    diskWorkloads.find((name) => size[name] === true) ??
+    new RandomStream(seed).fork('disk').pick(diskWorkloads);
   return { mode: 'raft', ...size, [workload]: true };
 }
 
@@ -168,7 +169,11 @@ function planOf(job: Job) {
 }
 
 /** Returns the test application of a run, or undefined for the default workload. */
-async function programOf({ mutant }: Job, plan: ReturnType<typeof planOf>, onDisk: StateStoreFactory | undefined): Promise<Program | undefined> {
+async function programOf(
+  { mutant }: Job,
+  plan: ReturnType<typeof planOf>,
+  onDisk: StateStoreFactory | undefined,
+): Promise<Program | undefined> {
   const { config, nodes, faults, faultsMs, deploys } = plan;
   const hasConsensus = config.consensus !== undefined;
   if (plan.workflows) return workflowRun(mutant);

@@ -47,7 +47,11 @@ function clockChanges({ faults }: FaultSchedule): readonly ClockChange[] {
   });
 }
 
-export async function subscriptionRun(schedule: FaultSchedule, nodeCount: number, onDisk?: StateStoreFactory): Promise<Program> {
+export async function subscriptionRun(
+  schedule: FaultSchedule,
+  nodeCount: number,
+  onDisk?: StateStoreFactory,
+): Promise<Program> {
   // Import lazily, because the package may have been replaced by a copy with an injected bug.
   const { replicatedState } = await import('@actor/cluster');
   const store = onDisk ?? replicatedState();

@@ -21,7 +21,11 @@ const consoleReadMs = 1_000;
 const upgradeMs = 15_000;
 
 /** Creates the ticket workload. Without consensus, each node stores the state of its own shards. */
-export async function ticketRun(hasConsensus: boolean, hasOperator: boolean, onDisk?: StateStoreFactory): Promise<Program> {
+export async function ticketRun(
+  hasConsensus: boolean,
+  hasOperator: boolean,
+  onDisk?: StateStoreFactory,
+): Promise<Program> {
   // Import lazily, because the package may have been replaced by a copy with an injected bug.
   const { replicatedState } = await import('@actor/cluster');
   const store = hasConsensus ? (onDisk ?? replicatedState()) : memoryStateStore();

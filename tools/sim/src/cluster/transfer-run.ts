@@ -18,7 +18,11 @@ export interface DurableRun {
   readonly callsMs: number;
 }
 
-export async function transferRun(hasConsensus: boolean, durable?: DurableRun, onDisk?: StateStoreFactory): Promise<Program> {
+export async function transferRun(
+  hasConsensus: boolean,
+  durable?: DurableRun,
+  onDisk?: StateStoreFactory,
+): Promise<Program> {
   // Import lazily, because the package may have been replaced by a copy with an injected bug.
   const { replicatedState } = await import('@actor/cluster');
   const violations: Violation[] = [];
