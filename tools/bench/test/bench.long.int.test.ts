@@ -161,6 +161,16 @@ test(
 );
 
 test(
+  'the benchmark of a store on disk prints the cost of a save, and the time until a new member has caught up',
+  () => {
+    const printed = run(process.execPath, 'dist/large/main.js', '--quick');
+    expect(printed).toMatch(/\| disk, 1 GB +(\| +[\d.,]+ ){2}\|/);
+    expect(printed).toMatch(/\| a new member catches up, s +\| +[\d.,]+ \|/);
+  },
+  timeoutMs,
+);
+
+test(
   'the growth benchmark prints one row per item, measured at three sizes',
   () => {
     const things = isAll ? ['watches', 'router', 'keys'] : ['router'];
