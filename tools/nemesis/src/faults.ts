@@ -57,7 +57,7 @@ async function cut(
 const isolate = (context: FaultContext): Promise<void> => cut(context, context.others, context.hasDatabase);
 
 export const killDuringTransfer = 'kills during a snapshot transfer';
-const transferTimeoutMs = 30_000;
+const transferTimeoutMs = 120_000;
 
 /** Makes a node fetch a snapshot, and meanwhile kills it or the two nodes that may be sending it. */
 async function interruptTransfer(context: FaultContext, side: 'receiver' | 'senders'): Promise<void> {

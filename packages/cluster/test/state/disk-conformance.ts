@@ -21,7 +21,7 @@ export function testConformance(fixture: () => Promise<StateStoreFixture>, can: 
     ['items', stateItemsSuite],
     ['snapshot', stateSnapshotSuite],
   ] as const)('state %s conformance, replicated on disk', (_, suiteOf) => {
-    for (const c of suiteOf(fixture))
-      if (c.requires === undefined || can.includes(c.requires)) test(c.name, () => c.run());
+    const cases = suiteOf(fixture).filter(({ requires }) => requires === undefined || can.includes(requires));
+    for (const c of cases) test(c.name, () => c.run());
   });
 }

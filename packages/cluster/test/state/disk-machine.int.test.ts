@@ -288,16 +288,17 @@ test('a corrupt record stops the replica, and the reader is told that it is unav
 
 test('a commit on a full disk rejects, and leaves the last commit', async () => {
   const files = systemFiles();
-  const realOpen = files.open.bind(files);
   const machine = await open(lmdbReplica({ dir: root }), files);
   await machine.storage.commit(checkpoint);
-  vi.spyOn(files, 'open').mockRejectedValue(Object.assign(new Error('no space left'), { code: 'ENOSPC' }));
+  const full = vi
+    .spyOn(files, 'open')
+    .mockRejectedValue(Object.assign(new Error('no space left'), { code: 'ENOSPC' }));
   for (let id = 0; id < 2_000; id += 1)
     for (const entry of [claim(`k/${id}`), save(`k/${id}`, 'x'.repeat(2_000))]) machine.apply(entry);
   await expect(machine.storage.commit(Buffer.from('next'))).rejects.toMatchObject({
     code: 'ACTOR_STORAGE_FULL',
   });
-  vi.mocked(files.open).mockImplementation(realOpen);
+  full.mockRestore();
   await machine.storage.close();
   expect(await machine.storage.open()).toEqual(checkpoint);
   expect(machine.heldBytes).toBe(0);

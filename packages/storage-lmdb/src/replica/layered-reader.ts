@@ -87,9 +87,12 @@ function* merge(
   changes: Iterable<LayerEntry>,
   isDescending: boolean,
 ): Iterable<KeyedRecord> {
-  const entries: Iterator<LayerEntry, undefined> = changes[Symbol.iterator]();
+  const entries = changes[Symbol.iterator]() as Iterator<LayerEntry, undefined>;
   let entry = entries.next().value;
-  if (entry === undefined) return yield* records;
+  if (entry === undefined) {
+    yield* records;
+    return;
+  }
   for (const stored of records) {
     const name = stored.key.toString('latin1');
     let isReplaced = false;

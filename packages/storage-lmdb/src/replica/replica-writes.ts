@@ -54,7 +54,8 @@ export function createReplicaWrites(use: WithRecords<WritableRecords>): ReplicaW
   return {
     claim: (key, epoch) =>
       Number.isSafeInteger(epoch) && changeState(key, '', { kind: 'claim', epoch }, noLimits) === undefined,
-    write(key, write, fence, limits, { name, row, times } = {}, changes = undefined) {
+    write(key, write, fence, limits, listing, changes) {
+      const { name, row, times } = listing ?? {};
       // A key without an entity type has an empty name, but may still consume messages.
       const receiver = name || changes?.receiver;
       return changeState(key, receiver, { kind: 'write', write, fence, row, times, changes }, limits);
@@ -63,7 +64,10 @@ export function createReplicaWrites(use: WithRecords<WritableRecords>): ReplicaW
     putTimes: (key, times, epoch, limits, name) =>
       changeState(key, name, { kind: 'times', times, epoch }, limits),
     update: (receiver, updates) =>
-      void execute(Infinity, (batch, { records }) => void records.queue.update(batch, receiver, updates)),
+      void execute(Infinity, (batch, { records }) => {
+        records.queue.update(batch, receiver, updates);
+        return undefined;
+      }),
     clear(range, limit) {
       let isEmpty = false;
       execute(
