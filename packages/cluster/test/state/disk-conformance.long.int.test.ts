@@ -33,7 +33,7 @@ testConformance(async () => {
 
   async function restart(): Promise<RaftConsensus> {
     await running?.stop();
-    running = raft({ storage: fileStorage({ dir: `${root}/raft`, segmentBytes: 65_536 }) })({
+    running = raft({ storage: fileStorage({ dir: `${root}/raft`, segmentBytes: 2_097_152 }) })({
       ...host.context,
       machine,
     });
