@@ -154,11 +154,17 @@ test('a snapshot records whether the state index is enabled, even if it has no k
   const before = await collect(one.snapshot());
   one.apply(encodeUpgrade(true));
   await other.restore(one.snapshot());
-  expect(ask(other, { call: 'status' })).toEqual({ isUpgraded: true, isQueueEnabled: false, unnamed: 0 });
+  expect(ask(other, { call: 'status' })).toEqual({
+    isUpgraded: true,
+    isQueueEnabled: false,
+    isOnDisk: false,
+    hasDataInMemory: false,
+    unnamed: 0,
+  });
   await other.restore(inChunks(before, 1));
   expect([before.length, ask(other, { call: 'status' })]).toEqual([
     0,
-    { isUpgraded: false, isQueueEnabled: false, unnamed: 0 },
+    { isUpgraded: false, isQueueEnabled: false, isOnDisk: false, hasDataInMemory: false, unnamed: 0 },
   ]);
 });
 
@@ -168,5 +174,11 @@ test('the store is not upgraded automatically while it holds a state whose key n
   machine.apply(encodeCommand({ kind: 'claim', key, epoch: 1 }));
   machine.apply(encodeCommand({ kind: 'write', key, write, fence: { epoch: 1, version: 1 }, limits }));
   expect(decodeResult(machine.apply(encodeUpgrade(true)))).toBe('unnamed');
-  expect(ask(machine, { call: 'status' })).toEqual({ isUpgraded: false, isQueueEnabled: false, unnamed: 1 });
+  expect(ask(machine, { call: 'status' })).toEqual({
+    isUpgraded: false,
+    isQueueEnabled: false,
+    isOnDisk: false,
+    hasDataInMemory: true,
+    unnamed: 1,
+  });
 });
