@@ -212,6 +212,10 @@ export class Activation implements Tenure {
     return readOnlyError();
   }
 
+  get isReadOnly(): boolean {
+    return this.#readOnly !== undefined;
+  }
+
   get hasRejectedWrite(): boolean {
     return this.#readOnly?.hasRejectedWrite === true;
   }

@@ -1,7 +1,7 @@
 // Keeps the readers of views from bringing back a deleted entity. Its activation is read-only until it receives a message.
 
 import { ActorError, type ActorRef, type Protocol } from '@actor/core';
-import { declaredNameOf, type Envelope } from '@actor/core/plugin';
+import { declaredNameOf, type Envelope, ignoreUnhandledRejections } from '@actor/core/plugin';
 import { isExpiryCheck } from './expiry-gate.ts';
 
 /** Returns true for a request that reads a view, even one that this version of the application lacks. */
@@ -38,5 +38,8 @@ export class ReadOnlyMode {
 export function readOnlyError(): ActorError {
   const why =
     "The entity was deleted, and only a reader of its views has activated it, so it can't write. Send it a message to create it again.";
-  return new ActorError('ACTOR_TERMINATED', why, { outcome: 'none' });
+  const error = new ActorError('ACTOR_TERMINATED', why, { outcome: 'none' });
+  // Otherwise any reader could end the process, if the entity writes in a promise that nothing awaits.
+  ignoreUnhandledRejections(error);
+  return error;
 }

@@ -202,6 +202,25 @@ test('timers, background work and onStop write nothing either', async () => {
   expect([await storedIds(), seen]).toEqual([[], { starts: 1, writes: 0, warnings: [] }]);
 });
 
+test.each<[string, (ctx: Context) => unknown]>([
+  ['saves', async (ctx) => void (await create(ctx))],
+  ['deletes the entity', (ctx) => ctx.delete()],
+  ['asks the entity to save', (ctx) => Promise.resolve().then(() => ctx.self.ask.rename('Ada'))],
+])('the process survives a promise that nothing awaits, and that %s', async (_what, write) => {
+  const { watch, storedIds } = await open({ onStart: (ctx) => ctx.after(10, () => void write(ctx)) });
+  watch();
+  // Vitest fails the run if a rejection is unhandled.
+  expect(await storedIds()).toEqual([]);
+});
+
+test('a message that a synchronous callback later sends to its own entity does not create it', async () => {
+  const { watch, storedIds } = await open({
+    onStart: (ctx) => ctx.after(10, () => ctx.work(Promise.resolve().then(() => ctx.self.tell.init()))),
+  });
+  watch();
+  expect(await storedIds()).toEqual([]);
+});
+
 test('the first message does not restart an entity that has not tried to write', async () => {
   const { simulation, seen, ref, watch, shows } = await open({ onStart() {} });
   watch();

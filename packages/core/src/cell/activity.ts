@@ -159,7 +159,8 @@ export abstract class Activity<C extends Child<C>> implements Caller {
     let result: unknown;
     let isPending: boolean;
     try {
-      result = isAsyncBody ? this.kernel.runAs(this.getRun(), body) : this.kernel.runIsolated(body);
+      const hasContext = isAsyncBody || this.ownership?.isReadOnly === true;
+      result = hasContext ? this.kernel.runAs(this.getRun(), body) : this.kernel.runIsolated(body);
       isPending = isThenable(result);
     } catch (error) {
       onSettled({ error });

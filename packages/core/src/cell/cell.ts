@@ -202,7 +202,10 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
     try {
       // The handler of a reliable message always gets an async context. `ctx.save()` uses that context to
       // find the message's deduplication key, which it stores with the state.
-      const runsAsync = knownAsync === true || (reply?.kind === 'ask' && reply.key !== undefined);
+      const runsAsync =
+        knownAsync === true ||
+        (reply?.kind === 'ask' && reply.key !== undefined) ||
+        this.ownership?.isReadOnly === true;
       if (runsAsync || knownAsync === undefined)
         handlerContext = context.boundTo(new MessageScope(this, this.runId, mailbox));
       else if (!context.isBoundTo(mailbox)) handlerContext = this.context = context.forSender(mailbox);

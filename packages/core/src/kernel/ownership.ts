@@ -44,6 +44,11 @@ export interface Tenure {
    * deleted and only readers of its views have activated it.
    */
   rejectWrite?(): ActorError | undefined;
+  /**
+   * True while `rejectWrite` rejects writes. All of the entity's code then runs in an async context, so that the messages
+   * from its promises and callbacks have it as their sender.
+   */
+  readonly isReadOnly?: boolean | undefined;
   /** True once `rejectWrite` has returned an error. The activation then only serves views, and its failures are ignored. */
   readonly hasRejectedWrite?: boolean | undefined;
   /** Returns the entity's staged changes. It is called only for an entity with a `keeper`. */

@@ -1,12 +1,13 @@
-// Routes the unhandled rejections of one piece of user code to a handler, instead of ending the process.
+// Keeps the unhandled rejections of one piece of user code, or with one error, from ending the process.
 //
 // A listener for `unhandledRejection` can't do that. The application's own listeners would still see the
 // event, and adding a listener would also keep unrelated rejections from ending the process. So this module
-// wraps `process.emit`, intercepts the rejections of that code, and lets all other events through.
+// wraps `process.emit`, intercepts those rejections, and lets all other events through.
 
 import { SystemContext } from './system-context.ts';
 
 const rejectionHandlers = new SystemContext<((reason: unknown) => void) | undefined>();
+const harmlessErrors = new WeakSet<object>();
 /** The key that is set on `process` once this module has wrapped `process.emit`. */
 const processEmitWrappedKey = Symbol('catchUnhandledRejections');
 
@@ -16,6 +17,19 @@ export function catchUnhandledRejections<R>(onUnhandled: (reason: unknown) => vo
   return rejectionHandlers.run(onUnhandled, body);
 }
 
+/** Ignores each unhandled rejection whose reason is this error, or has it as its `cause`. */
+export function ignoreUnhandledRejections(error: Error): void {
+  if (!(processEmitWrappedKey in process)) wrapProcessEmit();
+  harmlessErrors.add(error);
+}
+
+function handlerFor(reason: unknown): ((reason: unknown) => void) | undefined {
+  const error = Object(reason) as Error;
+  const isHarmless = harmlessErrors.has(error) || harmlessErrors.has(error.cause as object);
+  // Node emits the event in the async context of the promise.
+  return rejectionHandlers.get() ?? (isHarmless ? () => {} : undefined);
+}
+
 function wrapProcessEmit(): void {
   Object.defineProperty(process, processEmitWrappedKey, { value: true });
   const caught = new WeakSet<object>();
@@ -23,8 +37,7 @@ function wrapProcessEmit(): void {
   const emit = process.emit as (this: unknown, ...event: unknown[]) => boolean;
   process.emit = function (this: unknown, ...event: unknown[]): boolean {
     if (event[0] === 'rejectionHandled' && caught.has(event[1] as object)) return true;
-    // Node emits the event in the async context of the promise.
-    const handler = event[0] === 'unhandledRejection' ? rejectionHandlers.get() : undefined;
+    const handler = event[0] === 'unhandledRejection' ? handlerFor(event[1]) : undefined;
     if (handler === undefined) return emit.apply(this, event);
     caught.add(Object(event[2]) as object);
     rejectionHandlers.run(undefined, () => handler(event[1]));
