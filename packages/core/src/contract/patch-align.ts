@@ -16,7 +16,7 @@ export interface Hunk {
 type Items = readonly number[];
 
 /** The steps that the exact search may take for each item. A search for d edits takes at least d² steps. */
-const searchStepsPerItemMax = 32;
+const searchStepsPerItemMax = 8;
 /** Each splice copies its array when it is applied. After this many, one last hunk covers the rest. */
 const splicesPerArrayMax = 64;
 
@@ -66,8 +66,9 @@ function fewestEdits(before: Items, after: Items): ChooseEdit | undefined {
   // `starts[d][d + k]` is the lowest `from` that is d edits away from the ends, where `to - from` is `endShift + k`.
   const starts: number[][] = [];
   const endShift = after.length - before.length;
+  // Reading outside an array is slow, so the bounds are checked.
   const startOf = (edits: number, shift: number): number =>
-    starts[edits]?.[edits + shift - endShift] ?? Infinity;
+    Math.abs(shift - endShift) > edits ? Infinity : (starts[edits]?.[edits + shift - endShift] ?? Infinity);
   let stepsLeft = searchStepsPerItemMax * (before.length + after.length);
   for (let edits = 0; startOf(edits - 1, 0) > 0; edits += 1) {
     const row: number[] = [];
@@ -75,7 +76,12 @@ function fewestEdits(before: Items, after: Items): ChooseEdit | undefined {
       const change = edits === 0 ? before.length : startOf(edits - 1, shift) - 1;
       const reached = Math.min(change, startOf(edits - 1, shift - 1) - 1, startOf(edits - 1, shift + 1));
       let from = Math.max(reached, 0, -shift);
-      for (; from > 0 && from <= before.length && before[from - 1] === after[from + shift - 1]; from -= 1)
+      const lowest = Math.max(0, -shift);
+      for (
+        ;
+        from > lowest && from <= before.length && before[from - 1] === after[from + shift - 1];
+        from -= 1
+      )
         stepsLeft -= 1;
       row.push(from);
       if ((stepsLeft -= 1) < 0) return undefined;
