@@ -24,6 +24,13 @@ export function typesOfImport({ types }: TransferScope, { selection }: ImportReq
   return [name, helperTypeOfWorkflow(name).name].flatMap((one) => types.get(one) ?? []);
 }
 
+/**
+ * An import that replaces messages sends them again when it is repeated. It closes every type, so that no receiver
+ * handles one in between.
+ */
+export const typesToClose = (scope: TransferScope, request: ImportRequest): readonly StoredType[] =>
+  request.replacesMessages === true ? [...scope.types.values()] : typesOfImport(scope, request);
+
 export async function beginImport(types: readonly StoredType[], request: ImportRequest): Promise<void> {
   const { exportId, attemptId, isCheck } = request;
   const marker: Marker = { exportId, options: optionsOf(request), attemptId };

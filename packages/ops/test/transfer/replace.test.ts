@@ -259,12 +259,25 @@ test('the summary counts expired and repeated entities', async () => {
 test('an interrupted import closes only its types, which get their messages once it is abandoned', async () => {
   const bank = new Bank();
   await bank.import(inFlight);
-  await expect(bank.import(atRest, { ...replace, type: 'payee' }, true)).rejects.toThrow('interrupted');
+  const payees = { replace: true, messages: 'skip', type: 'payee' } as const;
+  await expect(bank.import(atRest, payees, true)).rejects.toThrow('interrupted');
   expect(await bank.balances(ann)).toEqual([70]);
   await expect(bank.balances(bob)).rejects.toThrow('An import of "payee" is unfinished');
   const { cluster } = await bank.start({ maintenance: true });
   const abandon = abandonImport({ attemptId: 'a', sendBatch: (request) => cluster.importBatch(request) });
   expect(await bank.settle(abandon)).toEqual(['payee']);
+  expect(await bank.balances(ann, bob)).toEqual([70, 30]);
+});
+
+test('an interrupted import that replaces the messages of one type also closes their receivers', async () => {
+  const bank = new Bank();
+  const payers = { ...replace, type: 'payer' };
+  const failAtEnd = (pass: string, records: number, total: number): void => {
+    if (pass === 'write' && records === total) throw new Error('interrupted');
+  };
+  await expect(bank.import(inFlight, { ...payers, onProgress: failAtEnd })).rejects.toThrow('interrupted');
+  await expect(bank.balances(bob)).rejects.toThrow('An import of "payee" is unfinished');
+  await bank.import(inFlight, payers);
   expect(await bank.balances(ann, bob)).toEqual([70, 30]);
 });
 
