@@ -17,6 +17,10 @@ export class ReplyImport {
     this.#type = type;
   }
 
+  get isEmpty(): boolean {
+    return this.#items.length === 0;
+  }
+
   /** @throws if the record's value is not a reply, or is too large. */
   add(record: ReplyRecord): void {
     const { name: type, codec, typeStore } = this.#type;

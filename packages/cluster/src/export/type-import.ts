@@ -67,9 +67,23 @@ export class TypeImport {
     );
     const last = lines.at(-1);
     if (isCheck || last === undefined) return;
-    await this.#replies.write(ledger);
+    await this.#writeReplies(ledger);
     await runConcurrently(this.#lists.writes);
     if (!this.#isRestore) await ledger.markImported(digest, last.position);
+  }
+
+  /** Writes the replies that came without their entity's record. It stops the entity, which looks for replies only once. */
+  async #writeReplies(ledger: ImportLedger): Promise<void> {
+    const { type, request } = this.#options;
+    if (this.#replies.isEmpty) return;
+    if (request.entity === undefined || type.replaceRunning === undefined) return this.#replies.write(ledger);
+    const { id } = request.entity;
+    const write = async (epoch: number): Promise<StateTimes | undefined> => {
+      const { stored } = await KeyWriter.open(this.#targetOf(this.#encoderOf(id)), { epoch });
+      await this.#replies.write(ledger);
+      return stored.times;
+    };
+    await type.replaceRunning(id, { discardsDamaged: false, write });
   }
 
   #count(record: EntityRecord): void {
