@@ -170,6 +170,21 @@ test.each(['with', 'without'])(
   },
 );
 
+test('an active entity finds the replies that an import brings without its record', async () => {
+  const close = ({ counters }: Awaited<ReturnType<typeof start>>, key: string) =>
+    settle(reliable(counters.get('a')).ask.close(undefined, { key }));
+  const source = await startWithCounters();
+  // The file's reply belongs to a later window than the one that the active entity knows.
+  source.runtime.jump(86_400_000);
+  await close(source, 'last');
+  const { text } = await settle(exportText(source.cluster, { type: 'counter', id: 'a' }));
+  const target = await start(createStore());
+  await settle(reliable(target.counters.get('a')).ask.add(undefined, { key: 'other' }));
+  await settle(importText(target.cluster, text));
+  expect(await close(target, 'last')).toBe('closed at 1');
+  expect(await settle(target.counters.get('a').ask.add())).toBe(2);
+});
+
 test('stored replies move with their entities, also deleted ones, and --replace removes newer replies', async () => {
   const call = (
     { counters }: Awaited<ReturnType<typeof start>>,
@@ -263,6 +278,18 @@ describe('a workflow run', () => {
 });
 
 describe('an entity type that no node hosts', () => {
+  test('is named by the import of a file that lacks it', async () => {
+    const store = createStore();
+    const first = await start(store);
+    await settle(first.invoices.get('1').ask.issue());
+    await settle(first.cluster.stop());
+    const { cluster } = await start(store, { hostsInvoices: false });
+    const { text } = await settle(exportText(cluster, { fetchPage: () => cluster.exportPage({}) }));
+    const target = await start(createStore(), { maintenance: true });
+    const { warnings } = await settle(importText(target.cluster, text));
+    expect(warnings).toEqual([expect.stringMatching(/was incomplete.*"invoice"/)]);
+  });
+
   test('is exported, and is imported if the target hosts it, and counted otherwise', async () => {
     const store = createStore();
     const first = await start(store);

@@ -27,6 +27,7 @@ const partsOfEntity = new Set(['event', 'item', 'keys']);
 export async function* readRecords(
   chunks: AsyncIterable<Uint8Array>,
   onHeader: (header: Header) => void = () => {},
+  onWarning: (warning: string) => void = () => {},
 ): AsyncIterable<FileRecord> {
   let phase: 'header' | 'data' | 'ended' = 'header';
   let [count, position, lastLine] = [0, 0, 0];
@@ -52,6 +53,7 @@ export async function* readRecords(
     }
     if (record === 'end') {
       requireCount(fields, count, number);
+      for (const warning of [fields['warnings']].flat()) if (typeof warning === 'string') onWarning(warning);
       phase = 'ended';
       continue;
     }
