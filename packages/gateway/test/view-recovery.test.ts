@@ -164,7 +164,8 @@ test('equal parts keep their identity in a new session, also if they have moved'
   await set({ rows, board, title: { text: 'old', tags: new Set(['a']) } });
   const content = record(views.content());
   await world.pass(200);
-  const before = content.last.value as any;
+  type Content = { rows: object[]; board: object[]; title: { tags: object } };
+  const before = content.last.value as Content;
   loseSession();
   const changed = {
     rows: [{ id: 0 }, ...rows],
@@ -173,7 +174,7 @@ test('equal parts keep their identity in a new session, also if they have moved'
   };
   await set(changed);
   await world.pass(5_000);
-  const after = content.last.value as any;
+  const after = content.last.value as Content;
   expect(content.last).toEqual({ status: 'live', value: changed });
   for (const at of [0, 1, 2]) expect(after.rows[at + 1]).toBe(before.rows[at]);
   for (const at of [0, 1]) expect(after.board[at]).toBe(before.board[at]);

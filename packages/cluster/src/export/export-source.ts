@@ -80,6 +80,11 @@ export async function openExportSource(options: ExportSourceOptions): Promise<Ex
     for (const type of [...hosted, ...unhosted])
       if ((await readKey(type, type.typeStore.importMarker.key)).value !== undefined)
         warnings.push(`An import of "${type.name}" is unfinished, so the store has only a part of its data.`);
+    // The pages of a workflow are listed too. Other parts are known only from each entity's state.
+    if (request.type !== undefined && hosted.length === 1 && hosted[0]?.config.parts !== undefined)
+      warnings.push(
+        `The file lacks the parts that entities of "${request.type}" have in other types. Export all types, or one id.`,
+      );
     for (const type of unhosted) types.set(type.name, type);
     const [only, ...others] = snapshots.values();
     const isOneSnapshot =

@@ -51,11 +51,11 @@ const tokenPattern = /"[^"\\]*(?:\\.[^"\\]*)*"|(\d+)([\d.eE+-]*)/g;
 
 /** Rejects an integer that parsing would change. An export writes a large number in its shortest form, which is accepted. */
 function requireExactIntegers(line: string): void {
-  if (!/[:,[]\s*-?\d{16}/.test(line)) return;
+  if (!/[:,[]\s*-?(\d{16}|[\d.]+[eE])/.test(line)) return;
   for (const { 1: digits = '', 2: rest = '', index } of line.matchAll(tokenPattern)) {
     const number = Number(digits);
-    if (Number.isSafeInteger(number) || !/^(\.0+)?$/.test(rest) || String(number) === digits) continue;
-    if (!Number.isFinite(number) || BigInt(number) !== BigInt(digits))
+    const isChecked = !Number.isSafeInteger(number) && /^(\.0+)?$/.test(rest) && String(number) !== digits;
+    if (Number(digits + rest) === Infinity || (isChecked && BigInt(number) !== BigInt(digits)))
       throw new TypeError(
         `the integer at column ${index + 1} is too large for a number, and would be rounded. Write it as a string, or as {"$bigint":"…"}`,
       );

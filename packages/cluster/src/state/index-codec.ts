@@ -24,7 +24,7 @@ export type QueueQuery =
   | { readonly call: 'itemRange'; readonly range: ItemRange; readonly options: ItemPageOptions };
 
 /** Opens, reads or closes a view of the local replica. `query` is any other encoded query. */
-export type ViewQuery =
+type ViewQuery =
   | { readonly call: 'openView' | 'closeView'; readonly id: string }
   | { readonly call: 'readView'; readonly id: string; readonly query: Uint8Array };
 

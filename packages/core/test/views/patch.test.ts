@@ -116,7 +116,7 @@ describe('the size of a patch', () => {
     ]);
   });
 
-  const seats = fc.sample(fc.constantFrom('free', 'sold'), { numRuns: 10_000, seed: 1 });
+  const seats = fc.sample<string>(fc.constantFrom('free', 'sold'), { numRuns: 10_000, seed: 1 });
   const positions = (maxLength: number, below: number) => fc.uniqueArray(fc.nat(below - 1), { maxLength });
 
   test('each changed cell of a board takes one operation, even if the cells and rows repeat', () => {

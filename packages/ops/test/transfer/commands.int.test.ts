@@ -99,7 +99,7 @@ test('a bad line is reported with its number and cause, and nothing is imported'
     ['', 'The file is empty'],
     [gzipSync(''), 'The file is empty'],
     [gzipSync(fileOf(good)).subarray(0, -4), 'The gzip file is cut off or damaged'],
-    ...['9007199254740993', '9007199254740993.0', '1'.repeat(400)].map(
+    ...['9007199254740993', '9007199254740993.0', '1'.repeat(400), '1e400'].map(
       (digits) =>
         [
           fileOf(good, cart('b', 7).replace('7', digits)),

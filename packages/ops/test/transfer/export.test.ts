@@ -170,6 +170,14 @@ test.each(['with', 'without'])(
   },
 );
 
+test('an export of one type is incomplete if its entities may have parts in other types', async () => {
+  const { cluster } = await start(createStore(), { hostsInvoices: false });
+  const parts = { list: (_: unknown, id: string) => [{ type: 'counter', id }] };
+  await settle(cluster.entities(invoice, { store: createStore(), parts }).get('1').ask.issue());
+  const summaries = ['invoice', 'counter', 'report'].map((type) => exportText(cluster, { type }));
+  expect((await settle(Promise.all(summaries))).map(({ complete }) => complete)).toEqual([false, true, true]);
+});
+
 test('an active entity finds the replies that an import brings without its record', async () => {
   const close = ({ counters }: Awaited<ReturnType<typeof start>>, key: string) =>
     settle(reliable(counters.get('a')).ask.close(undefined, { key }));

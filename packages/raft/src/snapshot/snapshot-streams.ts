@@ -15,7 +15,7 @@ import {
   writeHeader,
 } from './snapshot-file.ts';
 
-export interface CapturedSnapshot {
+interface CapturedSnapshot {
   readonly key: SnapshotKey;
   /** The group's encoded configuration at that entry. */
   readonly configuration: Uint8Array;

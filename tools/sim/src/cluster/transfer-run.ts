@@ -27,8 +27,7 @@ export async function transferRun(
   const { replicatedState } = await import('@actor/cluster');
   const violations: Violation[] = [];
   const broken = (text: string): void => void violations.push({ promise: 'check', text });
-  let nowMs = (): number => 0;
-  let hasClients = true;
+  let [nowMs, hasClients] = [(): number => 0, true];
   let databases: readonly UnreliableDatabase[] = [];
   const hasDurable = durable !== undefined;
   const rates = { ...defaultRates, ...(hasDurable && { rejected: 0.01 }) };
