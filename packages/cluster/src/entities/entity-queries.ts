@@ -60,7 +60,7 @@ export class EntityQueries {
       kind,
       index,
       store: typeStore?.store,
-      importMarker: typeStore?.importMarker,
+      importMarker: typeStore?.store.indexed && typeStore.importMarker,
       owners: this.#shardOwnersOf(kind),
       shards,
       runtime,
