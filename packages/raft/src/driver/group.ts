@@ -5,6 +5,7 @@ import type { ActorError, Logger, MachineView, Metrics, NodeId, Runtime } from '
 import { type LogStorage, type LogWrite, pause } from '@actor/core/plugin';
 import type { Refusal } from '../core/results.ts';
 import type { MembersProposal } from '../core/confchange.ts';
+import type { Entry } from '../core/entry.ts';
 import type { PeerId } from '../core/peer.ts';
 import type { Heartbeat, InstallSnapshot, Message } from '../core/message.ts';
 import type { Raft } from '../core/raft.ts';
@@ -132,7 +133,7 @@ export class Group {
 
   step(message: Message): void {
     // The leader sends the entries again later.
-    if (message.kind === 'append-entries' && message.entries.length > 0 && this.#isBacklogged) return;
+    if (message.kind === 'append-entries' && this.#mustPostpone(message.entries)) return;
     this.core.step(message);
     if (message.kind === 'append-reply' && this.catchUp?.onReply(message) === true)
       this.#lastProgressMsByPeer.set(message.from, this.#options.runtime.monotonicMs());
@@ -275,6 +276,21 @@ export class Group {
     if (!(this.#compaction instanceof Checkpointer)) return false;
     const isBehind = this.#compaction.isBusy || core.isRestoring || core.appliedIndex < core.commitIndex;
     return isBehind && core.heldBytes > 2 * snapshotAfterBytes + pendingMaxBytes;
+  }
+
+  /**
+   * Returns whether this node can't take the entries yet. A node that has lost its state must not become the
+   * only voter, because it can't lead, and only a leader could send it the state.
+   */
+  #mustPostpone(entries: readonly Entry[]): boolean {
+    const { core } = this;
+    if (entries.length > 0 && this.#isBacklogged) return true;
+    return (
+      core.needsSnapshot &&
+      entries.some(
+        (entry) => entry.kind === 'config' && entry.configuration.voters.every((id) => id === core.id),
+      )
+    );
   }
 
   #processBatch({ send, persist, apply, reads, softState }: Batch): void {

@@ -302,3 +302,23 @@ test("recover() keeps the survivor's state, and the old cluster's other state is
   await world.settle(shop.open('b'));
   expect(await shop.read('b')).toBe(before);
 });
+
+test('the only voter leaves only once its successor has replaced its lost state', async () => {
+  const shop = await Shop.running('a');
+  const { world } = shop;
+  await shop.start('b');
+  await shop.read('b');
+  await shop.write('b', 10, 10_000);
+  await world.simulation.advance(200);
+  await world.stop('b');
+  shop.stored.delete('b');
+  // The leader commits before it sends a snapshot, so this delays the transfer.
+  shop.writeMs.set('a', 3_000);
+  await shop.write('a', 1);
+  const before = await shop.read('a');
+  await shop.start('b');
+  await world.simulation.advance(1_000);
+  expect(world.node('b').raft.trouble?.message).toContain('is missing');
+  await world.leave('a');
+  expect(await shop.read('b')).toBe(before);
+});
