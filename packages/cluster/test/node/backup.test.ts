@@ -154,3 +154,21 @@ test('a node of the original cluster that still runs does not mix with the resto
   expect([await read('x'), await read('a')]).toEqual(['in the backup', 'after the backup']);
   expect([...'abcx'].filter((name) => world.node(name).isPaused())).toEqual(['x']);
 });
+
+test('nodes join a restored cluster although the node that made the backup has joined under its old name', async () => {
+  const { start, restore } = await diskWithBackup();
+  await settle(restore());
+  await start();
+  world.crash('a');
+  world.disks.delete('a');
+  for (const name of 'ab') {
+    const node = await world.start(name, {
+      ...world.withRaft(name),
+      joinAddresses: ['x.test:1', 'a.test:1'],
+    });
+    await world.simulation.runUntil(() => node.health().ready, {
+      what: `${name} is ready`,
+      withinMs: 30_000,
+    });
+  }
+});

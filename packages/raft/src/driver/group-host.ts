@@ -131,6 +131,7 @@ export class GroupHost {
       context,
       clusterId,
       isLinked: (nodeId) => this.#rpc.isLinked(nodeId),
+      isLogEmpty: () => this.#groups.get(controlGroup)?.group.core.lastIndex === 0,
       onMessages: (from, messages) => this.#onMessages(from.nodeId, messages),
     });
     this.#staleDiskDetector = new StaleDiskDetector({

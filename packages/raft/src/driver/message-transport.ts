@@ -17,6 +17,11 @@ export interface MessageTransportOptions {
   readonly context: Pick<PluginContext, 'channel' | 'logger' | 'nodeId'>;
   readonly clusterId: string;
   readonly isLinked: (nodeId: NodeId) => boolean;
+  /**
+   * Returns whether this node has no entries yet. It then knows only the cluster's first members, which may have
+   * moved to other nodes since, as after a restore from a backup.
+   */
+  readonly isLogEmpty: () => boolean;
   readonly onMessages: (from: PeerIdentity, messages: readonly GroupMessage[]) => void;
 }
 
@@ -85,11 +90,12 @@ export class MessageTransport {
   registerMember(id: PeerId, nodeId: NodeId): boolean {
     const known = this.#nodeIdByMember.get(id);
     if (known === nodeId) return true;
-    const { context, isLinked } = this.#options;
+    const { context, isLinked, isLogEmpty } = this.#options;
     // The member id is moving from the node `known` to `nodeId`. Refuse that while `known` still uses the id.
     // A remote node is assumed to use it as long as it is connected. For the local node, compare with its
     // current id, because it may have switched to a new one.
-    const isInUse = known === context.nodeId ? id === this.#ownId : known !== undefined && isLinked(known);
+    const isInUse =
+      known === context.nodeId ? id === this.#ownId : known !== undefined && isLinked(known) && !isLogEmpty();
     if (isInUse) return false;
     this.#nodeIdByMember.set(id, nodeId);
     for (const oldest of this.#nodeIdByMember.keys()) {
