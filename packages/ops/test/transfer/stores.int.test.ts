@@ -83,14 +83,14 @@ test('every kind of data moves from LMDB through memory to Raft, and back to LMD
   await expectWorkingShop(onLmdb(join(folder, 'last')));
 });
 
-test('a replicated store moves from memory to disk under a new group name', async () => {
+test('a replicated store moves from memory to disk', async () => {
   const folder = createFolder();
-  const config = () =>
-    ({ preset: 'fast', consensus: raft({ storage: fileStorage({ dir: join(folder, 'raft') }) }) }) as const;
+  const config = (dir: string) =>
+    ({ preset: 'fast', consensus: raft({ storage: fileStorage({ dir: join(folder, dir) }) }) }) as const;
   const storage = lmdbReplica({ dir: join(folder, 'states'), pendingMaxBytes: 20_000 });
-  const onDisk: Backend = () => [replicatedState({ group: 'on-disk', storage }), config()];
+  const onDisk: Backend = () => [replicatedState({ storage }), config('new')];
   const file = join(folder, 'shop.jsonl');
-  await exportShop(() => [replicatedState(), config()], file);
+  await exportShop(() => [replicatedState(), config('old')], file);
   await passThrough(onDisk, file);
   await expectWorkingShop(onDisk);
 });
