@@ -18,8 +18,9 @@ import { workflowRun } from './workflow-run.ts';
 
 const storage = fileStorage({ dir: 'data', segmentBytes: 65_536 });
 const consensus = raft({ storage });
-/** Its log is so short that a node needs a snapshot after most faults. */
-const consensusWithShortLog = raft({ storage, snapshotAfterBytes: 50_000, keepEntries: 10 });
+/** Its log is so short that a node needs a snapshot after many faults. Tickets write far more than the rest. */
+const consensusWithShortLog = (tickets: boolean) =>
+  raft({ storage, snapshotAfterBytes: tickets ? 50_000 : 2_000, keepEntries: 10 });
 
 const modes: Readonly<Record<string, Partial<SimulatedConfig>>> = {
   alone: {},
@@ -152,7 +153,7 @@ function planOf(job: Job) {
     (subscriptions ? subscriptionFaults : isDeploy ? planRollingDeploy : undefined)?.(seed, nodes, faultsMs);
   const durationMs = faultsMs + (config.gossip === undefined ? faultFreeMs : gossipFaultFreeMs);
   return {
-    config: size.disk === true ? { ...config, consensus: consensusWithShortLog } : config,
+    config: size.disk === true ? { ...config, consensus: consensusWithShortLog(tickets) } : config,
     nodes,
     faultsMs,
     durationMs,
