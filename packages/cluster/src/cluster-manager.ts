@@ -387,7 +387,8 @@ export class ClusterManager<
    * @example
    * const group = await cluster.replicate('counters', machine);
    * await group.propose(command);
-   * @throws {@link ActorError} ACTOR_CONFIG_INVALID without a consensus; ACTOR_NAME_TAKEN if this node already replicates a group of that name.
+   * @throws {@link ActorError} ACTOR_CONFIG_INVALID without a consensus; ACTOR_NAME_TAKEN if this node already replicates a group of that name;
+   * ACTOR_NO_QUORUM if the group is unavailable, in which case the call can be repeated.
    */
   replicate(name: string, machine: StateMachine): Promise<ConsensusGroup> {
     return this.#node.replicate(name, machine);

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { ClusterManager, replicatedState } from '@actor/cluster';
-import { type Runtime, silentLogger, systemRuntime } from '@actor/core';
+import { isActorError, type Runtime, silentLogger, systemRuntime } from '@actor/core';
 import { postgres } from '@actor/postgres';
 import { fileStorage, raft } from '@actor/raft';
 import { lmdbStateStore, lmdbStorage } from '@actor/storage-lmdb';
@@ -93,7 +93,7 @@ export class Deployment {
           walletStore: this.#options.backend === 'lmdb' ? `wallet@${cluster.inspect().nodeId}` : 'wallet',
         }
       : undefined;
-    return { ...application, shop, cluster, db, journal: await cluster.replicate('journal', journal()) };
+    return { ...application, shop, cluster, db, journal: await replicateJournal(cluster) };
   }
 
   async stop(): Promise<void> {
@@ -116,5 +116,18 @@ export class Deployment {
     // Segments are preallocated, and the default size is 64 MiB. The state of the paged order must fit in a quarter of one.
     const storage = fileStorage({ dir, segmentBytes: this.#options.hasShop ? 3_145_728 : 262_144 });
     return { store: replicatedState(), consensus: raft({ storage, ...snapshots }) };
+  }
+}
+
+/** A restored PostgreSQL database pauses its log until all leases have expired, which can outlast one call. */
+async function replicateJournal(
+  cluster: ClusterManager,
+  attemptsLeft = 5,
+): ReturnType<ClusterManager['replicate']> {
+  try {
+    return await cluster.replicate('journal', journal());
+  } catch (error) {
+    if (attemptsLeft === 1 || !isActorError(error, 'ACTOR_NO_QUORUM')) throw error;
+    return replicateJournal(cluster, attemptsLeft - 1);
   }
 }
