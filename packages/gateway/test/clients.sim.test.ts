@@ -10,8 +10,11 @@ import { runViewSeed } from './clients-sim/views/run.ts';
 
 /** The default seeds. Together they cover every kind of scenario, and one uses Raft. */
 const usualSeeds = [1, 2, 13, 22, 27, 44, 48];
-/** The default seeds for views. Together they check every rule and inject every fault. */
-const usualViewSeeds = [26, 34, 35, 49, 63];
+/**
+ * The default seeds for views. Together they check every rule and inject every fault. In the last one, a
+ * full send queue ends a relayed connection.
+ */
+const usualViewSeeds = [26, 34, 35, 49, 63, 1_472_516_545];
 /** The number of random seeds that check every rule and inject every fault, with near certainty. */
 const coveringSeedsMin = 200;
 

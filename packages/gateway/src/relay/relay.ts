@@ -78,6 +78,8 @@ const relayActorName = (gatewayId: string): string => `gateway-${gatewayId}`;
  */
 const openTimeoutMs = 2_000;
 const mailboxMax = 100_000;
+const closeRetryMs = 250;
+const closeAttemptsMax = 20;
 /**
  * The maximum number of bytes that a tunnel may queue for the node that holds the session, in addition to one
  * frame of the maximum size. A client that respects flow control stays far below this limit.
@@ -231,10 +233,17 @@ export class Relay {
   #createTunnel(id: string, other: ActorRef<RelayProtocol>): Tunnel | undefined {
     const { node, runtime } = this.#context;
     let unwatch: (() => void) | undefined = undefined;
+    const carry = (packet: TunnelPacket, attemptsLeft = closeAttemptsMax): boolean => {
+      const result = other.tell.carry({ tunnel: id, from: this.#self.address, ...packet });
+      // A full send queue ends a tunnel. Without the close packet, the client would wait for a missed heartbeat.
+      if (result === 'rejected' && packet.closed !== undefined && attemptsLeft > 1)
+        runtime.after(closeRetryMs, () => carry(packet, attemptsLeft - 1));
+      return result === 'accepted';
+    };
     const tunnel = new Tunnel({
       runtime,
       traffic: this.#tunnelTraffic,
-      carry: (packet) => other.tell.carry({ tunnel: id, from: this.#self.address, ...packet }) === 'accepted',
+      carry,
       ended: () => {
         this.#tunnels.delete(id);
         unwatch?.();

@@ -58,7 +58,9 @@ export class AccountPage implements FeaturePages {
     const stored = this.#shared.historyOf(`account/${accountId}`).newest.lines.join('');
     this.#shared.findings.count('deleted');
     if (!this.#isDeleted) return ['deleted: the account could not be opened and deleted'];
-    if (stored === '' && status === 'live' && value === '') return [];
+    // Without a consensus, a former owner learns of another node's deletion only when it writes.
+    const isCurrent = value === '' || !this.#shared.scenario.hasRaft;
+    if (stored === '' && status === 'live' && isCurrent) return [];
     return [
       `deleted: the store has [${stored}] for a deleted account, and its view is ${status} with [${value}]`,
     ];
