@@ -159,8 +159,13 @@ describe.skipIf(!hasPostgres)('deletion in PostgreSQL', () => {
   test('an active entity can still save after the cleanup has deleted its empty row', async () => {
     const { orders, schema, dropEmptyRows } = await start();
     await orders.get('7').ask.lines();
+    // The node may still be loading other keys in the background, so count only this entity's row.
+    const id = new IndexNames('shop').rowIdForKey('order/7');
+    const countRows = async () =>
+      (await client.query(`select from ${schema}.entity where id = $1`, [id])).rowCount;
+    expect(await countRows()).toBe(1);
     await dropEmptyRows();
-    expect((await client.query(`select from ${schema}.entity where version = 0`)).rowCount).toBe(0);
+    expect(await countRows()).toBe(0);
     await orders.get('7').ask.add('first');
     expect(await orders.count({ where: { count: 1 } })).toBe(1);
   });
