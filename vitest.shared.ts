@@ -66,6 +66,7 @@ export const nightlyFiles = [
   'packages/postgres/test/reminders.long.int.test.ts',
   'packages/workflow/test/backup-restore.long.int.test.ts',
   'tools/bench/test/bench.long.int.test.ts',
+  'tools/bench/test/servers.long.int.test.ts',
   'tools/bench/test/trials.long.int.test.ts',
   'tools/checks/all.long.int.test.ts',
   'tools/nemesis/test/nightly.long.int.test.ts',

@@ -1,9 +1,10 @@
-// Runs a temporary PostgreSQL server, and prints one line of JSON: `{ "connectionString": … }`, or
-// `{ "why": … }` if PostgreSQL is not available. The data is stored below the given directory, or else the
-// temp directory. The server stops when stdin closes, so it never outlives its parent.
+// Runs a temporary PostgreSQL server, and prints one line of JSON: `{ "connectionString": … }`,
+// `{ "why": … }` if PostgreSQL is not available, or `{ "error": … }` with its log if it fails to start. The
+// data is stored below the given directory, or else the temp directory. The server stops when stdin closes,
+// so it never outlives its parent.
 //
-// An input line such as `{ "downMs": 1000, "isCrash": true }` restarts the server, after which the JSON line
-// is printed again.
+// An input line such as `{ "downMs": 1000, "isCrash": true }` restarts the server, after which such a line is
+// printed again.
 import { spawn, spawnSync } from 'node:child_process';
 import { chownSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,17 +17,32 @@ if (folder === undefined) {
   console.log(JSON.stringify({ why }));
   process.exit(0);
 }
-const dir = mkdtempSync(join(process.argv[2] ?? tmpdir(), 'actor-pg-'));
-process.on('exit', () => rmSync(dir, { recursive: true, force: true }));
+
+function fail(log) {
+  console.log(JSON.stringify({ error: `PostgreSQL failed to start:\n${log}` }));
+  process.exit(1);
+}
+
+process.on('uncaughtException', (error) => fail(error.message));
+
+function makeDir(parent) {
+  const made = mkdtempSync(join(parent, 'actor-pg-'));
+  process.on('exit', () => rmSync(made, { recursive: true, force: true }));
+  if (user?.uid !== undefined) chownSync(made, user.uid, user.gid);
+  return made;
+}
+
+const dir = makeDir(process.argv[2] ?? tmpdir());
+// The path of a Unix socket is limited to about 100 bytes, which the given directory may exceed.
+const socketDir = makeDir(tmpdir());
 const data = join(dir, 'data');
 const options = { ...user, cwd: dir, env: { PATH: process.env.PATH, LD_LIBRARY_PATH: libraries } };
-if (user?.uid !== undefined) chownSync(dir, user.uid, user.gid);
 const initdbArgs = ['-D', data, '-U', 'actor', '-A', 'trust', '-E', 'UTF8', '--locale=C'];
 const initdb = spawnSync(join(folder, 'initdb'), initdbArgs, { ...options, encoding: 'utf8' });
-if (initdb.status !== 0) throw new Error(`initdb failed: ${initdb.stderr}`);
+if (initdb.status !== 0) fail(initdb.error?.message ?? initdb.stderr);
 
-const settings = ['-c', 'listen_addresses=', '-c', `unix_socket_directories=${dir}`];
-const connectionString = `postgres:///postgres?host=${encodeURIComponent(dir)}&user=actor`;
+const settings = ['-c', 'listen_addresses=', '-c', `unix_socket_directories=${socketDir}`];
+const connectionString = `postgres:///postgres?host=${encodeURIComponent(socketDir)}&user=actor`;
 /** The downtime of the restart in progress, or undefined if there is none. */
 let downMs;
 
@@ -36,12 +52,14 @@ function start() {
     stdio: ['ignore', 'ignore', 'pipe'],
   });
   let serverLog = '';
+  const isReady = () => serverLog.includes('ready to accept');
   started.stderr.on('data', (bytes) => {
-    if (serverLog.includes('ready to accept')) return;
+    if (isReady()) return;
     serverLog += bytes;
-    if (serverLog.includes('ready to accept')) console.log(JSON.stringify({ connectionString }));
+    if (isReady()) console.log(JSON.stringify({ connectionString }));
   });
-  started.once('exit', (code) => {
+  started.once('close', (code) => {
+    if (!isReady() && !started.killed) fail(serverLog);
     if (downMs === undefined) process.exit(code ?? 1);
     setTimeout(() => (server = start()), downMs);
     downMs = undefined;

@@ -16,7 +16,8 @@ export async function openDatabase(): Promise<DemoDatabase> {
   const script = fileURLToPath(new URL('../../../tools/postgres-server.mjs', import.meta.url));
   const server = spawn(process.execPath, [script], { stdio: ['pipe', 'pipe', 'inherit'] });
   const [line] = (await once(createInterface(server.stdout), 'line')) as [string];
-  const { connectionString, why } = JSON.parse(line) as { connectionString?: string; why?: string };
+  const { connectionString, error, why } = JSON.parse(line) as Partial<Record<string, string>>;
+  if (error !== undefined) throw new Error(error);
   if (connectionString === undefined)
     throw new Error(`The demo needs PostgreSQL: ${why}. Set DATABASE_URL to use your own server.`);
   return {

@@ -46,7 +46,9 @@ export class GeneratedApps {
       install(this.scratch);
       this.#generate(variants);
       const [line] = (await started) as [string];
-      this.databaseUrl = (JSON.parse(line) as { connectionString?: string }).connectionString;
+      const { connectionString, error } = JSON.parse(line) as Partial<Record<string, string>>;
+      if (error !== undefined) throw new Error(error);
+      this.databaseUrl = connectionString;
     });
     afterEach(() => Promise.all(this.#programs.splice(0).map((program) => program.end())));
     afterAll(async () => {

@@ -127,13 +127,21 @@ describe.runIf(found.folder !== undefined)('with Prometheus', () => {
         `--storage.tsdb.path=${folder}/data`,
         `--web.listen-address=127.0.0.1:${port}`,
       ],
-      { stdio: 'ignore' },
+      { stdio: ['ignore', 'ignore', 'pipe'] },
     );
+    let log = '';
+    await new Promise<void>((resolve, reject) => {
+      server.stderr?.on('data', (data) => {
+        log += data;
+        if (log.includes('Server is ready to receive web requests')) resolve();
+      });
+      server.once('close', () => reject(new Error(`Prometheus exited:\n${log}`)));
+    });
   });
 
   afterAll(async () => {
     await Promise.all(nodes.map((node) => node.stop()));
-    await new Promise((resolve) => server.once('exit', resolve).kill());
+    if (server.exitCode === null) await new Promise((resolve) => server.once('exit', resolve).kill());
     rmSync(folder, { recursive: true });
   });
 

@@ -1,8 +1,9 @@
 // Runs a real three-member etcd cluster, with clients in this process that connect to the leader.
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { type ServerCommand, startServer } from '../server-process.ts';
 import type { Sample } from '../workload.ts';
 import { type Cluster, electionTimeoutMs, freePorts, members } from './cluster.ts';
 import { EtcdClient } from './etcd-client.ts';
@@ -19,8 +20,7 @@ function findEtcd(): string {
 }
 
 class Member {
-  readonly #executable: string;
-  readonly #args: readonly string[];
+  readonly #command: ServerCommand;
   readonly #url: string;
   #server: ChildProcess | undefined;
   #client: EtcdClient | undefined;
@@ -29,9 +29,8 @@ class Member {
     const url = (at: number): string => `http://127.0.0.1:${ports[at]}`;
     const [name, own, peer] = [`member-${index}`, url(index), url(members + index)];
     const all = Array.from({ length: members }, (_, at) => `member-${at}=${url(members + at)}`);
-    this.#executable = program;
     this.#url = own;
-    this.#args = [
+    const args = [
       ...['--name', name, '--data-dir', `${dir}/${name}`, '--initial-cluster', all.join()],
       ...['--listen-client-urls', own, '--advertise-client-urls', own],
       ...['--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer],
@@ -42,6 +41,7 @@ class Member {
         String(electionTimeoutMs / 10),
       ],
     ];
+    this.#command = { program, args, logFile: `${dir}/${name}.log` };
   }
 
   get client(): EtcdClient {
@@ -51,14 +51,11 @@ class Member {
 
   /** Starts the member, and resolves when it knows a leader and has applied all committed entries. */
   async start(): Promise<void> {
-    this.#server = spawn(this.#executable, this.#args, { stdio: 'ignore' });
-    this.#client = await EtcdClient.connect(this.#url).catch(() => undefined);
-    while (this.#client === undefined) {
-      await pause(pollIntervalMs);
-      if (this.#server.exitCode !== null) throw new Error('etcd exited during startup.');
+    this.#server = await startServer(this.#command, async () => {
       this.#client = await EtcdClient.connect(this.#url).catch(() => undefined);
-    }
-    await this.#client.read(0);
+      return this.#client !== undefined;
+    });
+    await this.client.read(0);
   }
 
   async kill(): Promise<void> {

@@ -1,10 +1,11 @@
 // Runs a dedicated Redis server that syncs every write to disk before it replies, as PostgreSQL does.
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
+import { type ChildProcess, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { fileURLToPath } from 'node:url';
 import { Redis } from 'ioredis';
-import { pollUntil } from '../poll.ts';
+import { startServer } from '../server-process.ts';
 
 const finder = fileURLToPath(new URL('../../../servers/redis.mjs', import.meta.url));
 
@@ -23,7 +24,10 @@ export class RedisServer {
     const { stdout } = spawnSync(process.execPath, [finder], { encoding: 'utf8' });
     const { folder, libraries = '', why } = JSON.parse(stdout) as Partial<Record<string, string>>;
     if (folder === undefined) throw new Error(`Redis is not available: ${why}.`);
-    const socketPath = `${dir}/redis.sock`;
+    // The path of a Unix socket is limited to about 100 bytes, which `dir` may exceed.
+    const socketDir = mkdtempSync(`${tmpdir()}/actor-redis-`);
+    process.once('exit', () => rmSync(socketDir, { recursive: true, force: true }));
+    const socketPath = `${socketDir}/redis.sock`;
     const args = [
       ...['--port', '0', '--unixsocket', socketPath, '--dir', dir, '--save', ''],
       ...['--appendonly', 'yes', '--appendfsync', 'always'],
@@ -31,13 +35,8 @@ export class RedisServer {
       ...['--auto-aof-rewrite-percentage', '0'],
     ];
     const env = { LD_LIBRARY_PATH: libraries };
-    const server = spawn(`${folder}/redis-server`, args, { env, stdio: 'ignore' });
-    process.once('exit', () => server.kill());
-    await pollUntil('Redis to start', () => {
-      if (server.exitCode !== null) throw new Error('Redis exited during startup.');
-      return existsSync(socketPath);
-    });
-    return new RedisServer(server, socketPath);
+    const command = { program: `${folder}/redis-server`, args, env, logFile: `${dir}/redis.log` };
+    return new RedisServer(await startServer(command, () => existsSync(socketPath)), socketPath);
   }
 
   /** Returns the number of bytes that the server has appended to its log. */

@@ -1,7 +1,7 @@
 // One PostgreSQL server with its data directory, as a primary or as a standby.
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chownSync, closeSync, openSync, realpathSync, rmSync } from 'node:fs';
+import { chownSync, closeSync, openSync, readFileSync, realpathSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import pg from 'pg';
@@ -105,11 +105,15 @@ export class PostgresProcess {
     rmSync(this.#dataDir, { recursive: true, force: true });
   }
 
-  /** Repeats a query until its first row has a true `ok`. */
+  /** Repeats a query until its first row has a true `ok`. Fails at once if the server exits by itself. */
   async waitFor(sql: string): Promise<void> {
-    const isOk = async (): Promise<boolean> => (await this.query(sql).catch(() => []))[0]?.['ok'] === true;
-    if (!(await pollUntil(isOk, startTimeoutMs, 100)))
-      throw new Error(`PostgreSQL did not confirm "${sql}". See ${this.#environment.logFile}.`);
+    const failure = (what: string): Error =>
+      new Error(`PostgreSQL ${what}:\n${readFileSync(this.#environment.logFile, 'utf8').slice(-4_000)}`);
+    const isOk = async (): Promise<boolean> => {
+      if (typeof this.#child?.exitCode === 'number' && !this.#child.killed) throw failure('exited');
+      return (await this.query(sql).catch(() => []))[0]?.['ok'] === true;
+    };
+    if (!(await pollUntil(isOk, startTimeoutMs, 100))) throw failure(`did not confirm "${sql}"`);
   }
 
   async query(sql: string): Promise<readonly pg.QueryResultRow[]> {
