@@ -11,8 +11,10 @@ const deadlineMs = 180_000;
 export class Child<Request extends { readonly kind: string }, Result> {
   readonly #process: ChildProcess;
 
-  constructor(module: URL, execArgv: readonly string[] = []) {
-    this.#process = fork(module, { execArgv: [...process.execArgv, ...execArgv] });
+  /** @param launcher - a command line that ends by executing the one that is appended to it */
+  constructor(module: URL, execArgv: readonly string[] = [], launcher: readonly string[] = []) {
+    const [execPath, ...launcherArgs] = [...launcher, process.execPath];
+    this.#process = fork(module, { execPath, execArgv: [...launcherArgs, ...process.execArgv, ...execArgv] });
   }
 
   get hasEnded(): boolean {

@@ -11,8 +11,8 @@ import { outbox } from './outbox/section.ts';
 import { indexedSaves, pages, postgres } from './postgres/section.ts';
 import { raft, raftInOneProcess } from './raft/section.ts';
 import { remote } from './remote/section.ts';
-import { requestOnOneNode, requestOnThreeNodes } from './request/section.ts';
-import { withBaselineCheckout, type Section } from './section.ts';
+import { requestBesidePeers, requestOnOneNode, requestOnThreeNodes } from './request/section.ts';
+import { type Column, withBaselineCheckout, type Section } from './section.ts';
 import { idle, startup } from './startup/section.ts';
 import { storage } from './storage/section.ts';
 import { table } from './table.ts';
@@ -23,7 +23,7 @@ import { jobs, workflow } from './workflow/section.ts';
 import { cpuTimeVariable } from './workload.ts';
 
 const sections: Readonly<Record<string, readonly Section[]>> = {
-  request: [requestOnOneNode, requestOnThreeNodes],
+  request: [requestBesidePeers, requestOnOneNode, requestOnThreeNodes],
   startup: [startup],
   idle: [idle],
   local: [local],
@@ -41,6 +41,7 @@ const sections: Readonly<Record<string, readonly Section[]>> = {
   web: [web, views],
   workflow: [workflow, jobs],
   all: [
+    requestBesidePeers,
     requestOnOneNode,
     requestOnThreeNodes,
     startup,
@@ -124,25 +125,34 @@ const runOptionsFor = ({ timing }: Section): RunOptions => ({
   profileDir: values.profile && resolve(values.profile),
 });
 
+function isAvailable({ name, prepare }: Column): boolean {
+  try {
+    prepare?.();
+    return true;
+  } catch (error) {
+    console.log(`Skipping ${name}. ${(error as Error).message}`);
+    return false;
+  }
+}
+
 if (values['processor-time']) process.env[cpuTimeVariable] = '1';
 
 console.log(machine());
 const loadBefore = load();
 console.log('Figures: median (min–max). Ratios of paired rounds: median [95 % confidence interval].\n');
 for (const section of chosen) {
-  const chosenColumns = {
-    ...section,
-    columns: section.columns.filter(({ name }) => values.column?.includes(name) ?? true),
-  };
-  const narrowed = {
-    ...(values.against === undefined
-      ? chosenColumns
-      : withBaselineCheckout(pathToFileURL(`${resolve(values.against)}/`), chosenColumns)),
-    workloads: section.workloads
-      .filter(({ name }) => name.includes(values.only))
-      .map((workload) => (values.quick ? { ...workload, repeats: 1 } : workload)),
-  };
-  if (narrowed.workloads.length === 0) continue;
+  const workloads = section.workloads
+    .filter(({ name }) => name.includes(values.only))
+    .map((workload) => (values.quick ? { ...workload, repeats: 1 } : workload));
+  if (workloads.length === 0) continue;
+  const columns = section.columns
+    .filter(({ name }) => values.column?.includes(name) ?? true)
+    .filter(isAvailable);
+  const selected = { ...section, columns, workloads };
+  const narrowed =
+    values.against === undefined
+      ? selected
+      : withBaselineCheckout(pathToFileURL(`${resolve(values.against)}/`), selected);
   const runOptions = runOptionsFor(section);
   console.log(`${runOptions.rounds} interleaved rounds of ${runOptions.roundMs} ms.`);
   const scores = await run(narrowed, runOptions, (name) => console.error(`… ${name}`));

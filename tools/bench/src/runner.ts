@@ -77,7 +77,10 @@ async function runWorkload(
     .filter(({ name }) => workload.without?.includes(name) !== true)
     .map(
       (column) =>
-        new ColumnRun(column, new ContenderProcess(column.process ?? section.process, options.profileDir)),
+        new ColumnRun(
+          column,
+          new ContenderProcess(column.process ?? section.process, options.profileDir, column.launcher),
+        ),
     );
   try {
     await Promise.all(columnRuns.map((columnRun) => columnRun.enter(workload, options.warmUpMs)));

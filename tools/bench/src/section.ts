@@ -47,6 +47,10 @@ export interface Column extends Omit<Assignment, 'workload' | 'warmUpMs'> {
   readonly role: 'ours' | 'floor' | 'peer' | 'variant';
   /** Overrides the section's `process` module. */
   readonly process?: URL;
+  /** A command line that starts the contender's process, which is appended to it. */
+  readonly launcher?: readonly string[];
+  /** Runs once before the section. If it throws, the column is skipped, and the error's message is shown. */
+  readonly prepare?: () => void;
 }
 
 /** A ratio between two columns, shown in the second table. */

@@ -13,7 +13,7 @@ export interface CartState {
   readonly items: Item[];
 }
 
-/** The number of carts. Requests go to each of them in turn. */
+/** The highest number of carts in a workload. */
 export const cartCount = 2_000;
 
 export const cartId = (number: number): string => `cart-${number}`;
@@ -28,3 +28,10 @@ export const newCart = (): CartState => ({
   customer: 'Ada Lovelace, 12 St James’s Square',
   items: Array.from({ length: 8 }, (_, at) => newItem(at)),
 });
+
+/** Changes the cart, and returns the reply to the request. */
+export function addItem(cart: CartState, item: Item): number {
+  cart.items.shift();
+  cart.items.push(item);
+  return (cart.added += 1);
+}

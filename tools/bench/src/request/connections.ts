@@ -1,11 +1,10 @@
 // The clients of the request benchmark. Each connection belongs to another user, and stays open.
-import { Agent, request } from 'node:http';
-import { text } from 'node:stream/consumers';
 import { connect } from '@actor/client';
 import type { AskSpec, Protocol } from '@actor/core';
 import { WebSocket } from 'ws';
 import type { Item } from './cart.ts';
 import type { ServerOptions } from './contender.ts';
+import { HttpClient } from './http-client.ts';
 
 export interface Connection {
   /** Adds the item to a cart, and returns the server's reply. */
@@ -16,28 +15,21 @@ export interface Connection {
 /** The timeout of a request, which is long because all contenders warm up at the same time. */
 const timeoutMs = 30_000;
 
+function pathOf(kind: ServerOptions['kind'], id: string): string {
+  if (kind === 'restate') return `/cart/${id}/add`;
+  return kind === 'fastify' || kind === 'workerd' ? `/carts/${id}` : `/actors/call/cart/add?key=${id}`;
+}
+
 export function httpConnection(kind: ServerOptions['kind'], port: number, token: string): Connection {
-  const agent = new Agent({ keepAlive: true });
-  const prefix = kind === 'fastify' ? '/carts/' : '/actors/call/cart/add?key=';
   const headers = {
     authorization: `Bearer ${token}`,
     'content-type': 'application/json',
     'actor-timeout-ms': String(timeoutMs),
   };
-  const options = { host: '127.0.0.1', port, method: 'POST', agent, headers };
+  const client = new HttpClient(port, headers, 2 * timeoutMs);
   return {
-    add: (id, item) =>
-      new Promise((resolve, reject) => {
-        request({ ...options, path: prefix + id }, (response) => {
-          text(response).then((body) => {
-            if (response.statusCode === 200) resolve(Number(body));
-            else reject(new Error(`A request failed with status ${response.statusCode}: ${body}`));
-          }, reject);
-        })
-          .on('error', reject)
-          .end(JSON.stringify(item));
-      }),
-    close: () => agent.destroy(),
+    add: async (id, item) => Number((await client.post(pathOf(kind, id), JSON.stringify(item))).body),
+    close: () => client.close(),
   };
 }
 

@@ -1,7 +1,7 @@
 // The interface that a server implements in the request benchmark. Each server runs in its own process.
 
 export interface ServerOptions {
-  readonly kind: 'fastify' | 'lmdb' | 'postgres' | 'raft';
+  readonly kind: 'fastify' | 'workerd' | 'restate' | 'lmdb' | 'postgres' | 'raft';
   /** The index of this server in `clusterPorts`. */
   readonly self: number;
   readonly clusterPorts: readonly number[];
@@ -33,8 +33,11 @@ export interface CartServer {
   /** Returns true if the server accepts requests, and no shard is about to move. */
   isSettled(): boolean;
   counts(): Counts;
-  /** Returns the number of changes that the store holds for all carts together, without using any cache. */
-  storedChanges(): Promise<number>;
+  /**
+   * Returns the number of changes that the store holds for all carts together, without using any cache. The
+   * files of workerd and Restate are not read.
+   */
+  storedChanges?(): Promise<number>;
   /** Shuts down gracefully, so that the next process need not wait for a lease to expire. */
   shutDown(): Promise<unknown>;
 }

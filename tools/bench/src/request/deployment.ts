@@ -11,9 +11,12 @@ type SharedOptions = Omit<ServerOptions, 'self' | 'webPort'>;
 
 const contenders: Readonly<Record<string, readonly [kind: ServerOptions['kind'], servers: number]>> = {
   fastify: ['fastify', 1],
+  workerd: ['workerd', 1],
+  restate: ['restate', 1],
   lmdb: ['lmdb', 1],
   postgres: ['postgres', 1],
   postgresThree: ['postgres', 3],
+  raft: ['raft', 1],
   raftThree: ['raft', 3],
 };
 
@@ -88,6 +91,8 @@ export class Deployment {
   }
 
   async stop(): Promise<void> {
+    // A peer's executable must have ended before its files are deleted.
+    if (this.kind === 'workerd' || this.kind === 'restate') await this.#askAll('shutDown');
     await this.#endProcesses();
     await this.#database?.stop();
   }

@@ -5,17 +5,18 @@ import { withDataDir } from '../on-disk.ts';
 import { pollUntil } from '../poll.ts';
 import { descendantsProcessorMs } from '../process-tree.ts';
 import { inParallel, measureCalls, type Sample } from '../workload.ts';
-import { cartCount } from './cart.ts';
 import { type Connection, httpConnection, webSocketConnection } from './connections.ts';
 import { Deployment } from './deployment.ts';
 import { Shoppers } from './shoppers.ts';
-import { callersMax, type RequestWorkload, requestWorkloads } from './workloads.ts';
+import { callersMax, peerWorkloads, type RequestWorkload, requestWorkloads } from './workloads.ts';
 
 /**
  * Each server warms up with the same number of requests. In the same time, a slower one would get fewer, and
  * would be measured while its code is still being optimized.
  */
 const warmUpRequestsPerMs = 3;
+/** Restate would need a minute for the whole warm-up. Most of its time goes to its server, which is native code. */
+const restateWarmUpShare = 0.2;
 /** The age of this process at which the warm-up ends early, before the parent gives up waiting for it. */
 const warmUpEndMs = 150_000;
 /** The share of requests that may find their cart loaded in a cold workload, or unloaded in a warm one. */
@@ -32,10 +33,10 @@ function openConnections({ kind, webPorts }: Deployment, { isWebSocket }: Reques
 }
 
 /** Stores every cart, and then sends `count` more requests. */
-async function warmUp(shoppers: Shoppers, count: number): Promise<void> {
-  const total = cartCount + count;
+async function warmUp(shoppers: Shoppers, carts: number, count: number): Promise<void> {
+  const total = carts + count;
   await inParallel(callersMax, async () => {
-    while (shoppers.sent < (performance.now() < warmUpEndMs ? total : cartCount)) await shoppers.add();
+    while (shoppers.sent < (performance.now() < warmUpEndMs ? total : carts)) await shoppers.add();
   });
   if (shoppers.sent < total)
     console.error(`The machine is too busy: the warm-up ended after ${shoppers.sent} of ${total} requests.`);
@@ -60,25 +61,27 @@ async function round(
   if (Math.abs(loads - expectedLoads) > requests * strayShareMax)
     throw new Error(`${requests} ${isCold ? 'cold' : 'warm'} requests loaded ${loads} entities.`);
   const stored = await deployment.storedChanges();
-  if (stored !== shoppers.sent) throw new Error(`Sent ${shoppers.sent} requests, but ${stored} were stored.`);
+  if (stored !== undefined && stored !== shoppers.sent)
+    throw new Error(`Sent ${shoppers.sent} requests, but ${stored} were stored.`);
   return {
     ...sample,
     ...(before.ms !== undefined &&
       afterMs !== undefined && { processorMs: (afterMs - before.ms) / requests }),
-    // LMDB has no log.
-    ...(deployment.kind !== 'lmdb' && { walBytes: (after.walBytes - before.walBytes) / requests }),
+    // LMDB has no log, and those of the peers are not counted.
+    ...(after.walBytes > 0 && { walBytes: (after.walBytes - before.walBytes) / requests }),
   };
 }
 
 serveBenchmark(({ contender, workload: name, warmUpMs }) => {
-  const workload = requestWorkloads.find((one) => name.startsWith(`${one.name}-`));
+  const workload = [...requestWorkloads, ...peerWorkloads].find((one) => name.split('-')[0] === one.name);
   if (workload === undefined) throw new Error(`Unknown workload "${name}".`);
   return withDataDir(async (dir) => {
     const deployment = await Deployment.create(contender, dir, workload.isCold);
     await deployment.startServers();
     await deployment.settle();
-    const shoppers = new Shoppers(openConnections(deployment, workload));
-    await warmUp(shoppers, warmUpMs * warmUpRequestsPerMs * deployment.webPorts.length);
+    const shoppers = new Shoppers(openConnections(deployment, workload), workload.carts);
+    const share = deployment.kind === 'restate' ? restateWarmUpShare : deployment.webPorts.length;
+    await warmUp(shoppers, workload.carts, warmUpMs * warmUpRequestsPerMs * share);
     return {
       round: (roundMs) => round(deployment, shoppers, workload, roundMs),
       async stop() {

@@ -1,11 +1,12 @@
-// This project's contender: a node with a gateway, whose carts are entities that save before they reply.
+// This project's contender: a node with a gateway, whose carts are `durable()` entities.
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { ClusterManager } from '@actor/cluster';
-import { ask, entity, protocol, type StandardSchema, type StateStore } from '@actor/core';
+import { ask, durable, protocol, type StandardSchema, type StateStore } from '@actor/core';
 import { gateway } from '@actor/gateway';
+import { unpack } from 'msgpackr';
 import { inParallel } from '../workload.ts';
-import { cartCount, cartId, type Item, newCart } from './cart.ts';
+import { addItem, type CartState, cartCount, cartId, type Item, newCart } from './cart.ts';
 import type { CartServer, ServerOptions } from './contender.ts';
 import { loadPlugins } from './plugins.ts';
 
@@ -31,7 +32,7 @@ const Cart = protocol('cart', {
 
 const counts = { loads: 0, loaded: 0, walBytes: 0 };
 
-const cart = entity(Cart, {
+const cart = durable(Cart, {
   state: newCart,
   onStart() {
     counts.loads += 1;
@@ -40,23 +41,20 @@ const cart = entity(Cart, {
   onStop() {
     counts.loaded -= 1;
   },
-  on: {
-    async add(ctx, item) {
-      ctx.state.items.shift();
-      ctx.state.items.push(item);
-      ctx.state.added += 1;
-      await ctx.save();
-      return ctx.state.added;
-    },
-  },
+  on: { add: (ctx, item) => addItem(ctx.state, item) },
 });
 
-/** Sums the versions of the stored carts. Each save raises a version by one. */
-async function sumVersions(store: StateStore | undefined): Promise<number> {
+const parseJson = (bytes: Uint8Array): unknown => JSON.parse(Buffer.from(bytes).toString());
+
+/** Sums the additions in the stored carts. Their versions would count writes, which requests can share. */
+async function sumStoredCarts(
+  store: StateStore | undefined,
+  decode: (bytes: Uint8Array) => unknown,
+): Promise<number> {
   let sum = 0;
   await inParallel(cartCount, async (number) => {
     const stored = await store?.read?.(`cart/${cartId(number)}`);
-    sum += stored?.fence.version ?? 0;
+    if (stored?.value !== undefined) sum += (decode(stored.value) as [CartState])[0].added;
   });
   return sum;
 }
@@ -94,6 +92,6 @@ export async function startNode(options: ServerOptions): Promise<CartServer> {
     isSettled: () => cluster.health().ready && hasFairShare(),
     shutDown: () => cluster.stop(),
     counts: () => counts,
-    storedChanges: () => sumVersions(store),
+    storedChanges: () => sumStoredCarts(store, options.kind === 'postgres' ? parseJson : unpack),
   };
 }

@@ -1,7 +1,15 @@
 // Defines the benchmarks of a whole request: from a client through the gateway to an entity, which saves and
-// replies. The baseline is Fastify with one SQL statement.
+// replies. The baselines are Fastify with one SQL statement, and workerd.
+import { offlineCommand, requireNetworkNamespaces } from '../offline.ts';
 import { callerWorkload, type Column, costMeasures, type Section } from '../section.ts';
-import { requestWorkloads } from './workloads.ts';
+import {
+  fetchPackage,
+  type NpmPackage,
+  restatePackage,
+  restateSdkPackage,
+  workerdPackage,
+} from './peers/packages.ts';
+import { peerWorkloads, requestWorkloads } from './workloads.ts';
 
 function requestSection(
   title: string,
@@ -43,3 +51,34 @@ export const requestOnThreeNodes = requestSection(
     contender: 'raftThree',
   },
 );
+
+/** Restate looks for updates when it starts, so each peer runs without a network, together with its client. */
+const peer = (contender: string, ...packages: readonly NpmPackage[]): Omit<Column, 'name' | 'role'> => ({
+  contender,
+  shapes: 'one',
+  launcher: offlineCommand,
+  prepare() {
+    requireNetworkNamespaces();
+    for (const wanted of packages) fetchPackage(wanted);
+  },
+});
+
+export const requestBesidePeers: Section = {
+  title: 'One node, Raft (floor: workerd)',
+  process: new URL('main.js', import.meta.url),
+  columns: [
+    { name: 'ours', role: 'ours', contender: 'raft', shapes: 'one' },
+    { name: 'floor', role: 'floor', ...peer('workerd', workerdPackage) },
+    { name: 'ours, LMDB', role: 'variant', contender: 'lmdb', shapes: 'one' },
+    { name: 'ours, PostgreSQL', role: 'variant', contender: 'postgres', shapes: 'one' },
+    { name: 'Restate', role: 'peer', ...peer('restate', restatePackage, restateSdkPackage) },
+  ],
+  workloads: peerWorkloads.map(({ name, label, goal }) => ({
+    name,
+    measures: [
+      ...callerWorkload(name, label, { rate: { toFloor: goal } }).measures,
+      ...costMeasures(label).filter(({ key }) => key === 'processorMs'),
+    ],
+  })),
+  comparisons: ['ours, LMDB', 'ours, PostgreSQL'].map((of) => ({ of, to: 'floor' })),
+};

@@ -7,14 +7,16 @@ export type ServerRequest =
   | { readonly kind: 'status' | 'usage' | 'stored' | 'shutDown' | 'stop' };
 
 export type ServerResponse = Partial<
-  Counts & Usage & { readonly isSettled: boolean; readonly stored: number }
+  Counts & Usage & { readonly isSettled: boolean; readonly stored: number | undefined }
 >;
 
 // A process loads only its own contender.
-const start = async (options: ServerOptions): Promise<CartServer> =>
-  options.kind === 'fastify'
-    ? (await import('./fastify.ts')).startFastify(options)
-    : (await import('./ours.ts')).startNode(options);
+async function start(options: ServerOptions): Promise<CartServer> {
+  if (options.kind === 'fastify') return (await import('./fastify.ts')).startFastify(options);
+  if (options.kind === 'workerd') return (await import('./peers/workerd.ts')).startWorkerd(options);
+  if (options.kind === 'restate') return (await import('./peers/restate.ts')).startRestate(options);
+  return (await import('./ours.ts')).startNode(options);
+}
 
 function readUsage(): Usage {
   const { userCPUTime, systemCPUTime, voluntaryContextSwitches } = process.resourceUsage();
@@ -28,7 +30,7 @@ serve<ServerRequest, ServerResponse>(async (request) => {
   if (request.kind === 'usage') return readUsage();
   if (request.kind === 'start') server = await start(request.options);
   if (server === undefined) throw new Error('The server is not started.');
-  if (request.kind === 'stored') return { stored: await server.storedChanges() };
+  if (request.kind === 'stored') return { stored: await server.storedChanges?.() };
   if (request.kind === 'shutDown') await server.shutDown();
   return request.kind === 'status' ? { ...server.counts(), isSettled: server.isSettled() } : {};
 });

@@ -1,5 +1,5 @@
 // Sends requests to each cart in turn, and checks every reply against its own count of that cart's items.
-import { cartCount, cartId, newItem } from './cart.ts';
+import { cartId, newItem } from './cart.ts';
 import type { Connection } from './connections.ts';
 
 export class Shoppers {
@@ -7,14 +7,15 @@ export class Shoppers {
   sent = 0;
   /** The connections without a request, in the order of their last use. This spreads requests over all servers. */
   readonly #idle: Connection[];
-  readonly #carts = Array.from({ length: cartCount }, () => ({ sent: 0, answered: 0 }));
+  readonly #carts: { sent: number; answered: number }[];
 
-  constructor(connections: readonly Connection[]) {
+  constructor(connections: readonly Connection[], carts: number) {
+    this.#carts = Array.from({ length: carts }, () => ({ sent: 0, answered: 0 }));
     this.#idle = [...connections];
   }
 
   async add(): Promise<void> {
-    const number = this.sent++ % cartCount;
+    const number = this.sent++ % this.#carts.length;
     const [cart, connection] = [this.#carts[number], this.#idle.shift()];
     if (cart === undefined || connection === undefined) throw new Error('All connections are in use.');
     // A slow request can overlap with the next one for its cart, so the reply is checked against a range.

@@ -1,4 +1,5 @@
 // Lists the workloads of the request benchmark: each combination of protocol, concurrency and cache state.
+import { cartCount } from './cart.ts';
 
 export interface RequestWorkload {
   readonly name: string;
@@ -6,8 +7,18 @@ export interface RequestWorkload {
   readonly isWebSocket: boolean;
   readonly isCold: boolean;
   readonly callers: number;
+  /** The number of carts. Requests go to each of them in turn. */
+  readonly carts: number;
+}
+
+interface FastifyWorkload extends RequestWorkload {
   /** The highest acceptable CPU time per request, relative to Fastify, by the number of nodes. */
   readonly goals: Readonly<Record<1 | 3, number>>;
+}
+
+interface PeerWorkload extends RequestWorkload {
+  /** The lowest acceptable rate, relative to workerd. */
+  readonly goal: number;
 }
 
 export const callersMax = 32;
@@ -19,10 +30,11 @@ const loads = [
   { name: 'ColdOne', isCold: true, callers: 1, goals: { 1: 2, 3: 4 } },
 ];
 
-export const requestWorkloads: readonly RequestWorkload[] = [false, true].flatMap((isWebSocket) =>
+export const requestWorkloads: readonly FastifyWorkload[] = [false, true].flatMap((isWebSocket) =>
   loads.map((load) => ({
     ...load,
     isWebSocket,
+    carts: cartCount,
     name: `${isWebSocket ? 'socket' : 'http'}${load.name}`,
     label: [
       isWebSocket ? 'WebSocket' : 'HTTP',
@@ -31,3 +43,9 @@ export const requestWorkloads: readonly RequestWorkload[] = [false, true].flatMa
     ].join(', '),
   })),
 );
+
+export const peerWorkloads: readonly PeerWorkload[] = [
+  { name: 'peersMany', label: '500 ids, 32 at once', carts: 500, callers: callersMax, goal: 2.5 },
+  { name: 'peersHot', label: 'One id, 32 at once', carts: 1, callers: callersMax, goal: 3 },
+  { name: 'peersOne', label: '500 ids, one at a time', carts: 500, callers: 1, goal: 1.5 },
+].map((load) => ({ ...load, isWebSocket: false, isCold: false }));

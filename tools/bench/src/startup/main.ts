@@ -4,6 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { serveBenchmark } from '../contender-process.ts';
 import { withDataDir } from '../on-disk.ts';
 import { descendantsProcessorMs } from '../process-tree.ts';
+import { cartCount } from '../request/cart.ts';
 import { httpConnection } from '../request/connections.ts';
 import { Deployment } from '../request/deployment.ts';
 import { Shoppers } from '../request/shoppers.ts';
@@ -17,7 +18,10 @@ import { installServer } from './installed.ts';
 const idleRoundFactor = 20;
 
 const shoppersOf = ({ kind, webPorts }: Deployment): Shoppers =>
-  new Shoppers(webPorts.map((port) => httpConnection(kind, port, 'user')));
+  new Shoppers(
+    webPorts.map((port) => httpConnection(kind, port, 'user')),
+    cartCount,
+  );
 
 /** Each round restarts the server on the existing data. The warm-up round creates the tables. */
 async function prepareStartup(deployment: Deployment, dir: string): Promise<Round> {

@@ -1,0 +1,18 @@
+// Starts a process in a Linux network namespace that has only loopback, so that it can't reach the network.
+import { spawnSync } from 'node:child_process';
+
+/** The command line that runs the one appended to it in a new namespace. It needs no root access. */
+export const offlineCommand = [
+  ...['unshare', '--map-root-user', '--net'],
+  ...['sh', '-c', 'PATH="$PATH:/usr/sbin:/sbin" ip link set lo up && exec "$@"', 'sh'],
+];
+
+/** Throws if this machine can't run `offlineCommand`. */
+export function requireNetworkNamespaces(): void {
+  const [command = '', ...args] = offlineCommand;
+  const { status, error, stderr } = spawnSync(command, [...args, 'true'], { encoding: 'utf8' });
+  if (status !== 0)
+    throw new Error(
+      `It runs only in a network namespace, which needs Linux with "unshare" and "ip": ${error?.message ?? stderr.trim()}`,
+    );
+}
