@@ -45,7 +45,7 @@ export async function callQueueFunction(
       ? ''
       : `, (select true from ${quoteIdentifier(schema)}.queue_cluster where cluster = $1 and ${condition} ${confirmingLockSql})`;
   const text = `select *${confirmation} from ${quoteIdentifier(schema)}.${name}(${values.map((_, at) => `$${at + 1}`).join()})`;
-  return (await database.query(operation, { text, values })).rows;
+  return (await database.query(operation, { text, values }, { isFrequent: true })).rows;
 }
 
 /** Converts a limit to a number that PostgreSQL accepts as an `integer`. */
