@@ -13,7 +13,7 @@ const functions = `listed_as list_earlier entity_changed entity_dropped put_row 
 const tables = 'entity_key entity_place entity_wake entity_cluster entity_listing';
 
 const queueFunctions = `reject_earlier send_messages consume_messages put_items read_messages message_heads count_messages
-  update_messages get_items read_items clear_items`;
+  update_messages get_items read_items clear_items sequences_by_sender scan_messages`;
 
 /** Returns SQL that reverts schema step 13, which adds the queue and the items. */
 export function withoutQueue(schema: string): string {

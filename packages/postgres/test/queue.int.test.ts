@@ -192,6 +192,66 @@ describe.skipIf(!hasPostgres)('the queue and the items in PostgreSQL', () => {
     await client.query('commit');
   });
 
+  test('a read visits no backlog of a skipped sender, and a scan stops counting at countMax', async () => {
+    const { db, client } = await watched('skip');
+    const store = await open('skip', { db });
+    await sql('analyze skip.entity_message');
+    const from = (sender: string, id: string) => ({ ...messageTo('k/to', id), sender });
+    const read = async (...exceptSenders: string[]) =>
+      (await store.queue.read('k/to', { ...page, exceptSenders })).map(({ id }) => id);
+    await save(store, 'k/1', changesOf({ send: [from('k/stuck', 's'), from('k/z', 'z1')] }));
+    await sql(`insert into skip.entity_message (cluster, receiver_hash, id, receiver, sender, sent_ms, content)
+      select cluster, receiver_hash, 'n' || n, receiver, sender, sent_ms, content from skip.entity_message, generate_series(1, 5000) as n where id = 's'`);
+    await save(store, 'k/1', changesOf({ send: [from('k/a', 'a1'), from('k/z', 'z2')] }));
+    const entriesReadBy = async (call: () => Promise<unknown>, result: unknown[]) => {
+      const text = `select sum(pg_stat_get_xact_tuples_returned(oid))::int as count from pg_class
+        where relnamespace = 'skip'::regnamespace and relname like 'entity_message%'`;
+      const before = (await client.query(text)).rows[0].count;
+      expect(await call()).toMatchObject(result);
+      return (await client.query(text)).rows[0].count - before;
+    };
+    await client.query('begin');
+    expect(await entriesReadBy(() => read('k/stuck'), ['z1', 'a1', 'z2'])).toBeLessThan(20);
+    expect(await entriesReadBy(() => read('k/z'), ['s', ...Array(99).fill(expect.any(String))])).toBeLessThan(
+      220,
+    );
+    const head = { id: 's', count: 10, newestSequence: 5_004 };
+    expect(await entriesReadBy(() => store.queue.heads('', 9, { countMax: 10 }), [head])).toBeLessThan(20);
+    const last = { kind: 'delete', sequence: 5_004, id: 'z2' } as const;
+    expect(
+      await entriesReadBy(async () => [await store.queue.update('k/to', [last])], [undefined]),
+    ).toBeLessThan(5);
+    await client.query('commit');
+
+    const crowd = Array.from({ length: 150 }, (_, at) => from(`k/${150 - at}`, `c${at}`));
+    await save(store, 'k/1', changesOf({ send: crowd }));
+    expect(await read('k/stuck', 'k/a', 'k/z')).toEqual(crowd.slice(0, 100).map(({ id }) => id));
+  });
+
+  test('a read that skips a sender finds a message whose lower sequence number commits late', async () => {
+    const store = await open('racing');
+    await save(store, 'k/1', changesOf({ send: [messageTo('k/to', 'stuck1')] }));
+    const client = await connect();
+    await client.query(`begin; insert into racing.entity_message (cluster, receiver_hash, id, receiver, sender, sent_ms, content)
+      select cluster, receiver_hash, 'late', receiver, 'k/other', sent_ms, content from racing.entity_message`);
+    await save(store, 'k/1', changesOf({ send: [messageTo('k/to', 'stuck2')] }));
+    const read = () => store.queue.read('k/to', { ...page, exceptSenders: ['k/sender'] });
+    expect(await read()).toEqual([]);
+    await client.query('commit');
+    expect(await read()).toMatchObject([{ id: 'late' }]);
+  });
+
+  test('a scan counts in full while the schema lacks the function that stops early', async () => {
+    await (await open('older')).stop();
+    await sql(`drop function older.scan_messages; delete from older.schema_step where version > 16;
+      create role reader; grant usage on schema older to reader; grant all on all tables in schema older to reader`);
+    const { db, client } = await watched('older');
+    await client.query('set role reader');
+    const store = await open('older', { db });
+    await save(store, 'k/1', changesOf({ send: [messageTo('k/to', 'a'), messageTo('k/to', 'b')] }));
+    expect(await store.queue.heads('', 9, { countMax: 1 })).toMatchObject([{ id: 'a', count: 2 }]);
+  });
+
   test('db.save commits the messages and items with the transaction, or not at all', async () => {
     const db = postgres({ pool, schema: 'within' });
     const store = await open('within', { db });

@@ -6,14 +6,17 @@
 
 import type { ActorError } from '@actor/core';
 import {
+  type FilterableMessage,
   type MessageRef,
   type NewMessage,
   queueCountMax,
   type QueuedMessage,
   type QueueHead,
+  type QueueHeadsOptions,
   queuePosition,
   type QueueReadOptions,
   type QueueUpdate,
+  SenderFilter,
   storageCorrupt,
 } from '@actor/core/plugin';
 
@@ -42,6 +45,12 @@ interface Entry extends Pick<QueuedMessage, 'receiver' | 'sender' | 'sentMs' | '
  */
 type BodyHeader = Pick<NewMessage, 'receiver' | 'sentMs'>;
 
+interface FoundEntry extends FilterableMessage {
+  readonly key: Buffer;
+  /** Undefined if the record is corrupt. */
+  readonly entry: Entry | undefined;
+}
+
 const sequenceOffset = 33;
 const idOffset = 41;
 const idMaxBytes = 32;
@@ -54,6 +63,7 @@ const lastSequenceKey = tableKey(tablePrefixes.lastSequence);
 export class QueueRecords {
   readonly #file: RecordReader;
   readonly #cache = new QueueCache();
+  readonly #senderFilter = new SenderFilter();
 
   constructor(file: RecordReader) {
     this.#file = file;
@@ -75,41 +85,39 @@ export class QueueRecords {
     options: QueueReadOptions,
   ): { readonly messages: QueuedMessage[]; readonly isLastPage: boolean } {
     const { limit, maxBytes, after = 0 } = options;
-    const [exceptSenders, exceptSequences] = [
-      new Set(options.exceptSenders),
-      new Set(options.exceptSequences),
-    ];
+    const exceptSequences = new Set(options.exceptSequences);
     const prefix = receiverKeyPrefix(receiver);
-    const from = entryKey(prefix, { sequence: Math.max(0, Math.floor(after)) + 1, id: '' });
+    const entries = options.exceptSenders?.length
+      ? this.#senderFilter.read(receiver, options, (sequence) => this.#entriesFrom(prefix, sequence))
+      : this.#entriesFrom(prefix, after + 1);
     const messages: QueuedMessage[] = [];
     let bytes = 0;
-    for (const { key, value } of this.#file.range({ from, before: prefixRange(prefix).before })) {
-      const ref = parseMessageRef(key);
-      if (exceptSequences.has(ref.sequence)) continue;
-      const { sender, sentMs, attempts, dueMs, contentBytes } = requireEntry(receiver, key, value);
-      if (exceptSenders.has(sender)) continue;
+    for (const { sequence, id, key, entry } of entries) {
+      if (exceptSequences.has(sequence)) continue;
+      if (entry === undefined) throw corruptMessageError(receiver, { sequence, id });
+      const { sender, sentMs, attempts, dueMs, contentBytes } = entry;
       bytes += contentBytes;
       if (messages.length > 0 && bytes > maxBytes) return { messages, isLastPage: false };
       const body = this.#readBody(key);
-      if (body === undefined) throw corruptMessageError(receiver, ref);
+      if (body === undefined) throw corruptMessageError(receiver, { sequence, id });
       const content = body.subarray(body.length - contentBytes);
-      messages.push({
-        sequence: ref.sequence,
-        id: ref.id,
-        receiver,
-        sender,
-        sentMs,
-        attempts,
-        dueMs,
-        content,
-      });
+      messages.push({ sequence, id, receiver, sender, sentMs, attempts, dueMs, content });
       if (messages.length >= limit) return { messages, isLastPage: false };
     }
     return { messages, isLastPage: true };
   }
 
+  *#entriesFrom(prefix: Buffer, first: number): Iterable<FoundEntry> {
+    const from = entryKey(prefix, { sequence: Math.max(1, Math.floor(first)), id: '' });
+    for (const { key, value } of this.#file.range({ from, before: prefixRange(prefix).before })) {
+      const { sequence, id } = parseMessageRef(key);
+      const entry = readJson(key, value) as Entry | undefined;
+      yield { sequence, id, sender: entry?.sender, key, entry };
+    }
+  }
+
   /** Lists receivers. It doesn't fail on a corrupt message, which would stop delivery to all other receivers. */
-  heads(after: string, limit: number): QueueHead[] {
+  heads(after: string, limit: number, options?: QueueHeadsOptions): QueueHead[] {
     const digits = after.slice(0, queuePositionHexLength).padEnd(queuePositionHexLength, '0');
     const start = tableKey(tablePrefixes.messageEntries, Buffer.from(digits, 'hex'));
     // Receivers are listed in the order of their hashes, starting after the cursor `after`. If the cursor is
@@ -121,7 +129,7 @@ export class QueueRecords {
       const key = this.#file.firstKeyFrom(from);
       if (key?.[0] !== tablePrefixes.messageEntries) break;
       const range = prefixRange(key.subarray(0, sequenceOffset));
-      const head = this.#headOf(range);
+      const head = this.#headOf(range, options);
       if (head !== undefined) heads.push(head);
       from = range.before;
     }
@@ -171,18 +179,20 @@ export class QueueRecords {
   }
 
   /** Summarizes one receiver's messages. Returns undefined if all of their records are corrupt. */
-  #headOf(range: KeyRange): QueueHead | undefined {
+  #headOf(range: KeyRange, options: QueueHeadsOptions | undefined): QueueHead | undefined {
     for (const { key, value } of this.#file.range(range)) {
       const entry = readJson(key, value) as Entry | undefined;
       const header = entry ?? this.#readBodyHeader(key);
       if (header === undefined) continue;
+      const [newest] = options === undefined ? [] : this.#file.range(range, true);
       return {
         receiver: header.receiver,
         position: key.toString('hex', 1, sequenceOffset),
         id: parseMessageRef(key).id,
         sentMs: header.sentMs,
         dueMs: entry?.dueMs ?? 0,
-        count: this.#file.countUpTo(range, queueCountMax),
+        count: this.#file.countUpTo(range, options?.countMax ?? queueCountMax),
+        ...(newest && { newestSequence: parseMessageRef(newest.key).sequence }),
       };
     }
     return undefined;

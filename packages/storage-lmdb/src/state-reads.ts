@@ -46,7 +46,7 @@ export function createStateReads(open: () => ReadableFile): StateReads {
     },
     queue: {
       read: async (receiver, options) => open().records.queue.read(receiver, options),
-      heads: async (after, limit) => open().records.queue.heads(after, limit),
+      heads: async (...all) => open().records.queue.heads(...all),
     },
     items: { range: async (range, options) => readItemPage(open().file, range, options) },
   };

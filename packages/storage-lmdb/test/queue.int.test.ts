@@ -6,9 +6,10 @@ import { join } from 'node:path';
 
 import { type FileSystem, systemFiles, systemRuntime } from '@actor/core';
 import { type NewMessage, queueCountMax, type RowOptions, type WriteChanges } from '@actor/core/plugin';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 
 import { lmdbStateStore, type LmdbStateStore, type LmdbStateStoreOptions } from '../src/index.ts';
+import { LmdbFile } from '../src/lmdb-file.ts';
 
 const page = { limit: 100, maxBytes: 1_000_000 };
 const allItems = { from: Buffer.of(0), to: Buffer.of(255) };
@@ -135,6 +136,28 @@ test("the count of a receiver's queued messages is capped at queueCountMax, and 
   const counts = (await store.queue.heads('', 99)).map(({ count }) => count);
   expect(counts.toSorted((a, b) => a - b)).toEqual([...others.map(() => 1), queueCountMax]);
   expect(await store.queue.count('k/to')).toBe(queueCountMax);
+});
+
+test("a skipped sender's backlog is visited once, and a scan stops counting at countMax", async () => {
+  const backlog = Array.from({ length: 500 }, (_, at) => ({ ...message(`m${at}`), sender: 'k/stuck' }));
+  const read = async () =>
+    (await store.queue.read('k/to', { ...page, exceptSenders: ['k/stuck'] })).map(({ id }) => id);
+  await save({ send: [message('first'), ...backlog] });
+  await read();
+  await save({ send: [message('last')] });
+  let visited = 0;
+  const range = Reflect.get(LmdbFile.prototype, 'range');
+  const spy = vi.spyOn(LmdbFile.prototype, 'range').mockImplementation(function* (this: LmdbFile, ...all) {
+    for (const record of range.apply(this, all)) {
+      visited += 1;
+      yield record;
+    }
+  });
+  onTestFinished(() => spy.mockRestore());
+  expect([await read(), visited]).toEqual([['first', 'last'], 3]);
+  expect(await store.queue.heads('', 9, { countMax: 10 })).toMatchObject([
+    { id: 'first', count: 10, newestSequence: 502 },
+  ]);
 });
 
 test('queued messages and collection items can be deleted even when pending writes have reached pendingMaxBytes', async () => {

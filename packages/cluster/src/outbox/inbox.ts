@@ -90,6 +90,8 @@ export class Inbox {
   #onDeliveryOrIdle: (() => void) | undefined;
   #scheduledRetry: { readonly timer: Timer; readonly atMs: number } | undefined;
   readonly #sourcesToRetry = new Set<string>();
+  /** The sources whose last page had to skip a sender's backlog, which is probably still at their front. */
+  readonly #sourcesWithBacklog = new Set<string>();
   #hasMadeProgress = false;
   #hasWarnedOfBlockedInbox = false;
 
@@ -180,6 +182,8 @@ export class Inbox {
     const isOwn = this.#context.isOwnStore(source);
     const isInOwnStore = typeof isOwn === 'boolean' ? isOwn : await isOwn;
     const blockedSenders = new Set<string>();
+    // One message is enough to see whether its sender is still blocked.
+    let limit = this.#sourcesWithBacklog.delete(source) ? 1 : pageMessagesMax;
     while (
       blockedSenders.size < blockedSendersOrStashedMax &&
       this.#stashed.size < blockedSendersOrStashedMax &&
@@ -190,7 +194,7 @@ export class Inbox {
       // may be different names for the same queue.
       const skippedIds = new Set([...changes.handled.map(({ id }) => id), ...stashed.map((one) => one.key)]);
       const page = await this.#context.queueOf(source).read(key, {
-        limit: pageMessagesMax,
+        limit,
         maxBytes: 2 * changesMaxBytes,
         exceptSenders: [...blockedSenders],
         exceptSequences: stashed.filter((one) => one.source === source).map((one) => one.message.sequence),
@@ -210,10 +214,13 @@ export class Inbox {
       }
       if (this.#queuedWrites.length > 0) await this.#awaitQueuedWrites();
       if (changes.outboxMarkerAfterDeletion !== undefined) await this.#dequeueHandledMessages(source);
-      if (!acceptsMessages()) return deliveredCount < page.length || isPageFull(page);
-      if (!isPageFull(page)) return false;
+      if (!acceptsMessages()) return deliveredCount < page.length || isPageFull(page, limit);
+      if (!isPageFull(page, limit)) return false;
       // If this page has delivered messages, return so that the other queues are read before the next page.
-      if (deliveredCount > 0 || blockedSenders.size === blockedBefore) return deliveredCount > 0;
+      if (deliveredCount > 0) return true;
+      if (blockedSenders.size === blockedBefore) return limit < pageMessagesMax;
+      this.#sourcesWithBacklog.add(source);
+      limit = pageMessagesMax;
     }
     if (acceptsMessages()) this.#warnOfBlockedInbox(blockedSenders.size);
     return !acceptsMessages();
@@ -430,9 +437,8 @@ export class Inbox {
 }
 
 /** Returns true if the page has reached its count or size limit, so the queue may hold more messages. */
-const isPageFull = (page: readonly QueuedMessage[]): boolean =>
-  page.length === pageMessagesMax ||
-  page.reduce((sum, { content }) => sum + content.length, 0) > changesMaxBytes;
+const isPageFull = (page: readonly QueuedMessage[], limit: number): boolean =>
+  page.length === limit || page.reduce((sum, { content }) => sum + content.length, 0) > changesMaxBytes;
 
 function unwrapAsk({ payload: ask, headers }: MessageContent): MessageContent {
   const { name, payload } = ask as QueuedAsk;

@@ -4,7 +4,7 @@
 // the same time however many items the entity has.
 //
 // Expired deduplication keys are removed in the same way. Their requests go to the receiver `$cleanup/<dueMs>`, and
-// wait there until that time.
+// wait there until that time. Only the node whose scan covers such a receiver runs its cleanups.
 
 import type { Runtime } from '@actor/core';
 import { type ItemRange, type NewMessage, newMessageId, pause } from '@actor/core/plugin';
@@ -15,6 +15,8 @@ export const cleanupReceiver = '$cleanup';
 const deletedItemsPerBatch = 1_000;
 /** The pause after each full batch, which leaves the store time for other work. */
 const batchPauseMs = 20;
+/** One node does all cleanups, so the latency of a commit must not limit them. This leaves a pool some connections. */
+const concurrentCleanupsMax = 8;
 
 /** Returns true if the receiver is a list of cleanups that may run now. */
 export const isCleanupDue = (receiver: string, nowMs: number): boolean =>
@@ -43,15 +45,23 @@ export async function runCleanups(
   runtime: Runtime,
   signal: AbortSignal,
 ): Promise<void> {
-  for (;;) {
-    const messages = await queue.read(receiver, { limit: 100, maxBytes: 100_000 });
-    if (messages.length === 0) return;
-    for (const { content } of messages) {
+  async function clearEach(requests: Iterable<NewMessage>): Promise<void> {
+    for (const { content } of requests) {
       const { from, to } = JSON.parse(Buffer.from(content).toString()) as Record<keyof ItemRange, string>;
       const range = { from: Buffer.from(from, 'hex'), to: Buffer.from(to, 'hex') };
       while (!(await items.clear(range, deletedItemsPerBatch))) await pause(runtime, batchPauseMs, signal);
       signal.throwIfAborted();
     }
+  }
+
+  for (;;) {
+    const messages = await queue.read(receiver, { limit: 100, maxBytes: 100_000 });
+    if (messages.length === 0) return;
+    // The loops share one iterator. All of them must end before a failure lets the next scan start this again.
+    const requests = messages.values();
+    const loops = Array.from({ length: concurrentCleanupsMax }, () => clearEach(requests));
+    await Promise.allSettled(loops);
+    await Promise.all(loops);
     await queue.update(
       receiver,
       messages.map(({ sequence, id }) => ({ kind: 'delete', sequence, id })),

@@ -21,7 +21,7 @@ export interface OutboxInspection {
 export interface OutboxBacklog {
   /** The entity type of the receivers. */
   readonly kind: string;
-  /** The number of messages. A store may stop counting at 10,000 for each receiver. */
+  /** The number of messages. A store may stop counting at 10,000 for each receiver, and update a count above 100 only once a minute. */
   readonly count: number;
   /** When the oldest message was sent, in milliseconds since the Unix epoch. */
   readonly oldestSentMs: number;

@@ -13,7 +13,6 @@ import type { WorkGate } from '../work-gate.ts';
 import { BacklogGuard } from './backlog-guard.ts';
 import type { EntityChangesContext } from './entity-changes.ts';
 import type { InboxContext } from './inbox.ts';
-import { cleanupReceiver } from './item-cleanup.ts';
 import { KeyArchivePolicy, type KeyRetention } from './key-archive-policy.ts';
 import { MessageCodec, createFailureMessage } from './message-codec.ts';
 import { MessageVersions, type MessageVersionsOptions } from './message-versions.ts';
@@ -149,8 +148,8 @@ export class OutboxService {
       onSent: (messages) => {
         const workers = this.#workers.get(store);
         for (const { receiver } of messages) {
-          if (receiver === cleanupReceiver) workers?.scanner.startCleanup();
-          else workers?.backlog.recordSend(receiver);
+          if (isNonEntityKey(receiver)) continue;
+          workers?.backlog.recordSend(receiver);
           this.#notify(receiver, ownSource);
         }
       },

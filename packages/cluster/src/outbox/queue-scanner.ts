@@ -3,10 +3,10 @@
 // store, each scans a part of the queue, in proportion to the number of shards that it owns.
 
 import type { Logger, Runtime } from '@actor/core';
-import { pause, type QueueHead } from '@actor/core/plugin';
+import { pause, queueCountMax, type QueueHead } from '@actor/core/plugin';
 import type { QueueStore } from '../persistence/store-adapter.ts';
 import type { WorkGate } from '../work-gate.ts';
-import { cleanupReceiver, isCleanupDue, runCleanups } from './item-cleanup.ts';
+import { isCleanupDue, runCleanups } from './item-cleanup.ts';
 import { deadLetterReceiver } from './message-codec.ts';
 import { isProbe } from './probe-cleanup.ts';
 import { isNonEntityKey, parseEntityKey } from './queue-source.ts';
@@ -69,6 +69,10 @@ interface ReceiverScanState {
 export const stalledAfterMs = 60_000;
 const scanIntervalMs = 2_000;
 const queueHeadsPerPage = 500;
+/** Most scans stop counting a receiver's messages here, which costs a store about as much as finding the receiver. */
+const quickCountMax = 100;
+/** The interval between the scans that count longer queues too. Only metrics and inspections need those counts. */
+const fullCountIntervalMs = 60_000;
 /** The pause between two pages, which limits the rate of notifications and so of activations. */
 const pagePauseMs = 100;
 /**
@@ -87,6 +91,8 @@ export class QueueScanner {
   /** The last dead letter that was checked, and the state of the list when no further one was found. */
   #deadLetterCheck: { readonly after?: number | undefined; readonly finishedAt?: string } = {};
   #isCleaning = false;
+  /** The monotonic time of the last scan that counted in full, and its counts above `quickCountMax`. */
+  #fullCounts = { atMs: -Infinity, byReceiver: new Map<string, number>() };
   /** The result of the last complete scan. */
   summary: ScanSummary = { backlogs: new Map(), deadLetters: 0 };
 
@@ -108,7 +114,7 @@ export class QueueScanner {
   }
 
   /** Starts removing the items of deleted entities or expired keys, unless that is already in progress. */
-  startCleanup(receiver: string = cleanupReceiver): void {
+  #startCleanup(receiver: string): void {
     const { store, runtime, logger, signal, gate } = this.#options;
     if (this.#isCleaning || !gate.isOpen) return;
     this.#isCleaning = true;
@@ -124,40 +130,61 @@ export class QueueScanner {
     const share = this.#options.share();
     const summary: ScanSummary = { backlogs: new Map(), deadLetters: 0 };
     const sightings = new Map<string, ReceiverScanState>();
+    const isFullCount = runtime.monotonicMs() - this.#fullCounts.atMs >= fullCountIntervalMs;
+    if (isFullCount) this.#fullCounts = { atMs: runtime.monotonicMs(), byReceiver: new Map() };
+    const countMax = isFullCount ? queueCountMax : quickCountMax;
+    let deadLetters: QueueHead | undefined;
     for (let after = nextCursorInScanShare('', share); after !== undefined;) {
-      const heads = await store.queue.heads(after, queueHeadsPerPage);
+      const heads = await store.queue.heads(after, queueHeadsPerPage, { countMax });
       signal.throwIfAborted();
-      for (const head of heads)
-        if (share.isMine(scanPartOfPosition(head.position, share)))
-          this.#processQueueHead(head, summary, sightings);
+      for (const head of heads) {
+        if (!share.isMine(scanPartOfPosition(head.position, share))) continue;
+        if (head.receiver === deadLetterReceiver) deadLetters = head;
+        this.#processQueueHead(head, this.#bestCountOf(head, countMax), summary, sightings);
+      }
       const last = heads.length < queueHeadsPerPage ? undefined : heads.at(-1);
       after = last && nextCursorInScanShare(last.position, share);
       if (after !== undefined) await pause(runtime, pagePauseMs, signal);
     }
     this.#scanStatesByReceiver = sightings;
     this.summary = summary;
-    await this.#checkDeadLetters(summary);
+    if (deadLetters !== undefined) await this.#checkDeadLetters(deadLetters);
+  }
+
+  /** Returns the count of a head, or the last full count if the store has stopped counting early. */
+  #bestCountOf({ receiver, count, newestSequence }: QueueHead, countMax: number): number {
+    const { byReceiver } = this.#fullCounts;
+    if (newestSequence === undefined) return count;
+    if (count === countMax && countMax === quickCountMax) return byReceiver.get(receiver) ?? count;
+    if (count > quickCountMax && byReceiver.size < trackedReceiversMax) byReceiver.set(receiver, count);
+    else byReceiver.delete(receiver);
+    return count;
   }
 
   /** Checks one page of the dead letters that this node has not seen yet. */
-  async #checkDeadLetters({ deadLetters, oldestDeadLetterId }: ScanSummary): Promise<void> {
+  async #checkDeadLetters(head: QueueHead): Promise<void> {
     const { store, runtime, gate } = this.#options;
-    const fingerprint = `${oldestDeadLetterId} ${deadLetters}`;
+    const fingerprint = fingerprintOf(head);
     const { after, finishedAt } = this.#deadLetterCheck;
-    if (deadLetters === 0 || fingerprint === finishedAt || !gate.isOpen) return;
+    if (fingerprint === finishedAt || !gate.isOpen) return;
     const last = await resendStrandedReplies(store.queue, after, runtime);
     this.#deadLetterCheck = last === undefined ? { after, finishedAt: fingerprint } : { after: last };
   }
 
-  #processQueueHead(head: QueueHead, summary: ScanSummary, sightings: Map<string, ReceiverScanState>): void {
-    const { receiver, id, count, dueMs, sentMs } = head;
+  #processQueueHead(
+    head: QueueHead,
+    count: number,
+    summary: ScanSummary,
+    sightings: Map<string, ReceiverScanState>,
+  ): void {
+    const { receiver, id, dueMs, sentMs } = head;
     if (receiver === deadLetterReceiver) [summary.deadLetters, summary.oldestDeadLetterId] = [count, id];
-    else if (isCleanupDue(receiver, this.#options.runtime.wallMs())) this.startCleanup(receiver);
+    else if (isCleanupDue(receiver, this.#options.runtime.wallMs())) this.#startCleanup(receiver);
     else if (isProbe(receiver)) this.#visitProbe(receiver, sightings);
     if (isNonEntityKey(receiver)) return;
     const { runtime, gate } = this.#options;
     const isDue = dueMs <= runtime.wallMs();
-    const fingerprint = `${id} ${count} ${dueMs} ${isDue}`;
+    const fingerprint = `${fingerprintOf(head)} ${dueMs} ${isDue}`;
     const before = this.#scanStatesByReceiver.get(receiver);
     const sinceMs = before?.due?.id === id ? before.due.sinceMs : runtime.monotonicMs();
     const due = isDue ? { id, sinceMs } : undefined;
@@ -191,6 +218,12 @@ export class QueueScanner {
       );
   }
 }
+
+/** Returns a string that changes with a receiver's messages. It doesn't depend on where the scan stopped counting. */
+const fingerprintOf = ({ id, count, newestSequence }: QueueHead): string =>
+  newestSequence === undefined
+    ? `${id} ${count}`
+    : `${id} ${Math.min(count, quickCountMax)} ${newestSequence}`;
 
 const scanPartOfPosition = (position: string, { count }: ScanShare): number =>
   Math.floor((Number.parseInt(position.slice(0, 8) || '0', 16) * count) / positionPrefixRange);

@@ -10,7 +10,13 @@
 
 import { deserialize, serialize } from 'node:v8';
 
-import type { CatalogQuestion, ItemPageOptions, ItemRange, ListingChange } from '@actor/core/plugin';
+import type {
+  CatalogQuestion,
+  ItemPageOptions,
+  ItemRange,
+  ListingChange,
+  QueueHeadsOptions,
+} from '@actor/core/plugin';
 import { commandAllocator } from './state-codec.ts';
 
 export type IndexCommand =
@@ -18,7 +24,12 @@ export type IndexCommand =
   | { readonly kind: 'listed'; readonly change: ListingChange; readonly command: Uint8Array };
 
 export type QueueQuery =
-  | { readonly call: 'heads'; readonly after: string; readonly limit: number }
+  | {
+      readonly call: 'heads';
+      readonly after: string;
+      readonly limit: number;
+      readonly options?: QueueHeadsOptions | undefined;
+    }
   | { readonly call: 'messageCount'; readonly receiver: string }
   | { readonly call: 'items'; readonly names: readonly Uint8Array[] }
   | { readonly call: 'itemRange'; readonly range: ItemRange; readonly options: ItemPageOptions };

@@ -54,7 +54,7 @@ export function createQueueAndItems(
         decodeReadResult(
           await getGroup().read({ query: encodeReadQuery(receiver, options), level: 'linearizable' }),
         ),
-      heads: (after, limit) => query('stale', { call: 'heads', after, limit }),
+      heads: (after, limit, options) => query('stale', { call: 'heads', after, limit, options }),
       count: (receiver) => query('stale', { call: 'messageCount', receiver }),
       async update(receiver, updates) {
         if ((await gate.isQueueEnabled()) && updates.length > 0) await commitUpdates(receiver, updates);

@@ -51,7 +51,7 @@ export class TableQueries {
         this.#views.get(request.id)?.release();
         return this.#views.delete(request.id);
       case 'heads':
-        return queue.heads(request.after, request.limit);
+        return queue.heads(request.after, request.limit, request.options);
       case 'messageCount':
         return queue.count(request.receiver);
       case 'items':

@@ -5,6 +5,7 @@
 
 import { packBytes, type PackedBytes, unpackBytes, viewBytes } from './packed-bytes.ts';
 import { queuePosition } from './queue-position.ts';
+import { SenderFilter } from './sender-filter.ts';
 import { SnapshotMap } from './snapshot-map.ts';
 import type {
   MessageRef,
@@ -55,6 +56,7 @@ export class QueueTable {
   #sorted = new SnapshotMap<SortedEntry>();
   /** The newest messages by receiver, oldest first. Each is newer than all sorted ones, and no list is empty. */
   readonly #unsorted = new Map<string, Entry[]>();
+  readonly #senderFilter = new SenderFilter();
   #unsortedCount = 0;
   #heldBytes = 0;
 
@@ -65,18 +67,25 @@ export class QueueTable {
 
   read(receiver: string, options: QueueReadOptions): readonly QueuedMessage[] {
     const { limit, maxBytes, after = 0 } = options;
-    const senders = options.exceptSenders?.length ? new Set(options.exceptSenders) : undefined;
     const sequences = options.exceptSequences?.length ? new Set(options.exceptSequences) : undefined;
     const page: QueuedMessage[] = [];
     let bytes = 0;
-    const unsorted = this.#unsorted.get(receiver) ?? [];
-    for (const entry of this.#sorted.isEmpty ? unsorted : this.#sortedThen(receiver, after, unsorted)) {
-      if (entry.sequence <= after || senders?.has(entry.sender) || sequences?.has(entry.sequence)) continue;
+    for (const entry of this.#entriesExceptSenders(receiver, options)) {
+      if (entry.sequence <= after || sequences?.has(entry.sequence)) continue;
       bytes += entry.content.length;
       if (page.length > 0 && bytes > maxBytes) break;
       if (page.push(toMessage(entry, unpackBytes(entry.content))) >= limit) break;
     }
     return page;
+  }
+
+  #entriesExceptSenders(receiver: string, options: QueueReadOptions): Iterable<Entry> {
+    if (options.exceptSenders?.length) {
+      this.#sortAll();
+      return this.#senderFilter.read(receiver, options, (from) => this.#sortedThen(receiver, from - 1, []));
+    }
+    const unsorted = this.#unsorted.get(receiver) ?? [];
+    return this.#sorted.isEmpty ? unsorted : this.#sortedThen(receiver, options.after ?? 0, unsorted);
   }
 
   /** Yields a receiver's sorted messages whose sequence number is above `after`, and then those of `unsorted`. */

@@ -53,7 +53,7 @@ export interface QueueReadOptions {
    * skipped.
    */
   readonly after?: number | undefined;
-  /** Skips the messages of these senders. */
+  /** Skips the messages of these senders. While a sender waits for a retry, each delivery passes it, so this should be cheap. */
   readonly exceptSenders?: readonly string[] | undefined;
   /** Skips the messages with these sequence numbers. */
   readonly exceptSequences?: readonly number[] | undefined;
@@ -63,8 +63,16 @@ export interface QueueReadOptions {
 export interface QueueHead extends Pick<QueuedMessage, 'receiver' | 'id' | 'sentMs' | 'dueMs'> {
   /** The receiver's {@link queuePosition}. */
   readonly position: string;
-  /** The number of messages. A store may stop counting at {@link queueCountMax}. */
+  /** The number of messages. A store may stop counting at {@link queueCountMax}, or at {@link QueueHeadsOptions.countMax}. */
   readonly count: number;
+  /** The highest sequence number of the messages. A store that applies {@link QueueHeadsOptions.countMax} must set it. */
+  readonly newestSequence?: number | undefined;
+}
+
+/** The options of {@link StateQueue.heads}. A store may ignore them. */
+export interface QueueHeadsOptions {
+  /** The number of messages of one receiver at which the store may stop counting, from 1 to {@link queueCountMax}. */
+  readonly countMax: number;
 }
 
 /** The number of messages of one receiver at which a store may stop counting. */
@@ -97,7 +105,7 @@ export interface StateQueue {
    * hexadecimal digits, including the empty one. The result may be slightly stale. The cluster calls this every
    * few seconds, so it must be cheap for an empty queue.
    */
-  heads(after: string, limit: number): Promise<readonly QueueHead[]>;
+  heads(after: string, limit: number, options?: QueueHeadsOptions): Promise<readonly QueueHead[]>;
   /** Returns the number of a receiver's messages. The result may be slightly stale, and may stop at {@link queueCountMax}. */
   count(receiver: string): Promise<number>;
   /**

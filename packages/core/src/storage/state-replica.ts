@@ -6,13 +6,16 @@ import type { PluginContext } from '../plugin/context.ts';
 import type { CapacitySource } from '../runtime/capacity.ts';
 import type { ItemTable } from './item-table.ts';
 import type { QueueTable } from './queue-table.ts';
+import type { QueueHead, QueueHeadsOptions } from './state-queue.ts';
 import type { StateCatalog } from './state-catalog.ts';
 import type { StateTable } from './state-table.ts';
 
 /** The reads of a {@link StateTable} that a replicated store needs. @experimental */
 export interface ReplicaReader extends Pick<StateTable, 'read' | 'ownerOf' | 'unnamed'> {
   readonly catalog: Pick<StateCatalog, 'answer'>;
-  readonly queue: Pick<QueueTable, 'read' | 'heads' | 'count'>;
+  readonly queue: Pick<QueueTable, 'read' | 'count'> & {
+    heads(after: string, limit: number, options?: QueueHeadsOptions): readonly QueueHead[];
+  };
   readonly items: Pick<ItemTable, 'get' | 'range'>;
 }
 

@@ -184,6 +184,41 @@ const readCases: readonly ChangesCase[] = [
     },
   },
   {
+    name: 'repeated reads that skip senders reflect every change in between',
+    run: async (harness) => {
+      const writer = await harness.startStoreWithWriter();
+      const send = (ids: string): Promise<unknown> =>
+        writer.send(...ids.split(' ').map((id) => newMessage(id, { sender: `k/${id[0]}` })));
+      const consume = async (id: string): Promise<unknown> =>
+        writer.commit('k/1', { consume: [toMessageRef(await writer.requireQueuedMessage(id))] });
+      const read = (limit = 9): Promise<string> =>
+        writer.formatQueuedMessageIds('k/1', { exceptSenders: ['k/b'], limit });
+      await send('b1 c1 b2 a1 c2 b3 a2');
+      assert.deepEqual([await read(2), await read(), await read(3)], ['c1 a1', 'c1 a1 c2 a2', 'c1 a1 c2']);
+      await consume('a1');
+      await send('b4 a3');
+      assert.deepEqual([await read(), await read()], ['c1 c2 a2 a3', 'c1 c2 a2 a3']);
+      await consume('b4');
+      await send('c3');
+      assert.equal(await read(), 'c1 c2 a2 a3 c3');
+      assert.equal(await writer.formatQueuedMessageIds('k/1', { exceptSenders: ['k/a', 'k/c'] }), 'b1 b2 b3');
+    },
+  },
+  {
+    name: 'heads either ignores countMax, or stops counting there and returns the newest sequence number',
+    run: async (harness) => {
+      const writer = await harness.startStoreWithWriter();
+      await writer.send(...createMessagesFromIds('a b c'));
+      const { sequence } = await writer.requireQueuedMessage('c');
+      await writer.assertEventually(async () => {
+        const [head] = await writer.queue.heads('', 1, { countMax: 2 });
+        return (
+          head?.id === 'a' && (head.count === 3 || (head.count === 2 && head.newestSequence === sequence))
+        );
+      }, true);
+    },
+  },
+  {
     name: 'one write can send or consume 1,000 messages',
     run: async (harness) => {
       const writer = await harness.startStoreWithWriter();

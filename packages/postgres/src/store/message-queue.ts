@@ -4,7 +4,14 @@
 import { Buffer } from 'node:buffer';
 
 import type { Runtime } from '@actor/core';
-import type { QueuedMessage, QueueHead, QueueReadOptions, QueueUpdate, StateQueue } from '@actor/core/plugin';
+import type {
+  QueuedMessage,
+  QueueHead,
+  QueueHeadsOptions,
+  QueueReadOptions,
+  QueueUpdate,
+  StateQueue,
+} from '@actor/core/plugin';
 
 import { encodeArray, textArrayLiteral } from '../connection/array-parameters.ts';
 import type { Row } from '../connection/pool.ts';
@@ -59,13 +66,14 @@ export class MessageQueue implements StateQueue {
     return this.#readBatcher.add({ id: receiverHash(receiver), receiver, options });
   }
 
-  async heads(after: string, limit: number): Promise<readonly QueueHead[]> {
+  async heads(after: string, limit: number, options?: QueueHeadsOptions): Promise<readonly QueueHead[]> {
+    const isLimited = options !== undefined && (await this.#options.tables().readiness.canLimitQueueCounts());
     const values = [lowerBoundAfter(after), toSqlIntegerLimit(limit)];
     const rows = await callQueueFunction(
       this.#options,
       'scanning the message queue',
-      'message_heads',
-      values,
+      isLimited ? 'scan_messages' : 'message_heads',
+      isLimited ? [...values, toSqlIntegerLimit(options.countMax)] : values,
     );
     return rows.map((row) => ({
       receiver: (row['receiver'] as Buffer).toString(),
@@ -74,6 +82,7 @@ export class MessageQueue implements StateQueue {
       sentMs: Number(row['sent_ms']),
       dueMs: Number(row['due_ms']),
       count: Number(row['total']),
+      ...(isLimited && { newestSequence: Number(row['newest']) }),
     }));
   }
 

@@ -12,6 +12,7 @@ import type { Database, RunStatement } from '../connection/database.ts';
 import {
   hasDeletionsMigration,
   hasQueueMigration,
+  hasQueueReadsMigration,
   quoteIdentifier,
   type IndexWriteMode,
   readIndexWriteMode,
@@ -41,6 +42,7 @@ export class SchemaStatus {
   #isUpgraded = false;
   #canRetainDeletedEvents = false;
   #hasQueueTables = false;
+  #canLimitQueueCounts = false;
   #isQueueEnabled = false;
 
   constructor(options: SchemaStatusOptions) {
@@ -133,6 +135,16 @@ export class SchemaStatus {
     if (!this.#hasQueueTables && (await hasQueueMigration(run, this.#options.schema)))
       this.#hasQueueTables = true;
     return this.#hasQueueTables;
+  }
+
+  /** Returns whether a scan of the queue can stop counting early. */
+  async canLimitQueueCounts(): Promise<boolean> {
+    if (
+      !this.#canLimitQueueCounts &&
+      (await hasQueueReadsMigration(this.#runStatement, this.#options.schema))
+    )
+      this.#canLimitQueueCounts = true;
+    return this.#canLimitQueueCounts;
   }
 
   /**

@@ -33,7 +33,7 @@ export function createReplicaReads(use: WithRecords): ReplicaReader {
     catalog: { answer: (question) => use(({ file }) => answer(file, question)) },
     queue: {
       read: (receiver, options) => use(({ records }) => records.queue.read(receiver, options)),
-      heads: (after, limit) => use(({ records }) => records.queue.heads(after, limit)),
+      heads: (...all) => use(({ records }) => records.queue.heads(...all)),
       count: (receiver) => use(({ records }) => records.queue.count(receiver)),
     },
     items: {

@@ -1,0 +1,118 @@
+// Tests that the work on a store's queue grows with neither its backlog nor the number of nodes.
+
+import { ask, collection, durable, memoryStateStore, protocol, type StateStore, tell } from '@actor/core';
+import type { QueueHeadsOptions } from '@actor/core/plugin';
+import { expect, test, vi } from 'vitest';
+import { World } from '../world.ts';
+
+const Box = protocol('box', { send: ask<string[]>(), note: tell<string>(), fill: ask(), close: ask() });
+const Lines = collection<string>('lines');
+
+function setUp() {
+  const world = new World();
+  const store = memoryStateStore()();
+  const notes: string[] = [];
+  const script = { isBroken: true };
+  const box = durable(Box, {
+    on: {
+      send(ctx, texts) {
+        for (const text of texts) ctx.outbox(Box, 'shop').tell.note(text);
+      },
+      note(_, text) {
+        if (text === 'broken' && script.isBroken) throw new Error('a bug');
+        notes.push(text);
+      },
+      fill: (ctx) => void ctx.collection(Lines).append('pen'),
+      close: (ctx) => ctx.delete(),
+    },
+  });
+  return { world, simulation: world.simulation, store, notes, script, box };
+}
+
+/** Starts a node whose entity `shop` has 500 messages of the sender `stuck` waiting behind one that fails. */
+async function startWithBacklog() {
+  const parts = setUp();
+  const { world, simulation, store, box } = parts;
+  const cluster = await world.start('a', { joinAddresses: [] });
+  const boxes = cluster.entities(box, { store: () => store, stateLoss: 'accepted', shards: 1 });
+  const send = (from: string, ...texts: string[]) => simulation.settle(boxes.get(from).ask.send(texts));
+  const backlog = ['broken', ...Array.from({ length: 500 }, (_, at) => `m${at}`)];
+  await send('stuck', ...backlog);
+  await simulation.advance(100);
+  return { ...parts, cluster, send, backlog };
+}
+
+test("a message passes another sender's backlog without fetching it, and the backlog keeps its order", async () => {
+  const { simulation, store, notes, script, send, backlog } = await startWithBacklog();
+  const read = vi.spyOn(store.queue, 'read');
+  await send('other', 'passing');
+  await simulation.advance(100);
+  expect(notes).toEqual(['passing']);
+  expect(read.mock.settledResults.flatMap(({ value }) => value)).toHaveLength(2);
+  script.isBroken = false;
+  read.mockClear();
+  await simulation.advance(5_000);
+  expect(notes).toEqual(['passing', ...backlog]);
+  expect(read.mock.calls.length).toBeLessThan(12);
+});
+
+test('a long queue is counted once a minute, and a scan still finds a new message at its end', async () => {
+  const { simulation, store, notes, cluster } = await startWithBacklog();
+  const everything = { limit: 1_000, maxBytes: 1e9 };
+  const heads = store.queue.heads.bind(store.queue);
+  let counted = 0;
+  store.queue.heads = async (after, limit, { countMax }: QueueHeadsOptions = { countMax: Infinity }) => {
+    const [head] = await heads(after, limit);
+    if (head === undefined) return [];
+    const count = Math.min(head.count, countMax);
+    counted += count;
+    return [
+      { ...head, count, newestSequence: (await store.queue.read('box/shop', everything)).at(-1)?.sequence },
+    ];
+  };
+  await simulation.advance(101_000);
+  expect(counted).toBe(2 * 501 + 48 * 100);
+  expect(cluster.inspect().outbox).toMatchObject([{ backlogs: [{ count: 501 }] }]);
+
+  // No notification announces a message that is inserted from outside the cluster.
+  const [, model] = await store.queue.read('box/shop', everything);
+  const message = { ...model!, id: 'outside', sender: 'box/outside' };
+  await store.load('box/outside', 1);
+  const changes = { send: [message], consume: [], items: [] };
+  await store.save('box/outside', Buffer.from('[0]'), { epoch: 1, version: 1 }, { changes, events: 0 });
+  await simulation.advance(2_000);
+  expect(notes).toEqual(['m0']);
+  await simulation.advance(60_000);
+  expect(cluster.inspect().outbox).toMatchObject([{ backlogs: [{ count: 501 }] }]);
+});
+
+test('the items of a deleted entity are cleared once in a shared store, several entities at a time', async () => {
+  const { world, simulation, store, box } = setUp();
+  const shared = new Proxy<StateStore>(store, {
+    get(target, name) {
+      const member: unknown = name === 'scope' ? 'cluster' : Reflect.get(target, name);
+      return typeof member === 'function' ? member.bind(target) : member;
+    },
+  });
+  const nodes = ['a', 'b', 'c'].map((name) =>
+    world.make(name, { ...world.withRaft(name), bootstrapExpect: 3 }),
+  );
+  const [boxes] = nodes.map((node) => node.entities(box, { store: () => shared, shards: 6 }));
+  await simulation.settle(Promise.all(nodes.map((node) => node.start())));
+  await simulation.advance(10_000);
+  const refs = Array.from({ length: 30 }, (_, id) => boxes!.get(`${id}`));
+  await simulation.settle(Promise.all(refs.map((ref) => ref.ask.fill())));
+  const clear = store.items.clear.bind(store.items);
+  const runtime = world.runtime('store');
+  const clears = { count: 0, running: 0, runningMax: 0 };
+  store.items.clear = async (...all) => {
+    clears.count += 1;
+    clears.runningMax = Math.max(clears.runningMax, (clears.running += 1));
+    await new Promise<void>((resolve) => runtime.after(5, resolve));
+    clears.running -= 1;
+    return clear(...all);
+  };
+  await simulation.settle(Promise.all(refs.map((ref) => ref.ask.close())));
+  await simulation.advance(5_000);
+  expect([clears, await store.queue.heads('', 9)]).toEqual([{ count: 30, running: 0, runningMax: 8 }, []]);
+});
