@@ -95,7 +95,7 @@ export class MsgpackWriter {
       case 'map':
         return this.#writeMap(value as Map<unknown, unknown>, depth);
       case 'set':
-        return this.#writeExtension(extension.set, [...(value as Set<unknown>)], depth);
+        return this.#writeSet(value as Set<unknown>, depth);
       case 'regexp':
         return this.#writeExtension(
           extension.regexp,
@@ -161,6 +161,12 @@ export class MsgpackWriter {
       this.writeValue(part, depth + 1);
     }
     if (count !== size) throw new RangeError('a Map changed while it was read');
+  }
+
+  #writeSet(set: ReadonlySet<unknown>, depth: number): void {
+    // Reject a set that is too large before copying it.
+    if (set.size > this.#remainingValueCount) this.#checkContainerLimits(set.size, depth);
+    this.#writeExtension(extension.set, [...set], depth);
   }
 
   #writeError(error: Error, depth: number): void {

@@ -38,11 +38,11 @@ export function notSerializable(
   limits: PayloadLimits = noLimits,
   purpose: EncodingPurpose = sendPurpose,
 ): ActorError {
-  return toNotSerializableError(
-    findProblem(value, limits, purpose) ?? { path: '', why: messageOf(cause) },
-    purpose,
-    cause,
-  );
+  // The encoder read at most `elementsMax` values, so what it rejected is among those.
+  const search = new ProblemSearch(limits, purpose, limits.elementsMax);
+  const found = search.value(value);
+  const isFound = found !== undefined && !search.isExhausted;
+  return toNotSerializableError(isFound ? found : { path: '', why: messageOf(cause) }, purpose, cause);
 }
 
 export function toNotSerializableError(
@@ -92,13 +92,22 @@ class ProblemSearch {
   readonly #limits: PayloadLimits;
   readonly #purpose: EncodingPurpose;
   readonly #ancestors: object[] = [];
+  #remainingValueCount: number;
 
-  constructor(limits: PayloadLimits, purpose: EncodingPurpose) {
+  /** @param valuesMax - The number of values after which the search gives up. */
+  constructor(limits: PayloadLimits, purpose: EncodingPurpose, valuesMax = Infinity) {
+    this.#remainingValueCount = valuesMax;
     this.#limits = limits;
     this.#purpose = purpose;
   }
 
+  get isExhausted(): boolean {
+    return this.#remainingValueCount < 0;
+  }
+
   value(value: unknown): SerializationProblem | undefined {
+    this.#remainingValueCount -= 1;
+    if (this.isExhausted) return createProblem('it has too many values');
     if (typeof value === 'symbol') return createProblem('it is a symbol');
     if (typeof value === 'function') return createProblem(`it is a function${this.#localStateHint()}`);
     if (typeof value !== 'object' || value === null) return undefined;

@@ -2,7 +2,7 @@
 // host name in its address must be resolved again.
 
 import type { NodeId, SendResult } from '@actor/core';
-import { type Envelope, type Exchange, type Recipient, type Watcher, withSnapshot } from '@actor/core/plugin';
+import { Envelope, type Exchange, type Recipient, snapshotOf, type Watcher } from '@actor/core/plugin';
 
 /** The part of a session that its recipients need. */
 export interface RecipientSession {
@@ -55,12 +55,14 @@ export class RemoteRecipient implements Recipient {
 
   send(envelope: Envelope): SendResult {
     const session = this.#session;
-    // Before the handshake, send a copy of the payload. The handshake may replace the session, and the
-    // message is then encoded again, after the caller may have changed its payload.
-    return session.exchange.asking.send(
-      this,
-      session.isEstablished ? envelope : withSnapshot(envelope, 'keep'),
-    );
+    if (session.isEstablished) return session.exchange.asking.send(this, envelope);
+    // The handshake may replace the session, and the message is then encoded again, after the caller may have
+    // changed its payload. So queue a copy, but make it only once the encoder has checked the payload's size.
+    const { method, payload, sender, reply, headers } = envelope;
+    const queued = new Envelope(method, payload, sender, reply, headers);
+    const result = session.exchange.asking.send(this, queued);
+    if (result === 'accepted') Object.assign(queued, { payload: snapshotOf(payload) });
+    return result;
   }
 
   watch(watcher: Watcher): void {

@@ -156,7 +156,37 @@ describe('a custom serializer', () => {
   });
 });
 
+test('before the handshake, a payload with too many values is rejected without reading the rest', async () => {
+  const world = new World();
+  const [a, b] = [await world.start('a'), await world.start('b')];
+  world.meet(a, b);
+  let reads = 0;
+  const last = {
+    get value() {
+      return (reads += 1);
+    },
+  };
+  const half = new Array<number>(600_000).fill(0);
+  expect(a.system.ref(Box, b.at('box')).tell.put([half, half, last])).toBe('dropped');
+  expect(reads).toBe(0);
+});
+
 describe('a peer with a smaller frame limit', () => {
+  test('a message that is encoded again after the handshake has the payload with which it was sent', async () => {
+    const world = new World();
+    const a = await world.start('a');
+    const b = await world.start('b', 1, undefined, {
+      limits: { frameMaxBytes: 20_000, batchMaxBytes: 1_000 },
+    });
+    world.meet(a, b);
+    const got = boxOn(b);
+    const payload = { items: [1] };
+    a.system.ref(Box, b.at('box')).tell.put(payload);
+    payload.items.push(2);
+    await world.sim.advance(50);
+    expect(got).toEqual([{ items: [1] }]);
+  });
+
   test('only messages above the peer’s frame limit fail, including those sent before the handshake', async () => {
     const world = new World();
     const a = await world.start('a');
