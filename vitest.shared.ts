@@ -61,6 +61,7 @@ export const nightlyFiles = [
   'packages/create/test/operations.long.int.test.ts',
   'packages/create/test/move.long.int.test.ts',
   'packages/discovery-consul/test/restart.long.int.test.ts',
+  'packages/gateway/test/haproxy.long.int.test.ts',
   'packages/ops/test/dev.long.int.test.ts',
   'packages/ops/test/transfer/seeds.long.int.test.ts',
   'packages/postgres/test/reminders.long.int.test.ts',

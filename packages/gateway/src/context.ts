@@ -7,12 +7,15 @@ import type { Settings } from './options.ts';
 import { Subjects } from './subjects.ts';
 import { TokenBucket } from './token-bucket.ts';
 
-/** The parts of a node that a gateway uses. A node without `health` always counts as ready. */
+/**
+ * The parts of a node that a gateway uses. A node without `health` always counts as ready, and one without
+ * `locate` names no owners.
+ */
 export type GatewayNode = Pick<
   ClusterManager,
   'system' | 'receptionist' | 'subscribe' | 'status' | 'events'
 > &
-  Partial<Pick<ClusterManager, 'health'>>;
+  Partial<Pick<ClusterManager, 'health' | 'locate'>>;
 
 export interface GatewayContext extends PartContext {
   readonly node: GatewayNode;

@@ -50,6 +50,12 @@ export interface GatewayOptions<U extends User = User> {
    */
   readonly trustedProxies?: readonly string[] | undefined;
   /**
+   * Adds the header `actor-owner` to the response of each authorized HTTP call. It holds the id of the node that
+   * owns the actor, so that a load balancer can send later calls there. The load balancer should remove it.
+   * @defaultValue false
+   */
+  readonly ownerHeader?: boolean | undefined;
+  /**
    * The URL path under which the gateway is served.
    * @defaultValue '/actors'
    */
@@ -211,6 +217,7 @@ export const gatewayOptions: OptionTable<GatewayOptions, 'name'> = new OptionTab
     },
     origins: { rule: rules.listOf(originRule), default: [] },
     trustedProxies: { rule: rules.listOf(subnetRule), default: [] },
+    ownerHeader: { rule: rules.flag, default: false },
     path: {
       rule: rules.matching(/^(\/[\w.~-]+)+\/?$/, "a path that starts with '/', such as '/actors'"),
       default: '/actors',

@@ -88,6 +88,7 @@ async function runCall(context: ViewsContext, call: HttpCall, budget: BodyBudget
   const deadlineMs = context.runtime.monotonicMs() + allowedMs;
   const reached = await authorizer.authorizeCall(exposed, user, key);
   call.onAuthorized(reached);
+  if (settings.ownerHeader) await setOwnerHeader(context, response, reached);
   signal.throwIfAborted();
   if ((user.expiresAtMs ?? Infinity) <= context.runtime.wallMs()) throw tokenExpiredError('none');
   const timeoutMs = Math.ceil(deadlineMs - context.runtime.monotonicMs());
@@ -139,6 +140,17 @@ async function runCall(context: ViewsContext, call: HttpCall, budget: BodyBudget
   } finally {
     unwatch();
   }
+}
+
+/** Names the actor's owner according to this node's routing table. No other node is asked. */
+async function setOwnerHeader(
+  { node }: AccessContext,
+  response: ServerResponse,
+  ref: ActorRef,
+): Promise<void> {
+  // `locate` rejects while the node is not running. The call reports that itself.
+  const owner = await node.locate?.(ref).catch(() => undefined);
+  if (owner !== undefined) response.setHeader('actor-owner', owner);
 }
 
 /**

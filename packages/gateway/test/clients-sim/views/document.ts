@@ -23,7 +23,7 @@ interface State {
 type ViewContext = { readonly state: { readonly lines: readonly string[]; readonly filler: string } };
 type Context = EntityContext<(typeof DocumentV0)['messages'], State, void>;
 
-function createHandlers({ runtime, random }: SimulatedProcess, shared: Shared) {
+function createHandlers({ runtime, random, nodeId }: SimulatedProcess, shared: Shared) {
   const { findings } = shared;
   const addAndWait = (ctx: Context, line: string, waitMaxMs: number): Promise<void> => {
     ctx.state.lines.push(line);
@@ -75,7 +75,9 @@ function createHandlers({ runtime, random }: SimulatedProcess, shared: Shared) {
     erase: (ctx: Context) => ctx.delete(),
     async block(ctx: Context, line: string) {
       ctx.state.lines.push(line);
+      shared.owners.blockedOn = nodeId;
       await shared.whileBlocked();
+      shared.owners.blockedOn = undefined;
       ctx.state.lines.pop();
     },
   };

@@ -18,6 +18,8 @@ const rules = [
   'forbidden',
   'deleted',
   'interceptor',
+  'past-owner',
+  'current-owner',
   'presence-state',
   'presence-gap',
   'presence-ghost',

@@ -15,6 +15,7 @@ const reconnectMs = 700;
 /** The part of a `ServerResponse` that the gateway uses. */
 class SimulatedResponse extends EventEmitter {
   readonly req: object;
+  readonly headers = new Map<string, string>();
   headersSent = false;
   writableEnded = false;
   writableNeedDrain = false;
@@ -28,8 +29,11 @@ class SimulatedResponse extends EventEmitter {
   }
 
   appendHeader(): void {}
-  setHeader(): void {}
   flushHeaders(): void {}
+
+  setHeader(name: string, value: string): void {
+    this.headers.set(name, value);
+  }
 
   writeHead(): this {
     this.headersSent = true;
@@ -90,7 +94,9 @@ export class HttpWatcher implements Watcher {
     const headers = { authorization: `Bearer ${user}`, accept: 'text/event-stream' };
     const request = { method: 'GET', headers, complete: true, socket: {} };
     const server = gateway.runtime;
+    const checkOwner = this.#shared.owners.onRequest(gateway);
     const response = new SimulatedResponse(request, (text) => {
+      if (text.startsWith('data:')) checkOwner(response.headers.get('actor-owner'));
       server.input(this.#random.exponential(60), () => response.drain());
       if (this.#connection?.response === response) this.#onText(text);
     });

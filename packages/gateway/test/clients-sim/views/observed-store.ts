@@ -14,6 +14,7 @@ export function observeStore(
   factory: StateStoreFactory,
   historyOf: (key: string) => StoreHistory,
   findings: Findings,
+  onLoad: (key: string) => void,
 ): StateStoreFactory {
   return (context) => {
     const store = factory(context);
@@ -35,6 +36,7 @@ export function observeStore(
       // A forgotten key would start again at version 0, so its positions would repeat.
       forget: undefined,
       async load(key, epoch, options) {
+        onLoad(key);
         const stored = await store.load(key, epoch, options);
         const isNew = confirm(key, stored.fence, linesIn(stored.value, ...stored.events));
         if (isNew) findings.count('write found by a reload');

@@ -17,13 +17,18 @@ import { recheckMs } from './reader.ts';
 import { versionAt } from './scenario.ts';
 import { bannedUser, type Shared } from './shared.ts';
 
-function createStore({ runtime }: SimulatedProcess, shared: Shared): StateStoreFactory {
+function createStore({ runtime, nodeId }: SimulatedProcess, shared: Shared): StateStoreFactory {
   const { simulation, scenario, database, findings } = shared;
   const calm = new AbortController();
   simulation.after(Math.max(0, scenario.calmMs - simulation.nowMs), () => calm.abort());
   const store =
     scenario.store === 'replicated' ? replicatedState() : () => database.connect(runtime, calm.signal);
-  return observeStore(store, (key) => shared.historyOf(key), findings);
+  return observeStore(
+    store,
+    (key) => shared.historyOf(key),
+    findings,
+    (key) => shared.owners.onLoad(key, nodeId),
+  );
 }
 
 function exposePresence({ cluster }: SimulatedProcess, web: SimulatedGateway): void {
@@ -64,7 +69,7 @@ export async function serve(
     void
   >;
   const documents = cluster.entities(definition, { store, shards: 4, passivateAfterMs: 1_000 });
-  const web = createGateway(process, simulation, { recheckMs });
+  const web = createGateway(process, simulation, { recheckMs, ownerHeader: true });
   const exposedVersion = version === 0 && scenario.gatewaysKeepViews ? 2 : version;
   const exposed = exposedProtocols[exposedVersion];
   shared.exposedVersions.set(web, exposedVersion);
@@ -77,6 +82,7 @@ export async function serve(
   web.exposures.add(Account, { messages: ['open', 'creation'], to: () => accounts.get(accountId) });
   if (scenario.hasPresence) exposePresence(process, web);
   if (scenario.hasWorkflow) exposeJobs(process, web, store);
+  shared.owners.routes.set(web, () => cluster.locate(documents.get(documentIds[0])));
   internet.gateways.set(nodeId, web);
   await Promise.all([cluster.open(web), process.started]);
   process.every(2_000, () => accountPage()?.deleteIfDue(() => accounts.delete(accountId)));

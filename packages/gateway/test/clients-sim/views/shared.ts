@@ -5,6 +5,7 @@ import { Internet, type SimulatedGateway } from '../../internet.ts';
 import { faultsFromMs } from '../scenario.ts';
 import type { Verb, Version } from './contract.ts';
 import { type Counts, Findings } from './findings.ts';
+import { OwnerModel } from './owner-model.ts';
 import type { ViewScenario } from './scenario.ts';
 import { StoreHistory } from './store-history.ts';
 
@@ -16,6 +17,7 @@ export class Shared {
   readonly scenario: ViewScenario;
   readonly internet: Internet;
   readonly findings: Findings;
+  readonly owners: OwnerModel;
   readonly database: UnreliableDatabase;
   /** A text in each document's state, which gives it the size that the scenario asks for. */
   readonly filler: string;
@@ -34,6 +36,7 @@ export class Shared {
     this.scenario = scenario;
     this.internet = new Internet(simulation);
     this.findings = new Findings(simulation, counts);
+    this.owners = new OwnerModel(this.findings, scenario.hasRaft);
     const rates = { failure: 0.03, late: 0.015 };
     this.database = new UnreliableDatabase(
       simulation.runtime('database'),
