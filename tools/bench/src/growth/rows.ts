@@ -1,10 +1,13 @@
 // The scalability benchmarks: one row for each thing that a node has more of as a system grows. The largest
 // size measured is ten times the typical size.
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { setTimeout as pause } from 'node:timers/promises';
 import { ClusterManager, type ClusterConfig, replicatedState } from '@actor/cluster';
-import { actor, ActorSystem, ask, protocol, silentLogger, tell } from '@actor/core';
+import { actor, ActorSystem, ask, durable, protocol, silentLogger, tell } from '@actor/core';
 import { gossip } from '@actor/gossip';
 import { raft } from '@actor/raft';
+import { lmdbStateStore } from '@actor/storage-lmdb';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { type Cost, measureCpuAndStalls, measureWithMemory, measureCpu } from './meter.ts';
 import { unequalNodes } from './unequal.ts';
@@ -87,6 +90,42 @@ async function membership(count: number, config?: () => Partial<ClusterConfig>):
   return measureCpu(count * seconds, () => pause(seconds * 1_000));
 }
 
+const Text = protocol('text', { set: ask<string, void>() });
+const saving = actor(Text, {
+  state: () => ({ text: '' }),
+  on: {
+    async set(ctx, text) {
+      ctx.state.text = text;
+      await ctx.save();
+    },
+  },
+});
+const transactional = durable(Text, {
+  state: () => ({ text: '' }),
+  on: { set: (ctx, text) => void (ctx.state.text = text) },
+});
+
+/** Measures entities that stay loaded after a save. LMDB holds the stored states outside the heap. */
+async function loadedEntities(
+  count: number,
+  definition: typeof saving | typeof transactional,
+): Promise<Cost> {
+  const dir = await mkdtemp(`${tmpdir()}/growth-`);
+  try {
+    const [node] = await startNodes(1);
+    const entities = node.entities(definition as typeof saving, {
+      store: lmdbStateStore({ dir }),
+      stateLoss: 'accepted',
+    });
+    await entities.get('first').ask.set('x', longTimeout);
+    return await measureWithMemory(count, () =>
+      runConcurrently(count, (at) => entities.get(`e${at}`).ask.set('x', longTimeout)),
+    );
+  } finally {
+    await rm(dir, { recursive: true });
+  }
+}
+
 export const rows: Readonly<Record<string, Row>> = {
   entities: {
     title: 'entities, each activated by an ask',
@@ -99,6 +138,16 @@ export const rows: Readonly<Record<string, Row>> = {
         runConcurrently(count, (at) => entities.get(`e${at}`).ask.hit(undefined, longTimeout)),
       );
     },
+  },
+  stored: {
+    title: 'loaded entities, each saved once to LMDB',
+    usual: 3_000,
+    measure: (count) => loadedEntities(count, saving),
+  },
+  durable: {
+    title: 'loaded durable() entities, each saved once to LMDB',
+    usual: 3_000,
+    measure: (count) => loadedEntities(count, transactional),
   },
   kinds: {
     title: 'entity types, registered and asked sequentially, with Raft',
