@@ -11,7 +11,12 @@ import { outbox } from './outbox/section.ts';
 import { indexedSaves, pages, postgres } from './postgres/section.ts';
 import { raft, raftInOneProcess } from './raft/section.ts';
 import { remote } from './remote/section.ts';
-import { requestBesidePeers, requestOnOneNode, requestOnThreeNodes } from './request/section.ts';
+import {
+  requestBesidePeers,
+  requestOnOneNode,
+  requestOnThreeNodes,
+  requestWithHints,
+} from './request/section.ts';
 import { type Column, withBaselineCheckout, type Section } from './section.ts';
 import { idle, startup } from './startup/section.ts';
 import { storage } from './storage/section.ts';
@@ -23,7 +28,7 @@ import { jobs, workflow } from './workflow/section.ts';
 import { cpuTimeVariable } from './workload.ts';
 
 const sections: Readonly<Record<string, readonly Section[]>> = {
-  request: [requestBesidePeers, requestOnOneNode, requestOnThreeNodes],
+  request: [requestBesidePeers, requestOnOneNode, requestOnThreeNodes, requestWithHints],
   startup: [startup],
   idle: [idle],
   local: [local],
@@ -44,6 +49,7 @@ const sections: Readonly<Record<string, readonly Section[]>> = {
     requestBesidePeers,
     requestOnOneNode,
     requestOnThreeNodes,
+    requestWithHints,
     startup,
     idle,
     local,

@@ -123,6 +123,7 @@ const hasRedis = isAll && !run(process.execPath, '../servers/redis.mjs').include
 const databaseRuns: readonly Run[] = [
   ['request', 'httpColdMany-1', 5, ['ours', 'floor']],
   ...(isAll ? [['request', 'socketWarmOne-3', 5, ['ours']] as const] : []),
+  ...(isAll ? [['request', 'httpWarmMany-hints', 5, ['ours']] as const] : []),
   // The peers take 400 MB to download, so they are left out.
   ['request', 'peersHot', 4, ['ours']],
   ['startup', '', 2, ['ours', 'floor']],

@@ -20,16 +20,43 @@ function pathOf(kind: ServerOptions['kind'], id: string): string {
   return kind === 'fastify' || kind === 'workerd' ? `/carts/${id}` : `/actors/call/cart/add?key=${id}`;
 }
 
-export function httpConnection(kind: ServerOptions['kind'], port: number, token: string): Connection {
+function createHttpClient(port: number, token: string): HttpClient {
   const headers = {
     authorization: `Bearer ${token}`,
     'content-type': 'application/json',
     'actor-timeout-ms': String(timeoutMs),
   };
-  const client = new HttpClient(port, headers, 2 * timeoutMs);
+  return new HttpClient(port, headers, 2 * timeoutMs);
+}
+
+export function httpConnection(kind: ServerOptions['kind'], port: number, token: string): Connection {
+  const client = createHttpClient(port, token);
   return {
     add: async (id, item) => Number((await client.post(pathOf(kind, id), JSON.stringify(item))).body),
     close: () => client.close(),
+  };
+}
+
+/**
+ * Sends each request to the node that the cart's last response named, as a load balancer would.
+ * @param owners - The index of each cart's owner in `ports`, which is also its node id. All connections share it.
+ */
+export function hintedConnection(
+  ports: readonly number[],
+  token: string,
+  owners: Map<string, number>,
+): Connection {
+  const clients = ports.map((port) => createHttpClient(port, token));
+  return {
+    async add(id, item) {
+      const client = clients[owners.get(id) ?? 0] as HttpClient;
+      const { head, body } = await client.post(pathOf('postgres', id), JSON.stringify(item));
+      const owner = /\nactor-owner: (\d+)/.exec(head)?.[1];
+      if (owner === undefined) throw new Error(`The response for ${id} names no owner.`);
+      owners.set(id, Number(owner));
+      return Number(body);
+    },
+    close: () => clients.forEach((client) => client.close()),
   };
 }
 

@@ -16,6 +16,7 @@ const contenders: Readonly<Record<string, readonly [kind: ServerOptions['kind'],
   lmdb: ['lmdb', 1],
   postgres: ['postgres', 1],
   postgresThree: ['postgres', 3],
+  postgresHinted: ['postgres', 3],
   raft: ['raft', 1],
   raftThree: ['raft', 3],
 };
@@ -40,7 +41,7 @@ export class Deployment {
     const ports = await freePorts(2 * servers);
     const [clusterPorts, connectionString] = [ports.slice(servers), database?.connectionString];
     return new Deployment(
-      { kind, clusterPorts, dir, connectionString, isCold },
+      { kind, clusterPorts, dir, connectionString, isCold, hasHints: contender === 'postgresHinted' },
       ports.slice(0, servers),
       database,
     );
@@ -48,6 +49,10 @@ export class Deployment {
 
   get kind(): ServerOptions['kind'] {
     return this.#options.kind;
+  }
+
+  get hasHints(): boolean {
+    return this.#options.hasHints;
   }
 
   /** Starts the servers, and resolves when all of them listen. */

@@ -5,7 +5,7 @@ import { withDataDir } from '../on-disk.ts';
 import { pollUntil } from '../poll.ts';
 import { descendantsProcessorMs } from '../process-tree.ts';
 import { inParallel, measureCalls, type Sample } from '../workload.ts';
-import { type Connection, httpConnection, webSocketConnection } from './connections.ts';
+import { type Connection, hintedConnection, httpConnection, webSocketConnection } from './connections.ts';
 import { Deployment } from './deployment.ts';
 import { Shoppers } from './shoppers.ts';
 import { callersMax, peerWorkloads, type RequestWorkload, requestWorkloads } from './workloads.ts';
@@ -23,9 +23,14 @@ const warmUpEndMs = 150_000;
 const strayShareMax = 0.01;
 
 /** Fastify has no WebSocket API, so it is the baseline for both protocols. */
-function openConnections({ kind, webPorts }: Deployment, { isWebSocket }: RequestWorkload): Connection[] {
+function openConnections(
+  { kind, webPorts, hasHints }: Deployment,
+  { isWebSocket }: RequestWorkload,
+): Connection[] {
+  const owners = new Map<string, number>();
   return Array.from({ length: callersMax }, (_, at) => {
     const [port, token] = [webPorts[at % webPorts.length] ?? 0, `user-${at}`];
+    if (hasHints) return hintedConnection(webPorts, token, owners);
     return isWebSocket && kind !== 'fastify'
       ? webSocketConnection(port, token)
       : httpConnection(kind, port, token);

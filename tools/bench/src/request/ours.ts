@@ -81,6 +81,7 @@ export async function startNode(options: ServerOptions): Promise<CartServer> {
   const web = gateway({
     authenticate: ({ token }) => token !== undefined && { subject: token },
     callsPerSecond: 1_000_000,
+    ownerHeader: options.hasHints,
   });
   web.expose(Cart, { messages: ['add'], to: ({ key }) => carts.get(key) }).attach(server);
   await cluster.open(web);

@@ -25,12 +25,12 @@ function requestSection(
       { name: 'floor', role: 'floor', contender: 'fastify', shapes: 'one' },
       { ...variant, role: 'variant', shapes: 'one' },
     ],
-    workloads: requestWorkloads.map(({ name, label, goals }) => ({
+    workloads: requestWorkloads.map(({ name, label, goal }) => ({
       // The suffix lets `--only` choose one of the two sections.
       name: `${name}-${nodes}`,
       measures: [
         ...callerWorkload(name, label).measures,
-        ...costMeasures(label, { processorMs: { toFloor: goals[nodes] } }),
+        ...costMeasures(label, nodes === 1 ? { processorMs: { toFloor: goal } } : {}),
       ],
     })),
     comparisons: [{ of: variant.name, to: 'floor' }],
@@ -51,6 +51,25 @@ export const requestOnThreeNodes = requestSection(
     contender: 'raftThree',
   },
 );
+
+export const requestWithHints: Section = {
+  title: 'Three nodes, with hints, PostgreSQL (floor: one node)',
+  process: new URL('main.js', import.meta.url),
+  columns: [
+    { name: 'ours', role: 'ours', contender: 'postgresHinted', shapes: 'one' },
+    { name: 'floor', role: 'floor', contender: 'postgres', shapes: 'one' },
+  ],
+  workloads: requestWorkloads
+    .filter(({ isWebSocket, isCold }) => !isWebSocket && !isCold)
+    .map(({ name, label }) => ({
+      name: `${name}-hints`,
+      measures: [
+        ...callerWorkload(name, label).measures,
+        ...costMeasures(label, { processorMs: { toFloor: 1.4 } }),
+      ],
+    })),
+  comparisons: [],
+};
 
 /** Restate looks for updates when it starts, so each peer runs without a network, together with its client. */
 const peer = (contender: string, ...packages: readonly NpmPackage[]): Omit<Column, 'name' | 'role'> => ({

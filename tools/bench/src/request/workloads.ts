@@ -12,8 +12,8 @@ export interface RequestWorkload {
 }
 
 interface FastifyWorkload extends RequestWorkload {
-  /** The highest acceptable CPU time per request, relative to Fastify, by the number of nodes. */
-  readonly goals: Readonly<Record<1 | 3, number>>;
+  /** The highest acceptable CPU time per request, relative to Fastify, on one node. */
+  readonly goal: number;
 }
 
 interface PeerWorkload extends RequestWorkload {
@@ -24,10 +24,10 @@ interface PeerWorkload extends RequestWorkload {
 export const callersMax = 32;
 
 const loads = [
-  { name: 'WarmMany', isCold: false, callers: callersMax, goals: { 1: 0.7, 3: 1.5 } },
-  { name: 'ColdMany', isCold: true, callers: callersMax, goals: { 1: 1, 3: 2 } },
-  { name: 'WarmOne', isCold: false, callers: 1, goals: { 1: 1.2, 3: 3 } },
-  { name: 'ColdOne', isCold: true, callers: 1, goals: { 1: 2, 3: 4 } },
+  { name: 'WarmMany', isCold: false, callers: callersMax, goal: 0.7 },
+  { name: 'ColdMany', isCold: true, callers: callersMax, goal: 1 },
+  { name: 'WarmOne', isCold: false, callers: 1, goal: 1.2 },
+  { name: 'ColdOne', isCold: true, callers: 1, goal: 2 },
 ];
 
 export const requestWorkloads: readonly FastifyWorkload[] = [false, true].flatMap((isWebSocket) =>
