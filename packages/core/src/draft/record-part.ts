@@ -134,7 +134,11 @@ export class RecordPart extends Part implements ProxyHandler<object>, MovableEle
 
   moveElements(start: number, count: number, items: readonly unknown[]): unknown[] {
     this.owner.beginWrite();
-    const removed = Array.prototype.slice.call(this.facade, start, start + count) as unknown[];
+    // `slice` through the proxy would take longer than the rest of this method.
+    const removed: unknown[] = [];
+    for (let at = 0; at < count; at += 1)
+      if (Object.hasOwn(this.#source, start + at)) removed[at] = this.#read(String(start + at));
+    removed.length = count;
     (this.#changeKeys() as unknown as unknown[]).splice(start, count, ...items);
     this.#hasMovedElements = true;
     const slots = this.#slots ?? [];
