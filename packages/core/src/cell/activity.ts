@@ -16,7 +16,7 @@ import type { Run, Caller } from '../kernel/run.ts';
 import type { Tenure } from '../kernel/ownership.ts';
 import { LazyFields } from './lazy-fields.ts';
 import type { Child } from './child-list.ts';
-import { isThenable } from './thenable.ts';
+import { isThenable } from '../async/thenable.ts';
 import type { UnitOfWork } from './unit-of-work.ts';
 import { PendingWork } from '../kernel/pending-work.ts';
 

@@ -1,7 +1,7 @@
 // A cell is one running actor. This file runs its handlers and serves their context. lifecycle.ts covers
 // start, restart and stop, and receiver.ts covers messages until they are handled.
 
-import { isThenable } from './thenable.ts';
+import { isThenable } from '../async/thenable.ts';
 import {
   type Behaviour,
   type Definition,

@@ -1,7 +1,7 @@
 // Runs one stream handler. Values are pulled one at a time, only when the consumer has granted credit, and
 // through the dispatcher. A stream whose values are always ready therefore can't starve timers and sockets.
 
-import { isThenable } from './thenable.ts';
+import { isThenable } from '../async/thenable.ts';
 import type { Runnable } from '../kernel/dispatcher.ts';
 import type { Envelope, Headers } from '../contract/envelope.ts';
 import type { ActorError } from '../errors.ts';

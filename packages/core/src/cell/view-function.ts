@@ -10,7 +10,7 @@ import { fromWire, toWire } from '../contract/wire-value.ts';
 import { ActorError } from '../errors.ts';
 import { messageOf } from '../thrown.ts';
 import { findMutation } from './mutation-check.ts';
-import { isThenable } from './thenable.ts';
+import { isThenable } from '../async/thenable.ts';
 
 /** The data that a view is computed from. `local` is a function, so that its caller learns whether the view needs it. */
 export interface ViewInput {

@@ -11,7 +11,7 @@ import type { CellInit, Hook } from '../cell/lifecycle.ts';
 import type { Mailbox } from '../cell/mailbox.ts';
 import { MessageScope } from '../cell/message-scope.ts';
 import type { SystemCommand } from '../cell/system-command.ts';
-import { isThenable } from '../cell/thenable.ts';
+import { isThenable } from '../async/thenable.ts';
 import type { ViewedState } from '../cell/view-values.ts';
 import {
   handlerCancelledError,

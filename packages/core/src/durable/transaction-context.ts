@@ -6,7 +6,7 @@ import { isAsync } from '../cell/behaviour.ts';
 import type { CellContext } from '../cell/cell-context.ts';
 import type { ContextOwner } from '../cell/context-owner.ts';
 import { createCollectionItems, createOutbox, type StagingContext } from '../cell/staging.ts';
-import { isThenable } from '../cell/thenable.ts';
+import { isThenable } from '../async/thenable.ts';
 import type { Actor, EveryOptions, SpawnArguments } from '../contract/actor.ts';
 import { everyOptions } from '../contract/call-options.ts';
 import type { Collection, CollectionItems } from '../contract/collection.ts';

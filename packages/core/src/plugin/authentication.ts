@@ -4,6 +4,7 @@
 
 import { withTimeout } from '../async/timeout.ts';
 import { shown } from '../argument-checks.ts';
+import { isThenable } from '../async/thenable.ts';
 import { ActorError, isActorError } from '../errors.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { messageOf } from '../thrown.ts';
@@ -105,19 +106,22 @@ export async function authenticated<U extends User>(
   ): never => {
     throw new ActorError('ACTOR_UNAUTHENTICATED', `authenticate() ${why}`, options);
   };
-  const attempt = async (): Promise<U | undefined | null | false> => {
-    try {
-      return await authenticate(credentials);
-    } catch (cause) {
-      if (isActorError(cause, 'ACTOR_UNAUTHENTICATED') && !cause.retryable) return undefined;
-      return fail(`threw: ${messageOf(cause)}`, { cause });
-    }
-  };
-  const user = await withTimeout(attempt, {
-    runtime,
-    timeoutMs: authenticateMs,
-    onTimeout: () => fail(`did not answer within ${authenticateMs} ms.`, { details: { authenticateMs } }),
-  });
+  const onError = (cause: unknown): undefined =>
+    isActorError(cause, 'ACTOR_UNAUTHENTICATED') && !cause.retryable
+      ? undefined
+      : fail(`threw: ${messageOf(cause)}`, { cause });
+  let user: ReturnType<Authenticate<U>>;
+  try {
+    user = authenticate(credentials);
+  } catch (error) {
+    return onError(error);
+  }
+  if (isThenable(user))
+    user = await withTimeout(Promise.resolve(user).catch(onError), {
+      runtime,
+      timeoutMs: authenticateMs,
+      onTimeout: () => fail(`did not answer within ${authenticateMs} ms.`, { details: { authenticateMs } }),
+    });
   if (user === undefined || user === null || user === false) return undefined;
   const problem = describeInvalidUser(user);
   if (problem !== undefined)

@@ -13,6 +13,9 @@ import { PendingDecisions } from './pending-decisions.ts';
 const decisionTimeoutMs = 5_000;
 const nameMaxChars = 256;
 
+const isPromiseLike = (value: unknown): value is PromiseLike<unknown> =>
+  typeof (value as Partial<PromiseLike<unknown>> | undefined)?.then === 'function';
+
 /**
  * Validates a name or key that a client sent, and returns it.
  * @throws {@link ActorError} ACTOR_PAYLOAD_INVALID
@@ -61,14 +64,17 @@ export class Authorizer {
    */
   async authorizeCall({ protocol, method, to }: ExposedMessage, user: User, key: string): Promise<ActorRef> {
     const { name } = protocol;
-    const decision = this.#runDecision(`to() of "${name}"`, async () => {
-      const reached: unknown = await to({ user, key, message: method.name });
-      if (!reached || isActorRef(reached)) return reached || undefined;
-      if ('toClientRef' in Object(reached)) return (reached as ClientTarget).toClientRef();
-      throw new TypeError(
-        `to() returned a ${typeof reached}. Return a ref or a run's handle, or undefined to deny access.`,
-      );
-    });
+    const decision = this.#runDecision(
+      `to() of "${name}"`,
+      () => to({ user, key, message: method.name }),
+      (reached) => {
+        if (!reached || isActorRef(reached)) return reached || undefined;
+        if ('toClientRef' in Object(reached)) return (reached as ClientTarget).toClientRef();
+        throw new TypeError(
+          `to() returned a ${typeof reached}. Return a ref or a run's handle, or undefined to deny access.`,
+        );
+      },
+    );
     const ref = await this.pendingDecisions.track(user.subject, decision);
     if (ref === undefined) throw forbiddenError(name);
     return ref as ActorRef;
@@ -94,11 +100,14 @@ export class Authorizer {
    * @throws the same errors as {@link authorizeCall}.
    */
   async authorizeSubscription({ topic, allow }: ExposedTopic, user: User, key: string): Promise<void> {
-    const decision = this.#runDecision(`allow() of "${topic.name}"`, async () => {
-      const result: unknown = await allow({ user, key });
-      if (!result || result === true) return result || undefined;
-      throw new TypeError(`allow() returned a ${typeof result}. Return true or false.`);
-    });
+    const decision = this.#runDecision(
+      `allow() of "${topic.name}"`,
+      () => allow({ user, key }),
+      (result) => {
+        if (!result || result === true) return result || undefined;
+        throw new TypeError(`allow() returned a ${typeof result}. Return true or false.`);
+      },
+    );
     const isAllowed = await this.pendingDecisions.track(user.subject, decision);
     if (isAllowed === undefined) throw forbiddenError(topic.name);
   }
@@ -131,14 +140,20 @@ export class Authorizer {
     return value;
   }
 
-  async #runDecision<T>(label: string, decide: () => Promise<T>): Promise<T> {
+  /** Calls the application's `decide`, and returns what `interpret` makes of its result. */
+  async #runDecision<T>(label: string, decide: () => unknown, interpret: (result: unknown) => T): Promise<T> {
     const { runtime, clientLog, limits } = this.#context;
     const onTimeout = (): never => {
       limits.recordHit('decisionMs', { max: decisionTimeoutMs, function: label });
       throw new Error(`${label} did not finish within ${decisionTimeoutMs} ms.`);
     };
     try {
-      const result = await withTimeout(decide, { runtime, timeoutMs: decisionTimeoutMs, onTimeout });
+      const decided = decide();
+      const result = interpret(
+        isPromiseLike(decided)
+          ? await withTimeout(decided, { runtime, timeoutMs: decisionTimeoutMs, onTimeout })
+          : decided,
+      );
       this.#decisionCounter.add(1, { result: result === undefined ? 'refused' : 'allowed' });
       return result;
     } catch (error) {
