@@ -18,6 +18,7 @@ import { encodeWithoutTag } from '../plain-json.ts';
 import type { ViewsContext } from '../views/shared-views.ts';
 import { respond, respondWithFailure, waitUntilFlushed, toHttpStatus } from './responses.ts';
 import type { RequestWithBody } from './body.ts';
+import { CallGroups } from './call-groups.ts';
 import { askToReconnect, isEventSource, requireGetAllowed } from './event-source.ts';
 import { type HttpCall, serveCall } from './http-call.ts';
 import { buildOpenApiDocument } from './openapi.ts';
@@ -39,6 +40,7 @@ export class HttpRequests {
   readonly #context: ViewsContext;
   readonly #quotas: RequestQuotas;
   readonly #proxies: TrustedProxies;
+  readonly #groups: CallGroups;
   /**
    * For each open event stream, the function that checks the user's permission again. The key is the stream's
    * abort controller.
@@ -56,6 +58,8 @@ export class HttpRequests {
     this.#context = context;
     this.#quotas = new RequestQuotas(context);
     this.#proxies = new TrustedProxies(context.settings.trustedProxies);
+    const { openCallsMax, handshakesMax } = context.settings;
+    this.#groups = new CallGroups(context.runtime, Math.min(openCallsMax, handshakesMax));
   }
 
   get openRequestCount(): number {
@@ -70,6 +74,7 @@ export class HttpRequests {
     const [, verb, name = '', message = ''] = callPathPattern.exec(route.path) ?? [];
     closeWhenIdle(request.socket, response);
     let address: string | undefined;
+    const groupStart = verb === 'call' ? this.#groups.enter() : undefined;
     try {
       if (this.#isShuttingDown(request)) response.shouldKeepAlive = false;
       if (this.#respondWithoutAuth(request, response, route)) return;
@@ -81,6 +86,7 @@ export class HttpRequests {
       this.#checkMethod(request, verb);
       await this.#authenticateAndServe(upload, response, route, {
         isStream: verb === 'stream',
+        groupStart,
         name,
         message,
         onAuthorized: (ref) => void (address = ref.address),
@@ -105,6 +111,8 @@ export class HttpRequests {
         response.destroy();
       });
       response.once('close', () => readTimer.cancel());
+    } finally {
+      if (verb === 'call') this.#groups.leave();
     }
   }
 
@@ -214,13 +222,16 @@ export class HttpRequests {
     route: Route,
     {
       isStream,
+      groupStart,
       name,
       message,
       onAuthorized,
-    }: { readonly isStream: boolean; readonly name: string; readonly message: string } & Pick<
-      HttpCall,
-      'onAuthorized'
-    >,
+    }: {
+      readonly isStream: boolean;
+      readonly groupStart: Promise<void> | undefined;
+      readonly name: string;
+      readonly message: string;
+    } & Pick<HttpCall, 'onAuthorized'>,
   ): Promise<void> {
     const { authenticator, exposures, settings } = this.#context;
     if (this.#authenticatingCount >= settings.handshakesMax) {
@@ -235,6 +246,7 @@ export class HttpRequests {
       upload.request.headers,
       upload.request.socket.remoteAddress,
     );
+    if (groupStart !== undefined) await groupStart;
     const authenticating = authenticator.authenticate(authenticator.readCredentials(headers), (user) => {
       const isLeaving = this.#isShuttingDown(upload.request);
       if (this.#state === 'stopped' || (isStream && isLeaving)) throw shuttingDownError('none');

@@ -68,7 +68,8 @@ export function respondWithFailure(response: ServerResponse, failure: Failure): 
  * Resolves when the response has been flushed. Aborting the signal disconnects a client that isn't reading.
  */
 export async function waitUntilFlushed(response: ServerResponse, signal: AbortSignal): Promise<void> {
-  if (response.writableFinished || response.destroyed) return;
+  // A short response has usually reached the socket already, although Node.js 24 sets `writableFinished` only later.
+  if ((response.writableEnded && response.writableLength === 0) || response.destroyed) return;
   await once(response, 'close', { signal }).catch(() => response.destroy());
 }
 
