@@ -15,8 +15,8 @@ import { callersMax, peerWorkloads, type RequestWorkload, requestWorkloads } fro
  * would be measured while its code is still being optimized.
  */
 const warmUpRequestsPerMs = 3;
-/** Restate would need a minute for the whole warm-up. Most of its time goes to its server, which is native code. */
-const restateWarmUpShare = 0.2;
+/** The peers' servers are native code, which needs less warm-up. Restate would take minutes for a whole one. */
+const peerWarmUpShares: Readonly<Record<string, number>> = { workerd: 0.2, restate: 0.05 };
 /** The age of this process at which the warm-up ends early, before the parent gives up waiting for it. */
 const warmUpEndMs = 150_000;
 /** The share of requests that may find their cart loaded in a cold workload, or unloaded in a warm one. */
@@ -85,8 +85,8 @@ serveBenchmark(({ contender, workload: name, warmUpMs }) => {
     await deployment.startServers();
     await deployment.settle();
     const shoppers = new Shoppers(openConnections(deployment, workload), workload.carts);
-    const share = deployment.kind === 'restate' ? restateWarmUpShare : deployment.webPorts.length;
-    await warmUp(shoppers, workload.carts, warmUpMs * warmUpRequestsPerMs * share);
+    const share = peerWarmUpShares[deployment.kind] ?? deployment.webPorts.length;
+    await warmUp(shoppers, workload.carts, warmUpMs * warmUpRequestsPerMs * workload.warmUpScale * share);
     return {
       round: (roundMs) => round(deployment, shoppers, workload, roundMs),
       async stop() {
