@@ -5,7 +5,7 @@
 
 import type { Runtime } from '@actor/core';
 
-/** With larger groups, the disk would be idle while the CPU works, and the CPU while the disk works. */
+/** A burst forms several groups, so that the CPU can work on one while the disk stores another. */
 const groupCallsMax = 16;
 
 interface Group {
