@@ -78,6 +78,22 @@ describe.skipIf(!hasPostgres)('the fence of a load in PostgreSQL', () => {
     expect(await countSyncs(() => loadAll(keys[5]))).toBe(1);
   });
 
+  test('a change of owner does not write the state to the WAL again', async () => {
+    const large = new TextEncoder().encode(JSON.stringify(['x'.repeat(1_500)]));
+    await store.load('cart/large', 1);
+    await store.save('cart/large', large, { epoch: 1, version: 1 });
+    const walBytes = async (): Promise<number> =>
+      Number((await pool.query(`select pg_current_wal_insert_lsn() - '0/0' as bytes`)).rows[0].bytes);
+    // Take the smallest of several samples, because autovacuum writes to the same log.
+    const samples: number[] = [];
+    for (const epoch of [2, 3, 4]) {
+      const before = await walBytes();
+      await store.load('cart/large', epoch);
+      samples.push((await walBytes()) - before);
+    }
+    expect(Math.min(...samples)).toBeLessThan(large.length / 2);
+  });
+
   test('a reload waits for a write that is being committed, and returns it', async () => {
     await loadAndSave('cart/2', 1);
     const writer = await pool.connect();

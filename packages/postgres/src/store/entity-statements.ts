@@ -129,8 +129,12 @@ export class EntityStatements {
     if (isExact) lists.push(list('bytea', 'exactKey'));
     const given = (items: string): string => `(${items})[array_position($2::bytea[], entity.id)]`;
     const key = isExact ? given('$3::text[]') : `coalesce(entity.key, ${given('$3::text[]')})`;
-    // RETURNING can't see the previous row, so a reload marks itself by leaving `changed_at` as it is.
-    const changedAt = isExact ? 'now()' : `case when ${isReloadSql} then entity.changed_at else now() end`;
+    // The WAL record of an update holds everything from the first changed column to the last. The state lies
+    // between `owner` and `changed_at`, so a claim that changed both would log it again.
+    const changedAt = isExact ? 'now()' : `case when ${isStoredSql} then entity.changed_at else now() end`;
+    // The subquery sees the row as it was when the statement started. The owner of a row never decreases, and
+    // a row that has been written can't be forgotten, so the claim has then replaced that same owner.
+    const previousOwner = `(select owner from ${this.#entityTable} as before where before.id = entity.id and version > 0)`;
     return {
       text: `with claimed as (
         insert into ${this.#entityTable} as entity (cluster, id, key, owner)
@@ -140,7 +144,7 @@ export class EntityStatements {
           ${exact(`, exact_key = case when ${hasContentSql} then ${given('$5::bytea[]')} end`)}, changed_at = ${changedAt}
         where entity.owner <= excluded.owner
         returning id, owner, epoch, version, bytes as size, events, program, state::text as json, content as bytes${this.#indexAndReminderColumns('load')},
-          changed_at = now() as is_changed
+          changed_at = now() or owner is distinct from ${previousOwner} as is_changed
       ) select *, (select ${skipDiskFlushSql} where not exists (select from claimed where is_changed) and ${isVisibleDataDurableSql}) from claimed`,
       values: [clusterName, ...lists],
     };
@@ -380,8 +384,8 @@ const isEventSinceSnapshotSql = 'event.version >= written.oldest and event.versi
 
 const hasContentSql = '(entity.state is not null or entity.content is not null or entity.events > 0)';
 
-/** A SQL condition that is true if a claim changes neither the owner nor the key of a stored entity. */
-const isReloadSql = `entity.owner = excluded.owner and entity.key is not null and ${hasContentSql}`;
+/** A SQL condition that is true if the row has content and a key, so that a claim changes only its owner. */
+const isStoredSql = `entity.key is not null and ${hasContentSql}`;
 
 /** A SQL expression that lets the current transaction commit without waiting for the disk. */
 const skipDiskFlushSql = `set_config('synchronous_commit', 'off', true)`;
