@@ -46,7 +46,10 @@ export async function ourJobs(database: Database, { isLimited, work }: JobOption
     // Skip to just before the first run expires, so that runs are deleted at the pace at which they ended. A
     // shorter `keepMs` would measure something else, because it needs an extra write for a tombstone.
     startDeletion: (ageMs) => skip(keepMs - ageMs),
-    areDeleted: () => database.isEmpty(`actor.entity_index where kind = '${Count.name}'`),
+    // The view scans every row that was ever deleted, so polling it would add to the measured CPU time.
+    areDeleted: async () =>
+      (await runs.find({ limit: 1 })).items.length === 0 &&
+      database.isEmpty(`actor.entity_index where kind = '${Count.name}'`),
     stop,
   };
 }

@@ -39,11 +39,12 @@ export const workflow: Section = {
 /** `toGraphile` is the highest acceptable CPU time per job, relative to Graphile Worker. */
 const jobWorkload = (name: string, label: string, toGraphile?: number): Workload => ({
   name,
+  warmUpOperations: 10_000,
   measures: [
     ...callerWorkload(name, label).measures,
     ...costMeasures(label, {
       ...(toGraphile !== undefined && { processorMs: { toFloor: toGraphile } }),
-      walBytes: { at: 3_000 },
+      walBytes: { at: 4_000 },
     }),
     ownProcessorTime(label),
   ],
