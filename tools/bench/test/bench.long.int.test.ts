@@ -42,7 +42,6 @@ const runs: readonly Run[] = [
   // Each Raft workload starts three nodes, so run only one.
   ['raft', 'writeHundred', 3, ['ours']],
   ['cluster', 'leave', 2, ['ours']],
-  ['outbox', 'lmdb', 4, ['ours']],
 ];
 const moreRuns: readonly Run[] = [
   ['local', '', 11, ['ours', 'floor']],
@@ -128,6 +127,7 @@ const databaseRuns: readonly Run[] = [
   ['request', 'peersHot', 4, ['ours']],
   ['startup', '', 2, ['ours', 'floor']],
   ['idle', '', 3, ['ours']],
+  ['outbox', 'transfersConcurrent', 4, ['ours', ...(isAll ? ['floor', 'ordinary pg'] : [])]],
   ['workflow', 'stepsOne', 4, ['ours', 'DBOS']],
   [
     'workflow',

@@ -3,7 +3,7 @@
 import { ask, durable, entity, protocol } from '@actor/core';
 import { serveBenchmark } from '../contender-process.ts';
 import { withDataDir } from '../on-disk.ts';
-import { startStoreNode } from '../outbox/store-node.ts';
+import { startStoreNode } from './store-node.ts';
 import { inParallel, type Sample } from '../workload.ts';
 import { loads } from './section.ts';
 

@@ -3,7 +3,7 @@
 import { ask, durable, live, protocol, view } from '@actor/core';
 import { serveBenchmark } from '../contender-process.ts';
 import { withDataDir } from '../on-disk.ts';
-import { startStoreNode } from '../outbox/store-node.ts';
+import { startStoreNode } from './store-node.ts';
 import type { Sample } from '../workload.ts';
 import { itemCounts } from './section.ts';
 

@@ -1,76 +1,56 @@
-// The entry point of a contender's process in the outbox benchmark. One node hosts 100 accounts, each with one
-// caller. A round of transfers ends only when every credit is stored.
-import { ask, entity, protocol, tell } from '@actor/core';
+// The entry point of a contender's process in the outbox benchmark. Each contender has its own database server. A
+// caller starts its next transfer when the credit of its last one is committed.
 import { serveBenchmark } from '../contender-process.ts';
 import { withDataDir } from '../on-disk.ts';
-import { inParallel, type Sample } from '../workload.ts';
-import { startStoreNode } from './store-node.ts';
+import { Database } from '../postgres/database.ts';
+import { startCostMeter } from '../workflow/costs.ts';
+import { inParallel, measureCalls } from '../workload.ts';
+import type { Bank, BankOptions } from './contender.ts';
+import { handWrittenBank, ordinary, prepared } from './hand-written.ts';
+import { Ledger } from './ledger.ts';
 
-const accountCount = 100;
-const timeoutMs = 20_000;
-/**
- * Both contenders warm up with the same number of calls. In the same time, the slower one would make fewer, and
- * would be measured while its code is still being optimized.
- */
-const warmUpCallsPerMs = 10;
-
-const Account = protocol('account', { withdraw: ask(), transfer: ask<string>(), credit: tell<number>() });
-const account = entity(Account, {
-  state: () => ({ balance: 0 }),
-  on: {
-    async withdraw(ctx) {
-      ctx.state.balance -= 1;
-      await ctx.save();
-    },
-    async transfer(ctx, to) {
-      ctx.state.balance -= 1;
-      ctx.outbox(Account, to).tell.credit(1);
-      await ctx.save();
-    },
-    credit: (ctx, sum) => void (ctx.state.balance += sum),
-  },
-});
+const banks: Readonly<Record<string, (options: BankOptions) => Promise<Bank>>> = {
+  ours: async (options) => (await import('./ours.ts')).ourBank(options),
+  prepared: (options) => handWrittenBank(prepared, options),
+  ordinary: (options) => handWrittenBank(ordinary, options),
+  graphile: async (options) => (await import('./graphile.ts')).graphileBank(options),
+};
+const callersOf: Readonly<Record<string, number>> = { transfersConcurrent: 32, transfersSingle: 1 };
+/** V8 optimizes a function after a number of calls, so all contenders warm up with the same number of transfers. */
+const warmUpTransfersPerMs = 10;
 
 serveBenchmark(({ contender, workload, warmUpMs }) =>
   withDataDir(async (dir) => {
-    const { cluster, store, counter, stop } = await startStoreNode(workload, dir);
-    const accounts = cluster.entities(account, {
-      store,
-      stateLoss: 'accepted',
+    const [open, callers] = [banks[contender], callersOf[workload]];
+    if (open === undefined || callers === undefined)
+      throw new Error(`Unknown contender "${contender}" or workload "${workload}".`);
+    const database = await Database.start(dir);
+    const ledger = new Ledger();
+    const bank = await open({
+      connectionString: database.connectionString,
+      onCredited: (id) => ledger.recordCredit(id),
     });
-    const isTransferring = contender === 'transfers';
-    let calls = 0;
-    const call = (from: number): Promise<void> => {
-      const { ask } = accounts.get(String(from));
-      calls += 1;
-      // Each account pays all the others in turn.
-      const to = (from + 1 + (calls % (accountCount - 1))) % accountCount;
-      return isTransferring
-        ? ask.transfer(String(to), { timeoutMs })
-        : ask.withdraw(undefined, { timeoutMs });
-    };
-    await inParallel(accountCount, async (from) => {
-      while (calls < warmUpMs * warmUpCallsPerMs) await call(from);
+    async function call(): Promise<void> {
+      const { transfer, credited } = ledger.next();
+      await bank.transfer(transfer);
+      await credited;
+    }
+    await inParallel(callers, async () => {
+      while (ledger.count < warmUpMs * warmUpTransfersPerMs) await call();
     });
-    if (isTransferring) await counter.untilConsumed(calls, timeoutMs);
     return {
-      async round(roundMs): Promise<Sample> {
-        const before = { calls, writes: counter.writes, reads: counter.reads, ms: performance.now() };
-        const cpuBefore = process.cpuUsage();
-        await inParallel(accountCount, async (from) => {
-          do await call(from);
-          while (performance.now() - before.ms < roundMs);
-        });
-        if (isTransferring) await counter.untilConsumed(calls, timeoutMs);
-        const count = calls - before.calls;
-        const perSecond = (count / (performance.now() - before.ms)) * 1_000;
-        const { user, system } = process.cpuUsage(cpuBefore);
-        const cpuUs = (user + system) / count;
-        if (!isTransferring) return { perSecond, cpuUs };
-        const [writes, reads] = [counter.writes - before.writes, counter.reads - before.reads];
-        return { perSecond, cpuUs, writes: writes / count, reads: reads / count };
+      async round(roundMs) {
+        const countBefore = ledger.count;
+        const costsPer = await startCostMeter(database);
+        const rates = await measureCalls({ callers, call, isCorrect: () => true }, roundMs);
+        const costs = await costsPer(ledger.count - countBefore);
+        ledger.verify(await database.rows(bank.balancesSql));
+        return { ...rates, ...costs };
       },
-      stop,
+      async stop() {
+        await bank.stop();
+        await database.stop();
+      },
     };
   }),
 );

@@ -1,44 +1,29 @@
-// Defines the outbox benchmark. On each store it compares transfers between entities with plain saves, which are
-// the baseline.
-import type { Measure, Section, Workload } from '../section.ts';
+// Defines the outbox benchmark, which compares transfers between entities with other outboxes on PostgreSQL.
+import { callerWorkload, costMeasures, type Goal, type Section, type Workload } from '../section.ts';
 
-const count = (key: string, label: string): Measure => ({
-  key,
-  label,
-  unit: 'per transfer',
-  scale: 1,
-  better: 'less',
-});
-
-const onStore = (name: string, label: string): Workload => ({
+const transferWorkload = (name: string, label: string, processorMs: Goal): Workload => ({
   name,
   measures: [
-    {
-      key: 'perSecond',
-      label: `${label}: transfers (floor: plain saves)`,
-      unit: '1/s',
-      scale: 1,
-      better: 'more',
-      goal: { toFloor: 0.4 },
-    },
-    { ...count('cpuUs', `${label}: Node.js CPU time`), unit: 'µs each' },
-    { ...count('writes', `${label}: store writes`), goal: { at: 2 } },
-    count('reads', `${label}: store reads`),
+    ...callerWorkload(name, label).measures.slice(0, 1),
+    ...costMeasures(label, { processorMs }),
+    { key: 'ownMs', label: `${label}, CPU time of Node.js alone`, unit: 'µs', scale: 0.001, better: 'less' },
   ],
 });
 
 export const outbox: Section = {
-  title: 'Outbox, 100 entities concurrently',
+  title: 'Outbox (floor: prepared pg)',
+  timing: { rounds: 11, roundMs: 500, warmUpMs: 1_000 },
   process: new URL('main.js', import.meta.url),
   columns: [
-    { name: 'ours', role: 'ours', contender: 'transfers', shapes: 'one' },
-    { name: 'floor', role: 'floor', contender: 'saves', shapes: 'one' },
+    { name: 'floor', role: 'floor', contender: 'prepared', shapes: 'one' },
+    { name: 'ours', role: 'ours', contender: 'ours', shapes: 'one' },
+    { name: 'ordinary pg', role: 'peer', contender: 'ordinary', shapes: 'one' },
+    // As a peer, it could take the place of ordinary `pg` in the goal for single transfers.
+    { name: 'Graphile Worker', role: 'variant', contender: 'graphile', shapes: 'one' },
   ],
   workloads: [
-    onStore('memory', 'memory'),
-    onStore('lmdb', 'LMDB'),
-    onStore('raft', 'Raft, one node'),
-    onStore('postgres', 'PostgreSQL'),
+    transferWorkload('transfersConcurrent', 'transfers, 32 at once', { toFloor: 1 }),
+    transferWorkload('transfersSingle', 'transfers, one at a time', { toPeer: 1.3 }),
   ],
-  comparisons: [],
+  comparisons: [{ of: 'ours', to: 'Graphile Worker' }],
 };

@@ -22,6 +22,10 @@ export class Database {
     return this.#server.connectionString;
   }
 
+  async rows(query: string): Promise<readonly Record<string, unknown>[]> {
+    return (await this.#client.query<Record<string, unknown>>(query)).rows;
+  }
+
   /** Returns true if `select from ${source}` finds no row. */
   async isEmpty(source: string): Promise<boolean> {
     return (await this.#client.query(`select from ${source} limit 1`)).rows.length === 0;

@@ -1,4 +1,4 @@
-// Starts a single node with one of the four stores, and counts the calls to that store.
+// Starts a single node with one of the four stores, and counts the writes to that store.
 import { ClusterManager, replicatedState } from '@actor/cluster';
 import { memoryStateStore, silentLogger, type StateStoreFactory } from '@actor/core';
 import { postgres } from '@actor/postgres';
