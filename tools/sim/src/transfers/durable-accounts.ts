@@ -18,6 +18,7 @@ import {
   plannedError,
   readAll,
   refunded,
+  stageBacklog,
   Wallet,
   walletLifeMs,
   type walletMessages,
@@ -72,6 +73,7 @@ class Bookkeeper {
     if (via === undefined)
       ctx.outbox(Accounts[to.type], to.id).tell[creditName(transfer)](transfer, creditOptions(transfer));
     else ctx.outbox(Wallet, via).tell.credit(transfer, refunded);
+    stageBacklog(ctx, transfer);
     if (hasEffects === true) this.#addEffects(ctx, transfer);
     this.book(ctx, entryOf('debit', transfer), transfer);
     return () => {
@@ -140,6 +142,7 @@ export function durableAccount(type: AccountType, options: AccountsOptions) {
       creditSync: (ctx, transfer) => keeper.credit(ctx, transfer)(),
       refund: (ctx, { payload }) => keeper.book(ctx, entryOf('refund', payload), payload),
       remind: (ctx, id) => keeper.book(ctx, entryOf('reminder', { id, sum: 0 })),
+      filler() {},
       position(ctx) {
         keeper.countIfAhead(ctx, 'reads that ran ahead of a write');
         return ctx.state.position;

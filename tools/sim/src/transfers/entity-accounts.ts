@@ -16,6 +16,7 @@ import {
   plannedError,
   readAll,
   refunded,
+  stageBacklog,
   Wallet,
   walletLifeMs,
   type walletMessages,
@@ -61,6 +62,7 @@ export function entityAccount(type: AccountType, options: AccountsOptions) {
     if (via === undefined)
       ctx.outbox(Accounts[to.type], to.id).tell[creditName(transfer)](transfer, creditOptions(transfer));
     else ctx.outbox(Wallet, via).tell.credit(transfer, refunded);
+    stageBacklog(ctx, transfer);
     const throws = mishap === 'sender throws' || mishap === 'statement fails';
     const error = mishap === 'sender refuses' ? declined(ctx) : throws ? plannedError() : undefined;
     await book(ctx, entryOf('debit', transfer), transfer, error);
@@ -89,6 +91,7 @@ export function entityAccount(type: AccountType, options: AccountsOptions) {
       creditSync: credit,
       refund: (ctx, { payload }) => book(ctx, entryOf('refund', payload), payload),
       remind: (ctx, id) => book(ctx, entryOf('reminder', { id, sum: 0 }), { style: 'save', slowMs: 0 }),
+      filler() {},
       position: (ctx) => ({ ...ctx.state.position }),
       async statement(ctx) {
         const entries = type === 'legacy' ? [...ctx.state.entries] : await readAll(ctx.collection(Log));

@@ -75,6 +75,8 @@ export const messages = {
   pay: tell<Transfer, { declined: Position }>(),
   paySync: tell<Transfer, { declined: Position }>(),
   remind: tell<number>(),
+  /** Changes nothing, and only makes a queue longer. */
+  filler: tell(),
   position: ask<void, Position>(),
   statement: ask<void, Statement>(),
   saveInBackground: ask<number>(),
@@ -109,6 +111,18 @@ export const creditOptions = ({ mishap }: Transfer): Partial<typeof refunded> =>
   mishap === 'dead letter' ? {} : refunded;
 export const creditName = ({ isSync }: Transfer): 'credit' | 'creditSync' =>
   isSync === true ? 'creditSync' : 'credit';
+
+/** The size of an inbox's page. Only a full page makes the inbox ask its store to skip a sender. */
+const backlogMessages = 100;
+
+/** Stages the messages that wait behind the credit of a transfer with `hasBacklog`. */
+export function stageBacklog(
+  ctx: Pick<DurableContext<Messages, unknown, unknown>, 'outbox'>,
+  { to, hasBacklog }: Transfer,
+): void {
+  if (hasBacklog !== true) return;
+  for (let left = backlogMessages; left > 0; left -= 1) ctx.outbox(Accounts[to.type], to.id).tell.filler();
+}
 
 /** Returns how the receiver fails after it has booked a credit, or undefined if it succeeds. */
 export function creditFailure({ mishap, mishapUntilMs }: Transfer, nowMs: number) {

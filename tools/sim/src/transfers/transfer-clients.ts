@@ -43,6 +43,8 @@ const mishaps = [
 ] as const;
 /** The chance that a credit always fails. It is low, because such a credit holds up the later ones of its sender. */
 const alwaysThrowsChance = 0.01;
+/** The number of failing credits per run that get a long backlog. It is low, because each costs a hundred writes. */
+const backlogsMax = 3;
 /** The time for the queues to drain. A message may wait for several retries, and for a scan that has backed off. */
 const drainMaxMs = 55_000;
 
@@ -56,6 +58,7 @@ export class TransferClients {
   readonly #transfers: RequestedTransfer[] = [];
   readonly #effects: Effect[] = [];
   readonly #durableCalls: DurableCalls | undefined;
+  #backlogsLeft = backlogsMax;
   /** The number of entries of each kind in the final statements, and of each other situation. */
   readonly counts: Record<string, number> = {};
 
@@ -222,7 +225,11 @@ export class TransferClients {
       mishapUntilMs: Math.floor(this.#options.nowMs()) + random.below(500),
       ...extras,
     };
-    const requested = { ...transfer, isCommitted: failsAtSender(transfer) ? false : undefined };
+    const isBlocking =
+      transfer.via === undefined && transfer.mishap?.endsWith('throws') === true && !failsAtSender(transfer);
+    const hasBacklog = isBlocking && this.#backlogsLeft > 0;
+    if (hasBacklog) this.#backlogsLeft -= 1;
+    const requested = { ...transfer, hasBacklog, isCommitted: failsAtSender(transfer) ? false : undefined };
     this.#transfers.push(requested);
     return requested;
   }

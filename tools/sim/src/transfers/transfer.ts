@@ -54,6 +54,8 @@ export interface Transfer {
   readonly isSync?: boolean;
   /** True if a `durable()` sender also sets a reminder, sends a plain tell and calls `afterCommit`. */
   readonly hasEffects?: boolean;
+  /** True if the sender stages a full page of other messages behind the credit. */
+  readonly hasBacklog?: boolean;
 }
 
 export const failsAtSender = ({ mishap }: Transfer): boolean => senderMishaps.some((one) => one === mishap);
