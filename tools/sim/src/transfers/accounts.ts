@@ -24,6 +24,8 @@ import type {
 } from './transfer.ts';
 
 const timeoutMs = 3_000;
+/** Longer than any clock jump, which would otherwise expire the replies that the clients expect. */
+const deduplicateForMs = 7 * 86_400_000;
 /** The time without a new event after which a history counts as complete. */
 const eventsIdleMs = 1_500;
 
@@ -130,7 +132,7 @@ export function hostAccounts(
       return store;
     };
   const [first, second] = [observed(options.stores[0]), observed(options.stores[1])];
-  const common = { shards: 4, passivateAfterMs: 500 };
+  const common = { shards: 4, passivateAfterMs: 500, deduplicateForMs };
   const { hostsAllTypes, definition, runtime, observe } = options;
   const [defineAccount, defineWallet] =
     definition === 'durable' ? [durableAccount, durableWallet] : [entityAccount, entityWallet];
