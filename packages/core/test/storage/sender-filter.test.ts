@@ -36,6 +36,8 @@ test("a queue in memory visits a skipped sender's backlog once, even if a messag
   send('k/stuck', ...Array.from({ length: 1_000 }, (_, at) => `m${at}`));
   read();
   send('k/other', 'last');
+  // A scan moves the new messages into the sorted map, whose visits are counted.
+  table.heads('', 1);
   let visited = 0;
   const range = Reflect.get(SnapshotMap.prototype, 'range');
   const spy = vi.spyOn(SnapshotMap.prototype, 'range').mockImplementation(function* (this: never, ...all) {
