@@ -4,7 +4,6 @@ import { createServer } from 'node:http';
 import { ClusterManager } from '@actor/cluster';
 import { ask, durable, protocol, type StandardSchema, type StateStore } from '@actor/core';
 import { gateway } from '@actor/gateway';
-import { unpack } from 'msgpackr';
 import { inParallel } from '../workload.ts';
 import { addItem, type CartState, cartCount, cartId, type Item, newCart } from './cart.ts';
 import type { CartServer, ServerOptions } from './contender.ts';
@@ -93,6 +92,8 @@ export async function startNode(options: ServerOptions): Promise<CartServer> {
     isSettled: () => cluster.health().ready && hasFairShare(),
     shutDown: () => cluster.stop(),
     counts: () => counts,
-    storedChanges: () => sumStoredCarts(store, options.kind === 'postgres' ? parseJson : unpack),
+    // The decoder is loaded late, because the startup benchmark runs this server too.
+    storedChanges: async () =>
+      sumStoredCarts(store, options.kind === 'postgres' ? parseJson : (await import('msgpackr')).unpack),
   };
 }
