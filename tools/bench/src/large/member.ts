@@ -37,7 +37,7 @@ export interface LargeResponse {
   readonly foundBytes?: number | undefined;
 }
 
-const concurrentSaves = 32;
+const concurrentSaves = { add: 200, change: 32 };
 const attemptsMax = 20;
 const peak = { peakHeapBytes: 0, peakBufferBytes: 0 };
 setInterval(() => {
@@ -85,7 +85,7 @@ class Node {
         await this.#saveOne(kind === 'add' ? this.#versions.push(0) - 1 : this.#lastChanged);
       }
     };
-    await Promise.all(Array.from({ length: concurrentSaves }, saveInTurn));
+    await Promise.all(Array.from({ length: concurrentSaves[kind] }, saveInTurn));
   }
 
   async #saveOne(at: number): Promise<void> {
