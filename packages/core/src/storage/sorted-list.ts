@@ -33,13 +33,21 @@ export class SortedList<T> {
     return copy;
   }
 
-  /** Adds an item. The list must not already contain an equal one. */
-  add(item: T): void {
+  /** Returns the first item from a point onwards. */
+  first(isBefore: IsBefore<T>): T | undefined {
+    const [index, at] = this.#locate(isBefore);
+    return this.#chunks[index]?.[at];
+  }
+
+  /** Adds an item, and returns the equal one that it replaces, if any. */
+  add(item: T): T | undefined {
     const [index, at] = this.#locate((other) => this.#compare(other, item) < 0);
     const chunk = this.#writableChunk(index);
-    chunk.splice(at, 0, item);
-    this.#size += 1;
+    const isPresent = at < chunk.length && this.#compare(chunk[at] as T, item) === 0;
+    const [replaced] = chunk.splice(at, Number(isPresent), item);
+    if (!isPresent) this.#size += 1;
     if (chunk.length > chunkMaxItems) this.#chunks.splice(index + 1, 0, chunk.splice(chunkMaxItems / 2));
+    return replaced;
   }
 
   /** Removes an item. The list must contain an equal one. */
