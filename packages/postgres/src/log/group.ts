@@ -19,7 +19,7 @@ import {
   type Runtime,
   type StateMachine,
 } from '@actor/core';
-import { pause, proposeOptions, readOptions } from '@actor/core/plugin';
+import { pause, type PendingRequest, PendingRequests, proposeOptions, readOptions } from '@actor/core/plugin';
 
 import { Compactor } from './compactor.ts';
 import type { LogHead } from './head.ts';
@@ -27,7 +27,7 @@ import type { Leadership } from './leadership.ts';
 import type { ClusterStore } from './cluster-tables.ts';
 import { type Committed, Proposals } from './proposals.ts';
 import { Replica } from './replica.ts';
-import { type WaitOptions, stoppedError, unconfirmedError, PendingRequest } from './pending-request.ts';
+import { stoppedError, unconfirmedError } from './request-errors.ts';
 
 export interface GroupOptions {
   /** The log's name, or '' for the cluster's control log. */
@@ -47,7 +47,13 @@ export interface GroupOptions {
   readonly isRemoved: () => boolean;
 }
 
+interface WaitOptions {
+  readonly timeoutMs?: number | undefined;
+  readonly signal?: AbortSignal | undefined;
+}
+
 export const readLevels: readonly ['linearizable', 'stale'] = ['linearizable', 'stale'];
+const defaultTimeoutMs = 5_000;
 const pendingReadsMax = 65_536;
 const readRetryDelayMs = 50;
 const snapshotAfterBytes = 16_777_216;
@@ -56,6 +62,7 @@ const emptyBytes = new Uint8Array(0);
 export class Group implements ConsensusGroup {
   readonly replica: Replica;
   readonly #options: GroupOptions;
+  readonly #requests: PendingRequests;
   readonly #proposals: Proposals;
   readonly #compactor: Compactor;
   readonly #pendingReads = new Set<PendingRequest<Uint8Array>>();
@@ -63,6 +70,7 @@ export class Group implements ConsensusGroup {
   constructor(options: GroupOptions) {
     const { log, leadership, onGrown } = options;
     this.#options = options;
+    this.#requests = new PendingRequests(options.runtime);
     this.replica = new Replica({
       ...options,
       applied: (batch, results) => this.#proposals.onBatchApplied(batch, results),
@@ -72,6 +80,7 @@ export class Group implements ConsensusGroup {
     this.#proposals = new Proposals({
       ...options,
       replica,
+      requests: this.#requests,
       term: () => leadership.term,
       onGrown: (lastIndex) => onGrown(log, lastIndex),
     });
@@ -89,7 +98,10 @@ export class Group implements ConsensusGroup {
         },
       );
     this.#assertAvailable();
-    return this.#proposals.add(value, options);
+    return this.#proposals.add(value, {
+      timeoutMs: options.timeoutMs ?? defaultTimeoutMs,
+      signal: options.signal,
+    });
   }
 
   capacity(): readonly CapacityUsage[] {
@@ -115,7 +127,10 @@ export class Group implements ConsensusGroup {
     await this.#linearizableRead(waitOptions, () => emptyBytes);
   }
 
-  #linearizableRead(waitOptions: WaitOptions, answer: () => Uint8Array): Promise<Uint8Array> {
+  #linearizableRead(
+    { timeoutMs = defaultTimeoutMs, signal }: WaitOptions,
+    answer: () => Uint8Array,
+  ): Promise<Uint8Array> {
     this.#assertAvailable();
     if (this.#pendingReads.size >= pendingReadsMax)
       throw new ActorError(
@@ -123,9 +138,9 @@ export class Group implements ConsensusGroup {
         'Too many reads are waiting for PostgreSQL. Retry later.',
       );
     let lastError: unknown;
-    const waiter: PendingRequest<Uint8Array> = new PendingRequest({
-      ...waitOptions,
-      runtime: this.#options.runtime,
+    const waiter: PendingRequest<Uint8Array> = this.#requests.open({
+      timeoutMs,
+      signal,
       timeoutError: () => unconfirmedError('PostgreSQL did not confirm the read in time', 'none', lastError),
       onSettled: () => this.#pendingReads.delete(waiter),
     });
@@ -162,6 +177,7 @@ export class Group implements ConsensusGroup {
   stop(): void {
     this.#proposals.stop();
     for (const waiter of this.#pendingReads) waiter.reject(stoppedError());
+    this.#requests.disarmIfIdle();
   }
 
   async #serveRead(

@@ -5,7 +5,7 @@ import { pause, type PluginContext } from '@actor/core/plugin';
 
 import type { Members } from './members.ts';
 import type { PeerNotifier } from './peer-notifier.ts';
-import { unconfirmedError } from './pending-request.ts';
+import { unconfirmedError } from './request-errors.ts';
 
 const pollIntervalMs = 20;
 

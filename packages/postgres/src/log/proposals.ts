@@ -3,13 +3,13 @@
 // applied and a commit of this node has covered it, because a failover can lose an entry that is only visible.
 
 import { ActorError, type CapacityUsage, isActorError, type Runtime } from '@actor/core';
-import { pause } from '@actor/core/plugin';
+import { pause, type PendingRequest, type PendingRequests, type RequestTimeout } from '@actor/core/plugin';
 
 import { encodeEntries, entryHeaderBytes } from './entries.ts';
 import type { Batch } from './head.ts';
 import type { ClusterStore } from './cluster-tables.ts';
 import type { Replica } from './replica.ts';
-import { type WaitOptions, stoppedError, unconfirmedError, PendingRequest } from './pending-request.ts';
+import { stoppedError, unconfirmedError } from './request-errors.ts';
 
 export interface Committed {
   readonly kind: 'committed';
@@ -21,6 +21,7 @@ export interface Committed {
 export interface ProposalsOptions {
   readonly log: string;
   readonly runtime: Runtime;
+  readonly requests: PendingRequests;
   readonly tables: ClusterStore['logs'];
   readonly replica: Replica;
   readonly newId: () => string;
@@ -83,7 +84,7 @@ export class Proposals {
    * Queues a proposal and resolves once it has been applied.
    * @throws {@link ActorError} like `ConsensusGroup.propose`.
    */
-  async add(value: Uint8Array, waitOptions: WaitOptions): Promise<Committed> {
+  async add(value: Uint8Array, timeout: RequestTimeout): Promise<Committed> {
     const bytes = value.length + entryHeaderBytes;
     if (value.length > proposalMaxBytes) throw proposalTooLargeError(value.length);
     if (this.#pendingCount >= pendingProposalsMax || this.#pendingBytes + bytes > pendingMaxBytes)
@@ -94,14 +95,13 @@ export class Proposals {
           details: { reason: 'full' },
         },
       );
-    const { runtime } = this.#options;
+    const { runtime, requests } = this.#options;
     const proposal: Proposal = {
       // Copy the value, because the caller may reuse the buffer.
       value: Uint8Array.from(value),
       batch: undefined,
-      waiter: new PendingRequest<Committed>({
-        ...waitOptions,
-        runtime,
+      waiter: requests.open<Committed>({
+        ...timeout,
         timeoutError: () => this.#timeoutError(proposal),
         onSettled: () => {
           this.#queuedProposals.delete(proposal);

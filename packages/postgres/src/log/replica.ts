@@ -8,7 +8,7 @@ import { UnchangedValueTimer } from './unchanged-value-timer.ts';
 import type { Batch, LogHead, SnapshotInfo, LogPage } from './head.ts';
 import type { ClusterStore } from './cluster-tables.ts';
 import { readSnapshot, writeSnapshot } from './snapshot.ts';
-import { unconfirmedError } from './pending-request.ts';
+import { unconfirmedError } from './request-errors.ts';
 
 export interface ReplicaOptions {
   readonly log: string;

@@ -6,7 +6,7 @@ import { Buffer } from 'node:buffer';
 import { type ActorError, isActorError } from '@actor/core';
 
 import type { ClusterStore } from './cluster-tables.ts';
-import { unconfirmedError } from './pending-request.ts';
+import { unconfirmedError } from './request-errors.ts';
 
 const chunkMaxBytes = 1_048_576;
 

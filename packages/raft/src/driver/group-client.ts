@@ -16,12 +16,19 @@ import {
   type ReadOptions,
   type Runtime,
 } from '@actor/core';
-import { checkedProposeOptions, pause, proposeOptions, readOptions } from '@actor/core/plugin';
+import {
+  checkedProposeOptions,
+  pause,
+  type PendingRequest,
+  type PendingRequests,
+  proposeOptions,
+  readOptions,
+  type RequestTimeout,
+} from '@actor/core/plugin';
 import type { RefusalReason } from '../core/results.ts';
 import type { PeerId } from '../core/peer.ts';
 import type { RaftRpc } from './rpc.ts';
 import { commandOverheadBytes, type Command, decodeCommand, encodeCommand } from './command.ts';
-import type { PendingRequest, PendingRequests, RequestTimeout } from './pending-requests.ts';
 import { decodeCommitted, encodeForwarded } from './forwarding.ts';
 import type { Group } from './group.ts';
 import { type LeaderTracker, stoppedError } from './leader-tracker.ts';

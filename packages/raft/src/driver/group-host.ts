@@ -7,7 +7,7 @@ import {
   type NodeId,
   type StateMachine,
 } from '@actor/core';
-import type { ConsensusContext } from '@actor/core/plugin';
+import { type ConsensusContext, PendingRequests } from '@actor/core/plugin';
 import { type Configuration, isVoter, membersOf, votersOf } from '../core/configuration.ts';
 import { isLeaders } from '../core/message.ts';
 import type { ResolvedRaftOptions, TickTiming } from '../options.ts';
@@ -21,7 +21,6 @@ import { openChannel } from './channels.ts';
 import { GroupClient, type GroupClientOptions } from './group-client.ts';
 import type { Disk } from './disk.ts';
 import { EarlyMessages } from './early-messages.ts';
-import { PendingRequests } from './pending-requests.ts';
 import { decodeForwarded, encodeCommitted } from './forwarding.ts';
 import { Group, type GroupOptions } from './group.ts';
 import { Ticker, type TickerOptions } from './ticker.ts';

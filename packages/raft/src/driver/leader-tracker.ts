@@ -12,10 +12,14 @@ import {
   type Outcome,
   type Timer,
 } from '@actor/core';
-import type { PluginContext } from '@actor/core/plugin';
+import {
+  type PendingRequest,
+  PendingRequests,
+  type PluginContext,
+  type RequestTimeout,
+} from '@actor/core/plugin';
 import { nobody } from '../core/peer.ts';
 import type { SoftState } from '../core/ready.ts';
-import { type PendingRequest, PendingRequests, type RequestTimeout } from './pending-requests.ts';
 
 export class LeaderTracker {
   readonly #context: Pick<PluginContext, 'runtime' | 'timing' | 'metrics'>;

@@ -1,8 +1,16 @@
 // Request/response RPC between the Raft plugins of two nodes. A frame has a 1-byte frame type, a 4-byte
 // request id and a 1-byte method, followed by the request, the response, or an error as JSON.
 import { ActorError, actorErrorCodes, isActorError, type NodeId, type Runtime } from '@actor/core';
-import { type Channel, firstRequestId, messageOf, ownedBytes, type PeerIdentity } from '@actor/core/plugin';
-import type { PendingRequest, PendingRequests, RequestTimeout } from './pending-requests.ts';
+import {
+  type Channel,
+  firstRequestId,
+  messageOf,
+  ownedBytes,
+  type PeerIdentity,
+  type PendingRequest,
+  type PendingRequests,
+  type RequestTimeout,
+} from '@actor/core/plugin';
 import { stoppedError } from './leader-tracker.ts';
 
 /** The RPC methods. The array index is the method's number on the wire. */

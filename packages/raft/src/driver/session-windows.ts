@@ -2,7 +2,7 @@
 // `cachedResultsMax` results. With more in flight, a command retried after a leader change could arrive too
 // late to be deduplicated.
 import { ActorError } from '@actor/core';
-import type { PendingRequests, RequestTimeout } from './pending-requests.ts';
+import type { PendingRequests, RequestTimeout } from '@actor/core/plugin';
 import { cachedResultsMax } from './sessions.ts';
 
 interface CommandSlot {

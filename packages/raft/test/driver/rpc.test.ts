@@ -1,10 +1,9 @@
 import { ActorError, isActorError, pluginHost, type PluginHost } from '@actor/core';
-import type { Channel } from '@actor/core/plugin';
+import { type Channel, PendingRequests } from '@actor/core/plugin';
 import { Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { expect, test } from 'vitest';
 import { RaftRpc, type RpcHandler } from '../../src/driver/rpc.ts';
-import { PendingRequests } from '../../src/driver/pending-requests.ts';
 import { bytes, text } from './world.ts';
 
 const timeout = { timeoutMs: 1_000 };

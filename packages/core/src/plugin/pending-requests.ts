@@ -1,7 +1,10 @@
 // Pending requests that always settle: with a result, when their signal aborts, or at their deadline. All
 // deadlines share one timer.
-import { ActorError, type Runtime } from '@actor/core';
-import { Deadlines, onAbort, type Pending, shown } from '@actor/core/plugin';
+import { onAbort } from '../abort.ts';
+import { shown } from '../argument-checks.ts';
+import { ActorError } from '../errors.ts';
+import { Deadlines, type Pending } from '../runtime/deadlines.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 
 /** The timeout and abort signal of a request. */
 export interface RequestTimeout {
@@ -16,6 +19,7 @@ export interface PendingRequestOptions extends RequestTimeout {
   readonly onSettled?: () => void;
 }
 
+/** Creates requests that always settle. @experimental */
 export class PendingRequests {
   readonly #runtime: Runtime;
   readonly #deadlines: Deadlines;
@@ -54,6 +58,7 @@ export class PendingRequests {
 
 const noop = (): void => {};
 
+/** A request that settles with its result, at its deadline, or when its signal aborts. @experimental */
 export class PendingRequest<T> implements Pending {
   readonly promise: Promise<T>;
   readonly deadlineMs: number;
@@ -78,6 +83,10 @@ export class PendingRequest<T> implements Pending {
     deadlines.add(this);
     const { signal } = options;
     this.#removeAbortListener = signal && onAbort(signal, () => this.reject(signal.reason));
+  }
+
+  get isSettled(): boolean {
+    return this.#isSettled;
   }
 
   resolve(value: T): void {
