@@ -151,14 +151,14 @@ export class StoreUpgrades {
     for (const { name, store } of this.#options.kinds())
       if (store !== undefined) kindsByStore.set(store, [...(kindsByStore.get(store) ?? []), name]);
     const stores: UpgradedStore[] = [];
-    for (const [{ index, scope, replicatedBackends }, kinds] of kindsByStore) {
+    for (const [{ index, scope, replications }, kinds] of kindsByStore) {
       if (index === undefined) continue;
       let { unnamed } = await index.upgrade();
       if (unnamed > 0) {
         for (const kind of kinds) await this.#options.registerActiveKeys(kind);
         ({ unnamed } = await index.upgrade());
       }
-      const group = replicatedBackends[0]?.group;
+      const group = replications[0]?.group;
       stores.push({
         kinds,
         ...(scope === 'node' && { nodeId }),

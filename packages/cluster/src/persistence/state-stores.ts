@@ -12,9 +12,6 @@ import {
 } from '@actor/core';
 import { checkPlugin, type StateStoreContext } from '@actor/core/plugin';
 
-import { diskGroupOf } from '../state/disk-group.ts';
-import { DiskStateMachine } from '../state/disk-machine.ts';
-import type { ReplicatedState } from '../state/replicated-state.ts';
 import { EntityStateMachine } from '../state/state-machine.ts';
 import { StoreAdapter } from './store-adapter.ts';
 
@@ -91,21 +88,12 @@ export class StateStores {
   }
 
   capacity(): readonly CapacityUsage[] {
-    const machines = [...this.#stateMachinesByGroup.values()];
-    return [
-      ...[...this.#stores.values()].flatMap((store) => [
-        ...store.capacity(),
-        ...store.replicatedBackends.map((one) => this.#capacityUsageOf(one)),
-      ]),
-      ...machines.flatMap((machine) => (machine instanceof DiskStateMachine ? machine.capacity() : [])),
-    ];
+    return [...this.#stores.values()].flatMap((store) => store.capacity());
   }
 
   get warnings(): readonly string[] {
     const stores = [...this.#stores.values()];
-    const opened = stores
-      .flatMap(({ replicatedBackends }) => replicatedBackends)
-      .filter(({ isOnDisk }) => isOnDisk);
+    const opened = stores.flatMap(({ replications }) => replications).filter(({ isOnDisk }) => isOnDisk);
     const missing = [...this.#stateMachinesByGroup]
       .filter(([, machine]) => machine instanceof EntityStateMachine && machine.isOnDisk)
       .filter(([name]) => !opened.some(({ group }) => group === name))
@@ -122,22 +110,18 @@ export class StateStores {
     for (const stop of stops) if (stop.status === 'rejected') throw stop.reason;
   }
 
-  #capacityUsageOf({ group, isOnDisk, totalMaxBytes }: ReplicatedState): CapacityUsage {
-    const machine = this.#stateMachinesByGroup.get(isOnDisk ? diskGroupOf(group) : group);
-    const used =
-      machine instanceof EntityStateMachine || machine instanceof DiskStateMachine ? machine.heldBytes : 0;
-    return { limit: 'store.totalMaxBytes', scope: group, used, max: totalMaxBytes };
-  }
-
   #createStore(factory: StateStoreFactory): StoreAdapter {
     const { context, replicate } = this.#options;
     const join = replicate && ((name: string, machine: StateMachine) => this.#joinGroupOnce(name, machine));
     const inner: StateStore[] = [];
-    const store = factory({ ...context, replicate: join, onCreated: (created) => void inner.push(created) });
+    const store = factory({
+      ...context,
+      replicate: join,
+      machineOf: (name) => this.#stateMachinesByGroup.get(name),
+      onCreated: (created) => void inner.push(created),
+    });
     checkPlugin('store', store, context.logger);
-    return new StoreAdapter(store, context.runtime, context.logger, inner, (one) =>
-      this.#capacityUsageOf(one),
-    );
+    return new StoreAdapter(store, context.runtime, context.logger, inner);
   }
 
   /** Joins a consensus group once. Stores with the same name share the group. */

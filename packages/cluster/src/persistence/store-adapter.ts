@@ -26,7 +26,6 @@ import {
   type StoredState,
 } from '@actor/core/plugin';
 import { readCapacity } from '../capacity.ts';
-import { ReplicatedState } from '../state/replicated-state.ts';
 import { type CallObserver, queueFullError } from '../store-calls.ts';
 import { OutboxSupportCheck } from './change-check.ts';
 import { openSnapshotStore } from './snapshot-store.ts';
@@ -77,7 +76,6 @@ export class StoreAdapter implements StateStore {
   readonly #wrappedStores: readonly StateStore[];
   readonly #wrapperCheck: WrapperCheck;
   readonly #runtime: Runtime;
-  readonly #usageOfReplicated: ((store: ReplicatedState) => CapacityUsage) | undefined;
   readonly #reminderCheck: ReminderWriteCheck;
   readonly #loadPermits = new Semaphore(concurrentLoadsMax, {
     waitingMax: waitingLoadsMax,
@@ -90,20 +88,17 @@ export class StoreAdapter implements StateStore {
    * Wraps a state store.
    * @param inner - the stores that the factory reported through `onCreated`. `store` may be the application's
    * wrapper around them.
-   * @param usageOfReplicated - returns how full a replicated store is
    */
   constructor(
     store: StateStore,
     runtime: Runtime,
     logger: Logger = silentLogger,
     inner: readonly StateStore[] = [],
-    usageOfReplicated?: (store: ReplicatedState) => CapacityUsage,
   ) {
-    this.#usageOfReplicated = usageOfReplicated;
     this.scope = store.scope;
     this.valueMaxBytes = store.valueMaxBytes;
     this.format = store.format;
-    this.group = store instanceof ReplicatedState ? store.group : undefined;
+    this.group = store.replication?.group;
     this.monitor = new StoreMonitor(runtime, store.valueMaxBytes);
     this.#store = store;
     this.#wrappedStores = inner;
@@ -135,16 +130,12 @@ export class StoreAdapter implements StateStore {
   }
 
   get isHeldInMemory(): boolean {
-    return this.sizeUsage() !== undefined && !this.replicatedBackends.some(({ isOnDisk }) => isOnDisk);
+    return this.sizeUsage() !== undefined && !this.replications.some(({ isOnDisk }) => isOnDisk);
   }
 
   /** Returns how much of its `totalMaxBytes` the store uses, or undefined if it has no such limit. */
   sizeUsage(): CapacityUsage | undefined {
-    return this.backends
-      .flatMap((one) =>
-        one instanceof ReplicatedState ? (this.#usageOfReplicated?.(one) ?? []) : readCapacity(one),
-      )
-      .find(({ limit }) => limit === 'store.totalMaxBytes');
+    return this.backends.flatMap(readCapacity).find(({ limit }) => limit === 'store.totalMaxBytes');
   }
 
   get read(): StateStore['read'] {
@@ -254,9 +245,9 @@ export class StoreAdapter implements StateStore {
     return this.#wrappedStores.length > 0 ? this.#wrappedStores : [this.#store];
   }
 
-  /** The backends that `replicatedState()` has created. */
-  get replicatedBackends(): readonly ReplicatedState[] {
-    return this.backends.filter((backend) => backend instanceof ReplicatedState);
+  /** The consensus groups of the backends. Unlike `group`, this looks through an application's wrapper. */
+  get replications(): readonly NonNullable<StateStore['replication']>[] {
+    return this.backends.flatMap(({ replication }) => replication ?? []);
   }
 
   capacity(): readonly CapacityUsage[] {

@@ -3,6 +3,7 @@
 
 import {
   ActorError,
+  type CapacityUsage,
   type ConsensusGroup,
   isActorError,
   type Outcome,
@@ -57,7 +58,8 @@ import {
   type StateCommand,
   type StateQuery,
 } from './state-codec.ts';
-import { createDiskGroupJoin, type DiskGroupContext } from './disk-group.ts';
+import { createDiskGroupJoin, type DiskGroupContext, diskGroupOf } from './disk-group.ts';
+import { DiskStateMachine } from './disk-machine.ts';
 import { decodeIndexResult, encodeIndexQuery, encodeIndexedCommand } from './index-codec.ts';
 import { encodeQueueCommand } from './queue-codec.ts';
 import { createQueueAndItems } from './replicated-queue.ts';
@@ -83,7 +85,13 @@ export interface ReplicatedStateOptions extends StateStoreOptions {
 
 export type ReplicatedStateContext = Pick<
   StateStoreContext,
-  'runtime' | 'timing' | 'replicate' | 'excludeEarlier' | 'excludeNodesWithoutQueue' | 'onCreated'
+  | 'runtime'
+  | 'timing'
+  | 'replicate'
+  | 'machineOf'
+  | 'excludeEarlier'
+  | 'excludeNodesWithoutQueue'
+  | 'onCreated'
 > &
   // Only a store with `storage` needs these.
   Partial<Pick<StateStoreContext, 'clusterName' | 'nodeId' | 'files' | 'excludeNodesWithoutDiskReplicas'>>;
@@ -176,6 +184,20 @@ export class ReplicatedState implements StateStore {
       storage === undefined
         ? () => replicate(name, new EntityStateMachine())
         : createDiskGroupJoin(requireDiskContext(context), replicate, name, storage);
+  }
+
+  /** @experimental */
+  get replication(): NonNullable<StateStore['replication']> {
+    return { group: this.group, isOnDisk: this.isOnDisk };
+  }
+
+  capacity(): readonly CapacityUsage[] {
+    const { group, totalMaxBytes } = this;
+    const machine = this.#context.machineOf?.(this.isOnDisk ? diskGroupOf(group) : group);
+    const isOnDisk = machine instanceof DiskStateMachine;
+    const used = isOnDisk || machine instanceof EntityStateMachine ? machine.heldBytes : 0;
+    const size = { limit: 'store.totalMaxBytes', scope: group, used, max: totalMaxBytes };
+    return isOnDisk ? [size, ...machine.capacity()] : [size];
   }
 
   /** Resolves once this node has joined the consensus group, which requires a quorum. */

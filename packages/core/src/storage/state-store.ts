@@ -72,6 +72,13 @@ export interface StateStore extends Startable, CapacitySource {
    */
   readonly format?: 'json' | undefined;
   /**
+   * Set by a store whose data is in a consensus group of the cluster. Stores with the same group share their data,
+   * and every node joins the group.
+   * @defaultValue the store doesn't depend on the cluster's consensus
+   * @experimental
+   */
+  readonly replication?: { readonly group: string; readonly isOnDisk: boolean } | undefined;
+  /**
    * Takes ownership of the key for the epoch, and resolves with its stored state. The caller owns the
    * returned bytes.
    * @throws {@link ActorError} ACTOR_LEASE_LOST if a later epoch, given in `details.epoch`, has loaded the
@@ -289,6 +296,12 @@ export interface StateStoreContext extends Pick<
    * total order.
    */
   readonly replicate: ((name: string, machine: StateMachine) => Promise<ConsensusGroup>) | undefined;
+  /**
+   * Returns this node's state machine of a group. It differs from the one passed to `replicate` if the node had
+   * already joined that group.
+   * @experimental
+   */
+  readonly machineOf?: ((name: string) => StateMachine | undefined) | undefined;
   /**
    * Permanently excludes nodes of releases without `index` from the cluster, before the store replicates data
    * that they would misread. With `if-new`, it does so only if no such node was ever a member, and otherwise
