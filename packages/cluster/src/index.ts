@@ -86,3 +86,4 @@ export {
   replicatedState,
 } from './state/replicated-state.ts';
 export type { EntityKey, EntityParts } from './entities/entity-parts.ts';
+export type { EntityTypeHooks, RedactionContext } from './entities/entity-type-hooks.ts';

@@ -7,6 +7,7 @@ import { optionRules as rules, OptionTable } from '@actor/core/plugin';
 import { type ArgsOption, withArgs } from './args.ts';
 import { batchPositionOf, runIdAt } from './batches/ids.ts';
 import { startAll, type StartAllOptions } from './batches/start-all.ts';
+import { hideQuotedErrors } from './console-errors.ts';
 import { WorkflowDirectory } from './directory.ts';
 import { withoutTombstones } from './finder.ts';
 import { resolveHistoryBounds, type BoundsOptions } from './history/bounds.ts';
@@ -227,6 +228,12 @@ function hostWorkflow(cluster: ClusterManager, workflow: Workflow, options: Host
         ...seats.map((_, at) => ({ type: name, id: runIdAt({ batch, at }) })),
       ],
       holderOf: (id) => batchPositionOf(id)?.batch,
+    },
+    hooks: {
+      helperTypes: [pages.name],
+      // An input that the schema rejects fails its message at once, as it fails `start()`.
+      isFinalFailure: ({ code, details }) => code === 'ACTOR_PAYLOAD_INVALID' && details['method'] === 'run',
+      redactConsoleReply: hideQuotedErrors,
     },
     // Pass only the indexed fields, because the history is an internal format that applications must not
     // depend on.

@@ -25,7 +25,7 @@ import {
 import { CursorTokens } from './cursors.ts';
 import { describeEntity } from './describe-entity.ts';
 import { listedErrorsMax, listErrors } from './errors.ts';
-import { InspectFilter } from './inspect-filter.ts';
+import { entityTypesQuotedIn, InspectFilter } from './inspect-filter.ts';
 import { findEntities } from './find.ts';
 import { readHistory } from './history.ts';
 import type { HostedEntityType } from './hosted-entity-type.ts';
@@ -40,7 +40,6 @@ import type {
 import { listReminders } from './list-reminders.ts';
 import { type OutboxRequestContext, type OutboxOperation, outboxRoutes } from './outbox-messages.ts';
 import { readCollection } from './read-collection.ts';
-import { hideQuotedErrors, isWorkflow, type UnredactedTypeCheck } from './run-errors.ts';
 
 /** The parts of the current node incarnation that the console uses. */
 interface ConsoleIncarnation {
@@ -128,7 +127,7 @@ export class NodeConsole {
       return undefined;
     }
   };
-  readonly #isUnredactedInCluster: UnredactedTypeCheck = async (kind) => {
+  readonly #isUnredactedInCluster = async (kind: string): Promise<boolean | undefined> => {
     const shows = await this.#visibilityOf(kind);
     return shows === undefined ? undefined : shows === 'all';
   };
@@ -194,14 +193,10 @@ export class NodeConsole {
     }
     return this.#runWithinRequestLimit(async () => {
       const answer = await route.answer(this.#createContext(kind), question as never);
-      // A workflow run stores the errors of the entities that its steps called. Some entity types hide their
-      // data from the console, so their errors are redacted in replies about a run. The reply to
-      // `workflow-send` is not redacted, because it is the application's own reply to a message that the
-      // operator sent.
-      const isReply = name === 'call' && (question as ConsoleRequest<'call'>).message === 'workflow-send';
-      return isWorkflow(kind) && !isReply
-        ? await hideQuotedErrors(answer, this.#isUnredactedInCluster)
-        : answer;
+      const redact = kind.hooks?.redactConsoleReply;
+      if (redact === undefined) return answer;
+      const message = name === 'call' ? (question as ConsoleRequest<'call'>).message : undefined;
+      return redact(answer, { message, entityTypesQuotedIn, showsAll: this.#isUnredactedInCluster });
     });
   }
 

@@ -50,6 +50,8 @@ import { UnreadableStates } from './unreadable-states.ts';
 export interface EntityHostOptions {
   readonly kind: string;
   readonly actor: Actor;
+  /** See `EntityTypeHooks.isFinalFailure`. */
+  readonly isFinalFailure?: ((error: ActorError) => boolean) | undefined;
   readonly args: (id: string) => unknown;
   readonly passivateAfterMs: number;
   readonly refuseDelete?: ((id: string) => string | undefined) | undefined;
@@ -239,6 +241,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
       key: `${kind}/${entityId}`,
       state,
       isDurable: 'isDurable' in actor,
+      isFinalFailure: this.#options.isFinalFailure,
       acceptsMessages: () => this.#options.gate.isOpen && activation.acceptsQueuedMessages,
       deliver: (content, delivery) => deliverQueued(activation, content, delivery),
       initialState: () => actor.definition.state?.(args(entityId)),

@@ -2,25 +2,16 @@
 // has not saved yet, and the inbox that reads the entity's incoming outbox messages. It is created only for
 // an entity that uses the outbox or a collection.
 
-import type { MessageContent } from '@actor/core/plugin';
 import { EntityChanges } from '../outbox/entity-changes.ts';
-import { Inbox } from '../outbox/inbox.ts';
+import { Inbox, type InboxOwner } from '../outbox/inbox.ts';
 import type { EntityTypeOutbox } from '../outbox/outbox-service.ts';
 import { parseEntityKey } from '../outbox/queue-source.ts';
-import type { QueuedDelivery } from '../outbox/queued-delivery.ts';
 import { dequeueHandledMessages } from '../outbox/settle.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
 
 /** The activation that uses the outbox. */
-export interface MailOwner {
-  /** The entity's key, `type/id`. */
-  readonly key: string;
+export interface MailOwner extends Omit<InboxOwner, 'changes' | 'state'> {
   readonly state: EntityState;
-  readonly isDurable: boolean;
-  /** Returns false once the entity is stopping, or is paused because its shard is about to move. */
-  readonly acceptsMessages: () => boolean;
-  readonly deliver: (content: MessageContent, delivery: QueuedDelivery) => void;
-  readonly initialState: () => unknown;
 }
 
 export class EntityMail {

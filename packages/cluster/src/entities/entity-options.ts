@@ -7,6 +7,7 @@ import type { AnyFields, IndexOptions } from '../queries/query.ts';
 import type { StoreAdapter } from '../persistence/store-adapter.ts';
 import type { EntityTypeConfig } from './entities.ts';
 import type { EntityParts } from './entity-parts.ts';
+import type { EntityTypeHooks } from './entity-type-hooks.ts';
 
 /**
  * Evaluates to true if the config type has an enabled consensus that orders all commands totally, such as
@@ -98,6 +99,12 @@ export type EntityOptions<A, Ordered extends boolean = boolean, S = unknown> = {
    * @experimental
    */
   readonly parts?: EntityParts<S> | undefined;
+  /**
+   * Adapts the outbox, the console and exports to an entity type that a library defines.
+   * @defaultValue none
+   * @experimental
+   */
+  readonly hooks?: EntityTypeHooks | undefined;
 } & ([A] extends [void]
   ? { readonly args?: undefined }
   : {
@@ -136,6 +143,7 @@ export const entityOptions: OptionTable<
   | 'inspect'
   | 'refuseDelete'
   | 'parts'
+  | 'hooks'
   | 'deduplicateForMs'
 > = new OptionTable(
   {
@@ -170,6 +178,7 @@ export const entityOptions: OptionTable<
       ),
       change: { restart: 'it is application code' },
     },
+    hooks: { rule: rules.object, change: { restart: 'it is application code' } },
     deduplicateForMs: {
       rule: rules.whole(60_000, 315_360_000_000),
       change: { restart: 'it is part of the store configuration' },
@@ -248,6 +257,7 @@ export function createEntityType<M extends Messages, S, A>(
     inspect: options.inspect,
     refuseDelete: checked.refuseDelete,
     parts: checked.parts,
+    hooks: checked.hooks,
     deduplicateForMs: checked.deduplicateForMs,
     store: opened,
     index: index && new IndexDefinition(index, actor.definition),

@@ -2,7 +2,6 @@
 
 import { isActorError, type Runtime } from '@actor/core';
 import { retry, type StateIndex } from '@actor/core/plugin';
-import { helperTypeOfWorkflow } from '../implied-kinds.ts';
 import type { StoreAdapter } from '../persistence/store-adapter.ts';
 import type { MemberReports } from './member-reports.ts';
 import type { ExportRequest, TransferScope } from './requests.ts';
@@ -80,7 +79,7 @@ export async function openExportSource(options: ExportSourceOptions): Promise<Ex
     for (const type of [...hosted, ...unhosted])
       if ((await readKey(type, type.typeStore.importMarker.key)).value !== undefined)
         warnings.push(`An import of "${type.name}" is unfinished, so the store has only a part of its data.`);
-    // The pages of a workflow are listed too. Other parts are known only from each entity's state.
+    // The helper types are listed too. Other parts are known only from each entity's state.
     if (request.type !== undefined && hosted.length === 1 && hosted[0]?.config.parts !== undefined)
       warnings.push(
         `The file lacks the parts that entities of "${request.type}" have in other types. Export all types, or one id.`,
@@ -130,8 +129,9 @@ const trySnapshot = (store: StoreAdapter): Promise<StoreAdapter | undefined> =>
 function selectTypes(scope: TransferScope, { type, id }: ExportRequest): readonly StoredType[] {
   const { types, typesElsewhere, requireType } = scope;
   if (type !== undefined) {
-    const helper = id === undefined ? types.get(helperTypeOfWorkflow(type).name) : undefined;
-    return helper === undefined ? [requireType(type)] : [requireType(type), requireType(helper.name)];
+    const selected = requireType(type);
+    const helperTypes = id === undefined ? (selected.config.hooks?.helperTypes ?? []) : [];
+    return [selected, ...helperTypes.map(requireType)];
   }
   if (typesElsewhere.length > 0)
     throw transferRefused(

@@ -2,7 +2,6 @@
 // import and its latest attempt, so that only the same command can finish it, and only one attempt writes at a time.
 
 import { isDeepStrictEqual } from 'node:util';
-import { helperTypeOfWorkflow } from '../implied-kinds.ts';
 import { retryStoreCall } from '../store-calls.ts';
 import type { ImportTally } from './import-lines.ts';
 import { KeyWriter } from './key-writer.ts';
@@ -21,7 +20,7 @@ interface Marker {
 export function typesOfImport({ types }: TransferScope, { selection }: ImportRequest): readonly StoredType[] {
   const name = selection?.type;
   if (name === undefined) return [...types.values()];
-  return [name, helperTypeOfWorkflow(name).name].flatMap((one) => types.get(one) ?? []);
+  return [name, ...(types.get(name)?.config.hooks?.helperTypes ?? [])].flatMap((one) => types.get(one) ?? []);
 }
 
 /**

@@ -24,13 +24,7 @@ import { OpenDeliveries } from './open-deliveries.ts';
 import { storeOutcomeInQueue } from './queue-outcome.ts';
 import { parseEntityKey } from './queue-source.ts';
 import { QueuedDelivery } from './queued-delivery.ts';
-import {
-  attemptsMax,
-  countsAsAttempt,
-  isInvalidWorkflowInput,
-  isOutage,
-  retryDelayMs,
-} from './retry-policy.ts';
+import { attemptsMax, countsAsAttempt, isOutage, retryDelayMs } from './retry-policy.ts';
 import { type DequeueContext, dequeueHandledMessages } from './settle.ts';
 
 /** What the inboxes of one entity type share. */
@@ -62,6 +56,8 @@ export interface InboxOwner {
   readonly changes: EntityChanges;
   /** True for a `durable()` entity. No other kind can store a reply together with the effects of its handler. */
   readonly isDurable: boolean;
+  /** See `EntityTypeHooks.isFinalFailure`. */
+  readonly isFinalFailure?: ((error: ActorError) => boolean) | undefined;
   /** Returns false once the entity is stopping, or is paused because its shard is about to move. */
   readonly acceptsMessages: () => boolean;
   readonly deliver: (content: MessageContent, delivery: QueuedDelivery) => void;
@@ -387,7 +383,8 @@ export class Inbox {
     if (!isRefused && !countsAsAttempt(error, stage === 'started' || write !== undefined)) throw error;
     const attempts = message.attempts + 1;
     // The sender of an ask decides whether to send it again.
-    const isFinal = isRefused || delivery.isAsk || isInvalidWorkflowInput(error) || attempts >= attemptsMax;
+    const isFinal =
+      isRefused || delivery.isAsk || this.#owner.isFinalFailure?.(error) === true || attempts >= attemptsMax;
     if (isFinal && write === undefined && this.#owner.acceptsMessages())
       return this.#storeOutcome(delivery, error);
     if (isFinal) this.#cacheFinalError(message.id, error);

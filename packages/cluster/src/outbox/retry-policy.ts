@@ -41,7 +41,3 @@ export function isOutage(error: ActorError): boolean {
   if (error.details['isValueTooLarge'] === true) return false;
   return outageCodes.has(error.code) || storeFailureOf(error) !== undefined;
 }
-
-/** Returns true if a workflow's schema has rejected the input of a start. That fails the message at once, as it fails `start()`. */
-export const isInvalidWorkflowInput = ({ code, details }: ActorError): boolean =>
-  code === 'ACTOR_PAYLOAD_INVALID' && details['method'] === 'run';

@@ -4,15 +4,7 @@
 //
 // Errors can appear in many fields of a run, so all strings are checked, except inputs and results.
 
-import type { EntityTypeConfig } from '../entities/entities.ts';
-import { entityTypesQuotedIn } from './inspect-filter.ts';
-import { isPlainObject } from './display-json.ts';
-
-/**
- * Resolves with true if the console may show all data of an entity type, and with false if its `inspect`
- * option redacts data. Resolves with undefined if no node replied for that type. Never rejects.
- */
-export type UnredactedTypeCheck = (kind: string) => Promise<boolean | undefined>;
+import type { RedactionContext } from '@actor/cluster';
 
 const applicationDataFields = new Set(['id', 'input', 'inputs', 'result', 'value', '$ref']);
 /**
@@ -21,14 +13,16 @@ const applicationDataFields = new Set(['id', 'input', 'inputs', 'result', 'value
  */
 const stuckRunPattern = /(?<![^\s"])([^\s"]{1,200})(?= \\*".{1,1100}?" is stuck)/gs;
 
-export const isWorkflow = ({ actor }: EntityTypeConfig): boolean =>
-  actor.protocol.methods.has('workflow-status');
-
 /**
  * Returns a copy of a console reply in which each error message that quotes a redacted entity or workflow is
  * replaced by a placeholder.
  */
-export async function hideQuotedErrors(answer: unknown, showsAll: UnredactedTypeCheck): Promise<unknown> {
+export async function hideQuotedErrors(
+  answer: unknown,
+  { message, entityTypesQuotedIn, showsAll }: RedactionContext,
+): Promise<unknown> {
+  // This is the application's own reply to a message that the operator has sent.
+  if (message === 'workflow-send') return answer;
   const mentionedTypes = new Set<string>();
   mapErrorTexts(answer, (text) => {
     for (const kind of [...entityTypesQuotedIn(text), ...workflowsQuotedIn(text)]) mentionedTypes.add(kind);
@@ -72,6 +66,11 @@ function mapErrorTexts(value: unknown, replace: (text: string) => string | undef
   };
   return Object.fromEntries(Object.entries(value).map(([name, content]) => [name, field(name, content)]));
 }
+
+const isPlainObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === 'object' &&
+  value !== null &&
+  [Object.prototype, null].includes(Object.getPrototypeOf(value) as object | null);
 
 function parseErrorNameAndCode(json: string): object {
   try {

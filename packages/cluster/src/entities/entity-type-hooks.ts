@@ -1,0 +1,26 @@
+// Lets a package that builds on entities, such as `@actor/workflow`, tell the node how to treat its entity types.
+
+import type { ActorError } from '@actor/core';
+
+/** The entity option `hooks`. @experimental */
+export interface EntityTypeHooks {
+  /** The entity types that an export or import with `--type` includes together with this one. */
+  readonly helperTypes?: readonly string[] | undefined;
+  /** Returns true if an outbox message that has failed with this error must not be retried. */
+  readonly isFinalFailure?: ((error: ActorError) => boolean) | undefined;
+  /** Returns what the console may show of a reply about an entity that stores data of other entity types. */
+  readonly redactConsoleReply?: ((reply: unknown, context: RedactionContext) => unknown) | undefined;
+}
+
+/** The second argument of {@link EntityTypeHooks.redactConsoleReply}. @experimental */
+export interface RedactionContext {
+  /** The name of the message that the operator has sent, if the reply is the entity's own. */
+  readonly message: string | undefined;
+  /** Returns the types of the entities whose addresses occur in the text. */
+  readonly entityTypesQuotedIn: (text: string) => readonly string[];
+  /**
+   * Resolves with true if the console may show all data of an entity type, and with false if its `inspect` option
+   * redacts data. Resolves with undefined if no node replied for that type. Never rejects.
+   */
+  readonly showsAll: (type: string) => Promise<boolean | undefined>;
+}
