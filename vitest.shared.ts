@@ -56,7 +56,7 @@ export const nightlyFiles = [
   'examples/replicated-kv/test/faults.long.int.test.ts',
   'packages/cluster/test/processes/entity-faults.long.int.test.ts',
   'packages/cluster/test/processes/process-faults.long.int.test.ts',
-  'packages/cluster/test/state/disk-conformance.long.int.test.ts',
+  'packages/cluster/test/replicated-store/disk-conformance.long.int.test.ts',
   'packages/create/test/variants.long.int.test.ts',
   'packages/create/test/operations.long.int.test.ts',
   'packages/create/test/move.long.int.test.ts',

@@ -9,7 +9,7 @@ import {
   readHeader,
   stringMaxBytes,
   stringTableEntriesMax,
-} from '../../packages/cluster/src/remoting/wire.ts';
+} from '../../packages/cluster/src/codec/wire.ts';
 import { frameKind } from '../../packages/transport-tcp/src/framing.ts';
 import { encodeHello, helloMaxBytes, refusalReasons } from '../../packages/transport-tcp/src/hello.ts';
 import { read } from '../workspace.ts';

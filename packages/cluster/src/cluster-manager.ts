@@ -42,14 +42,14 @@ import {
   type ClusterChange,
   type ClusterChangeOptions,
 } from './node/cluster-change.ts';
-import type { ClusterEvent, ClusterStatus, NodeRole } from './node/cluster-event.ts';
+import type { ClusterEvent, ClusterStatus, NodeRole } from './monitoring/cluster-event.ts';
 import { ClusterNode } from './node/cluster-node.ts';
 import { type ClusterResume, resumeCluster } from './node/cluster-resume.ts';
 import { type ClusterUpgrade, upgradeCluster } from './node/cluster-upgrade.ts';
-import type { Health } from './node/health.ts';
-import type { ClusterInspection, Inspection } from './node/inspection.ts';
+import type { Health } from './monitoring/health.ts';
+import type { ClusterInspection, Inspection } from './monitoring/inspection.ts';
 import type { NodePart } from './node/parts.ts';
-import type { StoredFormat } from './node/stored-formats.ts';
+import type { StoredFormat } from './upgrade/stored-formats.ts';
 import type { Lock, LockOptions } from './ownership/lock.ts';
 import type { IndexFields, NoFields } from './queries/query.ts';
 import type { Receptionist } from './services/receptionist.ts';

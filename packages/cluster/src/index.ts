@@ -1,12 +1,12 @@
 // The public API of @actor/cluster. Anything that is not exported here is internal.
 export { ClusterManager } from './cluster-manager.ts';
-export type { ClusterEvent, ClusterStatus, NodeRole } from './node/cluster-event.ts';
+export type { ClusterEvent, ClusterStatus, NodeRole } from './monitoring/cluster-event.ts';
 export type { ClusterChange, ClusterChangeOptions } from './node/cluster-change.ts';
 export type { ClusterUpgrade } from './node/cluster-upgrade.ts';
-export type { UpgradedStore } from './node/store-upgrades.ts';
-export type { StoredFormat } from './node/stored-formats.ts';
-export type { LongRun } from './node/long-runs.ts';
-export type { TrendInspection } from './node/trend.ts';
+export type { UpgradedStore } from './upgrade/store-upgrades.ts';
+export type { StoredFormat } from './upgrade/stored-formats.ts';
+export type { LongRun } from './monitoring/long-runs.ts';
+export type { TrendInspection } from './monitoring/trend.ts';
 export type {
   CallOutcome,
   ConsoleEntity,
@@ -48,7 +48,7 @@ export type { SingletonOptions } from './entities/singleton.ts';
 export type { ConfigFault } from './config/config-fault.ts';
 export type { ClusterResume } from './node/cluster-resume.ts';
 export type { WorkGate } from './work-gate.ts';
-export type { Health } from './node/health.ts';
+export type { Health } from './monitoring/health.ts';
 export type { EntitiesInspection, ShardsInspection } from './entities/entities-inspection.ts';
 export type {
   ClusterInspection,
@@ -57,7 +57,7 @@ export type {
   MissingNode,
   PartInspection,
   SettingsInspection,
-} from './node/inspection.ts';
+} from './monitoring/inspection.ts';
 export { HeartbeatMembership, heartbeats } from './membership/heartbeat-membership.ts';
 export type { HeartbeatOptions } from './membership/heartbeat-options.ts';
 export type { HeartbeatMessage, JoinMessage, LeaveMessage } from './membership/messages.ts';
@@ -72,9 +72,9 @@ export type { OutboxBacklog, OutboxInspection } from './outbox/outbox-inspection
 export type { OwnershipInspection } from './ownership/agreed-ownership.ts';
 export type { Lock, LockOptions } from './ownership/lock.ts';
 export type * from './queries/query.ts';
-export { defaultRemotingLimits, type RemotingLimits } from './remoting/limits.ts';
-export { msgpack } from './remoting/msgpack.ts';
-export type { ActorMessage } from './remoting/wire.ts';
+export { defaultRemotingLimits, type RemotingLimits } from './codec/limits.ts';
+export { msgpack } from './codec/msgpack.ts';
+export type { ActorMessage } from './codec/wire.ts';
 export type { NodePart, PartContext } from './node/parts.ts';
 export type { EndOptions, NodeStopOptions } from './shutdown.ts';
 export type { Receptionist } from './services/receptionist.ts';
@@ -84,6 +84,6 @@ export {
   type ReplicatedStateOptions,
   ReplicatedState,
   replicatedState,
-} from './state/replicated-state.ts';
+} from './replicated-store/replicated-state.ts';
 export type { EntityKey, EntityParts } from './entities/entity-parts.ts';
 export type { EntityTypeHooks, RedactionContext } from './entities/entity-type-hooks.ts';

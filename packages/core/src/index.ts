@@ -72,7 +72,7 @@ export { type Logger, type LogMethod, silentLogger } from './runtime/logger.ts';
 export type { AgreedSettings } from './plugin/change.ts';
 export type { Member, MembershipEvent, MemberStatus } from './plugin/membership.ts';
 export type { Counter, Gauge, Histogram, Labels, Metrics } from './runtime/metrics.ts';
-export * from './storage/memory-state-store.ts';
+export * from './storage/memory/memory-state-store.ts';
 export {
   formatAddress,
   type Metadata,

@@ -18,7 +18,7 @@ import type {
   Serializer,
   TransportFactory,
 } from '@actor/core/plugin';
-import type { RemotingLimits } from '../remoting/limits.ts';
+import type { RemotingLimits } from '../codec/limits.ts';
 
 /** A set of timing defaults. `fast` detects a failed node in one or two seconds, and is meant for tests and for nodes on one machine. */
 export type Preset = 'default' | 'fast';

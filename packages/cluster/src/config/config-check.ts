@@ -23,7 +23,7 @@ import {
 } from './config-rule.ts';
 import type { ClusterConfig, ClusterDefaults, Preset } from './cluster-config.ts';
 import { findConflicts } from './option-conflicts.ts';
-import { defaultRemotingLimits, type RemotingLimits } from '../remoting/limits.ts';
+import { defaultRemotingLimits, type RemotingLimits } from '../codec/limits.ts';
 
 const restartForCodeChange = { restart: 'it is part of the application code' };
 const mustMatchOnAllNodes = {

@@ -16,8 +16,8 @@ import { pino } from 'pino';
 import type { ClusterConfig, ClusterDefaults, LogLevel, Preset } from './cluster-config.ts';
 import { checkConfig, configOptions, toAddresses } from './config-check.ts';
 import { readEnvironmentFlag } from './environment-flag.ts';
-import { defaultRemotingLimits } from '../remoting/limits.ts';
-import { msgpack } from '../remoting/msgpack.ts';
+import { defaultRemotingLimits } from '../codec/limits.ts';
+import { msgpack } from '../codec/msgpack.ts';
 
 /** A validated config with all defaults filled in. */
 export interface CompleteConfig extends ClusterDefaults {

@@ -4,7 +4,7 @@
 // assigned.
 
 import type { NodeAddress } from '@actor/core';
-import type { RemotingLimits } from '../remoting/limits.ts';
+import type { RemotingLimits } from '../codec/limits.ts';
 import type { ClusterConfig, ClusterDefaults, Preset } from './cluster-config.ts';
 import { checkPreset, toAddresses } from './config-check.ts';
 import { optionDefaultsFor } from './config.ts';

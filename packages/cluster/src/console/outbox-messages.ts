@@ -11,7 +11,8 @@ import {
   createRetryOfDeadLetter,
   deadLetterReceiver,
 } from '../outbox/message-codec.ts';
-import { isNonEntityKey, parseEntityKey, type SourceQueue } from '../outbox/queue-source.ts';
+import { isNonEntityKey, parseEntityKey } from '../persistence/entity-key.ts';
+import type { SourceQueue } from '../outbox/queue-source.ts';
 import { hiddenMarker, toDisplayJson } from './display-json.ts';
 import { entityTypesQuotedIn, hiddenTypeError, payloadMaxChars } from './inspect-filter.ts';
 import { pageMaxBytes, readPageSize } from './page-size.ts';

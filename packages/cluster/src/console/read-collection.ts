@@ -2,8 +2,8 @@
 // `inspect` function, only the names of the collections are shown, because keys may be as sensitive as values.
 
 import type { StateItems } from '@actor/core/plugin';
-import { ItemNames, requireItemKey } from '../outbox/item-names.ts';
-import { decodeOutboxMarker } from '../outbox/outbox-marker.ts';
+import { ItemNames, requireItemKey } from '../collections/item-names.ts';
+import { decodeOutboxMarker } from '../persistence/outbox-marker.ts';
 import { readStoredEntity } from './describe-entity.ts';
 import type { HostedEntityType } from './hosted-entity-type.ts';
 import { pageMaxBytes, readPageSize } from './page-size.ts';

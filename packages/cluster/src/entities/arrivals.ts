@@ -3,7 +3,7 @@
 // such a message is forwarded to another node, its age travels in a header that handlers never see.
 
 import { Envelope } from '@actor/core/plugin';
-import { headersMax } from '../remoting/wire.ts';
+import { headersMax } from '../codec/wire.ts';
 
 const messageAgeHeaderName = '$age-ms';
 

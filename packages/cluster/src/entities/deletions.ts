@@ -5,7 +5,7 @@ import { ActorError, isActorError, type Logger, type Runtime, type Timer } from 
 import { type Envelope, isDeletion, messageOf, storageError } from '@actor/core/plugin';
 import { Delivery } from '../reminders/delivery.ts';
 import { type EntityLocation, type Shard, ShardKey } from '../shards/shard.ts';
-import { type DeletedKeys, keyRetentionMs } from './deleted-keys.ts';
+import { type DeletedKeys, keyRetentionMs } from '../deduplication/deleted-keys.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
 
 export interface DeletionsOptions {

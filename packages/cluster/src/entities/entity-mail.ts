@@ -5,7 +5,7 @@
 import { EntityChanges } from '../outbox/entity-changes.ts';
 import { Inbox, type InboxOwner } from '../outbox/inbox.ts';
 import type { EntityTypeOutbox } from '../outbox/outbox-service.ts';
-import { parseEntityKey } from '../outbox/queue-source.ts';
+import { parseEntityKey } from '../persistence/entity-key.ts';
 import { dequeueHandledMessages } from '../outbox/settle.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
 

@@ -11,7 +11,7 @@ import {
 } from '@actor/core/plugin';
 
 /* oxlint-disable no-restricted-imports -- the only file that may import from legacy/ */
-import { reminderListRules, ReminderList } from '../legacy/reminder-list.ts';
+import { reminderListRules, ReminderList } from '../reminders/reminder-list.ts';
 import { ReminderMigration } from '../legacy/reminder-migration.ts';
 import { UnnamedStates } from '../legacy/unnamed-states.ts';
 /* oxlint-enable no-restricted-imports */
@@ -27,7 +27,7 @@ import type { ReminderIndex } from '../reminders/reminder-index.ts';
 import type { ReminderStore } from '../reminders/reminder-store.ts';
 import type { ReminderStorage } from '../reminders/reminder-record.ts';
 import type { EntityLocation, Shard } from '../shards/shard.ts';
-import { addDeletion, DeletedKeys } from './deleted-keys.ts';
+import { addDeletion, DeletedKeys } from '../deduplication/deleted-keys.ts';
 import { ImportMarker } from './import-marker.ts';
 import { applyChange, RememberedIds } from './remembered-ids.ts';
 

@@ -3,7 +3,7 @@
 import type { Protocol, Runtime } from '@actor/core';
 import type { BridgePort, Envelope, MessageContent } from '@actor/core/plugin';
 import type { QueuedDelivery } from '../outbox/queued-delivery.ts';
-import { isNonEntityKey } from '../outbox/queue-source.ts';
+import { isNonEntityKey } from '../persistence/entity-key.ts';
 import type { Activation } from './activation.ts';
 
 interface DeliveryContext {

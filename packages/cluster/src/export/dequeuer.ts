@@ -3,7 +3,7 @@
 
 import type { Runtime } from '@actor/core';
 import type { Entities } from '../entities/entities.ts';
-import type { HandledMessage } from '../outbox/outbox-marker.ts';
+import type { HandledMessage } from '../persistence/outbox-marker.ts';
 import { parseSource, type SourceQueue } from '../outbox/queue-source.ts';
 import { dequeueHandledMessages } from '../outbox/settle.ts';
 

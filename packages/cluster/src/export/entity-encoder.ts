@@ -11,9 +11,9 @@ import {
   type StoredState,
   withVersion,
 } from '@actor/core/plugin';
-import { cleanupMessage } from '../outbox/item-cleanup.ts';
-import { ItemNames, requireItemKey } from '../outbox/item-names.ts';
-import { encodeOutboxMarker, type HandledMessage } from '../outbox/outbox-marker.ts';
+import { cleanupMessage } from '../collections/item-cleanup.ts';
+import { ItemNames, requireItemKey } from '../collections/item-names.ts';
+import { encodeOutboxMarker, type HandledMessage } from '../persistence/outbox-marker.ts';
 import { summarizeReminders } from '../reminders/due-summary.ts';
 import { expiryReminder, type RemindersByName, type StoredReminder } from '../reminders/reminder.ts';
 import {

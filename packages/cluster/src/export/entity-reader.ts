@@ -10,8 +10,8 @@ import {
   type StoredState,
 } from '@actor/core/plugin';
 import type { EntityKey } from '../entities/entity-parts.ts';
-import { appendedKeyOf, ItemNames } from '../outbox/item-names.ts';
-import type { OutboxMetadata } from '../outbox/outbox-marker.ts';
+import { appendedKeyOf, ItemNames } from '../collections/item-names.ts';
+import type { OutboxMetadata } from '../persistence/outbox-marker.ts';
 import { hashDeduplicationKey } from '../persistence/key-hashes.ts';
 import { outboxMarkerPrefix, type Tombstone, writeTokenPrefix } from '../persistence/state-format.ts';
 import { type RemindersByName, renewalTokenOf } from '../reminders/reminder.ts';

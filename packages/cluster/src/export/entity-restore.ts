@@ -3,9 +3,9 @@
 
 import { newMessageId, type StateTimes, type StoredState } from '@actor/core/plugin';
 import type { EntityKey } from '../entities/entity-parts.ts';
-import { cleanupMessage } from '../outbox/item-cleanup.ts';
-import { findLostItems } from '../outbox/lost-items.ts';
-import type { HandledMessage } from '../outbox/outbox-marker.ts';
+import { cleanupMessage } from '../collections/item-cleanup.ts';
+import { findLostItems } from '../collections/lost-items.ts';
+import type { HandledMessage } from '../persistence/outbox-marker.ts';
 import { blankTombstone, writeTokenPrefix } from '../persistence/state-format.ts';
 import type { EntityEncoder } from './entity-encoder.ts';
 import type { KeyWriter } from './key-writer.ts';

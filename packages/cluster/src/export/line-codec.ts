@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Logger } from '@actor/core';
 import { type BridgePort, type Serializer, TaggedJson, toTaggedJson } from '@actor/core/plugin';
 import { StateFormat } from '../persistence/state-format.ts';
-import { Msgpack } from '../remoting/msgpack.ts';
+import { Msgpack } from '../codec/msgpack.ts';
 import { type DataRecord, type ExportedValue, requireRecord } from './records.ts';
 
 /** JSON text that {@link formatLine} inserts unchanged. */

@@ -2,7 +2,7 @@
 // receiver, as for the report of a failure from another store.
 
 import type { NewMessage } from '@actor/core/plugin';
-import { isNonEntityKey, parseEntityKey } from '../outbox/queue-source.ts';
+import { isNonEntityKey, parseEntityKey } from '../persistence/entity-key.ts';
 import type { QueueStore, StoreAdapter } from '../persistence/store-adapter.ts';
 import type { StoredType } from './stored-type.ts';
 

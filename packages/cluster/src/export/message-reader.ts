@@ -6,8 +6,8 @@
 
 import type { NewMessage, QueuedMessage } from '@actor/core/plugin';
 import { createFailureMessage, deadLetterReceiver } from '../outbox/message-codec.ts';
-import type { HandledMessage } from '../outbox/outbox-marker.ts';
-import { isNonEntityKey, parseEntityKey } from '../outbox/queue-source.ts';
+import type { HandledMessage } from '../persistence/outbox-marker.ts';
+import { isNonEntityKey, parseEntityKey } from '../persistence/entity-key.ts';
 import type { LineChunks } from './entity-reader.ts';
 import type { ExportSource } from './export-source.ts';
 import { formatLine } from './line-codec.ts';

@@ -4,7 +4,7 @@
 import { isActorError } from '@actor/core';
 import type { QueuedMessage, StoredState } from '@actor/core/plugin';
 import { deadLetterReceiver } from '../outbox/message-codec.ts';
-import { isNonEntityKey, parseEntityKey } from '../outbox/queue-source.ts';
+import { isNonEntityKey, parseEntityKey } from '../persistence/entity-key.ts';
 import { isRestoredBy } from './entity-restore.ts';
 import { type ImportTally, runConcurrently } from './import-lines.ts';
 import { KeyWriter } from './key-writer.ts';

@@ -1,8 +1,8 @@
 // Writes the stored replies of a file, together with the messages that remove them when they expire.
 
 import type { ItemChange, NewMessage } from '@actor/core/plugin';
-import { cleanupMessage } from '../outbox/item-cleanup.ts';
-import { ItemNames, replyGeneration } from '../outbox/item-names.ts';
+import { cleanupMessage } from '../collections/item-cleanup.ts';
+import { ItemNames, replyGeneration } from '../collections/item-names.ts';
 import type { ImportLedger } from './import-ledger.ts';
 import type { ReplyRecord } from './records.ts';
 import type { StoredType } from './stored-type.ts';

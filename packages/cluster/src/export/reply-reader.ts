@@ -2,8 +2,8 @@
 // not know. So a line names the entity by its hash, and the replies of a whole type are found by a scan of the items.
 
 import type { Item, ItemPage, ItemRange } from '@actor/core/plugin';
-import { ItemNames, replyGeneration } from '../outbox/item-names.ts';
-import type { ReplyItem } from '../outbox/stored-replies.ts';
+import { ItemNames, replyGeneration } from '../collections/item-names.ts';
+import type { ReplyItem } from '../deduplication/stored-replies.ts';
 import type { LineChunks } from './entity-reader.ts';
 import { formatLine } from './line-codec.ts';
 import type { StoredType } from './stored-type.ts';

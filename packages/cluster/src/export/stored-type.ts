@@ -6,7 +6,11 @@ import type { EntityTypeConfig } from '../entities/entities.ts';
 import type { EntityKey } from '../entities/entity-parts.ts';
 import type { EntityTypeStore } from '../entities/entity-type-store.ts';
 import type { Replacement } from '../entities/state-loader.ts';
-import { decodeOutboxMarker, type HandledMessage, type OutboxMetadata } from '../outbox/outbox-marker.ts';
+import {
+  decodeOutboxMarker,
+  type HandledMessage,
+  type OutboxMetadata,
+} from '../persistence/outbox-marker.ts';
 import { outboxMarkerPrefix } from '../persistence/state-format.ts';
 import { retryStoreCall } from '../store-calls.ts';
 import type { LineCodec } from './line-codec.ts';

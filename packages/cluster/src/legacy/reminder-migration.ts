@@ -9,7 +9,7 @@ import type { ReminderIndex } from '../reminders/reminder-index.ts';
 import type { ReminderStore } from '../reminders/reminder-store.ts';
 import type { ReminderRecord } from '../reminders/reminder-record.ts';
 import type { Shard } from '../shards/shard.ts';
-import type { ReminderList } from './reminder-list.ts';
+import type { ReminderList } from '../reminders/reminder-list.ts';
 
 /** The number of entities that are migrated concurrently. */
 const concurrentEntitiesMax = 20;

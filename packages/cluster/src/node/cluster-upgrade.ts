@@ -13,7 +13,7 @@ import {
   pollUntilNoNodesRemain,
 } from './cluster-change.ts';
 import type { PeerSupport } from '../remoting/node-rpc.ts';
-import type { NodeUpgradeResult, UpgradedStore } from './store-upgrades.ts';
+import type { NodeUpgradeResult, UpgradedStore } from '../upgrade/store-upgrades.ts';
 
 /** The result of {@link ClusterManager.upgrade}. */
 export interface ClusterUpgrade {

@@ -10,8 +10,8 @@ import { PeerLoads } from '../load/peer-loads.ts';
 import { heartbeats } from '../membership/heartbeat-membership.ts';
 import { ObservedOwnership } from '../ownership/observed-ownership.ts';
 import { OwnershipSelector } from '../ownership/ownership-selector.ts';
-import { limitsForTransport } from '../remoting/limits.ts';
-import { largeObjectsFeature } from '../remoting/msgpack-format.ts';
+import { limitsForTransport } from '../codec/limits.ts';
+import { largeObjectsFeature } from '../codec/msgpack-format.ts';
 import { storageSerializer } from '../remoting/payload-codec.ts';
 import { Remoting } from '../remoting/remoting.ts';
 import type { DirectorySync } from '../services/directory-sync.ts';
@@ -21,13 +21,13 @@ import type { DeathNotice } from './death-notice.ts';
 import { exchangeDeadlockProbes } from './deadlock-probes.ts';
 import { DiscoveryDriver } from './discovery-driver.ts';
 import type { IncarnationOptions } from './incarnation-options.ts';
-import { Inspector } from './inspector.ts';
-import { LegacyLeases } from './legacy-leases.ts';
-import { LinkTracker } from './link-tracker.ts';
+import { Inspector } from '../monitoring/inspector.ts';
+import { LegacyLeases } from '../upgrade/legacy-leases.ts';
+import { LinkTracker } from '../monitoring/link-tracker.ts';
 import { PauseExchange } from './pause-exchange.ts';
 import type { RpcContext } from '../remoting/node-rpc.ts';
 import { SettingsVersions } from './settings-versions.ts';
-import { StoreUpgrades } from './store-upgrades.ts';
+import { StoreUpgrades } from '../upgrade/store-upgrades.ts';
 
 /** The callbacks through which the components reach their incarnation. */
 export interface ComponentCallbacks {

@@ -18,7 +18,7 @@ import {
 } from '@actor/core';
 import { PeerFeatures, type PluginContext } from '@actor/core/plugin';
 import { createApplicationConsensus } from './application-consensus.ts';
-import type { ClusterEvent, NodeRole } from './cluster-event.ts';
+import type { ClusterEvent, NodeRole } from '../monitoring/cluster-event.ts';
 import type { CompleteConfig } from '../config/config.ts';
 import { consensusRequiredError } from './errors.ts';
 import { CrossIncarnationContext } from './cross-incarnation-context.ts';

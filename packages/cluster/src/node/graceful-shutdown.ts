@@ -4,7 +4,7 @@
 import type { ActorSystem, Logger, Runtime } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import type { StateStores } from '../persistence/state-stores.ts';
-import { drainingReason } from './health.ts';
+import { drainingReason } from '../monitoring/health.ts';
 import type { Parts } from './parts.ts';
 import {
   type EndOptions,

@@ -7,7 +7,7 @@ import type { EntitiesOptions, EntityTypeConfig } from '../entities/entities.ts'
 import type { Services } from '../services/services.ts';
 import type { ConsoleChannelOptions } from './console-channel.ts';
 import type { Coordination } from './coordination.ts';
-import type { Inspection } from './inspection.ts';
+import type { Inspection } from '../monitoring/inspection.ts';
 import type { Pause } from './pause.ts';
 
 export interface IncarnationOptions {

@@ -4,7 +4,7 @@
 
 import { ActorError, type CapacitySource, type Logger, type Metrics, type Runtime } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
-import type { PartInspection } from './inspection.ts';
+import type { PartInspection } from '../monitoring/inspection.ts';
 import { completesWithin } from '../shutdown.ts';
 
 /** The logger, metrics and runtime that a node passes to each part. */

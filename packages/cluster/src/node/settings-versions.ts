@@ -4,7 +4,7 @@
 import { Buffer } from 'node:buffer';
 import type { NodeId } from '@actor/core';
 import { NodeRpc, type RpcContext, type RpcProtocol } from '../remoting/node-rpc.ts';
-import { type StoredFormat, storedFormats } from './stored-formats.ts';
+import { type StoredFormat, storedFormats } from '../upgrade/stored-formats.ts';
 
 const [requestTag, replyTag] = [0, 1];
 const replyBytes = 9;

@@ -17,7 +17,7 @@ import { completeConfig, type CompleteConfig } from '../config/config.ts';
 import { withDynamicLevel } from '../config/log-level.ts';
 import type { EntityTypeConfig } from '../entities/entities.ts';
 import { validateEntityTypeChange } from '../entities/entity-options.ts';
-import type { SettingsInspection } from './inspection.ts';
+import type { SettingsInspection } from '../monitoring/inspection.ts';
 import type { ClusterSettingsState } from '../ownership/agreement.ts';
 import type { Incarnation } from './incarnation.ts';
 import { PluginChanges, type PreparedChange } from './plugin-changes.ts';

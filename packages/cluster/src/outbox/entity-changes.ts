@@ -26,21 +26,21 @@ import type { EntityState } from '../persistence/entity-state.ts';
 import { type StateFormat, writeTokenPrefix } from '../persistence/state-format.ts';
 import type { QueueStore } from '../persistence/store-adapter.ts';
 import { backlogMax } from './backlog-guard.ts';
-import { cleanupMessage } from './item-cleanup.ts';
-import { decodeItem, encodeItem } from './item-format.ts';
-import { appendedKeyOf, ItemNames, replyGeneration, requireItemKey } from './item-names.ts';
-import { readPageWithChanges, toMapKey } from './item-pages.ts';
-import { KeyArchive } from './key-archive.ts';
-import type { KeyArchivePolicy } from './key-archive-policy.ts';
-import { findLostItems } from './lost-items.ts';
+import { cleanupMessage } from '../collections/item-cleanup.ts';
+import { decodeItem, encodeItem } from '../collections/item-format.ts';
+import { appendedKeyOf, ItemNames, replyGeneration, requireItemKey } from '../collections/item-names.ts';
+import { readPageWithChanges, toMapKey } from '../collections/item-pages.ts';
+import { KeyArchive } from '../deduplication/key-archive.ts';
+import type { KeyArchivePolicy } from '../deduplication/key-archive-policy.ts';
+import { findLostItems } from '../collections/lost-items.ts';
 import { createFailureMessage, type MessageCodec } from './message-codec.ts';
 import type { MessageVersions } from './message-versions.ts';
-import { decodeOutboxMarker, encodeOutboxMarker, type HandledMessage } from './outbox-marker.ts';
+import { decodeOutboxMarker, encodeOutboxMarker, type HandledMessage } from '../persistence/outbox-marker.ts';
 import type { QueueSearch } from './queue-search.ts';
-import { parseEntityKey } from './queue-source.ts';
+import { parseEntityKey } from '../persistence/entity-key.ts';
 import type { QueuedDelivery } from './queued-delivery.ts';
 import { StagedChanges } from './staged-changes.ts';
-import { StoredReplies } from './stored-replies.ts';
+import { StoredReplies } from '../deduplication/stored-replies.ts';
 
 /** What all entities of one type share. */
 export interface EntityChangesContext {

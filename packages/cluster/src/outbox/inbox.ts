@@ -22,7 +22,7 @@ import type { MessageCodec } from './message-codec.ts';
 import type { MessageVersions } from './message-versions.ts';
 import { OpenDeliveries } from './open-deliveries.ts';
 import { storeOutcomeInQueue } from './queue-outcome.ts';
-import { parseEntityKey } from './queue-source.ts';
+import { parseEntityKey } from '../persistence/entity-key.ts';
 import { QueuedDelivery } from './queued-delivery.ts';
 import { attemptsMax, countsAsAttempt, isOutage, retryDelayMs } from './retry-policy.ts';
 import { type DequeueContext, dequeueHandledMessages } from './settle.ts';

@@ -15,8 +15,8 @@ import {
   TaggedJson,
   toTaggedJson,
 } from '@actor/core/plugin';
-import { findProblem, notSerializable, toNotSerializableError } from '../remoting/not-serializable.ts';
-import { isNonEntityKey, parseEntityKey } from './queue-source.ts';
+import { findProblem, notSerializable, toNotSerializableError } from '../codec/not-serializable.ts';
+import { isNonEntityKey, parseEntityKey } from '../persistence/entity-key.ts';
 
 /**
  * The receiver name under which a queue stores dead letters: outbox messages that have failed and were sent

@@ -15,7 +15,7 @@ import {
   snapshotOf,
 } from '@actor/core/plugin';
 import { describeNewerVersion, migratePayload } from '../persistence/message-migration.ts';
-import { parseEntityKey } from './queue-source.ts';
+import { parseEntityKey } from '../persistence/entity-key.ts';
 
 export interface MessageVersionsOptions {
   readonly logger: Logger;

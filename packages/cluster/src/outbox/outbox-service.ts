@@ -13,7 +13,7 @@ import type { WorkGate } from '../work-gate.ts';
 import { BacklogGuard } from './backlog-guard.ts';
 import type { EntityChangesContext } from './entity-changes.ts';
 import type { InboxContext } from './inbox.ts';
-import { KeyArchivePolicy, type KeyRetention } from './key-archive-policy.ts';
+import { KeyArchivePolicy, type KeyRetention } from '../deduplication/key-archive-policy.ts';
 import { MessageCodec, createFailureMessage } from './message-codec.ts';
 import { MessageVersions, type MessageVersionsOptions } from './message-versions.ts';
 import { type Notification, OutboxChannel } from './outbox-channel.ts';
@@ -21,13 +21,8 @@ import { inspectQueue, type OutboxInspection, outboxWarnings } from './outbox-in
 import { removeProbe } from './probe-cleanup.ts';
 import { QueueScanner, type ScanShare, type ScanSummary } from './queue-scanner.ts';
 import { type QueueSearch, searchQueue } from './queue-search.ts';
-import {
-  formatSource,
-  isNonEntityKey,
-  parseEntityKey,
-  parseSource,
-  type SourceQueue,
-} from './queue-source.ts';
+import { isNonEntityKey, parseEntityKey } from '../persistence/entity-key.ts';
+import { formatSource, parseSource, type SourceQueue } from './queue-source.ts';
 
 export interface OutboxServiceOptions extends RpcContext, Pick<MessageVersionsOptions, 'protocolOf'> {
   readonly nodeId: NodeId;

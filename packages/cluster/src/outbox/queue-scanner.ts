@@ -6,10 +6,10 @@ import type { Logger, Runtime } from '@actor/core';
 import { pause, queueCountMax, type QueueHead } from '@actor/core/plugin';
 import type { QueueStore } from '../persistence/store-adapter.ts';
 import type { WorkGate } from '../work-gate.ts';
-import { isCleanupDue, runCleanups } from './item-cleanup.ts';
+import { isCleanupDue, runCleanups } from '../collections/item-cleanup.ts';
 import { deadLetterReceiver } from './message-codec.ts';
 import { isProbe } from './probe-cleanup.ts';
-import { isNonEntityKey, parseEntityKey } from './queue-source.ts';
+import { isNonEntityKey, parseEntityKey } from '../persistence/entity-key.ts';
 import { resendStrandedReplies } from './stranded-replies.ts';
 
 /** The parts of a queue that this node scans. The queue is divided into `count` equal parts. */

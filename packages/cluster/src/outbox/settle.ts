@@ -6,7 +6,7 @@ import type { Runtime } from '@actor/core';
 import type { QueueUpdate } from '@actor/core/plugin';
 import type { EntityChanges } from './entity-changes.ts';
 import { createFailureMessage } from './message-codec.ts';
-import type { HandledMessage } from './outbox-marker.ts';
+import type { HandledMessage } from '../persistence/outbox-marker.ts';
 import type { SourceQueue } from './queue-source.ts';
 
 export interface DequeueContext {

@@ -10,7 +10,7 @@ import type { PeerIdentity } from '@actor/core/plugin';
 import type { LoadReport } from '../load/load-report.ts';
 import { consecutiveMeasurementsMin, lightLoadThreshold, type LoadRules } from '../load/load-rules.ts';
 import type { Host } from './host.ts';
-import { HostLoads, shardKey } from './host-loads.ts';
+import { HostLoads, shardKey } from '../load/host-loads.ts';
 import { type MoveReason, type LoadAdvisor, targetHosts } from './placement.ts';
 import { PendingMoves } from './pending-moves.ts';
 import {
@@ -19,7 +19,7 @@ import {
   type RebalanceMove,
   planRebalance,
   imbalanceRatio,
-} from './rebalance-plan.ts';
+} from '../load/rebalance-plan.ts';
 import type { ShardTable } from './shard-table.ts';
 import type { Move } from './table-command.ts';
 

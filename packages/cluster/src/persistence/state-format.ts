@@ -13,17 +13,17 @@ import {
   TaggedJson,
   withVersion,
 } from '@actor/core/plugin';
-import { defaultRemotingLimits } from '../remoting/limits.ts';
-import { Msgpack } from '../remoting/msgpack.ts';
+import { defaultRemotingLimits } from '../codec/limits.ts';
+import { Msgpack } from '../codec/msgpack.ts';
 import {
   toNotSerializableError,
   findProblem,
   notSerializable,
   type SerializationProblem,
   type EncodingPurpose,
-} from '../remoting/not-serializable.ts';
+} from '../codec/not-serializable.ts';
 import { type PayloadReader, createPayloadReader } from '../remoting/payload-codec.ts';
-import { asBuffer } from '../remoting/wire.ts';
+import { asBuffer } from '../codec/wire.ts';
 import { type LostMethods, findLostMethods, methodsOf } from './lost-methods.ts';
 import {
   decodeNewerFields,

@@ -12,7 +12,7 @@ import {
 } from '@actor/core';
 import { checkPlugin, type StateStoreContext } from '@actor/core/plugin';
 
-import { EntityStateMachine } from '../state/state-machine.ts';
+import { EntityStateMachine } from '../replicated-store/state-machine.ts';
 import { StoreAdapter } from './store-adapter.ts';
 
 export interface StateStoresOptions {

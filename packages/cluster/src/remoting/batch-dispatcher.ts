@@ -13,7 +13,7 @@ import {
   ServedAsk,
   ServedStream,
 } from '@actor/core/plugin';
-import type { RemotingLimits } from './limits.ts';
+import type { RemotingLimits } from '../codec/limits.ts';
 import { MessageHeaderReader } from './message-header.ts';
 import { InboundParts, orderingKey } from './payload-parts.ts';
 import { type PayloadReader, createPayloadReader } from './payload-codec.ts';
@@ -28,7 +28,7 @@ import {
   headerFlag,
   envelopeKind,
   stringMaxBytes,
-} from './wire.ts';
+} from '../codec/wire.ts';
 
 const shapeKeysMax = 64;
 

@@ -3,7 +3,7 @@
 
 import type { Buffer } from 'node:buffer';
 import { featureNameMaxBytes, featuresMax } from '@actor/core/plugin';
-import { badFrameError, BatchReader, BatchWriter, frameHeaderBytes } from './wire.ts';
+import { badFrameError, BatchReader, BatchWriter, frameHeaderBytes } from '../codec/wire.ts';
 
 export interface Handshake {
   /** The name of the sender's serializer. A peer with a different serializer is rejected. */

@@ -16,7 +16,14 @@ import {
 } from '@actor/core/plugin';
 import type { RemoteRecipient } from './remote-recipient.ts';
 import { InboundStringTable, OutboundStringTable } from './string-table.ts';
-import { badFrameError, BatchReader, BatchWriter, headerFlag, headersMax, stringMaxBytes } from './wire.ts';
+import {
+  badFrameError,
+  BatchReader,
+  BatchWriter,
+  headerFlag,
+  headersMax,
+  stringMaxBytes,
+} from '../codec/wire.ts';
 
 export class MessageHeaderWriter {
   readonly #writer: BatchWriter;

@@ -3,15 +3,15 @@
 
 import { ActorError, isActorError } from '@actor/core';
 import type { Method, Serializer } from '@actor/core/plugin';
-import type { RemotingLimits } from './limits.ts';
-import { notSerializable } from './not-serializable.ts';
+import type { RemotingLimits } from '../codec/limits.ts';
+import { notSerializable } from '../codec/not-serializable.ts';
 import { largePayloadMinBytes } from './payload-parts.ts';
 import { type PayloadWriter, createPayloadWriter } from './payload-codec.ts';
 import { PayloadPool } from './payload-pool.ts';
 import { PayloadProfiles } from './plain-payload.ts';
-import { shapesMaxBytes } from './shared-shapes.ts';
+import { shapesMaxBytes } from '../codec/shared-shapes.ts';
 import { detailsMaxBytes } from './wire-error.ts';
-import { type BatchWriter, envelopeKind } from './wire.ts';
+import { type BatchWriter, envelopeKind } from '../codec/wire.ts';
 
 /**
  * The size from which a byte array is not copied into the batch buffer. Such an array ends the batch, and a

@@ -4,10 +4,10 @@
 import type { Buffer } from 'node:buffer';
 import { ActorError, isActorError } from '@actor/core';
 import { messageOf, type Serializer, typeTag } from '@actor/core/plugin';
-import type { DecoderOptions } from './msgpack-reader.ts';
-import { type EncoderOptions, Msgpack, PayloadDecoder, PayloadEncoder } from './msgpack.ts';
-import { notSerializable } from './not-serializable.ts';
-import { badFrameError } from './wire.ts';
+import type { DecoderOptions } from '../codec/msgpack-reader.ts';
+import { type EncoderOptions, Msgpack, PayloadDecoder, PayloadEncoder } from '../codec/msgpack.ts';
+import { notSerializable } from '../codec/not-serializable.ts';
+import { badFrameError } from '../codec/wire.ts';
 
 /**
  * Encodes payloads. After `encode`, the result is `prefixBytes` followed by `bytes` from `start` to `end`, `length`

@@ -6,7 +6,7 @@
 import { Buffer } from 'node:buffer';
 import type { Envelope } from '@actor/core/plugin';
 import type { RemoteRecipient } from './remote-recipient.ts';
-import { badFrameError, envelopesPerBatchMax } from './wire.ts';
+import { badFrameError, envelopesPerBatchMax } from '../codec/wire.ts';
 
 /** The feature flag by which a node tells its peers that it can reassemble large payloads from parts. */
 export const payloadPartsFeature: string = 'payload-parts';

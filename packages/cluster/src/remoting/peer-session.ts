@@ -14,12 +14,12 @@ import {
 } from '@actor/core/plugin';
 import type { Batch } from './batch.ts';
 import { BatchDispatcher } from './batch-dispatcher.ts';
-import { repliesMaxBytes, type FlowLimits, type RemotingLimits, withFlowLimits } from './limits.ts';
+import { repliesMaxBytes, type FlowLimits, type RemotingLimits, withFlowLimits } from '../codec/limits.ts';
 import type { Peer, SessionEnd } from './peer.ts';
 import type { RecipientSession, RemoteRecipient } from './remote-recipient.ts';
 import { SessionDriver } from './session-driver.ts';
 import { SessionLine, type SessionLineOptions } from './session-line.ts';
-import { type ActorMessage, frameHeaderBytes } from './wire.ts';
+import { type ActorMessage, frameHeaderBytes } from '../codec/wire.ts';
 
 export interface PeerSessionOptions extends SessionLineOptions {
   readonly peerOrigin: string;

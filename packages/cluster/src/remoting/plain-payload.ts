@@ -4,7 +4,7 @@
 // payload is too small to need limit checks.
 
 import type { Buffer } from 'node:buffer';
-import { extension, type PayloadLimits, uint8ArrayCode } from './msgpack-format.ts';
+import { extension, type PayloadLimits, uint8ArrayCode } from '../codec/msgpack-format.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 

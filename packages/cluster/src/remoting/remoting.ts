@@ -33,11 +33,11 @@ import {
   limitsForPeer,
   type RemotingLimits,
   withFlowLimits,
-} from './limits.ts';
+} from '../codec/limits.ts';
 import { payloadPartsFeature } from './payload-parts.ts';
 import { PeerSession, type PeerSessionOptions } from './peer-session.ts';
 import type { Peer, PeerEnd, SessionEnd } from './peer.ts';
-import { largeObjectsFeature } from './msgpack-format.ts';
+import { largeObjectsFeature } from '../codec/msgpack-format.ts';
 import { RejectedFrames } from './rejected-frames.ts';
 import { RemoteRecipient, splitAddress } from './remote-recipient.ts';
 import {
@@ -47,7 +47,7 @@ import {
   longAddressesFeature,
   readHeader,
   stringMaxBytes,
-} from './wire.ts';
+} from '../codec/wire.ts';
 
 export interface RemotingOptions extends SessionTableOptions {
   /** The part of `ActorSystem` that remoting needs. */

@@ -13,7 +13,7 @@ import {
   withParsedHeader,
 } from '@actor/core/plugin';
 import { Batch, createEmptyArray } from './batch.ts';
-import type { RemotingLimits } from './limits.ts';
+import type { RemotingLimits } from '../codec/limits.ts';
 import { MessageHeaderWriter } from './message-header.ts';
 import { OutboundPayloads } from './outbound-payloads.ts';
 import { OutboundParts } from './payload-parts.ts';
@@ -21,7 +21,13 @@ import { fastPathMaxBytes } from './plain-payload.ts';
 import type { RemoteRecipient } from './remote-recipient.ts';
 import { OutboundStringTable } from './string-table.ts';
 import { shortenDetails, toWireError } from './wire-error.ts';
-import { BatchWriter, envelopesPerBatchMax, frameHeaderBytes, envelopeKind, stringMaxBytes } from './wire.ts';
+import {
+  BatchWriter,
+  envelopesPerBatchMax,
+  frameHeaderBytes,
+  envelopeKind,
+  stringMaxBytes,
+} from '../codec/wire.ts';
 
 export interface SendQueueOptions {
   readonly limits: RemotingLimits;

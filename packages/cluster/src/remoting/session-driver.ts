@@ -6,11 +6,11 @@ import { Buffer } from 'node:buffer';
 import type { NodeId, Runtime, Timer } from '@actor/core';
 import { afterReactions, type Channel } from '@actor/core/plugin';
 import type { Batch } from './batch.ts';
-import { backlogMaxBytes, type RemotingLimits } from './limits.ts';
+import { backlogMaxBytes, type RemotingLimits } from '../codec/limits.ts';
 import { SendQueue, type SendQueueOptions } from './send-queue.ts';
 import { partsInFlightMax } from './payload-parts.ts';
 import { type OutboundFrame, Session } from './session.ts';
-import { type ActorMessage, frameHeaderBytes, writeHeader } from './wire.ts';
+import { type ActorMessage, frameHeaderBytes, writeHeader } from '../codec/wire.ts';
 
 export interface SessionDriverOptions extends Omit<SendQueueOptions, 'channelHeadBytes' | 'onWritten'> {
   readonly channel: Channel;

@@ -13,7 +13,7 @@ import type { SendQueue } from './send-queue.ts';
 import type { Peer } from './peer.ts';
 import type { RemoteRecipient } from './remote-recipient.ts';
 import type { SessionDriver } from './session-driver.ts';
-import { envelopeKind } from './wire.ts';
+import { envelopeKind } from '../codec/wire.ts';
 
 type Driver = Pick<SessionDriver, 'sendQueue' | 'hasRoom' | 'bytes' | 'onWritten'>;
 

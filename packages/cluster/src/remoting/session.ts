@@ -4,7 +4,7 @@
 // `poll` and `nextDeadlineMs` tell the driver what to do next.
 
 import { keepShape } from '@actor/core/plugin';
-import type { FlowLimits } from './limits.ts';
+import type { FlowLimits } from '../codec/limits.ts';
 
 export type SessionLimits = FlowLimits;
 

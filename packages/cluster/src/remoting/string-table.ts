@@ -10,7 +10,7 @@ import {
   type BatchReader,
   type BatchWriter,
   stringTableEntriesMax,
-} from './wire.ts';
+} from '../codec/wire.ts';
 
 export class OutboundStringTable {
   readonly #writer: BatchWriter;

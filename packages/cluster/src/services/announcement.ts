@@ -3,7 +3,7 @@
 // them.
 
 import { bad, ByteReader, ByteWriter } from '@actor/core/membership';
-import { stringMaxBytes } from '../remoting/wire.ts';
+import { stringMaxBytes } from '../codec/wire.ts';
 import type { RegisteredActor } from './offer.ts';
 
 interface AddressedToIncarnation {

@@ -9,7 +9,7 @@ import {
   type NodeId,
   type Unsubscribe,
 } from '@actor/core';
-import { stringMaxBytes } from '../remoting/wire.ts';
+import { stringMaxBytes } from '../codec/wire.ts';
 import type { Directory } from './directory.ts';
 import { toServiceKey, type RegisteredActor } from './offer.ts';
 

@@ -16,7 +16,7 @@ import {
   type ReplyLookup,
   type TransactionStore,
 } from '@actor/core/plugin';
-import type { EncodedReply } from '../outbox/stored-replies.ts';
+import type { EncodedReply } from '../deduplication/stored-replies.ts';
 import { stateTooLargeError } from '../persistence/state-sizes.ts';
 import { GroupWrite, mustAppendEvents, type WriteTarget } from './group-write.ts';
 import { storedOverheadBytes, WriteContent } from './write-content.ts';

@@ -4,7 +4,7 @@
 import type { SaveOptions } from '@actor/core';
 import type { KeptState, PendingWrite, TransactionOwner } from '@actor/core/plugin';
 import type { EntityChanges } from '../outbox/entity-changes.ts';
-import type { StoredReplies } from '../outbox/stored-replies.ts';
+import type { StoredReplies } from '../deduplication/stored-replies.ts';
 import type { Commit } from '../persistence/commit.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
 import type { StateStorage } from '../persistence/state-holder.ts';

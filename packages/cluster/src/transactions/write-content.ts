@@ -3,7 +3,7 @@
 
 import { type MessageOutcome, replyOverheadBytes } from '../outbox/entity-changes.ts';
 import type { StagedChanges } from '../outbox/staged-changes.ts';
-import type { EncodedReply } from '../outbox/stored-replies.ts';
+import type { EncodedReply } from '../deduplication/stored-replies.ts';
 import type { ReminderChange } from '../reminders/reminder.ts';
 
 export interface StagedEvent {

@@ -10,7 +10,7 @@ import { CachingCodec } from '../../src/membership/caching-codec.ts';
 import { type HostedEntityType, HostingParser } from '../../src/ownership/hosting.ts';
 import { OwnershipSelector } from '../../src/ownership/ownership-selector.ts';
 import { ShardTable } from '../../src/ownership/shard-table.ts';
-import { replicatedState } from '../../src/state/replicated-state.ts';
+import { replicatedState } from '../../src/replicated-store/replicated-state.ts';
 import { World } from '../world.ts';
 
 const kind = (name: string) =>

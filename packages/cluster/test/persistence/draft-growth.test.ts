@@ -5,9 +5,9 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Draft, toState } from '../../../core/src/draft/draft.ts';
 import { initialState, perform, transactions } from '../../../core/test/draft/random-transactions.ts';
-import { defaultRemotingLimits } from '../../src/remoting/limits.ts';
-import { msgpack } from '../../src/remoting/msgpack.ts';
-import { findProblem } from '../../src/remoting/not-serializable.ts';
+import { defaultRemotingLimits } from '../../src/codec/limits.ts';
+import { msgpack } from '../../src/codec/msgpack.ts';
+import { findProblem } from '../../src/codec/not-serializable.ts';
 
 const serializers = [msgpack(), new TaggedJson()];
 

@@ -13,7 +13,7 @@ import {
 import { Simulation } from '@actor/core/testkit';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import { type ListRecord, ReminderList } from '../../src/legacy/reminder-list.ts';
+import { type ListRecord, ReminderList } from '../../src/reminders/reminder-list.ts';
 import { ReminderMigration } from '../../src/legacy/reminder-migration.ts';
 import { Reminders } from '../../src/reminders/reminders.ts';
 import type { ShardSet } from '../../src/shards/shard-set.ts';

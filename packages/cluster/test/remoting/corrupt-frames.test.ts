@@ -6,11 +6,11 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Batch } from '../../src/remoting/batch.ts';
 import { writeHandshake } from '../../src/remoting/handshake.ts';
-import { defaultRemotingLimits } from '../../src/remoting/limits.ts';
-import { msgpack } from '../../src/remoting/msgpack.ts';
+import { defaultRemotingLimits } from '../../src/codec/limits.ts';
+import { msgpack } from '../../src/codec/msgpack.ts';
 import { SendQueue } from '../../src/remoting/send-queue.ts';
 import { RemoteRecipient, type RecipientSession } from '../../src/remoting/remote-recipient.ts';
-import { frameHeaderBytes, envelopeKind, writeHeader } from '../../src/remoting/wire.ts';
+import { frameHeaderBytes, envelopeKind, writeHeader } from '../../src/codec/wire.ts';
 import { World } from './remoting-world.ts';
 
 const Box = protocol('box', {

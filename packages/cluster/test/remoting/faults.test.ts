@@ -1,6 +1,6 @@
 import { actor, ask, isActorError, protocol, stream, tell } from '@actor/core';
 import { describe, expect, test } from 'vitest';
-import { frameHeaderBytes, writeHeader } from '../../src/remoting/wire.ts';
+import { frameHeaderBytes, writeHeader } from '../../src/codec/wire.ts';
 import { failureOf, type TestNode, World } from './remoting-world.ts';
 
 const Box = protocol('box', { put: tell<unknown>(), echo: ask<unknown, unknown>() });

@@ -15,7 +15,7 @@ import { pause, type TransportFactory } from '@actor/core/plugin';
 import { memory } from '@actor/transport-memory';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { ClusterManager } from '../../src/index.ts';
-import { msgpack } from '../../src/remoting/msgpack.ts';
+import { msgpack } from '../../src/codec/msgpack.ts';
 import { storageSerializer } from '../../src/remoting/payload-codec.ts';
 import { LogRecorder, World } from '../world.ts';
 

@@ -16,8 +16,8 @@ import {
 } from '@actor/core';
 import { type FaultNetwork, faultNetwork, type FaultNetworkOptions, Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
-import { limitsForTransport, type RemotingLimits } from '../../src/remoting/limits.ts';
-import { msgpack } from '../../src/remoting/msgpack.ts';
+import { limitsForTransport, type RemotingLimits } from '../../src/codec/limits.ts';
+import { msgpack } from '../../src/codec/msgpack.ts';
 import type { Peer, PeerEnd } from '../../src/remoting/peer.ts';
 import { Remoting } from '../../src/remoting/remoting.ts';
 

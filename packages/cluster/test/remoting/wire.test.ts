@@ -13,8 +13,8 @@ import fc from 'fast-check';
 import { describe, expect, test, vi } from 'vitest';
 import type { Batch } from '../../src/remoting/batch.ts';
 import { BatchDispatcher } from '../../src/remoting/batch-dispatcher.ts';
-import { defaultRemotingLimits, limitsForTransport } from '../../src/remoting/limits.ts';
-import { msgpack } from '../../src/remoting/msgpack.ts';
+import { defaultRemotingLimits, limitsForTransport } from '../../src/codec/limits.ts';
+import { msgpack } from '../../src/codec/msgpack.ts';
 import { SendQueue } from '../../src/remoting/send-queue.ts';
 import { RemoteRecipient, type RecipientSession } from '../../src/remoting/remote-recipient.ts';
 import { SessionLine } from '../../src/remoting/session-line.ts';
@@ -25,7 +25,7 @@ import {
   envelopeKind,
   readHeader,
   writeHeader,
-} from '../../src/remoting/wire.ts';
+} from '../../src/codec/wire.ts';
 import { Envelope } from '@actor/core';
 
 const limits = { ...defaultRemotingLimits, requestsMax: 2 };

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { memoryStateStore } from '../../src/index.ts';
-import { SnapshotMap } from '../../src/storage/snapshot-map.ts';
+import { SnapshotMap } from '../../src/storage/memory/snapshot-map.ts';
 import type { WriteChanges } from '../../src/storage/write-changes.ts';
 import { RandomStream } from '../../src/testkit/index.ts';
 import {
@@ -9,7 +9,7 @@ import {
   itemChange,
   largestPageOptions,
   newMessage,
-} from '../../src/testkit/state-changes-harness.ts';
+} from '../../src/testkit/suites/state-changes-harness.ts';
 
 const full = { code: 'ACTOR_STORAGE_FULL' };
 const large = 'x'.repeat(3_000);

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { QueueTable, unsortedMessagesMax } from '../../src/storage/queue-table.ts';
+import { QueueTable, unsortedMessagesMax } from '../../src/storage/memory/queue-table.ts';
 import type { QueuedMessage } from '../../src/storage/state-queue.ts';
 import { RandomStream } from '../../src/testkit/index.ts';
-import { createWriteChanges, newMessage } from '../../src/testkit/state-changes-harness.ts';
+import { createWriteChanges, newMessage } from '../../src/testkit/suites/state-changes-harness.ts';
 
 const everything = { limit: Infinity, maxBytes: Infinity };
 const summaryOf = (messages: Iterable<QueuedMessage>): string[] =>

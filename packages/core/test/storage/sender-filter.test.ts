@@ -1,9 +1,9 @@
 import { expect, test, vi } from 'vitest';
-import { QueueTable } from '../../src/storage/queue-table.ts';
+import { QueueTable } from '../../src/storage/memory/queue-table.ts';
 import { SenderFilter } from '../../src/storage/sender-filter.ts';
-import { SnapshotMap } from '../../src/storage/snapshot-map.ts';
+import { SnapshotMap } from '../../src/storage/memory/snapshot-map.ts';
 import { RandomStream } from '../../src/testkit/index.ts';
-import { createWriteChanges, newMessage } from '../../src/testkit/state-changes-harness.ts';
+import { createWriteChanges, newMessage } from '../../src/testkit/suites/state-changes-harness.ts';
 
 test('the filter equals a plain one, even if the queue reuses the sequence numbers of deleted messages', () => {
   const random = new RandomStream(1);

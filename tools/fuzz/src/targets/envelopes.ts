@@ -13,8 +13,8 @@ import {
 import type { BridgePort } from '@actor/core/plugin';
 import { Simulation } from '@actor/core/testkit';
 import { writeHandshake } from '../../../../packages/cluster/src/remoting/handshake.ts';
-import { defaultRemotingLimits } from '../../../../packages/cluster/src/remoting/limits.ts';
-import { msgpack } from '../../../../packages/cluster/src/remoting/msgpack.ts';
+import { defaultRemotingLimits } from '../../../../packages/cluster/src/codec/limits.ts';
+import { msgpack } from '../../../../packages/cluster/src/codec/msgpack.ts';
 import { SendQueue } from '../../../../packages/cluster/src/remoting/send-queue.ts';
 import { PeerSession } from '../../../../packages/cluster/src/remoting/peer-session.ts';
 import {
@@ -26,7 +26,7 @@ import {
   envelopeKind,
   readHeader,
   writeHeader,
-} from '../../../../packages/cluster/src/remoting/wire.ts';
+} from '../../../../packages/cluster/src/codec/wire.ts';
 import type { FuzzTarget } from '../target.ts';
 
 const serializer = msgpack();

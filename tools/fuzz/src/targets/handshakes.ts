@@ -1,5 +1,5 @@
 import { writeHandshake, readHandshake } from '../../../../packages/cluster/src/remoting/handshake.ts';
-import { frameHeaderBytes } from '../../../../packages/cluster/src/remoting/wire.ts';
+import { frameHeaderBytes } from '../../../../packages/cluster/src/codec/wire.ts';
 import { roundTrip } from '../reading.ts';
 import type { FuzzTarget } from '../target.ts';
 

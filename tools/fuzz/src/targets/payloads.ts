@@ -1,5 +1,5 @@
 // Fuzzes the default serializer, which decodes message payloads and stored state.
-import { msgpack } from '../../../../packages/cluster/src/remoting/msgpack.ts';
+import { msgpack } from '../../../../packages/cluster/src/codec/msgpack.ts';
 import type { FuzzTarget } from '../target.ts';
 
 const serializer = msgpack();

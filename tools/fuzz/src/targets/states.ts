@@ -4,8 +4,8 @@ import {
   hashKey,
   encodeCommand,
   encodeState,
-} from '../../../../packages/cluster/src/state/state-codec.ts';
-import { EntityStateMachine } from '../../../../packages/cluster/src/state/state-machine.ts';
+} from '../../../../packages/cluster/src/replicated-store/state-codec.ts';
+import { EntityStateMachine } from '../../../../packages/cluster/src/replicated-store/state-machine.ts';
 import { chunksOf, concatChunks, assertThat, allDecoders, roundTrip } from '../reading.ts';
 import type { FuzzTarget } from '../target.ts';
 

@@ -1,0 +1,267 @@
+// Moves the older deduplication keys of one entity out of its state, into separate items in the store. Keys
+// that expire at the same time form a group, called a window. The entity's outbox marker (metadata that is
+// stored with the state) lists the windows. A cleanup message deletes each window when it expires.
+//
+// Every unexpired key is either in the stored state or in a listed window. To ensure that, a window is added
+// to the list before any key is written to it, and stays listed even if that write fails.
+//
+// The newest moved keys must outlast their windows, so the same write also stores them as recent-keys.ts describes.
+
+import type { ActorError, Runtime } from '@actor/core';
+import {
+  type ItemChange,
+  isOfQueuedMessage,
+  isOfReminder,
+  newMessageId,
+  type StateItems,
+  type WriteChanges,
+} from '@actor/core/plugin';
+import { hashDeduplicationKey, hashedKey } from '../persistence/key-hashes.ts';
+import type { KeyArchivingWrite, KeyMove, MovedKeys } from '../persistence/key-move.ts';
+import { writeTokenPrefix } from '../persistence/state-format.ts';
+import { cleanupMessage } from '../collections/item-cleanup.ts';
+import type { ItemNames } from '../collections/item-names.ts';
+import type { KeyArchivePolicy } from './key-archive-policy.ts';
+import { KeyLookups } from './key-lookups.ts';
+import {
+  decodeOutboxMarker,
+  encodeOutboxMarker,
+  type KeyArchiveMetadata,
+} from '../persistence/outbox-marker.ts';
+import { RecentKeys } from './recent-keys.ts';
+
+export interface KeyArchiveOptions {
+  readonly entityId: string;
+  readonly runtime: Runtime;
+  readonly policy: KeyArchivePolicy;
+  /** Undefined if the store has no items. */
+  readonly items: StateItems | undefined;
+  readonly valueMaxBytes: number;
+  /**
+   * Returns the object that builds the names of the entity's items. The call also marks the entity as having
+   * items.
+   */
+  readonly names: () => ItemNames;
+}
+
+/** The number of recent deduplication keys that stay in the state when the older ones are moved out. */
+const keysKeptInStateCount = 16;
+/** A move makes up to two item changes per key, and a write may have 1,000. */
+const keysPerMoveMax = 450;
+/** The approximate stored size of one deduplication key: as an item, and as a hash in a tombstone. */
+const bytesPerItem = 128;
+const bytesPerHash = 32;
+/**
+ * The fraction of `valueMaxBytes` that deduplication keys may use, in a write that moves them or in a
+ * tombstone.
+ */
+const valueSizeFractionMax = 0.25;
+const keysPerLookupMax = 100;
+const namesPerReadMax = 1_000;
+/** The number of newest keys that a deleted entity still deduplicates. */
+const keysAfterDeletionMax = 1_000;
+/**
+ * How long to stop moving keys after a write that included keys has failed. The extra keys may have caused
+ * the failure.
+ */
+const pauseAfterFailureMs = 10_000;
+const emptyItemValue = new Uint8Array();
+
+const isArchivableKey = (receipt: string): boolean => !isOfReminder(receipt) && !isOfQueuedMessage(receipt);
+
+export class KeyArchive implements MovedKeys {
+  readonly #options: KeyArchiveOptions;
+  readonly #lookups = new KeyLookups((receipts) => this.#lookUpArchivedKeys(receipts));
+  readonly #recent: RecentKeys;
+  /** True once a write may have moved keys. */
+  #hasMoved: boolean;
+  /** The times at which the windows expire, in ascending order. */
+  #windowExpiryTimesMs: readonly number[];
+  #lastMovedKey: string | undefined;
+  /**
+   * The expiry time of the last window (group of keys) for which this activation has stored a cleanup
+   * message. The list of windows can't show this, because a window stays listed even if the write with its
+   * cleanup message failed.
+   */
+  #lastScheduledCleanupMs: number | undefined;
+  #isMoving = false;
+  #pausedUntilMs = -Infinity;
+
+  constructor(options: KeyArchiveOptions, stored: KeyArchiveMetadata | undefined) {
+    this.#options = options;
+    this.#hasMoved = stored !== undefined;
+    this.#recent = new RecentKeys(options.names, this.#hasMoved);
+    this.#windowExpiryTimesMs = stored?.windows ?? [];
+    this.#lastMovedKey = stored?.last;
+  }
+
+  /** The part of the outbox marker that describes the archive. Undefined if no key was ever moved. */
+  get record(): KeyArchiveMetadata | undefined {
+    if (!this.#hasMoved) return undefined;
+    // A load discards all keys in the state up to `#lastMovedKey`, because they have been moved. If that key is no
+    // longer retained, a new message may add it to the end of the state again, and a load would then discard keys
+    // that were never moved. So forget such a key.
+    if (this.#lastMovedKey !== undefined && this.#recent.isLoaded && !this.#recent.has(this.#lastMovedKey))
+      this.#lastMovedKey = undefined;
+    return { windows: this.#pruneExpiredWindows(), last: this.#lastMovedKey };
+  }
+
+  planMove({ state, changes, isInTransaction }: KeyArchivingWrite): KeyMove | undefined {
+    const { runtime, policy } = this.#options;
+    if (this.#isMoving || runtime.monotonicMs() < this.#pausedUntilMs) return undefined;
+    if (isInTransaction === true && !policy.allowsTransactions) return undefined;
+    if (!this.#recent.isLoaded) {
+      // A later write moves the keys. If this read fails, that write starts another.
+      this.#loadRecent().catch(() => {});
+      return undefined;
+    }
+    const receipts = [...new Set(state.receipts)].filter((receipt) => !isOfQueuedMessage(receipt));
+    const moved = receipts
+      .filter(isArchivableKey)
+      .slice(0, -keysKeptInStateCount)
+      .slice(0, this.#countKeysThatFit(changes));
+    const hashes = moved.map((receipt) => this.#hashKey(receipt));
+    const last = hashes.at(-1);
+    if (last === undefined) return undefined;
+    this.#hasMoved = true;
+    const dueMs = this.#ensureCurrentWindow();
+    const batch = this.#recent.planWrite(hashes);
+    const movedSet = new Set(moved);
+    return {
+      remaining: receipts.filter((receipt) => !movedSet.has(receipt)),
+      changes: this.#addToChanges(changes, dueMs, hashes, batch.items),
+      token: writeTokenPrefix + newMessageId(runtime),
+      markEvent: (marker) =>
+        encodeOutboxMarker({
+          ...decodeOutboxMarker(marker),
+          keys: { windows: this.#windowExpiryTimesMs, last },
+        }),
+      track: (write) =>
+        this.#trackMoveWrite(write, () => {
+          this.#lastScheduledCleanupMs = dueMs;
+          this.#lastMovedKey = last;
+          batch.onStored();
+          this.#lookups.invalidate(moved);
+          state.releaseReceipts?.(moved);
+        }),
+    };
+  }
+
+  find(receipt: string, upcoming: (max: number) => readonly string[]): boolean | ActorError | Promise<void> {
+    if (!this.#hasMoved || !isArchivableKey(receipt)) return false;
+    const windowCount = this.#pruneExpiredWindows().length;
+    if (windowCount === 0 && this.#recent.isLoaded) return this.#recent.has(this.#hashKey(receipt));
+    const batchMax = Math.min(keysPerLookupMax, Math.floor(namesPerReadMax / windowCount));
+    return this.#lookups.take(receipt, () => upcoming(batchMax - 1).filter(isArchivableKey));
+  }
+
+  withoutMoved(stored: Iterable<string>): Iterable<string> {
+    const lastHash = this.record?.last;
+    if (lastHash === undefined) return stored;
+    const receipts = [...stored];
+    const lastPosition = receipts.findIndex((receipt) => this.#hashKey(receipt) === lastHash);
+    return receipts.filter((receipt, position) => position > lastPosition || !isArchivableKey(receipt));
+  }
+
+  async withRecentlyMoved(receipts: readonly string[]): Promise<readonly string[]> {
+    const { valueMaxBytes } = this.#options;
+    const fitting = Math.floor((valueMaxBytes * valueSizeFractionMax) / bytesPerHash);
+    const wanted = Math.min(keysAfterDeletionMax, fitting) - receipts.filter(isArchivableKey).length;
+    if (wanted <= 0 || !this.#hasMoved || this.#options.items === undefined) return receipts;
+    await this.#loadRecent();
+    return [...this.#recent.newest(wanted).map(hashedKey), ...receipts];
+  }
+
+  /** Returns the number of keys that fit into a write besides its own changes. */
+  #countKeysThatFit(changes: WriteChanges | undefined): number {
+    const { send = [], items = [] } = changes ?? {};
+    const sizes = [
+      ...send.map(({ content }) => content.length),
+      ...items.map(({ value }) => value?.length ?? 0),
+    ];
+    const usedBytes = sizes.reduce((sum, size) => sum + size + bytesPerItem, 0);
+    const freeBytes = this.#options.valueMaxBytes * valueSizeFractionMax - usedBytes;
+    return Math.max(0, Math.min(keysPerMoveMax - sizes.length, Math.floor(freeBytes / bytesPerItem)));
+  }
+
+  /** Returns the expiry time for keys that are moved now, and adds it to the list of windows. */
+  #ensureCurrentWindow(): number {
+    const dueMs = this.#options.policy.currentWindowMs();
+    this.#windowExpiryTimesMs = [...new Set([...this.#pruneExpiredWindows(), dueMs])].sort((a, b) => a - b);
+    return dueMs;
+  }
+
+  #addToChanges(
+    changes: WriteChanges | undefined,
+    dueMs: number,
+    hashes: readonly string[],
+    batchItems: readonly ItemChange[],
+  ): WriteChanges {
+    const { runtime } = this.#options;
+    const { send = [], consume = [], items = [] } = changes ?? {};
+    const names = this.#options.names();
+    const keys = hashes.map((hash): ItemChange => ({
+      name: names.nameOfDeduplicationKey(dueMs, hash),
+      value: emptyItemValue,
+    }));
+    const needsCleanup = this.#lastScheduledCleanupMs !== dueMs;
+    return {
+      send: needsCleanup ? [...send, cleanupMessage(names.keyWindowRange(dueMs), runtime, dueMs)] : send,
+      consume,
+      items: [...items, ...keys, ...batchItems],
+    };
+  }
+
+  #trackMoveWrite(write: () => Promise<unknown>, onStored: () => void): () => Promise<void> {
+    this.#isMoving = true;
+    return async () => {
+      try {
+        await write();
+      } catch (error) {
+        this.#pausedUntilMs = this.#options.runtime.monotonicMs() + pauseAfterFailureMs;
+        throw error;
+      } finally {
+        this.#isMoving = false;
+      }
+      onStored();
+    };
+  }
+
+  async #lookUpArchivedKeys(receipts: readonly string[]): Promise<readonly boolean[]> {
+    const [names, windows] = [this.#options.names(), this.#windowExpiryTimesMs];
+    const hashes = receipts.map((receipt) => this.#hashKey(receipt));
+    const itemNames = hashes.flatMap((hash) =>
+      windows.map((dueMs) => names.nameOfDeduplicationKey(dueMs, hash)),
+    );
+    const [values] = await Promise.all([
+      itemNames.length === 0 ? [] : this.#items.get(itemNames),
+      this.#loadRecent(),
+    ]);
+    return hashes.map(
+      (hash, position) =>
+        windows.some((_, offset) => values[position * windows.length + offset] !== undefined) ||
+        this.#recent.has(hash),
+    );
+  }
+
+  async #loadRecent(): Promise<void> {
+    await this.#recent.load(this.#items);
+  }
+
+  get #items(): StateItems {
+    const { items } = this.#options;
+    if (items !== undefined) return items;
+    throw new Error('the store holds older keys as items, but does not expose "items"');
+  }
+
+  /** Drops the windows that have expired, and returns the others. */
+  #pruneExpiredWindows(): readonly number[] {
+    if (this.#windowExpiryTimesMs.length === 0) return this.#windowExpiryTimesMs;
+    const nowMs = this.#options.runtime.wallMs();
+    return (this.#windowExpiryTimesMs = this.#windowExpiryTimesMs.filter((dueMs) => dueMs > nowMs));
+  }
+
+  #hashKey(receipt: string): string {
+    return hashDeduplicationKey(this.#options.entityId, receipt);
+  }
+}

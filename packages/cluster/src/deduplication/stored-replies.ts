@@ -1,0 +1,177 @@
+// Stores the replies of one entity to reliable asks, as items in the same write as the handler's changes. Each
+// is named like a moved deduplication key (see key-archive.ts), and is removed with its window in the same way.
+//
+// Nothing in the state refers to these items, because a reply must also outlast a deletion, and a refusal must
+// create no entity. So they have a fixed generation, and each activation finds their windows in the store. It
+// can't calculate them, because `deduplicateForMs` may have changed since they were written.
+
+import { createHash } from 'node:crypto';
+import { ActorError, type ActorErrorOptions, type Runtime } from '@actor/core';
+import {
+  type ItemChange,
+  type NewMessage,
+  type ReplyLookup,
+  sortFields,
+  type StateItems,
+  type StoredReply,
+  toTaggedJson,
+} from '@actor/core/plugin';
+import { hashDeduplicationKey, keyHashLength } from '../persistence/key-hashes.ts';
+import type { StateFormat } from '../persistence/state-format.ts';
+import { cleanupMessage } from '../collections/item-cleanup.ts';
+import { ItemNames, replyGeneration } from '../collections/item-names.ts';
+import type { KeyArchivePolicy } from './key-archive-policy.ts';
+import { KeyLookups } from './key-lookups.ts';
+import { parseEntityKey } from '../persistence/entity-key.ts';
+
+export interface StoredRepliesOptions {
+  readonly entityKey: string;
+  readonly runtime: Runtime;
+  readonly policy: KeyArchivePolicy;
+  readonly payloads: StateFormat;
+  readonly items: StateItems;
+}
+
+/** A reply that is ready to be written. */
+export interface EncodedReply {
+  readonly receipt: string;
+  readonly bytes: Uint8Array;
+}
+
+/** The value of an item. This is a stored format. */
+export interface ReplyItem {
+  /** The entity type, which an export needs. The item's name has only a hash of the entity's key. */
+  readonly type: string;
+  /** The hash of the request's payload. */
+  readonly request: string;
+  readonly value?: unknown;
+  readonly refusal?: ActorErrorOptions & { readonly message: string };
+}
+
+const replyMaxBytes = 100_000;
+const repliesPerLookupMax = 100;
+/** The limit of `StateItems.get`. */
+const namesPerReadMax = 1_000;
+
+export class StoredReplies {
+  readonly #options: StoredRepliesOptions;
+  readonly #names: ItemNames;
+  readonly #lookups = new KeyLookups((receipts) => this.#read(receipts));
+  /** The replies that belong to a write that has not ended, by receipt. */
+  readonly #unwritten = new Map<string, Uint8Array>();
+  /** The expiry times of the windows that this activation has found in the store, or has written to. */
+  readonly #windows = new Set<number>();
+  #hasFoundWindows = false;
+  /** The ask that was last found to be new. Its handler runs next. */
+  #newAsk: { readonly receipt: string; readonly request: string } | undefined;
+  /** The expiry time of the last window for which this activation has stored a cleanup message. */
+  #lastScheduledCleanupMs: number | undefined;
+
+  constructor(options: StoredRepliesOptions) {
+    this.#options = options;
+    this.#names = new ItemNames(options.entityKey, replyGeneration);
+  }
+
+  /** @throws if the payload is not plain data, or the stored reply can't be decoded. */
+  find(receipt: string, payload: unknown, upcoming: (max: number) => readonly string[]): ReplyLookup {
+    const found =
+      this.#unwritten.get(receipt) ??
+      (receipt !== this.#newAsk?.receipt &&
+        this.#lookups.take(receipt, () => upcoming(repliesPerLookupMax - 1)));
+    if (found instanceof Promise) return found;
+    if (found instanceof ActorError) throw found;
+    const request = hashPayload(payload);
+    if (found === false) return void (this.#newAsk = { receipt, request });
+    const record = this.#options.payloads.decodeEvent(found) as ReplyItem;
+    if (record.request !== request) return 'other-payload';
+    if (record.refusal === undefined) return { value: record.value };
+    const { message, ...options } = record.refusal;
+    return { error: new ActorError('ACTOR_REFUSED', message, options) };
+  }
+
+  /**
+   * Encodes the reply to the ask that `find` has last found to be new.
+   * @throws if the reply is not plain data, or has more than `freeBytes`.
+   */
+  encode(receipt: string, { value, error }: StoredReply, freeBytes: number): EncodedReply {
+    const request = this.#newAsk?.request ?? '';
+    const refusal = error && {
+      message: error.message,
+      details: error.details,
+      refusal: error.refusal,
+      outcome: error.outcome,
+    };
+    const { kind: type } = parseEntityKey(this.#options.entityKey);
+    const record: ReplyItem = refusal === undefined ? { type, request, value } : { type, request, refusal };
+    const bytes = this.#options.payloads.encodePayload(record);
+    const limitBytes = Math.min(replyMaxBytes, freeBytes);
+    if (bytes.length <= limitBytes) return { receipt, bytes };
+    const why = `The reply to a reliable ask has ${bytes.length} bytes, but only ${limitBytes} can be stored, so the call had no effect. Return less data.`;
+    throw new ActorError('ACTOR_STORAGE_FULL', why, { details: { limitBytes, isValueTooLarge: true } });
+  }
+
+  /** Lets repeats find a reply whose transaction has joined a write. */
+  accept({ receipt, bytes }: EncodedReply): void {
+    this.#unwritten.set(receipt, bytes);
+    this.#newAsk = undefined;
+  }
+
+  /** Returns what a write must contain to store these replies, and the function to call when it has succeeded. */
+  planWrite(replies: readonly EncodedReply[]): {
+    readonly items: readonly ItemChange[];
+    readonly send: readonly NewMessage[];
+    readonly onStored: () => void;
+  } {
+    const { runtime, policy } = this.#options;
+    const dueMs = policy.currentWindowMs();
+    const range = this.#names.keyWindowRange(dueMs);
+    this.#windows.add(dueMs);
+    return {
+      items: replies.map(({ receipt, bytes }) => ({ name: this.#nameOf(receipt, dueMs), value: bytes })),
+      send: this.#lastScheduledCleanupMs === dueMs ? [] : [cleanupMessage(range, runtime, dueMs)],
+      onStored: () => {
+        this.#lastScheduledCleanupMs = dueMs;
+        const receipts = replies.map(({ receipt }) => receipt);
+        this.#lookups.invalidate(receipts);
+        for (const receipt of receipts) this.#unwritten.delete(receipt);
+      },
+    };
+  }
+
+  async #read(receipts: readonly string[]): Promise<readonly (Uint8Array | false)[]> {
+    const windows = await this.#unexpiredWindows();
+    const names = receipts.flatMap((receipt) => windows.map((dueMs) => this.#nameOf(receipt, dueMs)));
+    const values: (Uint8Array | undefined)[] = [];
+    for (let at = 0; at < names.length; at += namesPerReadMax)
+      values.push(...(await this.#options.items.get(names.slice(at, at + namesPerReadMax))));
+    return receipts.map(
+      (_, at) => values.slice(at * windows.length, (at + 1) * windows.length).findLast(Boolean) ?? false,
+    );
+  }
+
+  async #unexpiredWindows(): Promise<readonly number[]> {
+    const { runtime, items } = this.#options;
+    const nowMs = Math.floor(runtime.wallMs());
+    for (let afterMs = nowMs; !this.#hasFoundWindows;) {
+      const page = await items.range(this.#names.keyWindowsRangeAfter(afterMs), { limit: 1, maxBytes: 1 });
+      for (const { name } of page.items) {
+        afterMs = ItemNames.parseDeduplicationKey(name).dueMs;
+        this.#windows.add(afterMs);
+      }
+      if (!page.hasMore) this.#hasFoundWindows = true;
+    }
+    for (const dueMs of this.#windows) if (dueMs <= nowMs) this.#windows.delete(dueMs);
+    return [...this.#windows];
+  }
+
+  #nameOf(receipt: string, dueMs: number): Uint8Array {
+    const { id } = parseEntityKey(this.#options.entityKey);
+    return this.#names.nameOfDeduplicationKey(dueMs, hashDeduplicationKey(id, receipt));
+  }
+}
+
+/** Returns a hash that doesn't depend on the order of fields. */
+function hashPayload(payload: unknown): string {
+  const canonical = JSON.stringify(JSON.parse(toTaggedJson([payload]), sortFields));
+  return createHash('sha256').update(canonical).digest('base64url').slice(0, keyHashLength);
+}

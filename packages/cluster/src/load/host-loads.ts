@@ -1,0 +1,140 @@
+// The leader's view of the load of each host and shard: the hosts' reports, adjusted for the moves made
+// since. A measurement that overlaps a move is discarded.
+
+import type { LoadReport, ShardLoad } from './load-report.ts';
+import { consecutiveMeasurementsMin } from './load-rules.ts';
+import { HostSpeeds } from './host-speeds.ts';
+
+export interface HostLoad {
+  /** The last reported load, adjusted for the shards that the host has gained and lost since. */
+  load: number;
+  busyKinds: ReadonlySet<string>;
+  /** The host's latest load measurements, since it last gained or lost a busy shard. */
+  recent: readonly number[];
+}
+
+interface HostRecord extends HostLoad {
+  number: number;
+  shards: readonly ShardLoad[];
+  reportedAtMs: number;
+  changedMs: number;
+}
+
+export interface ShardRecord {
+  readonly kind: string;
+  readonly number: number;
+  /** The host on which the load was measured. */
+  readonly host: number;
+  readonly load: number;
+  readonly atMs: number;
+}
+
+/** A shard that appears in no report for this many intervals counts as idle. */
+const intervalsUntilShardIdle = 6;
+/**
+ * The factor by which a new host is assumed to be slower than the others, until its speed has been measured.
+ */
+const newHostSlowdownFactor = 2;
+/** The host id that is recorded for a shard whose load was estimated instead of measured on a host. */
+const noHost = -1;
+
+export const shardKey = (kind: string, number: number): string => `${number}/${kind}`;
+
+export class HostLoads {
+  readonly speeds: HostSpeeds = new HostSpeeds();
+  readonly #hosts = new Map<number, HostRecord>();
+  readonly #shards = new Map<string, ShardRecord>();
+  /** The cached total load of each entity type. It is reset by every change and computed on demand. */
+  #totalLoadByEntityType: Map<string, number> | undefined;
+
+  /** Returns the host's load, or undefined if the host hasn't reported yet. */
+  loadOf(host: number): Readonly<HostLoad> | undefined {
+    return this.#hosts.get(host);
+  }
+
+  /** The shards that have been busy recently. */
+  get shards(): Iterable<ShardRecord> {
+    return this.#shards.values();
+  }
+
+  hasShardLoad(kind: string, number: number): boolean {
+    return this.#shards.has(shardKey(kind, number));
+  }
+
+  /** Estimates the load of an unmeasured shard as the average over the `count` shards of its entity type. */
+  estimateShardLoad(kind: string, number: number, count: number, nowMs: number): void {
+    if (this.hasShardLoad(kind, number)) return;
+    if (this.#totalLoadByEntityType === undefined) {
+      this.#totalLoadByEntityType = new Map();
+      for (const one of this.shards)
+        this.#totalLoadByEntityType.set(
+          one.kind,
+          (this.#totalLoadByEntityType.get(one.kind) ?? 0) + one.load,
+        );
+    }
+    const load = (this.#totalLoadByEntityType.get(kind) ?? 0) / count;
+    if (load > 0) this.#shards.set(shardKey(kind, number), { kind, number, host: noHost, load, atMs: nowMs });
+  }
+
+  /** Returns the load that the shard would add to the host. */
+  shardLoadOnHost(kind: string, number: number, host: number): number {
+    const shard = this.#shards.get(shardKey(kind, number));
+    return shard === undefined ? 0 : shard.load * this.speeds.slowdownFactor(shard.host, host);
+  }
+
+  /** Returns a conservative estimate of the host's load if it also owned the shard. */
+  hostLoadWithShard(kind: string, number: number, id: number): number {
+    const host = this.#hosts.get(id);
+    const isNew = !this.speeds.has(id) && (host?.recent.length ?? 0) < consecutiveMeasurementsMin;
+    return (host?.load ?? 0) + this.shardLoadOnHost(kind, number, id) * (isNew ? newHostSlowdownFactor : 1);
+  }
+
+  recordReport(id: number, { number, sinceMs, load, busyKinds, shards }: LoadReport, nowMs: number): void {
+    const host = this.#hosts.get(id) ?? {
+      load,
+      busyKinds: new Set(),
+      recent: [],
+      number: 0,
+      shards: [],
+      reportedAtMs: nowMs,
+      changedMs: -Infinity,
+    };
+    this.#hosts.set(id, host);
+    host.busyKinds = new Set(busyKinds);
+    if (number <= host.number || nowMs - sinceMs < host.changedMs) return;
+    const recent = [...(number === host.number + 1 ? host.recent : []), load].slice(
+      -consecutiveMeasurementsMin,
+    );
+    Object.assign(host, { number, load, shards, recent, reportedAtMs: nowMs });
+    this.#totalLoadByEntityType = undefined;
+    for (const [kind, shard, reported] of shards) {
+      const key = shardKey(kind, shard);
+      const known = this.#shards.get(key);
+      const mean = known?.host === id ? (known.load + reported) / 2 : reported;
+      this.#shards.set(key, { kind, number: shard, host: id, load: mean, atMs: nowMs });
+    }
+  }
+
+  recordMove(kind: string, number: number, from: number | undefined, to: number, nowMs: number): void {
+    const change = (id: number, load: number): void => {
+      const host = this.#hosts.get(id);
+      if (host !== undefined) Object.assign(host, { load: Math.max(0, load), recent: [], changedMs: nowMs });
+    };
+    if (!this.hasShardLoad(kind, number)) return;
+    change(to, this.hostLoadWithShard(kind, number, to));
+    if (from !== undefined)
+      change(from, (this.loadOf(from)?.load ?? 0) - this.shardLoadOnHost(kind, number, from));
+  }
+
+  /** Drops stale measurements and updates the hosts' relative speeds. Call it once per interval. */
+  refreshEstimates(hosts: ReadonlyMap<number, unknown>, nowMs: number, intervalMs: number): void {
+    for (const [id, host] of this.#hosts) {
+      if (!hosts.has(id)) this.#hosts.delete(id);
+      else if (nowMs - host.reportedAtMs > consecutiveMeasurementsMin * intervalMs) host.recent = [];
+    }
+    for (const [key, { atMs }] of this.#shards)
+      if (nowMs - atMs > intervalsUntilShardIdle * intervalMs) this.#shards.delete(key);
+    this.#totalLoadByEntityType = undefined;
+    this.speeds.update(new Map(Array.from(this.#hosts, ([id, { shards }]) => [id, shards])));
+  }
+}

@@ -1,0 +1,53 @@
+// Sends each load measurement of this node to the leader, and the latest one to a newly elected leader. Lost
+// reports are not retried, because the next report replaces them.
+
+import type { NodeId } from '@actor/core';
+import type { Channel, Features } from '@actor/core/plugin';
+import { encodeReport, type LoadReport } from './load-report.ts';
+import type { NodeLoad } from './node-load.ts';
+
+export interface LoadReporterOptions {
+  readonly nodeId: NodeId;
+  readonly load: NodeLoad;
+  readonly channel: Pick<Channel, 'send' | 'frameMaxBytes'>;
+  readonly features: Features | undefined;
+  readonly leader: () => NodeId | undefined;
+  /** Returns this node's host id in the shard table. */
+  readonly host: () => number | undefined;
+  /** Delivers a report locally when this node is the leader. */
+  readonly reportToSelf: (report: LoadReport) => void;
+}
+
+/** The feature flag by which a node tells its peers that it accepts load reports when it is the leader. */
+export const loadReportsFeature = 'load-reports';
+
+export class LoadReporter {
+  readonly #options: LoadReporterOptions;
+  /** Identifies the last report and its recipient, to avoid sending it twice. */
+  #lastSentReportId = '';
+
+  constructor(options: LoadReporterOptions) {
+    this.#options = options;
+    options.load.onSample = () => this.send();
+  }
+
+  /**
+   * Sends the latest measurement to the leader, unless it was already sent. @param isForced - Send it again,
+   * because the leader may have lost it.
+   */
+  send(isForced = false): void {
+    const { nodeId, load, channel, features, reportToSelf } = this.#options;
+    const [leader, host] = [this.#options.leader(), this.#options.host()];
+    if (isForced) this.#lastSentReportId = '';
+    if (leader === undefined || host === undefined) return;
+    const key = `${host} ${load.measurementCount} ${leader}`;
+    if (key === this.#lastSentReportId) return;
+    const report = { ...load.lastMeasurement, host };
+    if (leader === nodeId) {
+      this.#lastSentReportId = key;
+      reportToSelf(report);
+    } else if (features?.isKnownBy(leader, loadReportsFeature) === true) {
+      if (channel.send(leader, encodeReport(report, channel.frameMaxBytes))) this.#lastSentReportId = key;
+    }
+  }
+}

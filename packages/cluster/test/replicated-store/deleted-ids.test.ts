@@ -1,0 +1,171 @@
+// Where `replicatedState()` keeps the id of an entity that was deleted or only read, before and after `cluster.upgrade()`.
+import { actor, ask, protocol, type StateStoreFactory } from '@actor/core';
+import { PeerFeatures } from '@actor/core/plugin';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { type ClusterManager, replicatedState } from '../../src/index.ts';
+import { ShardTable } from '../../src/ownership/shard-table.ts';
+import { decode, encode } from '../../src/ownership/table-command.ts';
+import { EntityStateMachine } from '../../src/replicated-store/state-machine.ts';
+import { World } from '../world.ts';
+
+let world: World;
+beforeEach(() => (world = new World()));
+afterEach(() => {
+  vi.restoreAllMocks();
+  return world.stop();
+});
+
+const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const Note = protocol('note', { keep: ask<void, void>(), read: ask<void, void>() });
+const note = actor(Note, { state: () => ({}), on: { keep: (ctx) => ctx.save(), read() {} } });
+const ids = ['kept-id', 'deleted-id', 'read-id'];
+
+const idsIn = (bytes: Buffer): readonly string[] =>
+  ids.filter((id) => bytes.includes(id) || bytes.includes(Buffer.from(id, 'utf16le')));
+
+/** Returns a store that never enables its queue automatically, like one that an earlier release has used. */
+const existingStore: StateStoreFactory = (context) =>
+  replicatedState()({ ...context, excludeNodesWithoutQueue: undefined });
+
+async function start(store = existingStore) {
+  const apply = vi.spyOn(EntityStateMachine.prototype, 'apply');
+  const nodes = [...'abc'].map((name) => world.make(name, world.withRaft(name)));
+  for (const node of nodes) node.entities(note, { shards: 4, store, passivateAfterMs: 1_000 });
+  await settle(Promise.all(nodes.map((node) => node.start())));
+  await world.agree('abc');
+  return {
+    a: world.node('a'),
+    logged: (since = 0) => idsIn(Buffer.concat(apply.mock.calls.slice(since).map(([entry]) => entry))),
+    logLength: () => apply.mock.calls.length,
+    /** Returns the ids in the snapshots of the three replicas, which must be identical. */
+    stored: async (): Promise<readonly string[]> => {
+      await world.simulation.advance(3_000);
+      const machines = [...new Set(apply.mock.contexts as EntityStateMachine[])];
+      const [first = Buffer.of(), ...others] = await Promise.all(machines.map(snapshotOf));
+      expect(others).toEqual([first, first]);
+      return idsIn(first);
+    },
+  };
+}
+
+async function snapshotOf(machine: EntityStateMachine | ShardTable): Promise<Buffer> {
+  const pieces: Uint8Array[] = [];
+  for await (const piece of machine.snapshot()) pieces.push(piece);
+  return Buffer.concat(pieces);
+}
+
+async function use(node: ClusterManager): Promise<void> {
+  const notes = node.entities(Note);
+  for (const id of ['kept-id', 'deleted-id']) await settle(notes.get(id).ask.keep());
+  await settle(notes.delete('deleted-id'));
+  await settle(notes.get('read-id').ask.read());
+}
+
+test('upgrade() permanently erases the ids of deleted entities from the replicated store', async () => {
+  const { a, stored, logged, logLength } = await start();
+  await use(a);
+  expect([await stored(), logged()]).toEqual([ids.slice(0, 2), ids.slice(0, 2)]);
+  expect(await settle(a.upgrade())).not.toHaveProperty('blockedBy');
+  expect(await stored()).toEqual(['kept-id']);
+
+  await use(a);
+  const [notes, since] = [a.entities(Note), logLength()];
+  await settle(notes.get('deleted-id').ask.read());
+  await settle(notes.delete('read-id'));
+  expect([await stored(), logged(since)]).toEqual([['kept-id'], []]);
+
+  await settle(notes.get('deleted-id').ask.keep());
+  expect((await settle(notes.find())).items).toEqual([{ id: 'deleted-id' }, { id: 'kept-id' }]);
+});
+
+test('a new cluster drops the ids of deleted entities without an upgrade', async () => {
+  const { a, stored } = await start(replicatedState());
+  await use(a);
+  expect(await stored()).toEqual(['kept-id']);
+});
+
+test('an upgrade reaches a store that the application has wrapped', async () => {
+  const { a, stored } = await start((context) => {
+    const inner = replicatedState()({ ...context, excludeNodesWithoutQueue: undefined });
+    const { scope, valueMaxBytes, index } = inner;
+    return {
+      scope,
+      valueMaxBytes,
+      index,
+      start: inner.start.bind(inner),
+      stop: inner.stop.bind(inner),
+      load: inner.load.bind(inner),
+      read: inner.read.bind(inner),
+      save: inner.save.bind(inner),
+      append: inner.append.bind(inner),
+      delete: inner.delete.bind(inner),
+      [Symbol.asyncDispose]: () => inner.stop(),
+    };
+  });
+  await use(a);
+  await settle(a.upgrade());
+  expect(await stored()).toEqual(['kept-id']);
+});
+
+test('upgrade() keeps the ids of deleted entities while a member is too old to erase them, and lists that member in blockedBy', async () => {
+  // oxlint-disable-next-line typescript/unbound-method -- the method is called with its receiver below
+  const { isKnownBy } = PeerFeatures.prototype;
+  const earlier = vi.spyOn(PeerFeatures.prototype, 'isKnownBy').mockImplementation(function (
+    this: PeerFeatures,
+    ...all
+  ) {
+    return (all[0] !== 'c' || all[1] !== 'state-queue') && isKnownBy.apply(this, all);
+  });
+  const { a, stored } = await start();
+  await use(a);
+  expect(await settle(a.upgrade())).toMatchObject({ unnamed: 0, blockedBy: ['c'] });
+  expect(await stored()).toContain('deleted-id');
+  earlier.mockRestore();
+  await settle(a.upgrade());
+  expect(await stored()).toEqual(['kept-id']);
+});
+
+test('the shard table rejects enabling the outbox while a node is too old to support it', async () => {
+  const [table, copy] = [new ShardTable(() => {}), new ShardTable(() => {})];
+  const apply = (index: number, command: object): unknown =>
+    decode(table.apply(encode(command), { index, term: 1 }));
+  const host = { nodeId: 'a', incarnation: 1, origin: 'tcp://a:1', metadata: {}, appVersion: '', knows: 4 };
+  apply(1, { do: 'enter', host, kinds: [] });
+  apply(2, { do: 'upgrade', since: 4 });
+  expect(apply(3, { do: 'upgrade', since: 6 })).toEqual({ outdated: ['a'] });
+  expect(decode(await snapshotOf(table))).toMatchObject({ since: 4 });
+  apply(4, { do: 'enter', host: { ...host, incarnation: 1, knows: 6 }, kinds: [] });
+  expect(apply(5, { do: 'upgrade', since: 6 })).toEqual({ version: 5 });
+  await copy.restore(table.snapshot());
+  expect([copy.compatibilityWith(6), copy.indexCompatibility, copy.value]).toEqual([
+    'upgraded',
+    'upgraded',
+    undefined,
+  ]);
+  expect(decode(await snapshotOf(copy))).toMatchObject({ since: 6 });
+});
+
+test('a shard table snapshot records that a node too old for the outbox was once registered', async () => {
+  const [table, copy] = [new ShardTable(() => {}), new ShardTable(() => {})];
+  const host = { nodeId: 'a', incarnation: 1, origin: 'tcp://a:1', metadata: {}, appVersion: '' };
+  const enter = (index: number, knows: number): unknown =>
+    table.apply(encode({ do: 'enter', host: { ...host, knows }, kinds: [] }), { index, term: 1 });
+  const restored = async (snapshot: Uint8Array): Promise<unknown> => {
+    await copy.restore(
+      (async function* () {
+        yield snapshot;
+      })(),
+    );
+    return [copy.compatibilityWith(4), copy.compatibilityWith(6)];
+  };
+  enter(1, 6);
+  const snapshot = await snapshotOf(table);
+  expect(await restored(snapshot)).toEqual(['new', 'new']);
+  expect(await restored(encode({ ...decode<object>(snapshot), oldestVersion: undefined }))).toEqual([
+    'new',
+    'mixed',
+  ]);
+  enter(2, 4);
+  enter(3, 6);
+  expect(await restored(await snapshotOf(table))).toEqual(['new', 'mixed']);
+});

@@ -1,0 +1,201 @@
+// An in-memory state store, for tests and for entities that may lose their state together with their node.
+
+import type { CapacityUsage } from '../../runtime/capacity.ts';
+import type { StartOptions } from '../../runtime/startable.ts';
+import { digestOf } from '../../runtime/system-digest.ts';
+import { catalogReads } from './state-catalog.ts';
+import type { RowOptions, StateIndex } from '../state-index.ts';
+import type { StateItems } from '../state-items.ts';
+import { listingChangeOf, rowAndTimesOf } from '../state-listing.ts';
+import type { StateQueue } from '../state-queue.ts';
+import { encodeRow } from '../state-row.ts';
+import { encodeTimes } from '../state-times.ts';
+import type {
+  Fence,
+  LoadOptions,
+  StateSnapshot,
+  StateStore,
+  StateStoreContext,
+  StoredState,
+} from '../state-store.ts';
+import { type StateLimits, type StateStoreOptions, stateStoreOptions } from '../state-limits.ts';
+import { type OwnedState, StateTable, type TableView } from './state-table.ts';
+import { demandEpoch, type StateRefusal, stateRefused, stateTaken, type StateWrite } from '../state-write.ts';
+import { snapshotReleased } from '../storage-error.ts';
+import { StorageLife } from '../storage-life.ts';
+import type { ChangeOptions } from '../write-changes.ts';
+
+/**
+ * Returns a factory for in-memory state stores. Each store that it creates is new and empty, and loses its
+ * data when the process exits.
+ * @throws {@link ActorError} ACTOR_CONFIG_INVALID naming the invalid option.
+ *
+ * @example
+ * const store = memoryStateStore({ totalMaxBytes: 10_000_000 })();
+ */
+export function memoryStateStore(
+  options: StateStoreOptions = {},
+): (context?: Pick<StateStoreContext, 'onCreated'>) => MemoryStateStore {
+  const limits = stateStoreOptions.read(options);
+  return (context) => {
+    const store = new MemoryStateStore(limits);
+    context?.onCreated?.(store);
+    return store;
+  };
+}
+
+/**
+ * Creates the table that holds the states. After an entity is deleted, the store must still reject writes
+ * from its earlier owners, but should not retain the entity's id. The table is therefore indexed by the hash
+ * of each key, and forgets the original key once it has no data.
+ */
+function createTable(): StateTable {
+  const table = new StateTable();
+  table.dropUnusedNames();
+  return table;
+}
+
+const copyState = ({ fence, value, events, listing }: OwnedState): StoredState => ({
+  fence,
+  value: value?.slice(),
+  events: events.map((event) => event.slice()),
+  ...rowAndTimesOf(listing),
+});
+
+/**
+ * An in-memory state store. Create one with {@link memoryStateStore}.
+ *
+ * @example
+ * const store: MemoryStateStore = memoryStateStore()();
+ * await store.start();
+ */
+export class MemoryStateStore implements StateStore {
+  readonly scope = 'node';
+  readonly durable = false;
+  readonly valueMaxBytes: number;
+  readonly #limits: StateLimits;
+  readonly #lifecycle = new StorageLife({
+    open: () => Promise.resolve(createTable()),
+    close: () => Promise.resolve(),
+  });
+
+  readonly index: StateIndex = {
+    ...catalogReads(async (query) => this.#lifecycle.store.catalog.answer(query)),
+    putRow: async (key, row, fence) =>
+      this.#throwIfRejected(this.#lifecycle.store.putRow(digestOf(key), encodeRow(row), fence, this.#limits)),
+    putTimes: async (key, times, epoch) =>
+      this.#throwIfRejected(
+        this.#lifecycle.store.putTimes(digestOf(key), encodeTimes(times), epoch, this.#limits, key),
+      ),
+    // A memory store never holds data in an older format, so it always counts as upgraded. These methods
+    // access the table anyway, because that makes them reject while the store isn't running.
+    isUpgraded: async () => this.#lifecycle.store.unnamed === 0,
+    upgrade: async () => ({ unnamed: this.#lifecycle.store.unnamed }),
+  };
+
+  readonly queue: StateQueue = {
+    read: async (receiver, options) => this.#lifecycle.store.queue.read(receiver, options),
+    heads: async (after, limit) => this.#lifecycle.store.queue.heads(after, limit),
+    count: async (receiver) => this.#lifecycle.store.queue.count(receiver),
+    update: async (receiver, updates) => this.#lifecycle.store.queue.update(receiver, updates),
+    // The queue must be enabled explicitly only in a store that an earlier release has written to. A memory
+    // store always starts empty, so its queue is enabled from the start.
+    isEnabled: () => Promise.resolve(true),
+    enable: () => Promise.resolve(),
+  };
+
+  readonly items: StateItems = {
+    get: async (names) => this.#lifecycle.store.items.get(names),
+    range: async (range, options) => this.#lifecycle.store.items.range(range, options),
+    clear: async (range, limit) => this.#lifecycle.store.items.clear(range, limit),
+  };
+
+  /** @internal */
+  constructor(limits: StateLimits) {
+    this.valueMaxBytes = limits.valueMaxBytes;
+    this.#limits = limits;
+  }
+
+  start(options?: StartOptions): Promise<void> {
+    return this.#lifecycle.start(options);
+  }
+
+  stop(): Promise<void> {
+    return this.#lifecycle.stop();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.stop();
+  }
+
+  capacity(): readonly CapacityUsage[] {
+    const used = this.#lifecycle.running?.heldBytes ?? 0;
+    return [{ limit: 'store.totalMaxBytes', scope: 'memory', used, max: this.#limits.totalMaxBytes }];
+  }
+
+  // This method is async so that an invalid call rejects instead of throwing, as in every other store.
+  async load(key: string, epoch: number, { signal }: LoadOptions = {}): Promise<StoredState> {
+    const table = this.#lifecycle.store;
+    signal?.throwIfAborted();
+    demandEpoch(epoch);
+    const digest = digestOf(key);
+    if (!table.claim(digest, epoch)) throw stateTaken(table.read(digest).owner);
+    return this.read(key);
+  }
+
+  async read(key: string): Promise<StoredState> {
+    return copyState(this.#lifecycle.store.read(digestOf(key)));
+  }
+
+  /** @experimental */
+  readonly snapshot = async (): Promise<StateSnapshot> => {
+    let view: TableView | undefined = this.#lifecycle.store.openView();
+    const open = (): TableView => {
+      if (view === undefined || this.#lifecycle.running === undefined) throw snapshotReleased();
+      return view;
+    };
+    return {
+      store: this,
+      read: async (key) => copyState(open().read(digestOf(key))),
+      index: catalogReads(async (query) => open().catalog.answer(query)),
+      queue: {
+        read: async (receiver, options) => open().queue.read(receiver, options),
+        heads: async (after, limit) => open().queue.heads(after, limit),
+      },
+      items: { range: async (range, options) => open().items.range(range, options) },
+      async release() {
+        view?.release();
+        view = undefined;
+      },
+    };
+  };
+
+  save(key: string, value: Uint8Array, fence: Fence, options?: RowOptions & ChangeOptions): Promise<void> {
+    return this.#write(key, { kind: 'save', bytes: value }, fence, options);
+  }
+
+  append(key: string, event: Uint8Array, fence: Fence, options?: RowOptions & ChangeOptions): Promise<void> {
+    return this.#write(key, { kind: 'append', bytes: event }, fence, options);
+  }
+
+  delete(key: string, fence: Fence, options?: RowOptions): Promise<void> {
+    return this.#write(key, { kind: 'delete' }, fence, options);
+  }
+
+  async #write(
+    key: string,
+    write: StateWrite,
+    fence: Fence,
+    options?: RowOptions & ChangeOptions,
+  ): Promise<void> {
+    const change = { name: key, ...listingChangeOf(options) };
+    const changes = options?.changes && { receiver: key, ...options.changes };
+    this.#throwIfRejected(
+      this.#lifecycle.store.write(digestOf(key), write, fence, this.#limits, change, changes),
+    );
+  }
+
+  #throwIfRejected(refusal: StateRefusal | undefined): void {
+    if (refusal !== undefined) throw stateRefused(refusal, this.#limits);
+  }
+}

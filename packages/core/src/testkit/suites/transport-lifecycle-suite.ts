@@ -1,0 +1,191 @@
+// The transport cases about the lifecycle: start, stop, abort and listeners.
+
+import { strict as assert } from 'node:assert';
+
+import { isActorError } from '../../errors.ts';
+import { rejection } from '../case.ts';
+import type { TransportCase } from './transport-harness.ts';
+
+const encodeTextFrame = (text: string): Uint8Array => new TextEncoder().encode(text);
+
+export const transportLifecycleCases: readonly TransportCase[] = [
+  {
+    name: 'before start, a transport has no address and rejects frames',
+    run: async (harness) => {
+      const b = await harness.start('b');
+      const a = harness.make({ nodeId: 'a' });
+      assert.throws(
+        () => a.transport.address(),
+        (error: unknown) => isActorError(error, 'ACTOR_NODE_NOT_STARTED'),
+      );
+      assert.equal(a.transport.send(b.address, encodeTextFrame('early'), 'user'), false);
+      a.transport.broadcast(encodeTextFrame('early'), 'user');
+    },
+  },
+  {
+    name: 'listening on port 0 gives a real port, and the address stays the same',
+    run: async (harness) => {
+      const a = await harness.start('a');
+      assert.ok(a.address.port > 0);
+      assert.deepEqual(a.address, a.address);
+    },
+  },
+  {
+    name: 'starting on an address in use fails with ACTOR_BIND_FAILED and leaves its holder working',
+    run: async (harness) => {
+      const a = await harness.start('a');
+      const late = harness.make({ nodeId: 'late', listen: a.address });
+      const error = await harness.fixture.settle(rejection(late.transport.start(), 'the second bind'));
+      assert.ok(isActorError(error, 'ACTOR_BIND_FAILED'), String(error));
+      await harness.fixture.settle(late.transport.stop());
+      await harness.link(await harness.start('c'), a);
+    },
+  },
+  {
+    name: 'start with an already aborted signal rejects with its reason and leaves the address free',
+    run: async (harness) => {
+      const listen = await harness.unusedAddress();
+      const reason = new RangeError('the test aborted this call');
+      const a = harness.make({ nodeId: 'a', listen });
+      const start = a.transport.start({ signal: AbortSignal.abort(reason) });
+      assert.equal(await harness.fixture.settle(rejection(start, 'start')), reason);
+      await harness.start('b', { listen });
+    },
+  },
+  {
+    name: 'a start that is aborted midway either succeeds or rejects with the reason and frees the address',
+    run: async (harness) => {
+      const listen = await harness.unusedAddress();
+      const reason = new RangeError('the test cancelled the start');
+      const controller = new AbortController();
+      const a = harness.make({ nodeId: 'a', listen });
+      const start = a.transport.start({ signal: controller.signal }).then(
+        () => 'started',
+        (error: unknown) => error,
+      );
+      controller.abort(reason);
+      const outcome = await harness.fixture.settle(start);
+      assert.ok(outcome === 'started' || outcome === reason, String(outcome));
+      if (outcome === 'started') await harness.fixture.settle(a.transport.stop());
+      await harness.start('b', { listen });
+    },
+  },
+  {
+    name: 'a stop during start leaves the transport stopped and its address free',
+    run: async (harness) => {
+      const listen = await harness.unusedAddress();
+      const a = harness.make({ nodeId: 'a', listen });
+      const start = a.transport.start().catch(() => {});
+      const stop = a.transport.stop();
+      await harness.fixture.settle(Promise.all([start, stop]));
+      const b = await harness.start('b', { listen });
+      const c = await harness.start('c');
+      assert.equal(a.transport.send(c.address, encodeTextFrame('no'), 'user'), false);
+      await harness.link(c, b);
+    },
+  },
+  {
+    name: 'a transport can be stopped before start, stopped twice, and disposed',
+    run: async (harness) => {
+      const never = harness.make({ nodeId: 'never' });
+      await harness.fixture.settle(never.transport.stop());
+      const a = await harness.start('a');
+      await harness.fixture.settle(Promise.all([a.transport.stop(), a.transport.stop()]));
+      await harness.fixture.settle(a.transport.stop());
+      await harness.fixture.settle(a.transport[Symbol.asyncDispose]());
+    },
+  },
+  {
+    name: 'a graceful stop delivers the accepted frames, and then both ends see link-down',
+    run: async (harness) => {
+      const [a, b] = await harness.startLinkedPair();
+      for (let number = 0; number < 100; number += 1) {
+        assert.equal(a.transport.send(b.address, encodeTextFrame(`frame ${number}`), 'user'), true);
+      }
+      await harness.fixture.settle(a.transport.stop({ deadlineMs: 2_000 }));
+      await harness.fixture.eventually(() => b.links().includes('-a#1'), 'link-down at the peer');
+      assert.equal(b.frames().length, 100);
+      assert.equal(b.log.at(-1)?.kind, 'down', 'no event may follow link-down');
+      assert.deepEqual(a.links(), ['+b#1', '-b#1']);
+    },
+  },
+  {
+    name: 'a transport rejects frames after stop and no longer calls its listeners',
+    run: async (harness) => {
+      const [a, b] = await harness.startLinkedPair();
+      await harness.fixture.settle(a.transport.stop());
+      const received = a.log.length;
+      assert.equal(a.transport.send(b.address, encodeTextFrame('late'), 'user'), false);
+      a.transport.broadcast(encodeTextFrame('late'), 'user');
+      b.transport.send(b.log[0]?.peer.address ?? b.address, encodeTextFrame('to a stopped node'), 'user');
+      await harness.fixture.pass(100);
+      assert.equal(a.log.length, received);
+      assert.deepEqual(b.frames(), []);
+    },
+  },
+  {
+    name: 'a stop with a deadline resolves even if queued frames cannot be delivered',
+    run: async (harness) => {
+      const a = await harness.start('a', { timing: { maxRetries: 1_000, retryDelayMs: 1_000 } });
+      const unreachable = await harness.unusedAddress();
+      for (let number = 0; number < 10; number += 1)
+        a.transport.send(unreachable, encodeTextFrame('waits'), 'user');
+      await harness.fixture.settle(a.transport.stop({ deadlineMs: 50 }));
+    },
+  },
+  {
+    name: 'an unsubscribed listener is no longer called, while the other listeners are',
+    run: async (harness) => {
+      const [a, b] = await harness.startLinkedPair();
+      const received: string[] = [];
+      const unsubscribeFrames = b.transport.receive(() => received.push('frame'));
+      const unsubscribeLinks = b.transport.onLink(() => received.push('link'));
+      assert.deepEqual(received, ['link']);
+      unsubscribeFrames();
+      unsubscribeFrames();
+      unsubscribeLinks();
+      unsubscribeLinks();
+      a.transport.send(b.address, encodeTextFrame('one'), 'user');
+      await harness.fixture.eventually(() => b.frames().length === 1, 'the frame');
+      await harness.fixture.settle(a.transport.stop());
+      await harness.fixture.eventually(() => b.links().includes('-a#1'), 'link-down');
+      assert.deepEqual(received, ['link']);
+    },
+  },
+  {
+    name: 'a listener can unsubscribe while it is called, and two subscriptions of one function are independent',
+    run: async (harness) => {
+      const [a, b] = await harness.startLinkedPair();
+      const received: string[] = [];
+      const unsubscribe = b.transport.receive(() => {
+        received.push('once');
+        unsubscribe();
+      });
+      const both = (): void => void received.push('both');
+      const unsubscribeFirst = b.transport.receive(both);
+      b.transport.receive(both);
+      unsubscribeFirst();
+      a.transport.send(b.address, encodeTextFrame('one'), 'user');
+      a.transport.send(b.address, encodeTextFrame('two'), 'user');
+      await harness.fixture.eventually(() => b.frames().length === 2, 'both frames');
+      assert.deepEqual(received, ['once', 'both', 'both']);
+    },
+  },
+  {
+    name: 'a listener added during a link notification is notified of that link exactly once',
+    run: async (harness) => {
+      const [a, b] = [await harness.start('a'), await harness.start('b')];
+      const received: string[] = [];
+      a.transport.onLink((_, isUp) => {
+        a.transport.onLink((peer, up) =>
+          received.push(`${isUp ? 'early' : 'late'} ${up ? '+' : '-'}${peer.nodeId}`),
+        );
+      });
+      await harness.link(a, b);
+      assert.deepEqual(received, ['early +b']);
+      await harness.fixture.settle(b.transport.stop());
+      await harness.fixture.eventually(() => a.links().includes('-b#1'), 'link-down');
+      assert.deepEqual(received, ['early +b', 'early -b']);
+    },
+  },
+];
