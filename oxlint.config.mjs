@@ -35,6 +35,7 @@ export const folderImports = {
     plugin: ['options', 'runtime', 'async'],
     membership: ['runtime', 'async', 'plugin'],
     storage: ['options', 'runtime', 'async', 'plugin'],
+    internal: [],
   },
   cluster: {
     codec: [],
@@ -166,7 +167,14 @@ const packageImports = {
   },
   cluster: {
     paths: syncOnlyModules,
-    names: ['@actor/core', '@actor/core/membership', '@actor/core/plugin', 'croner', 'pino'],
+    names: [
+      '@actor/core',
+      '@actor/core/internal',
+      '@actor/core/membership',
+      '@actor/core/plugin',
+      'croner',
+      'pino',
+    ],
     folders: [],
     message:
       'The cluster may import only @actor/core, croner and pino. Plugins are passed in through the config.',
@@ -176,17 +184,18 @@ const packageImports = {
 const boundaries = [
   {
     files: ['packages/*/src/**/*.ts'],
-    excludeFiles: ['packages/{core,cluster,create,gateway,ops,testkit,workflow}/src/**/*.ts'],
+    excludeFiles: ['packages/{client,core,cluster,create,gateway,ops,testkit,workflow}/src/**/*.ts'],
     rules: restrictImports(syncOnlyModules, [
       {
         group: ['@actor/**', '!@actor/core', '!@actor/core/membership', '!@actor/core/plugin'],
         message:
-          'A plugin may import @actor/core and its own third-party library, but no other workspace package.',
+          'A plugin may import @actor/core and its own third-party library, but neither @actor/core/internal nor another workspace package.',
       },
       otherSources,
     ]),
   },
   ...Object.entries({
+    client: ['@actor/core'],
     gateway: ['@actor/core', '@actor/client', '@actor/cluster'],
     ops: ['@actor/core', '@actor/cluster'],
     testkit: ['@actor/core', '@actor/cluster', '@actor/transport-memory'],
@@ -233,7 +242,7 @@ const boundaries = [
   }),
   // These are entry points, like src/index.ts, so they may export from every folder.
   {
-    files: ['packages/core/src/plugin/{browser,index}.ts'],
+    files: ['packages/core/src/{internal,plugin}/{browser,index,moved-names}.ts'],
     rules: restrictImports([], [allowOnly([], packageImports.core.folders, packageImports.core.message)]),
   },
 ];

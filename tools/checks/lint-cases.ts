@@ -147,6 +147,12 @@ export const violations: readonly Violation[] = [
     "import type { A } from '@actor/raft';\nexport type B = A;",
     imports,
   ),
+  violation(
+    'a plugin imports the internals of core',
+    plugin,
+    "export { a } from '@actor/core/internal';",
+    imports,
+  ),
   violation('a plugin re-exports a plugin', plugin, "export { a } from '@actor/raft';", imports),
   violation(
     'a plugin imports the conformance suites',

@@ -32,7 +32,7 @@ session.post('Debugger.enable');
 session.disconnect();
 const main = import.meta.resolve('@actor/core');
 const duplicates = [];
-for (const [node, browser] of [['index.js', 'contract/index.js'], ['plugin/index.js', 'plugin/browser.js']]) {
+for (const [node, browser] of [['index.js', 'contract/index.js'], ['plugin/index.js', 'plugin/browser.js'], ['internal/index.js', 'internal/browser.js']]) {
   const [all, some] = [await import(new URL(node, main)), await import(new URL(browser, main))];
   duplicates.push(...Object.keys(some).filter((name) => some[name] !== all[name]));
 }

@@ -6,6 +6,7 @@ import { expect, test } from 'vitest';
 const source = (path: string): string => fileURLToPath(new URL(`../../${path}`, import.meta.url));
 /** Maps core's entry points to the sources that its package.json gives to browser bundlers. */
 const alias = {
+  '@actor/core/internal': source('core/src/internal/browser.ts'),
   '@actor/core/plugin': source('core/src/plugin/browser.ts'),
   '@actor/core': source('core/src/contract/index.ts'),
 };

@@ -24,7 +24,8 @@ import type {
   SubscriptionOptions,
   Topic,
 } from '@actor/core';
-import { type BackupFile, saveBackupFile } from '@actor/core/plugin';
+import { saveBackupFile } from '@actor/core/internal';
+import type { BackupFile } from '@actor/core/plugin';
 import type { ClusterConfig, NodeChanges } from './config/cluster-config.ts';
 import { type ConfigFromDefaults, toPlainConfig } from './config/default-config.ts';
 import type { ConsoleQuestions } from './console/questions.ts';

@@ -2,7 +2,8 @@
 // because stores apply the same write only once.
 
 import { ActorError, isActorError, type Runtime } from '@actor/core';
-import { type Backoff, backoffMs, retry, storageFull, storeDetails } from '@actor/core/plugin';
+import { storeDetails } from '@actor/core/internal';
+import { type Backoff, backoffMs, retry, storageFull } from '@actor/core/plugin';
 
 /** Callbacks for the result of a store call. They are cheaper than chaining another promise to each call. */
 export interface CallObserver {

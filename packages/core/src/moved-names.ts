@@ -11,10 +11,6 @@ export {
   /** @deprecated Import it from `@actor/core/plugin`. */
   type AddressBook,
   /** @deprecated Import it from `@actor/core/plugin`. */
-  type Addressee,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  afterReactions,
-  /** @deprecated Import it from `@actor/core/plugin`. */
   type AppendSize,
   /** @deprecated Import it from `@actor/core/plugin`. */
   assert,
@@ -22,10 +18,6 @@ export {
   type AsyncContext,
   /** @deprecated Import it from `@actor/core/plugin`. */
   bytesAfter,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  type Cause,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  causesMax,
   /** @deprecated Import it from `@actor/core/plugin`. */
   type Channel,
   /** @deprecated Import it from `@actor/core/plugin`. */
@@ -43,33 +35,17 @@ export {
   /** @deprecated Import it from `@actor/core/plugin`. */
   type DatagramPort,
   /** @deprecated Import it from `@actor/core/plugin`. */
-  Deadlines,
-  /** @deprecated Import it from `@actor/core/plugin`. */
   defaultTiming,
   /** @deprecated Import it from `@actor/core/plugin`. */
   demandEpoch,
   /** @deprecated Import it from `@actor/core/plugin`. */
   demandLock,
   /** @deprecated Import it from `@actor/core/plugin`. */
-  describeIssues,
-  /** @deprecated Import it from `@actor/core/plugin`. */
   type DirectoryLock,
   /** @deprecated Import it from `@actor/core/plugin`. */
   type Discovery,
   /** @deprecated Import it from `@actor/core/plugin`. */
   type DiscoveryFactory,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  type EntityMessages,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  EntityProtocol,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  Envelope,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  errorData,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  type ErrorData,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  errorFrom,
   /** @deprecated Import it from `@actor/core/plugin`. */
   errorHead,
   /** @deprecated Import it from `@actor/core/plugin`. */
@@ -89,35 +65,11 @@ export {
   /** @deprecated Import it from `@actor/core/plugin`. */
   type FileSystem,
   /** @deprecated Import it from `@actor/core/plugin`. */
-  type ForeignRef,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  type Gateway,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  type GatewayPort,
-  /** @deprecated Import it from `@actor/core/plugin`. */
   type HardState,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  homeOf,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  type Inbound,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  intercepted,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  InterceptedRecipient,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  isDeletion,
   /** @deprecated Import it from `@actor/core/plugin`. */
   isError,
   /** @deprecated Import it from `@actor/core/plugin`. */
-  isOfReminder,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  isRefusalName,
-  /** @deprecated Import it from `@actor/core/plugin`. */
   judgeWrite,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  type KeptEvent,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  type KeptState,
   /** @deprecated Import it from `@actor/core/plugin`. */
   type Lane,
   /** @deprecated Import it from `@actor/core/plugin`. */
@@ -149,8 +101,6 @@ export {
   /** @deprecated Import it from `@actor/core/plugin`. */
   messageOf,
   /** @deprecated Import it from `@actor/core/plugin`. */
-  Method,
-  /** @deprecated Import it from `@actor/core/plugin`. */
   type Moment,
   /** @deprecated Import it from `@actor/core/plugin`. */
   momentOf,
@@ -173,8 +123,6 @@ export {
   /** @deprecated Import it from `@actor/core/plugin`. */
   type PeerIdentity,
   /** @deprecated Import it from `@actor/core/plugin`. */
-  type Pending,
-  /** @deprecated Import it from `@actor/core/plugin`. */
   type PluginContext,
   /** @deprecated Import it from `@actor/core/plugin`. */
   pluginHost,
@@ -183,25 +131,7 @@ export {
   /** @deprecated Import it from `@actor/core/plugin`. */
   type PluginHostOptions,
   /** @deprecated Import it from `@actor/core/plugin`. */
-  readableSince,
-  /** @deprecated Import it from `@actor/core/plugin`. */
   readVersion,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  receiptOf,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  type Recipient,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  type ReminderKeeper,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  reminderKey,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  type ReminderPage,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  type ReminderRequest,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  type ReplySink,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  type Request,
   /** @deprecated Import it from `@actor/core/plugin`. */
   requireText,
   /** @deprecated Import it from `@actor/core/plugin`. */
@@ -211,19 +141,13 @@ export {
   /** @deprecated Import it from `@actor/core/plugin`. */
   type Serializer,
   /** @deprecated Import it from `@actor/core/plugin`. */
-  shardOf,
-  /** @deprecated Import it from `@actor/core/plugin`. */
   shown,
   /** @deprecated Import it from `@actor/core/plugin`. */
   type SnapshotMark,
   /** @deprecated Import it from `@actor/core/plugin`. */
   stackOf,
   /** @deprecated Import it from `@actor/core/plugin`. */
-  type Stage,
-  /** @deprecated Import it from `@actor/core/plugin`. */
   type Startable,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  type StateKeeper,
   /** @deprecated Import it from `@actor/core/plugin`. */
   stateLimits,
   /** @deprecated Import it from `@actor/core/plugin`. */
@@ -243,8 +167,6 @@ export {
   /** @deprecated Import it from `@actor/core/plugin`. */
   type StateWrite,
   /** @deprecated Import it from `@actor/core/plugin`. */
-  steadyLogger,
-  /** @deprecated Import it from `@actor/core/plugin`. */
   storageCorrupt,
   /** @deprecated Import it from `@actor/core/plugin`. */
   storageError,
@@ -259,8 +181,6 @@ export {
   /** @deprecated Import it from `@actor/core/plugin`. */
   type StoredState,
   /** @deprecated Import it from `@actor/core/plugin`. */
-  type StreamSink,
-  /** @deprecated Import it from `@actor/core/plugin`. */
   syncAncestors,
   /** @deprecated Import it from `@actor/core/plugin`. */
   systemCode,
@@ -268,10 +188,6 @@ export {
   systemDatagrams,
   /** @deprecated Import it from `@actor/core/plugin`. */
   systemFiles,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  type Tenant,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  type Tenure,
   /** @deprecated Import it from `@actor/core/plugin`. */
   type Thread,
   /** @deprecated Import it from `@actor/core/plugin`. */
@@ -289,17 +205,104 @@ export {
   /** @deprecated Import it from `@actor/core/plugin`. */
   type TransportFeatures,
   /** @deprecated Import it from `@actor/core/plugin`. */
-  validate,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  versionAfter,
-  /** @deprecated Import it from `@actor/core/plugin`. */
   type Versioned,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  type Watcher,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  type Withdrawal,
-  /** @deprecated Import it from `@actor/core/plugin`. */
-  withoutGaps,
   /** @deprecated Import it from `@actor/core/plugin`. */
   withVersion,
 } from './plugin/index.ts';
+
+export {
+  /** @deprecated Only the `@actor/*` packages need it. */
+  type Addressee,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  afterReactions,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  type Cause,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  causesMax,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  Deadlines,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  describeIssues,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  type EntityMessages,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  EntityProtocol,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  Envelope,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  errorData,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  type ErrorData,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  errorFrom,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  type ForeignRef,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  type Gateway,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  type GatewayPort,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  homeOf,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  type Inbound,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  intercepted,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  InterceptedRecipient,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  isDeletion,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  isOfReminder,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  isRefusalName,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  type KeptEvent,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  type KeptState,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  Method,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  type Pending,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  readableSince,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  receiptOf,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  type Recipient,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  type ReminderKeeper,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  reminderKey,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  type ReminderPage,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  type ReminderRequest,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  type ReplySink,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  type Request,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  shardOf,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  type Stage,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  type StateKeeper,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  steadyLogger,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  type StreamSink,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  type Tenant,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  type Tenure,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  validate,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  versionAfter,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  type Watcher,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  type Withdrawal,
+  /** @deprecated Only the `@actor/*` packages need it. */
+  withoutGaps,
+} from './internal/index.ts';

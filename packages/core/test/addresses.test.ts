@@ -1,5 +1,5 @@
 import { actor, ask, protocol, tell } from '@actor/core';
-import { type Inbound, Nobody, type Recipient } from '@actor/core/plugin';
+import { type Inbound, Nobody, type Recipient } from '@actor/core/internal';
 import { expect, test } from 'vitest';
 import { TestSystem } from './test-system.ts';
 

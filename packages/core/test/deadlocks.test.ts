@@ -1,6 +1,6 @@
 // Tests the detection of handlers that wait for each other through separate call chains, in one system.
 import { actor, ask, isActorError, protocol, reliable, tell, type ActorRef } from '@actor/core';
-import type { DeadlockProbe, ReplySink } from '@actor/core/plugin';
+import type { DeadlockProbe, ReplySink } from '@actor/core/internal';
 import { beforeEach, expect, test } from 'vitest';
 import { collect, TestSystem } from './test-system.ts';
 

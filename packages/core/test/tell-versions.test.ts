@@ -1,6 +1,7 @@
 import { expect, expectTypeOf, test } from 'vitest';
 import { protocol, refusals, type StandardSchema, tell, type TellSpec } from '../src/index.ts';
-import { formatStoredName, parseStoredName, storedNameOf } from '../src/plugin/index.ts';
+import { formatStoredName, parseStoredName } from '../src/internal/index.ts';
+import { storedNameOf } from '../src/plugin/index.ts';
 
 interface Amount {
   amount: number;

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
 import { subprotocol } from '@actor/client/wire';
 import { protocol, silentLogger, tell } from '@actor/core';
-import { ViewReader } from '@actor/core/plugin';
+import { ViewReader } from '@actor/core/internal';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { WebSocket } from 'ws';
 import { PendingDecisions } from '../src/access/pending-decisions.ts';

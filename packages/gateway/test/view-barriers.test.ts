@@ -1,6 +1,6 @@
 // Tests that a watch starts with a fresh value, and that a client reads its own writes.
 import { reliable } from '@actor/client';
-import { ViewReader } from '@actor/core/plugin';
+import { ViewReader } from '@actor/core/internal';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { listWorld, record } from './list-world.ts';
 import type { Room } from './room.ts';

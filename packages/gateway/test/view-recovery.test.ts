@@ -2,7 +2,7 @@
 import type { ClientOptions } from '@actor/client';
 import { live } from '@actor/client/live';
 import { actor, ask, live as liveOnNode, protocol, view } from '@actor/core';
-import { ViewReader } from '@actor/core/plugin';
+import { ViewReader } from '@actor/core/internal';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { z } from 'zod';
 import { listWorld, record } from './list-world.ts';

@@ -8,7 +8,8 @@ import { timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import type { PartContext } from '@actor/cluster';
 import type { Authenticate, User } from '@actor/core';
-import { authenticated, credentialsOf, isOwnOrigin, LogThrottle } from '@actor/core/plugin';
+import { authenticated, credentialsOf, isOwnOrigin } from '@actor/core/internal';
+import { LogThrottle } from '@actor/core/plugin';
 import type { AuditLog, Rejection } from './audit-log.ts';
 import { type AdminResponse, textResponse } from './response.ts';
 

@@ -1,6 +1,6 @@
 import { ClusterManager, type EntityEvent } from '@actor/cluster';
 import { actor, ask, protocol, silentLogger } from '@actor/core';
-import { runAsUndo } from '@actor/core/plugin';
+import { runAsUndo } from '@actor/core/internal';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { Client } from 'pg';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';

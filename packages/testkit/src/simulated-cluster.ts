@@ -4,7 +4,8 @@
 import { setMaxListeners } from 'node:events';
 import { type ClusterConfig, defaultConfig } from '@actor/cluster';
 import { ActorError, type NodeId, type Overrides, silentLogger, type SystemStats } from '@actor/core';
-import { isError, stackOf, withoutGaps } from '@actor/core/plugin';
+import { withoutGaps } from '@actor/core/internal';
+import { isError, stackOf } from '@actor/core/plugin';
 import { type Fault, FaultNetwork, type RandomStream, Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import type { DiskImage } from './disk-images.ts';

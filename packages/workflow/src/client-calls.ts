@@ -17,12 +17,12 @@ import {
   Envelope,
   mustNotParseAgain,
   Method,
-  pause,
   type ReplySink,
   sendEnvelope,
   withDelivery,
   withoutPayloadFingerprint,
-} from '@actor/core/plugin';
+} from '@actor/core/internal';
+import { pause } from '@actor/core/plugin';
 import { FinalError } from './final-error.ts';
 import {
   runMessages,

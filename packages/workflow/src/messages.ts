@@ -15,7 +15,8 @@ import {
   view,
   type ViewSpec,
 } from '@actor/core';
-import { conform, optionRules as rules, type OptionRule, shown, type QueuedReply } from '@actor/core/plugin';
+import type { QueuedReply } from '@actor/core/internal';
+import { conform, optionRules as rules, type OptionRule, shown } from '@actor/core/plugin';
 import {
   type BatchStartRecord,
   type Change,

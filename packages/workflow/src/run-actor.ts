@@ -13,7 +13,7 @@ import {
   protocol,
   resume,
 } from '@actor/core';
-import { type TakenMessage, takeOverQueuedMessage } from '@actor/core/plugin';
+import { type TakenMessage, takeOverQueuedMessage } from '@actor/core/internal';
 import { Batch } from './batches/batch.ts';
 import { batchPositionOf } from './batches/ids.ts';
 import { markDeletableIfDrained, eraseFromBatch, batchMayStillHandOverRun } from './batches/lifetime.ts';

@@ -14,7 +14,8 @@ import {
   type Runtime,
   type TellSpec,
 } from '@actor/core';
-import { type ClientTarget, conform, optionRules as rules, OptionTable } from '@actor/core/plugin';
+import type { ClientTarget } from '@actor/core/internal';
+import { conform, optionRules as rules, OptionTable } from '@actor/core/plugin';
 import { hasEnded } from './history/history.ts';
 import { startRetryMaxMs } from './history/starts.ts';
 import {

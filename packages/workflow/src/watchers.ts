@@ -2,7 +2,8 @@
 // left: progress that a long step reports between writes, and a run that is stored in its batch.
 
 import { ActorError, type Timer, type ViewContext } from '@actor/core';
-import { conform, pause, preparedView, type ViewCall } from '@actor/core/plugin';
+import { preparedView, type ViewCall } from '@actor/core/internal';
+import { conform, pause } from '@actor/core/plugin';
 import { type BatchPosition, batchPositionOf } from './batches/ids.ts';
 import { hasEnded, type History } from './history/history.ts';
 import type { ViewParams } from './messages.ts';

@@ -54,3 +54,12 @@ test('a moved name is not deprecated in @actor/core/plugin', () => {
   const deprecated = deprecatedNames('@actor/core/plugin');
   for (const name of ['Transport', 'LogGate', 'pluginHost']) expect(deprecated).not.toContain(name);
 });
+
+test('a name of @actor/core/internal is deprecated in every other entry point that exports it', () => {
+  const internal = exportedNames('@actor/core/internal');
+  for (const entryPoint of ['@actor/core', '@actor/core/plugin']) {
+    const shared = exportedNames(entryPoint).filter((name) => internal.includes(name));
+    expect(shared).toContain('Recipient');
+    expect(deprecatedNames(entryPoint)).toEqual(expect.arrayContaining(shared));
+  }
+});

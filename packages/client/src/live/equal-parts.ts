@@ -1,6 +1,6 @@
 // Keeps the identity of unchanged parts when a page receives a whole value instead of a patch, as after a reconnect.
 
-import { toWire } from '@actor/core/plugin';
+import { toWire } from '@actor/core/internal';
 
 type Parts = Record<string, unknown>;
 

@@ -1,7 +1,8 @@
 // Makes a page's watch last until its last subscriber leaves: after any failure, the watch starts again.
 
 import type { ActorError, LiveView } from '@actor/core';
-import { createLiveView, messageOf, type ViewSource } from '@actor/core/plugin';
+import { createLiveView, type ViewSource } from '@actor/core/internal';
+import { messageOf } from '@actor/core/plugin';
 import type { Session } from '../session.ts';
 import { toText } from './equal-parts.ts';
 

@@ -2,7 +2,7 @@
 // AggregateError. The error's code and other own properties come last, so that nodes of the oldest supported
 // release, which don't know them, can ignore them.
 
-import { errorData, errorFrom } from '@actor/core/plugin';
+import { errorData, errorFrom } from '@actor/core/internal';
 
 export function errorToParts(error: Error): readonly unknown[] {
   const { name, message, code, fields } = errorData(error);

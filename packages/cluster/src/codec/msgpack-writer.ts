@@ -3,7 +3,7 @@
 
 import { Buffer } from 'node:buffer';
 import type { ActorRef } from '@actor/core';
-import { canonicalAddressOf, objectKind, typeTag, usesToJson } from '@actor/core/plugin';
+import { canonicalAddressOf, objectKind, typeTag, usesToJson } from '@actor/core/internal';
 import { errorToParts } from './error-payload.ts';
 import {
   arrayBufferCode,

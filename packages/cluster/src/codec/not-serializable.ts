@@ -6,12 +6,12 @@ import {
   hasPrivateData,
   hidesContent,
   isSubclass,
-  messageOf,
   type ObjectKind,
   objectKind,
   typeTag,
   usesToJson,
-} from '@actor/core/plugin';
+} from '@actor/core/internal';
+import { messageOf } from '@actor/core/plugin';
 import { aggregatedErrors } from './error-payload.ts';
 import type { PayloadLimits } from './msgpack-format.ts';
 

@@ -7,7 +7,8 @@
 // wait there until that time. Only the node whose scan covers such a receiver runs its cleanups.
 
 import type { Runtime } from '@actor/core';
-import { type ItemRange, type NewMessage, newMessageId, pause } from '@actor/core/plugin';
+import { newMessageId } from '@actor/core/internal';
+import { type ItemRange, type NewMessage, pause } from '@actor/core/plugin';
 import type { QueueStore } from '../persistence/store-adapter.ts';
 
 export const cleanupReceiver = '$cleanup';

@@ -2,7 +2,7 @@
 // recomputed.
 
 import type { AgreedSettings, OptionIssue } from '@actor/core';
-import { withoutGaps } from '@actor/core/plugin';
+import { withoutGaps } from '@actor/core/internal';
 import { impliedTypesMarker } from '../implied-kinds.ts';
 import type { ClusterConfig, Reconfiguration } from './cluster-config.ts';
 import { configOptions, remotingLimitOptions } from './config-check.ts';

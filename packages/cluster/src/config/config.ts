@@ -1,10 +1,10 @@
 // Builds the effective config of a node: validates the application's options, and fills in the defaults.
 
 import { systemRuntime, type Logger, type Metrics, type NodeId, type Runtime } from '@actor/core';
+import { withoutGaps } from '@actor/core/internal';
 import {
   noMetrics,
   systemFiles,
-  withoutGaps,
   type ConsensusFactory,
   type DiscoveryFactory,
   type FileSystem,

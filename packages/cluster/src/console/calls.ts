@@ -10,15 +10,8 @@ import {
   type ReminderTime,
   withHeaders,
 } from '@actor/core';
-import {
-  conform,
-  fromWire,
-  jsonSchemaOf,
-  messageOf,
-  type Method,
-  TaggedJson,
-  ViewReader,
-} from '@actor/core/plugin';
+import { fromWire, jsonSchemaOf, type Method, ViewReader } from '@actor/core/internal';
+import { conform, messageOf, TaggedJson } from '@actor/core/plugin';
 import type { EntityTypeConfig } from '../entities/entities.ts';
 import { entityHandle } from '../entities/entity-handle.ts';
 import { completesWithin } from '../shutdown.ts';

@@ -8,14 +8,8 @@
 // The newest moved keys must outlast their windows, so the same write also stores them as recent-keys.ts describes.
 
 import type { ActorError, Runtime } from '@actor/core';
-import {
-  type ItemChange,
-  isOfQueuedMessage,
-  isOfReminder,
-  newMessageId,
-  type StateItems,
-  type WriteChanges,
-} from '@actor/core/plugin';
+import { isOfQueuedMessage, isOfReminder, newMessageId } from '@actor/core/internal';
+import type { ItemChange, StateItems, WriteChanges } from '@actor/core/plugin';
 import { hashDeduplicationKey, hashedKey } from '../persistence/key-hashes.ts';
 import type { KeyArchivingWrite, KeyMove, MovedKeys } from '../persistence/key-move.ts';
 import { writeTokenPrefix } from '../persistence/state-format.ts';

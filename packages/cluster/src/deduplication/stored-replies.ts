@@ -7,15 +7,8 @@
 
 import { createHash } from 'node:crypto';
 import { ActorError, type ActorErrorOptions, type Runtime } from '@actor/core';
-import {
-  type ItemChange,
-  type NewMessage,
-  type ReplyLookup,
-  sortFields,
-  type StateItems,
-  type StoredReply,
-  toTaggedJson,
-} from '@actor/core/plugin';
+import { type ReplyLookup, sortFields, type StoredReply, toTaggedJson } from '@actor/core/internal';
+import type { ItemChange, NewMessage, StateItems } from '@actor/core/plugin';
 import { hashDeduplicationKey, keyHashLength } from '../persistence/key-hashes.ts';
 import type { StateFormat } from '../persistence/state-format.ts';
 import { cleanupMessage } from '../collections/item-cleanup.ts';

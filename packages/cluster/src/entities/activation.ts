@@ -9,19 +9,17 @@ import {
   type StopReason,
   type Timer,
 } from '@actor/core';
-import {
-  assert,
-  type Envelope,
-  isError,
-  messageOf,
-  type ReplySink,
-  type StateKeeper,
-  type Tenant,
-  type Tenure,
-  type TransactionOwner,
-  type TransactionStore,
-  type WorkMeter,
-} from '@actor/core/plugin';
+import type {
+  Envelope,
+  ReplySink,
+  StateKeeper,
+  Tenant,
+  Tenure,
+  TransactionOwner,
+  TransactionStore,
+  WorkMeter,
+} from '@actor/core/internal';
+import { assert, isError, messageOf } from '@actor/core/plugin';
 import { QueuedDelivery } from '../outbox/queued-delivery.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
 import { Delivery } from '../reminders/delivery.ts';

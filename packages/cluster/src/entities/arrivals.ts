@@ -2,7 +2,7 @@
 // its entity's `deleteAt` deadline must still be handled, even if the deadline passes while it waits. When
 // such a message is forwarded to another node, its age travels in a header that handlers never see.
 
-import { Envelope } from '@actor/core/plugin';
+import { Envelope } from '@actor/core/internal';
 import { headersMax } from '../codec/wire.ts';
 
 const messageAgeHeaderName = '$age-ms';

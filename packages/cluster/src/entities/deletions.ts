@@ -2,7 +2,8 @@
 // recently deleted entities, so that a retried message is acknowledged instead of recreating the entity.
 
 import { ActorError, isActorError, type Logger, type Runtime, type Timer } from '@actor/core';
-import { type Envelope, isDeletion, messageOf, storageError } from '@actor/core/plugin';
+import { type Envelope, isDeletion } from '@actor/core/internal';
+import { messageOf, storageError } from '@actor/core/plugin';
 import { Delivery } from '../reminders/delivery.ts';
 import { type EntityLocation, type Shard, ShardKey } from '../shards/shard.ts';
 import { type DeletedKeys, keyRetentionMs } from '../deduplication/deleted-keys.ts';

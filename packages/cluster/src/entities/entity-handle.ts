@@ -12,7 +12,7 @@ import {
   type Reminder,
   type ReminderTime,
 } from '@actor/core';
-import { EntityProtocol, shardOf } from '@actor/core/plugin';
+import { EntityProtocol, shardOf } from '@actor/core/internal';
 
 import { type QueryTargets, createFinder } from '../queries/finder.ts';
 import type { AnyFields, EntityFinder, NoFields } from '../queries/query.ts';

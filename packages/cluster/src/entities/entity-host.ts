@@ -15,16 +15,14 @@ import {
   type Unsubscribe,
 } from '@actor/core';
 import {
-  assert,
   type Envelope,
-  type MessageContent,
   isReliableAsk,
   receiptOf,
-  type Semaphore,
   type Tenant,
   type Tenure,
   type WorkMeter,
-} from '@actor/core/plugin';
+} from '@actor/core/internal';
+import { assert, type MessageContent, type Semaphore } from '@actor/core/plugin';
 import { Activation, type ActivationHost } from './activation.ts';
 import { outsideAsyncContext } from '../async-context.ts';
 import { recordArrival } from './arrivals.ts';

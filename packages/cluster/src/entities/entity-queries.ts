@@ -2,7 +2,8 @@
 // nodes as entity messages.
 
 import type { ActorRef, Logger, NodeId, Runtime } from '@actor/core';
-import { type BridgePort, type PeerFeatures, shardOf } from '@actor/core/plugin';
+import { type BridgePort, shardOf } from '@actor/core/internal';
+import type { PeerFeatures } from '@actor/core/plugin';
 import type { OwnershipSelector } from '../ownership/ownership-selector.ts';
 import type { QueryTargets } from '../queries/finder.ts';
 import type { IndexDefinition } from '../queries/index-definition.ts';

@@ -1,7 +1,7 @@
 // The `Recipient` for an entity, used by local refs and for messages that other nodes forward.
 
 import type { NodeId, Protocol, SendResult } from '@actor/core';
-import type { Envelope, Recipient, Watcher } from '@actor/core/plugin';
+import type { Envelope, Recipient, Watcher } from '@actor/core/internal';
 import type { EntityName } from './entity-address.ts';
 import type { EntityRouter } from './entity-router.ts';
 

@@ -1,6 +1,6 @@
 // Resolves entity addresses, which refs use, and entity paths, which other nodes send to.
 
-import type { Recipient, Resolver } from '@actor/core/plugin';
+import type { Recipient, Resolver } from '@actor/core/internal';
 import { entityAddress, isEntityId, readEntityAddress, readEntityPath } from './entity-address.ts';
 import { EntityRecipient } from './entity-recipient.ts';
 import type { EntityRouter } from './entity-router.ts';

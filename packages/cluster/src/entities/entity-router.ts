@@ -17,8 +17,6 @@ import {
   type Discard,
   Deadlines,
   type Envelope,
-  messageOf,
-  pause,
   type Pending,
   type Recipient,
   type ReplySink,
@@ -26,7 +24,8 @@ import {
   storeDetails,
   type StreamSink,
   withCopiedBytes,
-} from '@actor/core/plugin';
+} from '@actor/core/internal';
+import { messageOf, pause } from '@actor/core/plugin';
 import type { ChangedKinds } from '../ownership/entity-type-spec.ts';
 import type { Owner, Ownership } from '../ownership/ownership.ts';
 import type { OwnershipSelector } from '../ownership/ownership-selector.ts';

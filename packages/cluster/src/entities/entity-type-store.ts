@@ -2,13 +2,8 @@
 // lists of remembered entities, deleted keys and reminders. This is the only file that imports from legacy/.
 
 import { type Actor, isActorError, type Logger, type Runtime } from '@actor/core';
-import {
-  type BridgePort,
-  type KeptState,
-  type Serializer,
-  type StoredState,
-  TaggedJson,
-} from '@actor/core/plugin';
+import type { BridgePort, KeptState } from '@actor/core/internal';
+import { type Serializer, type StoredState, TaggedJson } from '@actor/core/plugin';
 
 /* oxlint-disable no-restricted-imports -- the only file that may import from legacy/ */
 import { reminderListRules, ReminderList } from '../reminders/reminder-list.ts';

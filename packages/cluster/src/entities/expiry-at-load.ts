@@ -2,7 +2,8 @@
 // expired entity is deleted without running any of its code.
 
 import type { Runtime } from '@actor/core';
-import { type Envelope, pause, storageError } from '@actor/core/plugin';
+import type { Envelope } from '@actor/core/internal';
+import { pause, storageError } from '@actor/core/plugin';
 import type { EntityExpiry } from '../reminders/entity-expiry.ts';
 import type { Activation } from './activation.ts';
 import { arrivalTimeOf } from './arrivals.ts';

@@ -7,7 +7,8 @@
 // so it never runs during a handler.
 
 import type { ActorError, Runtime } from '@actor/core';
-import { type Envelope, isDeletion, pause } from '@actor/core/plugin';
+import { type Envelope, isDeletion } from '@actor/core/internal';
+import { pause } from '@actor/core/plugin';
 import { Delivery } from '../reminders/delivery.ts';
 import type { EntityExpiry } from '../reminders/entity-expiry.ts';
 import { arrivalTimeOf, recordArrival } from './arrivals.ts';

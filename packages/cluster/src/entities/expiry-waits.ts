@@ -3,7 +3,7 @@
 // has only been loaded.
 
 import { ActorError } from '@actor/core';
-import type { Envelope } from '@actor/core/plugin';
+import type { Envelope } from '@actor/core/internal';
 import type { ExpiryVerdict } from '../reminders/expiry-rule.ts';
 
 /**

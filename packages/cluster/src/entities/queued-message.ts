@@ -1,7 +1,8 @@
 // Passes an outbox message through the node's interceptors to the activation that has read it from its queue.
 
 import type { Protocol, Runtime } from '@actor/core';
-import type { BridgePort, Envelope, MessageContent } from '@actor/core/plugin';
+import type { BridgePort, Envelope } from '@actor/core/internal';
+import type { MessageContent } from '@actor/core/plugin';
 import type { QueuedDelivery } from '../outbox/queued-delivery.ts';
 import { isNonEntityKey } from '../persistence/entity-key.ts';
 import type { Activation } from './activation.ts';

@@ -1,7 +1,7 @@
 // Keeps the readers of views from bringing back a deleted entity. Its activation is read-only until it receives a message.
 
 import { ActorError, type ActorRef, type Protocol } from '@actor/core';
-import { declaredNameOf, type Envelope, ignoreUnhandledRejections } from '@actor/core/plugin';
+import { declaredNameOf, type Envelope, ignoreUnhandledRejections } from '@actor/core/internal';
 import { isExpiryCheck } from './expiry-gate.ts';
 
 /** Returns true for a request that reads a view, even one that this version of the application lacks. */

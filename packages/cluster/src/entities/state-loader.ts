@@ -2,7 +2,8 @@
 // node. It also performs the steps of a deletion, because a load has to finish a deletion that was interrupted.
 
 import { ActorError, isActorError, type Logger, type Runtime } from '@actor/core';
-import { isDeletion, isError, isOfReminder, pause } from '@actor/core/plugin';
+import { isDeletion, isOfReminder } from '@actor/core/internal';
+import { isError, pause } from '@actor/core/plugin';
 import type { Ownership } from '../ownership/ownership.ts';
 import { type Activation, notLoadedError } from './activation.ts';
 import { type Deletions, isDeleteCall } from './deletions.ts';

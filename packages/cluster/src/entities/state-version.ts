@@ -1,6 +1,6 @@
 // The state version that a node announces for an entity type.
 
-import { versionAfter } from '@actor/core/plugin';
+import { versionAfter } from '@actor/core/internal';
 
 interface VersionedType {
   readonly store?: object | undefined;

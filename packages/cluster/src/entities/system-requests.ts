@@ -2,7 +2,8 @@
 // answers them without activating it.
 
 import { ActorError, type Headers, isActorError, type Runtime } from '@actor/core';
-import { Envelope, pause, type ReminderRequest, storageError } from '@actor/core/plugin';
+import { Envelope, type ReminderRequest } from '@actor/core/internal';
+import { pause, storageError } from '@actor/core/plugin';
 import type { SetReminderAttempt } from '../reminders/reminder-factory.ts';
 import type { PageRequest, Reminders } from '../reminders/reminders.ts';
 import type { EntityLocation } from '../shards/shard.ts';

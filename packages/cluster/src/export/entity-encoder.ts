@@ -1,12 +1,12 @@
 // Converts the records of one entity to the bytes and write options of the target store. It does no I/O.
 
 import { createHash } from 'node:crypto';
+import { shardOf } from '@actor/core/internal';
 import {
   eventHeadBytes,
   type IndexRow,
   type ItemChange,
   type NewMessage,
-  shardOf,
   type StateTimes,
   type StoredState,
   withVersion,

@@ -1,14 +1,8 @@
 // Reads one entity as export lines: the `entity` record, then its retained events, then its items. An entity can be
 // larger than a page, so it is read in chunks.
 
-import {
-  type ItemPage,
-  type ItemRange,
-  messageOf,
-  readVersion,
-  shardOf,
-  type StoredState,
-} from '@actor/core/plugin';
+import { shardOf } from '@actor/core/internal';
+import { type ItemPage, type ItemRange, messageOf, readVersion, type StoredState } from '@actor/core/plugin';
 import type { EntityKey } from '../entities/entity-parts.ts';
 import { appendedKeyOf, ItemNames } from '../collections/item-names.ts';
 import type { OutboxMetadata } from '../persistence/outbox-marker.ts';

@@ -1,7 +1,8 @@
 // Replaces an entity with a single write, which switches its state, its items and its reminders at once. The entity
 // must not be active.
 
-import { newMessageId, type StateTimes, type StoredState } from '@actor/core/plugin';
+import { newMessageId } from '@actor/core/internal';
+import type { StateTimes, StoredState } from '@actor/core/plugin';
 import type { EntityKey } from '../entities/entity-parts.ts';
 import { cleanupMessage } from '../collections/item-cleanup.ts';
 import { findLostItems } from '../collections/lost-items.ts';

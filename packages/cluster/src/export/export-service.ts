@@ -2,7 +2,8 @@
 // node's memory from its first page to its last, and its cursors are valid nowhere else.
 
 import { ActorError, type NodeId, type Runtime } from '@actor/core';
-import { newMessageId, Semaphore, withTimeout } from '@actor/core/plugin';
+import { newMessageId } from '@actor/core/internal';
+import { Semaphore, withTimeout } from '@actor/core/plugin';
 import { ExportAttempt, exportIdleMaxMs } from './export-attempt.ts';
 import { openExportSource } from './export-source.ts';
 import type { MemberReports } from './member-reports.ts';

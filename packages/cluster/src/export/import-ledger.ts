@@ -5,7 +5,8 @@
 //
 // This is a stored format. The key is `TYPE:import:EXPORT_ID`, and the value is a `Progress` object.
 
-import { type ItemChange, type NewMessage, newMessageId } from '@actor/core/plugin';
+import { newMessageId } from '@actor/core/internal';
+import type { ItemChange, NewMessage } from '@actor/core/plugin';
 import { changesMaxBytes } from '../outbox/entity-changes.ts';
 import { KeyWriter } from './key-writer.ts';
 import type { StoredType } from './stored-type.ts';

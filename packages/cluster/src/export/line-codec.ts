@@ -3,7 +3,8 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import type { Logger } from '@actor/core';
-import { type BridgePort, type Serializer, TaggedJson, toTaggedJson } from '@actor/core/plugin';
+import { type BridgePort, toTaggedJson } from '@actor/core/internal';
+import { type Serializer, TaggedJson } from '@actor/core/plugin';
 import { StateFormat } from '../persistence/state-format.ts';
 import { Msgpack } from '../codec/msgpack.ts';
 import { type DataRecord, type ExportedValue, requireRecord } from './records.ts';

@@ -2,7 +2,8 @@
 // entities. The member list can't reveal it, because it may join and leave between two pages of an export.
 
 import type { Runtime } from '@actor/core';
-import { newMessageId, type PeerFeatures } from '@actor/core/plugin';
+import { newMessageId } from '@actor/core/internal';
+import type { PeerFeatures } from '@actor/core/plugin';
 
 const maintenanceFeature = 'maintenance';
 

@@ -1,7 +1,7 @@
 // Collects the changes of one import batch to the lists that an entity type stores for each shard, and writes each
 // list once. Every change can be repeated.
 
-import { shardOf } from '@actor/core/plugin';
+import { shardOf } from '@actor/core/internal';
 import type { RemindersByName } from '../reminders/reminder.ts';
 import { KeyWriter } from './key-writer.ts';
 import type { DeletedKeysRecord } from './records.ts';

@@ -2,7 +2,7 @@
 // event loop is working.
 
 import type { Runtime, Timer } from '@actor/core';
-import type { WorkMeter } from '@actor/core/plugin';
+import type { WorkMeter } from '@actor/core/internal';
 import { type Measurement, roundLoad, computeShardLoads } from './load-report.ts';
 import { consecutiveMeasurementsMin, type LoadRules } from './load-rules.ts';
 import { ShardWorkMeter } from './shard-work.ts';

@@ -2,7 +2,7 @@
 // entity's mailbox. Every message is counted, but only a sample of the turns is timed: long turns always, and
 // short turns rarely, because reading the clock would cost as much as a short turn.
 
-import type { WorkMeter } from '@actor/core/plugin';
+import type { WorkMeter } from '@actor/core/internal';
 
 /**
  * The amount of processing time after which the meter aims to time another turn (one uninterrupted run of a

@@ -2,7 +2,7 @@
 // periodically, and measures a handler's duration from the first sample in which it appeared.
 
 import type { ActorSystem, Logger, Running, Runtime, Timer } from '@actor/core';
-import { aboutEntity } from '@actor/core/plugin';
+import { aboutEntity } from '@actor/core/internal';
 import { TrendRecorder } from './trend.ts';
 
 /** A handler that has been running for several seconds. */

@@ -2,7 +2,8 @@
 // `ownership/agreement.ts` explains why the members may safely use different settings in the meantime.
 
 import { ActorError, type AgreedSettings, type NodeId, type Runtime } from '@actor/core';
-import { optionRules as rules, type OptionRule, OptionTable, pause, withoutGaps } from '@actor/core/plugin';
+import { withoutGaps } from '@actor/core/internal';
+import { optionRules as rules, type OptionRule, OptionTable, pause } from '@actor/core/plugin';
 import { configOptions } from '../config/config-check.ts';
 import { throwIfInvalid } from '../config/config-fault.ts';
 import { consensusRequiredError } from './errors.ts';

@@ -1,7 +1,8 @@
 // Creates the components of one node incarnation, and connects them to each other. `component-order.ts` starts and stops them.
 
 import type { Member, Metadata, NodeId } from '@actor/core';
-import { type BridgePort, type Membership, pluginHost, type PluginHost } from '@actor/core/plugin';
+import type { BridgePort } from '@actor/core/internal';
+import { type Membership, pluginHost, type PluginHost } from '@actor/core/plugin';
 import { Entities } from '../entities/entities.ts';
 import { MaintenanceWatch } from '../export/maintenance-watch.ts';
 import { loadRulesOf } from '../load/load-rules.ts';

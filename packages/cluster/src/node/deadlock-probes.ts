@@ -7,7 +7,8 @@
 
 import { causesMax, type NodeId, type Unsubscribe } from '@actor/core';
 import { ByteReader, ByteWriter } from '@actor/core/membership';
-import type { BridgePort, Channel, DeadlockProbe, PeerFeatures } from '@actor/core/plugin';
+import type { BridgePort, DeadlockProbe } from '@actor/core/internal';
+import type { Channel, PeerFeatures } from '@actor/core/plugin';
 
 export interface DeadlockProbesOptions {
   readonly nodeId: NodeId;

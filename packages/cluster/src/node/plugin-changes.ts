@@ -2,13 +2,13 @@
 // and applied to each new instance before it starts.
 
 import { isActorError, type Logger, type OptionIssue } from '@actor/core';
+import { withoutGaps } from '@actor/core/internal';
 import {
   checkPlugin,
   messageOf,
   type PluginChange,
   type Reconfigurable,
   unchangeable,
-  withoutGaps,
 } from '@actor/core/plugin';
 import type { NodeChanges } from '../config/cluster-config.ts';
 import type { CompleteConfig } from '../config/config.ts';

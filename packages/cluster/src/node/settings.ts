@@ -3,7 +3,8 @@
 // be secrets.
 
 import type { ActorSystem, AgreedSettings, OptionIssue } from '@actor/core';
-import { optionsError, steadyLogger, type Timing, unchangeable, withoutGaps } from '@actor/core/plugin';
+import { steadyLogger, withoutGaps } from '@actor/core/internal';
+import { optionsError, type Timing, unchangeable } from '@actor/core/plugin';
 import type { ClusterConfig, NodeChanges } from '../config/cluster-config.ts';
 import {
   validateChange,

@@ -13,14 +13,11 @@ import {
   type ChangeStager,
   type FinishedTransaction,
   isOfQueuedMessage,
-  type ItemChange,
-  type MessageContent,
-  type MessageRef,
-  type NewMessage,
   newMessageId,
   queuedReceipt,
   type TakenMessage,
-} from '@actor/core/plugin';
+} from '@actor/core/internal';
+import type { ItemChange, MessageContent, MessageRef, NewMessage } from '@actor/core/plugin';
 import type { ChangeContributor, Commit } from '../persistence/commit.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
 import { type StateFormat, writeTokenPrefix } from '../persistence/state-format.ts';

@@ -8,14 +8,8 @@
 // - A single loop reads and delivers, so no other reader can consume a message after the loop has read it.
 
 import { ActorError, isActorError, type Logger, type Timer } from '@actor/core';
-import {
-  type LogThrottle,
-  type MessageContent,
-  messageOf,
-  type QueuedAsk,
-  queuedAskName,
-  type QueuedMessage,
-} from '@actor/core/plugin';
+import { type QueuedAsk, queuedAskName } from '@actor/core/internal';
+import { type LogThrottle, type MessageContent, messageOf, type QueuedMessage } from '@actor/core/plugin';
 import type { EntityState } from '../persistence/entity-state.ts';
 import { changesMaxBytes, type EntityChanges } from './entity-changes.ts';
 import type { MessageCodec } from './message-codec.ts';

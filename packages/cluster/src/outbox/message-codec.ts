@@ -4,16 +4,18 @@
 import { ActorError, type DeliveryFailure, isActorErrorCode, type Runtime } from '@actor/core';
 import {
   type BridgePort,
-  type MessageContent,
-  messageOf,
-  type NewMessage,
   newMessageId,
   parseStoredName,
   type QueuedAsk,
   queuedAskName,
+  toTaggedJson,
+} from '@actor/core/internal';
+import {
+  type MessageContent,
+  messageOf,
+  type NewMessage,
   type QueuedMessage,
   TaggedJson,
-  toTaggedJson,
 } from '@actor/core/plugin';
 import { findProblem, notSerializable, toNotSerializableError } from '../codec/not-serializable.ts';
 import { isNonEntityKey, parseEntityKey } from '../persistence/entity-key.ts';

@@ -6,14 +6,8 @@
 import { isDeepStrictEqual } from 'node:util';
 
 import { ActorError, type Logger, type Protocol, type StandardSchema, type Undelivered } from '@actor/core';
-import {
-  conform,
-  type MessageContent,
-  messageVersionOf,
-  parseStoredName,
-  type QueuedMessage,
-  snapshotOf,
-} from '@actor/core/plugin';
+import { messageVersionOf, parseStoredName, snapshotOf } from '@actor/core/internal';
+import { conform, type MessageContent, type QueuedMessage } from '@actor/core/plugin';
 import { describeNewerVersion, migratePayload } from '../persistence/message-migration.ts';
 import { parseEntityKey } from '../persistence/entity-key.ts';
 

@@ -3,7 +3,8 @@
 // waiting for it. It also runs a periodic scanner for each store that has a queue.
 
 import { ActorError, type Logger, type NodeId, type Runtime } from '@actor/core';
-import { aboutEntity, type BridgePort, LogThrottle, shardOf } from '@actor/core/plugin';
+import { aboutEntity, type BridgePort, shardOf } from '@actor/core/internal';
+import { LogThrottle } from '@actor/core/plugin';
 import { outsideAsyncContext } from '../async-context.ts';
 import type { OwnershipSelector } from '../ownership/ownership-selector.ts';
 import type { StateFormat } from '../persistence/state-format.ts';

@@ -1,7 +1,8 @@
 // Searches an outbox queue for messages that wait for one entity. It only reads, so it may run beside the
 // entity's inbox.
 
-import { parseStoredName, type QueuedMessage } from '@actor/core/plugin';
+import { parseStoredName } from '@actor/core/internal';
+import type { QueuedMessage } from '@actor/core/plugin';
 import type { MessageCodec } from './message-codec.ts';
 import type { SourceQueue } from './queue-source.ts';
 

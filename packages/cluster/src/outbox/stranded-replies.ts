@@ -2,7 +2,8 @@
 // during a long rollback. Its receiver would otherwise wait for ever.
 
 import type { Runtime } from '@actor/core';
-import { type QueuedMessage, queuedReplyName } from '@actor/core/plugin';
+import { queuedReplyName } from '@actor/core/internal';
+import type { QueuedMessage } from '@actor/core/plugin';
 import { createRetryOfDeadLetter, type DeadLetterContent, deadLetterReceiver } from './message-codec.ts';
 import type { SourceQueue } from './queue-source.ts';
 

@@ -13,7 +13,8 @@ import {
   type Timer,
   type Unsubscribe,
 } from '@actor/core';
-import { homeOf, type Membership } from '@actor/core/plugin';
+import { homeOf } from '@actor/core/internal';
+import type { Membership } from '@actor/core/plugin';
 import {
   type HostedEntityType,
   requiredStateVersion,

@@ -3,7 +3,7 @@
 // time.
 
 import type { Metadata } from '@actor/core';
-import { homeOf } from '@actor/core/plugin';
+import { homeOf } from '@actor/core/internal';
 import type { Shard } from './shard-table.ts';
 import type { EntityTypeSpec } from './entity-type-spec.ts';
 import { hostsEntityType, type Host, stateVersionOf } from './host.ts';

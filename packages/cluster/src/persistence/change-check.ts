@@ -4,7 +4,8 @@
 // that has such messages or items.
 
 import { ActorError, type Runtime, type StateStore } from '@actor/core';
-import { newMessageId, queueNotEnabled, type StateQueue, type WriteChanges } from '@actor/core/plugin';
+import { newMessageId } from '@actor/core/internal';
+import { queueNotEnabled, type StateQueue, type WriteChanges } from '@actor/core/plugin';
 import { findMethodWithoutTransform, findStoreWithTransformedValue } from './transform-check.ts';
 
 const probeValue = new TextEncoder().encode('[null]');

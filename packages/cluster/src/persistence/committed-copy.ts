@@ -1,7 +1,7 @@
 // The copy of an `entity()`'s state that its views read. It is decoded from the bytes that the store has acknowledged, so
 // it is what a load would restore, whatever handlers have done to the state in memory.
 
-import type { CommittedState } from '@actor/core/plugin';
+import type { CommittedState } from '@actor/core/internal';
 import type { StateFormat } from './state-format.ts';
 import type { StoredParts } from './stored-parts.ts';
 

@@ -2,7 +2,8 @@
 // store commits the state, its reminders and its index row atomically. With these interfaces, the persistence
 // code does not need to know how reminders work or how index rows are computed.
 
-import type { IndexRow, KeepOptions, RowOptions, StateTimes } from '@actor/core/plugin';
+import type { KeepOptions } from '@actor/core/internal';
+import type { IndexRow, RowOptions, StateTimes } from '@actor/core/plugin';
 
 /**
  * The fraction of the store's `valueMaxBytes` that reminders may use. It applies to the reminders of one

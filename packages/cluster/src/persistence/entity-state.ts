@@ -3,15 +3,8 @@
 // that were acknowledged before it. Per-shard lists, such as the list of remembered entities, are stored in
 // the same way.
 
-import {
-  type KeepOptions,
-  type KeptEvent,
-  type KeptState,
-  type StateComparer,
-  type StateKeeper,
-  type StateTimes,
-  type StoredState,
-} from '@actor/core/plugin';
+import type { KeepOptions, KeptEvent, KeptState, StateComparer, StateKeeper } from '@actor/core/internal';
+import type { StateTimes, StoredState } from '@actor/core/plugin';
 import { type Commit, enqueueCommit, markersOf } from './commit.ts';
 import { CommittedCopy } from './committed-copy.ts';
 import type { ReminderWriteWrapper, RowOption } from './contributors.ts';

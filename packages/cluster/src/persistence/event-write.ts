@@ -2,7 +2,8 @@
 // a snapshot replaces the earlier events when one is due.
 
 import { isActorError } from '@actor/core';
-import type { ChangeOptions, KeptState } from '@actor/core/plugin';
+import type { KeptState } from '@actor/core/internal';
+import type { ChangeOptions } from '@actor/core/plugin';
 import type { RetryPolicy } from '../store-calls.ts';
 import { markersOf } from './commit.ts';
 import type { ReminderWriteWrapper } from './contributors.ts';

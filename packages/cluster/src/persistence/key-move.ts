@@ -2,7 +2,8 @@
 // writes also stores them as separate items. The actor drops the keys from memory only after that write has
 // succeeded, so a failed move loses nothing and needs no reload.
 
-import { isOfReminder, type KeptState, type StateKeeper, type WriteChanges } from '@actor/core/plugin';
+import { isOfReminder, type KeptState, type StateKeeper } from '@actor/core/internal';
+import type { WriteChanges } from '@actor/core/plugin';
 
 /** The number of keys in a state at which a write moves the older ones. */
 const keyCountArchiveThreshold = 32;

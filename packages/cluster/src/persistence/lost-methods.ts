@@ -1,7 +1,7 @@
 // Finds the methods that a value loses when it is stored. A serializer writes an object's fields but not its
 // class, so an instance is restored as a plain object.
 
-import { objectKind } from '@actor/core/plugin';
+import { objectKind } from '@actor/core/internal';
 
 export interface LostMethods {
   /** The path of the instance, such as `state` or `state.lines[0]`. */

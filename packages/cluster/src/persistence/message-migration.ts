@@ -1,7 +1,8 @@
 // Converts the payload of a stored message to the version that a protocol declares. The stored message stays unchanged.
 
 import { ActorError, type Protocol } from '@actor/core';
-import { messageOf, messageVersionOf } from '@actor/core/plugin';
+import { messageVersionOf } from '@actor/core/internal';
+import { messageOf } from '@actor/core/plugin';
 
 /** Says why a message of a newer version than the protocol's is not delivered. */
 export const describeNewerVersion = (protocol: Protocol, name: string, version: number): string =>

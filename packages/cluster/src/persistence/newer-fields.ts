@@ -6,7 +6,8 @@
 //
 // A field is identified by its path through plain objects. Elements of arrays, maps and sets have no such path.
 
-import { type TaggedJson, toTaggedJson } from '@actor/core/plugin';
+import { toTaggedJson } from '@actor/core/internal';
+import type { TaggedJson } from '@actor/core/plugin';
 
 export interface NewerField {
   readonly path: readonly string[];

@@ -1,7 +1,7 @@
 // Finds out whether an entity's state in memory has changed, by comparing encoded states. Two states count as equal if
 // a save would store the same bytes for them.
 
-import type { StateComparer } from '@actor/core/plugin';
+import type { StateComparer } from '@actor/core/internal';
 import type { StateFormat } from './state-format.ts';
 import type { StoredParts } from './stored-parts.ts';
 

@@ -2,17 +2,8 @@
 // would not survive the round trip is rejected.
 
 import { ActorError, isActorError, type Logger, type Migrations, type StateCodec } from '@actor/core';
-import {
-  type BridgePort,
-  type KeptEvent,
-  type KeptState,
-  objectKind,
-  readVersion,
-  type Serializer,
-  storageCorrupt,
-  TaggedJson,
-  withVersion,
-} from '@actor/core/plugin';
+import { type BridgePort, type KeptEvent, type KeptState, objectKind } from '@actor/core/internal';
+import { readVersion, type Serializer, storageCorrupt, TaggedJson, withVersion } from '@actor/core/plugin';
 import { defaultRemotingLimits } from '../codec/limits.ts';
 import { Msgpack } from '../codec/msgpack.ts';
 import {

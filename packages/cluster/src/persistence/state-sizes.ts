@@ -1,7 +1,8 @@
 // Decides from the size of a stored state when a snapshot must replace its events, and when an event is too large.
 
 import type { ActorError } from '@actor/core';
-import { eventHeadBytes, type KeptState, stateRefused } from '@actor/core/plugin';
+import type { KeptState } from '@actor/core/internal';
+import { eventHeadBytes, stateRefused } from '@actor/core/plugin';
 import type { EntityStateOptions } from './state-holder.ts';
 
 /**

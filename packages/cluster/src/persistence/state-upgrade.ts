@@ -1,7 +1,7 @@
 // Migrates states and events that an earlier application version has stored.
 
 import { ActorError, type Migrations } from '@actor/core';
-import { readableSince, versionAfter } from '@actor/core/plugin';
+import { readableSince, versionAfter } from '@actor/core/internal';
 import { type NewerFields, restoreFields } from './newer-fields.ts';
 
 /** The migration steps from each earlier state version to the current one. */

@@ -12,11 +12,11 @@ import {
   type StateStore,
   type StopOptions,
 } from '@actor/core';
+import { markStoreOutage } from '@actor/core/internal';
 import {
   type AppendOptions,
   type Fence,
   type LoadOptions,
-  markStoreOutage,
   type RowOptions,
   type SaveWriteOptions,
   Semaphore,

@@ -4,7 +4,8 @@
 // wrapped store has reported itself through `onCreated`.
 
 import type { Runtime, StateStore } from '@actor/core';
-import { type NewMessage, newMessageId, type StateQueue } from '@actor/core/plugin';
+import { newMessageId } from '@actor/core/internal';
+import type { NewMessage, StateQueue } from '@actor/core/plugin';
 
 const sample = new TextEncoder().encode('[null]');
 const pageOptions = { limit: 10, maxBytes: 100_000 };

@@ -2,7 +2,7 @@
 // answered by this node or by one that hosts the actor.
 
 import { ActorError, type AskOptions, type Runtime } from '@actor/core';
-import { askOptions } from '@actor/core/plugin';
+import { askOptions } from '@actor/core/internal';
 import { completesWithin } from '../shutdown.ts';
 import type { QueryService } from './query-service.ts';
 import type { ShardOwners } from './shard-owners.ts';

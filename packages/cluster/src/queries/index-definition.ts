@@ -5,6 +5,7 @@
 /* oxlint-disable no-restricted-globals -- dates are values here, and no clock is read */
 
 import { ActorError, type Migrations, type StateCodec } from '@actor/core';
+import { versionAfter } from '@actor/core/internal';
 import {
   type IndexRow,
   type IndexValue,
@@ -14,7 +15,6 @@ import {
   OptionTable,
   rowMaxBytes,
   shown,
-  versionAfter,
 } from '@actor/core/plugin';
 import { encodeSortKey } from './sort-keys.ts';
 import type { AnyFields, IndexOptions } from './query.ts';

@@ -2,7 +2,8 @@
 // all entities. With node-local stores, each owner answers for its shards, and the results are merged.
 
 import { ActorError, type AskOptions, isActorError, type Logger, type Runtime } from '@actor/core';
-import { type IndexHit, pause, shardOf, storageError, type StoredState } from '@actor/core/plugin';
+import { shardOf } from '@actor/core/internal';
+import { type IndexHit, pause, storageError, type StoredState } from '@actor/core/plugin';
 import type { StoreAdapter } from '../persistence/store-adapter.ts';
 import type { Shard } from '../shards/shard.ts';
 import { idOf, type IndexDefinition } from './index-definition.ts';

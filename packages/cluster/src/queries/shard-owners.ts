@@ -2,7 +2,7 @@
 // is never asked, because it would treat the request as a message and activate an entity.
 
 import { ActorError, type ActorRef, type AskOptions, isActorError, type NodeId } from '@actor/core';
-import { EntityProtocol, shardOf } from '@actor/core/plugin';
+import { EntityProtocol, shardOf } from '@actor/core/internal';
 import { decodeJson, type Request, encodeJson } from './request.ts';
 
 export interface ShardOwnersOptions {

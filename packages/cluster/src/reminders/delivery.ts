@@ -2,7 +2,7 @@
 // the occurrence, so an entity that saves its state handles the occurrence once, however often it is sent.
 
 import type { ActorError, Answer } from '@actor/core';
-import type { ReplySink, Stage, Withdrawal } from '@actor/core/plugin';
+import type { ReplySink, Stage, Withdrawal } from '@actor/core/internal';
 import { LazyResult } from '../lazy-result.ts';
 
 export class Delivery implements ReplySink {

@@ -1,7 +1,7 @@
 // Evaluates the `deleteAt` deadline of one entity that is loaded, or being loaded, on this node.
 
 import type { ActorError } from '@actor/core';
-import type { Envelope } from '@actor/core/plugin';
+import type { Envelope } from '@actor/core/internal';
 import { Delivery } from './delivery.ts';
 import type { DispatcherOptions } from './dispatcher.ts';
 import type { ExpiryChecker } from './expiry-checker.ts';

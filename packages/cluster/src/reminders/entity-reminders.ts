@@ -11,7 +11,8 @@ import {
   type Reminder,
   type ReminderTime,
 } from '@actor/core';
-import { type KeepOptions, parseStoredName, type ReminderKeeper, requireText } from '@actor/core/plugin';
+import { type KeepOptions, parseStoredName, type ReminderKeeper } from '@actor/core/internal';
+import { requireText } from '@actor/core/plugin';
 import type {
   ReminderWriteWrapper,
   ReminderContributor,

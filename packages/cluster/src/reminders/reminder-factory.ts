@@ -1,13 +1,8 @@
 // Validates the reminders that an application sets, and turns them into changes for a reminder store.
 
 import type { Headers, Protocol, Runtime, SavedReminder } from '@actor/core';
-import {
-  type KeepOptions,
-  optionRules as rules,
-  OptionTable,
-  type ReminderRequest,
-  requireText,
-} from '@actor/core/plugin';
+import type { KeepOptions, ReminderRequest } from '@actor/core/internal';
+import { optionRules as rules, OptionTable, requireText } from '@actor/core/plugin';
 import type { Calendar } from './calendar.ts';
 import { scheduleAfterSuccess, initialSchedule, type Recurrence } from './schedule-state.ts';
 import { readDeadline } from './deadline.ts';

@@ -5,7 +5,7 @@
 // next write appends them as one event. The list in memory changes only after a write has succeeded.
 
 import { ActorError } from '@actor/core';
-import type { StateKeeper } from '@actor/core/plugin';
+import type { StateKeeper } from '@actor/core/internal';
 import { remindersMaxFraction } from '../persistence/contributors.ts';
 import { nextSendMs } from './schedule-state.ts';
 import { resolveReminderChange } from './occurrence.ts';

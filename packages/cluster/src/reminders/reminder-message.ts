@@ -8,9 +8,9 @@ import {
   messageVersionOf,
   parseStoredName,
   snapshotOf,
-  storedNameOf,
   validate,
-} from '@actor/core/plugin';
+} from '@actor/core/internal';
+import { storedNameOf } from '@actor/core/plugin';
 import { describeNewerVersion, migratePayload } from '../persistence/message-migration.ts';
 
 /** Returns whether a reminder can send the message. An ask is allowed, and its reply is discarded. */

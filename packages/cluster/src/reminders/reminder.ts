@@ -1,7 +1,7 @@
 // The stored form of a reminder, and the changes that are applied to the reminders of an entity.
 
 import { ActorError, type Headers } from '@actor/core';
-import { reminderKey } from '@actor/core/plugin';
+import { reminderKey } from '@actor/core/internal';
 import type { ScheduleState, Recurrence } from './schedule-state.ts';
 
 export interface StoredReminder extends Recurrence {

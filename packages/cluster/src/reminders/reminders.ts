@@ -2,7 +2,8 @@
 // dispatcher. It serves both the calls of active entities and the calls on an entity handle.
 
 import type { Headers, Reminder } from '@actor/core';
-import { type ReminderPage, type ReminderRequest, requireText } from '@actor/core/plugin';
+import type { ReminderPage, ReminderRequest } from '@actor/core/internal';
+import { requireText } from '@actor/core/plugin';
 import type { EntityLocation, Shard } from '../shards/shard.ts';
 import type { WorkGate } from '../work-gate.ts';
 import { ReminderScheduler } from './scheduler.ts';

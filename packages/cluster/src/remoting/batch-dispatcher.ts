@@ -4,15 +4,8 @@
 
 import { Buffer } from 'node:buffer';
 import { ActorError, type MessageKind } from '@actor/core';
-import {
-  type BridgePort,
-  type Exchange,
-  type Inbound,
-  ownedBytes,
-  type Serializer,
-  ServedAsk,
-  ServedStream,
-} from '@actor/core/plugin';
+import { type BridgePort, type Exchange, type Inbound, ServedAsk, ServedStream } from '@actor/core/internal';
+import { ownedBytes, type Serializer } from '@actor/core/plugin';
 import type { RemotingLimits } from '../codec/limits.ts';
 import { MessageHeaderReader } from './message-header.ts';
 import { InboundParts, orderingKey } from './payload-parts.ts';

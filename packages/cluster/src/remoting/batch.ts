@@ -6,7 +6,8 @@
 // collection.
 
 import type { Buffer } from 'node:buffer';
-import { type Envelope, keepShape, type OpenRequest } from '@actor/core/plugin';
+import type { Envelope, OpenRequest } from '@actor/core/internal';
+import { keepShape } from '@actor/core/plugin';
 import type { RemoteRecipient } from './remote-recipient.ts';
 
 /** A finished batch, with the messages and requests to settle once it is acknowledged or lost. */

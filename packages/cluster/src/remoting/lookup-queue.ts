@@ -2,7 +2,13 @@
 // member. When the lookup finishes, they are forwarded in order, to the member or to the dead letters.
 
 import { ActorError, type SendResult } from '@actor/core';
-import { type Discard, type Envelope, type Recipient, type Watcher, withSnapshot } from '@actor/core/plugin';
+import {
+  type Discard,
+  type Envelope,
+  type Recipient,
+  type Watcher,
+  withSnapshot,
+} from '@actor/core/internal';
 import { splitAddress } from './remote-recipient.ts';
 
 export interface LookupQueueOptions {

@@ -13,7 +13,7 @@ import {
   type Request,
   type StreamSink,
   type OpenRequest,
-} from '@actor/core/plugin';
+} from '@actor/core/internal';
 import type { RemoteRecipient } from './remote-recipient.ts';
 import { InboundStringTable, OutboundStringTable } from './string-table.ts';
 import {

@@ -2,7 +2,8 @@
 // is written, because encoding can run user code that throws or sends other messages.
 
 import { ActorError, isActorError } from '@actor/core';
-import type { Method, Serializer } from '@actor/core/plugin';
+import type { Method } from '@actor/core/internal';
+import type { Serializer } from '@actor/core/plugin';
 import type { RemotingLimits } from '../codec/limits.ts';
 import { notSerializable } from '../codec/not-serializable.ts';
 import { largePayloadMinBytes } from './payload-parts.ts';

@@ -3,7 +3,8 @@
 
 import type { Buffer } from 'node:buffer';
 import { ActorError, isActorError } from '@actor/core';
-import { messageOf, type Serializer, typeTag } from '@actor/core/plugin';
+import { typeTag } from '@actor/core/internal';
+import { messageOf, type Serializer } from '@actor/core/plugin';
 import type { DecoderOptions } from '../codec/msgpack-reader.ts';
 import { type EncoderOptions, Msgpack, PayloadDecoder, PayloadEncoder } from '../codec/msgpack.ts';
 import { notSerializable } from '../codec/not-serializable.ts';

@@ -4,7 +4,7 @@
 // from the same sender to the same actor wait for it.
 
 import { Buffer } from 'node:buffer';
-import type { Envelope } from '@actor/core/plugin';
+import type { Envelope } from '@actor/core/internal';
 import type { RemoteRecipient } from './remote-recipient.ts';
 import { badFrameError, envelopesPerBatchMax } from '../codec/wire.ts';
 

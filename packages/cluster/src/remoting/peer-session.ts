@@ -4,14 +4,8 @@
 
 import type { Buffer } from 'node:buffer';
 import { ActorError, type DeadLetterReason, isActorError, type Runtime } from '@actor/core';
-import {
-  type BridgePort,
-  type Channel,
-  type Deadlines,
-  type Envelope,
-  type Serializer,
-  Exchange,
-} from '@actor/core/plugin';
+import { type BridgePort, type Deadlines, type Envelope, Exchange } from '@actor/core/internal';
+import type { Channel, Serializer } from '@actor/core/plugin';
 import type { Batch } from './batch.ts';
 import { BatchDispatcher } from './batch-dispatcher.ts';
 import { repliesMaxBytes, type FlowLimits, type RemotingLimits, withFlowLimits } from '../codec/limits.ts';

@@ -2,7 +2,7 @@
 // host name in its address must be resolved again.
 
 import type { NodeId, SendResult } from '@actor/core';
-import { Envelope, type Exchange, type Recipient, snapshotOf, type Watcher } from '@actor/core/plugin';
+import { Envelope, type Exchange, type Recipient, snapshotOf, type Watcher } from '@actor/core/internal';
 
 /** The part of a session that its recipients need. */
 export interface RecipientSession {

@@ -11,17 +11,19 @@
 import type { Buffer } from 'node:buffer';
 import { ActorError, type CapacityUsage, type Logger, type Metrics, type NodeId } from '@actor/core';
 import {
-  aboutPeer,
-  type Channel,
   Deadlines,
   type Bridge,
   type BridgePort,
-  type PeerFeatures,
-  type PeerIdentity,
   type Recipient,
-  type Serializer,
   type Discard,
   Nobody,
+} from '@actor/core/internal';
+import {
+  aboutPeer,
+  type Channel,
+  type PeerFeatures,
+  type PeerIdentity,
+  type Serializer,
 } from '@actor/core/plugin';
 import { type Handshake, writeHandshake, readHandshake } from './handshake.ts';
 import { HostNames } from './host-names.ts';

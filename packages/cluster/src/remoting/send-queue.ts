@@ -7,11 +7,10 @@ import { ActorError } from '@actor/core';
 import {
   type AnsweredRequest,
   type Envelope,
-  escapeSurrogates,
   type OpenRequest,
-  type Serializer,
   withParsedHeader,
-} from '@actor/core/plugin';
+} from '@actor/core/internal';
+import { escapeSurrogates, type Serializer } from '@actor/core/plugin';
 import { Batch, createEmptyArray } from './batch.ts';
 import type { RemotingLimits } from '../codec/limits.ts';
 import { MessageHeaderWriter } from './message-header.ts';

@@ -4,7 +4,8 @@
 
 import { Buffer } from 'node:buffer';
 import type { NodeId, Runtime, Timer } from '@actor/core';
-import { afterReactions, type Channel } from '@actor/core/plugin';
+import { afterReactions } from '@actor/core/internal';
+import type { Channel } from '@actor/core/plugin';
 import type { Batch } from './batch.ts';
 import { backlogMaxBytes, type RemotingLimits } from '../codec/limits.ts';
 import { SendQueue, type SendQueueOptions } from './send-queue.ts';

@@ -2,13 +2,8 @@
 // message, a reply or a cancellation, is encoded and appended to the session's send queue.
 
 import { ActorError, isActorError, type Logger, type Runtime } from '@actor/core';
-import {
-  aboutPeer,
-  type AnsweredRequest,
-  type Envelope,
-  type Line,
-  type OpenRequest,
-} from '@actor/core/plugin';
+import type { AnsweredRequest, Envelope, Line, OpenRequest } from '@actor/core/internal';
+import { aboutPeer } from '@actor/core/plugin';
 import type { SendQueue } from './send-queue.ts';
 import type { Peer } from './peer.ts';
 import type { RemoteRecipient } from './remote-recipient.ts';

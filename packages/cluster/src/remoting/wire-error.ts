@@ -1,7 +1,8 @@
 // Converts errors to the fields of a `reject` envelope, and rebuilds them on the caller's node.
 
 import { ActorError, isActorErrorCode, type Outcome } from '@actor/core';
-import { errorData, errorFrom, errorHead, isRefusalName } from '@actor/core/plugin';
+import { errorData, errorFrom, isRefusalName } from '@actor/core/internal';
+import { errorHead } from '@actor/core/plugin';
 
 export interface WireError {
   readonly code: string;

@@ -1,7 +1,8 @@
 // A snapshot of the replicated state store. It is a view of this node's replica, so only opening it needs a quorum.
 
 import type { ConsensusGroup, Runtime } from '@actor/core';
-import { catalogReads, newMessageId, type OwnedState, type StateSnapshot } from '@actor/core/plugin';
+import { newMessageId } from '@actor/core/internal';
+import { catalogReads, type OwnedState, type StateSnapshot } from '@actor/core/plugin';
 import { decodeIndexResult, encodeIndexQuery, type IndexQuery } from './index-codec.ts';
 import { decodeReadResult, encodeReadQuery } from './queue-codec.ts';
 import { decodeState, encodeQuery, hashKey } from './state-codec.ts';

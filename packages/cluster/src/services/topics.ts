@@ -24,7 +24,7 @@ import {
   type TellSpec,
   type Topic,
 } from '@actor/core';
-import { validate } from '@actor/core/plugin';
+import { validate } from '@actor/core/internal';
 import { allTopics } from './announcement.ts';
 import type { Directory } from './directory.ts';
 import type { DirectorySync, TopicObserver } from './directory-sync.ts';

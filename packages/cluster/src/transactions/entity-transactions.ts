@@ -9,13 +9,13 @@ import {
   type WakeOptions,
 } from '@actor/core';
 import {
-  assert,
   type FinishedTransaction,
   isOfQueuedMessage,
   type PendingWrite,
   type ReplyLookup,
   type TransactionStore,
-} from '@actor/core/plugin';
+} from '@actor/core/internal';
+import { assert } from '@actor/core/plugin';
 import type { EncodedReply } from '../deduplication/stored-replies.ts';
 import { stateTooLargeError } from '../persistence/state-sizes.ts';
 import { GroupWrite, mustAppendEvents, type WriteTarget } from './group-write.ts';

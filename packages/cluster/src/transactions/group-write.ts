@@ -2,7 +2,7 @@
 // else is stored as a snapshot or a tombstone, and a store that retains events gets them in the same write.
 
 import type { SaveOptions } from '@actor/core';
-import type { KeptState, PendingWrite, TransactionOwner } from '@actor/core/plugin';
+import type { KeptState, PendingWrite, TransactionOwner } from '@actor/core/internal';
 import type { EntityChanges } from '../outbox/entity-changes.ts';
 import type { StoredReplies } from '../deduplication/stored-replies.ts';
 import type { Commit } from '../persistence/commit.ts';

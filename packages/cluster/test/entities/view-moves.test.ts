@@ -1,7 +1,7 @@
 // Watches of entities while the entities are idle, move and lose their nodes.
 
 import { entity, live, memoryStateStore, protocol, stream } from '@actor/core';
-import { ViewReader } from '@actor/core/plugin';
+import { ViewReader } from '@actor/core/internal';
 import { expect, test } from 'vitest';
 import { replicatedState } from '../../src/index.ts';
 import { Log, LogWorld } from './viewed-log.ts';

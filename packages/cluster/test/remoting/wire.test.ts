@@ -8,7 +8,7 @@ import {
   Method,
   refBrand,
 } from '@actor/core';
-import { type BridgePort, Exchange } from '@actor/core/plugin';
+import { type BridgePort, Exchange } from '@actor/core/internal';
 import fc from 'fast-check';
 import { describe, expect, test, vi } from 'vitest';
 import type { Batch } from '../../src/remoting/batch.ts';

@@ -1,7 +1,7 @@
 // A simulated Raft cluster whose entities use CPU time, with a client that generates their load.
 
 import { actor, protocol, tell } from '@actor/core';
-import { shardOf } from '@actor/core/plugin';
+import { shardOf } from '@actor/core/internal';
 import type { ClusterConfig, ClusterManager } from '../../src/index.ts';
 import { LogRecorder, World } from '../world.ts';
 

@@ -1,5 +1,5 @@
 import { ActorError, ask, protocol, silentLogger, stream, tell } from '@actor/core';
-import { Asking, type AskingLine, type OpenRequest, type Recipient } from '@actor/core/plugin';
+import { Asking, type AskingLine, type OpenRequest, type Recipient } from '@actor/core/internal';
 import { expect, test } from 'vitest';
 import { OpenRequests } from '../../src/exchange/open-requests.ts';
 import { failure, TestSystem } from '../test-system.ts';

@@ -1,5 +1,5 @@
 import { silentLogger } from '@actor/core';
-import { Deadlines, ServedAsk, Serving } from '@actor/core/plugin';
+import { Deadlines, ServedAsk, Serving } from '@actor/core/internal';
 import { Simulation } from '@actor/core/testkit';
 import { describe, expect, test } from 'vitest';
 

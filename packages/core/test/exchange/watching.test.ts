@@ -1,4 +1,4 @@
-import { type Recipient, Watched, type Watcher, Watching } from '@actor/core/plugin';
+import { type Recipient, Watched, type Watcher, Watching } from '@actor/core/internal';
 import { describe, expect, test } from 'vitest';
 
 const at = (path: string): Recipient => ({ address: `tcp://b:1/${path}`, uid: undefined }) as Recipient;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Authenticate, Runtime } from '../../src/index.ts';
-import { authenticated, credentialsOf, isOwnOrigin } from '../../src/plugin/index.ts';
+import { authenticated, credentialsOf, isOwnOrigin } from '../../src/internal/index.ts';
 
 describe('credentials', () => {
   test.each([

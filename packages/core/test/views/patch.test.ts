@@ -1,4 +1,4 @@
-import { applyPatch, diff, fromWire, type Patch, PatchSource, toWire } from '@actor/core/plugin';
+import { applyPatch, diff, fromWire, type Patch, PatchSource, toWire } from '@actor/core/internal';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 

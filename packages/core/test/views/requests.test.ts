@@ -1,5 +1,5 @@
 import { type ActorRef, live } from '@actor/core';
-import { type Method, ViewReader } from '@actor/core/plugin';
+import { type Method, ViewReader } from '@actor/core/internal';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { List, ListSystem, record } from './list.ts';
 

@@ -1,5 +1,5 @@
 import { actor, ask, live, protocol, restart, stream, tell, view, withHeaders } from '@actor/core';
-import { type ViewPosition, ViewReader } from '@actor/core/plugin';
+import { type ViewPosition, ViewReader } from '@actor/core/internal';
 import { describe, expect, test } from 'vitest';
 import { TestSystem } from '../test-system.ts';
 import { List, ListSystem, record } from './list.ts';

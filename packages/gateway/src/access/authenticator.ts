@@ -4,7 +4,7 @@
 
 import type { RefusalReason } from '@actor/client/wire';
 import { type ActorError, type Counter, type Credentials, isActorError, type User } from '@actor/core';
-import { authenticated, credentialsOf, isOwnOrigin } from '@actor/core/plugin';
+import { authenticated, credentialsOf, isOwnOrigin } from '@actor/core/internal';
 import type { GatewayContext } from '../context.ts';
 import { parseOrigin } from '../options.ts';
 import { publicError } from './failures.ts';

@@ -3,7 +3,8 @@
 
 import { createHash } from 'node:crypto';
 import { ActorError, type ActorRef, type Counter, isActorError, isActorRef, type User } from '@actor/core';
-import { type ClientTarget, conform, type Method, withTimeout } from '@actor/core/plugin';
+import type { ClientTarget, Method } from '@actor/core/internal';
+import { conform, withTimeout } from '@actor/core/plugin';
 import type { GatewayContext } from '../context.ts';
 import { markCausedByLimit } from '../limits.ts';
 import type { ExposedMessage, ExposedTopic } from './exposures.ts';

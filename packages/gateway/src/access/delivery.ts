@@ -6,7 +6,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { fromWire, toWire } from '@actor/client/wire';
 import { type ActorRef, type Headers, type StandardSchema, withHeaders } from '@actor/core';
-import { conform, type Method, receiverProtocolOf, withParsedPayload } from '@actor/core/plugin';
+import { type Method, receiverProtocolOf, withParsedPayload } from '@actor/core/internal';
+import { conform } from '@actor/core/plugin';
 import type { ValidatedPayload } from './payload.ts';
 
 /** Returns the ref through which to send a user's message, and the payload to send. */

@@ -3,13 +3,8 @@
 
 import { reliablePrefix, viewPrefix } from '@actor/client/wire';
 import { ActorError, type ActorRef, type Protocol, type Topic, type User } from '@actor/core';
-import {
-  type ClientTarget,
-  isPresenceJoin,
-  type Method,
-  optionRules as rules,
-  OptionTable,
-} from '@actor/core/plugin';
+import { type ClientTarget, isPresenceJoin, type Method } from '@actor/core/internal';
+import { optionRules as rules, OptionTable } from '@actor/core/plugin';
 import { publicError } from './failures.ts';
 
 /** The user and the key of a request, as passed to `to` and `allow`. */

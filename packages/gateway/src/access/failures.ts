@@ -11,7 +11,7 @@ import {
   type SendResult,
   storeFailureOf,
 } from '@actor/core';
-import { mayFareBetter } from '@actor/core/plugin';
+import { mayFareBetter } from '@actor/core/internal';
 
 class PublicError extends ActorError {}
 

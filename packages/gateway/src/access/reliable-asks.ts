@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto';
 import { toWire } from '@actor/client/wire';
 import { isActorError } from '@actor/core';
-import { type Method, reliableAskNamePrefix, sortFields, withPayloadFingerprint } from '@actor/core/plugin';
+import { type Method, reliableAskNamePrefix, sortFields, withPayloadFingerprint } from '@actor/core/internal';
 import type { ValidatedPayload } from './payload.ts';
 
 /**

@@ -12,7 +12,7 @@ import {
   type Timer,
   type User,
 } from '@actor/core';
-import type { Method } from '@actor/core/plugin';
+import type { Method } from '@actor/core/internal';
 import type { AccessContext } from '../access/access.ts';
 import { prepareDelivery } from '../access/delivery.ts';
 import type { ExposedMessage } from '../access/exposures.ts';

@@ -2,7 +2,7 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { type ActorError, isActorError } from '@actor/core';
-import { aboutEntity } from '@actor/core/plugin';
+import { aboutEntity } from '@actor/core/internal';
 import {
   badFrameError,
   toFailure,

@@ -2,7 +2,7 @@
 // converted, and all others are described as "any value".
 
 import type { StandardSchema } from '@actor/core';
-import { jsonSchemaOf } from '@actor/core/plugin';
+import { jsonSchemaOf } from '@actor/core/internal';
 
 export type Json = Readonly<Record<string, unknown>>;
 type SchemaDirection = 'input' | 'output';

@@ -3,7 +3,8 @@
 
 import { once } from 'node:events';
 import { type Entity, entity, type PresenceProtocol, refuse, type Timer } from '@actor/core';
-import { optionRules as rules, OptionTable, readProfile, TaggedJson } from '@actor/core/plugin';
+import { readProfile } from '@actor/core/internal';
+import { optionRules as rules, OptionTable, TaggedJson } from '@actor/core/plugin';
 import { Roster } from './roster.ts';
 
 /** The options of {@link presenceEntity}. */

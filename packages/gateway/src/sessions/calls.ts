@@ -8,13 +8,13 @@ import {
   type Deadlines,
   Envelope,
   isPresenceJoin,
-  messageOf,
   reliableAskKey,
   sendEnvelope,
   ServedAsk,
   Serving,
   type ServingLine,
-} from '@actor/core/plugin';
+} from '@actor/core/internal';
+import { messageOf } from '@actor/core/plugin';
 import type { AccessContext } from '../access/access.ts';
 import { prepareDelivery } from '../access/delivery.ts';
 import { type ExposedMessage, hasViewPrefix, readReliableName } from '../access/exposures.ts';

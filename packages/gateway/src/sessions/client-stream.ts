@@ -4,7 +4,7 @@
 // The gateway passes this credit on to the actor in small portions. If it passed on a large amount at once,
 // an actor on another node would keep sending that many values, even after the client's socket has filled up.
 
-import { type Answers, type RequestHead, ServedStream } from '@actor/core/plugin';
+import { type Answers, type RequestHead, ServedStream } from '@actor/core/internal';
 import { isNonNegativeInteger } from './frame.ts';
 
 const forwardedCreditMax = 16;

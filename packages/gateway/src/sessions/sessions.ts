@@ -1,7 +1,7 @@
 // Manages the sessions on this node. A single timer drives all of them.
 
 import type { ActorError, Timer, User } from '@actor/core';
-import { Deadlines } from '@actor/core/plugin';
+import { Deadlines } from '@actor/core/internal';
 import { publicError, shuttingDownError, unauthenticatedError, unavailable } from '../access/failures.ts';
 import type { RequestHeaders } from '../access/authenticator.ts';
 import type { Connection } from '../connection.ts';

@@ -5,7 +5,7 @@
 // a stream and receives the first value, or it asks the owner for its position and the stream reaches that
 // position. One such round serves all barriers that were drawn before it started. This class does no I/O.
 
-import type { ViewPosition } from '@actor/core/plugin';
+import type { ViewPosition } from '@actor/core/internal';
 
 export class Barriers {
   #startedRound = 0;

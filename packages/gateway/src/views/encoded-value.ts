@@ -3,7 +3,7 @@
 // clients there are.
 
 import { fromWire } from '@actor/client/wire';
-import type { Patch, PatchSource } from '@actor/core/plugin';
+import type { Patch, PatchSource } from '@actor/core/internal';
 import { toPlainJson } from '../plain-json.ts';
 
 /** An `item` frame. `bytes` is the same text as UTF-8, if the frame is shared. */

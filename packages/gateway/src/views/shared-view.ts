@@ -1,7 +1,13 @@
 // One view with fixed parameters, and the single stream from its actor that all watchers on this node share.
 
 import { isActorError, type Timer } from '@actor/core';
-import { aboutEntity, type Patch, PatchSource, type ViewPosition, type ViewReader } from '@actor/core/plugin';
+import {
+  aboutEntity,
+  type Patch,
+  PatchSource,
+  type ViewPosition,
+  type ViewReader,
+} from '@actor/core/internal';
 import { isForClient } from '../access/failures.ts';
 import type { GatewayContext } from '../context.ts';
 import { Barriers } from './barriers.ts';

@@ -2,7 +2,8 @@
 
 import { resolve } from 'node:path';
 import { isActorError, systemRuntime } from '@actor/core';
-import { saveBackupFile, systemFiles } from '@actor/core/plugin';
+import { saveBackupFile } from '@actor/core/internal';
+import { systemFiles } from '@actor/core/plugin';
 import type { AdminClient } from './admin-client.ts';
 import type { Command } from './arguments.ts';
 import { CliError, exitCode, type Shell } from './shell.ts';

@@ -5,7 +5,7 @@
 // the outcome shows that the call had no effect. So a call takes effect once, without a key that could expire.
 
 import { ActorError, isActorErrorCode } from '@actor/core';
-import type { QueuedReply } from '@actor/core/plugin';
+import type { QueuedReply } from '@actor/core/internal';
 import type { Change, History } from './history.ts';
 import type { CallRecord } from './records.ts';
 import type { Serialized, ValueCodec } from './values.ts';

@@ -3,7 +3,8 @@
 // itself.
 
 import { ActorError, type Protocol } from '@actor/core';
-import { catchUnhandledRejections, optionsError, runAsUndo, shown } from '@actor/core/plugin';
+import { catchUnhandledRejections, runAsUndo } from '@actor/core/internal';
+import { optionsError, shown } from '@actor/core/plugin';
 import type { CallOptions, ChildOptions, RunUndoContext, StepContext, StepOptions } from '../run.ts';
 import type { ChildAddress, HistoryEntry, RunStatus } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';

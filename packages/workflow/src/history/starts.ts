@@ -2,7 +2,7 @@
 // second run. This is a stored format. An older release of this package preserves it without reading it.
 
 import { createHash } from 'node:crypto';
-import { sortFields } from '@actor/core/plugin';
+import { sortFields } from '@actor/core/internal';
 import { serializedByteLength, type Serialized } from './values.ts';
 
 /** The call that started a run or a batch. */

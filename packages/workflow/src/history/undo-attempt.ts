@@ -3,7 +3,8 @@
 // Parallel branches may then arrive in another order, so a call is identified by its payload too.
 
 import { isActorError } from '@actor/core';
-import { isError, type QueuedReply } from '@actor/core/plugin';
+import type { QueuedReply } from '@actor/core/internal';
+import { isError } from '@actor/core/plugin';
 import { WorkflowError } from '../workflow-error.ts';
 import { type Call, callsInFlightMax, readCallOutcome } from './calls.ts';
 import type { CallRecord } from './records.ts';

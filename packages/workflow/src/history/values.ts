@@ -5,15 +5,8 @@
 import { Buffer } from 'node:buffer';
 import { isDeepStrictEqual } from 'node:util';
 import { ActorError, type ActorSystem } from '@actor/core';
-import {
-  type ErrorData,
-  errorData,
-  errorFrom,
-  errorHead,
-  messageOf,
-  TaggedJson,
-  toTaggedJson,
-} from '@actor/core/plugin';
+import { type ErrorData, errorData, errorFrom, toTaggedJson } from '@actor/core/internal';
+import { errorHead, messageOf, TaggedJson } from '@actor/core/plugin';
 import { FinalError } from '../final-error.ts';
 import type { RunError } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';

@@ -1,7 +1,8 @@
 // Passes the request of a call to the outbox, for the write that records the call.
 
 import { isActorError } from '@actor/core';
-import { messageOf, type QueuedReply, stageQueuedAsk } from '@actor/core/plugin';
+import { type QueuedReply, stageQueuedAsk } from '@actor/core/internal';
+import { messageOf } from '@actor/core/plugin';
 import type { Call } from '../history/calls.ts';
 import type { History } from '../history/history.ts';
 import type { WorkflowNode } from './workflow-node.ts';

@@ -12,7 +12,8 @@ import {
   storeFailureOf,
   type WakeOptions,
 } from '@actor/core';
-import { pause, type TakenMessage } from '@actor/core/plugin';
+import type { TakenMessage } from '@actor/core/internal';
+import { pause } from '@actor/core/plugin';
 import { type Call, recordCallOutcome } from '../history/calls.ts';
 import { apply, type Change, copyHistory, type History, batchSizeMax } from '../history/history.ts';
 import { withoutPagedValues } from '../history/paged.ts';

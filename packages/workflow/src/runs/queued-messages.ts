@@ -3,7 +3,7 @@
 // nothing, the cluster removes it after the handler returns.
 
 import { isActorError } from '@actor/core';
-import type { QueuedReply, TakenMessage } from '@actor/core/plugin';
+import type { QueuedReply, TakenMessage } from '@actor/core/internal';
 import { recordCallOutcome } from '../history/calls.ts';
 import { hasEnded } from '../history/history.ts';
 import { convertErrorToRefusal, type StartRequest } from '../messages.ts';

@@ -2,7 +2,7 @@
 // called. Such a request waits until the start has been delivered. A waiting cancellation is stored in the
 // same write as the start, so that no step runs.
 
-import { mayHaveQueuedMessage } from '@actor/core/plugin';
+import { mayHaveQueuedMessage } from '@actor/core/internal';
 import { type HandoverState, recheckDelayMs, retryStashedLater } from '../batches/external-requests.ts';
 import { batchPositionOf, isBatchId } from '../batches/ids.ts';
 import type { CancelRequest } from '../messages.ts';

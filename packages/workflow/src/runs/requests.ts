@@ -2,7 +2,7 @@
 // are stored.
 
 import { ActorError } from '@actor/core';
-import type { TakenMessage } from '@actor/core/plugin';
+import type { TakenMessage } from '@actor/core/internal';
 import { childOutcomeMessageName, hasEnded, findReceipt } from '../history/history.ts';
 import { toRunHistory } from '../history/run-history.ts';
 import { serializedByteLength, type Serialized } from '../history/values.ts';

@@ -2,7 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { ClusterManager, type EntitiesOf } from '@actor/cluster';
 import { actor, ask, message, protocol, silentLogger, type StateStore, tell } from '@actor/core';
-import { shardOf } from '@actor/core/plugin';
+import { shardOf } from '@actor/core/internal';
 import { postgres } from '@actor/postgres';
 import { fileStorage, raft } from '@actor/raft';
 import { lmdbStateStore } from '@actor/storage-lmdb';

@@ -10,7 +10,7 @@ import {
   Method,
   silentLogger,
 } from '@actor/core';
-import type { BridgePort } from '@actor/core/plugin';
+import type { BridgePort } from '@actor/core/internal';
 import { Simulation } from '@actor/core/testkit';
 import { writeHandshake } from '../../../../packages/cluster/src/remoting/handshake.ts';
 import { defaultRemotingLimits } from '../../../../packages/cluster/src/codec/limits.ts';

@@ -1,0 +1,88 @@
+// The entry point `@actor/core/internal`, with what only the other `@actor/*` packages need. Applications and plugins
+// must not import it.
+export type { Resolver } from '../addresses/address-registry.ts';
+export * from '../addresses/unresolved-recipient.ts';
+export { askOptions } from '../contract/call-options.ts';
+export type { Discard } from '../contract/dead-letter.ts';
+export { fromBase64, toBase64 } from '../contract/base64.ts';
+export * from '../contract/entity-protocol.ts';
+export {
+  Envelope,
+  isOfQueuedMessage,
+  isOfReminder,
+  isReliableAsk,
+  queuedReceipt,
+  receiptOf,
+  reliableAskKey,
+  reliableAskNamePrefix,
+  withoutPayloadFingerprint,
+  withPayloadFingerprint,
+  reminderKey,
+} from '../contract/envelope.ts';
+export { type ErrorData, errorData, errorFrom, isRefusalName } from '../contract/error-data.ts';
+export { hasPrivateData, hidesContent } from '../contract/hidden-content.ts';
+export * from '../contract/object-kind.ts';
+export * from '../contract/queued-ask.ts';
+export * from '../contract/taken-message.ts';
+export { intercepted } from '../contract/interceptor.ts';
+export { Method } from '../contract/method.ts';
+export { readableSince, versionAfter } from '../contract/migrations.ts';
+export * from '../contract/recipient.ts';
+export {
+  type Cause,
+  causesMax,
+  type ReplySink,
+  type Request,
+  type Stage,
+  type StreamSink,
+  type Withdrawal,
+} from '../contract/reply.ts';
+export * from '../contract/json-schema.ts';
+export { describeIssues, validate } from '../contract/standard-schema.ts';
+export { toTaggedJson, sortFields } from '../contract/tagged-json.ts';
+export { markStoreOutage, storeDetails } from '../store-failure.ts';
+export * from '../exchange/asking.ts';
+export * from '../exchange/exchange.ts';
+export * from '../exchange/line.ts';
+export * from '../exchange/served-request.ts';
+export * from '../exchange/serving.ts';
+export * from '../exchange/watching.ts';
+export * from '../kernel/bridge.ts';
+export * from '../kernel/deadlock-probe.ts';
+export type * from '../kernel/ownership.ts';
+export type * from '../kernel/transaction-store.ts';
+export { holdsLease } from '../plugin/holds-lease.ts';
+export { withoutGaps } from '../options/partial-options.ts';
+export { authenticated, credentialsOf, isOwnOrigin } from '../plugin/authentication.ts';
+export { saveBackupFile } from '../storage/backup-file.ts';
+export { newMessageId } from '../contract/message-content.ts';
+export {
+  type StoredName,
+  messageVersionOf,
+  formatStoredName,
+  parseStoredName,
+} from '../contract/stored-name.ts';
+export { canonicalAddressOf, sendEnvelope, withoutHeaders } from '../ref/ref-handle.ts';
+export { type ClientTarget, withDelivery } from '../ref/client-target.ts';
+export { mustNotParseAgain, withParsedHeader } from '../contract/parsed-method.ts';
+export { receiverProtocolOf, withParsedPayload } from '../ref/parsed-payload.ts';
+export { InterceptedRecipient } from '../ref/intercepted-recipient.ts';
+export { mayFareBetter } from '../ref/retry.ts';
+export { homeOf, shardOf } from '../ref/router.ts';
+export { Deadlines, type Pending } from '../runtime/deadlines.ts';
+export { aboutEntity, steadyLogger } from '../runtime/logger.ts';
+export * from '../runtime/reactions.ts';
+export * from '../runtime/system-rejections.ts';
+export { runAsUndo } from '../runtime/system-undo.ts';
+export { snapshotOf, withCopiedBytes, withSnapshot } from '../contract/snapshot.ts';
+export { createLiveView, pendingViewState, type ViewSource } from '../contract/live-view.ts';
+export * from '../contract/patch.ts';
+export * from '../contract/patch-diff.ts';
+export * from '../contract/patch-source.ts';
+export { preparedView, type PrepareView, type ViewCall } from '../contract/prepared-view.ts';
+export { declaredNameOf, type ViewPosition } from '../contract/view-frame.ts';
+export * from '../contract/wire-value.ts';
+export * from '../ref/view-reader.ts';
+export { isPresenceJoin } from '../contract/presence.ts';
+export { stripFields } from '../contract/strip-fields.ts';
+export { readProfile } from '../ref/with-profile.ts';
