@@ -1,3 +1,3 @@
 import { integration } from '../../vitest.shared.ts';
 
-export default integration('example-swap-discovery');
+export default integration('example-gossip');
