@@ -1,17 +1,76 @@
-// Defines one project per package, for use as `--project core`. `npm test` uses vitest.quick.config.ts
-// instead.
+// The test suites, which `vitest run --mode NAME` selects. Every test runs in exactly one of `quick`, `long` and `nightly`.
 import { availableParallelism } from 'node:os';
-import { defineConfig } from 'vitest/config';
-import { integration, unit } from './vitest.shared.ts';
+import { defineConfig, type TestProjectConfiguration } from 'vitest/config';
+import { built, mostlyWaiting, simulationFlags, testsTagged } from './tools/testing/built-projects.ts';
+import { integration, nightlyFiles, projectsByFolder } from './tools/testing/projects.ts';
+import { SlowFilesFirst } from './tools/testing/slow-files-first.ts';
 
-export default defineConfig({
-  test: {
-    // Vitest's default leaves one core idle.
-    maxWorkers: availableParallelism(),
-    projects: [
-      '{packages,examples,tools}/*/vitest{,.gossip,.int}.config.ts',
-      unit('tidy', { include: ['tools/checks/*.test.ts'] }),
-      integration('tools', { include: ['tools/checks/*.int.test.ts'] }),
-    ],
-  },
+const suites: Readonly<Record<string, () => TestProjectConfiguration[]>> = {
+  // Vitest's default mode runs the sources without a build, as `--project core` or `--project core:int`.
+  test: projectsByFolder,
+  // `npm test`
+  quick: () => testsTagged('!long'),
+  // `pnpm test:long`
+  long: () => [
+    integration('long', {
+      include: ['{packages,examples,tools}/*/test/**/*.long.int.test.ts'],
+      exclude: nightlyFiles,
+      ...mostlyWaiting,
+    }),
+    ...testsTagged('long'),
+  ],
+  // `pnpm test:nightly`: the files that take too long for `.ci/run`, and other tests again with more seeds and setups.
+  nightly: () => [
+    integration('nightly', { include: nightlyFiles, exclude: [] }),
+    // Test the oldest supported PostgreSQL version and the newest.
+    ...[13, 18].map((version) =>
+      built(`postgres-${version}:int`, {
+        include: ['packages/postgres/test/{consensus,entity-store,schema,restore}.int.test.ts'],
+        env: { POSTGRES_VERSION: String(version) },
+        ...mostlyWaiting,
+      }),
+    ),
+    built('postgres-behind-pgbouncer:int', {
+      include: ['packages/postgres/test/*.int.test.ts'],
+      exclude: ['**/*.long.int.test.ts'],
+      env: { BEHIND: 'pgbouncer' },
+      ...mostlyWaiting,
+    }),
+    built('combinations:int', {
+      include: ['examples/chat/test/chat.int.test.ts', 'tools/released/test/nodes.int.test.ts'],
+      env: { SEEDS: 'rest' },
+      ...mostlyWaiting,
+    }),
+    built('seeds', {
+      include: [
+        'packages/testkit/test/{cluster,consensus,services,sizes}.sim.test.ts',
+        'packages/postgres/test/{cluster,lease}.sim.test.ts',
+        'packages/{cluster/test/membership,gossip/test}/partitions.test.ts',
+      ],
+      env: { SEEDS: 'rest' },
+      execArgv: simulationFlags,
+    }),
+  ],
+};
+
+export default defineConfig(({ mode }) => {
+  const projects = suites[mode]?.();
+  if (projects === undefined)
+    throw new Error(`There is no test suite "${mode}". Use one of: ${Object.keys(suites).join(', ')}.`);
+  return {
+    root: import.meta.dirname,
+    test: {
+      // Vitest's default leaves one core idle.
+      maxWorkers: availableParallelism(),
+      sequence: { sequencer: SlowFilesFirst },
+      projects,
+      coverage: {
+        provider: 'v8',
+        include: ['packages/*/src/**/*.ts'],
+        // These files run in a browser, bundled as one script.
+        exclude: ['packages/ops/src/page/{client,elements,findings-view,panel-view,script}.ts'],
+        thresholds: { lines: 95, branches: 90 },
+      },
+    },
+  };
 });

@@ -63,7 +63,6 @@ const generated = new Set([
   'coverage',
   'etc',
   '.git',
-  '.turbo',
   '.cache',
   'pnpm-lock.yaml',
   'CHANGELOG.md',

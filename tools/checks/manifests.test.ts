@@ -6,7 +6,6 @@ import {
   privateWorkspaces,
   packages,
   read,
-  listFiles,
   type Manifest,
   type Workspace,
 } from '../workspace.ts';
@@ -76,7 +75,7 @@ describe.each(named(packages))('%s', (name, workspace) => {
       engines: { node: '>=20.19' },
       files: ['dist', ...(extras[name] ?? []), 'src', '!**/*.tsbuildinfo'],
       publishConfig: { access: 'public' },
-      scripts: { build: 'tsc -b', test: 'vitest run' },
+      scripts: { build: 'tsc -b' },
     });
   });
 
@@ -157,24 +156,8 @@ describe.each(named(packages))('%s', (name, workspace) => {
     expect(readme.split('\n').length).toBeLessThanOrEqual(150);
   });
 
-  test('the package has the standard compiler and test configuration', () => {
+  test('the package has the standard compiler configuration', () => {
     expect(json(`${path}/tsconfig.json`)).toEqual(expectedTsconfig(workspace));
-    expect(read(`${path}/vitest.config.ts`)).toBe(
-      `import { unit } from '../../vitest.shared.ts';\nexport default unit('${short}');\n`,
-    );
-  });
-
-  test('the package has an integration test project only if it has integration tests', () => {
-    const hasTests =
-      exists(`${path}/test`) && listFiles(`${path}/test`).some((file) => file.endsWith('.int.test.ts'));
-    expect(exists(`${path}/vitest.int.config.ts`)).toBe(hasTests);
-    expect(manifest.scripts?.['test:int']).toBe(
-      hasTests ? 'vitest run --config vitest.int.config.ts' : undefined,
-    );
-    if (hasTests)
-      expect(read(`${path}/vitest.int.config.ts`)).toBe(
-        `import { integration } from '../../vitest.shared.ts';\nexport default integration('${short}');\n`,
-      );
   });
 });
 

@@ -1,4 +1,4 @@
-// Runs the built demo and checks its output. `npm test` and turbo build it first.
+// Runs the built demo and checks its output. `npm test` builds it first.
 // @module-tag long
 
 import { spawn } from 'node:child_process';

@@ -1,4 +1,4 @@
-// Tests rolling updates of the Kubernetes manifests. `pnpm deploys` runs ten updates at 1,000 requests per
+// Tests rolling updates of the Kubernetes manifests. `ROUNDS=10 pnpm test:nightly deploys` runs ten updates at 1,000 requests per
 // second, and allows no failed request. By default the test only checks that no data is lost, because the
 // machine may be busy. The cluster package checks for failed requests in simulated time.
 

@@ -29,7 +29,7 @@ export function runClientMutations({ row, firstSeed, seeds }: Omit<GateOptions, 
 
 /** Runs the seeds in order, until one fails. */
 function runSeeds(mutation: Mutation, firstSeed: number, seeds: number): readonly TestResult[] {
-  const options = '--config vitest.long.config.ts --project unit --bail 1 --reporter json -t views.*seed.\\d';
+  const options = '--mode long --project unit --bail 1 --reporter json -t views.*seed.\\d';
   const { stdout, stderr } = spawnSync(
     process.execPath,
     ['node_modules/vitest/vitest.mjs', 'run', 'clients.sim', ...options.split(' ')],

@@ -2,10 +2,9 @@
 // directly, which takes a third less CPU time than running the sources through Vitest's module runner.
 import { availableParallelism } from 'node:os';
 import { defineProject, type Plugin, type TestUserConfig } from 'vitest/config';
-import { read, listFiles } from './tools/workspace.ts';
-import { excluding, sharedTestOptions, withGossip } from './vitest.shared.ts';
+import { read, listFiles } from '../workspace.ts';
+import { excluding, type Project, sharedTestOptions, withGossip } from './projects.ts';
 
-type Project = ReturnType<typeof defineProject>;
 type Options = Pick<
   TestUserConfig,
   | 'include'
@@ -103,9 +102,8 @@ export function testsTagged(expression: TagExpression): Project[] {
       tagsFilter,
     }),
     built('unit-gossip', {
-      include: withGossip.include.map((pattern) => `packages/cluster/${pattern}`),
+      ...withGossip,
       exclude: excluded,
-      env: withGossip.env,
       execArgv: simulationFlags,
       tagsFilter,
     }),

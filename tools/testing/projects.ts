@@ -1,5 +1,9 @@
+// The Vitest projects that run the sources, and the settings that all projects share.
 import { fileURLToPath } from 'node:url';
 import { defineProject } from 'vitest/config';
+import { listFiles } from '../workspace.ts';
+
+export type Project = ReturnType<typeof defineProject>;
 
 /** Workspace packages resolve to their TypeScript source, so no unit test needs a build. */
 const conditions = ['@actor/source', 'node', 'development|production'];
@@ -13,7 +17,7 @@ export const sharedTestOptions = {
   testTimeout: 60_000,
   hookTimeout: 60_000,
   isolate: false,
-  setupFiles: [fileURLToPath(new URL('tools/test-setup.mjs', import.meta.url))],
+  setupFiles: [fileURLToPath(new URL('setup.mjs', import.meta.url))],
   tags: [{ name: 'long', description: 'Runs in `pnpm test:long` instead of `npm test`.' }],
 };
 
@@ -25,17 +29,16 @@ export const excluding = (patterns: readonly string[] = []): string[] => [
 ];
 
 interface ProjectOverrides {
-  readonly include?: string[];
+  readonly include: string[];
   readonly exclude?: string[];
   readonly env?: Record<string, string>;
 }
 
-export const unit = (name: string, overrides: ProjectOverrides = {}): ReturnType<typeof defineProject> =>
+const unit = (name: string, overrides: ProjectOverrides): Project =>
   defineProject({
     ...fromSource,
     test: {
       name,
-      include: ['test/**/*.test.ts'],
       ...sharedTestOptions,
       ...overrides,
       exclude: excluding(overrides.exclude ?? ['**/*.int.test.ts']),
@@ -44,7 +47,9 @@ export const unit = (name: string, overrides: ProjectOverrides = {}): ReturnType
 
 /** The `packages/cluster` tests that run a second time with gossip membership. */
 export const withGossip = {
-  include: ['test/simulations/cluster-*.test.ts', 'test/node/{ends,incarnations,lifecycle}.test.ts'],
+  include: [
+    'packages/cluster/test/{simulations/cluster-*,node/ends,node/incarnations,node/lifecycle}.test.ts',
+  ],
   env: { MEMBERSHIP: 'gossip' },
 };
 
@@ -76,7 +81,9 @@ export const nightlyFiles = [
   'tools/readme/test/generated-app.long.int.test.ts',
   'tools/released/test/outbox.long.int.test.ts',
   'tools/released/test/outbox-postgres.long.int.test.ts',
+  'tools/released/test/stores.long.int.test.ts',
   'tools/released/test/tombstones.long.int.test.ts',
+  'tools/released/test/upgrade.long.int.test.ts',
   'tools/sim/test/disk.long.int.test.ts',
   'tools/sim/test/postgres.long.int.test.ts',
   'tools/sim/test/seeds.long.int.test.ts',
@@ -88,17 +95,29 @@ export const nightlyFiles = [
  */
 const threaded = new Set(['core', 'released']);
 
-export const integration = (
-  name: string,
-  overrides: ProjectOverrides = {},
-): ReturnType<typeof defineProject> =>
+export const integration = (name: string, overrides: ProjectOverrides): Project =>
   defineProject({
     ...(!threaded.has(name) && fromSource),
     test: {
       name: `${name}:int`,
-      include: ['test/**/*.int.test.ts'],
       ...sharedTestOptions,
       ...overrides,
       exclude: excluding(overrides.exclude ?? ['**/*.long.int.test.ts']),
     },
   });
+
+/** Returns a project for the unit tests of each package, example and tool, and one for its integration tests. */
+export function projectsByFolder(): Project[] {
+  const projects = new Map([['cluster-gossip', unit('cluster-gossip', withGossip)]]);
+  for (const path of listFiles()) {
+    const [, folder, group, short] =
+      /^((packages|examples|tools)\/([^/]+))\/(?!template\/).*\.test\.ts$/.exec(path) ?? [];
+    if (short === undefined || path.startsWith('tools/released/releases/')) continue;
+    const name = group === 'examples' ? `example-${short}` : short;
+    const tests = short === 'checks' ? folder : `${folder}/test/**`;
+    if (path.endsWith('.int.test.ts'))
+      projects.set(`${name}:int`, integration(name, { include: [`${tests}/*.int.test.ts`] }));
+    else projects.set(name, unit(name, { include: [`${tests}/*.test.ts`] }));
+  }
+  return [...projects.values()];
+}

@@ -1,3 +1,0 @@
-import { unit } from '../../vitest.shared.ts';
-
-export default unit('example-chat');

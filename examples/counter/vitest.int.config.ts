@@ -1,3 +1,0 @@
-import { integration } from '../../vitest.shared.ts';
-
-export default integration('example-counter');

@@ -1,2 +1,0 @@
-import { unit } from '../../vitest.shared.ts';
-export default unit('client');

@@ -1,3 +1,0 @@
-import { unit, withGossip } from '../../vitest.shared.ts';
-
-export default unit('cluster-gossip', withGossip);

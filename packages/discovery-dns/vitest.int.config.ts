@@ -1,2 +1,0 @@
-import { integration } from '../../vitest.shared.ts';
-export default integration('discovery-dns');
