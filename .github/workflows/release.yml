@@ -1,5 +1,5 @@
 # Opens a pull request with the next package versions, and publishes them when it is merged.
-# `pnpm release:rehearse` reads the setup, version and publish commands from this file.
+# `node tools/release/release-rehearsal.mjs` reads the setup, version and publish commands from this file.
 name: release
 on:
   workflow_run:

@@ -1,4 +1,4 @@
-// Runs the release scripts on a copy of the manifests. `pnpm release:rehearse` covers building and publishing.
+// Runs the release scripts on a copy of the manifests. `node tools/release/release-rehearsal.mjs` covers building and publishing.
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

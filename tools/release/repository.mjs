@@ -38,6 +38,6 @@ if (given === undefined) {
   if (problems.length > 0)
     fail(
       `Can't publish, because npm needs each package's repository to verify its provenance:\n  ${problems.join('\n  ')}\n` +
-        `Run "pnpm release:repository ${workflowUrl ?? 'https://github.com/OWNER/NAME'}" and commit the result.`,
+        `Run "node tools/release/repository.mjs ${workflowUrl ?? 'https://github.com/OWNER/NAME'}" and commit the result.`,
     );
 } else set(webUrl(given));

@@ -9,6 +9,7 @@ import { local } from './local/section.ts';
 import { load, machine } from './machine.ts';
 import { outbox } from './outbox/section.ts';
 import { indexedSaves, pages, postgres } from './postgres/section.ts';
+import { programNames } from './programs.ts';
 import { raft, raftInOneProcess } from './raft/section.ts';
 import { remote } from './remote/section.ts';
 import {
@@ -73,8 +74,8 @@ const sections: Readonly<Record<string, readonly Section[]>> = {
   ],
 };
 
-const usage =
-  'Usage: pnpm bench [request|startup|idle|local|remote|raft|storage|cluster|failover|postgres|index|find|outbox|durable|threads|web|workflow|all] [--quick] [--only <workload>] [--column <name>]… [--rounds <n>] [--round-ms <ms>] [--processor-time] [--against <folder>] [--profile <folder>]';
+const usage = `Usage: pnpm bench [${Object.keys(sections).join('|')}] [--quick] [--only <workload>] [--column <name>]… [--rounds <n>] [--round-ms <ms>] [--processor-time] [--against <folder>] [--profile <folder>]
+       pnpm bench ${programNames.join('|')} [options]`;
 
 function parseCommandLine() {
   try {

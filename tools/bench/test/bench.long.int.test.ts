@@ -110,7 +110,7 @@ test.skipIf(!hasPostgres)(
 test(
   'the reminder benchmark reports the p99 lateness on three nodes',
   () => {
-    const printed = run(process.execPath, 'dist/wake/main.js', 'lmdb', '--due', '30');
+    const printed = run(process.execPath, 'dist/cli.js', 'wake', 'lmdb', '--due', '30');
     expect(printed).toMatch(/late, p99, ms +\| +\d/);
   },
   timeoutMs,
@@ -155,7 +155,7 @@ test.skipIf(!hasPostgres).each(databaseRuns)(
 test(
   'the balance benchmark reports the load per node after a fourth node joins',
   () => {
-    const printed = run(process.execPath, 'dist/balance/main.js', '--quick');
+    const printed = run(process.execPath, 'dist/cli.js', 'balance', '--quick');
     expect(printed).toMatch(
       /\| four nodes, balanced by load +\|.*\| +\d+ \/ \d+ \/ \d+ \/ \d+ \| +\d\.\d\d \|/,
     );
@@ -166,7 +166,7 @@ test(
 test(
   'the benchmark of a store on disk prints the cost of a save, and the time until a new member has caught up',
   () => {
-    const printed = run(process.execPath, 'dist/large/main.js', '--quick');
+    const printed = run(process.execPath, 'dist/cli.js', 'large', '--quick');
     expect(printed).toMatch(/\| disk, 1 GB +(\| +[\d.,]+ ){2}\|/);
     expect(printed).toMatch(/\| a new member catches up, s +\| +[\d.,]+ \|/);
   },
@@ -177,7 +177,7 @@ test(
   'the growth benchmark prints one row per item, measured at three sizes',
   () => {
     const things = isAll ? ['watches', 'router', 'keys'] : ['router'];
-    const printed = run(process.execPath, 'dist/growth/main.js', ...things, '--quick');
+    const printed = run(process.execPath, 'dist/cli.js', 'growth', ...things, '--quick');
     const rows = printed.split('\n').filter((line) => line.includes(' / '));
     expect(rows).toHaveLength(things.length);
     for (const row of rows) expect(row).toMatch(/\| +\d+ \/ \d+ \/ [\d,]+( \| +[\d.,]+){4} \|/);
@@ -200,7 +200,7 @@ test(
       '--drain-ms',
       '1000',
     ];
-    expect(run(process.execPath, 'dist/rolling/main.js', ...few)).toMatch(/Acknowledged: [1-9]/);
+    expect(run(process.execPath, 'dist/cli.js', 'rolling', ...few)).toMatch(/Acknowledged: [1-9]/);
   },
   timeoutMs,
 );

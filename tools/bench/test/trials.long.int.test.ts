@@ -1,4 +1,4 @@
-// A small version of `pnpm trials`: one fault per store, with real processes.
+// A small version of `pnpm bench trials`: one fault per store, with real processes.
 import { execFile, spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';

@@ -20,7 +20,7 @@ const { values } = parseArgs({
 const scale = Number(values.scale);
 if (!(scale > 0 && scale <= 2)) {
   console.error(
-    'Usage: pnpm balance [--scale 0.5] [--quick]. The scale must be greater than 0 and at most 2.',
+    'Usage: pnpm bench balance [--scale 0.5] [--quick]. The scale must be greater than 0 and at most 2.',
   );
   process.exit(2);
 }

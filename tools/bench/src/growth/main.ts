@@ -19,7 +19,9 @@ const { values, positionals } = parseArgs({
 });
 const unknown = positionals.find((name) => rows[name] === undefined);
 if (unknown !== undefined) {
-  console.error(`Unknown row "${unknown}". Usage: pnpm growth [${Object.keys(rows).join('|')}]… [--quick]`);
+  console.error(
+    `Unknown row "${unknown}". Usage: pnpm bench growth [${Object.keys(rows).join('|')}]… [--quick]`,
+  );
   process.exit(2);
 }
 

@@ -154,7 +154,7 @@ const parts: Readonly<Record<string, (dir: string) => Promise<string>>> = {
   cluster: measureCluster,
 };
 if (positionals.some((name) => !Object.hasOwn(parts, name)) || !(Number(values.gigabytes) > 0)) {
-  console.error('Usage: pnpm large [saves|cluster]… [--gigabytes <n>] [--quick]');
+  console.error('Usage: pnpm bench large [saves|cluster]… [--gigabytes <n>] [--quick]');
   process.exit(2);
 }
 console.log(machine());

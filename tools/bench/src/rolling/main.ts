@@ -33,7 +33,7 @@ const options = {
 
 function exitWithUsage(why: string): never {
   const all = Object.entries(options).map(([name, option]) => `[--${name}${option === text ? ' <n>' : ''}]`);
-  console.error(`${why}\nUsage: pnpm rolling ${all.join(' ')}`);
+  console.error(`${why}\nUsage: pnpm bench rolling ${all.join(' ')}`);
   return process.exit(2);
 }
 

@@ -33,7 +33,9 @@ if (
   ![seed, runs].every(Number.isSafeInteger) ||
   runs < 3
 ) {
-  console.error(`Usage: pnpm trials ${words.map((word) => `[${word}]`).join(' ')} [--seed n] [--runs 500]`);
+  console.error(
+    `Usage: pnpm bench trials ${words.map((word) => `[${word}]`).join(' ')} [--seed n] [--runs 500]`,
+  );
   process.exit(2);
 }
 

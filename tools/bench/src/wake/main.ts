@@ -26,7 +26,7 @@ const stores = positionals.length > 0 ? positionals : allStores;
 const [due, waiting] = [Number(values.due), Number(values.waiting)];
 const isCount = (count: number): boolean => Number.isSafeInteger(count) && count >= 0;
 if (!stores.every((store) => allStores.includes(store)) || !isCount(due - 1) || !isCount(waiting)) {
-  console.error('Usage: pnpm wake [postgres] [lmdb] [--due 10000] [--waiting 1000000]');
+  console.error('Usage: pnpm bench wake [postgres] [lmdb] [--due 10000] [--waiting 1000000]');
   process.exit(2);
 }
 
