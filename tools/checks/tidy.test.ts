@@ -66,6 +66,20 @@ describe('text', () => {
     ]);
   });
 
+  test('only the code for released behaviour, and three named files, read a call stack or use the inspector', () => {
+    const readers = sources.filter(
+      (path) => !path.includes('/legacy/') && /prepareStackTrace|node:inspector/.test(read(path)),
+    );
+    expect(readers).toEqual([
+      // Finds its own path, in a bundle too.
+      'packages/core/src/runtime/system-worker-url.ts',
+      // Only reports what keeps a process alive.
+      'packages/ops/src/open-resources.ts',
+      // Reads only a frame of V8 itself.
+      'packages/workflow/src/history/race-detection.ts',
+    ]);
+  });
+
   test('every to-do comment refers to an issue', () => {
     expect(matches(scripts, /\b(FIXME|XXX|HACK)\b/)).toEqual([]);
     expect(matches(scripts, /\bTODO\b(?!\(#\d+\): )/)).toEqual([]);
