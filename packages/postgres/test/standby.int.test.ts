@@ -4,7 +4,7 @@
 import { randomUUID } from 'node:crypto';
 
 import { silentLogger, type StateStore, systemRuntime } from '@actor/core';
-import type { StateIndex, StateItems, StateQueue } from '@actor/core/plugin';
+import { PendingRequests, type StateIndex, type StateItems, type StateQueue } from '@actor/core/plugin';
 import { Chronicle } from '@actor/core/testkit';
 import { Pool } from 'pg';
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest';
@@ -133,7 +133,8 @@ describe.skipIf(!hasPostgres || isBouncerWanted)('while the synchronous standby 
       ...{ onHead() {}, restored() {}, failed() {} },
       applied: (batch, results) => proposals.onBatchApplied(batch, results),
     });
-    const proposals = new Proposals({ ...common, replica, term: () => 1, onGrown() {} });
+    const requests = new PendingRequests(common.runtime);
+    const proposals = new Proposals({ ...common, replica, requests, term: () => 1, onGrown() {} });
     onTestFinished(() => proposals.stop());
     await replica.refresh();
     return { replica, proposals };
