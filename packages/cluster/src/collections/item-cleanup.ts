@@ -37,15 +37,15 @@ export function cleanupMessage({ from, to }: ItemRange, runtime: Runtime, dueMs?
 }
 
 /**
- * Deletes the collection items named by each cleanup request that is queued for `receiver`, until no request
- * is left or the signal aborts.
+ * Deletes the collection items named by one page of the cleanup requests that are queued for `receiver`. Returns
+ * false if there were none.
  */
-export async function runCleanups(
+export async function runCleanupPage(
   { queue, items }: QueueStore,
   receiver: string,
   runtime: Runtime,
   signal: AbortSignal,
-): Promise<void> {
+): Promise<boolean> {
   async function clearEach(requests: Iterable<NewMessage>): Promise<void> {
     for (const { content } of requests) {
       const { from, to } = JSON.parse(Buffer.from(content).toString()) as Record<keyof ItemRange, string>;
@@ -55,17 +55,16 @@ export async function runCleanups(
     }
   }
 
-  for (;;) {
-    const messages = await queue.read(receiver, { limit: 100, maxBytes: 100_000 });
-    if (messages.length === 0) return;
-    // The loops share one iterator. All of them must end before a failure lets the next scan start this again.
-    const requests = messages.values();
-    const loops = Array.from({ length: concurrentCleanupsMax }, () => clearEach(requests));
-    await Promise.allSettled(loops);
-    await Promise.all(loops);
-    await queue.update(
-      receiver,
-      messages.map(({ sequence, id }) => ({ kind: 'delete', sequence, id })),
-    );
-  }
+  const messages = await queue.read(receiver, { limit: 100, maxBytes: 100_000 });
+  if (messages.length === 0) return false;
+  // The loops share one iterator. All of them must end before a failure lets the next scan start this again.
+  const requests = messages.values();
+  const loops = Array.from({ length: concurrentCleanupsMax }, () => clearEach(requests));
+  await Promise.allSettled(loops);
+  await Promise.all(loops);
+  await queue.update(
+    receiver,
+    messages.map(({ sequence, id }) => ({ kind: 'delete', sequence, id })),
+  );
+  return true;
 }

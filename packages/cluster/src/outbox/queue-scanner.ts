@@ -6,7 +6,7 @@ import type { Logger, Runtime } from '@actor/core';
 import { pause, queueCountMax, type QueueHead } from '@actor/core/plugin';
 import type { QueueStore } from '../persistence/store-adapter.ts';
 import type { WorkGate } from '../work-gate.ts';
-import { isCleanupDue, runCleanups } from '../collections/item-cleanup.ts';
+import { isCleanupDue, runCleanupPage } from '../collections/item-cleanup.ts';
 import { deadLetterReceiver } from './message-codec.ts';
 import { isProbe } from './probe-cleanup.ts';
 import { isNonEntityKey, parseEntityKey } from '../persistence/entity-key.ts';
@@ -90,6 +90,7 @@ export class QueueScanner {
   #scanStatesByReceiver = new Map<string, ReceiverScanState>();
   /** The last dead letter that was checked, and the state of the list when no further one was found. */
   #deadLetterCheck: { readonly after?: number | undefined; readonly finishedAt?: string } = {};
+  readonly #dueCleanups = new Set<string>();
   #isCleaning = false;
   /** The monotonic time of the last scan that counted in full, and its counts above `quickCountMax`. */
   #fullCounts = { atMs: -Infinity, byReceiver: new Map<string, number>() };
@@ -113,16 +114,27 @@ export class QueueScanner {
     }
   }
 
-  /** Starts removing the items of deleted entities or expired keys, unless that is already in progress. */
+  /** Schedules the removal of the items of deleted entities or expired keys. */
   #startCleanup(receiver: string): void {
+    if (this.#dueCleanups.size < trackedReceiversMax) this.#dueCleanups.add(receiver);
+    if (!this.#isCleaning) void this.#runCleanups();
+  }
+
+  /** Runs one page of each list in turn, so that a busy list can't starve the others. */
+  async #runCleanups(): Promise<void> {
     const { store, runtime, logger, signal, gate } = this.#options;
-    if (this.#isCleaning || !gate.isOpen) return;
     this.#isCleaning = true;
-    runCleanups(store, receiver, runtime, signal)
-      .catch((error: unknown) =>
-        logger.debug({ err: error }, 'failed to remove the items of a deleted entity'),
-      )
-      .finally(() => (this.#isCleaning = false));
+    // A set's iterator also visits the values that are added during the loop.
+    for (const receiver of this.#dueCleanups) {
+      this.#dueCleanups.delete(receiver);
+      if (!gate.isOpen || signal.aborted) continue;
+      try {
+        if (await runCleanupPage(store, receiver, runtime, signal)) this.#dueCleanups.add(receiver);
+      } catch (error) {
+        logger.debug({ err: error }, 'failed to remove the items of a deleted entity');
+      }
+    }
+    this.#isCleaning = false;
   }
 
   async #scan(): Promise<void> {

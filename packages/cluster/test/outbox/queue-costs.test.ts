@@ -1,6 +1,15 @@
 // Tests that the work on a store's queue grows with neither its backlog nor the number of nodes.
 
-import { ask, collection, durable, memoryStateStore, protocol, type StateStore, tell } from '@actor/core';
+import {
+  ask,
+  collection,
+  durable,
+  memoryStateStore,
+  protocol,
+  reliable,
+  type StateStore,
+  tell,
+} from '@actor/core';
 import type { QueueHeadsOptions } from '@actor/core/plugin';
 import { expect, test, vi } from 'vitest';
 import { World } from '../world.ts';
@@ -115,4 +124,26 @@ test('the items of a deleted entity are cleared once in a shared store, several 
   await simulation.settle(Promise.all(refs.map((ref) => ref.ask.close())));
   await simulation.advance(5_000);
   expect([clears, await store.queue.heads('', 9)]).toEqual([{ count: 30, running: 0, runningMax: 8 }, []]);
+});
+
+test('expired deduplication keys are removed while entities are being deleted', async () => {
+  const { world, simulation, store, box } = setUp();
+  const cluster = await world.start('a', { joinAddresses: [] });
+  const options = { store: () => store, stateLoss: 'accepted', shards: 1, deduplicateForMs: 60_000 } as const;
+  const boxes = cluster.entities(box, options);
+  const keyLists = async (): Promise<string[]> =>
+    (await store.queue.heads('', 99))
+      .map(({ receiver }) => receiver)
+      .filter((one) => one.startsWith('$cleanup/'));
+  const seen = new Set<string>();
+  for (let second = 0; second < 200; second += 1) {
+    for (let at = 0; second < 90 && at < 5; at += 1)
+      await simulation.settle(reliable(boxes.get('shop')).ask.send([], { key: `${second} ${at}` }));
+    await simulation.settle(boxes.get(`${second}`).ask.fill());
+    await simulation.settle(boxes.get(`${second}`).ask.close());
+    await simulation.advance(1_000);
+    for (const list of await keyLists()) seen.add(list);
+  }
+  expect(seen.size).toBeGreaterThan(2);
+  expect(await keyLists()).toEqual([]);
 });
