@@ -8,7 +8,6 @@ import { load, machine } from '../machine.ts';
 import { cacheDir } from '../on-disk.ts';
 import { freePorts } from '../raft/cluster.ts';
 import { formatTable } from '../table.ts';
-import { quantile } from '../workload.ts';
 import type { LargeRequest, LargeResponse, MemberOptions } from './member.ts';
 
 type Member = Child<LargeRequest, LargeResponse>;
@@ -53,41 +52,36 @@ async function fill(member: Member, count: number): Promise<void> {
 async function measureSaves(dir: string): Promise<string> {
   const stores = [
     { title: 'memory, 100 MB', isOnDisk: false, count: 50_000 },
+    { title: 'memory, 250 MB', isOnDisk: false, count: 125_000 },
     { title: 'disk, 100 MB', isOnDisk: true, count: 50_000 },
     { title: 'disk, 1 GB', isOnDisk: true, count: 500_000 },
   ];
-  // A round writes as much as the memory store holds, so it includes one of that store's snapshots.
-  const savesPerRound = 50_000 * scale;
-  const running = [];
+  // All rounds together write a whole multiple of each memory store, so they include its share of snapshots.
+  const [rounds, savesPerRound] = [25, 10_000 * scale];
+  const running: { readonly title: string; readonly member: Member }[] = [];
   for (const { title, isOnDisk, count } of stores) {
     const ports = await freePorts(1);
     const port = ports[0] as number;
     const member = await start({ port, ports, dir: `${dir}/${port}`, isOnDisk, stateBytes: 2_000 });
     await waitUntilServing(member);
     await fill(member, count * scale);
-    running.push({ title, member, costsUs: [] as number[] });
+    running.push({ title, member });
   }
-  for (let round = 0; round < 5; round += 1)
-    for (const { member, costsUs } of running) {
-      const before = await member.ask({ kind: 'status' });
-      const after = await member.ask({ kind: 'change', count: savesPerRound });
-      costsUs.push(((after.cpuMs - before.cpuMs) * 1_000) / savesPerRound);
-    }
-  await Promise.all(running.map(({ member }) => member.kill()));
-  const median = (all: readonly number[]): string =>
-    formatNumber(
-      quantile(
-        all.toSorted((a, b) => a - b),
-        0.5,
-      ),
-    );
-  const inMemory = running[0]?.costsUs ?? [];
+  // Snapshots and commits continue between a member's rounds, so its CPU time is read only before and after all of them.
+  const cpuTimesMs = (): Promise<number[]> =>
+    Promise.all(running.map(async ({ member }) => (await member.ask({ kind: 'status' })).cpuMs));
+  const before = await cpuTimesMs();
+  for (let round = 0; round < rounds; round += 1)
+    for (const { member } of running) await member.ask({ kind: 'change', count: savesPerRound });
+  const costsUs = (await cpuTimesMs()).map(
+    (ms, at) => ((ms - (before[at] as number)) * 1_000) / (rounds * savesPerRound),
+  );
   return formatTable(
-    ['a save of 2 kB on one node', 'CPU time, µs', '÷ memory'],
-    running.map(({ title, costsUs }) => [
-      title,
-      median(costsUs),
-      median(costsUs.map((us, round) => us / (inMemory[round] as number))),
+    ['a save of 2 kB on one node', 'CPU time, µs', '÷ memory, 100 MB'],
+    costsUs.map((us, at) => [
+      running[at]?.title ?? '',
+      formatNumber(us),
+      formatNumber(us / (costsUs[0] as number)),
     ]),
   );
 }
