@@ -2,6 +2,7 @@
 // must not import it.
 export type { Resolver } from '../addresses/address-registry.ts';
 export * from '../addresses/unresolved-recipient.ts';
+export { isThenable } from '../async/thenable.ts';
 export { askOptions } from '../contract/call-options.ts';
 export type { Discard } from '../contract/dead-letter.ts';
 export { fromBase64, toBase64 } from '../contract/base64.ts';

@@ -3,7 +3,7 @@
 
 import { createHash } from 'node:crypto';
 import { ActorError, type ActorRef, type Counter, isActorError, isActorRef, type User } from '@actor/core';
-import type { ClientTarget, Method } from '@actor/core/internal';
+import { type ClientTarget, isThenable, type Method } from '@actor/core/internal';
 import { conform, withTimeout } from '@actor/core/plugin';
 import type { GatewayContext } from '../context.ts';
 import { markCausedByLimit } from '../limits.ts';
@@ -13,9 +13,6 @@ import { PendingDecisions } from './pending-decisions.ts';
 
 const decisionTimeoutMs = 5_000;
 const nameMaxChars = 256;
-
-const isPromiseLike = (value: unknown): value is PromiseLike<unknown> =>
-  typeof (value as Partial<PromiseLike<unknown>> | undefined)?.then === 'function';
 
 /**
  * Validates a name or key that a client sent, and returns it.
@@ -151,7 +148,7 @@ export class Authorizer {
     try {
       const decided = decide();
       const result = interpret(
-        isPromiseLike(decided)
+        isThenable(decided)
           ? await withTimeout(decided, { runtime, timeoutMs: decisionTimeoutMs, onTimeout })
           : decided,
       );
