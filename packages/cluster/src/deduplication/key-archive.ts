@@ -12,7 +12,7 @@ import { isOfQueuedMessage, isOfReminder, newMessageId } from '@actor/core/inter
 import type { ItemChange, StateItems, WriteChanges } from '@actor/core/plugin';
 import { hashDeduplicationKey, hashedKey } from '../persistence/key-hashes.ts';
 import type { KeyArchivingWrite, KeyMove, MovedKeys } from '../persistence/key-move.ts';
-import { writeTokenPrefix } from '../persistence/state-format.ts';
+import { writeTokenPrefix } from '../persistence/stored-entry.ts';
 import { cleanupMessage } from '../collections/item-cleanup.ts';
 import type { ItemNames } from '../collections/item-names.ts';
 import type { KeyArchivePolicy } from './key-archive-policy.ts';

@@ -18,7 +18,7 @@ import { DeletionDeclinedError } from '../reminders/entity-reminders.ts';
 import type { RememberedEntities } from './remembered-entities.ts';
 import type { ClaimedState } from '../reminders/reminder-record.ts';
 import type { Reminders } from '../reminders/reminders.ts';
-import type { Tombstone } from '../persistence/state-format.ts';
+import type { Tombstone } from '../persistence/stored-entry.ts';
 import type { EntityLocation } from '../shards/shard.ts';
 import type { EntityLoadOptions } from './entity-type-store.ts';
 import type { UnreadableStates } from './unreadable-states.ts';

@@ -8,7 +8,7 @@
 // ```
 
 import { eventHeadBytes, type StoredState } from '@actor/core/plugin';
-import { blankTombstone, writeTokenPrefix } from '../persistence/state-format.ts';
+import { blankTombstone, writeTokenPrefix } from '../persistence/stored-entry.ts';
 import type { RemindersByName } from '../reminders/reminder.ts';
 import { type EntityEncoder, type StateParts, storedBytesOf } from './entity-encoder.ts';
 import type { KeyWriter } from './key-writer.ts';

@@ -7,7 +7,7 @@ import type { EntityKey } from '../entities/entity-parts.ts';
 import { appendedKeyOf, ItemNames } from '../collections/item-names.ts';
 import type { OutboxMetadata } from '../persistence/outbox-marker.ts';
 import { hashDeduplicationKey } from '../persistence/key-hashes.ts';
-import { outboxMarkerPrefix, type Tombstone, writeTokenPrefix } from '../persistence/state-format.ts';
+import { outboxMarkerPrefix, type Tombstone, writeTokenPrefix } from '../persistence/stored-entry.ts';
 import { type RemindersByName, renewalTokenOf } from '../reminders/reminder.ts';
 import { formatLine } from './line-codec.ts';
 import type { EntityRecord, ExportedPart } from './records.ts';

@@ -7,7 +7,7 @@ import type { EntityKey } from '../entities/entity-parts.ts';
 import { cleanupMessage } from '../collections/item-cleanup.ts';
 import { findLostItems } from '../collections/lost-items.ts';
 import type { HandledMessage } from '../persistence/outbox-marker.ts';
-import { blankTombstone, writeTokenPrefix } from '../persistence/state-format.ts';
+import { blankTombstone, writeTokenPrefix } from '../persistence/stored-entry.ts';
 import type { EntityEncoder } from './entity-encoder.ts';
 import type { KeyWriter } from './key-writer.ts';
 import type { EntityRecord } from './records.ts';

@@ -11,7 +11,7 @@ import {
   type HandledMessage,
   type OutboxMetadata,
 } from '../persistence/outbox-marker.ts';
-import { outboxMarkerPrefix } from '../persistence/state-format.ts';
+import { outboxMarkerPrefix } from '../persistence/stored-entry.ts';
 import { retryStoreCall } from '../store-calls.ts';
 import type { LineCodec } from './line-codec.ts';
 

@@ -20,7 +20,8 @@ import {
 import type { ItemChange, MessageContent, MessageRef, NewMessage } from '@actor/core/plugin';
 import type { ChangeContributor, Commit } from '../persistence/commit.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
-import { type StateFormat, writeTokenPrefix } from '../persistence/state-format.ts';
+import type { StateFormat } from '../persistence/state-format.ts';
+import { writeTokenPrefix } from '../persistence/stored-entry.ts';
 import type { QueueStore } from '../persistence/store-adapter.ts';
 import { backlogMax } from './backlog-guard.ts';
 import { cleanupMessage } from '../collections/item-cleanup.ts';

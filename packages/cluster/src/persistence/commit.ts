@@ -10,7 +10,7 @@ import type { WriteChanges } from '@actor/core/plugin';
 import type { ReminderWriteWrapper } from './contributors.ts';
 import type { FencedWriter } from './fenced-writer.ts';
 import type { MovedKeys } from './key-move.ts';
-import type { Markers } from './state-format.ts';
+import type { Markers } from './stored-entry.ts';
 
 /** Everything that one write stores besides the state or event. */
 export interface Commit {

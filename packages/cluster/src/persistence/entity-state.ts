@@ -13,7 +13,7 @@ import { unknownStateError } from './fenced-writer.ts';
 import { isKeyMoveDue, type KeyArchivingWrite, type KeyMove, type MovedKeys } from './key-move.ts';
 import { confirmEpoch, loadInEpoch, reloadUnlessLost } from './load-epoch.ts';
 import { createStateComparer } from './state-comparer.ts';
-import { blankTombstone, type Tombstone } from './state-format.ts';
+import { blankTombstone, type Tombstone } from './stored-entry.ts';
 import type {
   DeleteEntity,
   DeletionWrites,

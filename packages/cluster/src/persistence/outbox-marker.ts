@@ -9,7 +9,7 @@
 // ```
 
 import type { MessageRef } from '@actor/core/plugin';
-import { outboxMarkerPrefix } from './state-format.ts';
+import { outboxMarkerPrefix } from './stored-entry.ts';
 
 /**
  * An outbox message that the entity has handled, but that may not have been removed from the sender's queue

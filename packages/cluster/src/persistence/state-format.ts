@@ -1,21 +1,14 @@
-// Encodes and decodes an entity's snapshots and events, and replays events onto a snapshot. A state that
-// would not survive the round trip is rejected.
+// Encodes and decodes an entity's snapshots and events, and replays events onto a snapshot. It migrates
+// the data of earlier application versions, and preserves the fields of newer ones.
 
-import { ActorError, isActorError, type Logger, type Migrations, type StateCodec } from '@actor/core';
-import { type BridgePort, type KeptEvent, type KeptState, objectKind } from '@actor/core/internal';
-import { readVersion, type Serializer, storageCorrupt, TaggedJson, withVersion } from '@actor/core/plugin';
+import { ActorError, type Logger, type Migrations, type StateCodec } from '@actor/core';
+import type { BridgePort, KeptEvent, KeptState } from '@actor/core/internal';
+import { readVersion, type Serializer, storageCorrupt, TaggedJson } from '@actor/core/plugin';
 import { defaultRemotingLimits } from '../codec/limits.ts';
-import { Msgpack } from '../codec/msgpack.ts';
-import {
-  toNotSerializableError,
-  findProblem,
-  notSerializable,
-  type SerializationProblem,
-  type EncodingPurpose,
-} from '../codec/not-serializable.ts';
+import type { EncodingPurpose } from '../codec/not-serializable.ts';
 import { type PayloadReader, createPayloadReader } from '../remoting/payload-codec.ts';
 import { asBuffer } from '../codec/wire.ts';
-import { type LostMethods, findLostMethods, methodsOf } from './lost-methods.ts';
+import { EntryEncoder } from './entry-encoder.ts';
 import {
   decodeNewerFields,
   encodeNewerFields,
@@ -24,6 +17,18 @@ import {
   trackFields,
 } from './newer-fields.ts';
 import { StateUpgrade } from './state-upgrade.ts';
+import {
+  isStoredEntry,
+  type Markers,
+  newerFieldsPattern,
+  noMarkers,
+  outboxMarkerPrefix,
+  readableSinceMarker,
+  type StoredEntry,
+  type Tombstone,
+  tombstoneMarker,
+  withoutMarkers,
+} from './stored-entry.ts';
 
 /** The parts of an actor definition that determine how its state is stored. */
 export interface StateRules {
@@ -43,85 +48,10 @@ export interface StateFormatOptions extends StateRules {
   readonly valueMaxBytes?: number | undefined;
 }
 
-/**
- * The array that is serialized for a snapshot or an event: the state or event itself, followed by
- * deduplication keys.
- */
-export type StoredEntry = readonly [content: unknown, ...receipts: string[]];
-
-/** The record that replaces a deleted state until the cleanup of the entity has finished. */
-export interface Tombstone {
-  /** The deduplication keys of the messages that the entity had handled. */
-  readonly receipts: readonly string[];
-  /**
-   * Identifies the reminders to delete with the entity. A reminder gets a new random token each time it is
-   * set, and these are the tokens at the time of the deletion. A reminder that was set later is therefore not
-   * deleted.
-   */
-  readonly reminders: readonly string[];
-}
-
-/**
- * A tombstone without deduplication keys or reminders. It is stored when an entity has no state, but must
- * remember which outbox messages it has handled.
- */
-export const blankTombstone: Tombstone = { receipts: [], reminders: [] };
-
-/**
- * The string that marks a stored record as a tombstone (a deleted state). It takes the place of the record's
- * first deduplication key, and is followed by the tokens of the reminders to delete.
- *
- * An older release treats it as an ordinary deduplication key, and keeps it when it saves a new state. So a
- * record with this marker is a tombstone only if it also has no state.
- */
-const tombstoneMarker = '$deleted';
-
-/**
- * The string that marks stored data as readable by older application versions too. It takes the place of the
- * record's last deduplication key, in the form `$since OLDEST_READER_VERSION WRITER_VERSION`. An older
- * library release treats it as an ordinary deduplication key.
- *
- * In a snapshot, a space and the fields of a newer application version may follow (see newer-fields.ts).
- */
-const readableSinceMarker = '$since';
-const newerFieldsPattern = /^\$since \d+ (\d+) (.+)$/s;
-
-/** The start of the marker that holds an entity's outbox bookkeeping. It is stored after the deduplication keys. */
-export const outboxMarkerPrefix = '$outbox ';
-
-/**
- * The prefix of the random token that is stored with each write that has outbox messages or collection items.
- */
-export const writeTokenPrefix = '$write ';
-
-/** The outbox markers to store after the deduplication keys. */
-export type Markers = readonly string[];
-const noMarkers: readonly string[] = [];
-
-const isMarker = (text: string): boolean =>
-  text.startsWith(outboxMarkerPrefix) ||
-  text.startsWith(writeTokenPrefix) ||
-  text === tombstoneMarker ||
-  text.startsWith(`${tombstoneMarker} `) ||
-  text.startsWith(`${readableSinceMarker} `);
-
-const withoutMarkers = ([content, ...entries]: StoredEntry): StoredEntry => [
-  content,
-  ...entries.filter((text) => !isMarker(text)),
-];
-
-const isStoredEntry = (value: unknown): value is StoredEntry =>
-  Array.isArray(value) && value.slice(1).every((receipt) => typeof receipt === 'string');
-
-/**
- * The limits for stored values. The depth is one less than for messages, because each value is wrapped in an
- * array. Each store limits the size itself.
- */
-const storedValueLimits = { depthMax: defaultRemotingLimits.depthMax - 1, elementsMax: Infinity };
-
 export class StateFormat {
   readonly #options: StateFormatOptions;
   readonly #upgrade: StateUpgrade;
+  readonly #encoder: EntryEncoder;
   readonly #reader: PayloadReader;
   /**
    * Snapshots that were decoded to check whether they are tombstones. They are cached so that a load does not
@@ -134,29 +64,25 @@ export class StateFormat {
    */
   readonly #newerFields = new WeakMap<Uint8Array, () => NewerFields>();
   #hasWarnedOfSnapshot = false;
-  /**
-   * The result of the round-trip check, by the prototype of the state: an error, or undefined if such states
-   * can be stored.
-   */
-  readonly #roundTripErrors = new WeakMap<object, ActorError | undefined>();
 
   constructor(options: StateFormatOptions) {
     this.#options = options;
     this.#upgrade = new StateUpgrade(options.migrate);
+    this.#encoder = new EntryEncoder({
+      serializer: options.serializer,
+      logger: options.logger,
+      upgrade: this.#upgrade,
+      decodeState: (snapshot) => this.#decode('state', snapshot)[0],
+    });
     this.#reader = createPayloadReader(options.serializer, {
       limits: defaultRemotingLimits,
       ref: (address, { uid, protocol }) => options.ref(address, { uid, protocol }),
     });
   }
 
-  /**
-   * The size up to which a state of plain data is known to be encodable. MessagePack limits the number of values, each
-   * of which takes a byte or more, and nothing is known about a custom serializer.
-   */
+  /** See {@link EntryEncoder.safeStateBytes}. */
   get safeStateBytes(): number {
-    const { serializer } = this.#options;
-    if (serializer instanceof TaggedJson) return Infinity;
-    return serializer instanceof Msgpack ? defaultRemotingLimits.elementsMax : 0;
+    return this.#encoder.safeStateBytes;
   }
 
   /** Returns true if a snapshot needs no migration. */
@@ -191,7 +117,7 @@ export class StateFormat {
   readDeduplicationKeys(parts: readonly Uint8Array[]): readonly string[] {
     return parts.flatMap((part) => {
       try {
-        const [, ...receipts] = this.#readWithoutMarkers(part);
+        const [, ...receipts] = withoutMarkers(this.#readWithMarkers(part));
         return receipts;
       } catch {
         return [];
@@ -213,15 +139,15 @@ export class StateFormat {
     const newer = before && trackFields(before, content);
     const entry = [content, ...receipts, ...markers] as const;
     const preserving = newer && this.#encodeWithNewerFields(entry, newer);
-    const bytes = preserving ?? this.#encode('state', entry);
-    if (stored === undefined) this.#requireRoundTrip(state, bytes);
+    const bytes = preserving ?? this.#encoder.encode('state', entry);
+    if (stored === undefined) this.#encoder.requireRoundTrip(state, bytes);
     if (newer !== undefined && preserving !== undefined) this.#newerFields.set(bytes, () => newer);
     return bytes;
   }
 
   /** Encodes the tombstone that replaces a deleted state until its cleanup has finished. */
   encodeTombstone({ receipts, reminders }: Tombstone, markers: Markers = noMarkers): Uint8Array {
-    return this.#encode('state', [
+    return this.#encoder.encode('state', [
       undefined,
       [tombstoneMarker, ...reminders].join(' '),
       ...receipts,
@@ -259,7 +185,10 @@ export class StateFormat {
   }
 
   encodeEvent({ event, receipt }: KeptEvent, markers: Markers = noMarkers): Uint8Array {
-    return this.#encode('event', receipt === undefined ? [event, ...markers] : [event, receipt, ...markers]);
+    return this.#encoder.encode(
+      'event',
+      receipt === undefined ? [event, ...markers] : [event, receipt, ...markers],
+    );
   }
 
   /**
@@ -267,12 +196,12 @@ export class StateFormat {
    * @throws {@link ActorError} ACTOR_NOT_SERIALIZABLE
    */
   encodePayload(value: unknown): Uint8Array {
-    return this.#encode('payload', [value]);
+    return this.#encoder.encode('payload', [value]);
   }
 
   /** Encodes the content of a snapshot, an event or an item together with its keys and markers. */
   encodeEntry(root: EncodingPurpose['root'], entry: StoredEntry): Uint8Array {
-    return this.#encode(root, entry);
+    return this.#encoder.encode(root, entry);
   }
 
   /** Decodes a snapshot, an event or an item as it is stored: with its markers, and without migrating it. */
@@ -364,78 +293,10 @@ export class StateFormat {
     return { state, receipts };
   }
 
-  /** Throws if the state would lose its methods. Only the first state of each class is checked. */
-  #requireRoundTrip(state: unknown, bytes: Uint8Array): void {
-    if (typeof state !== 'object' || state === null) return;
-    const prototype = (Object.getPrototypeOf(state) ?? Object.prototype) as object;
-    if (!this.#roundTripErrors.has(prototype))
-      this.#roundTripErrors.set(prototype, this.#checkRoundTrip(state, bytes));
-    const refusal = this.#roundTripErrors.get(prototype);
-    if (refusal !== undefined) throw refusal;
-  }
-
-  #checkRoundTrip(state: object, bytes: Uint8Array): ActorError | undefined {
-    const loss = findLostMethods(state, this.#decode('state', bytes)[0], 'state');
-    if (loss?.path === 'state') return lostMethodsError(loss);
-    // A nested object that loses its methods is only a warning, because the actor may recreate it on each
-    // activation.
-    if (loss !== undefined)
-      this.#options.logger.warn(loss, 'part of a state will be restored without its methods');
-    return undefined;
-  }
-
-  /**
-   * Validates and encodes a state, an event or a payload. Every write uses this method, so all stores reject
-   * the same values with the same error.
-   */
-  #encode(root: EncodingPurpose['root'], stored: StoredEntry, newerFields = ''): Uint8Array {
-    const { serializer } = this.#options;
-    const { oldestReaderVersion, version } = this.#upgrade;
-    const purpose = { root, verb: 'stored' } as const;
-    const isBuiltIn = serializer instanceof Msgpack || serializer instanceof TaggedJson;
-    const problem = findProblem(stored[0], storedValueLimits, purpose);
-    if (problem !== undefined && (isBuiltIn || !this.#canSerializerRestore(stored[0], problem.path, purpose)))
-      throw unstorableError(stored[0], problem, purpose);
-    try {
-      const marks =
-        oldestReaderVersion < version || newerFields !== ''
-          ? [`${readableSinceMarker} ${oldestReaderVersion} ${version}${newerFields}`]
-          : [];
-      const encoded = serializer.encode([...stored, ...marks]);
-      // Copy the output of a custom serializer, because it may reuse its buffer.
-      return withVersion({ version, bytes: isBuiltIn ? encoded : new Uint8Array(encoded) });
-    } catch (error) {
-      const isRejected = isActorError(error, 'ACTOR_NOT_SERIALIZABLE');
-      if (isActorError(error) && !isRejected) throw error;
-      // Build a new error from the state, event or payload itself. The serializer was given that value
-      // wrapped in an array, so the path in the serializer's own error would be misleading.
-      const limits = { ...storedValueLimits, elementsMax: defaultRemotingLimits.elementsMax };
-      throw notSerializable(stored[0], isRejected ? (error.cause ?? error) : error, limits, purpose);
-    }
-  }
-
-  /**
-   * Returns true if the custom serializer can encode and restore the value at `path`, which the built-in
-   * serializers would reject.
-   */
-  #canSerializerRestore(content: unknown, path: string, purpose: EncodingPurpose): boolean {
-    const { serializer } = this.#options;
-    try {
-      const [copy] = serializer.decode(serializer.encode([content])) as StoredEntry;
-      return findProblem(copy, storedValueLimits, purpose)?.path === path;
-    } catch {
-      return false;
-    }
-  }
-
   /** Returns the oldest application version that can read the stored data. */
   #oldestReaderVersion(stored: Uint8Array, version: number): number {
     const [mark, since, writer] = String(this.#readWithMarkers(stored).at(-1)).split(' ');
     return mark === readableSinceMarker && Number(writer) === version ? Number(since) : version;
-  }
-
-  #readWithoutMarkers(stored: Uint8Array): StoredEntry {
-    return withoutMarkers(this.#readWithMarkers(stored));
   }
 
   #readWithMarkers(stored: Uint8Array): StoredEntry {
@@ -501,7 +362,7 @@ export class StateFormat {
   #encodeWithNewerFields(entry: StoredEntry, newer: NewerFields): Uint8Array | undefined {
     const { logger, valueMaxBytes = Infinity } = this.#options;
     try {
-      const bytes = this.#encode('state', entry, ` ${encodeNewerFields(newer)}`);
+      const bytes = this.#encoder.encode('state', entry, ` ${encodeNewerFields(newer)}`);
       if (bytes.length <= valueMaxBytes) return bytes;
       throw new RangeError(`the state would exceed the store's limit of ${valueMaxBytes} bytes`);
     } catch (err) {
@@ -509,26 +370,4 @@ export class StateFormat {
       return undefined;
     }
   }
-}
-
-/**
- * Returns the error for a value that can't be stored. If the whole state is a class instance, the error names
- * the methods that it would lose.
- */
-function unstorableError(
-  content: unknown,
-  problem: SerializationProblem,
-  purpose: EncodingPurpose,
-): ActorError {
-  const isState = purpose.root === 'state' && problem.path === '';
-  if (!isState || typeof content !== 'object' || content === null || objectKind(content) !== 'other')
-    return toNotSerializableError(problem, purpose);
-  const methods = methodsOf(content);
-  if (methods.length === 0) return toNotSerializableError(problem, purpose);
-  return lostMethodsError({ path: 'state', className: content.constructor.name, methods });
-}
-
-function lostMethodsError({ path, className, methods }: LostMethods): ActorError {
-  const why = `The state is an instance of ${className}, which would be restored as a plain object, without ${methods.slice(0, 3).join(', ')}. Define "stored" next to "state" to encode it, or use plain data. Put what should not be saved into "local".`;
-  return new ActorError('ACTOR_NOT_SERIALIZABLE', why, { details: { path, className, methods } });
 }

@@ -10,7 +10,8 @@ import type {
 } from './contributors.ts';
 import type { MovedKeys } from './key-move.ts';
 import type { MissingFieldCheck } from './missing-fields.ts';
-import type { StateFormat, Tombstone } from './state-format.ts';
+import type { StateFormat } from './state-format.ts';
+import type { Tombstone } from './stored-entry.ts';
 import type { StoreAdapter } from './store-adapter.ts';
 
 /** Deletes an entity together with everything that is stored outside its state. */

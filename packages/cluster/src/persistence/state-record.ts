@@ -7,7 +7,7 @@ import type { ReminderWriteWrapper, RowContributor, RowOption } from './contribu
 import { EventDryRun } from './event-dry-run.ts';
 import { FencedWriter, type FencedWriteOptions } from './fenced-writer.ts';
 import { reclaimEmptyKey } from './load-epoch.ts';
-import type { Markers } from './state-format.ts';
+import type { Markers } from './stored-entry.ts';
 import type { EntityStateOptions } from './state-holder.ts';
 import { isSnapshotDue } from './state-sizes.ts';
 import { StoredParts } from './stored-parts.ts';

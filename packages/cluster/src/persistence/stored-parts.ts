@@ -2,7 +2,8 @@
 // new object, so an object and a number of events identify one stored state.
 
 import { ownedBytes, type StoredState } from '@actor/core/plugin';
-import type { StateFormat, Tombstone } from './state-format.ts';
+import type { StateFormat } from './state-format.ts';
+import type { Tombstone } from './stored-entry.ts';
 import { storedEventBytes } from './state-sizes.ts';
 
 export class StoredParts {
