@@ -27,7 +27,7 @@ import type { EntityReminders } from '../reminders/entity-reminders.ts';
 import type { EntityLocation, Shard } from '../shards/shard.ts';
 import { EntityTransactions } from '../transactions/entity-transactions.ts';
 import { recordArrival } from './arrivals.ts';
-import type { EntityMail } from './entity-mail.ts';
+import type { EntityMail, MailReceiver } from './entity-mail.ts';
 import { ExpiryGate, isExpiryCheck } from './expiry-gate.ts';
 import { readOnlyError, ReadOnlyMode } from './read-only-mode.ts';
 
@@ -67,7 +67,7 @@ export function notLoadedError(cause: unknown): ActorError {
   return new ActorError('ACTOR_STORAGE_UNAVAILABLE', why, { cause, outcome: 'none' });
 }
 
-export class Activation implements Tenure {
+export class Activation implements Tenure, MailReceiver {
   readonly entityId: string;
   readonly shard: Shard;
   /**

@@ -22,41 +22,33 @@ import {
   type Tenure,
   type WorkMeter,
 } from '@actor/core/internal';
-import { assert, type MessageContent, type Semaphore } from '@actor/core/plugin';
+import { assert, type Semaphore } from '@actor/core/plugin';
 import { Activation, type ActivationHost } from './activation.ts';
 import { outsideAsyncContext } from '../async-context.ts';
 import { recordArrival } from './arrivals.ts';
 import type { Deletions } from './deletions.ts';
-import { EntityMail } from './entity-mail.ts';
+import { EntityMail, type EntityMailOptions } from './entity-mail.ts';
 import type { LocalEntities } from './entity-router.ts';
 import { isExpiryCheck } from './expiry-gate.ts';
 import { maintenanceError } from './maintenance.ts';
-import type { EntityTypeOutbox } from '../outbox/outbox-service.ts';
-import type { QueuedDelivery } from '../outbox/queued-delivery.ts';
+import type { EntityTypeOutbox } from '../outbox/entity-type-outbox.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
 import type { Owner, Ownership } from '../ownership/ownership.ts';
 import { RememberedEntities, type RememberedEntitiesOptions } from './remembered-entities.ts';
 import type { Reminders } from '../reminders/reminders.ts';
 import type { Shard } from '../shards/shard.ts';
 import type { ShardSet } from '../shards/shard-set.ts';
-import type { WorkGate } from '../work-gate.ts';
 import { ShardDrains } from './shard-drains.ts';
 import { type Replacement, StateLoader, type StateLoaderOptions } from './state-loader.ts';
 import type { RequestHandler } from './system-requests.ts';
 import { UnreadableStates } from './unreadable-states.ts';
 
-export interface EntityHostOptions {
-  readonly kind: string;
-  readonly actor: Actor;
-  /** See `EntityTypeHooks.isFinalFailure`. */
-  readonly isFinalFailure?: ((error: ActorError) => boolean) | undefined;
-  readonly args: (id: string) => unknown;
+export interface EntityHostOptions extends EntityMailOptions {
   readonly passivateAfterMs: number;
   readonly refuseDelete?: ((id: string) => string | undefined) | undefined;
   /** The id of the only instance if the entity type is a singleton, and otherwise undefined. */
   readonly singletonId: string | undefined;
   readonly ownership: Ownership;
-  readonly gate: WorkGate;
   /** True if the host must reject every message and activate no entity. */
   readonly isInMaintenance?: boolean | undefined;
   readonly shards: ShardSet<Activation>;
@@ -83,8 +75,6 @@ export interface EntityHostOptions {
   readonly reminders: Reminders | undefined;
   /** The outbox of the entity type. Undefined if the type has no store. */
   readonly outbox: EntityTypeOutbox | undefined;
-  /** Delivers an outbox message to an active entity. */
-  readonly deliverQueued: (activation: Activation, content: MessageContent, delivery: QueuedDelivery) => void;
   /**
    * The handlers for system requests such as `$remind`, by method name. These requests are answered without
    * activating the entity.
@@ -232,18 +222,9 @@ export class EntityHost implements LocalEntities, ActivationHost {
   }
 
   createMail(activation: Activation, state: EntityState): EntityMail {
-    const { kind, actor, args, outbox, deliverQueued } = this.#options;
-    const { entityId } = activation;
+    const { outbox } = this.#options;
     assert(outbox !== undefined, 'an entity with a state has an outbox');
-    return new EntityMail(outbox, {
-      key: `${kind}/${entityId}`,
-      state,
-      isDurable: 'isDurable' in actor,
-      isFinalFailure: this.#options.isFinalFailure,
-      acceptsMessages: () => this.#options.gate.isOpen && activation.acceptsQueuedMessages,
-      deliver: (content, delivery) => deliverQueued(activation, content, delivery),
-      initialState: () => actor.definition.state?.(args(entityId)),
-    });
+    return new EntityMail(this.#options, outbox, activation, state);
   }
 
   async mayHaveEarlierMessage({ entityId, mail }: Activation, deadlineMs: number): Promise<boolean> {

@@ -11,7 +11,7 @@ import type { ChangeContributor } from '../persistence/commit.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
 import type { DeletionWrites, StateHolder } from '../persistence/state-holder.ts';
 import type { MovedKeys } from '../persistence/key-move.ts';
-import type { EntityTypeOutbox } from '../outbox/outbox-service.ts';
+import type { EntityTypeOutbox } from '../outbox/entity-type-outbox.ts';
 import { expireAtLoad } from './expiry-at-load.ts';
 import { isExpiryCheck } from './expiry-gate.ts';
 import { DeletionDeclinedError } from '../reminders/entity-reminders.ts';

@@ -48,15 +48,15 @@ export interface EntityChangesContext {
   /** The format of collection items. */
   readonly payloads: StateFormat;
   /** Returns the queue and items of the entity's store, or undefined if the store has none. */
-  readonly queueStore: () => QueueStore | undefined;
+  queueStore(): QueueStore | undefined;
   readonly keyPolicy: KeyArchivePolicy;
   /** Resolves with true if any queue in the cluster may hold a matching message. */
-  readonly searchQueues: (search: QueueSearch) => Promise<boolean>;
+  searchQueues(search: QueueSearch): Promise<boolean>;
   /** Throws if the string can't be the id of an entity. */
   readonly requireEntityId: (id: string) => void;
-  readonly isBacklogFull: (receiver: string) => boolean;
+  isBacklogFull(receiver: string): boolean;
   /** Called after a write has inserted these messages. */
-  readonly onSent: (messages: readonly NewMessage[]) => void;
+  onSent(messages: readonly NewMessage[]): void;
 }
 
 const changesPerWriteMax = 1_000;
@@ -205,13 +205,14 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
   }
 
   send(type: string, id: string, message: MessageContent, protocol?: Protocol): void {
-    const { runtime, codec, requireEntityId, isBacklogFull } = this.#context;
+    const { runtime, codec, requireEntityId } = this.#context;
     this.#requireQueueStore('ctx.outbox()');
     requireEntityId(id);
     const receiver = `${type}/${id}`;
     // The handler of a queued message may exceed the backlog limit. Otherwise two entities with full backlogs
     // that send to each other could never work off their messages.
-    if (isBacklogFull(receiver) && !this.#isHandlingQueuedMessage) throw backlogFullError(receiver);
+    if (this.#context.isBacklogFull(receiver) && !this.#isHandlingQueuedMessage)
+      throw backlogFullError(receiver);
     const content = codec.encode(this.#context.versions.toStored(type, message, protocol));
     const sentMs = Math.floor(runtime.wallMs());
     const staged = this.#reserveWriteCapacity(1, content.length + receiver.length + this.#entityKey.length);
@@ -399,7 +400,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
 
   forDeletion(commit: Commit | undefined): Commit | undefined {
     if (!this.#hasItems) return commit;
-    const { runtime, onSent } = this.#context;
+    const { runtime } = this.#context;
     const cleanup = cleanupMessage(this.#currentItemNames.allItemsRange, runtime);
     const { send: staged = [], consume = [], items = [] } = commit?.changes ?? {};
     const replies = items.filter(({ name }) => ItemNames.generationOf(name) === replyGeneration);
@@ -410,7 +411,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
       token: writeTokenPrefix + cleanup.id,
       onStored: () => {
         commit?.onStored();
-        onSent([cleanup]);
+        this.#context.onSent([cleanup]);
       },
       onFailed: (error) => commit?.onFailed(error),
     };

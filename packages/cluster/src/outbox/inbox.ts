@@ -29,12 +29,12 @@ export interface InboxContext extends DequeueContext {
   /** Limits the errors about stuck inboxes, which the periodic queue scan would repeat every few seconds. */
   readonly stuckLog: LogThrottle;
   /** Returns the queues (sources) to read when the entity is notified of a message in `source`. */
-  readonly sourcesToRead: (source: string) => readonly string[];
+  sourcesToRead(source: string): readonly string[];
   /**
    * Returns true if the entity's own writes can delete the messages of this source. The result is a promise
    * until the store has been checked.
    */
-  readonly isOwnStore: (source: string) => boolean | Promise<boolean>;
+  isOwnStore(source: string): boolean | Promise<boolean>;
   /**
    * The errors of messages that have failed permanently, by message id. An error is held here if the entity
    * stopped before it could store the failure. The entity's next activation on this node then stores it,
@@ -43,7 +43,7 @@ export interface InboxContext extends DequeueContext {
   readonly finalErrors: Map<string, ActorError>;
 }
 
-/** The activation that an inbox delivers to. */
+/** The entity that an inbox delivers to. */
 export interface InboxOwner {
   /** The entity's key, `type/id`. */
   readonly key: string;
@@ -51,11 +51,12 @@ export interface InboxOwner {
   /** True for a `durable()` entity. No other kind can store a reply together with the effects of its handler. */
   readonly isDurable: boolean;
   /** See `EntityTypeHooks.isFinalFailure`. */
-  readonly isFinalFailure?: ((error: ActorError) => boolean) | undefined;
+  isFinalFailure(error: ActorError): boolean;
   /** Returns false once the entity is stopping, or is paused because its shard is about to move. */
-  readonly acceptsMessages: () => boolean;
-  readonly deliver: (content: MessageContent, delivery: QueuedDelivery) => void;
-  readonly initialState: () => unknown;
+  acceptsMessages(): boolean;
+  /** Passes a message to the actor, which reports the result to `delivery`. */
+  deliver(content: MessageContent, delivery: QueuedDelivery): void;
+  initialState(): unknown;
   readonly state: Pick<EntityState, 'canCommitToStoredState' | 'confirmOwnership' | 'dropBlankTombstone'>;
 }
 
@@ -162,7 +163,7 @@ export class Inbox {
 
   /** Delivers a page of a source's messages. Returns true if the source must be read again. */
   async #deliverPageFromSource(source: string): Promise<boolean> {
-    const { key, changes, acceptsMessages } = this.#owner;
+    const { key, changes } = this.#owner;
     for (const [delivery, untrack] of this.#stashed) {
       if (!delivery.closed) continue;
       this.#stashed.delete(delivery);
@@ -177,7 +178,7 @@ export class Inbox {
     while (
       blockedSenders.size < blockedSendersOrStashedMax &&
       this.#stashed.size < blockedSendersOrStashedMax &&
-      acceptsMessages()
+      this.#owner.acceptsMessages()
     ) {
       const stashed = [...this.#stashed.keys()];
       // Skip the messages that are already handled or stashed, whichever source they came from. Two sources
@@ -192,19 +193,19 @@ export class Inbox {
       const blockedBefore = blockedSenders.size;
       let deliveredCount = 0;
       for (const message of page) {
-        if (!acceptsMessages() || this.#stashed.size >= blockedSendersOrStashedMax) break;
+        if (!this.#owner.acceptsMessages() || this.#stashed.size >= blockedSendersOrStashedMax) break;
         // An unstashed message may have failed since this page was read.
         if (this.#open.blocks(message.sender)) blockedSenders.add(message.sender);
         if (skippedIds.has(message.id) || blockedSenders.has(message.sender)) continue;
         const isDue = !this.#retryLater(message, source);
         const delivered =
-          isDue && this.#deliver(new QueuedDelivery(message, source, isInOwnStore, this.#open.withdrawAfter));
+          isDue && this.#deliver(new QueuedDelivery(message, source, isInOwnStore, this.#open));
         if (delivered !== false) deliveredCount += 1;
         if (delivered === false || !(await delivered)) blockedSenders.add(message.sender);
       }
       if (this.#queuedWrites.length > 0) await this.#awaitQueuedWrites();
       if (changes.outboxMarkerAfterDeletion !== undefined) await this.#dequeueHandledMessages(source);
-      if (!acceptsMessages()) return deliveredCount < page.length || isPageFull(page, limit);
+      if (!this.#owner.acceptsMessages()) return deliveredCount < page.length || isPageFull(page, limit);
       if (!isPageFull(page, limit)) return false;
       // If this page has delivered messages, return so that the other queues are read before the next page.
       if (deliveredCount > 0) return true;
@@ -212,8 +213,8 @@ export class Inbox {
       this.#sourcesWithBacklog.add(source);
       limit = pageMessagesMax;
     }
-    if (acceptsMessages()) this.#warnOfBlockedInbox(blockedSenders.size);
-    return !acceptsMessages();
+    if (this.#owner.acceptsMessages()) this.#warnOfBlockedInbox(blockedSenders.size);
+    return !this.#owner.acceptsMessages();
   }
 
   /** Waits until the delivered messages have left the queue, because the next read would find them again. */
@@ -371,14 +372,14 @@ export class Inbox {
   }
 
   async #handleFailure(delivery: QueuedDelivery, error: ActorError): Promise<boolean> {
-    const { runtime, logger, queueOf } = this.#context;
+    const { runtime, logger } = this.#context;
     const { source, message, stage, write } = delivery;
     const isRefused = error.code === 'ACTOR_REFUSED';
     if (!isRefused && !countsAsAttempt(error, stage === 'started' || write !== undefined)) throw error;
     const attempts = message.attempts + 1;
     // The sender of an ask decides whether to send it again.
     const isFinal =
-      isRefused || delivery.isAsk || this.#owner.isFinalFailure?.(error) === true || attempts >= attemptsMax;
+      isRefused || delivery.isAsk || this.#owner.isFinalFailure(error) || attempts >= attemptsMax;
     if (isFinal && write === undefined && this.#owner.acceptsMessages())
       return this.#storeOutcome(delivery, error);
     if (isFinal) this.#cacheFinalError(message.id, error);
@@ -389,7 +390,9 @@ export class Inbox {
         { err: error, entity: this.#entityId, receiver, sender, attempts },
         'failed to handle an outbox message; it will be retried',
       );
-      await queueOf(source).update(receiver, [{ kind: 'postpone', sequence, id, attempts, dueMs }]);
+      await this.#context
+        .queueOf(source)
+        .update(receiver, [{ kind: 'postpone', sequence, id, attempts, dueMs }]);
       this.#retryLater({ attempts, dueMs }, source);
     }
     this.#hasMadeProgress = true;
@@ -410,7 +413,8 @@ export class Inbox {
   async #storeOutcome(delivery: QueuedDelivery, error: ActorError | undefined): Promise<true> {
     const { codec, logger, finalErrors } = this.#context;
     const { id, receiver, sender } = delivery.message;
-    const { changes, state, initialState } = this.#owner;
+    const { changes, state } = this.#owner;
+    const initialState = (): unknown => this.#owner.initialState();
     const failure = error && codec.encodeFailure(error);
     if (state.canCommitToStoredState(initialState))
       await changes.storeOutcome(delivery, failure, initialState);

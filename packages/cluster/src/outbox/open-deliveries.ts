@@ -4,10 +4,10 @@
 // When a delivery ends and its message is still in the queue, the later deliveries of the same sender are
 // withdrawn before their handlers can start. The inbox then reads them from the queue again, in order.
 
-import type { QueuedDelivery } from './queued-delivery.ts';
+import type { DeliveryOrder, QueuedDelivery } from './queued-delivery.ts';
 
 /** The deliveries that were passed to the actor, and whose results the inbox has not acted on yet. */
-export class OpenDeliveries {
+export class OpenDeliveries implements DeliveryOrder {
   readonly #deliveries = new Set<QueuedDelivery>();
 
   add(delivery: QueuedDelivery): void {
@@ -26,8 +26,8 @@ export class OpenDeliveries {
   }
 
   /** Withdraws the deliveries of the same sender's later messages, unless their handlers have started. */
-  readonly withdrawAfter = ({ message: { sender, sequence } }: QueuedDelivery): void => {
+  withdrawAfter({ message: { sender, sequence } }: QueuedDelivery): void {
     for (const other of this.#deliveries)
       if (other.message.sender === sender && other.message.sequence > sequence) other.withdraw();
-  };
+  }
 }

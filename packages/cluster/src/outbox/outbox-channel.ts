@@ -10,15 +10,14 @@ import type { SourceQueue } from './queue-source.ts';
 
 export type Notification = readonly [receiver: string, source: string];
 
-export interface OutboxChannelOptions extends RpcContext {
-  readonly onNotification: (receiver: string, source: string) => void;
-  /**
-   * Returns the outbox queue with the given name, or undefined if this node has no access to the store that
-   * holds it.
-   */
-  readonly localQueue: (source: string) => SourceQueue | undefined;
+/** Serves the requests of other nodes. */
+export interface OutboxChannelOwner {
+  /** Makes an entity of this node read the queue named `source`. */
+  wakeReceiver(receiver: string, source: string): void;
+  /** Returns undefined if this node has no access to the store that holds the queue. */
+  localQueueOf(source: string): SourceQueue | undefined;
   /** Returns the names of this node's queues that may hold a matching message. */
-  readonly onSearch: (search: QueueSearch, exceptSources: readonly string[]) => Promise<readonly string[]>;
+  searchLocalQueues(search: QueueSearch, exceptSources: readonly string[]): Promise<readonly string[]>;
 }
 
 interface SearchCall {
@@ -58,12 +57,12 @@ const protocol: RpcProtocol<Request, Reply> = {
 };
 
 export class OutboxChannel {
-  readonly #options: OutboxChannelOptions;
+  readonly #owner: OutboxChannelOwner;
   readonly #rpc: NodeRpc<Request, Reply>;
 
-  constructor(options: OutboxChannelOptions) {
-    this.#options = options;
-    this.#rpc = new NodeRpc(options, protocol, { onRequest: (...request) => void this.#serve(...request) });
+  constructor(context: RpcContext, owner: OutboxChannelOwner) {
+    this.#owner = owner;
+    this.#rpc = new NodeRpc(context, protocol, { onRequest: (...request) => void this.#serve(...request) });
   }
 
   /**
@@ -134,7 +133,7 @@ export class OutboxChannel {
 
   async #serve(from: NodeId, id: number, request: Request): Promise<void> {
     try {
-      if ('notify' in request) for (const one of request.notify) this.#options.onNotification(...one);
+      if ('notify' in request) for (const one of request.notify) this.#owner.wakeReceiver(...one);
       else this.#rpc.reply(from, encodeJson({ id, reply: { result: await this.#callLocalQueue(request) } }));
     } catch (error) {
       this.#rpc.reply(from, encodeJson({ id, reply: { error: messageOf(error) } }));
@@ -142,9 +141,9 @@ export class OutboxChannel {
   }
 
   async #callLocalQueue(call: QueueCall | SearchCall): Promise<unknown> {
-    if ('search' in call) return this.#options.onSearch(call.search, call.exceptSources);
+    if ('search' in call) return this.#owner.searchLocalQueues(call.search, call.exceptSources);
     const { source, receiver, read, update = [] } = call;
-    const queue = this.#options.localQueue(source);
+    const queue = this.#owner.localQueueOf(source);
     if (queue === undefined) throw new Error("the node that was asked doesn't have its store");
     if (read !== undefined) return (await queue.read(receiver, read)).map(withStringContent);
     const updates = update.map((one) =>

@@ -12,12 +12,11 @@ import type { StoreAdapter } from '../persistence/store-adapter.ts';
 import type { RpcContext } from '../remoting/node-rpc.ts';
 import type { WorkGate } from '../work-gate.ts';
 import { BacklogGuard } from './backlog-guard.ts';
-import type { EntityChangesContext } from './entity-changes.ts';
-import type { InboxContext } from './inbox.ts';
-import { KeyArchivePolicy, type KeyRetention } from '../deduplication/key-archive-policy.ts';
+import { EntityTypeOutbox, isSameStore, logIntervalMs, type NodeOutbox } from './entity-type-outbox.ts';
+import type { KeyRetention } from '../deduplication/key-archive-policy.ts';
 import { MessageCodec, createFailureMessage } from './message-codec.ts';
 import { MessageVersions, type MessageVersionsOptions } from './message-versions.ts';
-import { type Notification, OutboxChannel } from './outbox-channel.ts';
+import { type Notification, OutboxChannel, type OutboxChannelOwner } from './outbox-channel.ts';
 import { inspectQueue, type OutboxInspection, outboxWarnings } from './outbox-inspection.ts';
 import { removeProbe } from './probe-cleanup.ts';
 import { QueueScanner, type ScanShare, type ScanSummary } from './queue-scanner.ts';
@@ -34,20 +33,15 @@ export interface OutboxServiceOptions extends RpcContext, Pick<MessageVersionsOp
   readonly peers: () => readonly NodeId[];
   readonly ref: BridgePort['ref'];
   readonly requireEntityId: (id: string) => void;
-  /** Returns true if this node hosts the entity type, with or without a store. */
-  readonly isHosted: (kind: string) => boolean;
-  /** Makes an entity that this node owns read its outbox messages from the queue named `source`. */
-  readonly wake: (kind: string, id: string, shard: number, source: string) => void;
+  readonly receivers: OutboxReceivers;
 }
 
-/** What the entities of one type need to send and receive queued messages. */
-export interface EntityTypeOutbox extends EntityChangesContext, InboxContext {
-  /** Resolves with true if a message that was sent before `sentBeforeMs` may wait for the entity in any queue. */
-  readonly mayHaveEarlierMessage: (
-    receiver: string,
-    sentBeforeMs: number,
-    exceptIds: readonly string[],
-  ) => Promise<boolean>;
+/** The entities of this node. */
+export interface OutboxReceivers {
+  /** Returns true if this node hosts the entity type, with or without a store. */
+  hostsType(kind: string): boolean;
+  /** Makes an entity that this node owns read its outbox messages from the queue named `source`. */
+  notifyOfQueuedMessages(kind: string, id: string, shard: number, source: string): void;
 }
 
 interface QueueWorkers {
@@ -55,15 +49,12 @@ interface QueueWorkers {
   readonly backlog: BacklogGuard;
 }
 
-/** The shortest time between two log lines about the same recurring failure. */
-const logIntervalMs = 60_000;
-
-export class OutboxService {
+export class OutboxService implements NodeOutbox, OutboxChannelOwner {
+  readonly codec: MessageCodec;
+  readonly versions: MessageVersions;
   readonly #options: OutboxServiceOptions;
   readonly #channel: OutboxChannel;
-  readonly #codec: MessageCodec;
   readonly #searchLog: LogThrottle;
-  readonly #versions: MessageVersions;
   readonly #stopping = new AbortController();
   /** The store of each hosted entity type that has one. */
   readonly #stores = new Map<string, StoreAdapter>();
@@ -76,15 +67,10 @@ export class OutboxService {
 
   constructor(options: OutboxServiceOptions) {
     this.#options = options;
-    this.#codec = new MessageCodec(options.ref);
+    this.codec = new MessageCodec(options.ref);
     this.#searchLog = new LogThrottle(options.runtime, logIntervalMs);
-    this.#versions = new MessageVersions(options);
-    this.#channel = new OutboxChannel({
-      ...options,
-      onNotification: (receiver, source) => this.#wakeReceiver(receiver, source),
-      localQueue: (source) => this.#localStoreOf(source)?.queueStore?.queue,
-      onSearch: (search, exceptSources) => this.#searchLocalQueues(search, exceptSources),
-    });
+    this.versions = new MessageVersions(options);
+    this.#channel = new OutboxChannel(options, this);
   }
 
   /** The results of the last scan of each store. Each covers only the part of the queue that this node scans. */
@@ -118,53 +104,15 @@ export class OutboxService {
   ): EntityTypeOutbox {
     const { runtime, logger, requireEntityId } = this.#options;
     this.#stores.set(kind, store);
-    const ownSource = this.#queueSourceOf(kind, store);
-    return {
+    return new EntityTypeOutbox(this, {
+      store,
+      source: this.#queueSourceOf(kind, store),
+      payloads,
+      keys,
       runtime,
       logger: logger.child({ entities: kind }),
-      stuckLog: new LogThrottle(runtime, logIntervalMs),
-      codec: this.#codec,
-      versions: this.#versions,
-      payloads,
       requireEntityId,
-      finalErrors: new Map(),
-      keyPolicy: new KeyArchivePolicy({ ...keys, store, runtime, logger: logger.child({ entities: kind }) }),
-      queueStore: () => store.queueStore,
-      searchQueues: async (search) => {
-        const sources = await this.#searchQueues(search, this.#options.peers());
-        for (const source of sources ?? []) this.#notify(search.receiver, source);
-        return sources?.length !== 0;
-      },
-      // The receiver is not notified: the message may be waiting for a retry, and each load would search again.
-      mayHaveEarlierMessage: async (receiver, sentBeforeMs, exceptIds) => {
-        const peers = this.#canReadAllQueues ? [] : this.#options.peers();
-        return (await this.#searchQueues({ receiver, sentBeforeMs, exceptIds }, peers))?.length !== 0;
-      },
-      isBacklogFull: (receiver) => this.#workers.get(store)?.backlog.isFull(receiver) === true,
-      onSent: (messages) => {
-        const workers = this.#workers.get(store);
-        for (const { receiver } of messages) {
-          if (isNonEntityKey(receiver)) continue;
-          workers?.backlog.recordSend(receiver);
-          this.#notify(receiver, ownSource);
-        }
-      },
-      queueOf: (source) => (source === ownSource && store.queueStore?.queue) || this.#queueOf(source),
-      notify: (receiver, source) => void this.#notify(receiver, source),
-      sourcesToRead: (source) => {
-        if (source === ownSource) return [source];
-        const sourceStore = this.#localStoreOf(source);
-        if (sourceStore !== undefined) return [isSameStore(sourceStore, store) ? ownSource : source];
-        // This node doesn't host the sender's entity type, so it can't tell whether the sender and the
-        // receiver use the same store. Look in the receiver's own store first. If the message is there, the
-        // receiver's save can also delete it, and no separate write is needed.
-        const mayBeOwn =
-          store.scope === 'cluster' && store.queueStore && parseSource(source).nodeId === undefined;
-        return mayBeOwn ? [ownSource, source] : [source];
-      },
-      isOwnStore: (source) =>
-        source === ownSource && (store.isKnownToAcceptChanges || store.supportsOutbox()),
-    };
+    });
   }
 
   /**
@@ -180,7 +128,7 @@ export class OutboxService {
     const [, shared] = [...this.#workers].find(([other]) => isSameStore(other, adapter)) ?? [];
     if (shared !== undefined) return void this.#workers.set(adapter, shared);
     const source = this.#queueSourceOf(kind, adapter);
-    const notify = (receiver: string): boolean => this.#notify(receiver, source);
+    const notify = (receiver: string): boolean => this.notify(receiver, source);
     const scanner = new QueueScanner({
       store,
       runtime,
@@ -197,7 +145,7 @@ export class OutboxService {
 
   /** Returns the queue of a source for the console, with a function that tells a receiver to read that queue. */
   openQueue(source: string): { readonly queue: SourceQueue; readonly notify: (receiver: string) => void } {
-    return { queue: this.#queueOf(source), notify: (receiver) => void this.#notify(receiver, source) };
+    return { queue: this.queueOf(source), notify: (receiver) => void this.notify(receiver, source) };
   }
 
   stop(): void {
@@ -209,37 +157,41 @@ export class OutboxService {
     return formatSource(kind, scope === 'node' ? this.#options.nodeId : undefined);
   }
 
-  #localStoreOf(source: string): StoreAdapter | undefined {
+  backlogOf(store: StoreAdapter): BacklogGuard | undefined {
+    return this.#workers.get(store)?.backlog;
+  }
+
+  localStoreOf(source: string): StoreAdapter | undefined {
     const { kind, nodeId = this.#options.nodeId } = parseSource(source);
     return nodeId === this.#options.nodeId ? this.#stores.get(kind) : undefined;
   }
 
-  #queueOf(source: string): SourceQueue {
+  localQueueOf(source: string): SourceQueue | undefined {
+    return this.localStoreOf(source)?.queueStore?.queue;
+  }
+
+  queueOf(source: string): SourceQueue {
     const { kind, nodeId } = parseSource(source);
     return (
-      this.#localStoreOf(source)?.queueStore?.queue ??
+      this.localQueueOf(source) ??
       this.#channel.remoteQueue(nodeId ?? this.#pickRandomShardOwner(kind), source)
     );
   }
 
-  /** True if this node hosts every entity type of the cluster, and none of them has a store on each node. */
-  get #canReadAllQueues(): boolean {
-    const { ownerships, isHosted } = this.#options;
+  get canReadAllQueues(): boolean {
+    const { ownerships, receivers } = this.#options;
     return ownerships
       .entityTypes()
-      .every((kind) => isHosted(kind) && this.#stores.get(kind)?.scope !== 'node');
+      .every((kind) => receivers.hostsType(kind) && this.#stores.get(kind)?.scope !== 'node');
   }
 
-  /**
-   * Resolves with the queues that may hold a matching message, or with undefined if one could not be searched.
-   * A peer searches only the stores that this node can't read.
-   */
-  async #searchQueues(search: QueueSearch, peers: readonly NodeId[]): Promise<readonly string[] | undefined> {
+  async searchQueues(search: QueueSearch, asksPeers: boolean): Promise<readonly string[] | undefined> {
+    const peers = asksPeers ? this.#options.peers() : [];
     const exceptSources = [...this.#stores].flatMap(([kind, store]) =>
       this.#workers.has(store) ? this.#queueSourceOf(kind, store) : [],
     );
     const searches = [
-      this.#searchLocalQueues(search, []),
+      this.searchLocalQueues(search, []),
       ...peers.map((nodeId) => this.#searchPeer(nodeId, search, exceptSources)),
     ];
     try {
@@ -263,12 +215,12 @@ export class OutboxService {
     // An earlier release can't search by time, and reports every long queue. Late messages would then delay an expiry
     // for ever, while they wait for that expiry themselves.
     const checks = sources.map(async (source) =>
-      (await searchQueue(this.#channel.remoteQueue(nodeId, source), this.#codec, search)) ? [source] : [],
+      (await searchQueue(this.#channel.remoteQueue(nodeId, source), this.codec, search)) ? [source] : [],
     );
     return (await Promise.all(checks)).flat();
   }
 
-  async #searchLocalQueues(search: QueueSearch, exceptSources: readonly string[]): Promise<string[]> {
+  async searchLocalQueues(search: QueueSearch, exceptSources: readonly string[]): Promise<string[]> {
     const types = [...this.#stores].map(([kind, store]) => ({
       store,
       source: this.#queueSourceOf(kind, store),
@@ -278,7 +230,7 @@ export class OutboxService {
       const queue = store.queueStore?.queue;
       if (queue === undefined || covered.some((other) => isSameStore(other, store))) return [];
       covered.push(store);
-      return (await searchQueue(queue, this.#codec, search)) ? [source] : [];
+      return (await searchQueue(queue, this.codec, search)) ? [source] : [];
     });
     return (await Promise.all(searches)).flat();
   }
@@ -319,11 +271,7 @@ export class OutboxService {
       .sort((a, b) => b.count - a.count || (a.kind < b.kind ? -1 : 1))[0];
   }
 
-  /**
-   * Notifies the node that owns the receiving entity that messages are waiting in the queue named `source`.
-   * Returns false if the entity has no owner.
-   */
-  #notify(receiver: string, source: string): boolean {
+  notify(receiver: string, source: string): boolean {
     if (isNonEntityKey(receiver) || this.#stopping.signal.aborted) return false;
     const { kind, id } = parseEntityKey(receiver);
     const { ownerships, runtime } = this.#options;
@@ -344,14 +292,14 @@ export class OutboxService {
     this.#pendingNotificationsByNode = undefined;
     for (const [nodeId, notifications] of outgoing)
       if (nodeId !== this.#options.nodeId) this.#channel.notify(nodeId, [...notifications.values()]);
-      else for (const notification of notifications.values()) this.#wakeReceiver(...notification);
+      else for (const notification of notifications.values()) this.wakeReceiver(...notification);
   }
 
-  #wakeReceiver(receiver: string, source: string): void {
+  wakeReceiver(receiver: string, source: string): void {
     const { kind, id } = parseEntityKey(receiver);
     const shards = this.#options.ownerships.of(kind).shardsOf(kind);
     if (shards !== undefined && this.#options.gate.isOpen && !this.#stopping.signal.aborted)
-      this.#options.wake(kind, id, shardOf(id, shards), source);
+      this.#options.receivers.notifyOfQueuedMessages(kind, id, shardOf(id, shards), source);
   }
 
   /**
@@ -362,9 +310,9 @@ export class OutboxService {
     const { runtime, logger } = this.#options;
     const why = `entity://${receiver} can't receive outbox messages, because its entity type has no store.`;
     const error = new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'store' } });
-    const failure = this.#codec.encodeFailure(error);
+    const failure = this.codec.encodeFailure(error);
     try {
-      const queue = this.#queueOf(source);
+      const queue = this.queueOf(source);
       const page = await queue.read(receiver, { limit: 100, maxBytes: 1_000_000 });
       if (page.length === 0) return;
       const updates = page.map((one) => ({
@@ -378,7 +326,7 @@ export class OutboxService {
         { err: error, ...aboutReceiver(receiver), count: page.length },
         'gave up on an outbox message',
       );
-      for (const { message } of updates) this.#notify(message.receiver, source);
+      for (const { message } of updates) this.notify(message.receiver, source);
     } catch (cause) {
       logger.debug({ err: cause, ...aboutReceiver(receiver), source }, 'failed to process queued messages');
     }
@@ -386,6 +334,3 @@ export class OutboxService {
 }
 
 const aboutReceiver = (receiver: string): object => ({ receiver, ...aboutEntity(`entity://${receiver}`) });
-
-const isSameStore = (a: StoreAdapter, b: StoreAdapter): boolean =>
-  a === b || (a.group !== undefined && a.group === b.group);

@@ -8,6 +8,12 @@ import { Delivery } from '../reminders/delivery.ts';
 /** The result of the write that consumes a message: undefined if it was stored. */
 type WriteResult = { readonly error: unknown } | undefined;
 
+/** The deliveries that one actor holds. */
+export interface DeliveryOrder {
+  /** Called synchronously if a delivery ends before a write has consumed its message. */
+  withdrawAfter(delivery: QueuedDelivery): void;
+}
+
 export class QueuedDelivery extends Delivery {
   readonly isQueued = true;
   readonly message: QueuedMessage;
@@ -20,20 +26,14 @@ export class QueuedDelivery extends Delivery {
   #write: LazyResult<WriteResult> | undefined;
   #isStored = false;
   #isWriteQueued = false;
-  readonly #onUnconsumed: (delivery: QueuedDelivery) => void;
+  readonly #order: DeliveryOrder;
 
-  /** @param onUnconsumed - called synchronously if the delivery ends before a write has consumed its message */
-  constructor(
-    message: QueuedMessage,
-    source: string,
-    isInOwnStore: boolean,
-    onUnconsumed: (delivery: QueuedDelivery) => void,
-  ) {
+  constructor(message: QueuedMessage, source: string, isInOwnStore: boolean, order: DeliveryOrder) {
     super(message.id, message.sentMs);
     this.message = message;
     this.source = source;
     this.isInOwnStore = isInOwnStore;
-    this.#onUnconsumed = onUnconsumed;
+    this.#order = order;
   }
 
   /**
@@ -91,7 +91,7 @@ export class QueuedDelivery extends Delivery {
   protected override close(answer: Answer, failure?: ActorError): void {
     if (this.closed) return;
     super.close(answer, failure);
-    if (!this.#isStored) this.#onUnconsumed(this);
+    if (!this.#isStored) this.#order.withdrawAfter(this);
     this.#handlerReleased.settle(failure);
   }
 }

@@ -11,11 +11,9 @@ import type { SourceQueue } from './queue-source.ts';
 
 export interface DequeueContext {
   readonly runtime: Runtime;
-  readonly queueOf: (source: string) => SourceQueue;
-  /**
-   * Notifies the node that owns the receiving entity that messages are waiting in the queue named `source`.
-   */
-  readonly notify: (receiver: string, source: string) => void;
+  queueOf(source: string): SourceQueue;
+  /** Tells the owner of the receiver that messages wait in the queue named `source`. */
+  notify(receiver: string, source: string): void;
 }
 
 /**
@@ -45,12 +43,12 @@ export async function dequeueHandledMessages(
 
 /** Deletes handled messages from one queue, and replaces the failed ones with their reports. */
 export async function dequeueFromSource(
-  { runtime, queueOf, notify }: DequeueContext,
+  context: DequeueContext,
   receiver: string,
   source: string,
   messages: readonly HandledMessage[],
 ): Promise<void> {
-  const queue = queueOf(source);
+  const queue = context.queueOf(source);
   const updates: QueueUpdate[] = [];
   for (const { sequence, id, failure } of messages) {
     if (failure === undefined) {
@@ -63,11 +61,12 @@ export async function dequeueFromSource(
         kind: 'replace',
         sequence,
         id,
-        message: createFailureMessage(stored, failure, runtime),
+        message: createFailureMessage(stored, failure, context.runtime),
       });
     // A read can show a removal before it is durable, so the removal is repeated.
     else updates.push({ kind: 'delete', sequence, id });
   }
   if (updates.length > 0) await queue.update(receiver, updates);
-  for (const update of updates) if (update.kind === 'replace') notify(update.message.receiver, source);
+  for (const update of updates)
+    if (update.kind === 'replace') context.notify(update.message.receiver, source);
 }

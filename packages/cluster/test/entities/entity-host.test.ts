@@ -45,7 +45,7 @@ function hostOf(
     shards: new ShardSet('clerk', complete),
     requests: new Map(),
     outbox: undefined,
-    deliverQueued: () => {},
+    localSystem: {} as EntityHostOptions['localSystem'],
     isCongested: () => false,
     kind: 'clerk',
     actor: actor(Clerk, { on: {} }) as unknown as Actor,

@@ -1,0 +1,143 @@
+// The outbox as the entities of one type see it. It notifies the receivers of the messages that they have stored, and
+// tells their inboxes which queues to read.
+
+import type { ActorError, Logger, Runtime } from '@actor/core';
+import { LogThrottle, type NewMessage } from '@actor/core/plugin';
+import { KeyArchivePolicy, type KeyRetention } from '../deduplication/key-archive-policy.ts';
+import { isNonEntityKey } from '../persistence/entity-key.ts';
+import type { StateFormat } from '../persistence/state-format.ts';
+import type { QueueStore, StoreAdapter } from '../persistence/store-adapter.ts';
+import type { BacklogGuard } from './backlog-guard.ts';
+import type { EntityChangesContext } from './entity-changes.ts';
+import type { InboxContext } from './inbox.ts';
+import type { MessageCodec } from './message-codec.ts';
+import type { MessageVersions } from './message-versions.ts';
+import type { QueueSearch } from './queue-search.ts';
+import { parseSource, type SourceQueue } from './queue-source.ts';
+
+/** What the entity types of a node share. */
+export interface NodeOutbox {
+  readonly codec: MessageCodec;
+  readonly versions: MessageVersions;
+  /** True if this node hosts every entity type of the cluster, and none of them has a store on each node. */
+  readonly canReadAllQueues: boolean;
+  /** Tells the owner of the receiver that messages wait in the queue `source`. Returns false if there is no owner. */
+  notify(receiver: string, source: string): boolean;
+  queueOf(source: string): SourceQueue;
+  localStoreOf(source: string): StoreAdapter | undefined;
+  /** Returns undefined until the scan of the store's queue has started. */
+  backlogOf(store: StoreAdapter): BacklogGuard | undefined;
+  /**
+   * Resolves with the queues that may hold a matching message, or with undefined if one could not be searched.
+   * A peer searches only the stores that this node can't read.
+   */
+  searchQueues(search: QueueSearch, asksPeers: boolean): Promise<readonly string[] | undefined>;
+}
+
+interface EntityTypeOutboxOptions {
+  readonly store: StoreAdapter;
+  /** The name of the store's queue. */
+  readonly source: string;
+  readonly payloads: StateFormat;
+  readonly keys: KeyRetention;
+  readonly runtime: Runtime;
+  readonly logger: Logger;
+  readonly requireEntityId: (id: string) => void;
+}
+
+/** The shortest time between two log lines about the same recurring failure. */
+export const logIntervalMs = 60_000;
+
+export class EntityTypeOutbox implements EntityChangesContext, InboxContext {
+  readonly runtime: Runtime;
+  readonly logger: Logger;
+  readonly stuckLog: LogThrottle;
+  readonly codec: MessageCodec;
+  readonly versions: MessageVersions;
+  readonly payloads: StateFormat;
+  readonly keyPolicy: KeyArchivePolicy;
+  readonly requireEntityId: (id: string) => void;
+  readonly finalErrors: Map<string, ActorError> = new Map();
+  readonly #node: NodeOutbox;
+  readonly #store: StoreAdapter;
+  readonly #ownSource: string;
+
+  constructor(node: NodeOutbox, options: EntityTypeOutboxOptions) {
+    const { store, runtime, logger } = options;
+    this.#node = node;
+    this.#store = store;
+    this.#ownSource = options.source;
+    this.runtime = runtime;
+    this.logger = logger;
+    this.stuckLog = new LogThrottle(runtime, logIntervalMs);
+    this.codec = node.codec;
+    this.versions = node.versions;
+    this.payloads = options.payloads;
+    this.keyPolicy = new KeyArchivePolicy({ ...options.keys, store, runtime, logger });
+    this.requireEntityId = options.requireEntityId;
+  }
+
+  queueStore(): QueueStore | undefined {
+    return this.#store.queueStore;
+  }
+
+  isBacklogFull(receiver: string): boolean {
+    return this.#node.backlogOf(this.#store)?.isFull(receiver) === true;
+  }
+
+  onSent(messages: readonly NewMessage[]): void {
+    const backlog = this.#node.backlogOf(this.#store);
+    for (const { receiver } of messages) {
+      if (isNonEntityKey(receiver)) continue;
+      backlog?.recordSend(receiver);
+      this.#node.notify(receiver, this.#ownSource);
+    }
+  }
+
+  notify(receiver: string, source: string): void {
+    this.#node.notify(receiver, source);
+  }
+
+  sourcesToRead(source: string): readonly string[] {
+    const store = this.#store;
+    const ownSource = this.#ownSource;
+    if (source === ownSource) return [source];
+    const sourceStore = this.#node.localStoreOf(source);
+    if (sourceStore !== undefined) return [isSameStore(sourceStore, store) ? ownSource : source];
+    // This node doesn't host the sender's entity type, so it can't tell whether the sender and the
+    // receiver use the same store. Look in the receiver's own store first. If the message is there, the
+    // receiver's save can also delete it, and no separate write is needed.
+    const mayBeOwn =
+      store.scope === 'cluster' && store.queueStore && parseSource(source).nodeId === undefined;
+    return mayBeOwn ? [ownSource, source] : [source];
+  }
+
+  queueOf(source: string): SourceQueue {
+    return (source === this.#ownSource && this.#store.queueStore?.queue) || this.#node.queueOf(source);
+  }
+
+  isOwnStore(source: string): boolean | Promise<boolean> {
+    const store = this.#store;
+    return source === this.#ownSource && (store.isKnownToAcceptChanges || store.supportsOutbox());
+  }
+
+  async searchQueues(search: QueueSearch): Promise<boolean> {
+    const sources = await this.#node.searchQueues(search, true);
+    for (const source of sources ?? []) this.#node.notify(search.receiver, source);
+    return sources?.length !== 0;
+  }
+
+  /** Resolves with true if a message that was sent before `sentBeforeMs` may wait for the entity in any queue. */
+  async mayHaveEarlierMessage(
+    receiver: string,
+    sentBeforeMs: number,
+    exceptIds: readonly string[],
+  ): Promise<boolean> {
+    // The receiver is not notified: the message may be waiting for a retry, and each load would search again.
+    const search = { receiver, sentBeforeMs, exceptIds };
+    return (await this.#node.searchQueues(search, !this.#node.canReadAllQueues))?.length !== 0;
+  }
+}
+
+export const isSameStore = (a: StoreAdapter, b: StoreAdapter): boolean =>
+  a === b || (a.group !== undefined && a.group === b.group);
