@@ -1,16 +1,25 @@
 // A deterministic in-memory table of states, on which both the memory store and the replicated store are
-// built. It is split into copy-on-write buckets, so taking a snapshot never stalls the process: a write
-// during a snapshot copies only its own bucket.
+// built. It accepts or rejects each change, and keeps the indexes and the total size in step with the records.
 
 import { assert } from '../../errors.ts';
 import { ItemTable } from './item-table.ts';
 import { QueueTable } from './queue-table.ts';
+import {
+  type Bucket,
+  bucketCount,
+  bucketIndexOf,
+  BucketView,
+  createBucket,
+  detachView,
+  entriesOf,
+  evictEmptyRecords,
+  freeReplacedContent,
+  getRecord,
+} from './state-bucket.ts';
 import { StateCatalog } from './state-catalog.ts';
 import type { StateLimits } from '../state-limits.ts';
 import {
-  fromLatin1,
   hasPendingReminders,
-  listingBytes,
   type Listing,
   applyListingChange,
   type ListingChange,
@@ -18,18 +27,26 @@ import {
   toLatin1,
   withoutName,
 } from '../state-listing.ts';
-import { StateMemory } from './state-memory.ts';
-import { eventHeadBytes, type Fence, type StoredState } from '../state-store.ts';
-import { judgeTimes } from '../state-times.ts';
 import {
-  bytesAfter,
-  judgeWrite,
-  noState,
-  type StateMark,
-  type StateRefusal,
-  type StateWrite,
-} from '../state-write.ts';
+  absentRecord,
+  bytesCountedTowardsLimit,
+  checkReminderTimesWrite,
+  contentAfterWrite,
+  hasContent,
+  hasContentOrReminders,
+  hasContentWithoutKeyName,
+  matchesLastWrite,
+  type OwnedState,
+  recordSizeBytes,
+  type StateRecord,
+  toOwnedState,
+  withOwnerAndListing,
+} from './state-record.ts';
+import { eventHeadBytes, type Fence } from '../state-store.ts';
+import { bytesAfter, judgeWrite, type StateRefusal, type StateWrite } from '../state-write.ts';
 import type { WriteChanges } from '../write-changes.ts';
+
+export type { OwnedState } from './state-record.ts';
 
 /** The messages and items of a write to a {@link StateTable}. */
 export interface TableChanges extends WriteChanges {
@@ -40,17 +57,6 @@ export interface TableChanges extends WriteChanges {
   readonly receiver: string;
 }
 
-/** The stored state of a key, with its owner. */
-export interface OwnedState extends StoredState {
-  /** The epoch that last loaded the key, or 0 if it is unknown. */
-  readonly owner: number;
-  /**
-   * The original key, the index row and the reminder record. It is undefined if the table knows only the hash
-   * of the key.
-   */
-  readonly listing?: Listing | undefined;
-}
-
 /** The content of a {@link StateTable} at one moment. @experimental */
 export interface TableView extends Pick<
   StateTable,
@@ -59,39 +65,6 @@ export interface TableView extends Pick<
   /** Lets the table forget the records that have been replaced. The view must not be read afterwards. */
   release(): void;
 }
-
-interface StateRecord extends StateMark {
-  /** The saved value. Like the events, it is allocated from the bucket's memory. */
-  readonly value: Uint8Array | undefined;
-  /**
-   * The events of the key. Records are immutable, but to avoid copying, the record that replaces this one
-   * appends to the same array. Only the first `eventCount` events therefore belong to this record.
-   */
-  readonly events: Uint8Array[];
-  readonly eventCount: number;
-  readonly listing: Listing | undefined;
-}
-
-interface Bucket {
-  readonly occupied: Map<string, StateRecord>;
-  /** The records that have no value, events or pending reminders, least recently loaded or written first. */
-  readonly empty: Map<string, StateRecord>;
-  emptyBytes: number;
-  memory: StateMemory;
-  /** The view through which running snapshots read this bucket. */
-  view: BucketView | undefined;
-}
-
-/** The overhead that each record counts in addition to its key and content. */
-const recordOverheadBytes = 64;
-const bucketCount = 256;
-const noContent: Content = { value: undefined, events: [], eventCount: 0 };
-const absentRecord: StateRecord = { ...noState, ...noContent, listing: undefined };
-/**
- * The size limit for the records of one bucket that hold no data, which allows about 1,300 keys. It is not
- * configurable, because all replicas of a store must evict the same records.
- */
-const emptyRecordsMaxBytes = 131_072;
 
 /** A deterministic in-memory table of fenced states, for building state stores. */
 export class StateTable {
@@ -349,182 +322,4 @@ export class StateTable {
     assert(bucket !== undefined, 'every key has a bucket');
     return bucket;
   }
-}
-
-/**
- * A snapshot of a bucket as of a call of `entries`. It copies the records only when they are about to change.
- */
-class BucketView {
-  readonly #bucket: Bucket;
-  #copiedRecordLists: readonly RecordList[] | undefined;
-
-  constructor(bucket: Bucket) {
-    this.#bucket = bucket;
-  }
-
-  copyRecords(): void {
-    this.#copiedRecordLists = this.recordLists();
-  }
-
-  recordLists(): readonly RecordList[] {
-    return this.#copiedRecordLists ?? [toRecordList(this.#bucket.occupied), toRecordList(this.#bucket.empty)];
-  }
-}
-
-/**
- * A copy of a bucket's map as two arrays. Copying it as a Map would take forty times as long, and stall the
- * process.
- */
-interface RecordList {
-  readonly keys: readonly string[];
-  readonly records: readonly StateRecord[];
-}
-
-const toRecordList = (map: ReadonlyMap<string, StateRecord>): RecordList => ({
-  keys: [...map.keys()],
-  records: [...map.values()],
-});
-
-function createBucket(): Bucket {
-  return { occupied: new Map(), empty: new Map(), emptyBytes: 0, memory: new StateMemory(), view: undefined };
-}
-
-/** Gives running snapshots their own copy of the bucket. It must be called before the bucket changes. */
-function detachView(bucket: Bucket): void {
-  bucket.view?.copyRecords();
-  bucket.view = undefined;
-}
-
-const getRecord = ({ occupied, empty }: Bucket, key: string): StateRecord =>
-  occupied.get(key) ?? empty.get(key) ?? absentRecord;
-
-const hasContent = ({ value, eventCount }: StateRecord): boolean => value !== undefined || eventCount > 0;
-
-const hasContentOrReminders = (record: StateRecord): boolean =>
-  hasContent(record) || hasPendingReminders(record.listing);
-
-const hasContentWithoutKeyName = (record: StateRecord): boolean =>
-  record.listing === undefined && hasContent(record);
-
-function withOwnerAndListing(record: StateRecord, owner: number, listing: Listing | undefined): StateRecord {
-  const { fence, bytes, value, events, eventCount } = record;
-  return { owner, fence, bytes, value, events, eventCount, listing };
-}
-
-function checkReminderTimesWrite(
-  { listing }: StateRecord,
-  times: Uint8Array,
-  limits: StateLimits,
-): ReturnType<typeof judgeTimes> {
-  return judgeTimes(
-    listing?.times === undefined ? undefined : fromLatin1(listing.times),
-    times,
-    limits.valueMaxBytes,
-  );
-}
-
-const recordSizeBytes = (key: string, bytes: number, listing: Listing | undefined): number =>
-  Math.max(key.length, listing?.name.length ?? 0) + recordOverheadBytes + bytes + listingBytes(listing);
-
-/** Returns the bytes that a record counts towards the total limit. */
-const bytesCountedTowardsLimit = (key: string, record: StateRecord): number =>
-  hasContentOrReminders(record) ? recordSizeBytes(key, record.bytes, record.listing) : 0;
-
-/**
- * Returns the bucket index of a key. It is FNV-1a over the key's last 32 characters, which spreads both ids
- * and digests, and is the same on every node.
- */
-function bucketIndexOf(key: string): number {
-  let hash = 0x811c9dc5;
-  for (let at = Math.max(0, key.length - 32); at < key.length; at += 1)
-    hash = Math.imul(hash ^ key.charCodeAt(at), 0x01000193);
-  return (hash ^ (hash >>> 16)) & (bucketCount - 1);
-}
-
-/**
- * Evicts the oldest empty records once they exceed their limit. It evicts many at once, because finding the
- * first key of a Map gets slower with each deletion before it.
- */
-function evictEmptyRecords(bucket: Bucket): void {
-  if (bucket.emptyBytes <= emptyRecordsMaxBytes) return;
-  for (const [key, { listing }] of bucket.empty) {
-    // The newest record is never evicted, because its owner is using it right now.
-    if (bucket.emptyBytes <= emptyRecordsMaxBytes / 2 || bucket.empty.size === 1) return;
-    bucket.empty.delete(key);
-    bucket.emptyBytes -= recordSizeBytes(key, 0, listing);
-  }
-}
-
-/**
- * Frees the memory that only the previous record used, and compacts the bucket if most of its memory is free.
- */
-function freeReplacedContent(bucket: Bucket, before: StateRecord, { value, events }: StateRecord): void {
-  const { occupied, memory } = bucket;
-  if (before.value !== undefined && before.value !== value) memory.free(before.value);
-  if (before.events !== events) for (const event of before.events) memory.free(event);
-  if (!memory.needsCompaction) return;
-  bucket.memory = new StateMemory();
-  const move = (part: Uint8Array): Uint8Array => bucket.memory.move(part);
-  for (const [key, record] of occupied)
-    occupied.set(key, {
-      ...record,
-      value: record.value && move(record.value),
-      events: record.events.map(move),
-    });
-}
-
-type Content = Pick<StateRecord, 'value' | 'events' | 'eventCount'>;
-
-function contentAfterWrite(
-  { value, events, eventCount }: StateRecord,
-  write: StateWrite,
-  memory: StateMemory,
-): Content {
-  switch (write.kind) {
-    case 'save':
-      return { ...noContent, value: memory.copy(write.bytes) };
-    case 'append': {
-      const event = memory.copy(write.bytes);
-      if (eventCount === 0) return { value, events: [event], eventCount: 1 };
-      events.push(event);
-      return { value, events, eventCount: eventCount + 1 };
-    }
-    case 'delete':
-      return noContent;
-  }
-}
-
-/** Returns true if the record's last write had the same content as this one. */
-function matchesLastWrite({ value, events, eventCount }: StateRecord, write: StateWrite): boolean {
-  switch (write.kind) {
-    case 'save':
-      return eventCount === 0 && value !== undefined && areBytesEqual(value, write.bytes);
-    case 'append': {
-      const event = events[eventCount - 1];
-      return event !== undefined && areBytesEqual(event, write.bytes);
-    }
-    case 'delete':
-      return value === undefined && eventCount === 0;
-  }
-}
-
-const areBytesEqual = (a: Uint8Array, b: Uint8Array): boolean =>
-  a.length === b.length && a.every((byte, at) => byte === b[at]);
-
-function* entriesOf(views: readonly BucketView[]): Iterable<readonly [string, OwnedState]> {
-  for (const view of views)
-    for (const { keys, records } of view.recordLists())
-      for (let at = 0; at < keys.length; at += 1) {
-        const [key, record] = [keys[at], records[at]];
-        assert(key !== undefined && record !== undefined, 'both lists have every key');
-        yield [key, toOwnedState(record)];
-      }
-}
-
-/**
- * Converts a record to its public form. A snapshot calls this for every key, so it allocates as little as
- * possible.
- */
-function toOwnedState({ owner, fence, value, events, eventCount, listing }: StateRecord): OwnedState {
-  return { owner, fence, value, events: eventCount === 0 ? [] : events.slice(0, eventCount), listing };
 }

@@ -1,0 +1,120 @@
+// The record that a `StateTable` holds for one key: its content after a write, and the bytes that it counts.
+// Replicas must agree on these sizes, because they decide which write is rejected.
+
+import type { StateLimits } from '../state-limits.ts';
+import { fromLatin1, hasPendingReminders, type Listing, listingBytes } from '../state-listing.ts';
+import type { StoredState } from '../state-store.ts';
+import { judgeTimes } from '../state-times.ts';
+import { noState, type StateMark, type StateWrite } from '../state-write.ts';
+import type { StateMemory } from './state-memory.ts';
+
+/** The stored state of a key, with its owner. */
+export interface OwnedState extends StoredState {
+  /** The epoch that last loaded the key, or 0 if it is unknown. */
+  readonly owner: number;
+  /**
+   * The original key, the index row and the reminder record. It is undefined if the table knows only the hash
+   * of the key.
+   */
+  readonly listing?: Listing | undefined;
+}
+
+export interface StateRecord extends StateMark {
+  /** The saved value. Like the events, it is allocated from the bucket's memory. */
+  readonly value: Uint8Array | undefined;
+  /**
+   * The events of the key. Records are immutable, but to avoid copying, the record that replaces this one
+   * appends to the same array. Only the first `eventCount` events therefore belong to this record.
+   */
+  readonly events: Uint8Array[];
+  readonly eventCount: number;
+  readonly listing: Listing | undefined;
+}
+
+/** The overhead that each record counts in addition to its key and content. */
+const recordOverheadBytes = 64;
+const noContent: Content = { value: undefined, events: [], eventCount: 0 };
+export const absentRecord: StateRecord = { ...noState, ...noContent, listing: undefined };
+
+export const hasContent = ({ value, eventCount }: StateRecord): boolean =>
+  value !== undefined || eventCount > 0;
+
+export const hasContentOrReminders = (record: StateRecord): boolean =>
+  hasContent(record) || hasPendingReminders(record.listing);
+
+export const hasContentWithoutKeyName = (record: StateRecord): boolean =>
+  record.listing === undefined && hasContent(record);
+
+export function withOwnerAndListing(
+  record: StateRecord,
+  owner: number,
+  listing: Listing | undefined,
+): StateRecord {
+  const { fence, bytes, value, events, eventCount } = record;
+  return { owner, fence, bytes, value, events, eventCount, listing };
+}
+
+export function checkReminderTimesWrite(
+  { listing }: StateRecord,
+  times: Uint8Array,
+  limits: StateLimits,
+): ReturnType<typeof judgeTimes> {
+  return judgeTimes(
+    listing?.times === undefined ? undefined : fromLatin1(listing.times),
+    times,
+    limits.valueMaxBytes,
+  );
+}
+
+export const recordSizeBytes = (key: string, bytes: number, listing: Listing | undefined): number =>
+  Math.max(key.length, listing?.name.length ?? 0) + recordOverheadBytes + bytes + listingBytes(listing);
+
+/** Returns the bytes that a record counts towards the total limit. */
+export const bytesCountedTowardsLimit = (key: string, record: StateRecord): number =>
+  hasContentOrReminders(record) ? recordSizeBytes(key, record.bytes, record.listing) : 0;
+
+type Content = Pick<StateRecord, 'value' | 'events' | 'eventCount'>;
+
+export function contentAfterWrite(
+  { value, events, eventCount }: StateRecord,
+  write: StateWrite,
+  memory: StateMemory,
+): Content {
+  switch (write.kind) {
+    case 'save':
+      return { ...noContent, value: memory.copy(write.bytes) };
+    case 'append': {
+      const event = memory.copy(write.bytes);
+      if (eventCount === 0) return { value, events: [event], eventCount: 1 };
+      events.push(event);
+      return { value, events, eventCount: eventCount + 1 };
+    }
+    case 'delete':
+      return noContent;
+  }
+}
+
+/** Returns true if the record's last write had the same content as this one. */
+export function matchesLastWrite({ value, events, eventCount }: StateRecord, write: StateWrite): boolean {
+  switch (write.kind) {
+    case 'save':
+      return eventCount === 0 && value !== undefined && areBytesEqual(value, write.bytes);
+    case 'append': {
+      const event = events[eventCount - 1];
+      return event !== undefined && areBytesEqual(event, write.bytes);
+    }
+    case 'delete':
+      return value === undefined && eventCount === 0;
+  }
+}
+
+const areBytesEqual = (a: Uint8Array, b: Uint8Array): boolean =>
+  a.length === b.length && a.every((byte, at) => byte === b[at]);
+
+/**
+ * Converts a record to its public form. A snapshot calls this for every key, so it allocates as little as
+ * possible.
+ */
+export function toOwnedState({ owner, fence, value, events, eventCount, listing }: StateRecord): OwnedState {
+  return { owner, fence, value, events: eventCount === 0 ? [] : events.slice(0, eventCount), listing };
+}
