@@ -17,7 +17,7 @@ import type {
 import type { Fence, SaveWriteOptions, StateStore, StoredState } from '../../storage/state-store.ts';
 import { rejection } from '../case.ts';
 import type { CaseDefinition } from '../case-definition.ts';
-import type { StateStoreFeatures, StateStoreFixture } from './state-store-suite.ts';
+import type { StateStoreFeatures, StateStoreFixture } from './state-store-harness.ts';
 
 export interface StateIndexFeatures extends StateStoreFeatures {
   /** The store has `saveWithin`, and the fixture has `transact`. */

@@ -1,0 +1,98 @@
+// The fixture and harness of `stateStoreSuite`. The harness reads and writes states as strings, and stops the
+// stores after each case.
+
+import { strict as assert } from 'node:assert';
+
+import { type ActorError, isActorError, type ActorErrorCode } from '../../errors.ts';
+import type { StateStore, StoredState } from '../../storage/state-store.ts';
+import { type Passage, rejection } from '../case.ts';
+
+/** The optional features of a state store or its fixture. */
+export interface StateStoreFeatures {
+  /** Written data survives a restart. */
+  readonly durable: boolean;
+  /** Written data is visible on the other nodes. */
+  readonly cluster: boolean;
+  /** The total size of all states is limited to the fixture's `totalMaxBytes`. */
+  readonly bounded: boolean;
+}
+
+export interface StateStoreFixture extends Passage {
+  /**
+   * Creates a store on the fixture's storage, without starting it. With
+   * `durable`, each call reopens the same store. With `cluster`, each call returns the same store on another
+   * node, and there are at most three calls.
+   */
+  make(): StateStore;
+  /** The store's total size limit, at most 1_000_000. Required for the `bounded` feature. */
+  readonly totalMaxBytes?: number | undefined;
+  /** Releases the fixture's resources. It is called after all its stores have been stopped. */
+  close(): Promise<void>;
+}
+
+export const encodeUtf8 = (text: string): Uint8Array => new TextEncoder().encode(text);
+const decodeUtf8 = (data: Uint8Array): string => new TextDecoder().decode(data);
+
+export class StateStoreHarness {
+  readonly fixture: StateStoreFixture;
+  readonly #stores: StateStore[] = [];
+
+  constructor(fixture: StateStoreFixture) {
+    this.fixture = fixture;
+  }
+
+  make(): StateStore {
+    const store = this.fixture.make();
+    this.#stores.push(store);
+    return store;
+  }
+
+  async start(): Promise<StateStore> {
+    const store = this.make();
+    await this.settle(store.start());
+    return store;
+  }
+
+  settle<T>(promise: PromiseLike<T>): Promise<T> {
+    return this.fixture.settle(promise);
+  }
+
+  /** Loads the key as the owner of `epoch`, and formats the result as `epoch/version value event event`. */
+  async load(store: StateStore, key: string, epoch: number): Promise<string> {
+    return formatState(await this.settle(store.load(key, epoch)));
+  }
+
+  save(store: StateStore, key: string, value: string, ...[epoch, version]: FencePair): Promise<void> {
+    return this.settle(store.save(key, encodeUtf8(value), { epoch, version }));
+  }
+
+  append(store: StateStore, key: string, event: string, ...[epoch, version]: FencePair): Promise<void> {
+    return this.settle(store.append(key, encodeUtf8(event), { epoch, version }));
+  }
+
+  delete(store: StateStore, key: string, ...[epoch, version]: FencePair): Promise<void> {
+    return this.settle(store.delete(key, { epoch, version }));
+  }
+
+  async assertRejects(
+    promise: Promise<unknown>,
+    code: ActorErrorCode = 'ACTOR_LEASE_LOST',
+  ): Promise<ActorError> {
+    const error = await this.settle(rejection(promise, 'the call'));
+    assert.ok(isActorError(error, code), String(error));
+    assert.equal(error.outcome, 'none');
+    return error;
+  }
+
+  async close(): Promise<void> {
+    for (const store of this.#stores) await this.settle(store.stop({ deadlineMs: 1_000 }));
+    await this.fixture.close();
+  }
+}
+
+type FencePair = readonly [epoch: number, version: number];
+
+export function formatState({ fence, value, events }: StoredState): string {
+  const content = [value === undefined ? '-' : decodeUtf8(value), ...events.map(decodeUtf8)];
+  return [`${fence.epoch}/${fence.version}`, ...content].join(' ');
+}
