@@ -10,7 +10,7 @@ import { lockOptions } from '../../packages/cluster/src/ownership/lock.ts';
 import { indexOptions } from '../../packages/cluster/src/queries/index-definition.ts';
 import { findOptions } from '../../packages/cluster/src/queries/plan.ts';
 import { replicatedStateOptions } from '../../packages/cluster/src/replicated-store/replicated-state.ts';
-import { actorOptions, spawnOptions } from '../../packages/core/src/contract/actor.ts';
+import { actorOptions, spawnOptions } from '../../packages/core/src/contract/define-actor.ts';
 import {
   askOptions,
   everyOptions,

@@ -1,6 +1,7 @@
 // The entry point of @actor/core for applications. Plugins and the cluster use plugin/index.ts. This file
 // contains only exports.
-export * from './contract/actor.ts';
+export type * from './contract/actor.ts';
+export * from './contract/define-actor.ts';
 export type { ClusterContext, EntityHandle } from './contract/cluster-context.ts';
 export { type DeadLetter, type DeadLetterReason, isOutcomeUnknown } from './contract/dead-letter.ts';
 export type * from './contract/durable.ts';

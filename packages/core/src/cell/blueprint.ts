@@ -1,7 +1,8 @@
 // A blueprint holds what all actors of one definition share within a system: the handlers and the resolved
 // options.
 
-import { type Actor, actorOptions } from '../contract/actor.ts';
+import type { Actor } from '../contract/actor.ts';
+import { actorOptions } from '../contract/define-actor.ts';
 import type { MailboxOptions } from '../contract/mailbox.ts';
 import type { Protocol } from '../contract/protocol.ts';
 import type { Supervision } from '../contract/supervision.ts';

@@ -11,7 +11,8 @@ import {
 } from './behaviour.ts';
 import { CellContext } from './cell-context.ts';
 import type { ContextOwner } from './context-owner.ts';
-import { type Actor, type SpawnOptions, spawnOptions } from '../contract/actor.ts';
+import type { Actor, SpawnOptions } from '../contract/actor.ts';
+import { spawnOptions } from '../contract/define-actor.ts';
 import { isDeletion } from '../contract/entity-protocol.ts';
 import { Envelope, type Headers, isReliableAsk, receiptOf } from '../contract/envelope.ts';
 import type { ActorRef, SendResult } from '../contract/ref.ts';

@@ -2,7 +2,7 @@
 // newest keys are saved with the state. Older keys are either moved to separate items in the entity's store,
 // or stay in memory for some minutes.
 
-import { actorOptions } from '../contract/actor.ts';
+import { actorOptions } from '../contract/define-actor.ts';
 import { isOfReminder } from '../contract/envelope.ts';
 import type { ContextOwner } from './context-owner.ts';
 

@@ -2,16 +2,8 @@
 // `ctx.entityId`, because `spawn` and `pool` reject such a definition.
 
 import { ActorError } from '../errors.ts';
-import {
-  type Actor,
-  actor,
-  type ActorDefinition,
-  type DeclaresViews,
-  type HandlerContext,
-  type RequiresViews,
-  type StreamHandlerContext,
-  type ViewFunctions,
-} from './actor.ts';
+import type { Actor, ActorDefinition, HandlerContext, StreamHandlerContext, ViewFunctions } from './actor.ts';
+import { actor, type DeclaresViews, type RequiresViews } from './define-actor.ts';
 import type { StopReason } from './event.ts';
 import type { Migrations, MigrationsTo } from './migrations.ts';
 import type { AskSpec, MessageSpec, Messages, Protocol, StreamSpec, TellSpec } from './protocol.ts';

@@ -2,7 +2,7 @@
 
 import { cellFactory } from '../cell/cell.ts';
 import type { CellInit } from '../cell/lifecycle.ts';
-import { actor, actorOptions, type DeclaresViews, type RequiresViews } from '../contract/actor.ts';
+import { actor, actorOptions, type DeclaresViews, type RequiresViews } from '../contract/define-actor.ts';
 import type { DurableDefinition } from '../contract/durable.ts';
 import type { Entity } from '../contract/entity.ts';
 import type { Migrations, MigrationsTo } from '../contract/migrations.ts';

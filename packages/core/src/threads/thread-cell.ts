@@ -2,7 +2,8 @@
 // watchers and tree position stay here, so other actors see no difference. Messages are prefetched to the
 // thread, so that it never waits for the next one.
 
-import { type Actor, actorOptions } from '../contract/actor.ts';
+import type { Actor } from '../contract/actor.ts';
+import { actorOptions } from '../contract/define-actor.ts';
 import { Envelope } from '../contract/envelope.ts';
 import type { StopReason, SystemEvent } from '../contract/event.ts';
 import { unknownMessageError } from '../contract/caller-errors.ts';
