@@ -4,7 +4,7 @@ import { pause } from '@actor/core/plugin';
 import { Simulation } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
 import { captureGroups } from '../src/backup/capture.ts';
-import type { HostedGroup } from '../src/driver/group-host.ts';
+import type { HostedGroup } from '../src/driver/hosted-group.ts';
 
 const roundTripMs = 10;
 

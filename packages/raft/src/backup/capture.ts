@@ -7,7 +7,7 @@
 
 import { ActorError, type MachineView, type Runtime } from '@actor/core';
 import { pause } from '@actor/core/plugin';
-import type { HostedGroup } from '../driver/group-host.ts';
+import type { HostedGroup } from '../driver/hosted-group.ts';
 import { controlGroup } from '../driver/replica.ts';
 import type { BackupGroup } from './backup-format.ts';
 

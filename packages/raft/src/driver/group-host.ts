@@ -1,28 +1,20 @@
 // Runs all Raft groups of one node over one shared log, ticker and message transport. Each event schedules
 // its group, and all scheduled groups are processed together, so that their writes and messages are batched.
-import {
-  ActorError,
-  type CapacityUsage,
-  type GroupInspection,
-  type NodeId,
-  type StateMachine,
-} from '@actor/core';
+import type { ActorError, CapacityUsage, GroupInspection, NodeId, StateMachine } from '@actor/core';
 import { type ConsensusContext, PendingRequests } from '@actor/core/plugin';
-import { type Configuration, isVoter, membersOf, votersOf } from '../core/configuration.ts';
+import { type Configuration, isVoter, membersOf } from '../core/configuration.ts';
 import { isLeaders } from '../core/message.ts';
 import type { ResolvedRaftOptions, TickTiming } from '../options.ts';
 import type { GroupReport } from '../members/node-report.ts';
 import type { Watermark } from '../members/watermarks.ts';
-import { readRequest } from '../snapshot/snapshot-file.ts';
 import { SnapshotTransfer } from '../snapshot/transfer.ts';
-import { decodeMembershipRequest, encodeJoinStatus } from './membership-request.ts';
 import { RaftRpc } from './rpc.ts';
 import { openChannel } from './channels.ts';
 import { GroupClient, type GroupClientOptions } from './group-client.ts';
 import type { Disk } from './disk.ts';
 import { EarlyMessages } from './early-messages.ts';
-import { decodeForwarded, encodeCommitted } from './forwarding.ts';
 import { Group, type GroupOptions } from './group.ts';
+import { buildGroupReport, type HostedGroup, inspectGroup } from './hosted-group.ts';
 import { Ticker, type TickerOptions } from './ticker.ts';
 import { SnapshotInstaller } from './snapshot-installer.ts';
 import { type LeaderTracker, stoppedError } from './leader-tracker.ts';
@@ -30,7 +22,7 @@ import { MessageTransport } from './message-transport.ts';
 import { Members, type MembersOptions } from './members.ts';
 import { openCore } from './open-core.ts';
 import type { PeerReport, PeerReports } from './peer-reports.ts';
-import { decodeHoldRequest } from './proposal-hold.ts';
+import { serveGroupRequests, serveSnapshotRequests } from './peer-requests.ts';
 import { controlGroup, Replica } from './replica.ts';
 import { StaleDiskDetector } from './stale-disk.ts';
 import { StoredState } from './stored-state.ts';
@@ -60,16 +52,6 @@ export interface OpenGroupOptions {
   readonly leaderTracker: LeaderTracker;
 }
 
-/** The components of one open group on this node. */
-export interface HostedGroup {
-  readonly group: Group;
-  readonly leaderTracker: LeaderTracker;
-  readonly client: GroupClient;
-  readonly members: Members;
-  /** Why the state machine had no usable state when the group was opened. */
-  readonly loss: ActorError | undefined;
-}
-
 const messageEntriesMaxBytes = 1_048_576;
 
 const toTickerIntervals = ({
@@ -83,22 +65,6 @@ const toTickerIntervals = ({
   pauseMs: Math.min(Math.max(electionTimeoutMs / 5, 2 * heartbeatTicks * tickMs), electionTimeoutMs / 2),
 });
 
-function inspectGroup(
-  { group: { core }, leaderTracker, client, members }: HostedGroup,
-  name: string,
-): GroupInspection {
-  const isObserver = leaderTracker.status === 'follower' && !isVoter(core.committedConfiguration, core.id);
-  return {
-    name,
-    role: isObserver ? 'observer' : leaderTracker.status,
-    leader: client.leader(),
-    term: core.term,
-    voters: members.list().flatMap((node) => (node.isVoter ? [node.nodeId] : [])),
-    committed: core.commitIndex,
-    applied: core.appliedIndex,
-  };
-}
-
 export class GroupHost {
   #options: GroupHostOptions;
   readonly #liveOptions: LiveOptions;
@@ -107,7 +73,6 @@ export class GroupHost {
   readonly #rpc: RaftRpc;
   /** The RPC endpoint for snapshots, on its own channel so that transfers don't delay other traffic. */
   readonly #snapshotRpc: RaftRpc;
-  readonly #snapshotTransfer: SnapshotTransfer;
   readonly #ticker: Ticker;
   readonly #staleDiskDetector: StaleDiskDetector;
   readonly #groups = new Map<number, HostedGroup>();
@@ -146,13 +111,13 @@ export class GroupHost {
     });
     this.#rpc = new RaftRpc(openChannel(context, 'raft-calls'), this.#pendingRequests, runtime);
     this.#snapshotRpc = new RaftRpc(openChannel(context, 'raft-snapshots'), this.#pendingRequests, runtime);
-    this.#snapshotTransfer = new SnapshotTransfer(runtime, disk.snapshots);
+    const snapshotTransfer = new SnapshotTransfer(runtime, disk.snapshots);
     this.#snapshotInstaller = new SnapshotInstaller({
       disk,
       runtime,
       logger: context.logger,
       rpc: this.#snapshotRpc,
-      transfer: this.#snapshotTransfer,
+      transfer: snapshotTransfer,
       onDownloaded: (group, message) => this.#runOrFail(() => group.step(message)),
     });
     this.#ticker = new Ticker({
@@ -161,7 +126,8 @@ export class GroupHost {
       tick: (ticks) => this.#runOrFail(() => this.#tick(ticks)),
       onPause: () => this.#groups.forEach(({ group }) => group.core.voidLease()),
     });
-    this.#registerRpcHandlers();
+    serveGroupRequests(this.#rpc, this.#groups);
+    serveSnapshotRequests(this.#snapshotRpc, this.#groups, snapshotTransfer, disk);
     this.#ticker.start();
   }
 
@@ -284,7 +250,6 @@ export class GroupHost {
     return [...this.#groups.values()].find(({ group }) => group.core.needsSnapshot)?.loss;
   }
 
-  /** Applies changed options to all groups. */
   applyOptions(options: ResolvedRaftOptions, tickTiming: TickTiming): void {
     this.#options = { ...this.#options, options, tickTiming };
     this.#liveOptions.applyOptions(options, tickTiming);
@@ -318,18 +283,8 @@ export class GroupHost {
     return hostedGroups.map((hosted) => inspectGroup(hosted, names?.get(hosted.group.number) ?? 'cluster'));
   }
 
-  /**
-   * Returns the commit index, voters, term and leader of each open group, for the status report that this
-   * node sends to its peers.
-   */
   buildGroupReports(): readonly GroupReport[] {
-    return [...this.#groups.values()].map(({ group: { number, core }, client }) => ({
-      group: number,
-      commit: core.commitIndex,
-      voters: votersOf(core.committedConfiguration),
-      term: core.term,
-      leader: client.leader(),
-    }));
+    return [...this.#groups.values()].map(buildGroupReport);
   }
 
   /**
@@ -419,55 +374,6 @@ export class GroupHost {
         registerMember: (id, nodeId) => this.#transport.registerMember(id, nodeId),
       }),
     );
-  }
-
-  #registerRpcHandlers(): void {
-    this.#rpc.serve('propose', async (request) => {
-      const { group, command, timeoutMs } = decodeForwarded(request);
-      return encodeCommitted(await this.#requireGroup(group).client.commitForwarded(command, timeoutMs));
-    });
-    this.#rpc.serve('join', async (request, { nodeId }) => {
-      const membershipRequest = decodeMembershipRequest(request, nodeId);
-      return encodeJoinStatus(
-        this.#requireGroup(membershipRequest.group).members.changes.handleJoin(membershipRequest),
-      );
-    });
-    this.#rpc.serve('leave', async (request, { nodeId }) => {
-      const membershipRequest = decodeMembershipRequest(request, nodeId);
-      return Uint8Array.of(
-        this.#requireGroup(membershipRequest.group).members.changes.handleLeave(membershipRequest) ? 1 : 0,
-      );
-    });
-    this.#rpc.serve('hold', async (request) => {
-      const { group, isHeld } = decodeHoldRequest(request);
-      this.#requireGroup(group).client.holdProposals(isHeld);
-      return new Uint8Array(0);
-    });
-    this.#snapshotRpc.serve('snapshot', (request, from) => this.#serveSnapshot(request, from.nodeId));
-  }
-
-  async #serveSnapshot(request: Uint8Array, to: NodeId): Promise<Uint8Array> {
-    const parsed = readRequest(request);
-    const { kind, key } = parsed;
-    const group = this.#groups.get(key.group)?.group;
-    group?.onSnapshotRequest(to);
-    if (group?.catchUp !== undefined) return group.catchUp.serve(parsed, to);
-    try {
-      const response = await this.#snapshotTransfer.serve(request);
-      const last = this.#options.disk.log.state(key.group).snapshot?.index;
-      if (kind === 'header' && response.length === 0 && key.index === last)
-        group?.onSnapshotDamaged(undefined);
-      return response;
-    } catch (error) {
-      group?.onSnapshotDamaged(error);
-      throw error;
-    }
-  }
-
-  #requireGroup(number: number): HostedGroup {
-    const hosted = this.#groups.get(number);
-    if (hosted !== undefined) return hosted;
-    throw new ActorError('ACTOR_NOT_LEADER', `This node is not a member of Raft group ${number}.`);
   }
 
   #onMessages(nodeId: NodeId, messages: readonly GroupMessage[]): void {
