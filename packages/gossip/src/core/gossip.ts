@@ -201,7 +201,7 @@ export class Gossip {
     const { to, body, version, rumours, eventTime } = message;
     if (this.#phase === 'over' || to !== this.#options.nodeId) return;
     if (body.kind === 'accusation') {
-      if (this.#phase === 'member') this.#swim.handleDeathNotice(from, body, message);
+      if (this.#phase === 'member') this.#swim.deathNotices.receive(from, body, message);
       return;
     }
     if (!this.#swim.acceptsSender(from, version)) return;

@@ -15,7 +15,7 @@ const mutations: readonly Mutation[] = [
     row: 'S3',
     bug: 'a node that rejoins with an older incarnation is not notified',
     file: 'core/members/swim.js',
-    text: 'this.#sendDeathNotice(from, version);',
+    text: 'this.deathNotices.send(from, version);',
     replacement: '',
   },
   {

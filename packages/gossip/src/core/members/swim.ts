@@ -2,14 +2,14 @@
 // the member table. The prober decides which member to ping and when.
 //
 // A death is final, so after a partition one side must restart, and it must not be the larger one. A roll call
-// therefore precedes each verdict. A verdict without a majority is never gossiped, and the accused node obeys
-// it only if its own side is smaller.
-import type { Member, MembershipEvent, NodeAddress, NodeId } from '@actor/core';
+// therefore precedes each verdict. A verdict without a majority is never gossiped. death-notices.ts decides
+// whether the accused node obeys it.
+import type { Member, MembershipEvent, NodeId } from '@actor/core';
 import type { PeerIdentity } from '@actor/core/plugin';
-import type { Accusation, Message, Post, Recipient } from '../message.ts';
+import type { Post, Recipient } from '../message.ts';
 import type { About, Alive, Rumour, Verdict } from '../rumour.ts';
 import type { SwimSettings } from '../settings.ts';
-import { Dispute } from './dispute.ts';
+import { DeathNotices } from './death-notices.ts';
 import type { LocalHealth } from './local-health.ts';
 import { MemberTable } from './member-table.ts';
 import { isSame, type Names } from './names.ts';
@@ -31,11 +31,6 @@ export interface SwimOptions extends About {
   readonly emit: (event: MembershipEvent) => void;
 }
 
-/**
- * The average number of nodes that tell a running member that it has been declared dead. Every node hears the
- * member's gossip, but only a random few reply, so that the member is not flooded.
- */
-const deathNoticeSenderCount = 8;
 /** The most deaths that a node reports to its side after a roll call without a majority. They fit in a packet. */
 const sharedDeathsMax = 16;
 
@@ -43,22 +38,16 @@ export class Swim {
   readonly members: MemberTable;
   readonly peers: ProbeOrder;
   readonly prober: Prober;
+  readonly deathNotices: DeathNotices;
   readonly #options: SwimOptions;
   readonly #selfRow: number;
   readonly #suspicions: Suspicions;
   readonly #quarantine: Quarantine;
   /** The incarnation of each node with an open transport connection. */
   readonly #connectedIncarnations = new Map<NodeId, number>();
-  /**
-   * The time at which this node last told each member that the member was declared dead. It is used to limit
-   * the rate of these notices. Without a limit, two nodes that consider each other dead would answer each
-   * other's notices forever.
-   */
-  readonly #deathNoticesSent = new Map<NodeId, { readonly atMs: number; readonly version: number }>();
   /** The dead members that this node declared dead without a majority. */
   readonly #minorityVerdicts = new Set<number>();
   #rollCall: RollCall | undefined;
-  #dispute: Dispute | undefined;
 
   constructor(options: SwimOptions) {
     const { nodeId, incarnation, address, metadata, datagrams, settings, random, names } = options;
@@ -75,6 +64,16 @@ export class Swim {
     const recipient = (row: number): Recipient => this.recipient(row);
     const failed = (row: number): void => this.#startOrConfirmSuspicion(row, nodeId);
     this.prober = new Prober({ ...options, peers: this.peers, recipient, failed });
+    this.deathNotices = new DeathNotices({
+      ...options,
+      members: this.members,
+      suspicions: this.#suspicions,
+      minorityVerdicts: this.#minorityVerdicts,
+      ownVersion: () => this.self.version,
+      isLocallyUnhealthy: () => this.#isLocallyUnhealthy,
+      createTombstoneUpdate: (row) => this.#createTombstoneUpdate(row),
+      ping: (row) => this.#ping(row),
+    });
   }
 
   /** This node's own `alive` message. */
@@ -88,7 +87,7 @@ export class Swim {
 
   get dueMs(): number {
     const verdictMs = this.#rollCall?.dueMs ?? this.#nextRollCallMs;
-    return Math.min(this.prober.dueMs, verdictMs, this.#quarantine.dueMs, this.#dispute?.dueMs ?? Infinity);
+    return Math.min(this.prober.dueMs, verdictMs, this.#quarantine.dueMs, this.deathNotices.dueMs);
   }
 
   advance(): void {
@@ -98,7 +97,7 @@ export class Swim {
     for (const row of this.#quarantine.release(nowMs)) {
       if (this.members.isLive(row) && !this.#suspicions.has(row)) this.#markAlive(row);
     }
-    this.#advanceDispute();
+    this.deathNotices.advanceDispute();
   }
 
   /**
@@ -132,8 +131,7 @@ export class Swim {
     // The member is running, so the fault may lie with a sole accuser.
     this.#suspicions.restartIfUnconfirmed(row, this.#options.outbox.nowMs);
     this.#rollCall?.ack(row, this.#options.outbox.nowMs);
-    this.#dispute?.addSupporter(nodeId);
-    this.#advanceDispute();
+    this.deathNotices.addSupporter(nodeId);
   }
 
   /**
@@ -144,7 +142,7 @@ export class Swim {
     const row = this.members.find(from.nodeId);
     if (row === undefined || from.incarnation > this.members.incarnation(row)) return true;
     if (from.incarnation === this.members.incarnation(row) && this.members.isLive(row)) return true;
-    this.#sendDeathNotice(from, version);
+    this.deathNotices.send(from, version);
     return false;
   }
 
@@ -166,7 +164,7 @@ export class Swim {
       else if (rumour.kind === 'left' || (rumour.kind === 'dead' && row !== undefined))
         this.#addTombstone(row, rumour);
     } else if (rumour.incarnation < known || !members.isLive(row)) {
-      if (rumour.kind === 'alive') this.#maybeSendDeathNotice(rumour);
+      if (rumour.kind === 'alive') this.deathNotices.maybeSend(rumour);
       const isMissed = rumour.incarnation === known && rumour.version <= members.version(row);
       const isTrusted = !this.#isLocallyUnhealthy && !this.#minorityVerdicts.has(row);
       if (isMissed && isTrusted && (rumour.kind === 'alive' || rumour.kind === 'suspect'))
@@ -204,42 +202,6 @@ export class Swim {
   getSuspectUpdates(nodeId: NodeId): readonly Verdict[] {
     const row = this.members.find(nodeId);
     return row !== undefined && this.#suspicions.has(row) ? [this.#createSuspectUpdate(row)] : [];
-  }
-
-  /** Handles a notice that another node considers this incarnation dead. */
-  handleDeathNotice(by: PeerIdentity, accusation: Accusation, { version, rumours }: Message): void {
-    const { members } = this;
-    const { nodeId, incarnation, outbox, settings } = this.#options;
-    if (accusation.incarnation < incarnation) return;
-    if (accusation.incarnation > incarnation) {
-      return this.#declareSelfDead(by.nodeId, accusation.incarnation, accusation.successor);
-    }
-    // The sender reports this incarnation as alive, so the notice was meant for an earlier incarnation of
-    // this node.
-    if (accusation.successor !== undefined) return;
-    // The accuser knows only an older version of this node, so send it the current one.
-    if (accusation.version < this.self.version) return outbox.send(by, { kind: 'news' });
-    const row = members.find(by.nodeId);
-    const isMutual = row !== undefined && members.incarnation(row) === by.incarnation && !members.isLive(row);
-    const hasMajority = rumours.some(
-      (each) =>
-        (each.kind === 'dead' || each.kind === 'left') &&
-        each.nodeId === nodeId &&
-        each.incarnation === incarnation,
-    );
-    const hasLostContact = isMutual || this.#suspicions.count > 0;
-    const ping = (peer: number): void => this.#ping(peer);
-    const parties = { accused: nodeId, accuser: by, accuserVersion: version };
-    const dispute = new Dispute(
-      { ...parties, accusation, hasLostContact, members, settings, ping },
-      outbox.nowMs,
-    );
-    if (isMutual && !dispute.isHopeless) return this.#sendDeathNotice(by, members.version(row));
-    if (isMutual || hasMajority) return this.#declareSelfDead(by.nodeId, incarnation);
-    this.#dispute ??= dispute;
-    if (row !== undefined) this.#dispute.addOpponent(by.nodeId);
-    if (this.#dispute.isHopeless) this.#declareSelfDead(by.nodeId, incarnation);
-    else this.#advanceDispute();
   }
 
   announceAlive(about: Partial<About>, version: number = this.self.version + 1): void {
@@ -317,18 +279,6 @@ export class Swim {
     this.#markDeadOrLeft(row, { ...this.#createSuspectUpdate(row), kind: 'dead' });
   }
 
-  #advanceDispute(): void {
-    const { incarnation, outbox } = this.#options;
-    const outcome = this.#dispute?.advance(outbox.nowMs);
-    if (this.#dispute === undefined || outcome === undefined) return;
-    const { accuser, accuserVersion: version } = this.#dispute.options;
-    this.#dispute = undefined;
-    if (outcome === 'lost') return this.#declareSelfDead(accuser.nodeId, incarnation);
-    // The accuser can't take its verdict back, so it must restart.
-    const weight = { members: this.members.liveCount, first: this.members.first };
-    outbox.send(accuser, { kind: 'accusation', incarnation: accuser.incarnation, version, ...weight });
-  }
-
   #addMember(row: number | undefined, alive: Alive): void {
     const { members } = this;
     const { nodeId, incarnation, address } = alive;
@@ -383,7 +333,7 @@ export class Swim {
     // Ignore the update if this node has left, because other members echo its departure back to it.
     if (!this.members.isLive(this.#selfRow)) return;
     if (rumour.incarnation > incarnation) {
-      this.#declareSelfDead(
+      this.deathNotices.declareSelfDead(
         from.nodeId,
         rumour.incarnation,
         rumour.kind === 'alive' ? rumour.address : undefined,
@@ -391,7 +341,7 @@ export class Swim {
     } else if (rumour.incarnation < incarnation) {
       // The update is about an earlier incarnation, so it is ignored.
     } else if (rumour.kind === 'left') {
-      this.#declareSelfDead(rumour.by, incarnation);
+      this.deathNotices.declareSelfDead(rumour.by, incarnation);
     } else if (rumour.kind === 'alive') {
       // Each node increments its own version number. If a peer reports a higher version for this node, there
       // are two possible causes. With the same address, this process was rolled back, for example from a VM
@@ -511,7 +461,7 @@ export class Swim {
   #stopProbing(row: number): void {
     this.#suspicions.end(row);
     this.#rollCall?.forget(row);
-    if (this.#dispute?.options.accuser.nodeId === this.members.nodeId(row)) this.#dispute = undefined;
+    this.deathNotices.forget(row);
     this.prober.forget(row);
     this.peers.remove(row);
   }
@@ -523,50 +473,6 @@ export class Swim {
   get #isLocallyUnhealthy(): boolean {
     const { awareness, settings } = this.#options;
     return awareness.score * 2 > settings.awarenessMax && this.#suspicions.count < this.peers.count;
-  }
-
-  /**
-   * Handles an `alive` update from a member that this node considers dead. With a small probability, it tells
-   * the member that it was declared dead. Every node receives the same update, so the member would be flooded
-   * if all of them replied.
-   */
-  #maybeSendDeathNotice(owner: Alive): void {
-    if (this.#options.random() * this.members.liveCount < deathNoticeSenderCount)
-      this.#sendDeathNotice(owner, owner.version);
-  }
-
-  /** Notifies a member that its incarnation is dead, at most once per protocol period for each version. */
-  #sendDeathNotice(owner: Recipient, version: number): void {
-    const { members } = this;
-    const { settings, outbox } = this.#options;
-    for (const [nodeId, { atMs }] of this.#deathNoticesSent) {
-      if (outbox.nowMs - atMs < settings.probeIntervalMs) break;
-      this.#deathNoticesSent.delete(nodeId);
-    }
-    const row = members.find(owner.nodeId);
-    // Send at most one death notice per protocol period, unless the member has since raised its version
-    // number. A member with a higher version ignores the earlier notice as stale, so it needs a new one.
-    if (row === undefined || version <= (this.#deathNoticesSent.get(owner.nodeId)?.version ?? -1)) return;
-    if (this.#isLocallyUnhealthy && !members.isLive(row)) return;
-    this.#deathNoticesSent.delete(owner.nodeId);
-    this.#deathNoticesSent.set(owner.nodeId, { atMs: outbox.nowMs, version });
-    const successor = members.isLive(row) ? { successor: members.about(row).address } : {};
-    const weight = { members: members.liveCount, first: members.first };
-    const notice = { kind: 'accusation', incarnation: members.incarnation(row), version } as const;
-    const hasMajority = !members.isLive(row) && !this.#minorityVerdicts.has(row);
-    outbox.send(
-      owner,
-      { ...notice, ...weight, ...successor },
-      hasMajority ? [this.#createTombstoneUpdate(row)] : [],
-    );
-  }
-
-  #declareSelfDead(by: NodeId, incarnation: number, successor?: NodeAddress): void {
-    const own = this.#options.address;
-    const isElsewhere =
-      successor !== undefined && (successor.host !== own.host || successor.port !== own.port);
-    const event = { kind: 'declared-dead', by, incarnation } as const;
-    this.#options.emit(isElsewhere ? { ...event, successor } : event);
   }
 
   #createTombstoneUpdate(row: number): Verdict {
