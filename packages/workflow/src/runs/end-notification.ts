@@ -4,6 +4,7 @@ import { childOutcomeMessageName } from '../history/history.ts';
 import type { ChildOutcome } from '../history/run-api.ts';
 import { retryAsk } from '../retry-ask.ts';
 import type { RunStatus } from '../status.ts';
+import { Attempt } from './attempt.ts';
 import { abandonChildren, type ParentRun } from './children.ts';
 import type { Journal } from './journal.ts';
 import { sendTimeoutMs } from './workflow-node.ts';
@@ -13,8 +14,59 @@ interface EndedRun extends ParentRun {
   status(): RunStatus;
 }
 
+/** Makes one attempt at a time. After a failure, the run's reminder allows the next one. */
+export class EndNotifier {
+  readonly #run: EndedRun;
+  readonly #onAttemptEnded: () => void;
+  #attempt: Attempt | undefined;
+  #mayAttempt = true;
+  #isClosed = false;
+
+  constructor(run: EndedRun, onAttemptEnded: () => void) {
+    this.#run = run;
+    this.#onAttemptEnded = onAttemptEnded;
+  }
+
+  get isSending(): boolean {
+    return this.#attempt !== undefined;
+  }
+
+  allowAttempt(): void {
+    this.#mayAttempt = true;
+  }
+
+  /** Sends the notification, unless an attempt is in flight or the next one has not been allowed yet. */
+  async attempt(): Promise<void> {
+    if (!this.#mayAttempt || this.#attempt !== undefined) return;
+    const run = this.#run;
+    const { summary } = run.journal.stored;
+    const name = summary.state === 'stuck' ? 'onStuck' : 'reporting the end of the run';
+    this.#mayAttempt = false;
+    this.#attempt = new Attempt(run.host.node.runtime, { name, timeoutMs: 2 * sendTimeoutMs }, ({ signal }) =>
+      sendEndNotification(run, signal),
+    );
+    const outcome = await this.#attempt.outcome;
+    this.#attempt = undefined;
+    if (this.#isClosed) return;
+    if ('error' in outcome) run.log.warn({ err: outcome.error }, `${name} failed and will be retried later`);
+    else if (outcome.value !== true && run.journal.history.summary === summary)
+      run.journal.applyChange({ is: 'told' });
+    this.#onAttemptEnded();
+  }
+
+  abandonAttempt(error: unknown): void {
+    this.#attempt?.abandon(error);
+  }
+
+  /** Abandons the attempt in flight and ignores its outcome. */
+  close(error: unknown): void {
+    this.#isClosed = true;
+    this.abandonAttempt(error);
+  }
+}
+
 /** Resolves with true if the parent still needs this run, which must then report again: see child-reports.ts. */
-export async function sendEndNotification(run: EndedRun, signal: AbortSignal): Promise<unknown> {
+async function sendEndNotification(run: EndedRun, signal: AbortSignal): Promise<unknown> {
   const { workflow, onStuck } = run.host;
   const { state, step, error } = run.status();
   if (state === 'stuck' && error !== undefined)

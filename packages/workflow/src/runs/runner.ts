@@ -3,7 +3,7 @@
 // store. Steps start and callers get their replies only after that write. The workflow function is replayed
 // only when it has work to do.
 
-import type { Headers, Logger, Timer, Unsubscribe } from '@actor/core';
+import type { Headers, Logger, Unsubscribe } from '@actor/core';
 import type { Scheduler } from '../history/scheduler.ts';
 import type { Task } from '../history/scheduler-types.ts';
 import {
@@ -19,7 +19,6 @@ import { type Serialized, toRunError } from '../history/values.ts';
 import {
   endClockSkewedBackoffs,
   isSameSummary,
-  inMemoryWaitMaxMs,
   nextReplayAtMs,
   computeWakeTimeMs,
 } from '../history/waits.ts';
@@ -32,13 +31,14 @@ import {
   stopChildrenMaxMs,
   wakeChildren,
 } from './children.ts';
-import { sendEndNotification } from './end-notification.ts';
+import { EndNotifier } from './end-notification.ts';
 import { StepExecution, type StepOwner } from './execution.ts';
 import { Journal, type RunContext } from './journal.ts';
 import { Pages } from './pages.ts';
 import { computeRetentionTimes } from './retention.ts';
 import { buildRunStatus, listUnreadMessages } from './run-status.ts';
-import { type WorkflowHost, sendTimeoutMs } from './workflow-node.ts';
+import { RunTimer } from './run-timer.ts';
+import type { WorkflowHost } from './workflow-node.ts';
 import { WriteStall } from './stall.ts';
 import { startScheduler } from './start-scheduler.ts';
 import { extractTraceHeaders } from './step-tracing.ts';
@@ -67,7 +67,7 @@ export class Runner implements StepOwner {
   readonly journal: Journal;
   readonly id: string;
   readonly writeStall: WriteStall = new WriteStall();
-  readonly pages: Pages = new Pages(this, () => this.#scheduleTurn());
+  readonly pages: Pages;
   /** Called when the entity has stopped or a write has failed. */
   onEnd: ((error: unknown) => void) | undefined;
   /** Called for each `run.progress`. It is set while the run is watched. */
@@ -79,14 +79,10 @@ export class Runner implements StepOwner {
   wasQueriedByCaller = false;
   readonly #ctx: RunContext;
   readonly #executions = new Set<StepExecution>();
+  readonly #endNotifier: EndNotifier;
+  readonly #timer: RunTimer;
   #scheduler: Scheduler | undefined;
   #flushWaiters: FlushWaiter[] = [];
-  /**
-   * The timer for the run's next due time, or for the timeout of a replay that is waiting for the workflow
-   * function.
-   */
-  #timer: { readonly timer: Timer; readonly key: number } | undefined;
-  #notificationAttempt: Attempt | undefined;
   /** The attempt to stop the children, which is the first phase of the current cancellation. */
   #stopChildrenAttempt: Attempt | undefined;
   /**
@@ -100,7 +96,6 @@ export class Runner implements StepOwner {
   /** True if a change has arrived that the workflow function may be waiting for. */
   #hasNewInput = false;
   #sortKeyWithSlotOffer: string | undefined;
-  #mayAttemptEndNotification = true;
   #hasStoredReplies = false;
   #hasFinishedInThisActivation = false;
   #isTurnScheduled = false;
@@ -122,6 +117,10 @@ export class Runner implements StepOwner {
     this.host = host;
     this.id = ctx.entityId ?? '';
     this.journal = new Journal(ctx, host);
+    const scheduleTurn = (): void => this.#scheduleTurn();
+    this.pages = new Pages(this, scheduleTurn);
+    this.#endNotifier = new EndNotifier(this, scheduleTurn);
+    this.#timer = new RunTimer(host.node, scheduleTurn);
     const { state, needsVersion = Infinity } = ctx.state.summary;
     if (state === 'stuck' && (needsVersion <= host.workflow.version || needsVersion === markerEntryVersion))
       this.retry();
@@ -187,7 +186,7 @@ export class Runner implements StepOwner {
         ? this.host.onStuck !== undefined
         : hasEnded(summary) && (history.parent !== undefined || summary.abandonsChildren === true);
     this.journal.applyChange({ is: 'summary', summary, atMs: this.nowMs, ...(isUntold && { isUntold }) });
-    this.#mayAttemptEndNotification = true;
+    this.#endNotifier.allowAttempt();
     if (state === 'stuck')
       this.log.error({ err: this.#scheduler?.fault?.error, step: summary.step }, 'a run is stuck');
     const unread = listUnreadMessages(history).map(({ name }) => name);
@@ -261,14 +260,14 @@ export class Runner implements StepOwner {
       atMs,
       ...(isUntold && { isUntold }),
     });
-    this.#notificationAttempt?.abandon(new WorkflowError('WORKFLOW_ENDED', 'The run is being removed.'));
-    this.#mayAttemptEndNotification = true;
+    this.#endNotifier.abandonAttempt(new WorkflowError('WORKFLOW_ENDED', 'The run is being removed.'));
+    this.#endNotifier.allowAttempt();
   }
 
   /** Records that a detached child and all its descendants have ended. */
   removeDetachedChild(key: string): void {
     this.journal.applyChange({ is: 'detached-end', key });
-    this.#mayAttemptEndNotification ||= this.journal.history.detachedChildren === undefined;
+    if (this.journal.history.detachedChildren === undefined) this.#endNotifier.allowAttempt();
   }
 
   /**
@@ -288,7 +287,7 @@ export class Runner implements StepOwner {
   wake(wakeMs: number | undefined): void {
     if (wakeMs !== undefined && wakeMs !== this.journal.history.wakeMs) return;
     if (wakeMs !== undefined) this.journal.markReminderFired();
-    this.#mayAttemptEndNotification = true;
+    this.#endNotifier.allowAttempt();
     // Before a run moves to another node, it sets a reminder that should wake it there. If that reminder
     // fires while the run is still on this node, a long step is delaying the move. Resume the workflow
     // function here until the running steps end, so that its other branches aren't blocked.
@@ -305,9 +304,9 @@ export class Runner implements StepOwner {
     this.journal.close();
     this.pages.close();
     this.#stopScheduler('The run was stopped on this node and continues in its next activation.');
-    this.#notificationAttempt?.abandon(error);
+    this.#endNotifier.close(error);
     this.onEnd?.(error);
-    this.#timer?.timer.cancel();
+    this.#timer.cancel();
     this.#unsubscribeFromGate?.();
     for (const { reject } of this.#flushWaiters.splice(0)) reject(error);
     this.#resolveBackgroundWork?.();
@@ -368,7 +367,7 @@ export class Runner implements StepOwner {
   readonly #prepareToMove = (): void => {
     this.#isStopping = true;
     for (const execution of this.#executions) execution.stop();
-    if (this.#resolveBackgroundWork !== undefined || this.#timer !== undefined) this.#scheduleTurn();
+    if (this.#resolveBackgroundWork !== undefined || this.#timer.isSet) this.#scheduleTurn();
   };
 
   /**
@@ -415,16 +414,9 @@ export class Runner implements StepOwner {
     if (this.journal.hasPendingChanges) return void this.write().catch(() => {});
     for (const { resolve } of this.#flushWaiters.splice(0)) resolve();
     const mayWork = gate.isOpen && !this.#isStopping;
-    if (this.journal.stored.isUntold === true && this.#mayAttemptEndNotification && mayWork)
-      void this.#notifyOfEndOrStuck();
+    if (this.journal.stored.isUntold === true && mayWork) void this.#endNotifier.attempt();
     const isBusy = history.summary.state === 'running' && mayWork;
-    if (
-      isBusy ||
-      this.#isTurnScheduled ||
-      this.#executions.size > 0 ||
-      this.#notificationAttempt !== undefined
-    )
-      return;
+    if (isBusy || this.#isTurnScheduled || this.#executions.size > 0 || this.#endNotifier.isSending) return;
     this.#resolveBackgroundWork?.();
     this.#resolveBackgroundWork = undefined;
     if (this.#hasFinishedInThisActivation && !this.wasQueriedByCaller) this.#ctx.stop();
@@ -581,49 +573,8 @@ export class Runner implements StepOwner {
     const wakeMs = computeWakeTimeMs(history, nowMs, this.#isStopping) ?? cleanUpMs;
     if (wakeMs !== history.wakeMs || deleteMs !== history.deleteMs)
       journal.applyChange({ is: 'times', wakeMs, deleteMs });
-    const scheduler = this.#scheduler;
-    const dueMs = nextReplayAtMs(history.summary);
-    const replayProgress = scheduler?.replayProgressCounter;
-    const key = replayProgress ?? (dueMs - nowMs <= inMemoryWaitMaxMs ? dueMs : undefined);
-    if (key === this.#timer?.key && !this.#isStopping) return;
-    this.#timer?.timer.cancel();
-    this.#timer = undefined;
-    if (key === undefined || this.#isStopping || !this.host.node.gate.isOpen) return;
-    const timer = this.host.node.runtime.after(
-      scheduler === undefined || replayProgress === undefined
-        ? Math.max(0, dueMs - nowMs)
-        : scheduler.replayTimeoutMs,
-      () => {
-        this.#timer = undefined;
-        if (replayProgress !== undefined && scheduler?.replayProgressCounter === replayProgress)
-          scheduler.giveUpReplay();
-        this.#scheduleTurn();
-      },
-    );
-    this.#timer = { timer, key };
-    this.#ctx.stopping.addEventListener('abort', this.#prepareToMove);
-  }
-
-  /**
-   * Notifies the parent that the run has ended, or calls `onStuck`. After a failure, the run's reminder
-   * triggers the next attempt.
-   */
-  async #notifyOfEndOrStuck(): Promise<void> {
-    if (this.#notificationAttempt !== undefined) return;
-    const { summary } = this.journal.stored;
-    const name = summary.state === 'stuck' ? 'onStuck' : 'reporting the end of the run';
-    this.#mayAttemptEndNotification = false;
-    this.#notificationAttempt = new Attempt(
-      this.host.node.runtime,
-      { name, timeoutMs: 2 * sendTimeoutMs },
-      ({ signal }) => sendEndNotification(this, signal),
-    );
-    const outcome = await this.#notificationAttempt.outcome;
-    this.#notificationAttempt = undefined;
-    if (this.#failure !== undefined) return;
-    if ('error' in outcome) this.log.warn({ err: outcome.error }, `${name} failed and will be retried later`);
-    else if (outcome.value !== true && this.journal.history.summary === summary)
-      this.journal.applyChange({ is: 'told' });
-    this.#scheduleTurn();
+    if (this.#isStopping) return this.#timer.cancel();
+    if (this.#timer.update(this.#scheduler, nextReplayAtMs(history.summary), nowMs))
+      this.#ctx.stopping.addEventListener('abort', this.#prepareToMove);
   }
 }

@@ -1,0 +1,52 @@
+// The in-memory timer of a loaded run. During a replay, it limits the wait for the workflow function. Otherwise it
+// fires at the run's next due time, if that is near. A later due time is left to the run's reminder.
+
+import type { Timer } from '@actor/core';
+import type { Scheduler } from '../history/scheduler.ts';
+import { inMemoryWaitMaxMs } from '../history/waits.ts';
+import type { WorkflowHost } from './workflow-node.ts';
+
+type TimerNode = Pick<WorkflowHost['node'], 'runtime' | 'gate'>;
+
+export class RunTimer {
+  readonly #node: TimerNode;
+  readonly #onFired: () => void;
+  /** `key` is the replay's progress counter or the due time. The timer restarts only when it changes. */
+  #pending: { readonly timer: Timer; readonly key: number } | undefined;
+
+  constructor(node: TimerNode, onFired: () => void) {
+    this.#node = node;
+    this.#onFired = onFired;
+  }
+
+  get isSet(): boolean {
+    return this.#pending !== undefined;
+  }
+
+  /** Sets, keeps or cancels the timer. Returns true if it set a new one, which it doesn't in a paused cluster. */
+  update(scheduler: Scheduler | undefined, dueMs: number, nowMs: number): boolean {
+    const replayProgress = scheduler?.replayProgressCounter;
+    const key = replayProgress ?? (dueMs - nowMs <= inMemoryWaitMaxMs ? dueMs : undefined);
+    if (key === this.#pending?.key) return false;
+    this.cancel();
+    if (key === undefined || !this.#node.gate.isOpen) return false;
+    const timer = this.#node.runtime.after(
+      scheduler === undefined || replayProgress === undefined
+        ? Math.max(0, dueMs - nowMs)
+        : scheduler.replayTimeoutMs,
+      () => {
+        this.#pending = undefined;
+        if (replayProgress !== undefined && scheduler?.replayProgressCounter === replayProgress)
+          scheduler.giveUpReplay();
+        this.#onFired();
+      },
+    );
+    this.#pending = { timer, key };
+    return true;
+  }
+
+  cancel(): void {
+    this.#pending?.timer.cancel();
+    this.#pending = undefined;
+  }
+}
