@@ -114,11 +114,11 @@ export abstract class Activity<C extends Child<C>> implements Caller {
   /** Ends the wait of the background writes that were waiting for an invocation, after it has ended. */
   protected abstract resumeWaitingWrites(unit: UnitOfWork): void;
 
-  protected beginInvocation(): void {
+  beginInvocation(): void {
     this.runId = this.kernel.nextRunId();
   }
 
-  protected endInvocation(): void {
+  endInvocation(): void {
     this.runId = 0;
     const run = this.currentRun;
     if (run === undefined) return;
@@ -174,10 +174,7 @@ export abstract class Activity<C extends Child<C>> implements Caller {
    * Calls `onSettled` when the promise settles, unless the run has been abandoned. The actor runs nothing
    * else until then.
    */
-  protected awaitInvocation(
-    promise: unknown,
-    onSettled: (failure: RunFailure, value?: unknown) => void,
-  ): void {
+  awaitInvocation(promise: unknown, onSettled: (failure: RunFailure, value?: unknown) => void): void {
     const { runId, kernel } = this;
     this.isAwaitingHandler = true;
     kernel.awaitingActors.add(this);
@@ -222,7 +219,7 @@ export abstract class Activity<C extends Child<C>> implements Caller {
   }
 
   /** Returns the `Run` object of the running handler or hook, and creates it on first use. */
-  protected getRun(): Run {
+  getRun(): Run {
     this.currentRun ??= this.createRun(this.runId);
     return this.currentRun;
   }
@@ -250,7 +247,7 @@ export abstract class Activity<C extends Child<C>> implements Caller {
    * Returns true if the error is the reason with which `ctx.signal` of the running handler was aborted. Such
    * a handler was cancelled and hasn't failed.
    */
-  protected isAbortReason(error: unknown): boolean {
+  isAbortReason(error: unknown): boolean {
     const signal = this.currentRun?.abortController?.signal;
     return signal?.aborted === true && signal.reason === error;
   }

@@ -363,7 +363,7 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
     if (mailbox.method !== undefined) this.handle(mailbox, method);
   }
 
-  protected wrapHandler(
+  wrapHandler(
     message: Envelope | Mailbox,
     handler: Handler,
     payload: unknown,
@@ -450,7 +450,7 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
       });
   }
 
-  protected override endInvocation(): void {
+  override endInvocation(): void {
     super.endInvocation();
     this.mailbox?.clearCurrent();
   }

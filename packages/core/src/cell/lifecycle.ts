@@ -253,7 +253,7 @@ export abstract class Lifecycle extends UnsavedChangeGuard {
   }
 
   /** Applies the supervision strategy to an error that the running handler, hook or timer callback threw. */
-  protected fail(error: unknown, circumstances?: MessageFailure): void {
+  fail(error: unknown, circumstances?: MessageFailure): void {
     // An actor that failed while starting has no state to resume with.
     const mayResume = this.phase === 'running';
     if (mayResume && this.logIfReadOnly(error)) return;
@@ -265,7 +265,7 @@ export abstract class Lifecycle extends UnsavedChangeGuard {
    * Returns true if the error is a refusal (an expected error that the protocol declares), and logs it at
    * debug level. A refusal never triggers supervision.
    */
-  protected logIfRefusal(error: unknown): boolean {
+  logIfRefusal(error: unknown): boolean {
     if (!isActorError(error, 'ACTOR_REFUSED')) return false;
     this.kernel.log('debug', { ...this.logFields, refusal: error.refusal?.name }, 'refused');
     return true;

@@ -16,7 +16,7 @@ export abstract class RunLoop extends TreeNode implements Runnable {
   protected abstract readonly blueprint: Blueprint;
   declare protected phase: Phase;
   /** True while the actor is in the dispatcher's queue or is running. */
-  declare protected isScheduled: boolean;
+  declare isScheduled: boolean;
 
   constructor(kernel: Kernel, parent: TreeNode | undefined, name: string | undefined) {
     super(kernel, parent, name);

@@ -1,5 +1,6 @@
 // Holds the draft of the state for a single run of a `durable()` handler or hook, and the outputs that
 // must wait for the commit. It never changes the state that it started from, so a rollback only drops what it holds.
+// transaction-runner.ts follows a call from its handler to its commit and its reply.
 
 import type { SaveOptions } from '../contract/actor.ts';
 import type { StoreTransactionRunner } from '../contract/durable.ts';

@@ -12,7 +12,7 @@ const bugs: readonly Mutation[] = [
     row: 'D1',
     bug: 'a reply is released before its write',
     built: core,
-    file: 'durable/finished-call.js',
+    file: 'durable/transaction-runner.js',
     text: 'this.#result = result;',
     replacement: `this.#result = result;
       if (message.reply?.key === undefined && result.value?.owner !== undefined) {
@@ -69,7 +69,7 @@ const bugs: readonly Mutation[] = [
     row: 'D5',
     bug: 'the refusal of a reliable ask is not stored',
     built: core,
-    file: 'durable/durable-cell.js',
+    file: 'durable/transaction-runner.js',
     text: '(reply?.isQueued === true || isOwnAnswer)',
     replacement: '(reply?.isQueued === true)',
   },

@@ -1,0 +1,32 @@
+// Creates the errors for calls of a `durable()` entity whose handler has ended, but whose write has not succeeded.
+
+import { toCallerError } from '../contract/caller-errors.ts';
+import { ActorError, isActorError } from '../errors.ts';
+import { storeDetails } from '../store-failure.ts';
+import { messageOf } from '../thrown.ts';
+import type { NotStored } from './group-commit.ts';
+
+/** @param hasStatements - true if the handler has added database statements to the write */
+export function notStoredError(
+  address: string,
+  method: string,
+  notStored: NotStored,
+  hasStatements: boolean,
+): ActorError {
+  if (notStored.kind === 'skipped') return skippedError(address);
+  const { error } = notStored;
+  const { store, isValueTooLarge } = storeDetails(error);
+  const isOfStore = store !== undefined || isActorError(error, 'ACTOR_LEASE_LOST');
+  // The application's own statements and an oversized state fail the call, as an error of its handler would.
+  if (isValueTooLarge === true || (hasStatements && !isOfStore)) return toCallerError(address, method, error);
+  const why = `${address} failed to store "${method}": ${messageOf(error)}`;
+  if (!isActorError(error)) return new ActorError('ACTOR_STORAGE_IO', why, { cause: error });
+  const { code, outcome, retryable } = error;
+  const details = { ...error.details, ...(store && { store }) };
+  return new ActorError(code, why, { details, outcome, retryable, cause: error });
+}
+
+export function skippedError(actor: string): ActorError {
+  const why = `${actor} did not store the call, because an earlier write failed or the entity stopped. Retry the call.`;
+  return new ActorError('ACTOR_SHARD_MOVING', why, { details: { actor }, outcome: 'none' });
+}
