@@ -1,6 +1,7 @@
 // Implements the `ctx` object that handlers receive, which is a restricted view of the running actor (its
 // cell). Synchronous handlers share one context for all messages from the same sender. Each asynchronous
-// handler and each stream gets its own context, bound to its message.
+// handler and each stream gets its own context, bound to its message. store-methods.ts implements the methods that
+// use an entity's store.
 
 import type {
   Actor,
@@ -11,17 +12,26 @@ import type {
   SpawnArguments,
 } from '../contract/actor.ts';
 import { requireDuration } from '../argument-checks.ts';
-import { everyOptions, recordEventOptions, saveOptions } from '../contract/call-options.ts';
+import { everyOptions } from '../contract/call-options.ts';
 import type { EntityHandle } from '../contract/cluster-context.ts';
 import { requireSpawnable } from '../contract/entity.ts';
 import type { ContextOwner } from './context-owner.ts';
 import type { Collection, CollectionItems } from '../contract/collection.ts';
 import { type Headers, isOfQueuedMessage, type Message } from '../contract/envelope.ts';
 import type { Outbox } from '../contract/outbox.ts';
-import { createCollectionItems, createOutbox, type StagingContext } from './staging.ts';
-import { ActorError } from '../errors.ts';
-import { terminatedError } from '../contract/caller-errors.ts';
-import { optionsError } from '../options/issue.ts';
+import { createCollectionItems, createOutbox } from './staging.ts';
+import {
+  deleteEntity,
+  forgetReminder,
+  readExpiry,
+  recordEvent,
+  saveState,
+  setReminder,
+  stagingContextOf,
+  staleContextError,
+  type StoreCaller,
+  withReminders,
+} from './store-methods.ts';
 import { RefHandle } from '../ref/ref-handle.ts';
 import { type ContextScope, type MessageOrigin, MessageScope } from './message-scope.ts';
 import { LocalPath } from '../addresses/local-path.ts';
@@ -33,13 +43,7 @@ import type { MessageContent } from '../contract/message-content.ts';
 import type { TakenMessage } from '../contract/taken-message.ts';
 import type { Topic } from '../contract/topic.ts';
 import type { Timer } from '../runtime/runtime.ts';
-import type {
-  ChangeStager,
-  KeepOptions,
-  KeptState,
-  ReminderKeeper,
-  StateKeeper,
-} from '../kernel/ownership.ts';
+import type { KeptState } from '../kernel/ownership.ts';
 import type { Reminder, ReminderTime, WakeOptions } from '../contract/reminder.ts';
 import { StreamRun } from './stream-run.ts';
 import { Ticker } from './ticker.ts';
@@ -59,7 +63,7 @@ const placeholderOrigin: MessageOrigin = { sender: undefined, headers: undefined
  * The context of a handler or hook. Code that keeps running after a restart or stop still sees the old state,
  * and can't affect the new one.
  */
-export class CellContext implements HandlerContext<Messages, unknown, unknown>, KeptState {
+export class CellContext implements HandlerContext<Messages, unknown, unknown>, KeptState, StoreCaller {
   readonly #cell: ContextOwner;
   /**
    * The root context, which holds the actor's state. All other contexts of the actor read the state through
@@ -77,10 +81,7 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
   /** The deduplication keys of reliable messages. It is undefined until the first such message. */
   #deduplicationKeys: DeduplicationKeys | undefined;
 
-  /**
-   * Creates a `ctx` object. It shares the actor state of the `root` context, or holds a new state if `root`
-   * is omitted.
-   */
+  /** @param root - the context whose state to share. Without it, this context holds a new state. */
   constructor(cell: ContextOwner, scope?: ContextScope | MessageOrigin, root?: CellContext) {
     this.#cell = cell;
     this.#root = root;
@@ -114,7 +115,6 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
     return this;
   }
 
-  /** Returns true if this context is bound to this sender and these headers. */
   isBoundTo({ sender, headers }: MessageOrigin): boolean {
     const scope = this.#messageScope;
     return (
@@ -132,6 +132,10 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
   bindToAsyncHandler(scope: ContextScope): CellContext {
     this.#messageScope = scope;
     return this.boundTo(undefined);
+  }
+
+  get belongsToRunningHandler(): boolean {
+    return this.#messageScope instanceof MessageScope && this.#messageScope.isRunning;
   }
 
   /** The context that holds the state. */
@@ -192,6 +196,17 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
     this.#ensureKeys().add(receipt, isStored);
   }
 
+  addDeduplicationKeyWhenSaved(receipt: string, saved: Promise<void>): Promise<void> {
+    return this.#ensureKeys().addWhenSaved(receipt, saved);
+  }
+
+  applyRecordedEvent(event: unknown, receipt: string | undefined): void {
+    const { root } = this;
+    const { apply } = this.#cell.definition;
+    root.#state = apply?.(root.#state, event) ?? root.#state;
+    root.addDeduplicationKey(receipt, true);
+  }
+
   #ensureKeys(): DeduplicationKeys {
     return (this.root.#deduplicationKeys ??= new DeduplicationKeys(this.#cell));
   }
@@ -230,60 +245,12 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
   }
 
   save(options?: SaveOptions): Promise<void> {
-    const issues = options === undefined ? undefined : saveOptions.issues(options);
-    if (issues?.length)
-      return this.#logRejection(Promise.reject(optionsError(issues)), "failed to persist the entity's state");
-    const waiting = this.#beforeWrite();
-    if (waiting !== undefined) return this.#deferBackgroundWrite(waiting, () => this.save(options));
-    const { ownReceipt } = this.#cell;
-    const state = this.peekState();
-    const { receipts, releaseReceipts } = this.root;
-    const all = ownReceipt === undefined ? receipts : [...receipts, ownReceipt];
-    const { runId } = this.#cell;
-    const written = this.#trackStoreWrite((keeper) => {
-      this.#requireWritable();
-      const guarded = options?.within
-        ? { ...options, within: this.#cell.guardTransaction(options.within) }
-        : options;
-      const saved = keeper.save({ state, receipts: all, releaseReceipts }, this.#withHeaders(guarded));
-      return ownReceipt === undefined || isOfQueuedMessage(ownReceipt)
-        ? saved
-        : this.#ensureKeys().addWhenSaved(ownReceipt, saved);
-    });
-    return this.#logRejection(written, "failed to persist the entity's state", runId);
+    return saveState(this.#cell, this, options);
   }
 
-  record(event: unknown, rawOptions?: WakeOptions): Promise<void> {
-    // A second argument that is not an object is ignored, because `events.map(record)` passes the array index
-    // there.
-    const options = typeof rawOptions === 'object' ? rawOptions : undefined;
-    const issues = options === undefined ? undefined : recordEventOptions.issues(options);
-    if (issues?.length)
-      return this.#logRejection(Promise.reject(optionsError(issues)), "failed to persist the entity's state");
-    const { apply } = this.#cell.definition;
-    const waiting = apply && this.#beforeWrite();
-    if (waiting !== undefined) return this.#deferBackgroundWrite(waiting, () => this.record(event, options));
-    const receipt = this.#cell.ownReceipt;
-    const root = this.root;
-    let isApplied = false;
-    const applyEvent = (storedEvent: unknown): void => {
-      isApplied = true;
-      root.#state = apply?.(root.#state, storedEvent) ?? root.#state;
-      root.addDeduplicationKey(receipt, true);
-    };
-    return this.#persist(async (keeper) => {
-      if (apply === undefined)
-        throw storeConfigError('ctx.record() requires an `apply` function. Add one to the actor definition.');
-      this.#requireWritable();
-      await keeper.record({ event, receipt }, root, applyEvent, this.#withHeaders(options));
-      if (isApplied) return;
-      try {
-        applyEvent(event);
-      } catch (error) {
-        await keeper.retract?.({ event, receipt }, root.receipts);
-        throw error;
-      }
-    });
+  record(event: unknown, options?: WakeOptions): Promise<void> {
+    // `events.map(record)` passes the array index as the second argument.
+    return recordEvent(this.#cell, this, event, typeof options === 'object' ? options : undefined);
   }
 
   work(promise: PromiseLike<unknown>, onStopping?: () => void): void {
@@ -318,69 +285,48 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
     });
   }
 
-  async delete(): Promise<void> {
-    const waiting = this.#beforeWrite();
-    if (waiting !== undefined) return this.#deferBackgroundWrite(waiting, () => this.delete());
-    const { ownReceipt } = this.#cell;
-    const { receipts } = this.root;
-    const all = ownReceipt === undefined ? receipts : [...receipts, ownReceipt];
-    await this.#persist(async (keeper) => {
-      if (keeper.delete === undefined) throw storeConfigError('Upgrade @actor/cluster to use ctx.delete().');
-      this.#requireWritable();
-      await keeper.delete(all);
-    });
-    this.#cell.enqueueCommand({ kind: 'stop', reason: { kind: 'deleted' } });
+  delete(): Promise<void> {
+    return deleteEntity(this.#cell, this);
   }
 
   outbox<N extends Messages>(protocol: Protocol<N>, id: string): Outbox<N, Messages> {
-    return createOutbox(this.#stagingContext(), protocol, id) as Outbox<N, Messages>;
+    return createOutbox(stagingContextOf(this.#cell, this), protocol, id) as Outbox<N, Messages>;
   }
 
   collection<T>(collection: Collection<T>): CollectionItems<T> {
-    return createCollectionItems(this.#stagingContext(), collection);
+    return createCollectionItems(stagingContextOf(this.#cell, this), collection);
   }
 
   takeOverQueuedMessage(): TakenMessage | undefined {
     const receipt = this.#cell.takeQueuedReceipt();
-    return receipt === undefined ? undefined : this.#stagingContext().forReading().takeOver(receipt);
+    return receipt === undefined
+      ? undefined
+      : stagingContextOf(this.#cell, this).forReading().takeOver(receipt);
   }
 
   sendWithNextWrite(type: string, id: string, message: MessageContent): void {
-    this.#stagingContext().forReading().send(type, id, message);
+    stagingContextOf(this.#cell, this).forReading().send(type, id, message);
   }
 
   async mayHaveQueuedMessage(name: string): Promise<boolean> {
     if (this.#cell.ownership?.stager === undefined) return false;
-    return this.#stagingContext().forReading().mayHaveQueuedMessage(name);
+    return stagingContextOf(this.#cell, this).forReading().mayHaveQueuedMessage(name);
   }
 
   remind(name: string, time: ReminderTime, message: Message): Promise<void> {
-    const { headers } = this;
-    return this.#changeReminders(async (reminders) =>
-      reminders.stageSet !== undefined && this.#cell.stagesReminder(this.#belongsToRunningHandler())
-        ? reminders.stageSet(name, time, message, headers)
-        : reminders.set(name, time, message, headers),
-    );
+    return setReminder(this.#cell, this, name, time, message);
   }
 
   forget(name: string): Promise<void> {
-    return this.#changeReminders(async (reminders) =>
-      reminders.stageForget !== undefined && this.#cell.stagesReminder(this.#belongsToRunningHandler())
-        ? reminders.stageForget(name)
-        : reminders.forget(name),
-    );
+    return forgetReminder(this.#cell, this, name);
   }
 
   reminders(): Promise<readonly Reminder[]> {
-    return this.#withReminders((reminders) => reminders.list());
+    return withReminders(this.#cell, this, (reminders) => reminders.list());
   }
 
   expiresAt(): Promise<number | undefined> {
-    return this.#withReminders(async (reminders) => {
-      if (reminders.expiresAt === undefined)
-        throw storeConfigError('Upgrade @actor/cluster to use ctx.expiresAt().');
-      return reminders.expiresAt();
-    });
+    return readExpiry(this.#cell, this);
   }
 
   /** The deduplication keys of the reliable messages that have been applied to the state. */
@@ -407,18 +353,18 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
   get signal(): AbortSignal {
     const scope = this.#messageScope;
     if (scope !== undefined && 'signal' in scope) return scope.signal;
-    return this.#isStale() ? AbortSignal.abort(this.#staleError()) : this.#cell.signal;
+    return this.#isStale() ? AbortSignal.abort(staleContextError(this.#cell)) : this.#cell.signal;
   }
 
   get stopping(): AbortSignal {
-    return this.#isStale() ? AbortSignal.abort(this.#staleError()) : this.#cell.stopping;
+    return this.#isStale() ? AbortSignal.abort(staleContextError(this.#cell)) : this.#cell.stopping;
   }
 
   spawn<N extends Messages, T, B>(
     actor: Actor<N, T, B>,
     ...[options]: SpawnArguments<B>
   ): ActorRef<Protocol<N>> {
-    if (this.#isStale()) throw this.#staleError();
+    if (this.#isStale()) throw staleContextError(this.#cell);
     requireSpawnable(actor);
     return this.#cell.spawn(actor as unknown as Actor, options).self as ActorRef<Protocol<N>>;
   }
@@ -476,109 +422,6 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
       : this.#setTimer({ ms, repeats: true, keepAlive, body });
   }
 
-  #withHeaders(options: SaveOptions | undefined): KeepOptions | undefined {
-    const { within, remind, deleteAt, deleteAfterMs } = options ?? {};
-    if ((remind ?? undefined) === undefined) return options ?? undefined;
-    return { within, remind, deleteAt, deleteAfterMs, headers: this.headers };
-  }
-
-  #stagingContext(): StagingContext {
-    const cell = this.#cell;
-    const forReading = (): ChangeStager => {
-      if (this.#isStale()) throw this.#staleError();
-      if (cell.ownership?.keeper === undefined) throw noStoreError();
-      if (cell.ownership.stager === undefined)
-        throw storeConfigError('Upgrade @actor/cluster to use the outbox and collections.');
-      return cell.ownership.stager();
-    };
-    const stage = <T>(body: (stager: ChangeStager) => T): T => {
-      const stager = forReading();
-      return cell.stage(this.#belongsToRunningHandler(), () => body(stager));
-    };
-    return { cell, headers: this.headers, forReading, stage };
-  }
-
-  #beforeWrite(): Promise<void> | undefined {
-    return this.#isStale() ? undefined : this.#cell.beforeWrite(this.#belongsToRunningHandler());
-  }
-
-  #belongsToRunningHandler(): boolean {
-    return this.#messageScope instanceof MessageScope && this.#messageScope.isRunning;
-  }
-
-  /**
-   * Delays a write that background work has requested while a handler is halfway through its changes.
-   * `write` is called when `waiting` resolves, which happens once that handler has started its own write or has ended.
-   */
-  #deferBackgroundWrite(waiting: Promise<void>, write: () => Promise<void>): Promise<void> {
-    const { pendingWork } = this.#cell;
-    pendingWork?.begin('other');
-    const written = this.#logRejection(waiting, "failed to persist the entity's state")
-      .then(write)
-      .finally(() => pendingWork?.end('other'));
-    // A rejection of `waiting` is logged above, and `write` logs its own errors. This empty handler only
-    // prevents an unhandled rejection.
-    written.catch(() => {});
-    return written;
-  }
-
-  #persist(body: (keeper: StateKeeper) => Promise<void>): Promise<void> {
-    return this.#logRejection(this.#trackStoreWrite(body), "failed to persist the entity's state");
-  }
-
-  #requireWritable(): void {
-    const error = this.#cell.ownership?.rejectWrite?.();
-    if (error !== undefined) throw error;
-  }
-
-  #changeReminders(body: (reminders: ReminderKeeper) => Promise<void>): Promise<void> {
-    return this.#withReminders((reminders) => {
-      this.#requireWritable();
-      return body(reminders);
-    });
-  }
-
-  #withReminders<T>(body: (reminders: ReminderKeeper) => Promise<T>): Promise<T> {
-    const result = this.#trackStoreWrite((_, reminders) => {
-      if (reminders === undefined) throw storeConfigError('Upgrade @actor/cluster to use reminders.');
-      return body(reminders);
-    });
-    return this.#logRejection(result, 'a reminder operation failed');
-  }
-
-  async #trackStoreWrite<T>(
-    body: (keeper: StateKeeper, reminders: ReminderKeeper | undefined) => Promise<T>,
-  ): Promise<T> {
-    if (this.#isStale()) throw this.#staleError();
-    const { pendingWork, ownership } = this.#cell;
-    if (ownership?.keeper === undefined) throw noStoreError();
-    pendingWork?.begin('write');
-    let written: T;
-    try {
-      written = await body(ownership.keeper, ownership.reminders);
-    } finally {
-      pendingWork?.end('write');
-    }
-    // The actor may have restarted or stopped during the write, and then the caller must not continue.
-    if (this.#isStale()) throw this.#staleError();
-    return written;
-  }
-
-  /**
-   * Logs a rejection of the promise, so that it can't crash the process as an unhandled rejection. Returns
-   * the same promise.
-   * @param savingRunId - for a save, the id of the invocation during which it has started
-   */
-  #logRejection<T>(promise: Promise<T>, failure: string, savingRunId?: number): Promise<T> {
-    const cell = this.#cell;
-    promise.catch((error: unknown) => {
-      if (cell.logIfReadOnly(error)) return;
-      if (savingRunId !== undefined) cell.onSaveRejected(savingRunId);
-      cell.kernel.log('warn', { ...cell.logFields, err: error }, failure);
-    });
-    return promise;
-  }
-
   #createTicker(everyMs: number): Ticker {
     const { runtime } = this.#cell.kernel;
     if (!this.#canStartTimers()) return new Ticker({ runtime, everyMs, signal: AbortSignal.abort() });
@@ -605,22 +448,7 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
     return !this.#cell.owns(this.root);
   }
 
-  /** Returns true if this context is current and the actor is not shutting down. */
   #canStartTimers(): boolean {
     return !this.#isStale() && this.#cell.isRunning;
   }
-
-  #staleError(): ActorError {
-    return terminatedError(
-      this.#cell.address,
-      'has stopped or restarted, so this context is no longer valid',
-    );
-  }
-}
-
-const noStoreError = (): ActorError =>
-  storeConfigError('This actor has no store. Pass one to `cluster.entities(actor, { store })`.');
-
-function storeConfigError(why: string): ActorError {
-  return new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'store' } });
 }

@@ -1,5 +1,5 @@
-// A cell is one running actor. This file runs its handlers and serves their context. lifecycle.ts covers
-// start, restart and stop, and receiver.ts covers messages until they are handled.
+// A cell is one running actor. This file passes each message to its handler, and completes the message afterwards.
+// It also spawns children, because only this file can construct a cell. lifecycle.ts lists the base classes.
 
 import { isThenable } from '../async/thenable.ts';
 import {
@@ -14,7 +14,7 @@ import type { ContextOwner } from './context-owner.ts';
 import type { Actor, SpawnOptions } from '../contract/actor.ts';
 import { spawnOptions } from '../contract/define-actor.ts';
 import { isDeletion } from '../contract/entity-protocol.ts';
-import { Envelope, type Headers, isReliableAsk, receiptOf } from '../contract/envelope.ts';
+import { Envelope, isReliableAsk, receiptOf } from '../contract/envelope.ts';
 import type { ActorRef, SendResult } from '../contract/ref.ts';
 import type { StopReason } from '../contract/event.ts';
 import {
@@ -35,9 +35,8 @@ import type { ReplySink, StreamSink } from '../contract/reply.ts';
 import { conform } from '../contract/standard-schema.ts';
 import { isActorError } from '../errors.ts';
 import { requireAvailableName } from './child-list.ts';
-import { MessageScope, type RunSignals } from './message-scope.ts';
+import { MessageScope } from './message-scope.ts';
 import { timerMarker, terminatedMarker, isMarker } from './marker-methods.ts';
-import type { TenantView } from '../kernel/bridge.ts';
 import { type MessageCounts, outcomeOf } from '../kernel/counts.ts';
 import type { Tenure } from '../kernel/ownership.ts';
 import type { CellInit } from './lifecycle.ts';
@@ -56,24 +55,12 @@ import { ViewedContext } from './viewed-context.ts';
 /** @internal The key under which an actor, such as a pool, provides a factory for a specialized cell. */
 export const cellFactory: unique symbol = Symbol('cell factory');
 
-export class Cell extends Receiver implements ContextOwner, RunSignals {
+export class Cell extends Receiver implements ContextOwner {
   declare protected behaviour: Behaviour;
 
   constructor(init: CellInit) {
     super(init);
     this.behaviour = init.blueprint.initialBehaviour;
-  }
-
-  get headers(): Headers | undefined {
-    return this.mailbox?.headers;
-  }
-
-  get message(): Pick<Mailbox, 'sender' | 'headers'> | undefined {
-    return this.isCalledFromCurrentRun() === true ? this.mailbox : undefined;
-  }
-
-  protected override get isHandlingMessage(): boolean {
-    return this.mailbox?.method !== undefined;
   }
 
   get definition(): Definition {
@@ -84,56 +71,8 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
     return this.blueprint.protocol;
   }
 
-  get messageName(): string | undefined {
-    return this.mailbox?.method?.name;
-  }
-
   get log(): Logger {
     return (this.ensureLazyFields().log ??= this.kernel.logger.child(this.logFields));
-  }
-
-  get isIdle(): boolean {
-    return this.backlog === 0 && this.lazyFields?.streams?.isEmpty !== false;
-  }
-
-  get isStarting(): boolean {
-    return this.phase === 'starting';
-  }
-
-  peek(max: number): TenantView {
-    const { mailbox, context, waiting } = this;
-    const inHand = mailbox?.method && { name: mailbox.method.name, payload: mailbox.payload };
-    return { state: context?.state, inHand, waiting, next: mailbox?.peek(max) ?? [] };
-  }
-
-  get isHandling(): boolean {
-    return !this.isStopped && (this.isAwaitingHandler || this.lazyFields?.pendingWork?.isPending === true);
-  }
-
-  get hasBackgroundWork(): boolean {
-    return !this.isStopped && this.lazyFields?.pendingWork?.hasBackgroundWork === true;
-  }
-
-  announceStop(): void {
-    if (!this.isStopped) this.signalStopping();
-  }
-
-  stop(reason: StopReason, hasDeadline = true): void {
-    this.enqueueCommand({ kind: 'stop', reason, hasDeadline });
-  }
-
-  retire(reason: StopReason): boolean {
-    const { pendingWork, stoppingController, stopCallbacks } = this.lazyFields ?? {};
-    const isListening = stoppingController instanceof AbortController || (stopCallbacks?.size ?? 0) > 0;
-    if (pendingWork?.hasBackgroundWork !== true || !isListening) return false;
-    this.enqueueCommand({ kind: 'retire', reason });
-    return true;
-  }
-
-  setPaused(isPaused: boolean): void {
-    const { pendingWork } = this;
-    if (pendingWork !== undefined) pendingWork.isPaused = isPaused;
-    this.scheduleIfReady();
   }
 
   protected override handleNext(): boolean {
@@ -289,7 +228,7 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
   }
 
   // Waits for an asynchronous handler and then completes its message. This is a separate method because a
-  // closure inside `handle` would cost an allocation for every message.
+  // closure inside `invokeHandler` would cost an allocation for every message.
   private awaitHandlerResult(
     promise: unknown,
     mailbox: Mailbox,
@@ -493,42 +432,6 @@ export class Cell extends Receiver implements ContextOwner, RunSignals {
   protected override endStreams(reason: StopReason): void {
     this.lazyFields?.streams?.end(reason);
     this.lazyFields?.views?.end(reason);
-  }
-
-  // Returns `ctx.signal` for the handler invocation with this id. The signal is already aborted if that
-  // invocation has finished.
-
-  signalOf(runId: number): AbortSignal {
-    if (runId === 0 || runId !== this.runId)
-      return AbortSignal.abort(terminatedError(this.address, 'has finished handling this message'));
-    const controller = this.abortController();
-    const reply = this.mailbox?.reply;
-    const abort = (reason: unknown): void => this.abort(reason, controller);
-    if (reply?.closed === true) controller.abort();
-    else if (reply !== undefined) reply.onAbort = abort;
-    return controller.signal;
-  }
-
-  get hookSignal(): AbortSignal | undefined {
-    const isHook = this.mailbox?.method === undefined && this.isCalledFromCurrentRun() !== false;
-    return isHook ? this.signalOf(this.runId) : undefined;
-  }
-
-  get signal(): AbortSignal {
-    return this.hookSignal ?? this.signalOf(this.isCalledFromCurrentRun() === true ? this.runId : 0);
-  }
-
-  get ownReceipt(): string | undefined {
-    if (this.isCalledFromCurrentRun() !== true || this.mailbox?.isStashed !== false) return undefined;
-    const { receipt } = this.mailbox;
-    return receipt === this.lazyFields?.unitOfWork?.takenOverMessageReceipt ? undefined : receipt;
-  }
-
-  takeQueuedReceipt(): string | undefined {
-    const unit = this.lazyFields?.unitOfWork;
-    if (unit?.hasQueuedMessage !== true || this.isCalledFromCurrentRun() !== true) return undefined;
-    unit.close();
-    return (unit.takenOverMessageReceipt = this.mailbox?.receipt);
   }
 
   become(handlers: Readonly<Record<string, unknown>> | undefined): void {

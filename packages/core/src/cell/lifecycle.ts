@@ -29,7 +29,6 @@ import { UnsavedChangeGuard } from './unsaved-change-guard.ts';
 import type { ViewedState } from './view-values.ts';
 import { Views } from './views.ts';
 
-/** Describes a failure that occurred in a message handler. */
 interface MessageFailure extends FailureCircumstances {
   /** The name of the message. */
   readonly message?: string | undefined;
@@ -37,7 +36,6 @@ interface MessageFailure extends FailureCircumstances {
 
 export type Hook = 'onStart' | 'onStop' | 'onTerminated';
 
-/** The constructor arguments of a cell. */
 export interface CellInit {
   readonly kernel: Kernel;
   readonly blueprint: Blueprint;
@@ -168,7 +166,6 @@ export abstract class Lifecycle extends UnsavedChangeGuard {
     });
   }
 
-  /** Gives the running handler or hook `stopTimeoutMs` to finish, and abandons it after that. */
   protected override startStopTimeout(): void {
     const { stopTimeoutMs } = this.blueprint;
     this.setInvocationTimeout(stopTimeoutMs, () => {

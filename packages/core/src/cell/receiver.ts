@@ -1,9 +1,9 @@
-// Handles an actor's messages before they reach a handler: enqueues, rejects or stashes them. cell.ts runs
-// the handlers.
+// The layer of a cell that holds its mailbox. It enqueues, rejects or stashes messages, and describes the current one
+// to `ctx`. cell.ts runs the handlers.
 
 import type { MailboxOptions } from '../contract/mailbox.ts';
 import { isDeletion } from '../contract/entity-protocol.ts';
-import { Envelope } from '../contract/envelope.ts';
+import { Envelope, type Headers } from '../contract/envelope.ts';
 import {
   callCycleError,
   mailboxFullError,
@@ -11,17 +11,20 @@ import {
   timeoutBeforeRestartError,
   invalidPayloadError,
   stashFullError,
+  terminatedError,
 } from '../contract/caller-errors.ts';
 import type { Method } from '../contract/method.ts';
 import type { Recipient } from '../contract/recipient.ts';
 import type { ActorRef, SendResult } from '../contract/ref.ts';
 import type { Cause, Request } from '../contract/reply.ts';
 import { timerMarker, terminatedMarker, isMarker, removeOldestMessage } from './marker-methods.ts';
+import type { TenantView } from '../kernel/bridge.ts';
 import { StartupAsks } from '../kernel/startup-asks.ts';
 import { findCallCycle, Run } from '../kernel/run.ts';
 import type { WaitingActor } from '../kernel/waiting-actor.ts';
 import { Lifecycle, type CellInit } from './lifecycle.ts';
 import { Mailbox } from './mailbox.ts';
+import type { RunSignals } from './message-scope.ts';
 import { watchKeyOf } from './tree-node.ts';
 import { RefHandle } from '../ref/ref-handle.ts';
 import { LocalPath } from '../addresses/local-path.ts';
@@ -30,7 +33,7 @@ import type { ActorTimer } from './timers.ts';
 /** The rate limit for scanning a full mailbox for cancelled requests, in messages per millisecond. */
 const scannedMessagesPerMs = 1_000;
 
-export abstract class Receiver extends Lifecycle implements Recipient, WaitingActor {
+export abstract class Receiver extends Lifecycle implements Recipient, WaitingActor, RunSignals {
   /** The mailbox, created when the first message arrives. */
   declare protected mailbox: Mailbox | undefined;
 
@@ -47,6 +50,16 @@ export abstract class Receiver extends Lifecycle implements Recipient, WaitingAc
   /** The number of queued messages. */
   get waiting(): number {
     return this.mailbox?.length ?? 0;
+  }
+
+  get isIdle(): boolean {
+    return this.backlog === 0 && this.lazyFields?.streams?.isEmpty !== false;
+  }
+
+  peek(max: number): TenantView {
+    const { mailbox, context, waiting } = this;
+    const inHand = mailbox?.method && { name: mailbox.method.name, payload: mailbox.payload };
+    return { state: context?.state, inHand, waiting, next: mailbox?.peek(max) ?? [] };
   }
 
   get mailboxOptions(): MailboxOptions {
@@ -234,6 +247,55 @@ export abstract class Receiver extends Lifecycle implements Recipient, WaitingAc
     mailbox.addTell(timerMarker, timer, undefined);
     this.scheduleIfReady();
     return true;
+  }
+
+  get headers(): Headers | undefined {
+    return this.mailbox?.headers;
+  }
+
+  get message(): Pick<Mailbox, 'sender' | 'headers'> | undefined {
+    return this.isCalledFromCurrentRun() === true ? this.mailbox : undefined;
+  }
+
+  protected override get isHandlingMessage(): boolean {
+    return this.mailbox?.method !== undefined;
+  }
+
+  get messageName(): string | undefined {
+    return this.mailbox?.method?.name;
+  }
+
+  signalOf(runId: number): AbortSignal {
+    if (runId === 0 || runId !== this.runId)
+      return AbortSignal.abort(terminatedError(this.address, 'has finished handling this message'));
+    const controller = this.abortController();
+    const reply = this.mailbox?.reply;
+    const abort = (reason: unknown): void => this.abort(reason, controller);
+    if (reply?.closed === true) controller.abort();
+    else if (reply !== undefined) reply.onAbort = abort;
+    return controller.signal;
+  }
+
+  get hookSignal(): AbortSignal | undefined {
+    const isHook = this.mailbox?.method === undefined && this.isCalledFromCurrentRun() !== false;
+    return isHook ? this.signalOf(this.runId) : undefined;
+  }
+
+  get signal(): AbortSignal {
+    return this.hookSignal ?? this.signalOf(this.isCalledFromCurrentRun() === true ? this.runId : 0);
+  }
+
+  get ownReceipt(): string | undefined {
+    if (this.isCalledFromCurrentRun() !== true || this.mailbox?.isStashed !== false) return undefined;
+    const { receipt } = this.mailbox;
+    return receipt === this.lazyFields?.unitOfWork?.takenOverMessageReceipt ? undefined : receipt;
+  }
+
+  takeQueuedReceipt(): string | undefined {
+    const unit = this.lazyFields?.unitOfWork;
+    if (unit?.hasQueuedMessage !== true || this.isCalledFromCurrentRun() !== true) return undefined;
+    unit.close();
+    return (unit.takenOverMessageReceipt = this.mailbox?.receipt);
   }
 
   stash(): void {

@@ -3,6 +3,7 @@
 
 import type { Blueprint } from './blueprint.ts';
 import { terminatedError } from '../contract/caller-errors.ts';
+import type { StopReason } from '../contract/event.ts';
 import type { Runnable } from '../kernel/dispatcher.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import { RingBuffer } from '../ring-buffer.ts';
@@ -57,6 +58,18 @@ export abstract class RunLoop extends TreeNode implements Runnable {
   /** True if the actor is starting or running, and has not begun to stop or restart. */
   get isRunning(): boolean {
     return this.phase === 'running' || this.phase === 'starting';
+  }
+
+  get isStarting(): boolean {
+    return this.phase === 'starting';
+  }
+
+  get isHandling(): boolean {
+    return !this.isStopped && (this.isAwaitingHandler || this.lazyFields?.pendingWork?.isPending === true);
+  }
+
+  get hasBackgroundWork(): boolean {
+    return !this.isStopped && this.lazyFields?.pendingWork?.hasBackgroundWork === true;
   }
 
   get stopping(): AbortSignal {
@@ -126,6 +139,28 @@ export abstract class RunLoop extends TreeNode implements Runnable {
       if (!isGracefulStop(order)) this.abort();
       this.startStopTimeout();
     }
+  }
+
+  announceStop(): void {
+    if (!this.isStopped) this.signalStopping();
+  }
+
+  stop(reason: StopReason, hasDeadline = true): void {
+    this.enqueueCommand({ kind: 'stop', reason, hasDeadline });
+  }
+
+  retire(reason: StopReason): boolean {
+    const { pendingWork, stoppingController, stopCallbacks } = this.lazyFields ?? {};
+    const isListening = stoppingController instanceof AbortController || (stopCallbacks?.size ?? 0) > 0;
+    if (pendingWork?.hasBackgroundWork !== true || !isListening) return false;
+    this.enqueueCommand({ kind: 'retire', reason });
+    return true;
+  }
+
+  setPaused(isPaused: boolean): void {
+    const { pendingWork } = this;
+    if (pendingWork !== undefined) pendingWork.isPaused = isPaused;
+    this.scheduleIfReady();
   }
 
   protected schedule(): void {
