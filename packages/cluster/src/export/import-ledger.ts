@@ -7,7 +7,7 @@
 
 import { newMessageId } from '@actor/core/internal';
 import type { ItemChange, NewMessage } from '@actor/core/plugin';
-import { changesMaxBytes } from '../outbox/entity-changes.ts';
+import { changesMaxBytes } from '../outbox/staged-changes.ts';
 import { KeyWriter } from './key-writer.ts';
 import type { StoredType } from './stored-type.ts';
 

@@ -37,7 +37,7 @@ import { decodeOutboxMarker, encodeOutboxMarker, type HandledMessage } from '../
 import type { QueueSearch } from './queue-search.ts';
 import { parseEntityKey } from '../persistence/entity-key.ts';
 import type { QueuedDelivery } from './queued-delivery.ts';
-import { StagedChanges } from './staged-changes.ts';
+import { changeOverheadBytes, changesMaxBytes, freeItemBytes, StagedChanges } from './staged-changes.ts';
 import { StoredReplies } from '../deduplication/stored-replies.ts';
 
 /** What all entities of one type share. */
@@ -59,15 +59,8 @@ export interface EntityChangesContext {
   onSent(messages: readonly NewMessage[]): void;
 }
 
-const changesPerWriteMax = 1_000;
-/** The limit for the messages and items of one write, unless the store's `valueMaxBytes` is lower. */
-export const changesMaxBytes = 1_000_000;
-/** The size that each message and item counts in addition to its names and content. */
-const changeOverheadBytes = 64;
 /** An upper estimate of what a failed message adds to the stored state, apart from its failure. */
 const handledMessageOverheadBytes = 1_000;
-/** An upper estimate of the size of a reply's name and cleanup message. */
-export const replyOverheadBytes = 500;
 
 /** The stored outcome of a queued message that the entity has handled. */
 export interface MessageOutcome {
@@ -152,9 +145,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
 
   /** The number of bytes that one more item and its cleanup message may add to the next write. */
   get freeItemBytes(): number {
-    const { count = 0, bytes = 0 } = this.#stagedChanges ?? {};
-    const limitBytes = Math.min(changesMaxBytes, this.#state.valueMaxBytes);
-    return count + 2 > changesPerWriteMax ? 0 : Math.max(0, limitBytes - bytes - replyOverheadBytes);
+    return freeItemBytes(this.#stagedChanges, this.#state.valueMaxBytes);
   }
 
   get outboxMarker(): string | undefined {
@@ -479,13 +470,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
   /** Checks that the next write has room for more changes, and returns the staged ones. */
   #reserveWriteCapacity(count: number, bytes: number): StagedChanges {
     const staged = this.#stagedChanges ?? new StagedChanges();
-    const limitBytes = Math.min(changesMaxBytes, this.#state.valueMaxBytes);
-    const total = staged.bytes + bytes + count * changeOverheadBytes;
-    if (total > limitBytes || staged.count + count > changesPerWriteMax) {
-      const why = `One write can carry at most ${changesPerWriteMax} outbox messages and collection items, with ${limitBytes} bytes in all. Make them smaller, or spread them over several writes.`;
-      throw new ActorError('ACTOR_STORAGE_FULL', why, { details: { limitBytes, isValueTooLarge: true } });
-    }
-    staged.bytes = total;
+    staged.reserve(count, bytes, this.#state.valueMaxBytes);
     return (this.#stagedChanges = staged);
   }
 
