@@ -1,47 +1,28 @@
 // Loads an entity's state before its actor starts, retries transient failures of the store, and decides whether the entity starts on this
-// node. It also performs the steps of a deletion, because a load has to finish a deletion that was interrupted.
+// node. It also makes a load wait for the writes that are still in flight for the stopped entity.
 
-import { ActorError, isActorError, type Logger, type Runtime } from '@actor/core';
-import { isDeletion, isOfReminder } from '@actor/core/internal';
+import { ActorError, isActorError } from '@actor/core';
 import { isError, pause } from '@actor/core/plugin';
 import type { Ownership } from '../ownership/ownership.ts';
 import { type Activation, notLoadedError } from './activation.ts';
-import { type Deletions, isDeleteCall } from './deletions.ts';
+import { isDeleteCall } from './deletions.ts';
 import type { ChangeContributor } from '../persistence/commit.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
 import type { DeletionWrites, StateHolder } from '../persistence/state-holder.ts';
 import type { MovedKeys } from '../persistence/key-move.ts';
 import type { EntityTypeOutbox } from '../outbox/entity-type-outbox.ts';
-import { expireAtLoad } from './expiry-at-load.ts';
-import { isExpiryCheck } from './expiry-gate.ts';
-import { DeletionDeclinedError } from '../reminders/entity-reminders.ts';
-import type { RememberedEntities } from './remembered-entities.ts';
 import type { ClaimedState } from '../reminders/reminder-record.ts';
-import type { Reminders } from '../reminders/reminders.ts';
-import type { Tombstone } from '../persistence/stored-entry.ts';
 import type { EntityLocation } from '../shards/shard.ts';
+import { EntityDeleter, type EntityDeleterOptions } from './entity-deleter.ts';
 import type { EntityLoadOptions } from './entity-type-store.ts';
-import type { UnreadableStates } from './unreadable-states.ts';
 
-export interface StateLoaderOptions {
+export interface StateLoaderOptions extends EntityDeleterOptions {
   readonly kind: string;
   /** The id of the only instance if the entity type is a singleton, and otherwise undefined. */
   readonly singletonId: string | undefined;
   readonly ownership: Ownership;
-  readonly runtime: Runtime;
-  readonly logger: Logger;
   readonly loadState: (entity: EntityLocation, options: EntityLoadOptions) => Promise<EntityState>;
-  readonly deletions: Deletions | undefined;
-  readonly reminders: Reminders | undefined;
   readonly outbox: EntityTypeOutbox | undefined;
-  /** Reactivates entities after a crash or a move. Undefined unless the entity type has `remember: true`. */
-  readonly remembered: RememberedEntities | undefined;
-  readonly unreadable: UnreadableStates;
-  /**
-   * Counts a message as handled. Called for each message that is answered without reaching the entity's
-   * actor.
-   */
-  readonly handled: () => void;
 }
 
 /**
@@ -64,12 +45,6 @@ const loadRetryMs = 200;
 /** The delay between attempts to finish the cleanup of a deletion. Messages to the entity wait meanwhile. */
 const cleanupRetryMs = 1_000;
 
-type DeleteActivation = (
-  activation: Activation,
-  receipts: readonly string[],
-  deletion: DeletionWrites,
-) => Promise<void>;
-
 /**
  * Gives a loaded state access to its activation. This is a class rather than a set of closures, which would
  * use more memory for each active entity.
@@ -82,19 +57,19 @@ class ActivationStateHolder implements StateHolder {
   isStarted = false;
   readonly isActive: () => boolean;
   readonly #activation: Activation;
-  readonly #runDeletion: DeleteActivation;
+  readonly #deleter: EntityDeleter;
   readonly #outbox: EntityTypeOutbox | undefined;
 
   constructor(
     activation: Activation,
     isActive: () => boolean,
-    deleteEntity: DeleteActivation,
+    deleter: EntityDeleter,
     outbox: EntityTypeOutbox | undefined,
   ) {
     this.#outbox = outbox;
     this.isActive = isActive;
     this.#activation = activation;
-    this.#runDeletion = deleteEntity;
+    this.#deleter = deleter;
   }
 
   get changes(): ChangeContributor | undefined {
@@ -116,7 +91,7 @@ class ActivationStateHolder implements StateHolder {
   }
 
   delete(receipts: readonly string[], deletion: DeletionWrites): Promise<void> {
-    return this.#runDeletion(this.#activation, receipts, deletion);
+    return this.#deleter.delete(this.#activation, receipts, deletion);
   }
 }
 
@@ -130,10 +105,11 @@ export class StateLoader {
   readonly #pendingKeyReleases = new Map<string, Promise<void>>();
   /** The writes that are replacing the stored data of stopped entities, by entity id. They never reject. */
   readonly #pendingReplacements = new Map<string, Promise<unknown>>();
-  readonly #deleteEntity: DeleteActivation = (...deletion) => this.#runDeletion(...deletion);
+  readonly #deleter: EntityDeleter;
 
   constructor(options: StateLoaderOptions) {
     this.#options = options;
+    this.#deleter = new EntityDeleter(options);
   }
 
   /**
@@ -146,12 +122,7 @@ export class StateLoader {
     for (let loads = 1; ; loads += 1) {
       try {
         while (this.#pendingCallFor(entityId) !== undefined) await this.#pendingCallFor(entityId);
-        const holder = new ActivationStateHolder(
-          activation,
-          isNeeded,
-          this.#deleteEntity,
-          this.#options.outbox,
-        );
+        const holder = new ActivationStateHolder(activation, isNeeded, this.#deleter, this.#options.outbox);
         const options: EntityLoadOptions = {
           holder,
           reminders: activation.reminders,
@@ -165,13 +136,13 @@ export class StateLoader {
         if (loaded.isDamaged && (await loaded.canHaveItems())) await activation.stager().adoptLostItems();
         if (!isNeeded()) return 'unneeded';
         const tombstone =
-          loaded.tombstone && (await this.#finishDeletion(activation, loaded, loaded.tombstone));
+          loaded.tombstone && (await this.#deleter.finishDeletion(activation, loaded, loaded.tombstone));
         // If this load has just completed an interrupted deletion, don't start the entity. Route its waiting
         // messages again instead. Some may be retries of messages that the entity handled before it was
         // deleted, and routing checks for such duplicates.
         const isUnneeded = tombstone !== undefined || activation.isLoadedForCleanup || activation.isCancelled;
-        if (isUnneeded || (await this.#deleteIfRequested(activation, loaded))) return 'unneeded';
-        const expired = await this.#deleteIfExpired(activation, loaded, isNeeded);
+        if (isUnneeded || (await this.#deleter.deleteIfRequested(activation, loaded))) return 'unneeded';
+        const expired = await this.#deleter.deleteIfExpired(activation, loaded, isNeeded);
         if (expired !== undefined) return expired;
         const { unreadable } = this.#options;
         try {
@@ -190,7 +161,7 @@ export class StateLoader {
         holder.isStarted = true;
         activation.keeper = loaded;
         activation.deleteIf = (receipts, condition) =>
-          this.#deleteIf(activation, loaded, receipts, condition);
+          this.#deleter.deleteIf(activation, loaded, receipts, condition);
         activation.onPassivated = () => {
           remembered?.recordPassivation(entityId, shard.number, loaded.isEmpty);
           this.#releaseUnusedKey(entityId, loaded);
@@ -302,24 +273,6 @@ export class StateLoader {
     return activation.waiting > 0 || activation.mail?.inbox.isBusy === true;
   }
 
-  /**
-   * Completes a deletion that was interrupted, after a load has found the entity's tombstone. Resolves with
-   * the tombstone once the cleanup is done.
-   *
-   * The only remaining cleanup may be to remove handled outbox messages from a sender's queue. If that queue
-   * is unavailable, this method resolves with undefined, and the entity may start anyway.
-   */
-  async #finishDeletion(
-    activation: Activation,
-    state: EntityState,
-    tombstone: Tombstone,
-  ): Promise<Tombstone | undefined> {
-    const isBlank = tombstone.receipts.length + tombstone.reminders.length === 0;
-    if (isBlank && (await activation.mail?.dequeueHandledMessages()) === false) return undefined;
-    await this.#cleanUpDeletion(activation, tombstone, state.createDeletionWrites());
-    return tombstone;
-  }
-
   #releaseUnusedKey(entity: string, state: EntityState): void {
     const { logger } = this.#options;
     const leaving = state
@@ -332,134 +285,6 @@ export class StateLoader {
       })
       .finally(() => this.#pendingKeyReleases.delete(entity));
     this.#pendingKeyReleases.set(entity, leaving);
-  }
-
-  /**
-   * Deletes the entity without starting it if the first waiting message is a `delete(id)` request. Resolves
-   * with true in that case.
-   */
-  async #deleteIfRequested(activation: Activation, state: EntityState): Promise<boolean> {
-    const { deletions } = this.#options;
-    const deleteRequest =
-      deletions &&
-      activation.takeFirstWaitingIf((first) => isDeletion(first.method) && !isExpiryCheck(first));
-    if (deleteRequest === undefined) return false;
-    await deletions?.handleDeleteCall(activation.entityId, deleteRequest, state);
-    return true;
-  }
-
-  /**
-   * Deletes the entity if its `deleteAt` has passed, and returns the outcome of the load. The result is
-   * undefined if the entity has not expired, or must first handle a message that arrived in time.
-   */
-  #deleteIfExpired(
-    activation: Activation,
-    state: EntityState,
-    isNeeded: () => boolean,
-  ): Promise<LoadOutcome | undefined> | undefined {
-    const { runtime, handled } = this.#options;
-    const expiry = activation.reminders?.expiry;
-    if (expiry === undefined || !(expiry.mayHavePassed || activation.hasWaitingMessage(isExpiryCheck)))
-      return undefined;
-    const deleteIf = (condition: () => boolean): Promise<boolean> =>
-      this.#deleteIf(activation, state, state.receipts, condition);
-    return expireAtLoad({ activation, expiry, deleteIf, isNeeded, handled, runtime });
-  }
-
-  /**
-   * Deletes the entity if `condition` still holds at the write that commits the deletion. Resolves with true
-   * if the entity was deleted.
-   */
-  async #deleteIf(
-    activation: Activation,
-    state: EntityState,
-    receipts: Iterable<string>,
-    condition: () => boolean,
-  ): Promise<boolean> {
-    try {
-      await state.delete(receipts, (all, deletion) =>
-        this.#runDeletion(activation, all, deletion, condition),
-      );
-      return true;
-    } catch (error) {
-      if (error instanceof DeletionDeclinedError) return false;
-      throw error;
-    }
-  }
-
-  #runDeletion(
-    activation: Activation,
-    handled: readonly string[],
-    deletion: DeletionWrites,
-    condition?: () => boolean,
-  ): Promise<void> {
-    const write = (): Promise<void> => this.#writeDeletion(activation, handled, deletion, condition);
-    return activation.reminders?.deletionGuard.delete(write) ?? write();
-  }
-
-  /**
-   * Deletes an entity. A single write commits the deletion, and leaves a tombstone if other stored data must
-   * be cleaned up. If that cleanup fails, the next load finishes it.
-   */
-  async #writeDeletion(
-    activation: Activation,
-    handled: readonly string[],
-    deletion: DeletionWrites,
-    condition: (() => boolean) | undefined,
-  ): Promise<void> {
-    const { entityId: entity, shard } = activation;
-    const { remembered, reminders: all, logger } = this.#options;
-    const [reminders = [], isRemembered = false] = await Promise.all([
-      all?.renewalsOf({ id: entity, shard }),
-      // If the list of remembered entities can't be read, assume that it contains this entity. A tombstone is
-      // then written, so the next load checks the list again.
-      remembered?.has(entity, shard.number).catch(() => true),
-    ]);
-    this.#options.unreadable.remove(entity);
-    const dropping =
-      reminders.length === 0 ? await activation.reminders?.createDeletionWrapper(condition) : undefined;
-    if (condition !== undefined && dropping === undefined) throw new DeletionDeclinedError();
-    // The tombstone stores the deduplication keys of the messages that the entity has handled. Leave out the
-    // keys of reminders if the same write deletes the reminders, because they can't be delivered again.
-    const receipts = dropping === undefined ? handled : handled.filter((receipt) => !isOfReminder(receipt));
-    const needsTombstone =
-      deletion.needsTombstone || activation.mail?.changes.outboxMarkerAfterDeletion !== undefined;
-    if (reminders.length + receipts.length === 0 && !isRemembered && !needsTombstone)
-      return deletion.drop(dropping);
-    const tombstone = { receipts, reminders };
-    try {
-      await deletion.writeTombstone(tombstone, dropping);
-    } catch (error) {
-      if (!isActorError(error, 'ACTOR_STORAGE_FULL') || deletion.hasMessages) throw error;
-      // The store is full. Drop the state first to free space, because deleting entities is the only way to
-      // recover.
-      await deletion.drop(dropping);
-      await deletion.writeTombstone(tombstone).catch(() => {});
-    }
-    try {
-      await this.#cleanUpDeletion(activation, tombstone, deletion);
-    } catch (error) {
-      activation.needsCleanup = true;
-      logger.debug(
-        { err: error, entity },
-        'an entity was deleted, but the cleanup of its other stored data failed and will be retried',
-      );
-    }
-  }
-
-  /** Cleans up after a deletion. The tombstone is removed last, because it is the only record of the cleanup still to do. */
-  async #cleanUpDeletion(
-    { entityId: id, shard, mail }: Activation,
-    { receipts, reminders }: Tombstone,
-    { drop }: DeletionWrites,
-  ): Promise<void> {
-    const { deletions, remembered, reminders: all } = this.#options;
-    await Promise.all([
-      all?.drop({ id, shard }, reminders),
-      remembered?.forget(id, shard.number),
-      mail?.dequeueHandledMessages(),
-    ]);
-    await (deletions === undefined ? drop() : deletions.delete({ id, shard }, receipts, drop));
   }
 
   /** Handles a state that a newer application version has stored: the shard moves to a node with that version, if there is one. */

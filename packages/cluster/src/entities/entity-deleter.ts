@@ -1,0 +1,180 @@
+// Deletes a loaded entity and its stored data. A single write commits the deletion, and leaves a tombstone if
+// reminders or other data must be cleaned up. If that cleanup fails, the entity's next load finishes it.
+
+import { isActorError, type Logger, type Runtime } from '@actor/core';
+import { isDeletion, isOfReminder } from '@actor/core/internal';
+import type { Activation } from './activation.ts';
+import type { Deletions } from './deletions.ts';
+import type { EntityState } from '../persistence/entity-state.ts';
+import type { DeletionWrites } from '../persistence/state-holder.ts';
+import { expireAtLoad } from './expiry-at-load.ts';
+import { isExpiryCheck } from './expiry-gate.ts';
+import { DeletionDeclinedError } from '../reminders/entity-reminders.ts';
+import type { RememberedEntities } from './remembered-entities.ts';
+import type { Reminders } from '../reminders/reminders.ts';
+import type { Tombstone } from '../persistence/stored-entry.ts';
+import type { UnreadableStates } from './unreadable-states.ts';
+
+export interface EntityDeleterOptions {
+  readonly runtime: Runtime;
+  readonly logger: Logger;
+  readonly deletions: Deletions | undefined;
+  readonly reminders: Reminders | undefined;
+  /** Reactivates entities after a crash or a move. Undefined unless the entity type has `remember: true`. */
+  readonly remembered: RememberedEntities | undefined;
+  readonly unreadable: UnreadableStates;
+  /**
+   * Counts a message as handled. Called for each message that is answered without reaching the entity's
+   * actor.
+   */
+  readonly handled: () => void;
+}
+
+export class EntityDeleter {
+  readonly #options: EntityDeleterOptions;
+
+  constructor(options: EntityDeleterOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Deletes the entity without starting it if the first waiting message is a `delete(id)` request. Resolves
+   * with true in that case.
+   */
+  async deleteIfRequested(activation: Activation, state: EntityState): Promise<boolean> {
+    const { deletions } = this.#options;
+    const deleteRequest =
+      deletions &&
+      activation.takeFirstWaitingIf((first) => isDeletion(first.method) && !isExpiryCheck(first));
+    if (deleteRequest === undefined) return false;
+    await deletions?.handleDeleteCall(activation.entityId, deleteRequest, state);
+    return true;
+  }
+
+  /**
+   * Deletes the entity if its `deleteAt` has passed, and returns the outcome of the load. The result is
+   * undefined if the entity has not expired, or must first handle a message that arrived in time.
+   */
+  deleteIfExpired(
+    activation: Activation,
+    state: EntityState,
+    isNeeded: () => boolean,
+  ): ReturnType<typeof expireAtLoad> | undefined {
+    const { runtime, handled } = this.#options;
+    const expiry = activation.reminders?.expiry;
+    if (expiry === undefined || !(expiry.mayHavePassed || activation.hasWaitingMessage(isExpiryCheck)))
+      return undefined;
+    const deleteIf = (condition: () => boolean): Promise<boolean> =>
+      this.deleteIf(activation, state, state.receipts, condition);
+    return expireAtLoad({ activation, expiry, deleteIf, isNeeded, handled, runtime });
+  }
+
+  /**
+   * Deletes the entity if `condition` still holds at the write that commits the deletion. Resolves with true
+   * if the entity was deleted.
+   */
+  async deleteIf(
+    activation: Activation,
+    state: EntityState,
+    receipts: Iterable<string>,
+    condition: () => boolean,
+  ): Promise<boolean> {
+    try {
+      await state.delete(receipts, (all, deletion) => this.delete(activation, all, deletion, condition));
+      return true;
+    } catch (error) {
+      if (error instanceof DeletionDeclinedError) return false;
+      throw error;
+    }
+  }
+
+  /** Deletes the entity. @throws {@link DeletionDeclinedError} if `condition` is false at the write. */
+  delete(
+    activation: Activation,
+    handled: readonly string[],
+    deletion: DeletionWrites,
+    condition?: () => boolean,
+  ): Promise<void> {
+    const write = (): Promise<void> => this.#writeDeletion(activation, handled, deletion, condition);
+    return activation.reminders?.deletionGuard.delete(write) ?? write();
+  }
+
+  /**
+   * Completes a deletion that was interrupted, after a load has found the entity's tombstone. Resolves with
+   * the tombstone once the cleanup is done.
+   *
+   * The only remaining cleanup may be to remove handled outbox messages from a sender's queue. If that queue
+   * is unavailable, this method resolves with undefined, and the entity may start anyway.
+   */
+  async finishDeletion(
+    activation: Activation,
+    state: EntityState,
+    tombstone: Tombstone,
+  ): Promise<Tombstone | undefined> {
+    const isBlank = tombstone.receipts.length + tombstone.reminders.length === 0;
+    if (isBlank && (await activation.mail?.dequeueHandledMessages()) === false) return undefined;
+    await this.#cleanUpDeletion(activation, tombstone, state.createDeletionWrites());
+    return tombstone;
+  }
+
+  async #writeDeletion(
+    activation: Activation,
+    handled: readonly string[],
+    deletion: DeletionWrites,
+    condition: (() => boolean) | undefined,
+  ): Promise<void> {
+    const { entityId: entity, shard } = activation;
+    const { remembered, reminders: all, logger } = this.#options;
+    const [reminders = [], isRemembered = false] = await Promise.all([
+      all?.renewalsOf({ id: entity, shard }),
+      // If the list of remembered entities can't be read, assume that it contains this entity. A tombstone is
+      // then written, so the next load checks the list again.
+      remembered?.has(entity, shard.number).catch(() => true),
+    ]);
+    this.#options.unreadable.remove(entity);
+    const dropping =
+      reminders.length === 0 ? await activation.reminders?.createDeletionWrapper(condition) : undefined;
+    if (condition !== undefined && dropping === undefined) throw new DeletionDeclinedError();
+    // The tombstone stores the deduplication keys of the messages that the entity has handled. Leave out the
+    // keys of reminders if the same write deletes the reminders, because they can't be delivered again.
+    const receipts = dropping === undefined ? handled : handled.filter((receipt) => !isOfReminder(receipt));
+    const needsTombstone =
+      deletion.needsTombstone || activation.mail?.changes.outboxMarkerAfterDeletion !== undefined;
+    if (reminders.length + receipts.length === 0 && !isRemembered && !needsTombstone)
+      return deletion.drop(dropping);
+    const tombstone = { receipts, reminders };
+    try {
+      await deletion.writeTombstone(tombstone, dropping);
+    } catch (error) {
+      if (!isActorError(error, 'ACTOR_STORAGE_FULL') || deletion.hasMessages) throw error;
+      // The store is full. Drop the state first to free space, because deleting entities is the only way to
+      // recover.
+      await deletion.drop(dropping);
+      await deletion.writeTombstone(tombstone).catch(() => {});
+    }
+    try {
+      await this.#cleanUpDeletion(activation, tombstone, deletion);
+    } catch (error) {
+      activation.needsCleanup = true;
+      logger.debug(
+        { err: error, entity },
+        'an entity was deleted, but the cleanup of its other stored data failed and will be retried',
+      );
+    }
+  }
+
+  /** Cleans up after a deletion. The tombstone is removed last, because it is the only record of the cleanup still to do. */
+  async #cleanUpDeletion(
+    { entityId: id, shard, mail }: Activation,
+    { receipts, reminders }: Tombstone,
+    { drop }: DeletionWrites,
+  ): Promise<void> {
+    const { deletions, remembered, reminders: all } = this.#options;
+    await Promise.all([
+      all?.drop({ id, shard }, reminders),
+      remembered?.forget(id, shard.number),
+      mail?.dequeueHandledMessages(),
+    ]);
+    await (deletions === undefined ? drop() : deletions.delete({ id, shard }, receipts, drop));
+  }
+}
