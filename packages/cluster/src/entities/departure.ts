@@ -9,7 +9,8 @@
 import type { Runtime, Timer } from '@actor/core';
 import type { OwnershipSelector } from '../ownership/ownership-selector.ts';
 import type { Activation } from './activation.ts';
-import { type EntityHost, handoverPollMs } from './entity-host.ts';
+import type { EntityHost } from './entity-host.ts';
+import { handoverPollMs } from './shard-handover.ts';
 
 export interface DepartureOptions {
   readonly ownerships: OwnershipSelector;

@@ -38,7 +38,9 @@ import { RememberedEntities, type RememberedEntitiesOptions } from './remembered
 import type { Reminders } from '../reminders/reminders.ts';
 import type { Shard } from '../shards/shard.ts';
 import type { ShardSet } from '../shards/shard-set.ts';
+import { IdleScan } from './idle-scan.ts';
 import { ShardDrains } from './shard-drains.ts';
+import { ShardHandover } from './shard-handover.ts';
 import { type Replacement, StateLoader, type StateLoaderOptions } from './state-loader.ts';
 import type { RequestHandler } from './system-requests.ts';
 import { UnreadableStates } from './unreadable-states.ts';
@@ -93,39 +95,30 @@ export interface EntityHostOptions extends EntityMailOptions {
   readonly refuse: (id: string, envelope: Envelope, why: unknown) => void;
 }
 
-/** The number of times that each entity is checked for idleness within `passivateAfterMs`. */
-const idleScansPerTimeout = 4;
-/**
- * The maximum number of steps into which a scan for idle entities is split, so that a node with very many
- * entities isn't blocked by one long scan. Steps are at least `idleScanStepMinMs` apart.
- */
-const idleScanStepsMax = 64;
-const idleScanStepMinMs = 1_000;
-/** The interval at which a leaving node or shard checks whether its entities have finished their work. */
-export const handoverPollMs = 20;
 /** The maximum number of messages that wait for one entity to start. */
 const waitingMessagesMax = 10_000;
 /** The longest time until a singleton that has stopped is activated again. */
 const singletonRestartMs = 5_000;
 
 export class EntityHost implements LocalEntities, ActivationHost {
-  #options: EntityHostOptions;
+  readonly #options: EntityHostOptions;
   readonly #shards: ShardSet<Activation>;
-  /** Reactivates entities after a crash or a move. Undefined unless the entity type has `remember: true`. */
+  /** Undefined unless the entity type has `remember: true`. */
   readonly #rememberedEntities: RememberedEntities | undefined;
-  /** Loads the states of entities before they start. Undefined if the entity type has no store. */
+  /** Undefined if the entity type has no store. */
   readonly #stateLoader: StateLoader | undefined;
-  /** Tracks the entities whose stored state can't be read. Undefined if the entity type has no store. */
+  /** Undefined if the entity type has no store. */
   readonly #unreadableStates: UnreadableStates | undefined;
   readonly #shardDrains: ShardDrains;
+  readonly #handover: ShardHandover;
+  readonly #idleScan: IdleScan;
   readonly #unsubscribeFromGate: Unsubscribe;
   /**
    * The entity with the most waiting messages, for capacity reports. It is updated whenever a message has to
    * wait.
    */
   #mostBackloggedActivation: Activation | undefined;
-  #timer: Timer | undefined;
-  #ownershipCheckTimer: Timer | undefined;
+  #singletonTimer: Timer | undefined;
   /**
    * True once the host is shutting down. It then no longer activates singletons or remembered entities
    * automatically.
@@ -138,6 +131,11 @@ export class EntityHost implements LocalEntities, ActivationHost {
     this.#options = options;
     this.#shards = shards;
     this.#shardDrains = new ShardDrains(options);
+    this.#handover = new ShardHandover({
+      ...options,
+      drains: this.#shardDrains,
+      checkAgain: () => this.handleOwnerChange(),
+    });
     const select = (number: number): Shard | undefined => this.#shardForAutoActivation(number);
     const activate = (id: string, shard: Shard): Promise<void> => this.#ensureActive(id, shard);
     const remembered =
@@ -147,7 +145,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
     this.#rememberedEntities = remembered;
     this.#unreadableStates = unreadable;
     this.#stateLoader = unreadable && new StateLoader({ ...options, loadState, remembered, unreadable });
-    this.#scheduleIdleScan();
+    this.#idleScan = new IdleScan(runtime, shards, options.passivateAfterMs);
     this.#unsubscribeFromGate = options.gate.onOpen(() => this.#startHeldWork());
   }
 
@@ -160,10 +158,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
 
   /** Changes the idle timeout, also for entities that are already active. */
   setPassivateAfterMs(passivateAfterMs: number): void {
-    if (this.#isClosed || passivateAfterMs === this.#options.passivateAfterMs) return;
-    this.#options = { ...this.#options, passivateAfterMs };
-    this.#timer?.cancel();
-    this.#scheduleIdleScan();
+    if (!this.#isClosed) this.#idleScan.setPassivateAfterMs(passivateAfterMs);
   }
 
   get isHeld(): boolean {
@@ -299,7 +294,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
     const { ownership, kind, deletions, reminders } = this.#options;
     this.#shards.refresh();
     if (!this.#isClosed) this.#shardDrains.handleOwnerChange();
-    for (const { number } of this.#shards.shardsWithActivations()) this.#stopDisplacedActivations(number);
+    this.#handover.stopDisplacedEntities();
     const total = ownership.shardsOf(kind) ?? 0;
     for (let number = 0; number < total; number += 1) {
       this.releaseShardIfEmpty(number);
@@ -310,37 +305,6 @@ export class EntityHost implements LocalEntities, ActivationHost {
       reminders?.handleOwnerChange(number);
     }
     this.#ensureSingleton();
-  }
-
-  #stopDisplacedActivations(number: number): void {
-    const { isHeld } = this;
-    // Look up the shard and its owner only now, because stopping the entities of a previous shard may have
-    // changed the ownership.
-    const shard = this.#shards.latest(number);
-    if (shard === undefined) return;
-    const owner = shard.refresh();
-    const isStaying = this.#shardDrains.isMoveDelayed(shard) || (owner?.isHere === true && !owner.isLeaving);
-    // Skip the shard if its status is unchanged since the last check. Most ownership changes concern other
-    // shards, and this one may have very many entities.
-    const status = `${isHeld} ${shard.isClosed} ${isStaying}`;
-    if (shard.lastCheckedOwnershipStatus === status) return;
-    shard.lastCheckedOwnershipStatus = status;
-    for (const activation of [...shard.activations.values()]) {
-      if (!this.isHeld || activation.shard.isClosed) activation.end({ kind: 'lease-lost' });
-      else if (!isStaying && activation.isInLeavingShard && activation.present?.isIdle !== true) {
-        shard.lastCheckedOwnershipStatus = undefined;
-        this.#scheduleOwnershipCheck();
-      } else if (!isStaying) {
-        // Without a consensus, the next owner takes over the shard without waiting for this node. A handler
-        // that is still running here therefore doesn't delay the move, and may finish without a deadline.
-        const mayFinish = owner?.isHere === false && owner.isMoveVoluntary === true;
-        activation.end({ kind: 'moved' }, !mayFinish);
-      } else if (activation.epoch === undefined && !activation.isPassivated) {
-        // The shard has returned while this entity is still stopping. New messages now wait for it to stop,
-        // so apply the stop deadline.
-        activation.forceStop();
-      }
-    }
   }
 
   /**
@@ -387,15 +351,16 @@ export class EntityHost implements LocalEntities, ActivationHost {
   stop(): void {
     this.#isClosed = true;
     this.#stopBackgroundWork();
-    this.#ownershipCheckTimer?.cancel();
+    this.#handover.stop();
     for (const activation of this.activations()) activation.end({ kind: 'lease-lost' });
   }
 
   #stopBackgroundWork(): void {
     const { deletions, reminders } = this.#options;
     this.#unsubscribeFromGate();
-    for (const one of [this.#rememberedEntities, this.#shardDrains, deletions, reminders]) one?.stop();
-    this.#timer?.cancel();
+    for (const one of [this.#rememberedEntities, this.#shardDrains, deletions, reminders, this.#idleScan])
+      one?.stop();
+    this.#singletonTimer?.cancel();
   }
 
   ended(activation: Activation, left: readonly Envelope[]): void {
@@ -445,11 +410,6 @@ export class EntityHost implements LocalEntities, ActivationHost {
     return this.#shards.shardsWithActivations().flatMap(({ activations }) => [...activations.values()]);
   }
 
-  #scheduleOwnershipCheck(): void {
-    this.#ownershipCheckTimer?.cancel();
-    this.#ownershipCheckTimer = this.#options.runtime.after(handoverPollMs, () => this.handleOwnerChange());
-  }
-
   /** Activates an entity. Resolves when its actor has started or has failed to start. */
   async #activate(
     id: string,
@@ -479,7 +439,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
       reminders,
       work,
     });
-    if (options.isInLeavingShard) this.#scheduleOwnershipCheck();
+    if (options.isInLeavingShard) this.#handover.scheduleCheck();
     shard.activations.set(id, activation);
     // Clear the shard's cached status, so that the next ownership check doesn't skip the shard and miss this
     // new activation. If the shard has a new epoch by now, clear the status of its newer `Shard` object,
@@ -520,8 +480,8 @@ export class EntityHost implements LocalEntities, ActivationHost {
   #ensureSingleton(): void {
     const { singletonId: id, runtime } = this.#options;
     if (id === undefined || this.#isClosed) return;
-    this.#timer?.cancel();
-    this.#timer = runtime.after(singletonRestartMs, () => this.#ensureSingleton());
+    this.#singletonTimer?.cancel();
+    this.#singletonTimer = runtime.after(singletonRestartMs, () => this.#ensureSingleton());
     const shard = this.#shardForAutoActivation(0);
     if (shard !== undefined) void this.#ensureActive(id, shard);
   }
@@ -576,40 +536,9 @@ export class EntityHost implements LocalEntities, ActivationHost {
     if (shard.activations.get(entityId) === activation) shard.activations.delete(entityId);
   }
 
-  /** Releases a leaving shard to its next owner, once it has no activations and the outcomes of its reminders are stored. */
+  /** See {@link ShardHandover.releaseIfEmpty}. */
   releaseShardIfEmpty(number: number): void {
-    const { ownership, kind, reminders } = this.#options;
-    const owner = ownership.ownerOf(kind, number);
-    if (owner?.isHere !== true || !owner.isLeaving) {
-      const latest = this.#shards.latest(number);
-      if (latest !== undefined) latest.isReleased = false;
-      return;
-    }
-    const shard = this.#shards.acquire(number, owner.epoch);
-    if (shard.isReleased || shard.activations.size > 0 || reminders?.hasUnstoredOutcome(number) === true)
-      return;
-    if (ownership.release(kind, number, shard.epoch)) shard.isReleased = true;
-  }
-
-  /**
-   * Schedules the next step of the scan that passivates idle entities. Each step covers a subset of the
-   * shards.
-   */
-  #scheduleIdleScan(part = 0): void {
-    const { runtime, passivateAfterMs } = this.#options;
-    if (passivateAfterMs === Infinity) return;
-    const everyMs = passivateAfterMs / idleScansPerTimeout;
-    const parts = Math.max(1, Math.min(idleScanStepsMax, Math.floor(everyMs / idleScanStepMinMs)));
-    this.#timer = runtime.after(everyMs / parts, () => {
-      const nowMs = runtime.monotonicMs();
-      for (const { number, activations } of this.#shards.all()) {
-        if (number % parts !== part) continue;
-        for (const activation of activations.values())
-          if (activation.isBusy) activation.lastUsedMs = nowMs;
-          else if (nowMs - activation.lastUsedMs >= passivateAfterMs) activation.end({ kind: 'passivated' });
-      }
-      this.#scheduleIdleScan((part + 1) % parts);
-    });
+    this.#handover.releaseIfEmpty(number);
   }
 }
 
