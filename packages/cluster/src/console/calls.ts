@@ -12,7 +12,7 @@ import {
 } from '@actor/core';
 import { fromWire, jsonSchemaOf, type Method, ViewReader } from '@actor/core/internal';
 import { conform, messageOf, TaggedJson } from '@actor/core/plugin';
-import type { EntityTypeConfig } from '../entities/entities.ts';
+import type { EntityTypeConfig } from '../entities/entity-type-config.ts';
 import { entityHandle } from '../entities/entity-handle.ts';
 import { completesWithin } from '../shutdown.ts';
 import { errorName } from './inspect-filter.ts';

@@ -3,7 +3,7 @@
 import type { ActorRef, NodeId, Protocol, Runtime } from '@actor/core';
 import type { Activation } from '../entities/activation.ts';
 import type { StoreAdapter } from '../persistence/store-adapter.ts';
-import type { EntityTypeConfig } from '../entities/entities.ts';
+import type { EntityTypeConfig } from '../entities/entity-type-config.ts';
 import type { FindableEntities } from '../entities/entity-handle.ts';
 import type { QueryTargets } from '../queries/finder.ts';
 import type { AnyFields } from '../queries/query.ts';

@@ -5,7 +5,7 @@
 
 import { ActorError, isActorError, type Message } from '@actor/core';
 import { errorHead, messageOf } from '@actor/core/plugin';
-import type { EntityTypeConfig } from '../entities/entities.ts';
+import type { EntityTypeConfig } from '../entities/entity-type-config.ts';
 import type { Shown, ShownMessage, ShownState } from './questions.ts';
 import { hiddenMarker, toDisplayJson } from './display-json.ts';
 

@@ -11,7 +11,8 @@ import {
   type Runtime,
 } from '@actor/core';
 import { TaggedJson } from '@actor/core/plugin';
-import type { Entities, EntityTypeConfig } from '../entities/entities.ts';
+import type { Entities } from '../entities/entities.ts';
+import type { EntityTypeConfig } from '../entities/entity-type-config.ts';
 import { entityAddress } from '../entities/entity-address.ts';
 import type { FindableEntities } from '../entities/entity-handle.ts';
 import type { AnyFields } from '../queries/query.ts';

@@ -1,4 +1,4 @@
-// Hands the entity types of a leaving node over to the other nodes.
+// Hands the entity types of a leaving node over to the other nodes, within the deadline of its shutdown.
 //
 // With a consensus, each shard moves when its work has ended. Without one, the other nodes take over all
 // shards of a type as soon as this node removes the type from its metadata. They would then repeat background
@@ -6,15 +6,21 @@
 // `stopTimeoutMs` has expired. Meanwhile it keeps handling the type's messages, because the other nodes still
 // route them here.
 
-import type { Runtime, Timer } from '@actor/core';
+import type { Logger, Member, Runtime, Timer } from '@actor/core';
+import { pause } from '@actor/core/plugin';
 import type { OwnershipSelector } from '../ownership/ownership-selector.ts';
+import { completesWithin, type WorkBudget } from '../shutdown.ts';
 import type { Activation } from './activation.ts';
 import type { EntityHost } from './entity-host.ts';
+import type { EntityRouter } from './entity-router.ts';
 import { handoverPollMs } from './shard-handover.ts';
 
 export interface DepartureOptions {
   readonly ownerships: OwnershipSelector;
   readonly runtime: Runtime;
+  readonly logger: Logger;
+  readonly members: () => readonly Member[];
+  readonly router: EntityRouter;
   readonly hosts: ReadonlyMap<string, EntityHost>;
   /**
    * The `stopTimeoutMs` of each entity type that sets one. Only these types stay on the leaving node until
@@ -33,6 +39,11 @@ interface RetainedEntityType {
   working: readonly Activation[];
 }
 
+/** How long a leaving node keeps forwarding messages, so that its peers have time to learn the new owners. */
+const ownerPropagationDelayMs = 200;
+/** The fraction of the remaining handover time that lock holders get to release their locks. */
+const lockReleaseTimeFraction = 0.5;
+
 const isRunningBackgroundWork = ({ present, isEnding }: Activation): boolean =>
   !isEnding && present?.hasBackgroundWork === true;
 
@@ -40,13 +51,16 @@ export class Departure {
   readonly #options: DepartureOptions;
   readonly #retainedTypes = new Map<string, RetainedEntityType>();
   #pollTimer: Timer | undefined;
+  /** Resolves when the entities that were stopped for this node's shutdown have finished stopping. */
+  #entitiesStoppedPromise: Promise<void> | undefined;
+  #hasFinishedWork = false;
 
   constructor(options: DepartureOptions) {
     this.#options = options;
   }
 
   /** True while this node still keeps an entity type in order to finish its background work. */
-  get hasRetainedTypes(): boolean {
+  get #hasRetainedTypes(): boolean {
     return this.#retainedTypes.size > 0;
   }
 
@@ -55,11 +69,75 @@ export class Departure {
   }
 
   /**
+   * Stops all entities so that they can move to other nodes, and waits for their handlers and background
+   * work. Each shard is released as soon as nothing runs in it. The node keeps renewing its lease meanwhile,
+   * so it remains the only owner of the shards that are still busy.
+   */
+  async finishWork(budget: WorkBudget): Promise<void> {
+    if (this.#options.hosts.size === 0 || this.#hasFinishedWork) return;
+    const { members, runtime, router, stopTimeouts } = this.#options;
+    if (this.#entitiesStoppedPromise === undefined) {
+      router.trackForwardedRequests();
+      this.#entitiesStoppedPromise = this.#start(members().length <= 1);
+    }
+    const hosts = [...this.#options.hosts.values()];
+    const workMs = Math.max(budget.workMs, ...(budget.isExtensible ? stopTimeouts.values() : []));
+    const forceStopTimer = runtime.after(workMs, () => {
+      this.#warnOfAbortedWork(workMs);
+      this.#forceHandover();
+      for (const host of hosts) host.forceStop();
+    });
+    await completesWithin(runtime, workMs + budget.cleanupMs, async (signal) => {
+      await this.#entitiesStoppedPromise;
+      const isBusy = (): boolean =>
+        this.#hasRetainedTypes || hosts.some(({ hasNoWorkLeft }) => !hasNoWorkLeft);
+      while (!signal.aborted && isBusy()) await pause(runtime, handoverPollMs);
+    });
+    forceStopTimer.cancel();
+    this.#forceHandover();
+    for (const host of hosts) host.killRemainingEntities();
+    this.#hasFinishedWork = true;
+  }
+
+  #warnOfAbortedWork(workMs: number): void {
+    const { hosts, stopTimeouts, logger } = this.#options;
+    for (const [entities, stopTimeoutMs] of stopTimeouts) {
+      const running =
+        hosts
+          .get(entities)
+          ?.activations()
+          .filter(({ isHandling }) => isHandling).length ?? 0;
+      if (running === 0 || stopTimeoutMs <= workMs) continue;
+      logger.warn(
+        { entities, running, stopTimeoutMs, workMs: Math.round(workMs) },
+        'the shutdown deadline is cutting off running work before its stopTimeoutMs; increase deadlineMs',
+      );
+    }
+  }
+
+  /**
+   * Releases the shards and locks that this node still owns, and first calls `finishWork` if that has not run
+   * yet. Resolves when the messages for this node's entities have been forwarded to the new owners, and the
+   * forwarded asks have been answered.
+   * @param isOnlyMember - true if there is no other node to notify
+   */
+  async leave(deadlineMs: number, isOnlyMember: boolean): Promise<void> {
+    const { ownerships, runtime, router } = this.#options;
+    const endMs = runtime.monotonicMs() + deadlineMs;
+    if (!this.#hasFinishedWork)
+      await this.finishWork({ workMs: deadlineMs * 0.6, cleanupMs: deadlineMs * 0.2, isExtensible: false });
+    await ownerships.leave((endMs - runtime.monotonicMs()) * lockReleaseTimeFraction);
+    if (this.#options.hosts.size === 0) return;
+    if (!isOnlyMember) await pause(runtime, ownerPropagationDelayMs);
+    await router.waitForForwardedRequests();
+  }
+
+  /**
    * Starts the handover. Entity types with running background work may stay on this node for a while.
    * Resolves when the entities of all other types have stopped.
    * @param isOnlyMember - true if this is the only node, so that no other node could repeat the work
    */
-  async start(isOnlyMember: boolean): Promise<void> {
+  async #start(isOnlyMember: boolean): Promise<void> {
     const { ownerships, runtime, hosts, stopTimeouts } = this.#options;
     for (const [kind, host] of hosts) {
       const timeoutMs = stopTimeouts.get(kind);
@@ -76,7 +154,7 @@ export class Departure {
   }
 
   /** Hands over all remaining entity types now, and aborts their background work. */
-  forceHandover(): void {
+  #forceHandover(): void {
     this.#handOverFinishedTypes(Infinity);
   }
 
@@ -88,7 +166,7 @@ export class Departure {
   #schedulePoll(): void {
     const { runtime } = this.#options;
     this.#pollTimer?.cancel();
-    if (this.hasRetainedTypes)
+    if (this.#hasRetainedTypes)
       this.#pollTimer = runtime.after(handoverPollMs, () =>
         this.#handOverFinishedTypes(runtime.monotonicMs()),
       );

@@ -5,7 +5,7 @@ import { optionRules as rules, optionsError, OptionTable, unchangeable } from '@
 import { indexOptions, IndexDefinition } from '../queries/index-definition.ts';
 import type { AnyFields, IndexOptions } from '../queries/query.ts';
 import type { StoreAdapter } from '../persistence/store-adapter.ts';
-import type { EntityTypeConfig } from './entities.ts';
+import type { EntityTypeConfig } from './entity-type-config.ts';
 import type { EntityParts } from './entity-parts.ts';
 import type { EntityTypeHooks } from './entity-type-hooks.ts';
 

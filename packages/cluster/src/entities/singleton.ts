@@ -3,7 +3,7 @@
 
 import type { Actor, Protocol } from '@actor/core';
 import { optionRules as rules, OptionTable } from '@actor/core/plugin';
-import type { EntityTypeConfig } from './entities.ts';
+import type { EntityTypeConfig } from './entity-type-config.ts';
 import { entityAddress, type EntityName } from './entity-address.ts';
 import { type EntityOptions, entityOptions, createEntityType } from './entity-options.ts';
 

@@ -2,7 +2,7 @@
 
 import { ActorError, type Runtime } from '@actor/core';
 import type { StateIndex, StoredState } from '@actor/core/plugin';
-import type { EntityTypeConfig } from '../entities/entities.ts';
+import type { EntityTypeConfig } from '../entities/entity-type-config.ts';
 import type { EntityKey } from '../entities/entity-parts.ts';
 import type { EntityTypeStore } from '../entities/entity-type-store.ts';
 import type { Replacement } from '../entities/state-loader.ts';

@@ -3,7 +3,7 @@
 
 import { type Metadata, parseAddress } from '@actor/core';
 import type { Membership } from '@actor/core/plugin';
-import type { EntityTypeConfig } from '../entities/entities.ts';
+import type { EntityTypeConfig } from '../entities/entity-type-config.ts';
 import { runShutdownSteps } from '../shutdown.ts';
 import type { Components } from './components.ts';
 import type { DeathNotice } from './death-notice.ts';

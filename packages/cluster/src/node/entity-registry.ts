@@ -2,7 +2,8 @@
 // registry outlives incarnations, and each new incarnation hosts all registered types.
 
 import { type Actor, ActorError, type ActorRef, type ActorSystem, type Protocol } from '@actor/core';
-import type { Entities, EntityTypeConfig } from '../entities/entities.ts';
+import type { Entities } from '../entities/entities.ts';
+import type { EntityTypeConfig } from '../entities/entity-type-config.ts';
 import { entityAddress } from '../entities/entity-address.ts';
 import type { EntityEvent } from '../entities/entity-events.ts';
 import { entityHandle } from '../entities/entity-handle.ts';

@@ -3,7 +3,8 @@
 import type { ActorSystem, MembershipEvent, NodeAddress } from '@actor/core';
 import type { PluginContext, Timing } from '@actor/core/plugin';
 import type { CompleteConfig } from '../config/config.ts';
-import type { EntitiesOptions, EntityTypeConfig } from '../entities/entities.ts';
+import type { EntitiesOptions } from '../entities/entities.ts';
+import type { EntityTypeConfig } from '../entities/entity-type-config.ts';
 import type { Services } from '../services/services.ts';
 import type { ConsoleChannelOptions } from './console-channel.ts';
 import type { Coordination } from './coordination.ts';

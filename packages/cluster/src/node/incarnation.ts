@@ -11,7 +11,8 @@ import {
   type NodeId,
 } from '@actor/core';
 import { type Membership, messageOf } from '@actor/core/plugin';
-import type { Entities, EntityTypeConfig } from '../entities/entities.ts';
+import type { Entities } from '../entities/entities.ts';
+import type { EntityTypeConfig } from '../entities/entity-type-config.ts';
 import { runShutdownSteps, completesWithin, type WorkBudget } from '../shutdown.ts';
 import { startComponents, stopComponents } from './component-order.ts';
 import { Components } from './components.ts';

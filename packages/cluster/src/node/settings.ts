@@ -16,7 +16,7 @@ import {
 import { throwIfInvalid } from '../config/config-fault.ts';
 import { completeConfig, type CompleteConfig } from '../config/config.ts';
 import { withDynamicLevel } from '../config/log-level.ts';
-import type { EntityTypeConfig } from '../entities/entities.ts';
+import type { EntityTypeConfig } from '../entities/entity-type-config.ts';
 import { validateEntityTypeChange } from '../entities/entity-options.ts';
 import type { SettingsInspection } from '../monitoring/inspection.ts';
 import type { ClusterSettingsState } from '../ownership/agreement.ts';

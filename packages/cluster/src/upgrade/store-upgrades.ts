@@ -4,7 +4,7 @@
 import type { NodeId } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
 import type { StoreAdapter } from '../persistence/store-adapter.ts';
-import type { EntityTypeConfig } from '../entities/entities.ts';
+import type { EntityTypeConfig } from '../entities/entity-type-config.ts';
 import { isListOf, isRecord, isString, isNonNegativeInteger } from '../ownership/table-command.ts';
 import {
   diskUpgradeLevel,
