@@ -48,7 +48,7 @@ export const folderImports = {
     load: [],
     ownership: ['load'],
     shards: ['ownership'],
-    reminders: ['persistence', 'shards'],
+    reminders: ['codec', 'persistence', 'shards'],
     legacy: ['reminders', 'shards'],
     outbox: ['codec', 'collections', 'deduplication', 'ownership', 'persistence', 'reminders', 'remoting'],
     queries: ['persistence', 'shards'],

@@ -26,9 +26,9 @@ import { Delivery } from '../reminders/delivery.ts';
 import type { EntityReminders } from '../reminders/entity-reminders.ts';
 import type { EntityLocation, Shard } from '../shards/shard.ts';
 import { EntityTransactions } from '../transactions/entity-transactions.ts';
-import { recordArrival } from './arrivals.ts';
+import { recordArrival } from '../reminders/arrivals.ts';
 import type { EntityMail, MailReceiver } from './entity-mail.ts';
-import { ExpiryGate, isExpiryCheck } from './expiry-gate.ts';
+import { ExpiryGate, isExpiryCheck } from '../reminders/expiry-gate.ts';
 import { readOnlyError, ReadOnlyMode } from './read-only-mode.ts';
 
 /** The host that an activation belongs to. */

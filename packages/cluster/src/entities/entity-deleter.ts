@@ -8,12 +8,12 @@ import type { Deletions } from './deletions.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
 import type { DeletionWrites } from '../persistence/state-holder.ts';
 import { expireAtLoad } from './expiry-at-load.ts';
-import { isExpiryCheck } from './expiry-gate.ts';
+import { isExpiryCheck } from '../reminders/expiry-gate.ts';
 import { DeletionDeclinedError } from '../reminders/entity-reminders.ts';
 import type { RememberedEntities } from './remembered-entities.ts';
 import type { Reminders } from '../reminders/reminders.ts';
 import type { Tombstone } from '../persistence/stored-entry.ts';
-import type { UnreadableStates } from './unreadable-states.ts';
+import type { UnreadableStates } from '../persistence/unreadable-states.ts';
 
 export interface EntityDeleterOptions {
   readonly runtime: Runtime;

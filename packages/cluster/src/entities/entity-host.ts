@@ -25,11 +25,11 @@ import {
 import { assert, type Semaphore } from '@actor/core/plugin';
 import { Activation, type ActivationHost } from './activation.ts';
 import { outsideAsyncContext } from '../async-context.ts';
-import { recordArrival } from './arrivals.ts';
+import { recordArrival } from '../reminders/arrivals.ts';
 import type { Deletions } from './deletions.ts';
 import { EntityMail, type EntityMailOptions } from './entity-mail.ts';
 import type { LocalEntities } from './entity-router.ts';
-import { isExpiryCheck } from './expiry-gate.ts';
+import { isExpiryCheck } from '../reminders/expiry-gate.ts';
 import { maintenanceError } from './maintenance.ts';
 import type { EntityTypeOutbox } from '../outbox/entity-type-outbox.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
@@ -43,7 +43,7 @@ import { ShardDrains } from './shard-drains.ts';
 import { ShardHandover } from './shard-handover.ts';
 import { type Replacement, StateLoader, type StateLoaderOptions } from './state-loader.ts';
 import type { RequestHandler } from './system-requests.ts';
-import { UnreadableStates } from './unreadable-states.ts';
+import { UnreadableStates } from '../persistence/unreadable-states.ts';
 
 export interface EntityHostOptions extends EntityMailOptions {
   readonly passivateAfterMs: number;

@@ -30,7 +30,7 @@ import type { ChangedKinds } from '../ownership/entity-type-spec.ts';
 import type { Owner, Ownership } from '../ownership/ownership.ts';
 import type { OwnershipSelector } from '../ownership/ownership-selector.ts';
 import { Delivery } from '../reminders/delivery.ts';
-import { arrivalTimeOf, recordArrival, withAgeHeader, withoutAgeHeader } from './arrivals.ts';
+import { arrivalTimeOf, recordArrival, withAgeHeader, withoutAgeHeader } from '../reminders/arrivals.ts';
 import { entityAddress, type EntityName, entityPath } from './entity-address.ts';
 
 type Watchable = Pick<Recipient, 'watch' | 'unwatch'>;

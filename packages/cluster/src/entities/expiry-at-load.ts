@@ -6,16 +6,16 @@ import type { Envelope } from '@actor/core/internal';
 import { pause, storageError } from '@actor/core/plugin';
 import type { EntityExpiry } from '../reminders/entity-expiry.ts';
 import type { Activation } from './activation.ts';
-import { arrivalTimeOf } from './arrivals.ts';
+import { arrivalTimeOf } from '../reminders/arrivals.ts';
 import { isDeleteCall } from './deletions.ts';
-import { type ConditionalDelete, isExpiryCheck } from './expiry-gate.ts';
+import { type ConditionalDelete, isExpiryCheck } from '../reminders/expiry-gate.ts';
 import {
   isRejectionDue,
   isTell,
   canTellKeepWaiting,
   expiryPollDelayMs,
   undecidedExpiryError,
-} from './expiry-waits.ts';
+} from '../reminders/expiry-waits.ts';
 
 export interface ExpiryAtLoadOptions {
   readonly activation: Activation;

@@ -2,7 +2,7 @@
 
 import { ActorError, type ActorRef, type Protocol } from '@actor/core';
 import { declaredNameOf, type Envelope, ignoreUnhandledRejections } from '@actor/core/internal';
-import { isExpiryCheck } from './expiry-gate.ts';
+import { isExpiryCheck } from '../reminders/expiry-gate.ts';
 
 /** Returns true for a request that reads a view, even one that this version of the application lacks. */
 function isViewRequest({ method: { name } }: Envelope, protocol: Protocol): boolean {

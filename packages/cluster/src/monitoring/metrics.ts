@@ -3,7 +3,7 @@
 import type { CapacityUsage, Gauge, Labels, Member, MemberStatus, Metrics, Unsubscribe } from '@actor/core';
 import type { EntitiesInspection, ShardsInspection } from '../entities/entities-inspection.ts';
 import type { LinkInspection } from './inspection.ts';
-import { registerIndexGauges } from '../entities/entity-health.ts';
+import { registerIndexGauges } from './entity-health.ts';
 import type { OutboxInspection } from '../outbox/outbox-inspection.ts';
 import { OutboxGauges } from './outbox-metrics.ts';
 

@@ -7,7 +7,7 @@ import {
   type NodeId,
   type Unsubscribe,
 } from '@actor/core';
-import { entityWarnings } from '../entities/entity-health.ts';
+import { entityWarnings } from '../monitoring/entity-health.ts';
 import { maintenanceWarning } from '../entities/maintenance.ts';
 import type { OutboxInspection } from '../outbox/outbox-inspection.ts';
 import type { StateStores } from '../persistence/state-stores.ts';

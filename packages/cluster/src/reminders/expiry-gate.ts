@@ -9,8 +9,8 @@
 import type { ActorError, Runtime } from '@actor/core';
 import { type Envelope, isDeletion } from '@actor/core/internal';
 import { pause } from '@actor/core/plugin';
-import { Delivery } from '../reminders/delivery.ts';
-import type { EntityExpiry } from '../reminders/entity-expiry.ts';
+import { Delivery } from './delivery.ts';
+import type { EntityExpiry } from './entity-expiry.ts';
 import { arrivalTimeOf, recordArrival } from './arrivals.ts';
 import {
   isRejectionDue,

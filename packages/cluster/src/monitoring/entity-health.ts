@@ -2,7 +2,7 @@
 
 import type { Metrics } from '@actor/core';
 import { formatCount } from '../format-count.ts';
-import type { EntitiesInspection } from './entities-inspection.ts';
+import type { EntitiesInspection } from '../entities/entities-inspection.ts';
 
 export function entityWarnings(entities: EntitiesInspection): string[] {
   const { kind, unreadable = 0, unindexed = 0, newerStates = 0, unnamed = 0, needsUpgrade } = entities;

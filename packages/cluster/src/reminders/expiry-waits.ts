@@ -4,7 +4,7 @@
 
 import { ActorError } from '@actor/core';
 import type { Envelope } from '@actor/core/internal';
-import type { ExpiryVerdict } from '../reminders/expiry-rule.ts';
+import type { ExpiryVerdict } from './expiry-rule.ts';
 
 /**
  * How long asks wait for an idle entity past its `deleteAt` to be deleted or renewed, before they are
