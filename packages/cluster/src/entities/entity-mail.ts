@@ -14,7 +14,7 @@ import { isNonEntityKey } from '../persistence/entity-key.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
 import type { WorkGate } from '../work-gate.ts';
 
-/** What the entities of one type share. */
+/** The settings that all entities of one type share. */
 export interface EntityMailOptions {
   readonly kind: string;
   readonly actor: Actor;

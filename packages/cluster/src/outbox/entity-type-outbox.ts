@@ -15,7 +15,7 @@ import type { MessageVersions } from './message-versions.ts';
 import type { QueueSearch } from './queue-search.ts';
 import { parseSource, type SourceQueue } from './queue-source.ts';
 
-/** What the entity types of a node share. */
+/** The part of the outbox that all entity types of a node share. */
 export interface NodeOutbox {
   readonly codec: MessageCodec;
   readonly versions: MessageVersions;

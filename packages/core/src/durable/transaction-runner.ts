@@ -44,7 +44,7 @@ export interface DurableSettings {
   readonly apply: Apply | undefined;
 }
 
-/** What the runner needs from its cell, in addition to the members of `Cell`. */
+/** The members that the runner needs in addition to those of `Cell`. */
 export interface RunnerHost extends TransactionHost {
   readonly ownership: Tenure;
   /** Shows a state that has been stored to views and streams. */
@@ -304,7 +304,7 @@ export class TransactionRunner implements GroupCommitOwner {
     });
   }
 
-  // What the cell needs to schedule its messages.
+  // The cell schedules its messages with the remaining members.
 
   /** True if no finished call waits for a write. */
   get isIdle(): boolean {
