@@ -6,7 +6,7 @@ import { integration, nightlyFiles, projectsByFolder } from './tools/testing/pro
 import { SlowFilesFirst } from './tools/testing/slow-files-first.ts';
 
 const suites: Readonly<Record<string, () => TestProjectConfiguration[]>> = {
-  // Vitest's default mode runs the sources without a build, as `--project core` or `--project core:int`.
+  // Vitest's default mode. `--project core` runs the sources, and `--project core:int` may need a build.
   test: projectsByFolder,
   // `npm test`
   quick: () => testsTagged('!long'),

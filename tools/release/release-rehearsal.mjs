@@ -1,6 +1,6 @@
 // Rehearses two releases in a copy of the repository, with the commands of the release workflow and a registry
 // on loopback: first the pending changesets, then a minor release of core alone. It then builds and tests a
-// generated application. Run `node tools/release/release-rehearsal.mjs` before the first release and after packaging changes.
+// generated application. Run it before the first release and after packaging changes.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

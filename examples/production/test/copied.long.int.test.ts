@@ -27,7 +27,7 @@ const run = (cwd: string, line: string): string =>
 
 /** Copies the example from a built checkout, following the production guide. */
 function copy(): void {
-  const excluded = /^(node_modules|dist|test|vitest.*)$/;
+  const excluded = /^(node_modules|dist|test)$/;
   mkdirSync(join(shop, 'tarballs'), { recursive: true });
   for (const name of readdirSync(join(root, 'examples/production')))
     if (!excluded.test(name))

@@ -1,5 +1,5 @@
 // Tests real processes on one machine that gossip over UDP. For more processes, run
-// `NODES=30 pnpm --filter @actor/gossip test:int`.
+// `NODES=30 pnpm test:long packages/gossip/test/processes`.
 // @module-tag long
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';

@@ -30,7 +30,6 @@ export class ShardHandover {
     this.#options = options;
   }
 
-  /** Stops the entities whose shard is lost or leaving. */
   stopDisplacedEntities(): void {
     for (const { number } of this.#options.shards.shardsWithActivations()) this.#stopDisplacedIn(number);
   }

@@ -54,7 +54,7 @@ export interface ItemRecord extends OfEntity, ExportedValue {
   readonly version?: number | undefined;
 }
 
-/** An item of the archive of deduplication keys. See outbox/item-names.ts. */
+/** An item of the archive of deduplication keys. See collections/item-names.ts. */
 export interface KeysRecord extends OfEntity {
   readonly record: 'keys';
   readonly name: string;

@@ -1,5 +1,5 @@
-// The outbox as the entities of one type see it. It notifies the receivers of the messages that they have stored, and
-// tells their inboxes which queues to read.
+// Connects the entities of one type to the node's outbox. It notifies the receivers when such an entity has stored
+// messages, and chooses the queues that the entity's inbox reads.
 
 import type { ActorError, Logger, Runtime } from '@actor/core';
 import { LogThrottle, type NewMessage } from '@actor/core/plugin';

@@ -134,7 +134,7 @@ export class ShardMoves {
     return true;
   }
 
-  /** Marks the shard as leaving, because a store has `seen` a higher epoch than its current one. */
+  /** Marks the shard as leaving, because a store holds the epoch `seen`, which is higher than the shard's `epoch`. */
   reportHigherEpoch(kind: string, shard: number, epoch: number, seen: number): void {
     const isCurrent =
       this.#options.leaseHolder()?.isHeld === true && this.#table.shards(kind)[shard]?.epoch === epoch;

@@ -2,8 +2,7 @@
 // contents of its transactions, merged in order.
 
 import type { MessageOutcome } from '../outbox/entity-changes.ts';
-import { replyOverheadBytes } from '../outbox/staged-changes.ts';
-import type { StagedChanges } from '../outbox/staged-changes.ts';
+import { replyOverheadBytes, type StagedChanges } from '../outbox/staged-changes.ts';
 import type { EncodedReply } from '../deduplication/stored-replies.ts';
 import type { ReminderChange } from '../reminders/reminder.ts';
 

@@ -262,7 +262,7 @@ export class TransactionRunner implements GroupCommitOwner {
 
   // Calls without a handler, and hooks.
 
-  /** Answers the current message without its handler. The answer may rest on a write that has not ended, so it waits for that. */
+  /** Answers the current message without its handler. The reply waits for the pending writes, because it may depend on them. */
   replyWhenStored(mailbox: Mailbox, counts: MessageCounts, { value, error }: StoredReply): void {
     if (mailbox.reply !== undefined) mailbox.reply.stage = 'started';
     const result: CallResult = { outcome: error === undefined ? 'ok' : outcomeOf(error), value, error };
