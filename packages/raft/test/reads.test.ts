@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { HeartbeatReply, RequestVote } from '../src/core/index.ts';
+import { LocalReads } from '../src/core/reads.ts';
 import { Cluster } from './cluster.ts';
 
 const three = { voters: [1, 2, 3] };
@@ -238,4 +239,17 @@ describe('leader leases', () => {
     cluster.deliver(voteRequest);
     expect(cluster.raft(2).term).toBe(9);
   });
+});
+
+test('reads that wait for entries to be applied are not visited until one of them can be served', () => {
+  const reads = new LocalReads(1_000);
+  for (let id = 1; id <= 1_000; id += 1) {
+    reads.add(id, 10);
+    reads.confirm(id, id === 500 ? 7 : 9);
+  }
+  let comparisons = 0;
+  const six = { valueOf: () => ((comparisons += 1), 6) } as unknown as number;
+  expect([reads.take(six), comparisons]).toEqual([[], 1]);
+  expect(reads.take(8)).toEqual([served(500, 7)]);
+  expect(reads.take(9)).toHaveLength(999);
 });

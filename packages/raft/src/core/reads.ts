@@ -66,7 +66,9 @@ export class LocalReads {
   readonly #readsMax: number;
   /** The ticks left to wait for the leader's reply, by read id. */
   readonly #pendingReads = new Map<number, number>();
-  #confirmedReads: { readonly id: number; readonly index: number }[] = [];
+  /** The read index by read id. While this node installs a snapshot, these reads wait for minutes. */
+  readonly #confirmedReads = new Map<number, number>();
+  #lowestConfirmedIndex = Infinity;
   #results: ReadResult[] = [];
 
   constructor(max: number) {
@@ -74,11 +76,11 @@ export class LocalReads {
   }
 
   get isFull(): boolean {
-    return this.#pendingReads.size + this.#confirmedReads.length >= this.#readsMax;
+    return this.#pendingReads.size + this.#confirmedReads.size >= this.#readsMax;
   }
 
   has(id: number): boolean {
-    return this.#pendingReads.has(id) || this.#confirmedReads.some((read) => read.id === id);
+    return this.#pendingReads.has(id) || this.#confirmedReads.has(id);
   }
 
   add(id: number, timeoutTicks: number): void {
@@ -87,7 +89,9 @@ export class LocalReads {
 
   /** Records the read index for a pending read. A reply for any other id is stale and ignored. */
   confirm(id: number, index: number): void {
-    if (this.#pendingReads.delete(id)) this.#confirmedReads.push({ id, index });
+    if (!this.#pendingReads.delete(id)) return;
+    this.#confirmedReads.set(id, index);
+    this.#lowestConfirmedIndex = Math.min(this.#lowestConfirmedIndex, index);
   }
 
   tick(): void {
@@ -105,11 +109,18 @@ export class LocalReads {
   }
 
   take(applied: number): readonly ReadResult[] {
-    const served = this.#confirmedReads.filter((read) => read.index <= applied);
-    this.#confirmedReads = this.#confirmedReads.filter((read) => read.index > applied);
     const results = this.#results;
     this.#results = [];
-    return [...results, ...served.map(({ id, index }) => ({ id, isServed: true as const, index }))];
+    if (applied < this.#lowestConfirmedIndex) return results;
+    this.#lowestConfirmedIndex = Infinity;
+    for (const [id, index] of this.#confirmedReads) {
+      if (index > applied) this.#lowestConfirmedIndex = Math.min(this.#lowestConfirmedIndex, index);
+      else {
+        this.#confirmedReads.delete(id);
+        results.push({ id, isServed: true, index });
+      }
+    }
+    return results;
   }
 
   #dropRead(id: number): void {
