@@ -43,8 +43,8 @@ const suites: Readonly<Record<string, () => TestProjectConfiguration[]>> = {
     }),
     built('seeds', {
       include: [
-        'packages/testkit/test/{cluster,consensus,services,sizes}.sim.test.ts',
-        'packages/postgres/test/{cluster,lease}.sim.test.ts',
+        'packages/testkit/test/{cluster,consensus,renewals,services,sizes}.sim.test.ts',
+        'packages/postgres/test/{cluster,duplicates,lease}.sim.test.ts',
         'packages/{cluster/test/membership,gossip/test}/partitions.test.ts',
       ],
       env: { SEEDS: 'rest' },

@@ -88,7 +88,7 @@ test('a long queue is counted once a minute, and a scan still finds a new messag
   const message = { ...model!, id: 'outside', sender: 'box/outside' };
   await store.load('box/outside', 1);
   const changes = { send: [message], consume: [], items: [] };
-  await store.save('box/outside', Buffer.from('[0]'), { epoch: 1, version: 1 }, { changes, events: 0 });
+  await store.save('box/outside', Buffer.from('[0]'), { epoch: 1, version: 1 }, { changes });
   await simulation.advance(2_000);
   expect(notes).toEqual(['m0']);
   await simulation.advance(60_000);
