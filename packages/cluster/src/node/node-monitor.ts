@@ -19,6 +19,7 @@ import type { IncarnationManager } from './incarnation-manager.ts';
 import type { ClusterInspection, Inspection } from '../monitoring/inspection.ts';
 import { LongRunMonitor } from '../monitoring/long-runs.ts';
 import { registerNodeMetrics } from '../monitoring/metrics.ts';
+import { readinessProblems } from '../monitoring/readiness.ts';
 import type { NodeStatus } from './node-status.ts';
 import type { Parts } from './parts.ts';
 import type { Pause } from './pause.ts';
@@ -99,8 +100,12 @@ export class NodeMonitor {
   }
 
   health(): Health {
-    const { status, isDraining } = this.#options;
-    const problems = [...(isDraining() ? [drainingReason] : []), ...this.#readinessProblems()];
+    const { status, isDraining, incarnations } = this.#options;
+    const { current } = incarnations;
+    const problems = [
+      ...(isDraining() ? [drainingReason] : []),
+      ...(current ? readinessProblems(current) : []),
+    ];
     const warnings = [...this.#warnings(), ...capacityWarnings(this.#capacityMonitor.read())];
     return computeHealth(status.current, status.failure, problems, warnings);
   }
@@ -195,25 +200,6 @@ export class NodeMonitor {
       ...(coordination?.capacitySources ?? []),
     ];
     return [system, services, stores, ...components, ...parts.runningParts];
-  }
-
-  /** Returns the reasons why the node is not ready although it is running. */
-  #readinessProblems(): readonly string[] {
-    const { current } = this.#options.incarnations;
-    if (current === undefined) return [];
-    const { coordination, entities } = current.components;
-    const outages = [coordination?.outage, coordination?.ownership.outage, ...(entities?.outages ?? [])];
-    return [
-      ...new Set(outages.flatMap((outage) => (outage ? `${outage.code}: ${outage.message}` : []))),
-      ...(coordination?.ownership.startupDelayReason === undefined
-        ? []
-        : [coordination.ownership.startupDelayReason]),
-      ...(coordination?.leaderWatch.notReadyReasons ?? []),
-      ...current.hostingErrors,
-      ...(coordination?.isSettled === false
-        ? ['The consensus is still assigning voters. Wait before you stop another node.']
-        : []),
-    ];
   }
 
   /** Returns the health warnings, except those about capacity limits. */

@@ -1,0 +1,38 @@
+// Decides whether a running node is ready for traffic, and whether a rolling deploy may stop the next node.
+
+import type { ActorError } from '@actor/core';
+
+/** The parts of a node's incarnation on which its readiness depends. */
+export interface ReadinessSources {
+  readonly hostingErrors: Iterable<string>;
+  readonly components: {
+    readonly entities: { readonly outages: readonly ActorError[] } | undefined;
+    readonly coordination: CoordinationStatus | undefined;
+  };
+}
+
+interface CoordinationStatus {
+  readonly outage: ActorError | undefined;
+  readonly isSettled: boolean;
+  readonly ownership: {
+    readonly outage: ActorError | undefined;
+    readonly startupDelayReason: string | undefined;
+  };
+  readonly leaderWatch: { readonly notReadyReasons: readonly string[] };
+}
+
+/** Returns the reasons why the node is not ready although it is running. */
+export function readinessProblems({ components, hostingErrors }: ReadinessSources): readonly string[] {
+  const { coordination, entities } = components;
+  const outages = [coordination?.outage, coordination?.ownership.outage, ...(entities?.outages ?? [])];
+  const startupDelayReason = coordination?.ownership.startupDelayReason;
+  return [
+    ...new Set(outages.flatMap((outage) => (outage ? `${outage.code}: ${outage.message}` : []))),
+    ...(startupDelayReason === undefined ? [] : [startupDelayReason]),
+    ...(coordination?.leaderWatch.notReadyReasons ?? []),
+    ...hostingErrors,
+    ...(coordination?.isSettled === false
+      ? ['The consensus is still assigning voters. Wait before you stop another node.']
+      : []),
+  ];
+}
