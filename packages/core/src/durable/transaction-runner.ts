@@ -2,8 +2,10 @@
 //
 // 1. `runHandler` runs the handler on a draft of the newest state, which may not be stored yet.
 // 2. `#endHandler` adds the transaction to a write, and passes the call to group commit.
-// 3. Group commit runs the write, and then calls `onWritten`.
+// 3. Group commit (group-commit.ts) runs the write, and then calls `onWritten`.
 // 4. `FinishedCall.release` runs the transaction's outputs, and replies.
+//
+// A transaction is _committed_ once it is part of a write, and _stored_ once that write has succeeded.
 
 import { isThenable } from '../async/thenable.ts';
 import type { RunFailure } from '../cell/activity.ts';
@@ -172,7 +174,10 @@ export class TransactionRunner implements GroupCommitOwner {
     } catch (error) {
       result = this.#reportFailure(error, counts.name);
     }
+    // This does nothing after a commit.
     this.rollBack();
+    // A refusal is stored without the handler's changes if its sender must get the same answer again: the sender of an
+    // outbox message (`isQueued`) or of a reliable ask.
     // A refusal with an unknown outcome came from another actor, so it counts as an error of the handler.
     const isOwnAnswer = isReliableAsk(reply) && result.error?.outcome === 'none';
     if (!isHeld) result = { outcome: 'failed', error: leaseLostError(cell.address, 'unknown') };
@@ -385,6 +390,7 @@ class FinishedCall implements WaitingCall {
     const { kernel, address } = this.#cell;
     const hasStatements = this.#transaction?.hasStatements === true;
     const error = notStoredError(address, this.#counts.name, notStored, hasStatements);
+    // Of the reasons for a dead letter, only `stop-timeout` says that the message may have taken effect.
     const reason = error.outcome === 'none' ? 'terminated' : 'stop-timeout';
     if (reply === undefined) return kernel.discard(this.#message, address, reason, error.message);
     this.#counts[outcomeOf(error)] += 1;
