@@ -56,7 +56,6 @@ export const folderImports = {
     entities: [
       'codec',
       'deduplication',
-      'legacy',
       'load',
       'outbox',
       'ownership',

@@ -54,7 +54,8 @@ const suites: Readonly<Record<string, () => TestProjectConfiguration[]>> = {
 };
 
 export default defineConfig(({ mode }) => {
-  const projects = suites[mode]?.();
+  // Knip loads this file in the two modes of Vite.
+  const projects = suites[['development', 'production'].includes(mode) ? 'test' : mode]?.();
   if (projects === undefined)
     throw new Error(`There is no test suite "${mode}". Use one of: ${Object.keys(suites).join(', ')}.`);
   return {

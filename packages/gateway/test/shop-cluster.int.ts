@@ -40,8 +40,8 @@ async function startNode(name: string, fabric: ReturnType<typeof memoryFabric>) 
   });
   const web = gateway({ authenticate: () => ({ subject: 'ada' }), ownerHeader: true });
   web.expose(Counter, { messages: ['add'], to: ({ key }) => counters.get(key) });
-  const server = createServer((request, response) =>
-    void web.handle(request, response.setHeader('received-by', name)),
+  const server = createServer(
+    (request, response) => void web.handle(request, response.setHeader('received-by', name)),
   );
   server.on('upgrade', (request, socket, head) => web.upgrade(request, socket, head));
   const endpoint = admin({ port: 0 });

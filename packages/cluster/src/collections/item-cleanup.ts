@@ -11,7 +11,7 @@ import { newMessageId } from '@actor/core/internal';
 import { type ItemRange, type NewMessage, pause } from '@actor/core/plugin';
 import type { QueueStore } from '../persistence/store-adapter.ts';
 
-export const cleanupReceiver = '$cleanup';
+const cleanupReceiver = '$cleanup';
 
 const deletedItemsPerBatch = 1_000;
 /** The pause after each full batch, which leaves the store time for other work. */

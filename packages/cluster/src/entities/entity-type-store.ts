@@ -5,8 +5,8 @@ import { type Actor, isActorError, type Logger, type Runtime } from '@actor/core
 import type { BridgePort, KeptState } from '@actor/core/internal';
 import { type Serializer, type StoredState, TaggedJson } from '@actor/core/plugin';
 
-/* oxlint-disable no-restricted-imports -- the only file that may import from legacy/ */
 import { reminderListRules, ReminderList } from '../reminders/reminder-list.ts';
+/* oxlint-disable no-restricted-imports -- the only file that may import from legacy/ */
 import { ReminderMigration } from '../legacy/reminder-migration.ts';
 import { UnnamedStates } from '../legacy/unnamed-states.ts';
 /* oxlint-enable no-restricted-imports */

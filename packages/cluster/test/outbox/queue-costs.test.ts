@@ -11,7 +11,7 @@ import {
   tell,
 } from '@actor/core';
 import type { QueueHeadsOptions } from '@actor/core/plugin';
-import { expect, test, vi } from 'vitest';
+import { assert, expect, test, vi } from 'vitest';
 import { World } from '../world.ts';
 
 const Box = protocol('box', { send: ask<string[]>(), note: tell<string>(), fill: ask(), close: ask() });
@@ -85,7 +85,8 @@ test('a long queue is counted once a minute, and a scan still finds a new messag
 
   // No notification announces a message that is inserted from outside the cluster.
   const [, model] = await store.queue.read('box/shop', everything);
-  const message = { ...model!, id: 'outside', sender: 'box/outside' };
+  assert(model);
+  const message = { ...model, id: 'outside', sender: 'box/outside' };
   await store.load('box/outside', 1);
   const changes = { send: [message], consume: [], items: [] };
   await store.save('box/outside', Buffer.from('[0]'), { epoch: 1, version: 1 }, { changes });
@@ -109,7 +110,8 @@ test('the items of a deleted entity are cleared once in a shared store, several 
   const [boxes] = nodes.map((node) => node.entities(box, { store: () => shared, shards: 6 }));
   await simulation.settle(Promise.all(nodes.map((node) => node.start())));
   await simulation.advance(10_000);
-  const refs = Array.from({ length: 30 }, (_, id) => boxes!.get(`${id}`));
+  assert(boxes);
+  const refs = Array.from({ length: 30 }, (_, id) => boxes.get(`${id}`));
   await simulation.settle(Promise.all(refs.map((ref) => ref.ask.fill())));
   const clear = store.items.clear.bind(store.items);
   const runtime = world.runtime('store');

@@ -102,7 +102,7 @@ export class SortedList<T> {
 }
 
 /** Returns the number of leading items for which `isBefore` is true. */
-export function bisect<T>(items: readonly T[], isBefore: IsBefore<T>): number {
+function bisect<T>(items: readonly T[], isBefore: IsBefore<T>): number {
   let [low, high] = [0, items.length];
   while (low < high) {
     const middle = (low + high) >>> 1;
