@@ -16,7 +16,7 @@ export interface PendingRequestOptions extends RequestTimeout {
   /** Creates the error with which the request rejects at its deadline. */
   readonly timeoutError: () => ActorError;
   /** Called once when the request settles, whatever the outcome. */
-  readonly onSettled?: () => void;
+  readonly onSettled?: (() => void) | undefined;
 }
 
 /** Creates requests that always settle. @experimental */
