@@ -1,4 +1,5 @@
 // Runs the release scripts on a copy of the manifests. `node tools/release/release-rehearsal.mjs` covers building and publishing.
+// @module-tag long
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,5 @@
 // Tests the chat's actors on one node in simulated time.
+// @module-tag long
 import { ClusterManager, replicatedState } from '@actor/cluster';
 import { ask, entity, isRefusal, live, protocol, reliable, silentLogger, withHeaders } from '@actor/core';
 import { SimulatedFiles, Simulation } from '@actor/core/testkit';
@@ -67,7 +68,7 @@ async function startSingleNode(word = ' la', storedLines: Line[] = []) {
 
 const idsUpTo = (last: number): number[] => Array.from({ length: last }, (_, index) => index + 1);
 
-test('a room retains a history that is larger than the limit for a state', { tags: 'long' }, async () => {
+test('a room retains a history that is larger than the limit for a state', async () => {
   const { simulation, post, history, allIds } = await startSingleNode('語'.repeat(750));
   for (let lines = 0; lines < 440; lines += 2) {
     await post('@bot '.padEnd(textMaxLength, '\u0001'));
@@ -109,21 +110,17 @@ test('a room that has stored all its lines in its state keeps them', async () =>
   expect(await allIds()).toEqual(idsUpTo(203));
 });
 
-test(
-  'the bot writes at most three answers at a time, and "stop" aborts the model call',
-  { tags: 'long' },
-  async () => {
-    const { simulation, lobby, post, history, calls } = await startSingleNode();
-    for (let times = 0; times < 3; times += 1) await post('@bot sing');
-    expect(isRefusal(await post('@bot sing').catch((error: unknown) => error), Room, 'botIsBusy')).toBe(true);
-    await simulation.settle(reliable(lobby).tell.stop({ id: 2 }));
-    const [, stopped] = await history();
-    await simulation.advance(1_000);
-    expect((await history())[1]).toEqual({ ...stopped, status: 'stopped' });
-    expect(calls.map(({ aborted }) => aborted)).toEqual([true, false, false]);
-    await post('@bot sing');
-  },
-);
+test('the bot writes at most three answers at a time, and "stop" aborts the model call', async () => {
+  const { simulation, lobby, post, history, calls } = await startSingleNode();
+  for (let times = 0; times < 3; times += 1) await post('@bot sing');
+  expect(isRefusal(await post('@bot sing').catch((error: unknown) => error), Room, 'botIsBusy')).toBe(true);
+  await simulation.settle(reliable(lobby).tell.stop({ id: 2 }));
+  const [, stopped] = await history();
+  await simulation.advance(1_000);
+  expect((await history())[1]).toEqual({ ...stopped, status: 'stopped' });
+  expect(calls.map(({ aborted }) => aborted)).toEqual([true, false, false]);
+  await post('@bot sing');
+});
 
 test('an answer that is being written does not delay a graceful shutdown', async () => {
   const { simulation, cluster, post, calls } = await startSingleNode();

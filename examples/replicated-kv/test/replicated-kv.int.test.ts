@@ -1,5 +1,6 @@
 // Runs the README: its commands start the nodes, its curl lines send requests, and its comments give the
 // expected responses.
+// @module-tag long
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

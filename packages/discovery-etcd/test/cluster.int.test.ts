@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { actor, ask, protocol, silentLogger, type Logger } from '@actor/core';
 import { ClusterManager } from '@actor/cluster';

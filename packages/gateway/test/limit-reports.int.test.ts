@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
 import { subprotocol } from '@actor/client/wire';

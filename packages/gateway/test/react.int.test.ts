@@ -1,4 +1,5 @@
 // Tests the hooks of @actor/client/react with React's real renderers and a real gateway.
+// @module-tag long
 import { live } from '@actor/client/live';
 import { type Live, useStatus, useStream, useTopic, useView } from '@actor/client/react';
 import { Window } from 'happy-dom';

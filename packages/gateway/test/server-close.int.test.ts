@@ -1,4 +1,5 @@
 // Tests closing an HTTP server while its node keeps running and the gateway has clients.
+// @module-tag long
 import { once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import fastify from 'fastify';

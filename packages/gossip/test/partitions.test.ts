@@ -1,4 +1,5 @@
 // Sweeps the length of a network cut, to cover every order in which the two sides can reach their verdicts.
+// @module-tag long
 import { describe, expect, test } from 'vitest';
 import { isNightly } from '../../testkit/test/seeds.ts';
 import { profiles } from '../src/core/index.ts';
@@ -51,7 +52,6 @@ function restartsAfterCut(
 
 describe.each<Direction>(['both ways', 'from the first side', 'to the first side'])(
   'a cut %s',
-  { tags: 'long' },
   (direction) => {
     function sweep(sides: string, isWrong: (restarted: string) => boolean): string[] {
       const wrong: string[] = [];

@@ -1,4 +1,5 @@
 // Tests `actor-ops backup` and `actor-ops resume` with real sockets and files.
+// @module-tag long
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { expect, test } from 'vitest';
 import { run } from '../src/cli/run.ts';
 import { startBankNode } from './bank.int.ts';

@@ -1,4 +1,5 @@
 // Tests paging, the error filter and bulk actions of the `workflows` command.
+// @module-tag long
 
 import { ask, memoryStateStore, protocol } from '@actor/core';
 import { workflow, workflows } from '@actor/workflow';

@@ -1,4 +1,5 @@
 // Which faults move the entities of a cluster on PostgreSQL, and how soon.
+// @module-tag long
 
 import { describe, expect, test } from 'vitest';
 

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
 

@@ -1,5 +1,6 @@
 // Three nodes compete for one lock and never release it, so the lock moves only when its holder is evicted. The
 // faults aim at the holder. The model is simple: once a token has been issued, no lower token is held.
+// @module-tag long
 
 import type { Lock } from '@actor/cluster';
 import { expect, test } from 'vitest';

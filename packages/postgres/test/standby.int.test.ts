@@ -1,5 +1,6 @@
 // The server requires a synchronous standby and has none, so a commit that waits for the standby never finishes.
 // Ending that wait leaves the write visible, although a failover would lose it.
+// @module-tag long
 
 import { randomUUID } from 'node:crypto';
 

@@ -1,5 +1,6 @@
 // Simulates five nodes that tell, ask, stream from and watch each other for thirty virtual seconds, with all
 // kinds of faults.
+// @module-tag long
 import { describe, expect, test } from 'vitest';
 import { simulate } from '../src/index.ts';
 import { seeds } from './seeds.ts';

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import type { Lane } from '@actor/core';
 import { describe, expect, test } from 'vitest';
 import { concatFrames } from '../src/frame.ts';

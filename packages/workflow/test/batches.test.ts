@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { ask, protocol, type StandardSchema } from '@actor/core';
 import { describe, expect, test } from 'vitest';
 import { type Run, type StepContext, type StepOptions, workflow } from '../src/index.ts';
@@ -41,20 +43,16 @@ describe('startAll', () => {
     ]);
   });
 
-  test(
-    'job results are saved in combined writes even when many batches are waiting',
-    { tags: 'long' },
-    async () => {
-      const world = new World();
-      world.storeMs = 6;
-      const { job, tries } = jobs((input) => world.sleep(5 + (Number(input) % 7)));
-      const runs = await world.node('a', job, { stepsMax: 20 });
-      await world.settle(runs.startAll(ids(2_000)));
-      await world.pass(5_000);
-      expect(tries).toHaveLength(2_000);
-      expect(world.writes.length).toBeLessThan(800);
-    },
-  );
+  test('job results are saved in combined writes even when many batches are waiting', async () => {
+    const world = new World();
+    world.storeMs = 6;
+    const { job, tries } = jobs((input) => world.sleep(5 + (Number(input) % 7)));
+    const runs = await world.node('a', job, { stepsMax: 20 });
+    await world.settle(runs.startAll(ids(2_000)));
+    await world.pass(5_000);
+    expect(tries).toHaveLength(2_000);
+    expect(world.writes.length).toBeLessThan(800);
+  });
 
   test('the ids from startAll() work like the ids of any other run until keepMs expires', async () => {
     const [world, { job, tries }] = [new World(), jobs((input) => new Date(Number(input)))];
@@ -294,7 +292,6 @@ describe('a run in a batch', () => {
 
   test.each([10, 5_000])(
     'a job with a result of %i bytes runs once even though nodes leave',
-    { tags: 'long' },
     async (bytes) => {
       const world = new World({ hasRaft: true });
       const { job, inputs } = jobs(() => world.sleep(300).then(() => 'x'.repeat(bytes)));

@@ -1,4 +1,5 @@
 // Tests that a parent finds, stops and undoes its descendants across deploys, rounds and outages.
+// @module-tag long
 
 import { ask, protocol } from '@actor/core';
 import { describe, expect, test } from 'vitest';

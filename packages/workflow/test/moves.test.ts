@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { expect, test } from 'vitest';
 import { workflow } from '../src/index.ts';
 import { ids, Job, World } from './world.ts';

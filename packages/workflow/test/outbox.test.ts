@@ -1,4 +1,5 @@
 // Tests the starts and messages that entities send to runs through their outboxes.
+// @module-tag long
 
 import type { ClusterManager } from '@actor/cluster';
 import { ask, entity, protocol, type StandardSchema, tell, type Undelivered } from '@actor/core';

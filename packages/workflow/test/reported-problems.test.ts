@@ -1,5 +1,6 @@
 // Tests for problems that users have reported with other workflow engines and job queues. The comment above
 // each test names the report.
+// @module-tag long
 
 import { describe, expect, test } from 'vitest';
 import { fits, type StuckRun, workflow, type Workflows } from '../src/index.ts';
@@ -162,7 +163,7 @@ describe('recovery', () => {
   );
 
   // Azure-Samples/Durable-Task-Scheduler#331
-  test('no step runs twice when nodes leave', { tags: 'long' }, async () => {
+  test('no step runs twice when nodes leave', async () => {
     const [world, ran] = [new World({ hasRaft: true }), [] as string[]];
     const code = workflow(Job, async (run, id) => {
       for (const step of ids(8)) await run.step(step, () => (ran.push(`${id} ${step}`), world.sleep(700)));

@@ -1,4 +1,5 @@
 // After `retry()`, a step in a `finally` block is only reused if it belongs to the execution of the `try` statement that failed.
+// @module-tag long
 
 import { describe, expect, test } from 'vitest';
 import { workflow } from '../src/index.ts';

@@ -1,4 +1,5 @@
 // After `retry()`, a step that followed the failure is only reused if it certainly belongs to the same iteration of a loop.
+// @module-tag long
 
 import { expect, test } from 'vitest';
 import { workflow } from '../src/index.ts';

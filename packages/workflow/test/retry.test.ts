@@ -1,4 +1,5 @@
 // Tests that after `retry()` a run is either correct or stuck, and that its history loses no entry.
+// @module-tag long
 
 import { expect, test } from 'vitest';
 import { fits, workflow } from '../src/index.ts';

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { ActorError, protocol } from '@actor/core';
 import { expect, test } from 'vitest';
 import { addReceipt, type Receipt } from '../src/history/receipts.ts';

@@ -1,4 +1,5 @@
 // Tests that a release and the current LMDB state store can take turns opening the same file.
+// @module-tag long
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,5 @@
 // Checks that the expiry model of the simulations demands only what the product promises.
+// @module-tag long
 import { replicatedState } from '@actor/cluster';
 import { fileStorage, raft } from '@actor/raft';
 import { simulate } from '@actor/testkit';

@@ -1,5 +1,6 @@
 // Tests of `reconfigureCluster()`, which changes the settings that all nodes must share while the cluster
 // runs.
+// @module-tag long
 import type { AgreedSettings } from '@actor/core';
 import { type ConsensusFactory, PeerFeatures } from '@actor/core/plugin';
 import { fileStorage, raft } from '@actor/raft';

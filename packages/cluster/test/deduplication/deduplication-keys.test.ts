@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { ActorError, ask, entity, memoryStateStore, protocol, reliable, tell } from '@actor/core';
 import { describe, expect, test } from 'vitest';
 import { replicatedState } from '../../src/index.ts';

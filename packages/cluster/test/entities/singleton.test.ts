@@ -1,4 +1,5 @@
 // Tests singletons in whole clusters, with each combination of gossip and Raft.
+// @module-tag long
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { actor, ActorError, type ActorRef, ask, memoryStateStore, protocol, stop, tell } from '@actor/core';
 import { gossip } from '@actor/gossip';

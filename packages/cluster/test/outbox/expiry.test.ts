@@ -1,4 +1,5 @@
 // Tests that an outbox message which was sent before its receiver's deadline delays the receiver's deletion.
+// @module-tag long
 
 import { ActorError, ask, entity, memoryStateStore, protocol, type StateStore, tell } from '@actor/core';
 import { describe, expect, test } from 'vitest';

@@ -1,4 +1,5 @@
 // Tests which errors of a receiver make an outbox message fail, and what its sender is told.
+// @module-tag long
 
 import {
   ask,

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { isRefusal, memoryStateStore, type StateStore } from '@actor/core';
 import { describe, expect, test } from 'vitest';
 import { Account, Bank, observedStore } from './bank.ts';

@@ -1,4 +1,5 @@
 // Tests of `propose` and `read` on the consensus that `cluster.plugin()` returns.
+// @module-tag long
 import type { ConsensusFactory } from '@actor/core';
 import { PeerFeatures } from '@actor/core/plugin';
 import { fileStorage, raft, RaftConsensus, type RaftOptions } from '@actor/raft';

@@ -1,4 +1,5 @@
 // Tests that moving a shard away from a node that stays in the cluster never interrupts a handler.
+// @module-tag long
 import { actor, ask, protocol, stream, tell } from '@actor/core';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { type ClusterManager, replicatedState } from '../../src/index.ts';
@@ -157,26 +158,22 @@ describe('shard moves after a node joins', () => {
     expect(shardsOf('b')?.owned).toBe(2);
   });
 
-  test(
-    'a shard move is postponed before the buffer of waiting messages overflows, so no message is lost',
-    { tags: 'long' },
-    async () => {
-      await startNode('a', 2);
-      const running = runAll(6_000);
+  test('a shard move is postponed before the buffer of waiting messages overflows, so no message is lost', async () => {
+    await startNode('a', 2);
+    const running = runAll(6_000);
+    await advance(100);
+    await startNode('b', 2);
+    for (let round = 0; round < 30; round += 1) {
+      for (let count = 0; count < 1_000; count += 1)
+        jobs()
+          .get(`other-${count % 50}`)
+          .tell.note();
       await advance(100);
-      await startNode('b', 2);
-      for (let round = 0; round < 30; round += 1) {
-        for (let count = 0; count < 1_000; count += 1)
-          jobs()
-            .get(`other-${count % 50}`)
-            .tell.note();
-        await advance(100);
-      }
-      await settle(running);
-      await advance(1_000);
-      expect(notes).toHaveLength(30_000);
-    },
-  );
+    }
+    await settle(running);
+    await advance(1_000);
+    expect(notes).toHaveLength(30_000);
+  });
 
   test('a shard moves despite a steady flow of overlapping three-second handlers', async () => {
     await startNode('a');

@@ -1,4 +1,5 @@
 // While an index or a state version changes, each list is either complete or rejects its queries, independently of the others.
+// @module-tag long
 
 import {
   actor,

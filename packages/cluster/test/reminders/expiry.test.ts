@@ -1,5 +1,6 @@
 // Tests that an entity is deleted at its deadline only under the expiry rule, and that setting a reminder
 // respects the entity's lifecycle.
+// @module-tag long
 import {
   actor,
   ask,

@@ -1,4 +1,5 @@
 // Tests reminders on a node whose clock is set back.
+// @module-tag long
 import { actor, ActorError, message, pause, protocol, type StateStore, tell } from '@actor/core';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { EntitiesOf } from '../../src/index.ts';
@@ -102,21 +103,17 @@ describe.each(layouts)('%s', (way) => {
       return node.entities(bell, { store: () => store, stateLoss: 'accepted' });
     };
 
-    test(
-      'a reminder that its entity has handled does not fire again after the restart',
-      { tags: 'long' },
-      async () => {
-        await settle((await startNode()).remind('7', 'once', { afterMs: minute }, message('ring')));
-        storesOutcomes = false;
-        await pass(2 * minute);
-        expect(rings).toBe(1);
-        world.crash('a');
-        storesOutcomes = true;
-        await startNode(-hour);
-        await pass(2 * hour);
-        expect(rings).toBe(1);
-      },
-    );
+    test('a reminder that its entity has handled does not fire again after the restart', async () => {
+      await settle((await startNode()).remind('7', 'once', { afterMs: minute }, message('ring')));
+      storesOutcomes = false;
+      await pass(2 * minute);
+      expect(rings).toBe(1);
+      world.crash('a');
+      storesOutcomes = true;
+      await startNode(-hour);
+      await pass(2 * hour);
+      expect(rings).toBe(1);
+    });
 
     test('a reminder with a delay of one second still fires within seconds after the restart', async () => {
       await settle((await startNode()).remind('7', 'once', { afterMs: second }, message('ring')));

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { actor, ActorError, message, refuse, type ReminderTime, type StateStore } from '@actor/core';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
@@ -62,22 +64,18 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
     settle(bells.get('7').ask.set({ name, time, what }));
   const now = (): number => world.seat('a').runtime.wallMs();
 
-  test(
-    'a reminder activates a passivated entity once, and not before it is due',
-    { tags: 'long' },
-    async () => {
-      const dueMs = now() + 40 * day;
-      await set('late', { at: new Date(dueMs) });
-      await set('soon', { afterMs: minute });
-      await pass(minute - second);
-      expect(fired).toEqual([]);
-      world.seat('a').runtime.jump(40 * day - hour);
-      await pass(2 * hour);
-      expect(firedPayloads()).toEqual(['soon', 'late']);
-      expect((fired[1]?.atMs ?? 0) - dueMs).toBeGreaterThanOrEqual(0);
-      expect((fired[1]?.atMs ?? 0) - dueMs).toBeLessThan(second);
-    },
-  );
+  test('a reminder activates a passivated entity once, and not before it is due', async () => {
+    const dueMs = now() + 40 * day;
+    await set('late', { at: new Date(dueMs) });
+    await set('soon', { afterMs: minute });
+    await pass(minute - second);
+    expect(fired).toEqual([]);
+    world.seat('a').runtime.jump(40 * day - hour);
+    await pass(2 * hour);
+    expect(firedPayloads()).toEqual(['soon', 'late']);
+    expect((fired[1]?.atMs ?? 0) - dueMs).toBeGreaterThanOrEqual(0);
+    expect((fired[1]?.atMs ?? 0) - dueMs).toBeLessThan(second);
+  });
 
   test('a reminder in the past fires immediately, and its handler can set it again', async () => {
     await set('again', { at: 0 });
@@ -112,27 +110,23 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
     expect(await settle(bells.get('7').ask.count())).toBe(1);
   });
 
-  test(
-    'a cron reminder follows its timezone, and fires once when daylight saving starts or ends',
-    { tags: 'long' },
-    async () => {
-      const { runtime } = world.seat('a');
-      runtime.jump(Date.UTC(2026, 2, 28, 0) - now());
-      await set('night', { cron: '30 2 * * *', timezone: 'Europe/Berlin' });
-      for (const date of ['03-28', '03-29', '03-30', '10-24', '10-25', '10-26']) {
-        runtime.jump(Date.parse(`2026-${date}T00:00Z`) - now());
-        await pass(2 * hour);
-      }
-      const minutes = fired.map(({ atMs }) => new Date(atMs).toISOString().slice(5, 16));
-      expect(minutes).toEqual([
-        ...['03-28T01:30', '03-29T01:00', '03-30T00:30'],
-        // The reminder fires once for the half year that the clock has skipped.
-        ...['10-24T00:00', '10-24T00:30', '10-25T00:30', '10-26T01:30'],
-      ]);
-    },
-  );
+  test('a cron reminder follows its timezone, and fires once when daylight saving starts or ends', async () => {
+    const { runtime } = world.seat('a');
+    runtime.jump(Date.UTC(2026, 2, 28, 0) - now());
+    await set('night', { cron: '30 2 * * *', timezone: 'Europe/Berlin' });
+    for (const date of ['03-28', '03-29', '03-30', '10-24', '10-25', '10-26']) {
+      runtime.jump(Date.parse(`2026-${date}T00:00Z`) - now());
+      await pass(2 * hour);
+    }
+    const minutes = fired.map(({ atMs }) => new Date(atMs).toISOString().slice(5, 16));
+    expect(minutes).toEqual([
+      ...['03-28T01:30', '03-29T01:00', '03-30T00:30'],
+      // The reminder fires once for the half year that the clock has skipped.
+      ...['10-24T00:00', '10-24T00:30', '10-25T00:30', '10-26T01:30'],
+    ]);
+  });
 
-  test('a reminder fires on time and only once when the clock is changed', { tags: 'long' }, async () => {
+  test('a reminder fires on time and only once when the clock is changed', async () => {
     const { runtime } = world.seat('a');
     await set('noon', { at: now() + 10 * hour });
     runtime.jump(9 * hour);
@@ -186,22 +180,18 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
     expect(warnings).toEqual(['a reminder failed, and this occurrence will not be retried']);
   });
 
-  test(
-    'a frequently recurring reminder does not make its entity’s state grow',
-    { tags: 'long' },
-    async () => {
-      let stateBytes = 0;
-      const save = store.save.bind(store);
-      store.save = (key, value, ...rest) => {
-        if (key === 'bell/7') stateBytes = value.length;
-        return save(key, value, ...rest);
-      };
-      await set('often', { cron: '* * * * * *' });
-      await pass(10 * minute);
-      expect(fired.length).toBeGreaterThan(590);
-      expect(stateBytes).toBeLessThan(5_000);
-    },
-  );
+  test('a frequently recurring reminder does not make its entity’s state grow', async () => {
+    let stateBytes = 0;
+    const save = store.save.bind(store);
+    store.save = (key, value, ...rest) => {
+      if (key === 'bell/7') stateBytes = value.length;
+      return save(key, value, ...rest);
+    };
+    await set('often', { cron: '* * * * * *' });
+    await pass(10 * minute);
+    expect(fired.length).toBeGreaterThan(590);
+    expect(stateBytes).toBeLessThan(5_000);
+  });
 
   test('overdue reminders fire in the order of their due times', async () => {
     const names = Array.from({ length: 200 }, (_, number) => `${number}`);
@@ -217,7 +207,7 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
     expect(firedPayloads()).toEqual(names.toReversed());
   });
 
-  test('a reminder waits out a long store outage, and then fires once', { tags: 'long' }, async () => {
+  test('a reminder waits out a long store outage, and then fires once', async () => {
     await set('a', { afterMs: minute });
     const load = store.load.bind(store);
     store.load = () => Promise.reject(new Error('ECONNREFUSED'));
@@ -252,19 +242,15 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
     expect(firedPayloads()).toEqual(['a']);
   });
 
-  test(
-    'a reminder does not fire again if the store fails while its outcome is being stored',
-    { tags: 'long' },
-    async () => {
-      await set('a', { afterMs: minute });
-      fixture.onWrite = () => Promise.reject(new Error('ECONNREFUSED'));
-      await pass(hour);
-      fixture.onWrite = (write) => write();
-      await pass(hour);
-      expect(await settle(bells.get('7').ask.count())).toBe(1);
-      expect(await settle(bells.reminders('7'))).toEqual([]);
-    },
-  );
+  test('a reminder does not fire again if the store fails while its outcome is being stored', async () => {
+    await set('a', { afterMs: minute });
+    fixture.onWrite = () => Promise.reject(new Error('ECONNREFUSED'));
+    await pass(hour);
+    fixture.onWrite = (write) => write();
+    await pass(hour);
+    expect(await settle(bells.get('7').ask.count())).toBe(1);
+    expect(await settle(bells.reminders('7'))).toEqual([]);
+  });
 
   test('reminders that are set concurrently share a write', async () => {
     await settle(bells.remind('7', 'first', { afterMs: hour }, message('ring', 'x')));
@@ -280,7 +266,7 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
     expect(writes).toBeLessThan(5);
   });
 
-  test('a recurring reminder that fails continues with its next occurrence', { tags: 'long' }, async () => {
+  test('a recurring reminder that fails continues with its next occurrence', async () => {
     await set('fail', { cron: '0 * * * *' });
     await pass(4 * hour);
     const minutes = fired.map(({ atMs }) => Math.floor((atMs % hour) / minute));
@@ -385,32 +371,28 @@ describe.each(layouts)('a reminder that is stored %s', (way) => {
     });
   });
 
-  test(
-    'remind() rejects at the size limit, and succeeds again after the other reminders have fired',
-    { tags: 'long' },
-    async () => {
-      const ids = Array.from({ length: 1_000 }, (_, number) => `${number}`);
-      // The limit applies per shard with lists, and per entity otherwise.
-      const idAndName = (id: string): [string, string] => (way === 'in lists' ? [id, 'a'] : ['7', id]);
-      const setAll = (): Promise<PromiseSettledResult<void>[]> =>
-        settle(
-          Promise.allSettled(
-            ids.map((id) =>
-              bells.remind(...idAndName(id), { afterMs: minute }, message('ring', 'x'.repeat(100))),
-            ),
+  test('remind() rejects at the size limit, and succeeds again after the other reminders have fired', async () => {
+    const ids = Array.from({ length: 1_000 }, (_, number) => `${number}`);
+    // The limit applies per shard with lists, and per entity otherwise.
+    const idAndName = (id: string): [string, string] => (way === 'in lists' ? [id, 'a'] : ['7', id]);
+    const setAll = (): Promise<PromiseSettledResult<void>[]> =>
+      settle(
+        Promise.allSettled(
+          ids.map((id) =>
+            bells.remind(...idAndName(id), { afterMs: minute }, message('ring', 'x'.repeat(100))),
           ),
-        );
-      const first = await setAll();
-      const kept = first.filter(({ status }) => status === 'fulfilled').length;
-      expect(kept).toBeGreaterThan(150);
-      expect(first.find(({ status }) => status === 'rejected')).toMatchObject({
-        reason: { code: 'ACTOR_STORAGE_FULL', details: { limitBytes: 50_000 } },
-      });
-      await pass(hour);
-      expect(fired).toHaveLength(kept);
-      expect((await setAll()).filter(({ status }) => status === 'fulfilled')).toHaveLength(kept);
-    },
-  );
+        ),
+      );
+    const first = await setAll();
+    const kept = first.filter(({ status }) => status === 'fulfilled').length;
+    expect(kept).toBeGreaterThan(150);
+    expect(first.find(({ status }) => status === 'rejected')).toMatchObject({
+      reason: { code: 'ACTOR_STORAGE_FULL', details: { limitBytes: 50_000 } },
+    });
+    await pass(hour);
+    expect(fired).toHaveLength(kept);
+    expect((await setAll()).filter(({ status }) => status === 'fulfilled')).toHaveLength(kept);
+  });
 });
 
 test('entities without a store reject reminders with an error that names the store option', async () => {

@@ -1,3 +1,5 @@
+// @module-tag long
+
 import { virtualTime } from '@actor/core/testkit';
 import { simulatedReplica } from '@actor/storage-lmdb';
 import { assert } from 'vitest';

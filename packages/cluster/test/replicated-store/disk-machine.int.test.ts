@@ -1,5 +1,6 @@
 // Applies one random log to the state machine in memory and to two on disk. The one on LMDB commits, restarts and
 // installs snapshots at random moments, and the other never does. No result may depend on that.
+// @module-tag long
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
 // Tests `actor-ops export` and `actor-ops import` as an operator uses them, with files and an admin endpoint.
+// @module-tag long
 
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

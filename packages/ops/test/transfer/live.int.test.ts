@@ -1,4 +1,5 @@
 // Exports each built-in store while transfers run, and imports the file into each other store.
+// @module-tag long
 
 import { join } from 'node:path';
 import { type ClusterConfig, ClusterManager, replicatedState } from '@actor/cluster';

@@ -1,4 +1,5 @@
 // Moves every kind of data through all built-in stores, and through stores that lack optional members.
+// @module-tag long
 
 import { join } from 'node:path';
 import { type ClusterConfig, replicatedState } from '@actor/cluster';
@@ -138,7 +139,6 @@ test.skipIf(!hasPostgres)(
 
 test.skipIf(!hasPostgres)(
   'a node in maintenance mode notices a running node that it shares only the database with',
-  { tags: 'long' },
   async () => {
     const server = new PostgresServer();
     onTestFinished(() => server.remove());

@@ -1,4 +1,5 @@
 // Tests the messages that a receiver has handled, but that are still in the queue of another store.
+// @module-tag long
 
 import { join } from 'node:path';
 import { ClusterManager } from '@actor/cluster';

@@ -1,4 +1,5 @@
 // Tests groups whose state machine has its own storage.
+// @module-tag long
 import type { ConsensusGroup } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import { Chronicle, rejection, SelfStoringMachine } from '@actor/core/testkit';

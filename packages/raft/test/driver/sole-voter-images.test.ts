@@ -1,5 +1,6 @@
 // Tests disk images taken while a node was the sole voter. Such a disk can elect itself, so it must ask its
 // peers first.
+// @module-tag long
 import { silentLogger } from '@actor/core';
 import { Chronicle } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
