@@ -12,9 +12,9 @@ import { callersMax, peerWorkloads, type RequestWorkload, requestWorkloads } fro
 
 /**
  * Each server warms up with the same number of requests. In the same time, a slower one would get fewer, and
- * would be measured while its code is still being optimized.
+ * would be measured while its code is still being optimized. V8 is still compiling after 10,000 requests.
  */
-const warmUpRequestsPerMs = 3;
+const warmUpRequestsPerMs = 9;
 /** The peers' servers are native code, which needs less warm-up. Restate would take minutes for a whole one. */
 const peerWarmUpShares: Readonly<Record<string, number>> = { workerd: 0.2, restate: 0.05 };
 /** The age of this process at which the warm-up ends early, before the parent gives up waiting for it. */
@@ -86,7 +86,7 @@ serveBenchmark(({ contender, workload: name, warmUpMs }) => {
     await deployment.settle();
     const shoppers = new Shoppers(openConnections(deployment, workload), workload.carts);
     const share = peerWarmUpShares[deployment.kind] ?? deployment.webPorts.length;
-    await warmUp(shoppers, workload.carts, warmUpMs * warmUpRequestsPerMs * workload.warmUpScale * share);
+    await warmUp(shoppers, workload.carts, warmUpMs * warmUpRequestsPerMs * share);
     return {
       round: (roundMs) => round(deployment, shoppers, workload, roundMs),
       async stop() {

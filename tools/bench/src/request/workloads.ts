@@ -9,8 +9,6 @@ export interface RequestWorkload {
   readonly callers: number;
   /** The number of carts. Requests go to each of them in turn. */
   readonly carts: number;
-  /** A multiplier for the number of requests in the warm-up. */
-  readonly warmUpScale: number;
 }
 
 interface FastifyWorkload extends RequestWorkload {
@@ -37,7 +35,6 @@ export const requestWorkloads: readonly FastifyWorkload[] = [false, true].flatMa
     ...load,
     isWebSocket,
     carts: cartCount,
-    warmUpScale: 1,
     name: `${isWebSocket ? 'socket' : 'http'}${load.name}`,
     label: [
       isWebSocket ? 'WebSocket' : 'HTTP',
@@ -47,9 +44,8 @@ export const requestWorkloads: readonly FastifyWorkload[] = [false, true].flatMa
   })),
 );
 
-/** V8 is still compiling after 10,000 requests, which matters more beside native code than beside Fastify. */
 export const peerWorkloads: readonly PeerWorkload[] = [
   { name: 'peersMany', label: '500 ids, 32 at once', carts: 500, callers: callersMax, goal: 2.5 },
   { name: 'peersHot', label: 'One id, 32 at once', carts: 1, callers: callersMax, goal: 3 },
   { name: 'peersOne', label: '500 ids, one at a time', carts: 500, callers: 1, goal: 1.5 },
-].map((load) => ({ ...load, isWebSocket: false, isCold: false, warmUpScale: 3 }));
+].map((load) => ({ ...load, isWebSocket: false, isCold: false }));
