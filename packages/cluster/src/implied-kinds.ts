@@ -22,10 +22,6 @@ export const isImpliedType = (name: string, shards: number): boolean =>
     ? shards === workflowPausesType.shards
     : name.startsWith(workflowPagesTypePrefix) && shards === workflowPagesType.shards;
 
-/** Returns the name of the workflow whose history pages an entity type holds, if any. */
-export const workflowOfPagesType = (name: string): string | undefined =>
-  name.startsWith(workflowPagesTypePrefix) ? name.slice(workflowPagesTypePrefix.length) : undefined;
-
 /**
  * Returns the helper entity type that is always hosted together with a workflow's entity type. For other
  * entity types, the result is meaningless.

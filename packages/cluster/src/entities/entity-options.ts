@@ -2,6 +2,8 @@
 
 import type { Actor, Consensus, Messages, Metadata, OptionIssue, StateStoreFactory } from '@actor/core';
 import { optionRules as rules, optionsError, OptionTable, unchangeable } from '@actor/core/plugin';
+// oxlint-disable-next-line no-restricted-imports -- an earlier release of @actor/workflow passes no hooks
+import { hooksOfEarlierWorkflow } from '../legacy/workflow-hooks.ts';
 import { indexOptions, IndexDefinition } from '../queries/index-definition.ts';
 import type { AnyFields, IndexOptions } from '../queries/query.ts';
 import type { StoreAdapter } from '../persistence/store-adapter.ts';
@@ -257,7 +259,7 @@ export function createEntityType<M extends Messages, S, A>(
     inspect: options.inspect,
     refuseDelete: checked.refuseDelete,
     parts: checked.parts,
-    hooks: checked.hooks,
+    hooks: checked.hooks ?? hooksOfEarlierWorkflow(actor.protocol),
     deduplicateForMs: checked.deduplicateForMs,
     store: opened,
     index: index && new IndexDefinition(index, actor.definition),

@@ -6,7 +6,7 @@ import type { BridgePort, KeptState } from '@actor/core/internal';
 import { type Serializer, type StoredState, TaggedJson } from '@actor/core/plugin';
 
 import { reminderListRules, ReminderList } from '../reminders/reminder-list.ts';
-/* oxlint-disable no-restricted-imports -- the only file that may import from legacy/ */
+/* oxlint-disable no-restricted-imports -- chooses the code for stores of earlier releases */
 import { ReminderMigration } from '../legacy/reminder-migration.ts';
 import { UnnamedStates } from '../legacy/unnamed-states.ts';
 /* oxlint-enable no-restricted-imports */

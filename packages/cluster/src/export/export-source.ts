@@ -131,7 +131,7 @@ function selectTypes(scope: TransferScope, { type, id }: ExportRequest): readonl
   if (type !== undefined) {
     const selected = requireType(type);
     const helperTypes = id === undefined ? (selected.config.hooks?.helperTypes ?? []) : [];
-    return [selected, ...helperTypes.map(requireType)];
+    return [selected, ...helperTypes.filter((name) => types.has(name)).map(requireType)];
   }
   if (typesElsewhere.length > 0)
     throw transferRefused(

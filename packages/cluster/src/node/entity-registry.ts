@@ -9,7 +9,6 @@ import type { EntityEvent } from '../entities/entity-events.ts';
 import { entityHandle } from '../entities/entity-handle.ts';
 import { type EntityOptions, createEntityType } from '../entities/entity-options.ts';
 import { singletonAddress, createSingletonType, type SingletonOptions } from '../entities/singleton.ts';
-import { workflowOfPagesType } from '../implied-kinds.ts';
 import type { StateStores } from '../persistence/state-stores.ts';
 import { exclusiveNeedsConsensusError } from './errors.ts';
 import type { Incarnation } from './incarnation.ts';
@@ -80,12 +79,6 @@ export class EntityRegistry {
     if (this.kinds.has(kind.name)) {
       const message = `This node already hosts an entity type or a workflow named "${kind.name}". Entity types and workflows share one namespace, so rename one of the two protocols. To only send messages, pass the protocol instead of the actor or workflow.`;
       throw new ActorError('ACTOR_NAME_TAKEN', message, { details: { kind: kind.name } });
-    }
-    // Without the hooks, the console would show errors that it must hide, and an export would lack the pages.
-    const workflow = this.kinds.get(workflowOfPagesType(kind.name) ?? '');
-    if (workflow !== undefined && workflow.hooks === undefined) {
-      const message = `The workflow "${workflow.name}" uses a version of @actor/workflow that is too old for this @actor/cluster. Upgrade @actor/workflow.`;
-      throw new ActorError('ACTOR_CONFIG_INVALID', message, { details: { kind: workflow.name } });
     }
     const incarnation = this.#options.activeIncarnation();
     // `admit` throws if the node's metadata has no space for another type, so it must run before the type is registered.
