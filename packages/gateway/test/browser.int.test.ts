@@ -14,6 +14,7 @@ import { startGateway, startListGateway } from './gateway-server.int.ts';
 const imports = {
   '@actor/client': '/client/dist/index.js',
   '@actor/core': '/core/dist/contract/index.js',
+  '@actor/core/internal': '/core/dist/internal/browser.js',
   '@actor/core/plugin': '/core/dist/plugin/browser.js',
 };
 
