@@ -1,5 +1,4 @@
 // Moves every kind of data through all built-in stores, and through stores that lack optional members.
-// @module-tag long
 
 import { join } from 'node:path';
 import { type ClusterConfig, replicatedState } from '@actor/cluster';

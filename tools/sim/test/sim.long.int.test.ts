@@ -1,5 +1,4 @@
 // Runs `pnpm sim` as a child process, and checks its exit code and output.
-// @module-tag long
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
