@@ -1,14 +1,7 @@
 // Buffers the outbox messages and collection changes of one loaded entity until its next write. It also
 // maintains the entity's outbox marker, which is the outbox metadata that is stored with the state.
 
-import {
-  ActorError,
-  type Collection,
-  type CollectionPage,
-  type CollectionRange,
-  type Runtime,
-  type Protocol,
-} from '@actor/core';
+import { ActorError, type Collection, type CollectionPage, type Runtime, type Protocol } from '@actor/core';
 import {
   type ChangeStager,
   type FinishedTransaction,
@@ -25,9 +18,10 @@ import { writeTokenPrefix } from '../persistence/stored-entry.ts';
 import type { QueueStore } from '../persistence/store-adapter.ts';
 import { backlogMax } from './backlog-guard.ts';
 import { cleanupMessage } from '../collections/item-cleanup.ts';
-import { decodeItem, encodeItem } from '../collections/item-format.ts';
+import { encodeItem } from '../collections/item-format.ts';
 import { appendedKeyOf, ItemNames, replyGeneration, requireItemKey } from '../collections/item-names.ts';
-import { readPageWithChanges, toMapKey } from '../collections/item-pages.ts';
+import { toMapKey } from '../collections/item-pages.ts';
+import { type ItemSource, type PageRequest, readItem, readItemPage } from '../collections/item-reads.ts';
 import { KeyArchive } from '../deduplication/key-archive.ts';
 import type { KeyArchivePolicy } from '../deduplication/key-archive-policy.ts';
 import { findLostItems } from '../collections/lost-items.ts';
@@ -228,42 +222,24 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     this.#stageItem(collection.name, key, undefined);
   }
 
-  async getItem(collection: Collection<unknown>, key: string, isStoredOnly = false): Promise<unknown> {
-    const { items } = this.#requireQueueStore('ctx.collection()');
-    requireItemKey('key', key);
-    if (this.#itemGenerationId === undefined) return undefined;
-    const name = this.#currentItemNames.of(collection.name, key);
-    const unsaved = isStoredOnly ? undefined : this.#unsavedItems.get(toMapKey(name));
-    const [value] = unsaved === undefined ? await items.get([name]) : [unsaved.value];
-    return value && decodeItem(this.#context.payloads, collection, key, value);
+  getItem(collection: Collection<unknown>, key: string, isStoredOnly = false): Promise<unknown> {
+    return readItem(this.#itemSource(isStoredOnly), collection, key);
   }
 
-  async readItems(
+  readItems(
     collection: Collection<unknown>,
-    {
-      after,
-      before,
-      limit,
-      reverse,
-    }: CollectionRange & { readonly limit: number; readonly reverse: boolean },
+    request: PageRequest,
     isStoredOnly = false,
   ): Promise<CollectionPage<unknown>> {
-    const { items } = this.#requireQueueStore('ctx.collection()');
-    if (after !== undefined) requireItemKey('after', after);
-    if (before !== undefined) requireItemKey('before', before);
-    if (this.#itemGenerationId === undefined) return { items: [], hasMore: false };
-    const names = this.#currentItemNames;
-    const range = names.collectionRangeBetween(collection.name, after, before);
-    const options = { limit, reverse, maxBytes: changesMaxBytes };
-    const unsaved = isStoredOnly ? [] : [...this.#unsavedItems.values()];
-    const page = await readPageWithChanges(items, range, options, unsaved);
-    const { payloads } = this.#context;
+    return readItemPage(this.#itemSource(isStoredOnly), collection, request, changesMaxBytes);
+  }
+
+  #itemSource(isStoredOnly: boolean): ItemSource {
     return {
-      items: page.items.map(({ name, value }) => {
-        const key = names.keyOf(collection.name, name);
-        return { key, value: decodeItem(payloads, collection, key, value) };
-      }),
-      hasMore: page.hasMore,
+      payloads: this.#context.payloads,
+      requireItems: () => this.#requireQueueStore('ctx.collection()').items,
+      names: this.#itemGenerationId === undefined ? undefined : this.#currentItemNames,
+      unsaved: isStoredOnly ? undefined : this.#unsavedItems,
     };
   }
 
