@@ -16,7 +16,10 @@ const cleanupReceiver = '$cleanup';
 const deletedItemsPerBatch = 1_000;
 /** The pause after each full batch, which leaves the store time for other work. */
 const batchPauseMs = 20;
-/** One node does all cleanups, so the latency of a commit must not limit them. This leaves a pool some connections. */
+/**
+ * The number of item ranges that are cleared at once. Sequential clears would be limited by the commit latency, and
+ * more would take all connections of a database pool.
+ */
 const concurrentCleanupsMax = 8;
 
 /** Returns true if the receiver is a list of cleanups that may run now. */

@@ -174,7 +174,8 @@ export class Inbox {
     const isOwn = this.#context.isOwnStore(source);
     const isInOwnStore = typeof isOwn === 'boolean' ? isOwn : await isOwn;
     const blockedSenders = new Set<string>();
-    // One message is enough to see whether its sender is still blocked.
+    // After a skipped backlog, read only the oldest message first. If its sender is still blocked, the next read
+    // excludes that sender. This changes only the page size, never which messages are delivered.
     let limit = this.#sourcesWithBacklog.delete(source) ? 1 : pageMessagesMax;
     while (
       blockedSenders.size < blockedSendersOrStashedMax &&

@@ -390,7 +390,7 @@ class FinishedCall implements WaitingCall {
     const { kernel, address } = this.#cell;
     const hasStatements = this.#transaction?.hasStatements === true;
     const error = notStoredError(address, this.#counts.name, notStored, hasStatements);
-    // Of the reasons for a dead letter, only `stop-timeout` says that the message may have taken effect.
+    // A `terminated` dead letter has had no effect. If the write may have succeeded, report `stop-timeout` instead.
     const reason = error.outcome === 'none' ? 'terminated' : 'stop-timeout';
     if (reply === undefined) return kernel.discard(this.#message, address, reason, error.message);
     this.#counts[outcomeOf(error)] += 1;

@@ -8,7 +8,7 @@ import { forceIndexScanSettingsSql, grantToWriters, searchTempSchemaLastSql } fr
  * index. The planner could otherwise choose it to find one sequence number, and read all messages of the receiver.
  */
 const bySenderSql = 'sequence > 0';
-/** With this many senders to merge, a page of the usual size is full, and filtering in order is cheaper. */
+/** The most senders that a read looks up one by one. With more, it filters the receiver's messages in order. */
 const mergedSendersMax = 100;
 
 /**

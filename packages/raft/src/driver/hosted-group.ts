@@ -1,4 +1,4 @@
-// One open Raft group on this node, and its status as operators and peers see it.
+// Describes a Raft group that is open on this node, and reports its status to operators and peers.
 import type { ActorError, GroupInspection } from '@actor/core';
 import { isVoter, votersOf } from '../core/configuration.ts';
 import type { GroupReport } from '../members/node-report.ts';
