@@ -52,7 +52,7 @@ describe('install commands', () => {
 });
 
 test("each of the README's performance figures is in the section that its row links to", () => {
-  const sections = read('docs/reference/performance.md').toLowerCase().split('\n## ');
+  const sections = read('docs/internals/performance.md').toLowerCase().split('\n## ');
   const rows = [...read('README.md').matchAll(/^\| \[.*performance\.md#([\w-]+)\)[^|]*(.*)$/gm)];
   expect(rows.length).toBeGreaterThan(0);
   for (const [, anchor = '', cells = ''] of rows) {

@@ -181,7 +181,7 @@ describe('documents', () => {
   });
 
   test.each(['core', 'cluster'])('the architecture page lists every source folder of %s', (name) => {
-    const page = read('docs/reference/architecture.md');
+    const page = read('docs/internals/architecture.md');
     const [section] = page.slice(page.indexOf(`## Folders of \`@actor/${name}\``)).split('\n## ', 1);
     const folder = new RegExp(`^packages/${name}/src/(\\w+)/`);
     const folders = new Set(sources.flatMap((path) => folder.exec(path)?.[1] ?? []));

@@ -1,4 +1,4 @@
-// Checks the example, tables and numbers in docs/reference/wire-protocol.md against the code.
+// Checks the example, tables and numbers in docs/internals/wire-protocol.md against the code.
 import { expect, test } from 'vitest';
 import { serializerNameMaxBytes } from '../../packages/cluster/src/remoting/handshake.ts';
 import {
@@ -14,7 +14,7 @@ import { frameKind } from '../../packages/transport-tcp/src/framing.ts';
 import { encodeHello, helloMaxBytes, refusalReasons } from '../../packages/transport-tcp/src/hello.ts';
 import { read } from '../workspace.ts';
 
-const page = read('docs/reference/wire-protocol.md');
+const page = read('docs/internals/wire-protocol.md');
 
 /** Returns the offset and size of each row in a section's table. */
 function layout(heading: string): readonly (readonly [number, number])[] {

@@ -1,4 +1,4 @@
-/* A Spin model of the lease on PostgreSQL, as docs/reference/ownership.md describes it. `pnpm model` checks it.
+/* A Spin model of the lease on PostgreSQL, as docs/internals/ownership.md describes it. `pnpm model` checks it.
 
    There is one host, its successor, and leaders that replace each other at any time. A host or a leader either
    uses the table of leases or, like an earlier release, only grants. Every statement and message can be delayed

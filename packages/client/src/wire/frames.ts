@@ -1,5 +1,5 @@
 // The frames between a client and a gateway. Each is a JSON object whose first key is the frame's kind. See
-// docs/reference/client-protocol.md.
+// docs/internals/client-protocol.md.
 
 import type { Outcome } from '@actor/core';
 

@@ -1,5 +1,5 @@
 // Implements `LeaseTable` on the table `cluster_lease`. The protocol is described in
-// docs/reference/ownership.md, and modelled in tools/model/lease.pml.
+// docs/internals/ownership.md, and modelled in tools/model/lease.pml.
 //
 // A process decides once whether it uses the table. One that doesn't behaves like a release without the table:
 // it has no row, the leader grants its lease, and while it leads, every node needs a grant from it.

@@ -1,4 +1,4 @@
-// The rules that a run can violate. docs/reference/testing.md explains them.
+// The rules that a run can violate. docs/internals/testing.md explains them.
 
 type Rule =
   | ('lost' | 'repeated' | 'forked' | 'stale' | 'refused-but-applied' | 'not-deleted')
