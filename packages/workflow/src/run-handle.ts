@@ -154,6 +154,7 @@ export interface RunHandle<M extends WorkflowMessages = WorkflowMessages> extend
   status(options?: WaitOptions): Promise<RunStatus<ResultOf<M>>>;
   /**
    * Returns a live view of the run's state, finished steps, progress and result. The run need not exist yet.
+   * The watch fails if the stored progress or result doesn't match its schema.
    * @example
    * for await (const { state, progress } of orders.get('order-7').watch()) if (state === 'done') break;
    */
@@ -161,7 +162,8 @@ export interface RunHandle<M extends WorkflowMessages = WorkflowMessages> extend
   /** Returns the history of the run's current round as plain data. */
   history(options?: WaitOptions): Promise<RunHistory>;
   /**
-   * Sends a message for `run.until`, and resolves once the message is stored.
+   * Sends a message for `run.until`, and resolves once the message is stored. A message for a run that has not
+   * started is stored for `keepMs`, but at least a day, and is then logged and dropped.
    * @throws WORKFLOW_ENDED if the run has ended.
    */
   readonly tell: {
@@ -191,7 +193,7 @@ export interface RunHandle<M extends WorkflowMessages = WorkflowMessages> extend
   cancel(why?: string, options?: CancelOptions): Promise<RunStatus<ResultOf<M>>>;
   /**
    * Deletes the input, history, messages and result of an ended run, including any copy in its batch.
-   * Succeeds if there is no such run.
+   * Succeeds if there is no such run. Delete its children separately. A child's result stays in its parent's history.
    * @throws WORKFLOW_ACTIVE if the run has not ended. Cancel it first.
    */
   delete(options?: WaitOptions): Promise<void>;

@@ -202,7 +202,8 @@ export interface ChildOptions<R> {
 
 /**
  * The first parameter of a workflow function. The names of steps, sleeps and children have 1 to 200
- * characters. A loop may reuse a name, but parallel branches must use different names.
+ * characters. A loop may reuse a name, but parallel branches must use different names. An unhandled
+ * promise rejection counts as if the function had thrown, so attach a `catch` to a promise that you await later.
  */
 export interface Run<M extends WorkflowMessages = WorkflowMessages> {
   readonly id: string;
@@ -265,7 +266,9 @@ export interface Run<M extends WorkflowMessages = WorkflowMessages> {
   sleep(name: string, time: number | Date): Promise<void>;
   /**
    * Waits for and consumes the oldest message with this name, or with any name in a list. Messages that
-   * arrive before the call are buffered.
+   * arrive before the call are buffered. A wait takes a message only while an `await`, a `then` or an undecided race
+   * subscribes to it, and the most recently awaited wait goes first. In a tracing wrapper, use `finally`, which doesn't
+   * subscribe.
    * @example
    * const { payload } = await run.until('approved');
    */

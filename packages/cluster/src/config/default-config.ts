@@ -43,6 +43,8 @@ const defaultClusterNameKey = Symbol.for('actor.defaultClusterName');
 
 /**
  * Returns a new config with the default values, which you can modify or spread. Unless you set `clusterName`, the cluster is named `default`.
+ * A copy made through JSON or `structuredClone` loses that name. Timeouts that are derived from other options, such as `leaseMs`, can be read,
+ * but a spread omits them until you assign them.
  *
  * @example
  * ```ts

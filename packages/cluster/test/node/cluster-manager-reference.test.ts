@@ -1,4 +1,4 @@
-// The statements of the ClusterManager reference page that no other test covers on a whole node.
+// The statements of docs/reference/node.md and of the doc comments that no other test covers on a whole node.
 
 import { actor, message, parseAddress, protocol, tell } from '@actor/core';
 import { RaftConsensus } from '@actor/raft';
@@ -16,10 +16,7 @@ const startAlone = (name: string, bootstrapExpect?: number): Promise<ClusterMana
   world.start(name, { ...world.withRaft(name), joinAddresses: [], bootstrapExpect });
 
 test('the reference page mentions every public member of ClusterManager', () => {
-  const page = readFileSync(
-    new URL('../../../../docs/reference/cluster-manager.md', import.meta.url),
-    'utf8',
-  );
+  const page = readFileSync(new URL('../../../../docs/reference/node.md', import.meta.url), 'utf8');
   const members = Object.getOwnPropertyNames(ClusterManager.prototype).filter(
     (name) => name !== 'constructor',
   );
