@@ -219,9 +219,9 @@ describe.skipIf(!hasPostgres)('deletion in PostgreSQL', () => {
     expect(plan).toContain('"Actual Rows":1');
   });
 
-  test('the grants in the README are sufficient even if new functions are not executable by PUBLIC', async () => {
-    const readme = readFileSync(new URL('../README.md', import.meta.url), 'utf8');
-    const [grants = ''] = readme.slice(readme.indexOf('-- 3.')).split('```');
+  test('the grants in the manual are sufficient even if new functions are not executable by PUBLIC', async () => {
+    const manual = readFileSync(new URL('../../../docs/operations/postgresql.md', import.meta.url), 'utf8');
+    const [grants = ''] = manual.slice(manual.indexOf('-- 3.')).split('```');
     await client.query(
       'create role clerk login; alter default privileges revoke execute on functions from public',
     );

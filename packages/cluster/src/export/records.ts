@@ -1,5 +1,5 @@
 // The data records of an export file, and their validation. This is a stored format, which
-// docs/operations/export.md describes. The records that frame a file belong to `@actor/ops`.
+// docs/internals/storage-formats.md describes. The records that frame a file belong to `@actor/ops`.
 
 import { isEntityId } from '../entities/entity-address.ts';
 

@@ -108,6 +108,9 @@ export const replicatedStateOptions: OptionTable<ReplicatedStateOptions, 'storag
  * Creates a state store that replicates entity states to every node of the cluster. It requires a total-order
  * consensus such as `raft()`. Each node holds all states, in memory unless `storage` is given.
  *
+ * To use the store without entities, start it on every voter. Call `index.upgrade()` once before you use its
+ * `index`, and `queue.enable()` once before you use its `queue` or `items`.
+ *
  * @example
  * const state = replicatedState({ totalMaxBytes: 1_000_000_000 });
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID if an option is invalid. The returned factory throws the

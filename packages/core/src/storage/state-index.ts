@@ -14,7 +14,10 @@ export type IndexValue = null | boolean | number | Date | string;
 
 /** The indexed data of one state. Without `places`, its JSON form is at most {@link rowMaxBytes} long. */
 export interface IndexRow {
-  /** The indexed fields. They must round-trip exactly: dates stay dates, and every string is preserved. */
+  /**
+   * The indexed fields. They must round-trip exactly: dates stay dates, and every string is preserved. The
+   * cluster adds one field of its own, which `isRowStamp` recognizes. Store it, but don't show it to users.
+   */
   readonly fields: Readonly<Record<string, IndexValue>>;
   /**
    * The row's sort key in each secondary index, by index name. Sort keys compare as bytes, are unique per
@@ -230,7 +233,8 @@ export interface StateIndex {
   isUpgraded(): Promise<boolean>;
   /**
    * Upgrades the store. Resolves with the number of states that an earlier release stored only under a hash
-   * of their key. Queries find such a state only after its next `load`.
+   * of their key. Queries find such a state only after its next `load`. A store without an older format
+   * resolves with `{ unnamed: 0 }`.
    */
   upgrade(): Promise<{ readonly unnamed: number }>;
   /**

@@ -114,7 +114,7 @@ export interface StateStore extends Startable, CapacitySource {
     | undefined;
   /** Appends an event. The caller may reuse the bytes once this call returns. */
   append(key: string, event: Uint8Array, fence: Fence, options?: AppendOptions): Promise<void>;
-  /** Deletes the key's value and events. */
+  /** Deletes the key's value and events. Its queued messages and its items remain. */
   delete(key: string, fence: Fence, options?: RowOptions): Promise<void>;
   /**
    * Queries over keys, rows and reminder times. A store with an index must also implement `read`, and write

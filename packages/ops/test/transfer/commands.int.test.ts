@@ -355,7 +355,10 @@ test('a restore fails once a newer restore of the same entity has begun', async 
 });
 
 test('the example of the manual is a valid file', async () => {
-  const manual = readFileSync(new URL('../../../../docs/operations/export.md', import.meta.url), 'utf8');
+  const manual = readFileSync(
+    new URL('../../../../docs/internals/storage-formats.md', import.meta.url),
+    'utf8',
+  );
   const { ops } = await startTarget();
   expect((await ops(['import', save(/```jsonl\n([^`]*)/.exec(manual)?.[1] ?? '')])).out).toBe(
     'Imported 3 records.\n',

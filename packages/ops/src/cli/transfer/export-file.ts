@@ -1,5 +1,5 @@
 // The records that frame an export file: its header and its end. This is a stored format, which
-// docs/operations/export.md describes. The data records belong to `@actor/cluster`.
+// docs/internals/storage-formats.md describes. The data records belong to `@actor/cluster`.
 
 import { CliError, exitCode } from '../shell.ts';
 
