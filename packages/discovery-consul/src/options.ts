@@ -14,7 +14,7 @@ import { parseAgentAddress } from './agent-address.ts';
 /** TLS settings for the connection to the agent. Certificates and keys are PEM contents, not file paths. */
 export interface ConsulTls {
   /**
-   * The CA certificate that signed the agent's certificate, or several of them concatenated.
+   * The CA certificate that signed the agent's certificate, in PEM format, or several of them concatenated.
    * @defaultValue the CAs that Node trusts
    */
   readonly ca?: string | Uint8Array | undefined;

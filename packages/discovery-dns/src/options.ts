@@ -27,7 +27,7 @@ export interface DnsSharedOptions {
   readonly backoffMaxMs?: number | undefined;
   /**
    * The upper limit on a record's TTL, in milliseconds. Without it, a TTL of one day would hide new nodes for
-   * a day.
+   * a day. Node's resolver can't read the TTL of SRV records.
    * @defaultValue 60_000
    */
   readonly ttlMaxMs?: number | undefined;
@@ -58,6 +58,7 @@ export interface DnsSharedOptions {
 
 /** Options for finding nodes from SRV records, which give the host and port of each node. */
 export interface DnsSrvOptions extends DnsSharedOptions {
+  /** The records to look up: `srv` for SRV records, or `address` for A and AAAA records. */
   readonly type: 'srv';
   readonly port?: undefined;
   readonly family?: undefined;
@@ -66,11 +67,13 @@ export interface DnsSrvOptions extends DnsSharedOptions {
 /** Options for finding nodes from the A and AAAA records of one name. */
 export interface DnsAddressOptions extends DnsSharedOptions {
   readonly type: 'address';
-  /** The port that every node listens on. */
+  /**
+   * The port that every node listens on. It is required with `type: 'address'`, and not allowed with `srv`.
+   */
   readonly port: number;
   /**
-   * 4 to query only A records, or 6 to query only AAAA records. Set this if nodes have both kinds of address
-   * but listen on only one.
+   * With `type: 'address'`: 4 to query only A records, or 6 to query only AAAA records. Set this if nodes
+   * have both kinds of address but listen on only one.
    * @defaultValue both families are queried
    */
   readonly family?: 4 | 6 | undefined;

@@ -7,7 +7,10 @@ import { messageOf, type OptionRule, optionRules as rules, OptionTable } from '@
 
 /** Certificates for TLS connections to etcd, each as a PEM string or bytes. */
 export interface EtcdCredentials {
-  /** The CA certificate that signed etcd's certificate. Defaults to the CAs that Node trusts. */
+  /**
+   * The CA certificate that signed etcd's certificate, in PEM format.
+   * @defaultValue the CAs that Node trusts
+   */
   readonly rootCertificate?: string | Uint8Array | undefined;
   /** The client's private key, if etcd requires a client certificate. It requires `certChain`. */
   readonly privateKey?: string | Uint8Array | undefined;
@@ -20,7 +23,9 @@ export interface EtcdCredentials {
  * is ignored.
  */
 export interface EtcdAuth {
+  /** The name of the etcd user. */
   readonly username: string;
+  /** The user's password. Use `https://` hosts to protect it. */
   readonly password: string;
 }
 

@@ -16,17 +16,26 @@ export interface OpenApiInfo {
    * @defaultValue '1'
    */
   readonly version?: string | undefined;
+  /** The description of the API. */
   readonly description?: string | undefined;
   /** The license of your API, with its SPDX `identifier` or its `url`. */
   readonly license?:
-    | { readonly name: string; readonly identifier?: string | undefined; readonly url?: string | undefined }
+    | {
+        /** The name of the license. */
+        readonly name: string;
+        /** The SPDX identifier, such as `MIT`. */
+        readonly identifier?: string | undefined;
+        /** The URL of the license's text. */
+        readonly url?: string | undefined;
+      }
     | undefined;
 }
 
 export interface GatewayOptions<U extends User = User> {
   /**
-   * Identifies the user of a client. It is called for each connection, each token refresh and each HTTP
-   * request.
+   * Identifies a client's user from `{ token, cookies, headers }`. It returns `{ subject, expiresAtMs? }`
+   * with any fields of your own, or undefined to reject the client. It is called for each connection, each
+   * token refresh and each HTTP request.
    */
   readonly authenticate: Authenticate<U>;
   /**
@@ -38,7 +47,7 @@ export interface GatewayOptions<U extends User = User> {
   readonly name?: string | undefined;
   /**
    * The origins from which browsers may call the gateway, such as `https://shop.example`. The gateway's own
-   * origin is always allowed.
+   * origin is always allowed. Behind a proxy that rewrites `Host`, list your own origin too.
    * @defaultValue none
    */
   readonly origins?: readonly string[] | undefined;
@@ -78,7 +87,8 @@ export interface GatewayOptions<U extends User = User> {
    */
   readonly callsPerSecond?: number | undefined;
   /**
-   * The maximum number of open asks per session. The same limit applies separately to open streams.
+   * The maximum number of open asks per session. The same limit applies separately to open streams. Further
+   * asks wait, and further streams are rejected.
    * @defaultValue 32
    */
   readonly openCallsMax?: number | undefined;

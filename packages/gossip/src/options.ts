@@ -29,7 +29,7 @@ export interface GossipOptions {
   /**
    * The protocol period in milliseconds. Each node probes one member per period, and the other protocol
    * timeouts scale with it.
-   * @defaultValue the preset's value
+   * @defaultValue the preset's value, or the cluster's `heartbeatIntervalMs` if `preset` is omitted
    */
   readonly probeIntervalMs?: number | undefined;
   /**
@@ -48,8 +48,9 @@ export interface GossipOptions {
    */
   readonly valueMaxBytes?: number | undefined;
   /**
-   * The maximum total number of entries in all shared maps, counters and sets. A map has one entry per key. A
-   * counter or set value has one for each node that changed it.
+   * The maximum total number of entries in all shared maps, counters and sets, including tombstones. A full
+   * node ignores new entries. A map has one entry per key. A counter or set value has one for each node that
+   * changed it.
    * @defaultValue 100_000
    */
   readonly entriesMax?: number | undefined;

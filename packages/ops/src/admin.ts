@@ -31,21 +31,23 @@ import { findTokenProblem } from './token.ts';
 /** The options of {@link admin}. */
 export interface AdminOptions {
   /**
-   * The address to listen on.
-   * @defaultValue 127.0.0.1, which only this machine can reach
+   * The address to listen on. An address that other machines can reach requires `token`, `metricsToken` or
+   * `authenticate`.
+   * @defaultValue '127.0.0.1', which only this machine can reach
    */
   readonly host?: string | undefined;
   /**
-   * The port to listen on. With 0, the operating system picks a free port.
+   * The port to listen on. With 0, the operating system picks a free port, which you can read from `url`.
    * @defaultValue 9464
    */
   readonly port?: number | undefined;
   /** The metrics to serve at `/metrics`. Pass the same object as the node's `metrics` option. */
   readonly metrics?: PrometheusMetrics | undefined;
   /**
-   * A secret token. A request with `Authorization: Bearer <token>` may view and change the cluster. Either
-   * `token` or `authenticate` is required to change anything through this endpoint. If `host` is not a loopback
-   * address, one of them or `metricsToken` is required. Surrounding whitespace is ignored.
+   * A secret token of at least 16 bytes. A request with `Authorization: Bearer <token>` may view and change
+   * the cluster. Either `token` or `authenticate` is required to change anything through this endpoint. If
+   * `host` is not a loopback address, one of them or `metricsToken` is required. Surrounding whitespace is
+   * ignored.
    */
   readonly token?: string | undefined;
   /**

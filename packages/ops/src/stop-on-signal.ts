@@ -13,7 +13,7 @@ import { describeOpenResources } from './open-resources.ts';
 export interface StopOnSignalOptions {
   /**
    * How long the node keeps serving while it reports that it is not ready, so that load balancers send new
-   * requests elsewhere.
+   * requests elsewhere. Make it longer than your load balancer takes to notice.
    * @defaultValue 5000
    */
   readonly drainMs?: number | undefined;

@@ -19,7 +19,7 @@ import { quoteIdentifier } from './schema/schema.ts';
 
 export interface OnceOptions {
   /**
-   * The minimum time for which the key is retained, in milliseconds.
+   * The minimum time for which the key is retained, in milliseconds. Later calls delete expired keys.
    * @defaultValue 2_592_000_000, thirty days
    */
   readonly keepMs?: number | undefined;

@@ -16,12 +16,12 @@ export interface PostgresOptions {
    */
   readonly pool?: Pool | undefined;
   /**
-   * The maximum number of connections that a node opens.
+   * The maximum number of connections that a node opens, including one for `consensus`.
    * @defaultValue 5
    */
   readonly connectionsMax?: number | undefined;
   /**
-   * The name of the schema that contains the tables.
+   * The name of the schema that contains the tables, at most 63 bytes. It is created at the first start.
    * @defaultValue 'actor'
    */
   readonly schema?: string | undefined;

@@ -71,7 +71,7 @@ export interface RaftOptions {
    */
   readonly voterReplaceAfterMs?: number | undefined;
   /**
-   * The maximum size of a proposed value, in bytes.
+   * The maximum size of a proposed value, in bytes. A larger one fails with ACTOR_FRAME_TOO_LARGE.
    * @defaultValue 1_048_576
    */
   readonly proposalMaxBytes?: number | undefined;

@@ -24,6 +24,7 @@ import type { FileStorageContext } from './storage/wal/wal.ts';
 export interface RecoverOptions {
   /** The log storage of one surviving node. The node must be stopped. */
   readonly storage: (context: FileStorageContext) => LogStorage;
+  /** The name of the cluster that the log belongs to. */
   readonly clusterName: string;
   /**
    * Whether to perform the recovery. If false, `recover` changes nothing and only reports the state of the

@@ -8,11 +8,15 @@ import { openLmdbRecords } from './replica/lmdb-records.ts';
 import { openSimulatedRecords } from './replica/simulated-records.ts';
 
 export interface LmdbReplicaOptions {
-  /** A dedicated directory on a local disk, outside the Raft log's. It is created if it doesn't exist. */
+  /**
+   * A dedicated directory on a local disk, outside the Raft log's. It is created if it doesn't exist. Each
+   * store gets a subdirectory. Always keep, copy and empty this directory together with the log.
+   */
   readonly dir: string;
   /**
-   * The size of the changes in memory at which they are committed. While one commit is written, as many more may
-   * wait, and then writes wait for the disk. Larger commits write fewer pages, but block the event loop for longer.
+   * The size of the changes in memory at which they are committed. Until then, the Raft log makes them
+   * durable. While one commit is written, as many more may wait, and then writes wait for the disk. Larger
+   * commits write fewer pages, but block the event loop for longer.
    * @defaultValue 4_194_304
    */
   readonly pendingMaxBytes?: number | undefined;

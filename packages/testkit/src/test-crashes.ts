@@ -10,11 +10,17 @@ import { CrashingStore, type CrashPoint } from './crashing-store.ts';
 
 /** The options of {@link testCrashes}. `H` is the result of `host`, usually one or more entity handles. */
 export interface TestCrashesOptions<H> {
-  /** Hosts the entity types with the given store. It runs each time the node starts, including after a crash. */
+  /**
+   * Hosts the entity types with the given store. It runs each time the node starts, including after a crash.
+   * Its result is passed to `run` and `invariant`.
+   */
   readonly host: (cluster: ClusterManager, store: StateStoreFactory) => H;
   /** Makes the calls under test. It runs on the node, so a crash ends it: the call in flight never settles. */
   readonly run: (hosted: H) => unknown;
-  /** Asserts the invariant. It runs once no outbox message is waiting, and no crash is injected into it. */
+  /**
+   * Asserts the invariant. It runs once no outbox message is waiting, and no crash is injected into it. Its
+   * second argument has `crash`, which names the write or is undefined, and the number of `deadLetters`.
+   */
   readonly invariant: (hosted: H, report: CrashReport) => unknown;
   /**
    * Starts `run` again after the crash, like a client that repeats its requests.

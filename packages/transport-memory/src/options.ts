@@ -5,12 +5,13 @@ import { MemoryFabric } from './fabric.ts';
 
 export interface MemoryOptions {
   /**
-   * The in-memory network that the transports share. Transports on different fabrics can't reach each other.
+   * The in-memory network that the transports share, from `memoryFabric()`. Transports on different fabrics
+   * can't reach each other.
    * @defaultValue a new fabric, shared only by the transports of this factory
    */
   readonly fabric?: MemoryFabric | undefined;
   /**
-   * The maximum frame size, in bytes.
+   * The maximum frame size, in bytes. For a larger frame, `send` throws ACTOR_FRAME_TOO_LARGE.
    * @defaultValue 67_108_864 (64 MiB), the same as for the TCP transport
    */
   readonly frameMaxBytes?: number | undefined;

@@ -31,11 +31,19 @@ export interface TcpOptions {
   /**
    * The address that other nodes connect to, if it differs from the bound one, such as a public host or a
    * mapped port.
+   * @defaultValue the address that the node listens on
    */
-  readonly advertise?: { readonly host?: string | undefined; readonly port?: number | undefined } | undefined;
+  readonly advertise?:
+    | {
+        /** The host that other nodes connect to. */
+        readonly host?: string | undefined;
+        /** The port that other nodes connect to. */
+        readonly port?: number | undefined;
+      }
+    | undefined;
   /**
-   * The maximum frame size, in bytes. Use the same value on all nodes, because `send` returns false for a
-   * frame that exceeds the peer's limit.
+   * The maximum frame size, in bytes. For a larger frame, `send` throws ACTOR_FRAME_TOO_LARGE. Use the same
+   * value on all nodes, because `send` returns false for a frame that exceeds the peer's limit.
    * @defaultValue 67_108_864 (64 MiB)
    */
   readonly frameMaxBytes?: number | undefined;
@@ -58,7 +66,8 @@ export interface TcpOptions {
    */
   readonly handshakeTimeoutMs?: number | undefined;
   /**
-   * The maximum number of incoming connections that have not completed the handshake.
+   * The maximum number of incoming connections that have not completed the handshake. Further ones are
+   * closed.
    * @defaultValue 256
    */
   readonly pendingMax?: number | undefined;
@@ -68,7 +77,7 @@ export interface TcpOptions {
    */
   readonly pendingPerAddressMax?: number | undefined;
   /**
-   * The maximum number of links, which is one per connected peer.
+   * The maximum number of links, which is one per connected peer. Further peers are refused.
    * @defaultValue 1024
    */
   readonly linksMax?: number | undefined;
@@ -85,12 +94,12 @@ export interface TcpOptions {
   /**
    * The delay after the first failed dial, in milliseconds. It doubles with each further failure, and has
    * jitter.
-   * @defaultValue the cluster's retryDelayMs
+   * @defaultValue the cluster's `retryDelayMs`
    */
   readonly backoffMinMs?: number | undefined;
   /**
    * The longest delay between two dials, in milliseconds.
-   * @defaultValue twice backoffMinMs
+   * @defaultValue twice `backoffMinMs`
    */
   readonly backoffMaxMs?: number | undefined;
 }

@@ -19,7 +19,9 @@ import type { PeerIdentity } from '@actor/core/plugin';
  * `actor://<clusterName>/<nodeId>`, with both parts percent-encoded.
  */
 export interface TlsIdentity {
+  /** The node's certificate in PEM format, with the SAN URI `actor://<clusterName>/<nodeId>`. */
   readonly cert: string | Uint8Array;
+  /** The private key of `cert`, in PEM format. */
   readonly key: string | Uint8Array;
   /** The trusted CA certificates. The system's CAs are not trusted. */
   readonly ca: string | Uint8Array | readonly (string | Uint8Array)[];

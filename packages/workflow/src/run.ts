@@ -155,7 +155,7 @@ export interface Limit {
   readonly name: string;
   /** The maximum number of steps that run concurrently. */
   readonly atOnce?: number | undefined;
-  /** The maximum number of steps that start per second. 0.1 means one every ten seconds. */
+  /** The maximum number of steps that start per second, spread evenly. 0.1 means one every ten seconds. */
   readonly perSecond?: number | undefined;
 }
 
@@ -179,6 +179,7 @@ export interface StepOptions<T> {
    * }
    */
   readonly undo?: ((result: T | undefined, context: RunUndoContext) => unknown) | undefined;
+  /** A concurrency or rate limit, which all steps with the same limit name share. */
   readonly limit?: Limit | undefined;
   /**
    * The priority, from -1000 to 1000. Among the steps that wait for a slot, higher numbers go first.
@@ -189,7 +190,7 @@ export interface StepOptions<T> {
 
 export interface ChildOptions<R> {
   /**
-   * The id of the child. Set it if other code sends messages to the child.
+   * The id of the child, which must not be in use. Set it if other code sends messages to the child.
    * @defaultValue the id of the parent, a slash and the key of the step
    */
   readonly id?: string | undefined;

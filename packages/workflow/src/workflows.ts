@@ -76,7 +76,10 @@ export interface WorkflowsOptions extends Pick<
    * @defaultValue 60_000
    */
   readonly deployGapMs?: number | undefined;
-  /** Called at least once whenever a run becomes stuck. If the callback throws, it is called again later. */
+  /**
+   * Called at least once whenever a run becomes stuck, with `{ workflow, id, step, error }`. If the callback
+   * throws, it is called again later.
+   */
   readonly onStuck?: ((run: StuckRun) => unknown) | undefined;
   /**
    * Redacts runs in the console. The console shows the value that this function returns, instead of the run's
@@ -86,7 +89,13 @@ export interface WorkflowsOptions extends Pick<
   readonly inspect?: ((run: RunFields) => unknown) | false | undefined;
 }
 
-type HostOptions = WorkflowsOptions & { readonly args?: ((id: string) => unknown) | undefined };
+type HostOptions = WorkflowsOptions & {
+  /**
+   * Returns the dependencies that the workflow function receives as its third parameter, for the run with
+   * this id.
+   */
+  readonly args?: ((id: string) => unknown) | undefined;
+};
 
 export const workflowsOptions: OptionTable<
   HostOptions,

@@ -33,7 +33,7 @@ export interface ClusterConfig {
   /** The human-readable name of this node. It must be unique in the cluster. */
   readonly nodeName: string;
   /**
-   * The id of this node, which must stay the same across restarts.
+   * The id of this node, which must be unique in the cluster and stay the same across restarts.
    * @defaultValue `nodeName`
    */
   readonly nodeId?: NodeId | undefined;
@@ -48,33 +48,38 @@ export interface ClusterConfig {
    * @defaultValue 0
    */
   readonly port?: number | undefined;
-  /** The transport that connects the nodes, such as `tcp({ secret })` or `memory({ fabric })`. */
+  /**
+   * The transport that connects the nodes, such as `tcp({ secret })` or `memory({ fabric })`. `reconfigure()`
+   * can change the plugin's options, but can't replace the plugin.
+   */
   readonly transport: TransportFactory;
   /**
-   * The discovery plugin that finds other nodes.
+   * The discovery plugin that finds other nodes, such as `staticDiscovery()`, `dns()`, `etcd()` or
+   * `consul()`. `reconfigure()` can change the plugin's options, but can't replace the plugin.
    * @defaultValue none: the node uses only `joinAddresses` and calls of `join()`
    */
   readonly discovery?: DiscoveryFactory | undefined;
   /**
    * The gossip membership plugin, `gossip()`. Use it for clusters that are too large for every node to
-   * monitor every other node.
+   * monitor every other node. `reconfigure()` can change the plugin's options, but can't replace the plugin.
    * @defaultValue none: every node sends heartbeats to every other node
    */
   readonly gossip?: MembershipFactory | undefined;
   /**
    * Set to false to use heartbeats even though `gossip` is configured. Setting it to true without `gossip` is an error.
-   * @defaultValue true if `gossip` is configured
+   * @defaultValue true, which has no effect without `gossip`
    */
   readonly enableGossip?: boolean | undefined;
   /**
-   * The consensus plugin, such as `raft({ storage })` or the `consensus` of `postgres()`. It elects a leader, and decides which node owns
-   * each shard.
+   * The consensus plugin, such as `raft({ storage })` or the `consensus` of `postgres()`. It elects a leader,
+   * and decides which node owns each shard. `reconfigure()` can change the plugin's options, but can't
+   * replace the plugin.
    * @defaultValue none: there is no leader, and each node derives ownership from its own view of the members
    */
   readonly consensus?: ConsensusFactory | undefined;
   /**
    * Set to false to run without a consensus even though `consensus` is configured. Setting it to true without `consensus` is an error.
-   * @defaultValue true if `consensus` is configured
+   * @defaultValue true, which has no effect without `consensus`
    */
   readonly enableConsensus?: boolean | undefined;
   /**
@@ -183,22 +188,24 @@ export interface ClusterConfig {
   /**
    * Starts the cluster paused, for example on a restored backup. It then runs no reminders, expiry, outbox
    * deliveries or workflow steps until {@link ClusterManager.resume} is called.
-   * @defaultValue true if the environment variable `ACTOR_START_PAUSED` is `1` or `true`
+   * @defaultValue false, or true if the environment variable `ACTOR_START_PAUSED` is `1` or `true`
    */
   readonly startPaused?: boolean | undefined;
   /**
    * Starts the node in maintenance mode, for `actor-ops export` and `actor-ops import`. It opens its stores, but runs no
    * entity, and calls to its entities reject with ACTOR_STORAGE_UNAVAILABLE.
-   * @defaultValue true if the environment variable `ACTOR_MAINTENANCE` is `1` or `true`
+   * @defaultValue false, or true if the environment variable `ACTOR_MAINTENANCE` is `1` or `true`
    */
   readonly maintenance?: boolean | undefined;
   /**
-   * The set of timing defaults to use.
+   * The set of timing defaults to use. `fast` detects failed nodes sooner, and is meant for tests and local
+   * nodes.
    * @defaultValue 'default'
    */
   readonly preset?: Preset | undefined;
   /**
-   * The limits for messages between nodes. Omitted limits keep their defaults.
+   * The limits for messages between nodes. Omitted limits keep their defaults. Only some of them can change
+   * while the node runs.
    * @defaultValue {@link defaultRemotingLimits}
    */
   readonly remoting?: Overrides<RemotingLimits> | undefined;

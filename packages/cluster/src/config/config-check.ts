@@ -1,13 +1,7 @@
 // Defines the rule and default of every config option, and validates a config against them.
 
 import { formatAddress, type NodeAddress, type Overrides, parseAddress } from '@actor/core';
-import {
-  noMetrics,
-  type OptionChange,
-  type OptionRows,
-  optionRules as rules,
-  OptionTable,
-} from '@actor/core/plugin';
+import { noMetrics, optionRules as rules, OptionTable } from '@actor/core/plugin';
 import { throwIfInvalid } from './config-fault.ts';
 import {
   addressRule,
@@ -32,30 +26,30 @@ const mustMatchOnAllNodes = {
 };
 const restartForSessionLimit = { restart: 'existing sessions with other nodes depend on it' };
 
-const restartOnlyLimits: Readonly<Record<string, OptionChange>> = {
-  frameMaxBytes: restartForSessionLimit,
-  batchMaxBytes: restartForSessionLimit,
-  requestsMax: restartForSessionLimit,
-  watchesMax: restartForSessionLimit,
-  depthMax: restartForSessionLimit,
-  elementsMax: restartForSessionLimit,
-};
+const limits = defaultRemotingLimits;
+const sizeRule = rules.whole(1, Infinity);
 
 export const remotingLimitOptions: OptionTable<Overrides<RemotingLimits>> = new OptionTable(
-  Object.fromEntries(
-    Object.entries(defaultRemotingLimits).map(([limit, defaultValue]: [string, number]) => {
-      // `requestsMax` has an upper limit because request ids are encoded in two bytes.
-      const max = limit === 'requestsMax' ? 65_536 : Infinity;
-      return [
-        limit,
-        {
-          rule: limit.endsWith('Ms') ? rules.positive : rules.whole(1, max),
-          default: defaultValue,
-          change: restartOnlyLimits[limit] ?? 'node',
-        },
-      ];
-    }),
-  ) as OptionRows<Overrides<RemotingLimits>>,
+  {
+    windowMaxBytes: { rule: sizeRule, default: limits.windowMaxBytes, change: 'node' },
+    windowMaxFrames: { rule: sizeRule, default: limits.windowMaxFrames, change: 'node' },
+    reorderMaxBytes: { rule: sizeRule, default: limits.reorderMaxBytes, change: 'node' },
+    reorderMaxFrames: { rule: sizeRule, default: limits.reorderMaxFrames, change: 'node' },
+    batchMaxBytes: { rule: sizeRule, default: limits.batchMaxBytes, change: restartForSessionLimit },
+    frameMaxBytes: { rule: sizeRule, default: limits.frameMaxBytes, change: restartForSessionLimit },
+    ackDelayMs: { rule: rules.positive, default: limits.ackDelayMs, change: 'node' },
+    retransmitMinMs: { rule: rules.positive, default: limits.retransmitMinMs, change: 'node' },
+    retransmitMaxMs: { rule: rules.positive, default: limits.retransmitMaxMs, change: 'node' },
+    // Request ids are encoded in two bytes.
+    requestsMax: {
+      rule: rules.whole(1, 65_536),
+      default: limits.requestsMax,
+      change: restartForSessionLimit,
+    },
+    watchesMax: { rule: sizeRule, default: limits.watchesMax, change: restartForSessionLimit },
+    depthMax: { rule: sizeRule, default: limits.depthMax, change: restartForSessionLimit },
+    elementsMax: { rule: sizeRule, default: limits.elementsMax, change: restartForSessionLimit },
+  },
   { under: 'remoting' },
 );
 

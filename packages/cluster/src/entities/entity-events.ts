@@ -36,6 +36,7 @@ export interface EntityEventsOptions {
    * @defaultValue false
    */
   readonly deletions?: boolean | undefined;
+  /** Ends the stream when aborted: the iteration throws the signal's reason. */
   readonly signal?: AbortSignal | undefined;
 }
 

@@ -33,7 +33,8 @@ export type EntityOptions<A, Ordered extends boolean = boolean, S = unknown> = {
   readonly exclusive?: (Ordered extends true ? boolean : false) | undefined;
   /**
    * The number of shards. Each shard is owned by one node and moves as a unit. The number must be the same on
-   * all nodes, and can't change during the life of the cluster.
+   * all nodes, and can't change: the store records it when the entity type is first used, and the recorded
+   * number applies from then on.
    * @defaultValue 256
    */
   readonly shards?: number | undefined;
@@ -49,7 +50,7 @@ export type EntityOptions<A, Ordered extends boolean = boolean, S = unknown> = {
    */
   readonly where?: Metadata | undefined;
   /**
-   * The store to which `ctx.save` and `ctx.record` write, such as `replicatedState()`.
+   * The store that holds the states, such as `replicatedState()`. `durable()` requires one.
    * @defaultValue none: the state is lost when the entity moves or is passivated
    */
   readonly store?: StateStoreFactory | undefined;
@@ -66,8 +67,8 @@ export type EntityOptions<A, Ordered extends boolean = boolean, S = unknown> = {
    */
   readonly deduplicateForMs?: number | undefined;
   /**
-   * Required with a node-local store, to confirm that states are lost with the node and don't follow an
-   * entity that moves.
+   * Required with a node-local store such as `memoryStateStore()`, to confirm that states are lost with the
+   * node and don't follow an entity that moves.
    */
   readonly stateLoss?: 'accepted' | undefined;
   /**
@@ -96,7 +97,8 @@ export type EntityOptions<A, Ordered extends boolean = boolean, S = unknown> = {
    */
   readonly refuseDelete?: ((id: string) => string | undefined) | undefined;
   /**
-   * Names the other entities that hold data of an entity. An export or import with `--id` includes them.
+   * Names the other entities, each as `{ type, id }`, that hold data of an entity. An export or import with
+   * `--id` includes them.
    * @defaultValue none
    * @experimental
    */
@@ -110,7 +112,11 @@ export type EntityOptions<A, Ordered extends boolean = boolean, S = unknown> = {
 } & ([A] extends [void]
   ? { readonly args?: undefined }
   : {
-      /** Returns the arguments with which the entity's actor is spawned. */ readonly args: (id: string) => A;
+      /**
+       * Returns `ctx.args` for the entity with this id, such as a database client. It is required if `state`
+       * takes arguments.
+       */
+      readonly args: (id: string) => A;
     });
 
 /** The options of entities with the state `S`, whose index has the fields `F`. */

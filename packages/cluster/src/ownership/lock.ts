@@ -37,10 +37,14 @@ export interface Lock extends AsyncDisposable {
 
 /** The options of `cluster.lock()`. */
 export interface LockOptions {
-  /** Cancels the wait for the lock. It has no effect once the lock is acquired. */
+  /**
+   * Cancels the wait for the lock, and the call rejects with the signal's reason. It has no effect once the
+   * lock is acquired.
+   */
   readonly signal?: AbortSignal | undefined;
   /**
-   * How long to wait for the lock, in milliseconds. Pass `Infinity` to wait without a limit.
+   * How long to wait for the lock, in milliseconds, before the call rejects with ACTOR_LOCK_TIMEOUT. Pass
+   * `Infinity` to wait without a limit.
    * @defaultValue 5000, or no limit if `signal` is set
    */
   readonly timeoutMs?: number | undefined;

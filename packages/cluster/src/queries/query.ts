@@ -26,7 +26,7 @@ export interface IndexOptions<S, F> {
   readonly fields: (state: S) => F;
   /**
    * The composite indexes: at most 8 lists, each of 1 to 4 fields. A list serves queries that match its
-   * leading fields exactly and are ordered by the next field.
+   * leading fields exactly and are ordered by the next field. A list by id always exists.
    * @defaultValue []: entities can be listed only in id order
    */
   readonly lists?: readonly (readonly NoInfer<FieldName<F>>[])[] | undefined;
@@ -39,7 +39,8 @@ export interface IndexOptions<S, F> {
   readonly readsPlainData?: boolean | undefined;
   /**
    * Whether PostgreSQL stores a copy of the fields in each list, so that `find` reads a page from the list
-   * alone. With `false`, saves that change a field are cheaper, and `find` is slower. Results are the same.
+   * alone. With `false`, saves that change a field are cheaper, and `find` is slower. Results are the same,
+   * and you can change the option at any time.
    * @defaultValue true
    */
   readonly covering?: boolean | undefined;
@@ -73,7 +74,7 @@ export type Where<F> = [keyof F] extends [never]
 /** Which entities to count. */
 export interface CountQuery<F> {
   /**
-   * The filter that entities must match.
+   * The value that each field must equal. One field can have a range `{ from, before }` instead.
    * @defaultValue {}: all entities that have a stored state
    */
   readonly where?: Where<F> | undefined;
@@ -88,7 +89,7 @@ export interface CountQuery<F> {
 /** Which entities to find, and in which order. */
 export interface FindQuery<F> extends CountQuery<F> {
   /**
-   * The field to sort by.
+   * The field to sort by, or `'id'`.
    *
    * @defaultValue the field for which `where` has a range. Without a range, results have the order of the
    * index list that answers the query, which is the fully built one with the fewest fields.
@@ -104,7 +105,10 @@ export interface FindQuery<F> extends CountQuery<F> {
    * @defaultValue 100
    */
   readonly limit?: number | undefined;
-  /** The cursor to continue from: `next` of the previous page. */
+  /**
+   * The cursor to continue from: `next` of the previous page. It is rejected if `where`, `orderBy` or
+   * `descending` has changed.
+   */
   readonly after?: string | undefined;
 }
 

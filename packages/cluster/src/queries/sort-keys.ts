@@ -8,7 +8,9 @@ import type { IndexRange, IndexValue } from '@actor/core/plugin';
 
 /** The bounds of a query's range on one field. Both bounds have the same type. */
 export interface Bounds {
+  /** The lower bound, which is included. */
   readonly from?: IndexValue | undefined;
+  /** The upper bound, which is excluded. */
   readonly before?: IndexValue | undefined;
 }
 

@@ -169,7 +169,8 @@ interface CommonContext<M extends Messages, A> {
 /** The options of `ctx.every`. */
 export interface EveryOptions {
   /**
-   * Prevents the entity from being passivated while the timer is active.
+   * Prevents the entity from being passivated while the timer is active. A pending `ctx.after` timer always
+   * does that.
    * @defaultValue false
    */
   readonly keepAlive?: boolean | undefined;
@@ -447,9 +448,10 @@ export interface ActorDefinition<M extends Messages, S, A, L = unknown> {
    */
   readonly views?: ViewFunctions<M, NoInfer<S>, NoInfer<L>> | undefined;
   /**
-   * The supervision strategy, which decides what happens when a handler, a timer callback,
-   * `onStart` or `onTerminated` throws. The caller of an ask gets ACTOR_REMOTE regardless of the strategy. An
-   * error made with {@link refuse} is not a failure, and an error from `onStop` is only logged.
+   * The supervision strategy, which decides what happens when a handler, a timer callback, `onStart` or
+   * `onTerminated` throws: `restart()`, `resume`, `stop`, `escalate`, or a function that chooses one for each
+   * error. The caller of an ask gets ACTOR_REMOTE regardless of the strategy. An error made with
+   * {@link refuse} is not a failure, and an error from `onStop` is only logged.
    * @defaultValue like `restart()`, with two exceptions after a message handler throws. If a caller received
    * the error, the actor restarts without a delay, and the restart doesn't count towards the restart limit.
    * If no caller received it, an entity with a store also restarts without a delay, but the restart counts.
@@ -457,7 +459,7 @@ export interface ActorDefinition<M extends Messages, S, A, L = unknown> {
   readonly supervise?: Supervision | undefined;
   /**
    * The capacity and overflow policy of the mailbox.
-   * @defaultValue bounded(10_000, 'reject')
+   * @defaultValue `bounded(10_000, 'reject')`
    */
   readonly mailbox?: MailboxOptions | undefined;
   /**
@@ -468,8 +470,8 @@ export interface ActorDefinition<M extends Messages, S, A, L = unknown> {
   /**
    * Retains exactly this many deduplication keys of reliable messages, however old they are. A duplicate of an
    * older message would run again. The keys are stored with the state and count towards its size.
-   * @defaultValue the last 1,000 keys, and also those of the last `deduplicateForMs` in an entity with a store, or
-   * of the last ten minutes in any other actor
+   * @defaultValue 1000, and also the keys of the last `deduplicateForMs` in an entity with a store, or of the
+   * last ten minutes in any other actor
    */
   readonly receiptsMax?: number | undefined;
   /**

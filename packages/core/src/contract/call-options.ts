@@ -63,7 +63,13 @@ export const everyOptions: OptionTable<EveryOptions> = new OptionTable(
   lenientTableSettings,
 );
 
-export const refOptions: OptionTable<{ readonly uid?: number | undefined }, 'uid'> = new OptionTable(
+export const refOptions: OptionTable<
+  {
+    /** Binds the ref to one incarnation, instead of whichever actor is at the address. */
+    readonly uid?: number | undefined;
+  },
+  'uid'
+> = new OptionTable(
   // Any number is accepted. One that is not a real uid simply matches no actor.
   { uid: { rule: rules.that((value) => typeof value === 'number', 'a number') } },
   lenientTableSettings,

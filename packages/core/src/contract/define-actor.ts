@@ -69,7 +69,10 @@ export const actorOptions: OptionTable<
  * @internal The options of `spawn`. The parent validates the name, because it knows which names are taken.
  */
 export const spawnOptions: OptionTable<
-  SpawnOptions & { readonly args?: unknown },
+  SpawnOptions & {
+    /** The argument of the actor's `state` function. */
+    readonly args?: unknown;
+  },
   keyof SpawnOptions | 'args'
 > = new OptionTable({
   name: { rule: rules.string },

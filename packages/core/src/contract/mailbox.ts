@@ -12,7 +12,12 @@ export type Overflow = 'reject' | 'drop-newest' | 'drop-oldest';
 
 /** The capacity and overflow policy of a mailbox. Create them with {@link bounded}. */
 export interface MailboxOptions {
+  /** The maximum number of queued messages. */
   readonly capacity: number;
+  /**
+   * The policy of a full mailbox. `reject` rejects the new message and notifies the sender, `drop-newest`
+   * drops the new message, and `drop-oldest` drops the oldest queued message.
+   */
   readonly overflow: Overflow;
 }
 

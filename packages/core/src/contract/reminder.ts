@@ -40,7 +40,14 @@ export type ReminderTime =
 
 /** A reminder that is set as part of a save, as with `ctx.remind`. `time: null` cancels the reminder. */
 export type SavedReminder<T extends Message = Message> =
-  | { readonly name: string; readonly time: ReminderTime; readonly message: T }
+  | {
+      /** The reminder's name. It replaces the entity's earlier reminder with that name. */
+      readonly name: string;
+      /** When the reminder is due, or `null` to cancel it. */
+      readonly time: ReminderTime;
+      /** The message that the entity receives when the reminder is due. */
+      readonly message: T;
+    }
   | { readonly name: string; readonly time: null; readonly message?: Message | undefined };
 
 /**
@@ -48,6 +55,7 @@ export type SavedReminder<T extends Message = Message> =
  * unchanged. `T` is the type of the reminders' messages.
  */
 export interface WakeOptions<T extends Message = Message> {
+  /** The reminders to set or cancel. */
   readonly remind?: SavedReminder<T> | readonly SavedReminder<T>[] | undefined;
   /**
    * The time at which the entity is deleted, as a date or in milliseconds since the Unix epoch.

@@ -1,5 +1,5 @@
 // Defines option tables, which hold a validation rule and a default for each option of a factory or call. The
-// compiler checks the rows against the options type, and a test checks the docs against the rows.
+// compiler checks the rows against the options type, and the option pages are generated from the rows.
 
 import { shown } from '../argument-checks.ts';
 import { withoutGaps } from './partial-options.ts';

@@ -8,7 +8,9 @@ import type { Timing } from './context.ts';
  * each node's own config.
  */
 export interface AgreedSettings {
+  /** The length of an ownership lease, from 100 to 600,000 milliseconds. */
   readonly leaseMs?: number | undefined;
+  /** The election timeout, from 100 to 600,000 milliseconds. */
   readonly electionTimeoutMs?: number | undefined;
 }
 

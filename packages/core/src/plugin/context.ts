@@ -51,7 +51,9 @@ export interface Channel {
  * `maxRetries` are in milliseconds.
  */
 export interface Timing {
+  /** The interval between heartbeats to each member. */
   readonly heartbeatIntervalMs: number;
+  /** The interval between attempts to find and join other nodes. */
   readonly discoveryIntervalMs: number;
   /** A voter starts an election after having no leader for between one and two times this duration. */
   readonly electionTimeoutMs: number;
@@ -62,6 +64,7 @@ export interface Timing {
    * `retryDelayMs` with jitter. After that, they are retried every `discoveryIntervalMs`.
    */
   readonly maxRetries: number;
+  /** The delay before a dial or join is retried. */
   readonly retryDelayMs: number;
 }
 

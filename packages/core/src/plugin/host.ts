@@ -30,6 +30,7 @@ export interface PluginHostOptions {
   readonly nodeId: NodeId;
   /** The cluster's name. Nodes with another cluster name are rejected. */
   readonly clusterName: string;
+  /** The transport that connects the nodes. */
   readonly transport: TransportFactory;
   /**
    * Further traits of the cluster. Nodes whose traits differ are rejected.
@@ -46,17 +47,35 @@ export interface PluginHostOptions {
    * @defaultValue the wall clock, in milliseconds
    */
   readonly incarnation?: number | undefined;
-  /** @defaultValue {@link defaultTiming} for each omitted value */
+  /**
+   * Overrides of the timing that the plugins receive.
+   * @defaultValue {@link defaultTiming} for each omitted value
+   */
   readonly timing?: Overrides<Timing> | undefined;
-  /** @defaultValue {@link systemRuntime} */
+  /**
+   * The source of time and randomness.
+   * @defaultValue {@link systemRuntime}
+   */
   readonly runtime?: Runtime | undefined;
-  /** @defaultValue {@link systemFiles} */
+  /**
+   * The file system for plugins that persist data.
+   * @defaultValue {@link systemFiles}
+   */
   readonly files?: FileSystem | undefined;
-  /** @defaultValue {@link systemDatagrams} */
+  /**
+   * The network for plugins that send UDP datagrams.
+   * @defaultValue {@link systemDatagrams}
+   */
   readonly datagrams?: DatagramNetwork | undefined;
-  /** @defaultValue a logger that discards everything */
+  /**
+   * The logger of the host and its plugins.
+   * @defaultValue a logger that discards everything
+   */
   readonly logger?: Logger | undefined;
-  /** @defaultValue no metrics are recorded */
+  /**
+   * The back end that receives the plugins' metrics.
+   * @defaultValue no metrics are recorded
+   */
   readonly metrics?: Metrics | undefined;
   /**
    * How long a dial and its reply may take before `connect` counts the attempt as failed, in milliseconds.

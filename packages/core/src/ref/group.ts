@@ -23,8 +23,11 @@ export type GroupRouting =
        * - `random`: a random actor.
        * - `least-load`: the actor with the fewest open asks and streams from this ref.
        * - `broadcast`: a tell goes to all actors, while asks and streams use round-robin.
+       *
+       * With `consistent-hash` instead, `key` chooses the actor for every message.
        */
       readonly policy: Exclude<RoutingPolicy, 'consistent-hash' | 'least-mailbox'>;
+      /** For `consistent-hash`: returns the routing key of a message. */
       readonly key?: undefined;
     }
   | {

@@ -15,7 +15,9 @@ export type NodeId = string & { readonly [nodeIdFlavour]?: never };
  * The network address of a node. `host` is a host name or an IP address, with IPv6 written without brackets.
  */
 export interface NodeAddress {
+  /** The host name or IP address. */
   readonly host: string;
+  /** The port number. */
   readonly port: number;
 }
 

@@ -7,7 +7,8 @@ import { OptionTable } from '../options/table.ts';
 /** The options of a store that holds all states in memory. */
 export interface StateStoreOptions {
   /**
-   * The maximum size of a value together with the events after it, in bytes.
+   * The maximum size of a value together with the events after it, in bytes. Each event also counts 16 bytes
+   * of overhead.
    * @defaultValue 1_000_000
    */
   readonly valueMaxBytes?: number | undefined;

@@ -61,9 +61,15 @@ export interface ActorSystemOptions {
    * @defaultValue no metrics, which costs nothing
    */
   readonly metrics?: Metrics | undefined;
-  /** @defaultValue a logger that discards everything */
+  /**
+   * The logger. Any object with the same interface as pino works.
+   * @defaultValue a logger that discards everything
+   */
   readonly logger?: Logger | undefined;
-  /** @defaultValue systemRuntime() */
+  /**
+   * The source of time and randomness. A simulated runtime makes tests deterministic.
+   * @defaultValue `systemRuntime()`
+   */
   readonly runtime?: Runtime | undefined;
 }
 

@@ -76,7 +76,12 @@ const networkOptions = new OptionTable<FaultNetworkOptions>({
   dialFailMs: { ...nonNegativeOptionRow, default: 1 },
 });
 
-const flipFlopOptions = new OptionTable<{ periodMs: number; clock: Pick<Runtime, 'after'> }>(
+const flipFlopOptions = new OptionTable<{
+  /** How long the partition stays on or off, in milliseconds. */
+  periodMs: number;
+  /** The runtime or simulation that measures the period. */
+  clock: Pick<Runtime, 'after'>;
+}>(
   {
     periodMs: { ...nonNegativeOptionRow, required: true },
     clock: { rule: rules.has('after'), required: true },

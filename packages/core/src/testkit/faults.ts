@@ -71,7 +71,9 @@ export interface FaultSchedule<F extends TimedFault = Fault> {
 }
 
 export interface FaultPlan<F extends TimedFault = Fault> {
+  /** The random seed. The same seed gives the same schedule. */
   readonly seed: number;
+  /** The nodes that faults may affect. */
   readonly nodes: readonly NodeId[];
   /** The earliest time at which a fault may start. */
   readonly fromMs: number;

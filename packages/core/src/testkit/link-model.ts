@@ -20,6 +20,7 @@ export interface LinkConditions {
   readonly duplicationRate: number;
   /** The probability that a packet arrives a second time, up to `replayMaxMs` later. */
   readonly replayRate: number;
+  /** The longest delay of a replayed packet, in milliseconds. */
   readonly replayMaxMs: number;
   /** The probability that a packet is delayed so that later ones overtake it. */
   readonly reorderRate: number;

@@ -44,15 +44,21 @@ const probeOptions = new OptionTable<ProbeOptions, 'name'>({
   messagesMax: { rule: rules.whole(1), default: 10_000 },
 });
 
-const expectOptions = new OptionTable<{ withinMs?: number | undefined }, 'withinMs'>(
-  { withinMs: { rule: rules.number } },
-  { others: 'any', takesNull: true },
-);
+const expectOptions = new OptionTable<
+  {
+    /**
+     * How long to wait, in milliseconds.
+     * @defaultValue the probe's `withinMs`
+     */
+    withinMs?: number | undefined;
+  },
+  'withinMs'
+>({ withinMs: { rule: rules.number } }, { others: 'any', takesNull: true });
 
-const expectNoMessageOptions = new OptionTable<{ forMs?: number | undefined }>(
-  { forMs: { rule: rules.number, default: 100 } },
-  { others: 'any', takesNull: true },
-);
+const expectNoMessageOptions = new OptionTable<{
+  /** How long no message may arrive, in milliseconds. */
+  forMs?: number | undefined;
+}>({ forMs: { rule: rules.number, default: 100 } }, { others: 'any', takesNull: true });
 
 /**
  * Spawns a test probe for the protocol.

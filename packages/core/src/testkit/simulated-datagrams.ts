@@ -15,6 +15,7 @@ import type { Simulation } from './simulation.ts';
 const datagramMaxBytes = 65_507;
 
 export interface SimulatedDatagramsOptions {
+  /** The simulation that delivers the datagrams. */
   readonly simulation: Simulation;
   /**
    * The link model. Pass the model of a {@link FaultNetwork} to make its partitions apply to datagrams too.

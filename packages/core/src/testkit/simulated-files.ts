@@ -11,6 +11,7 @@ import type { SimulatedRuntime } from './simulated-runtime.ts';
 import type { Simulation } from './simulation.ts';
 
 export interface SimulatedFilesOptions {
+  /** The simulation that provides time and randomness. */
   readonly simulation: Simulation;
   /** The name of the disk's machine, which selects the disk's random stream. */
   readonly node: string;
@@ -34,10 +35,10 @@ const filesOptions = new OptionTable<SimulatedFilesOptions>({
   syncMs: { rule: rules.duration(0), default: 1 },
 });
 
-const powerLossOptions = new OptionTable<{ survivalRate?: number | undefined }>(
-  { survivalRate: { rule: rules.amount, default: 0.5 } },
-  { others: 'any', takesNull: true },
-);
+const powerLossOptions = new OptionTable<{
+  /** The probability that unsynced data survives. With 0, all of it is lost. */
+  survivalRate?: number | undefined;
+}>({ survivalRate: { rule: rules.amount, default: 0.5 } }, { others: 'any', takesNull: true });
 
 /**
  * The simulated disk of one machine.

@@ -29,12 +29,17 @@ const simulationOptions = new OptionTable<SimulationOptions>({
   epochMs: { rule: rules.finite, default: 1_700_000_000_000 },
 });
 
-const runOptions = new OptionTable<{ untilMs: number }>(
-  { untilMs: { rule: rules.number, required: true } },
-  { others: 'any', takesNull: true },
-);
+const runOptions = new OptionTable<{
+  /** The virtual time at which to stop, in milliseconds. */
+  untilMs: number;
+}>({ untilMs: { rule: rules.number, required: true } }, { others: 'any', takesNull: true });
 
-const waitOptions = new OptionTable<{ withinMs?: number | undefined; what?: string | undefined }>(
+const waitOptions = new OptionTable<{
+  /** How long to wait, in virtual milliseconds. */
+  withinMs?: number | undefined;
+  /** The name of the condition in the timeout error. */
+  what?: string | undefined;
+}>(
   {
     withinMs: { rule: rules.number, default: 60_000 },
     what: { rule: rules.string, default: 'the condition' },

@@ -21,11 +21,17 @@ import { escalate } from '../contract/supervision.ts';
 import { requireModule, type Workers, resolveWorkers } from './workers.ts';
 
 /** The options of a pool whose workers run in the current thread. */
-export type PoolOptions = { readonly size: number } & PoolRouting;
+export type PoolOptions = {
+  /** The number of workers in the current thread. It is required unless `threads` is set. */
+  readonly size: number;
+} & PoolRouting;
 
 /** The options of a pool whose workers each run in their own thread. */
 export type ThreadPoolOptions = {
-  /** The number of threads. `'auto'` uses all cores but one, which is left for the main thread. */
+  /**
+   * The number of threads, each of which runs one worker. `'auto'` uses all cores but one, which is left for
+   * the main thread.
+   */
   readonly threads: number | 'auto';
   /**
    * The heap limit of each worker, in MiB. A worker that exceeds it loses its thread and is restarted. Binary
@@ -46,8 +52,11 @@ export type PoolRouting =
        * - `random`: a random worker.
        * - `least-mailbox`: the worker with the fewest queued messages.
        * - `broadcast`: a tell goes to all workers, while asks and streams use round-robin.
+       *
+       * With `consistent-hash` instead, `key` chooses the worker for every message.
        */
       readonly policy: Exclude<RoutingPolicy, 'consistent-hash' | 'least-load'>;
+      /** For `consistent-hash`: returns the routing key of a message. */
       readonly key?: undefined;
     }
   | {

@@ -18,12 +18,17 @@ import type { Entry } from './state/entry.ts';
 import { eventId, type Life, type UserEvent, UserEvents } from './state/user-events.ts';
 
 export interface GossipOptions {
+  /** This node's id. */
   readonly nodeId: NodeId;
+  /** This node's incarnation number, which must be higher than that of every earlier run. */
   readonly incarnation: number;
+  /** The address at which other members reach this node. */
   readonly address: NodeAddress;
+  /** The metadata that this node advertises. */
   readonly metadata: Metadata;
   /** The highest datagram version that this node can decrypt, or undefined if it doesn't use UDP. */
   readonly datagrams?: number | undefined;
+  /** The parameters of the protocol. */
   readonly settings: SwimSettings;
   /** Returns a random number in the range [0, 1). */
   readonly random: () => number;

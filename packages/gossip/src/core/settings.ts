@@ -28,6 +28,7 @@ export interface SwimSettings {
    * suspect until it has been stable for `flapWindowMs`.
    */
   readonly flapsMax: number;
+  /** The time window in which refuted suspicions count towards `flapsMax`. */
   readonly flapWindowMs: number;
   /**
    * The worst local health score. A node that seems to be slow itself multiplies its probe timeouts by up to

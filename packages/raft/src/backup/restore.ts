@@ -28,7 +28,10 @@ export interface RestoreOptions {
   readonly file: string;
   /** The empty log storage to restore into. Without it, `restoreBackup` only verifies and describes the backup. */
   readonly storage?: ((context: FileStorageContext) => LogStorage) | undefined;
-  /** The name of the new cluster. @defaultValue the name of the cluster that the backup was taken from */
+  /**
+   * The name of the new cluster. Set it to try a restore beside production. @defaultValue the name of the
+   * cluster that the backup was taken from
+   */
   readonly clusterName?: string | undefined;
   /** The source of time and randomness. @defaultValue the system runtime */
   readonly runtime?: Runtime | undefined;

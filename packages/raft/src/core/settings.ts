@@ -50,7 +50,10 @@ export interface RaftOptions {
    * The maximum size of the entries in one append. A single larger entry is still sent. @defaultValue 1 MiB
    */
   readonly appendMaxBytes?: number | undefined;
-  /** The maximum total size of uncommitted commands. Further proposals are refused. @defaultValue 64 MiB */
+  /**
+   * The maximum total size of uncommitted commands. Further proposals are refused with the reason `full`.
+   * @defaultValue 64 MiB
+   */
   readonly uncommittedMaxBytes?: number | undefined;
   /**
    * The maximum size of the entries to apply in one batch. A single larger entry is still applied. @defaultValue

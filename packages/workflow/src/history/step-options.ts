@@ -75,7 +75,10 @@ export const childOptions: OptionTable<ChildOptions<unknown>, 'id' | 'undo'> = n
   undo: { rule: rules.callable },
 });
 
-export const untilOptions: OptionTable<{ readonly timeoutMs?: number | undefined }> = new OptionTable({
+export const untilOptions: OptionTable<{
+  /** How long to wait, in milliseconds. The call then returns `undefined`. */
+  readonly timeoutMs?: number | undefined;
+}> = new OptionTable({
   timeoutMs: {
     rule: rules.that((ms) => typeof ms === 'number' && !Number.isNaN(ms), 'a number of milliseconds'),
     default: Infinity,

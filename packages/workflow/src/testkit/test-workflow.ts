@@ -72,20 +72,25 @@ function isEntity(value: unknown): boolean {
   return 'definition' in Object(entity) && (entity === value || typeof args === 'function');
 }
 
-export const testOptions: OptionTable<TestOptions & { readonly args?: Args | undefined }, 'args'> =
-  new OptionTable({
-    args: { rule: rules.callable },
-    crashes: { rule: rules.flag, default: false },
-    entities: {
-      rule: rules.listOf(rules.that(isEntity, 'an entity type, or { entity, args }')),
-      default: [],
-    },
-    others: {
-      rule: rules.listOf(rules.that(isOtherWorkflow, 'a workflow, or { workflow, args }')),
-      default: [],
-    },
-    patienceMs: { rule: rules.duration(0), default: 1_000 },
-  });
+export const testOptions: OptionTable<
+  TestOptions & {
+    /** Returns the dependencies of the workflow, as for `workflows`. */
+    readonly args?: Args | undefined;
+  },
+  'args'
+> = new OptionTable({
+  args: { rule: rules.callable },
+  crashes: { rule: rules.flag, default: false },
+  entities: {
+    rule: rules.listOf(rules.that(isEntity, 'an entity type, or { entity, args }')),
+    default: [],
+  },
+  others: {
+    rule: rules.listOf(rules.that(isOtherWorkflow, 'a workflow, or { workflow, args }')),
+    default: [],
+  },
+  patienceMs: { rule: rules.duration(0), default: 1_000 },
+});
 
 /**
  * Runs a test scenario against a workflow in simulated time. Each call to a run resolves once all work that

@@ -20,6 +20,7 @@ import { SimulatedDatagrams } from '../simulated-datagrams.ts';
 import { Simulation } from '../simulation.ts';
 
 export interface SimulatedMembersOptions {
+  /** The membership plugin under test. */
   readonly membership: MembershipFactory;
   /** The factory for the members' transports, which must be able to reach each other. */
   readonly transport: TransportFactory;
@@ -33,7 +34,9 @@ export interface SimulatedMembersOptions {
    * @defaultValue 1
    */
   readonly seed?: number | undefined;
+  /** Overrides of the members' timing. */
   readonly timing?: Overrides<Timing> | undefined;
+  /** The members' logger. */
   readonly logger?: Logger | undefined;
 }
 
@@ -47,6 +50,7 @@ const simulatedMembersOptions = new OptionTable<SimulatedMembersOptions, 'timing
 });
 
 export interface MemberOptions {
+  /** The member's id. */
   readonly nodeId: NodeId;
   /**
    * The member's first incarnation.

@@ -19,6 +19,7 @@ import { Simulation } from '../simulation.ts';
 
 /** The description of a node for which a fixture creates a transport. */
 export interface TransportNode {
+  /** The node's id. */
   readonly nodeId: NodeId;
   /**
    * The node's incarnation.
@@ -56,8 +57,17 @@ export interface TransportFixture extends Passage {
 }
 
 export interface TransportContextOptions extends TransportNode {
+  /** The source of time and randomness. */
   readonly runtime: Runtime;
+  /**
+   * The transport's logger.
+   * @defaultValue a logger that discards everything
+   */
   readonly logger?: Logger | undefined;
+  /**
+   * The context's `signal`.
+   * @defaultValue a signal that never aborts
+   */
   readonly signal?: AbortSignal | undefined;
 }
 
