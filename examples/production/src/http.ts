@@ -53,7 +53,7 @@ export async function readBody(request: IncomingMessage): Promise<string> {
 const statuses: { readonly [Code in ActorErrorCode]?: number } = {
   ACTOR_CONFIG_INVALID: 400, // an invalid entity id
   ACTOR_PAYLOAD_INVALID: 400,
-  ACTOR_REFUSED: 409,
+  ACTOR_REFUSED: 422,
   ACTOR_FRAME_TOO_LARGE: 413,
   ACTOR_NODE_NOT_STARTED: 503,
   ACTOR_NODE_STOPPED: 503,
