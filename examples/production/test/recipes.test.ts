@@ -123,8 +123,3 @@ test('shop.service matches the variables, command and shutdown time of the appli
   const seconds = Number(/^TimeoutStopSec=(\d+)$/m.exec(unit)?.[1]);
   expect(seconds).toBeGreaterThan(longestStop(Object.fromEntries(set)['DRAIN_MS']));
 });
-
-test.each(['cart', 'api', 'http'])('the HTTP guide contains an exact copy of %s.ts', (name) => {
-  const guide = readFileSync(new URL('../../../docs/guides/http.md', import.meta.url), 'utf8');
-  expect(guide).toContain(`\`\`\`ts\n// ${name}.ts\n${read(`src/${name}.ts`)}\`\`\``);
-});

@@ -56,7 +56,8 @@ export class Gateway<U extends User = User> implements NodePart<GatewayNode> {
 
   /**
    * Lets clients send the listed messages of a protocol, or subscribe to a topic and to `<topic>/<key>`.
-   * Clients refer to the protocol or topic by its name.
+   * Clients refer to the protocol or topic by its name. If the actor has another schema for a message, that schema
+   * receives the output of the exposed one.
    * @throws {@link ActorError} ACTOR_CONFIG_INVALID if the protocol has no such message, or ACTOR_NAME_TAKEN
    * if the name is already exposed.
    * @example
@@ -73,6 +74,9 @@ export class Gateway<U extends User = User> implements NodePart<GatewayNode> {
   /**
    * Handles the WebSocket upgrades and HTTP requests under the gateway's path, before the server's own
    * listeners see them. When the server closes, its clients are asked to move to another node.
+   *
+   * With Fastify, pass an IP address as the `host` of `listen`. For `localhost`, Fastify may open a second server,
+   * whose HTTP requests bypass the gateway.
    * @example
    * web.attach(createServer().listen(8080));
    */
@@ -89,6 +93,10 @@ export class Gateway<U extends User = User> implements NodePart<GatewayNode> {
   /**
    * Handles an HTTP request. Use it instead of `attach` if requests must pass through middleware first.
    * Resolves to true after responding, or to false if the request is for another path.
+   *
+   * - Express and Nest: set `strict: false` on the JSON parser, or it rejects payloads such as `"hi"`.
+   * - Fastify: call `handle(request.raw, reply.hijack().raw, request.body)`.
+   * - Hono: call `handle(c.env.incoming, c.env.outgoing)`, and return `RESPONSE_ALREADY_SENT`.
    * @param body - The parsed JSON or the bytes of the body, if the framework has read it and doesn't store it
    * in `request.body` (Fastify, Hono).
    * @example

@@ -275,7 +275,9 @@ test('every gateway limit is used in the source code and documented in the manua
   const read = (path: string): string => readFileSync(new URL(`../${path}`, import.meta.url), 'utf8');
   const files = readdirSync(new URL('../src', import.meta.url), { recursive: true, encoding: 'utf8' });
   const source = files.flatMap((file) => (file.endsWith('.ts') ? [read(`src/${file}`)] : [])).join();
-  const manual = read('README.md') + read('../../docs/reference/gateway.md');
+  const manual = ['options/gateway', 'reference/gateway', 'internals/client-protocol']
+    .map((page) => read(`../../docs/${page}.md`))
+    .join();
   expect(limitNames.filter((name) => !source.includes(`'${name}'`))).toEqual([]);
   expect(limitNames.filter((name) => !manual.includes(`\`${name}\``))).toEqual([]);
 });

@@ -1,4 +1,4 @@
-// Runs the browser examples of the guide "Calling actors from a browser" in Chromium, with the real React, Svelte
+// Runs the browser examples of the guide "Building a web page" and its reference pages in Chromium, with the real React, Svelte
 // and Vue, against the guide's own server.
 // @module-tag long
 import { spawn, spawnSync } from 'node:child_process';
@@ -27,6 +27,7 @@ const pageEntry = `
   import { createRoot } from 'react-dom/client';
   import { mount } from 'svelte';
   import { SvelteMap } from 'svelte/reactivity';
+  import { live } from '@actor/client/live';
   import { createApp, h as vueH, ref } from 'vue';
   import { listRef } from './client.ts';
   import Editor from './Editor.tsx';
@@ -39,6 +40,7 @@ const pageEntry = `
   const container = () => document.body.appendChild(document.createElement('div'));
   const [react, svelteProps, vueId] = [createRoot(container()), new SvelteMap(), ref()];
   window.add = (id, text) => listRef(id).ask.add({ id: crypto.randomUUID(), text });
+  window.mine = (id) => live(listRef(id)).mine().get();
   window.edit = (id) => createRoot(container()).render(h(StrictMode, null, h(Editor, { id })));
   window.show = (id, draft = '') => {
     react.render(h(StrictMode, null, h(ReactItems, { id }), h(Typing, { id, draft })));
@@ -68,11 +70,14 @@ const components: Plugin = {
   },
 };
 
-/** Writes each code block of the guide that starts with a file name. */
+/** Writes each code block of these pages that starts with a file name. */
 function writeGuideFiles(): void {
   rmSync(scratch, { recursive: true, force: true });
   mkdirSync(scratch, { recursive: true });
-  const blocks = read('docs/guides/web-page.md').matchAll(/^```.*\n((?:\/\/|<!--) ([\w.-]+)[\s\S]*?)^```$/gm);
+  const text = ['guides/web-page', 'reference/client', 'reference/gateway'].map((page) =>
+    read(`docs/${page}.md`),
+  );
+  const blocks = text.join('\n').matchAll(/^```.*\n((?:\/\/|<!--) ([\w.-]+)[\s\S]*?)^```$/gm);
   for (const [, code = '', name = ''] of blocks)
     writeFileSync(join(scratch, name), code.replace('8080', '0'));
   writeFileSync(join(scratch, 'server-entry.js'), serverEntry);
@@ -139,6 +144,8 @@ test.skipIf(!hasChromium)(
     await bob.page.evaluate("add('kitchen', 'milk').then(() => add('kitchen', '<b>tea'))");
     await ada.shows('ul.live', Array(3).fill('milk<b>tea'));
     await ada.page.waitForFunction("document.title === '2 items'");
+    expect(await ada.page.evaluate("mine('kitchen')")).toEqual([]);
+    expect(await bob.page.evaluate("mine('kitchen')")).toHaveLength(2);
     await bob.page.evaluate("show('kitchen', 'ja')");
     await ada.shows('p', ['ada, bob is typing']);
 

@@ -19,7 +19,8 @@ export interface StreamReducer<T, V> {
 
 /**
  * Returns the latest value of a stream, or the result of reducing all its values. The stream is open while
- * the component is mounted.
+ * the component is mounted. Components don't share streams. Without the `resume` option, a stream fails when a node
+ * restarts.
  * @param deps - The props and state that `open` uses. The stream is reopened when one of them changes.
  *
  * @example

@@ -218,6 +218,9 @@ export function stream(
 /**
  * Declares a view: a value that is computed from the actor's state, and that callers read or watch with `live(ref)`.
  * The type arguments are the parameters, the value and the refusals. If you pass schemas, the actor validates both.
+ * Readers may apply the value's schema again, so it must accept its own output unchanged.
+ *
+ * Pools and routers have no views, because each of their actors has its own state.
  * @example
  * const List = protocol('list', { items: view(undefined, z.array(z.string())), item: view<number, string>() });
  */

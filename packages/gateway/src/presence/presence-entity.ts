@@ -49,6 +49,7 @@ export const presenceOptions: OptionTable<PresenceOptions> = new OptionTable({
 
 /**
  * Returns the entity type that implements a presence protocol. Each entity id is one list, and needs no store.
+ * Server code joins a list by opening the `join` stream through `withHeaders(ref, { subject })`.
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID if an option is invalid.
  * @example
  * const people = cluster.entities(presenceEntity(People));

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { setTimeout as pause } from 'node:timers/promises';
 import { ClusterManager, replicatedState } from '@actor/cluster';
-import { entity, silentLogger } from '@actor/core';
+import { silentLogger } from '@actor/core';
 import { gateway } from '@actor/gateway';
 import { fileStorage, raft } from '@actor/raft';
 import { tcp } from '@actor/transport-tcp';
@@ -22,10 +22,9 @@ const cluster = new ClusterManager({
   logger: silentLogger,
 });
 const { protocol, definition } = conversation;
-// The question "Crash." makes the handler fail, which restarts the entity.
-const send = (ctx, question) =>
-  question.text === 'Crash.' ? Promise.reject(new Error('crashed')) : definition.on.send(ctx, question);
-const crashable = entity(protocol, { ...definition, on: { ...definition.on, send } });
+// The question "Crash." stops the entity, and the page's watch starts it again.
+const send = (ctx, question) => (question.text === 'Crash.' ? ctx.stop() : definition.on.send(ctx, question));
+const crashable = { ...conversation, definition: { ...definition, on: { ...definition.on, send } } };
 const conversations = cluster.entities(crashable, { store: replicatedState(), shards: 3 });
 const web = gateway({ authenticate: ({ token }) => ({ subject: token }) });
 web.expose(protocol, {
