@@ -2,7 +2,7 @@
 x-node: &node
   build: .
   init: false # deliver signals directly to Node.js
-  stop_grace_period: 30s # must exceed DRAIN_MS + deadlineMs + 2 s
+  stop_grace_period: 30s # must exceed DRAIN_MS + deadlineMs + 3 s
   restart: on-failure
   healthcheck:
     test:
@@ -15,7 +15,7 @@ x-node: &node
     interval: 2s
 x-environment: &environment
   NODES: one:8081,two:8081,three:8081
-  DATA_DIR: /data/raft
+  DATA_DIR: /data
   DRAIN_MS: '5000'
   CLUSTER_SECRET: ${CLUSTER_SECRET:?openssl rand -base64 32}
   ADMIN_TOKEN: ${ADMIN_TOKEN:?openssl rand -base64 32}
@@ -23,10 +23,16 @@ x-environment: &environment
   BACKUP_TOKEN: ${BACKUP_TOKEN:-}
 
 services:
-  one: { <<: *node, environment: { <<: *environment, NODE_NAME: one, HOST: one }, volumes: ['one:/data'] }
-  two: { <<: *node, environment: { <<: *environment, NODE_NAME: two, HOST: two }, volumes: ['two:/data'] }
+  one:
+    { <<: *node, environment: { <<: *environment, NODE_NAME: one, NODE_HOST: one }, volumes: ['one:/data'] }
+  two:
+    { <<: *node, environment: { <<: *environment, NODE_NAME: two, NODE_HOST: two }, volumes: ['two:/data'] }
   three:
-    { <<: *node, environment: { <<: *environment, NODE_NAME: three, HOST: three }, volumes: ['three:/data'] }
+    {
+      <<: *node,
+      environment: { <<: *environment, NODE_NAME: three, NODE_HOST: three },
+      volumes: ['three:/data'],
+    }
   proxy:
     image: haproxy:2.6
     ports: ['80:8000']

@@ -33,7 +33,7 @@ spec:
   template:
     metadata: { labels: { app: shop } }
     spec:
-      terminationGracePeriodSeconds: 30 # must exceed DRAIN_MS + deadlineMs + 2 s
+      terminationGracePeriodSeconds: 30 # must exceed DRAIN_MS + deadlineMs + 3 s
       securityContext: { runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000 }
       topologySpreadConstraints:
         - maxSkew: 1
@@ -46,9 +46,9 @@ spec:
           env:
             - { name: NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
             - { name: NODE_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
-            - { name: HOST, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
+            - { name: NODE_HOST, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
             - { name: NODES_NAME, value: shop-nodes.$(NAMESPACE).svc.cluster.local }
-            - { name: DATA_DIR, value: /data/raft }
+            - { name: DATA_DIR, value: /data }
             - { name: DRAIN_MS, value: '5000' }
             - { name: CLUSTER_SECRET, valueFrom: { secretKeyRef: { name: shop, key: cluster } } }
             - { name: ADMIN_TOKEN, valueFrom: { secretKeyRef: { name: shop, key: admin } } }
@@ -58,7 +58,7 @@ spec:
               }
             - { name: BACKUP_TOKEN, valueFrom: { secretKeyRef: { name: shop, key: backup, optional: true } } }
           ports:
-            - { name: http, containerPort: 8080 }
+            - { name: http, containerPort: 3000 }
             - { name: cluster, containerPort: 8081 }
             - { name: admin, containerPort: 9464 }
           readinessProbe: { httpGet: { path: /health/ready, port: admin }, periodSeconds: 2 }

@@ -17,7 +17,8 @@ const { cart } = await import('./cart.ts');
 
 const {
   NODE_NAME = 'one', // unique per machine, and stable across restarts
-  HOST = '127.0.0.1', // the address at which the other machines reach this one
+  NODE_HOST = '127.0.0.1', // the address at which the other machines reach this one
+  HTTP_HOST, // the address of the HTTP and admin ports; if unset, all interfaces, IPv4 and IPv6
   NODES = '127.0.0.1:8081', // the addresses of all nodes, identical on every machine
   NODES_NAME, // instead of NODES: a DNS name that resolves to all nodes
   CLUSTER_SECRET, // identical on every machine; generate it with: openssl rand -base64 32
@@ -33,13 +34,13 @@ const metrics = prometheus();
 const cluster = new ClusterManager({
   clusterName: 'shop',
   nodeName: NODE_NAME,
-  host: HOST,
+  host: NODE_HOST,
   port: 8081,
   transport: tcp({ secret: CLUSTER_SECRET }),
   ...(NODES_NAME === undefined
     ? { discovery: staticDiscovery(NODES.split(',')) }
     : { discovery: dns({ type: 'address', name: NODES_NAME, port: 8081 }), bootstrapExpect: 3 }),
-  consensus: raft({ storage: DATA_DIR === undefined ? undefined : fileStorage({ dir: DATA_DIR }) }),
+  consensus: raft({ storage: DATA_DIR === undefined ? undefined : fileStorage({ dir: `${DATA_DIR}/raft` }) }),
   askTimeoutMs: Number(REQUEST_TIMEOUT_MS),
   metrics,
 });
@@ -53,9 +54,9 @@ const tokens = {
   metricsToken: METRICS_TOKEN || undefined,
   backupToken: BACKUP_TOKEN || undefined,
 };
-await cluster.open(admin({ metrics, ...tokens, host: ADMIN_TOKEN ? '::' : '127.0.0.1' }));
+await cluster.open(admin({ metrics, ...tokens, host: ADMIN_TOKEN ? (HTTP_HOST ?? '::') : '127.0.0.1' }));
 await cluster.start();
-server.listen(8080); // all interfaces, IPv4 and IPv6
+server.listen(3000, HTTP_HOST);
 
 for await (const event of cluster.events()) {
   // A failed node can't recover, so shut down and let the supervisor restart it.

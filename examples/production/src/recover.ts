@@ -1,13 +1,13 @@
 // Disaster recovery after a majority of the disks is permanently lost. `node dist/recover.js` describes the
-// Raft log in DATA_DIR. With `--accept-loss`, it makes this node the only member. See the production guide
-// before using it.
+// Raft log in DATA_DIR. With `--accept-loss`, it makes this node the only member. Read
+// docs/operations/backups.md before using it.
 
 import { fileStorage, recover } from '@actor/raft';
 
-const { DATA_DIR = 'data/raft' } = process.env;
+const { DATA_DIR = 'data' } = process.env;
 const acceptLoss = process.argv.includes('--accept-loss');
 const { groups, risks } = await recover({
-  storage: fileStorage({ dir: DATA_DIR }),
+  storage: fileStorage({ dir: `${DATA_DIR}/raft` }),
   clusterName: 'shop',
   acceptLoss,
 });

@@ -25,7 +25,7 @@ const run = (cwd: string, line: string): string =>
     env: { ...process.env, NODE_ENV: '' },
   });
 
-/** Copies the example from a built checkout, following the production guide. */
+/** Copies the example from a built checkout, and installs the packages as tarballs. */
 function copy(): void {
   const excluded = /^(node_modules|dist|test)$/;
   mkdirSync(join(shop, 'tarballs'), { recursive: true });
@@ -76,7 +76,7 @@ test('the image contains the built application and no build-only dependencies', 
 const customer = `
 const ready = () => fetch('http://127.0.0.1:9464/health/ready').then(({ ok }) => ok, () => false);
 while (!(await ready())) await new Promise((resolve) => setTimeout(resolve, 100));
-const ask = (host) => fetch('http://' + host + ':8080/carts/ada').then((answer) => answer.status, String);
+const ask = (host) => fetch('http://' + host + ':3000/carts/ada').then((answer) => answer.status, String);
 console.log(await ask('127.0.0.1'), await ask('[::1]'));
 process.kill(1, 'SIGTERM');
 `;

@@ -126,7 +126,7 @@ export class Kubernetes {
     for (const { mountPath } of volumeMounts) {
       mkdirSync(disk, { recursive: true });
       for (const [key, value] of Object.entries(values))
-        if (value.startsWith(`${mountPath}/`)) values[key] = value.replace(mountPath, disk);
+        if (`${value}/`.startsWith(`${mountPath}/`)) values[key] = value.replace(mountPath, disk);
     }
     return { ...values, ...this.#variables };
   }

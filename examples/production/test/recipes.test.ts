@@ -25,7 +25,9 @@ const exitTimeoutMs = Number(
 const longestStop = (drainMs: unknown): number => (Number(drainMs) + deadlineMs + exitTimeoutMs) / 1_000;
 
 test('the environment variables, admin port and maximum shutdown time can be extracted from the source', () => {
-  expect([...variables]).toEqual(expect.arrayContaining(['NODE_NAME', 'HOST', 'CLUSTER_SECRET', 'DRAIN_MS']));
+  expect([...variables]).toEqual(
+    expect.arrayContaining(['NODE_NAME', 'NODE_HOST', 'CLUSTER_SECRET', 'DRAIN_MS']),
+  );
   expect([adminPort, longestStop(5_000)]).toEqual([9_464, 27]);
 });
 
@@ -49,8 +51,8 @@ describe.each(['statefulset', 'deployment'])('kubernetes/%s.yaml', (name) => {
 
   test('the manifest declares the ports on which the application listens', () => {
     const ports = Object.fromEntries(container.ports.map((port) => [port.name, port.containerPort]));
-    expect(ports).toEqual({ http: 8_080, cluster: 8_081, admin: adminPort });
-    expect(program).toContain(`server.listen(${ports['http']});`);
+    expect(ports).toEqual({ http: 3_000, cluster: 8_081, admin: adminPort });
+    expect(program).toContain(`server.listen(${ports['http']}, HTTP_HOST);`);
     expect(program).toContain(`port: ${ports['cluster']},`);
   });
 
@@ -100,10 +102,10 @@ test('compose.yaml matches the application, and its proxy health-checks every no
   expect(nodes).toHaveLength(3);
   for (const [name, { environment = {}, stop_grace_period: grace }] of nodes) {
     expect(Object.keys(environment).filter((key) => !variables.has(key))).toEqual([]);
-    expect(environment).toMatchObject({ NODE_NAME: name, HOST: name });
+    expect(environment).toMatchObject({ NODE_NAME: name, NODE_HOST: name });
     expect(environment['NODES']).toContain(`${name}:8081`);
     expect(Number.parseInt(grace, 10)).toBeGreaterThan(longestStop(environment['DRAIN_MS']));
-    expect(read('haproxy.cfg')).toContain(`server ${name} ${name}:8080\n`);
+    expect(read('haproxy.cfg')).toContain(`server ${name} ${name}:3000\n`);
   }
   expect(read('haproxy.cfg')).toContain(
     `httpchk GET /health/ready\n  default-server check port ${adminPort} `,
