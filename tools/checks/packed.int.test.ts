@@ -112,7 +112,7 @@ describe('the packed packages', () => {
   });
 
   test('the packed packages run as a single bundle built as the docs describe', () => {
-    const [, banner = ''] = /--banner:js="(.+)"/.exec(read('docs/operations/monitoring.md')) ?? [];
+    const [, banner = ''] = /--banner:js="(.+)"/.exec(read('docs/operations/platforms.md')) ?? [];
     const bundle = join(folder, 'bundle/main.mjs');
     const options = ['--bundle', '--platform=node', '--format=esm', `--outfile=${bundle}`];
     const esbuild = join(folder, 'node_modules/.bin/esbuild');

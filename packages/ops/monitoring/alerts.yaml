@@ -1,5 +1,5 @@
 # Prometheus alert rules. They expect the scrape job for the nodes to be named `actor`.
-# docs/operations/platforms.md explains each alert and how to respond to it.
+# docs/operations/alerts.md explains each alert and how to respond to it.
 groups:
   - name: actor
     rules:
