@@ -53,7 +53,7 @@ export function generate(sources, { sections, omitted, defaultsOutsideTables }) 
  * @param {string} text
  * @returns {[literal: string | number | boolean | undefined, rest: string]}
  */
-export function parseDefault(text) {
+function parseDefault(text) {
   const [all = '', digits, unit, string, word] =
     /^`?(?:(\d+(?:[_,]\d{3})*(?:\.\d+)?)(?: ([KM])iB)?|'([^']*)'|(true|false|Infinity))`?(?=$|[,;:] |\. | \()/.exec(
       text,
