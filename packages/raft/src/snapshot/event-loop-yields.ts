@@ -4,28 +4,24 @@
 import type { Runtime } from '@actor/core';
 
 /**
- * The number of snapshot bytes to process before yielding to the event loop. A state machine typically needs
- * a few milliseconds for this amount.
- */
-const bytesPerEventLoopTurn = 65_536;
-
-/**
- * Passes a byte stream through in slices, and yields to the event loop after about every `bytesPerEventLoopTurn`
- * bytes. An empty chunk also makes it yield.
+ * Passes a byte stream through in slices, and yields to the event loop after about every `bytesPerTurn` bytes.
+ * An empty chunk also makes it yield.
+ * @param bytesPerTurn - By default, an amount that a state machine serializes or parses in a few milliseconds.
  */
 export async function* withEventLoopYields(
   pieces: AsyncIterable<Uint8Array>,
   runtime: Pick<Runtime, 'macrotask'>,
+  bytesPerTurn = 65_536,
 ): AsyncIterable<Uint8Array> {
   const nextTurn = (): Promise<void> => new Promise((resolve) => runtime.macrotask(resolve));
   let bytes = 0;
   for await (const piece of pieces) {
     if (piece.length === 0) await nextTurn();
-    for (let at = 0; at < piece.length; at += bytesPerEventLoopTurn) {
-      const part = piece.subarray(at, at + bytesPerEventLoopTurn);
+    for (let at = 0; at < piece.length; at += bytesPerTurn) {
+      const part = piece.subarray(at, at + bytesPerTurn);
       yield part;
       bytes += part.length;
-      if (bytes < bytesPerEventLoopTurn) continue;
+      if (bytes < bytesPerTurn) continue;
       bytes = 0;
       await nextTurn();
     }

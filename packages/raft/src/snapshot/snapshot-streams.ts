@@ -36,6 +36,11 @@ const openStreamsMax = 4;
 const windowChunks = 8;
 /** How long a stream stays open without a request. It exceeds the longest timeout of a request. */
 const idleMaxMs = 75_000;
+/**
+ * A view only copies stored bytes, which is fast. A busy leader has long event loop turns, and must send more
+ * in each than it accepts in writes, or the receiver never catches up.
+ */
+const bytesPerTurn = 1_048_576;
 const emptyBytes = new Uint8Array(0);
 
 export class SnapshotStreams {
@@ -151,7 +156,8 @@ class Stream {
     const { runtime, logger, chunkBytes } = this.#options;
     let chunk = 0;
     try {
-      for await (const stored of toChunks(withEventLoopYields(view.chunks, runtime), chunkBytes)) {
+      const pieces = withEventLoopYields(view.chunks, runtime, bytesPerTurn);
+      for await (const stored of toChunks(pieces, chunkBytes)) {
         writeChunkChecksum(stored, chunk, this.file.id);
         chunk += 1;
         this.sentBytes += stored.length;
