@@ -133,7 +133,7 @@ export class ReminderStores {
   requireIndex(): ReminderIndex {
     if (this.index !== undefined) return this.index;
     const why =
-      'store: this store has no index, so a save can’t include "remind", "deleteAt" or "deleteAfterMs". Call ctx.remind(), or use a built-in store.';
+      'store: this store has no index, so a write can’t include reminders or an expiry. Use a built-in store. Outside of durable(), you can also call ctx.remind() on its own.';
     throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'store' } });
   }
 
