@@ -197,7 +197,7 @@ const boundaries = [
     client: ['@actor/core'],
     gateway: ['@actor/core', '@actor/client', '@actor/cluster'],
     ops: ['@actor/core', '@actor/cluster'],
-    testkit: ['@actor/core', '@actor/cluster', '@actor/transport-memory'],
+    testkit: ['@actor/core', '@actor/cluster', '@actor/raft', '@actor/transport-memory'],
     workflow: ['@actor/core', '@actor/cluster', '@actor/transport-memory'],
   }).map(([name, allowed]) => ({
     files: [`packages/${name}/src/**/*.ts`],

@@ -20,7 +20,7 @@ const allowedDependencies: Readonly<Record<string, readonly string[]>> = {
   '@actor/create': [],
   '@actor/gateway': ['@actor/client', '@actor/cluster', '@actor/core'],
   '@actor/ops': ['@actor/cluster', '@actor/core'],
-  '@actor/testkit': ['@actor/cluster', '@actor/core', '@actor/transport-memory'],
+  '@actor/testkit': ['@actor/cluster', '@actor/core', '@actor/raft', '@actor/transport-memory'],
   '@actor/workflow': ['@actor/cluster', '@actor/core', '@actor/transport-memory'],
 };
 /** The complete list of allowed third-party dependencies. Add one only deliberately. */

@@ -36,5 +36,11 @@ export { type CalmCluster, simulate, type SimulateOptions } from './simulate.ts'
 export type { SimulationResult } from './simulation-result.ts';
 export type { SimulatedConfig } from './simulated-cluster.ts';
 export type { SimulatedProcess, Workload } from './simulated-process.ts';
+export {
+  type DeployOptions,
+  testCluster,
+  type TestCluster,
+  type TestClusterOptions,
+} from './test-cluster.ts';
 export { type CrashReport, testCrashes, type TestCrashesOptions } from './test-crashes.ts';
 export { mixedWorkload, type MixedWorkloadOptions } from './workload.ts';

@@ -1,0 +1,137 @@
+// One machine of `testCluster`. It has a simulated disk, and runs one process of the application at a time.
+
+import { type ClusterConfig, ClusterManager } from '@actor/cluster';
+import type { NodeAddress, StateStoreFactory } from '@actor/core';
+import { SimulatedFiles, type SimulatedRuntime, type Simulation } from '@actor/core/testkit';
+import { fileStorage, raft } from '@actor/raft';
+import { memory, type MemoryFabric } from '@actor/transport-memory';
+import type { CrashingStore } from './crashing-store.ts';
+import type { ErrorLog } from './error-log.ts';
+
+/** One version of the application's code. */
+export interface Release {
+  readonly host: (cluster: ClusterManager, store: StateStoreFactory) => unknown;
+  readonly appVersion: string;
+}
+
+/** What the nodes of one test share. */
+export interface Environment {
+  readonly simulation: Simulation;
+  readonly fabric: MemoryFabric;
+  readonly store: CrashingStore;
+  readonly log: ErrorLog;
+  readonly nodeNames: readonly string[];
+  /** Called when a message is sent through a process that has ended. */
+  readonly onSendAfterExit: (nodeName: string) => void;
+}
+
+/** An idle cluster spends its time on heartbeats and lease renewals, so the test makes them less frequent. */
+const timing = {
+  heartbeatIntervalMs: 2_000,
+  suspectTimeoutMs: 2_000,
+  leaseMs: 8_000,
+} satisfies Partial<ClusterConfig>;
+const raftHeartbeatIntervalMs = 1_000;
+const electionTimeoutMs = 3_000;
+/** Log segments are preallocated, which at their default size takes most of a test's time and memory. */
+const segmentBytes = 1_048_576;
+/** How long a stopping node still serves the calls that the test has already made. */
+const drainMs = 1_000;
+const readyPollMs = 100;
+
+const addressOf = (nodeName: string): NodeAddress => ({ host: nodeName, port: 1 });
+
+export class ApplicationNode {
+  readonly name: string;
+  /** The code that the node runs, or will run at its next start. */
+  release: Release;
+  /** The result of `host`, from when the process is ready until it starts to stop. */
+  serving: { readonly app: unknown } | undefined;
+  readonly #environment: Environment;
+  readonly #disk: SimulatedFiles;
+  #process: { readonly cluster: ClusterManager; readonly run: Run } | undefined;
+  #runtime: SimulatedRuntime | undefined;
+  #clockOffsetMs = 0;
+
+  constructor(name: string, release: Release, environment: Environment) {
+    this.name = name;
+    this.release = release;
+    this.#environment = environment;
+    this.#disk = new SimulatedFiles({ simulation: environment.simulation, node: name });
+  }
+
+  /** Why the node takes no calls. */
+  get status(): string {
+    return this.#process?.cluster.health().reasons.join(', ') ?? 'the node is down';
+  }
+
+  /** Starts a process, and resolves when it is ready. */
+  async start(): Promise<void> {
+    const { simulation, fabric, store, log, nodeNames, onSendAfterExit } = this.#environment;
+    const runtime = simulation.runtime(this.name, { offsetMs: this.#clockOffsetMs });
+    this.#runtime = runtime;
+    const run: Run = (body) => new Promise((resolve) => runtime.macrotask(() => resolve(body())));
+    await run(async () => {
+      const cluster = new ClusterManager<ClusterConfig>({
+        ...timing,
+        ...addressOf(this.name),
+        clusterName: 'test',
+        nodeName: this.name,
+        appVersion: this.release.appVersion,
+        joinAddresses: nodeNames.map(addressOf),
+        transport: memory({ fabric }),
+        consensus: raft({
+          storage: fileStorage({ dir: 'data', segmentBytes }),
+          electionTimeoutMs,
+          heartbeatIntervalMs: raftHeartbeatIntervalMs,
+        }),
+        runtime,
+        files: this.#disk.of(runtime),
+        logger: log.logger(() => !runtime.isDead),
+        startPaused: false,
+        maintenance: false,
+        interceptors: [
+          {
+            send: (_, next) => {
+              if (!runtime.isDead) return next();
+              onSendAfterExit(this.name);
+              return 'dropped';
+            },
+          },
+        ],
+      });
+      this.#process = { cluster, run };
+      const connection = store.connect(undefined, () => {});
+      const app = this.release.host(cluster, () => connection);
+      await cluster.start();
+      while (!cluster.health().ready)
+        await new Promise<void>((resolve) => runtime.after(readyPollMs, resolve));
+      this.serving = { app };
+    });
+  }
+
+  /** Sets the machine's wall clock forward. */
+  jump(ms: number): void {
+    this.#clockOffsetMs += ms;
+    this.#runtime?.jump(ms);
+  }
+
+  /** Ends the process as `kill -9` does. */
+  kill(): void {
+    this.serving = undefined;
+    this.#process = undefined;
+    this.#environment.simulation.kill(this.name);
+    this.#environment.fabric.crash(addressOf(this.name));
+  }
+
+  /** Shuts the process down gracefully. */
+  async stop(): Promise<void> {
+    const process = this.#process;
+    this.serving = undefined;
+    await process?.run(() => process.cluster.stop({ drainMs }));
+    this.kill();
+  }
+}
+
+/** Runs `body` inside a process, and outside the async context of the test. */
+type Run = (body: () => Promise<void>) => Promise<void>;

@@ -1,0 +1,45 @@
+// Collects the warnings and errors that the nodes of a test log, so that the test can fail with them.
+
+import { type Logger, silentLogger } from '@actor/core';
+import { messageOf } from '@actor/core/plugin';
+
+const linesMax = 5;
+
+export class ErrorLog {
+  /** The first distinct errors that the test doesn't expect. */
+  readonly errors: Set<string> = new Set();
+  /** The latest warnings that have an error attached. */
+  readonly warnings: string[] = [];
+  readonly #expected: readonly RegExp[];
+
+  constructor(expected: readonly RegExp[]) {
+    this.#expected = expected;
+  }
+
+  addError(line: string): void {
+    if (this.errors.size < linesMax && !this.#expected.some((one) => line.search(one) >= 0))
+      this.errors.add(line);
+  }
+
+  /** Returns a logger for one process. It ignores what the process logs once `isRunning` returns false. */
+  logger(isRunning: () => boolean, bindings: object = {}): Logger {
+    return {
+      ...silentLogger,
+      warn: (fields: object | string, message?: string) => {
+        if (!isRunning() || typeof fields === 'string' || !('err' in fields)) return;
+        if (this.warnings.push(formatLine(bindings, fields, message)) > linesMax) this.warnings.shift();
+      },
+      error: (fields: object | string, message?: string) => {
+        if (isRunning()) this.addError(formatLine(bindings, fields, message));
+      },
+      child: (more) => this.logger(isRunning, { ...bindings, ...more }),
+    };
+  }
+}
+
+function formatLine(bindings: object, fields: object | string, message = ''): string {
+  if (typeof fields === 'string') return formatLine(bindings, {}, fields);
+  const { entities, entity, err }: Record<string, unknown> = { ...bindings, ...fields };
+  const subject = [entities, entity].filter((part) => typeof part === 'string').join('/');
+  return [subject, message, err === undefined ? '' : messageOf(err)].filter(Boolean).join(': ');
+}

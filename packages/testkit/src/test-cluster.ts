@@ -1,0 +1,317 @@
+// Tests an application on a simulated cluster. The simulation runs for as long as the test does, so the test awaits
+// its calls as it would in production. Raft decides the ownership, and all nodes share one store, like a database.
+
+import type { ClusterManager } from '@actor/cluster';
+import { ActorError, isActorError, type StateStoreFactory, systemRuntime } from '@actor/core';
+import { messageOf, optionRules as rules, OptionTable } from '@actor/core/plugin';
+import { type SimulatedRuntime, Simulation } from '@actor/core/testkit';
+import { memoryFabric } from '@actor/transport-memory';
+import { ApplicationNode, type Release } from './application-node.ts';
+import { CrashingStore } from './crashing-store.ts';
+import { ErrorLog } from './error-log.ts';
+
+/** The options of {@link testCluster}. `H` is the result of `host`, usually the application's handles. */
+export interface TestClusterOptions<H> {
+  /** Hosts the entity types and workflows with the given store. It runs each time a node starts. */
+  readonly host: (cluster: ClusterManager, store: StateStoreFactory) => H;
+  /**
+   * The number of nodes, which are named `node-1`, `node-2` and so on.
+   * @defaultValue 3
+   */
+  readonly nodes?: number | undefined;
+  /**
+   * The random seed. The same seed gives the same run.
+   * @defaultValue 1
+   */
+  readonly seed?: number | undefined;
+  /**
+   * How much simulated time the test may spend outside `sleep()`, in milliseconds.
+   * @defaultValue 900_000
+   */
+  readonly timeoutMs?: number | undefined;
+  /**
+   * Patterns for the logged errors, dead letters and undelivered outbox messages that don't fail the test.
+   * @defaultValue []
+   */
+  readonly expectedErrors?: readonly RegExp[] | undefined;
+}
+
+/** The options of {@link TestCluster.deploy}. */
+export interface DeployOptions {
+  /**
+   * The `appVersion` of the new code. The nodes start with `'1'`. Pass the earlier version to roll back.
+   * @defaultValue the next whole number above all earlier versions
+   */
+  readonly appVersion?: string | undefined;
+  /**
+   * The names of the nodes that get the new code, in order.
+   * @defaultValue all nodes
+   */
+  readonly nodes?: readonly string[] | undefined;
+}
+
+/** Controls the cluster of {@link testCluster}. Its functions don't use `this`, but read `app` anew for each call. */
+export interface TestCluster<H> {
+  /**
+   * The result of `host` on a running node, if possible one that runs this handle's version of the code. A ref
+   * belongs to its node's process, so take refs from `app` again after a crash or a deploy.
+   */
+  readonly app: H;
+  /** Returns the simulated time, in milliseconds since 1970. */
+  readonly now: () => number;
+  /** Lets `ms` of simulated time pass. Everything that becomes due runs on time. Use it for minutes. */
+  readonly sleep: (ms: number) => Promise<void>;
+  /**
+   * Sets all clocks forward by `ms` at once, and then sleeps for 15 seconds. Use it for hours or days. Reminders and
+   * workflow timers that have become due fire late, as they do after an outage.
+   */
+  readonly skip: (ms: number) => Promise<void>;
+  /**
+   * Kills the named node without warning, or all nodes at once, and resolves when they are ready again. A call
+   * that the test has in flight on a killed node never settles.
+   */
+  readonly crash: (node?: string) => Promise<void>;
+  /**
+   * Makes a rolling deploy: it stops a node gracefully, starts it with the new `host`, waits until it is ready, and
+   * continues with the next node. Resolves with a handle whose `app` has the type of the new code.
+   */
+  readonly deploy: <N>(
+    host: TestClusterOptions<N>['host'],
+    options?: DeployOptions,
+  ) => Promise<TestCluster<N>>;
+}
+
+type AnyOptions = TestClusterOptions<unknown>;
+
+export const testClusterOptions: OptionTable<AnyOptions> = new OptionTable({
+  host: { rule: rules.callable, required: true },
+  nodes: { rule: rules.whole(1), default: 3 },
+  seed: { rule: rules.finite, default: 1 },
+  timeoutMs: { rule: rules.duration(1), default: 900_000 },
+  expectedErrors: {
+    rule: rules.listOf(rules.that((value) => value instanceof RegExp, 'a regular expression')),
+    default: [],
+  },
+});
+
+export const deployOptions: OptionTable<DeployOptions, 'appVersion' | 'nodes'> = new OptionTable({
+  appVersion: { rule: rules.text() },
+  nodes: { rule: rules.listOf(rules.string) },
+});
+
+const sleepArguments = new OptionTable<{ ms: number }>({ ms: { rule: rules.duration(0), required: true } });
+const deployArguments = new OptionTable<Pick<Release, 'host'>>({
+  host: { rule: rules.callable, required: true },
+});
+
+/** How long background work may run after the test has returned, before the final check. */
+const settleMs = 5_000;
+/** How long the final check waits for outbox messages. */
+const deliveryTimeoutMs = 60_000;
+/** How long reminders may take to notice that the clock has jumped. */
+const catchUpMs = 15_000;
+const pollMs = 1_000;
+const staleRefAdvice = 'A ref ends with its node: take it from test.app again after crash() or deploy().';
+
+/**
+ * Runs a test against an application on a simulated cluster. Simulated time advances whenever the test waits, so
+ * neither the test nor the application may wait for real timers or real I/O.
+ * @throws an error that names the seed, with the original error as its `cause`: if the test throws or exceeds
+ * `timeoutMs`, if a node logs an error such as a stuck workflow run, or if a dead letter or an undelivered outbox
+ * message is left at the end.
+ * @throws {@link ActorError} ACTOR_CONFIG_INVALID, which names the invalid option.
+ *
+ * @example
+ * await testCluster({ host: (cluster, store) => cluster.entities(wallet, { store }) }, async (test) => {
+ *   await test.app.get('ada').ask.topUp(500);
+ *   await test.crash();
+ *   const next = await test.deploy((cluster, store) => cluster.entities(walletV2, { store }));
+ *   assert.equal(await next.app.get('ada').ask.balance(), 500);
+ * });
+ */
+export async function testCluster<H>(
+  options: TestClusterOptions<H>,
+  body: (test: TestCluster<H>) => unknown,
+): Promise<void> {
+  await new ClusterTestRun(options).run(body);
+}
+
+/** One run of a test. It holds no real resources, so it needs no cleanup. */
+class ClusterTestRun {
+  readonly #simulation: Simulation;
+  readonly #store = new CrashingStore();
+  readonly #log: ErrorLog;
+  readonly #nodes: readonly ApplicationNode[];
+  readonly #firstRelease: Release;
+  readonly #timeoutMs: number;
+  readonly #clock: SimulatedRuntime;
+  /** Tells the calls of the test from those of a killed process whose pending promises still resolve. */
+  readonly #testContext = systemRuntime().asyncContext<true>();
+  #highestVersion = 1;
+  #isRestarting = false;
+  /** The total time during which a `sleep()` was or will be pending, and when the last one ends. */
+  #sleeps = { totalMs: 0, untilMs: 0 };
+  #outcome: { readonly error: unknown } | 'passed' | undefined;
+
+  constructor(options: AnyOptions) {
+    const { host, nodes, seed, timeoutMs, expectedErrors } = testClusterOptions.read(options);
+    this.#simulation = new Simulation({ seed });
+    this.#clock = this.#simulation.runtime('test');
+    this.#log = new ErrorLog(expectedErrors);
+    this.#firstRelease = { host, appVersion: '1' };
+    this.#timeoutMs = timeoutMs;
+    const environment = {
+      simulation: this.#simulation,
+      fabric: memoryFabric(),
+      store: this.#store,
+      log: this.#log,
+      nodeNames: Array.from({ length: nodes }, (_, index) => `node-${index + 1}`),
+      onSendAfterExit: (name: string) => {
+        if (this.#testContext.get() !== true) return;
+        this.#fail(assertion(`The test used a ref from before ${name} restarted. ${staleRefAdvice}`));
+      },
+    };
+    this.#nodes = environment.nodeNames.map(
+      (name) => new ApplicationNode(name, this.#firstRelease, environment),
+    );
+  }
+
+  async run<H>(body: (test: TestCluster<H>) => unknown): Promise<void> {
+    const scenario = async (): Promise<void> => {
+      await this.#store.start();
+      await Promise.all(this.#nodes.map((node) => node.start()));
+      await this.#testContext.run(true, () => body(this.#createHandle(this.#firstRelease)));
+      await this.#checkLeftovers();
+      this.#outcome ??= 'passed';
+    };
+    const fail = (error: unknown): void => this.#fail(error);
+    scenario().catch(fail);
+    this.#watchTimeout();
+    await this.#simulation.runUntil(() => this.#outcome !== undefined, { withinMs: Infinity }).catch(fail);
+    if (typeof this.#outcome === 'object') throw this.#describeFailure(this.#outcome.error);
+  }
+
+  #createHandle<H>(release: Release): TestCluster<H> {
+    const findApp = (): H => {
+      const running = this.#nodes.filter(({ serving }) => serving !== undefined);
+      const serving = (running.findLast((node) => node.release === release) ?? running.at(-1))?.serving;
+      if (serving === undefined) throw assertion('No node is running. Await crash() or deploy() first.');
+      return serving.app as H;
+    };
+    return {
+      get app() {
+        return findApp();
+      },
+      now: () => this.#clock.wallMs(),
+      sleep: (ms) => this.#sleep(ms),
+      skip: (ms) => this.#skip(ms),
+      crash: (name) => this.#crash(name),
+      deploy: async (host, options) => this.#createHandle(await this.#deploy(host, options)),
+    };
+  }
+
+  async #sleep(ms: number): Promise<void> {
+    sleepArguments.check({ ms });
+    const { nowMs } = this.#simulation;
+    const { totalMs, untilMs } = this.#sleeps;
+    const addedMs = Math.max(0, nowMs + ms - Math.max(nowMs, untilMs));
+    this.#sleeps = { totalMs: totalMs + addedMs, untilMs: Math.max(untilMs, nowMs + ms) };
+    await new Promise<void>((resolve) => this.#simulation.after(ms, resolve));
+  }
+
+  async #skip(ms: number): Promise<void> {
+    sleepArguments.check({ ms });
+    for (const clock of [this.#clock, ...this.#nodes]) clock.jump(ms);
+    await this.#sleep(catchUpMs);
+  }
+
+  async #crash(name: string | undefined): Promise<void> {
+    const nodes = name === undefined ? this.#nodes : [this.#findNode(name)];
+    await this.#restart(async () => {
+      for (const node of nodes) node.kill();
+      await Promise.all(nodes.map((node) => node.start()));
+    });
+  }
+
+  async #deploy(host: Release['host'], options: DeployOptions | undefined): Promise<Release> {
+    deployArguments.check({ host });
+    const { appVersion = `${this.#highestVersion + 1}`, nodes: names } = deployOptions.read(options);
+    const nodes = names?.map((name) => this.#findNode(name)) ?? this.#nodes;
+    this.#highestVersion = Math.max(this.#highestVersion, Number.parseInt(appVersion, 10) || 0);
+    const release = { host, appVersion };
+    await this.#restart(async () => {
+      for (const node of nodes) {
+        await node.stop();
+        node.release = release;
+        await node.start();
+      }
+    });
+    return release;
+  }
+
+  async #restart(restart: () => Promise<void>): Promise<void> {
+    if (this.#isRestarting) throw assertion('Await the previous crash() or deploy() before the next one.');
+    this.#isRestarting = true;
+    try {
+      await restart();
+    } finally {
+      this.#isRestarting = false;
+    }
+  }
+
+  #findNode(name: string): ApplicationNode {
+    const node = this.#nodes.find((one) => one.name === name);
+    if (node !== undefined) return node;
+    const known = this.#nodes.map((one) => one.name).join(', ');
+    throw new ActorError('ACTOR_CONFIG_INVALID', `Unknown node "${name}". The nodes are ${known}.`);
+  }
+
+  async #checkLeftovers(): Promise<void> {
+    await this.#sleep(settleMs);
+    let queue = await this.#store.readQueue();
+    for (let waitedMs = 0; queue.receivers.length > 0 && waitedMs < deliveryTimeoutMs; waitedMs += pollMs) {
+      await this.#sleep(pollMs);
+      queue = await this.#store.readQueue();
+    }
+    for (const receiver of queue.receivers)
+      this.#log.addError(`${receiver}: an outbox message is undelivered`);
+    if (queue.deadLetters > 0) this.#log.addError(`the outbox has ${queue.deadLetters} dead letter(s)`);
+    if (this.#log.errors.size > 0)
+      throw assertion(
+        'The application had errors. If the test causes them on purpose, list them in expectedErrors.',
+      );
+  }
+
+  #watchTimeout(): void {
+    const leftMs = this.#timeoutMs + this.#sleeps.totalMs - this.#simulation.nowMs;
+    if (leftMs >= 1) {
+      this.#simulation.after(leftMs, () => this.#watchTimeout());
+      return;
+    }
+    const unready = this.#nodes.filter(({ serving }) => serving === undefined);
+    const hint =
+      unready.length > 0
+        ? unready.map(({ name, status }) => `${name} is not ready: ${status}.`).join(' ')
+        : `Does it wait for real I/O, or for a call through a node that has crashed? ${staleRefAdvice}`;
+    this.#fail(
+      assertion(`The test is still waiting after ${this.#timeoutMs} simulated ms (timeoutMs). ${hint}`),
+    );
+  }
+
+  #fail(error: unknown): void {
+    this.#outcome ??= { error };
+  }
+
+  #describeFailure(cause: unknown): Error {
+    const { seed, nowMs } = this.#simulation;
+    const lines = [
+      `With seed ${seed}, after ${Math.round(nowMs)} simulated ms: ${messageOf(cause)}`,
+      ...(isActorError(cause, 'ACTOR_NODE_STOPPED') ? [staleRefAdvice] : []),
+      ...[...this.#log.errors].map((line) => `  error: ${line}`),
+      ...[...new Set(this.#log.warnings)].map((line) => `  warning: ${line}`),
+    ];
+    return new Error(lines.join('\n'), { cause });
+  }
+}
+
+const assertion = (message: string): ActorError => new ActorError('ACTOR_ASSERTION', message);
