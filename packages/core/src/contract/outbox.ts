@@ -1,5 +1,6 @@
 // Defines the types of `ctx.outbox`, through which an entity sends messages as part of its own write.
 
+import type { Hint } from './hint.ts';
 import type { Messages, AskSpec, NoRefusals, PayloadOf, Refusing, TellSpec } from './protocol.ts';
 import type { Arguments } from './ref.ts';
 
@@ -38,11 +39,18 @@ export interface OutboxOptions<N> {
   readonly onFailure?: N | undefined;
 }
 
+/** Advice that the compiler's error about a wrong `onFailure` shows beside the valid names, if there are any. */
+type OnFailureAdvice =
+  'onFailure must name a tell of this entity whose payload is Undelivered<Payload, Refusals> of the sent message';
+
 /** The function that stages a message with the declaration `S`, for a sender with the messages `Own`. */
 export type OutboxSend<S, Own extends Messages> = (
   ...args: Arguments<
     PayloadOf<S>,
-    OutboxOptions<TellsAccepting<Own, Undelivered<PayloadOf<S>, S extends Refusing<infer F> ? F : never>>>
+    OutboxOptions<
+      | TellsAccepting<Own, Undelivered<PayloadOf<S>, S extends Refusing<infer F> ? F : never>>
+      | OnFailureAdvice
+    >
   >
 ) => void;
 
@@ -52,7 +60,7 @@ export type OutboxSend<S, Own extends Messages> = (
  */
 export type Outbox<M extends Messages, Own extends Messages> = {
   /** The functions that stage a message, one for each tell of the receiver's protocol. */
-  readonly tell: {
+  readonly tell: Hint<'The outbox sends only messages that are declared with tell()'> & {
     readonly [K in keyof M as M[K] extends TellSpec<unknown> ? K : never]: OutboxSend<M[K], Own>;
   };
 } & (M extends { readonly run: AskSpec<unknown, unknown> }
