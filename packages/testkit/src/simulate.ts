@@ -67,7 +67,8 @@ export interface SimulateOptions {
    */
   readonly images?: boolean | undefined;
   /**
-   * The application code that runs on each node.
+   * The application code that runs on each node, and again after each crash. Until `started` resolves, asks to
+   * entities and to other nodes reject with ACTOR_NODE_NOT_STARTED.
    * @defaultValue {@link mixedWorkload}, whose actors tell, ask, stream from and watch each other
    */
   readonly workload?: Workload | undefined;
@@ -138,7 +139,10 @@ const workloadDrainMs = 7_000;
 
 /**
  * Runs a cluster of real nodes in this process, in virtual time and with injected faults, and checks the
- * cluster's guarantees.
+ * cluster's guarantees. To replay a run's faults, pass its `schedule` as `faults`; `shrinkSchedule` reduces it.
+ *
+ * In a workload and its actors, `Date.now`, `performance.now`, `Math.random`, `setTimeout`, `setInterval` and `fetch`
+ * fail the run. `new Date()`, `setImmediate`, `node:crypto` and calls inside `node_modules` are not detected.
  * @throws {@link ActorError} ACTOR_ASSERTION if a guarantee is violated, with the violations and the fault
  * schedule in `details`, or ACTOR_CONFIG_INVALID if an option is invalid.
  *

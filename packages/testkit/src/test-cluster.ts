@@ -118,7 +118,7 @@ const staleRefAdvice = 'A ref ends with its node: take it from test.app again af
  * neither the test nor the application may wait for real timers or real I/O.
  * @throws an error that names the seed, with the original error as its `cause`: if the test throws or exceeds
  * `timeoutMs`, if a node logs an error such as a stuck workflow run, or if a dead letter or an undelivered outbox
- * message is left at the end.
+ * message is left in the given store at the end.
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID, which names the invalid option.
  *
  * @example

@@ -12,7 +12,7 @@ import {
   view,
 } from '@actor/core';
 import { describe, expect, expectTypeOf, test } from 'vitest';
-import { testCluster } from '../src/index.ts';
+import { fakePostgres, testCluster } from '../src/index.ts';
 
 const Wallet = protocol('wallet', {
   topUp: ask<number, number>(),
@@ -87,7 +87,9 @@ describe('testCluster', () => {
         { id: 'ada', cents: 407 },
       ]);
     }));
+});
 
+describe('testCluster with restarts and failures', { tags: 'long' }, () => {
   test('skip() passes a month at once, and a restarted node keeps the new time', () =>
     testCluster({ host }, async (t) => {
       const monthMs = 30 * 86_400_000;
@@ -214,6 +216,27 @@ describe('testCluster', () => {
       (t) => t.app.get('a').ask.send(),
     );
     await expect(run).rejects.toThrow('wallet/bob: an outbox message is undelivered');
+  });
+
+  test('the store of fakePostgres() survives a crash and a deploy', async () => {
+    const db = fakePostgres();
+    const order = durable(protocol('order', { pay: ask<number, number>() }), {
+      state: () => ({ paid: 0 }),
+      on: {
+        pay(ctx, cents) {
+          db.onCommit(ctx, (tx) => tx.query('insert into invoice values ($1)', [cents]));
+          return (ctx.state.paid += cents);
+        },
+      },
+    });
+    const hostOrders = (cluster: ClusterManager) => cluster.entities(order, { store: db.state });
+    await testCluster({ host: hostOrders, nodes: 2 }, async (t) => {
+      await t.app.get('7').ask.pay(1);
+      await t.crash();
+      await t.deploy(hostOrders);
+      expect(await t.app.get('7').ask.pay(2)).toBe(3);
+    });
+    expect(db.committed.map(({ values }) => values)).toEqual([[1], [2]]);
   });
 
   test('the seed determines the run', async () => {

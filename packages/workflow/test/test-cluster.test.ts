@@ -1,4 +1,5 @@
 // Tests workflows in `testCluster`. They are here because @actor/testkit can't depend on this package.
+// @module-tag long
 
 import type { ClusterManager } from '@actor/cluster';
 import { ask, durable, protocol, type StateStoreFactory } from '@actor/core';

@@ -123,6 +123,8 @@ export const contents = {
     'storage-lmdb/lmdb-replica.ts lmdbReplicaOptions': '`lmdbReplica()`',
     'storage-lmdb/lmdb-state.ts lmdbStateOptions': '`lmdbStateStore()`',
 
+    'testkit/test-cluster.ts testClusterOptions': '`testCluster()`',
+    'testkit/test-cluster.ts deployOptions': '`test.deploy()`',
     'testkit/test-crashes.ts testCrashesOptions': '`testCrashes()`',
     'testkit/simulate.ts simulateOptions': '`simulate()`',
     'testkit/workload.ts workloadOptions': '`mixedWorkload()`',

@@ -1,4 +1,4 @@
-// The rules that a run can violate. docs/internals/testing.md explains them.
+// The rules that a run can violate. tools/nemesis/README.md explains them.
 
 type Rule =
   | ('lost' | 'repeated' | 'forked' | 'stale' | 'refused-but-applied' | 'not-deleted')

@@ -8,7 +8,7 @@
 import type { RunHistory, RunStatus } from '@actor/workflow';
 import type { Block, Failure, MessageName, Release } from './program.ts';
 
-/** The invariants that a run can violate. docs/internals/testing.md describes each one. */
+/** The invariants that a run can violate. tools/sim/README.md describes each one. */
 export type Rule =
   | 'key'
   | 'result'
