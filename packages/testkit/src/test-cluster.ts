@@ -50,7 +50,7 @@ export interface DeployOptions {
   readonly nodes?: readonly string[] | undefined;
 }
 
-/** Controls the cluster of {@link testCluster}. Its functions don't use `this`, but read `app` anew for each call. */
+/** Controls the cluster of {@link testCluster}. Don't destructure `app`, which changes when a node restarts. */
 export interface TestCluster<H> {
   /**
    * The result of `host` on a running node, if possible one that runs this handle's version of the code. A ref

@@ -158,6 +158,8 @@ export const contents = {
     'postgres/once.ts keyRules',
     'postgres/outbox.ts argumentRules',
     'workflow/testkit/test-node.ts sleepOptions',
+    'testkit/test-cluster.ts sleepArguments',
+    'testkit/test-cluster.ts deployArguments',
     // These tables are parts of others.
     'cluster/config/config-check.ts presetOption',
     'core/system/system.ts reconfigureOptions',
