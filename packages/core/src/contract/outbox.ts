@@ -40,16 +40,15 @@ export interface OutboxOptions<N> {
 }
 
 /** Advice that the compiler's error about a wrong `onFailure` shows beside the valid names, if there are any. */
-type OnFailureAdvice =
+export type OnFailureAdvice =
   'onFailure must name a tell of this entity whose payload is Undelivered<Payload, Refusals> of the sent message';
 
 /** The function that stages a message with the declaration `S`, for a sender with the messages `Own`. */
-export type OutboxSend<S, Own extends Messages> = (
+export type OutboxSend<S, Own extends Messages, Advice = never> = (
   ...args: Arguments<
     PayloadOf<S>,
     OutboxOptions<
-      | TellsAccepting<Own, Undelivered<PayloadOf<S>, S extends Refusing<infer F> ? F : never>>
-      | OnFailureAdvice
+      TellsAccepting<Own, Undelivered<PayloadOf<S>, S extends Refusing<infer F> ? F : never>> | Advice
     >
   >
 ) => void;
@@ -58,10 +57,10 @@ export type OutboxSend<S, Own extends Messages> = (
  * Stages messages for one entity with the messages `M`, on behalf of a sender with the messages `Own`. The outbox of
  * a workflow run also has `start`.
  */
-export type Outbox<M extends Messages, Own extends Messages> = {
+export type Outbox<M extends Messages, Own extends Messages, Advice = never> = {
   /** The functions that stage a message, one for each tell of the receiver's protocol. */
   readonly tell: Hint<'The outbox sends only messages that are declared with tell()'> & {
-    readonly [K in keyof M as M[K] extends TellSpec<unknown> ? K : never]: OutboxSend<M[K], Own>;
+    readonly [K in keyof M as M[K] extends TellSpec<unknown> ? K : never]: OutboxSend<M[K], Own, Advice>;
   };
 } & (M extends { readonly run: AskSpec<unknown, unknown> }
   ? {
