@@ -61,7 +61,7 @@ describe('the packed packages', () => {
           .map((entry) => join(entry.parentPath, entry.name).slice(join(unpacked(short), sub).length + 1))
           .toSorted();
       expect(list('src')).toEqual(modules.map((name) => `${name}.ts`).toSorted());
-      const built = list('dist').filter((file) => !/^(cjs|esm)\//.test(file));
+      const built = list('dist').filter((file) => !/^(cjs|esm|manual)\//.test(file));
       expect(built, 'stale build output: run "pnpm clean" and build again').toEqual(
         modules
           .flatMap((name) => ['.d.ts', '.d.ts.map', '.js', '.js.map'].map((end) => name + end))

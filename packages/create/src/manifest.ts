@@ -75,6 +75,7 @@ export function buildManifest(
       ...(postgres ? ['pg'] : ['@actor/discovery-static', '@actor/storage-lmdb']),
     ),
     devDependencies: ranges(
+      '@actor/create', // contains the manual
       ...['@actor/testkit', '@types/node', '@types/ws', 'tsx', 'typescript', 'ws'],
       ...(postgres ? ['@types/pg'] : []),
       ...(web ? ['esbuild'] : []),
@@ -91,8 +92,10 @@ export function buildManifest(
  * this package's own manifest, where packing writes the versions of the release.
  */
 export function publishedRange(name: string): string {
-  const ownManifest = readFileSync(new URL('../package.json', import.meta.url), 'utf8');
-  const range = (JSON.parse(ownManifest) as Manifest).devDependencies[name];
+  const own = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8')) as Manifest & {
+    readonly version: string;
+  };
+  const range = name === own.name ? `^${own.version}` : own.devDependencies[name];
   if (range !== undefined && /^\^(?!0\.0\.0$)/.test(range)) return range;
   throw new UserError(
     'This version of the @actor packages is not published on npm. Run "npm run pack:packages" in a ' +

@@ -20,6 +20,7 @@ x-environment: &environment
   CLUSTER_SECRET: ${CLUSTER_SECRET:?set it to 32 random characters in .env}
   ADMIN_TOKEN: ${ADMIN_TOKEN:?set it to 32 random characters in .env}
   METRICS_TOKEN: ${METRICS_TOKEN:-}
+  APP_VERSION: ${APP_VERSION:-}
   NODES: one:8081,two:8081,three:8081 # #if !postgres
   DATABASE_URL: postgres://postgres:${POSTGRES_PASSWORD}@db/postgres # #if postgres
 

@@ -35,6 +35,7 @@ export function linkWorkspace(scratch: string): void {
   const { dependencies, devDependencies } = buildManifest('install', features, () => '');
   const missing: string[] = [];
   for (const [name, range] of Object.entries({ ...dependencies, ...devDependencies })) {
+    if (links.has(name)) continue;
     const found = ['packages/create', '.']
       .map((path) => join(root, path, 'node_modules', name))
       .find(existsSync);

@@ -39,14 +39,14 @@ export class Readme {
 
   /** Starts the nodes with the given indexes, and waits until they are ready. */
   startNodes(...indexes: readonly number[]): Promise<readonly RunningApp[]> {
-    return Promise.all(
-      indexes.map(async (index) => {
-        const image = { file: 'dist/main.js', cwd: this.folder, env: {} };
-        const node = await this.#apps.start(image, this.#nodes[index]);
-        await untilReady(node);
-        return node;
-      }),
-    );
+    return Promise.all(indexes.map((index) => this.startNode(index)));
+  }
+
+  async startNode(index: number, changes: Variables = {}): Promise<RunningApp> {
+    const image = { file: 'dist/main.js', cwd: this.folder, env: {} };
+    const node = await this.#apps.start(image, { ...this.#nodes[index], ...changes });
+    await untilReady(node);
+    return node;
   }
 
   /**

@@ -16,7 +16,7 @@ interface State {
 
 // #if postgres
 /** The dependencies in `ctx.args`. */
-interface Args {
+export interface CartArgs {
   db: Pick<Postgres, 'onCommit'>;
 }
 
@@ -27,10 +27,10 @@ const expireAfterMs = 15 * 60_000;
 export const cart = durable(Cart, {
   // #if workflow
   state: (): State => ({ items: [], lastReceipt: null, openOrders: {} }), // #if !postgres
-  state: (_: Args): State => ({ items: [], lastReceipt: null, openOrders: {} }), // #if postgres
+  state: (_: CartArgs): State => ({ items: [], lastReceipt: null, openOrders: {} }), // #if postgres
   // #else
   state: (): State => ({ items: [], lastReceipt: null }), // #if !postgres
-  state: (_: Args): State => ({ items: [], lastReceipt: null }), // #if postgres
+  state: (_: CartArgs): State => ({ items: [], lastReceipt: null }), // #if postgres
   // #end
   views: { items: ({ state }) => state.items },
   on: {
@@ -71,7 +71,7 @@ export const cart = durable(Cart, {
     // #if workflow
     closeOrder(ctx, { orderId, isShipped }) {
       const items = ctx.state.openOrders[orderId];
-      if (items === undefined) return; // a workflow step may repeat its message
+      if (items === undefined) return; // an operator has cancelled the order after it was closed
       delete ctx.state.openOrders[orderId];
       if (isShipped) return;
 

@@ -3,32 +3,26 @@
 import './env.ts'; // first, so that all other modules see the variables in .env
 import { createServer } from 'node:http';
 import { stopOnSignal } from '@actor/ops';
-import { workflows } from '@actor/workflow'; // #if workflow
 import { getRequestListener } from '@hono/node-server';
 import { adminEndpoint } from './admin.ts';
-import { cart } from './cart.ts';
+import { createApp } from './app.ts';
 import { createTables, db, pool } from './database.ts'; // #if postgres
 import { createGateway } from './gateway.ts';
+import { replyWithError } from './http-errors.ts';
 import { cluster, storage } from './node.ts';
-import { order } from './order.ts'; // #if workflow
 import { pages } from './pages.ts'; // #if web
-import { product } from './product.ts';
 import { routes } from './routes.ts';
 import { isDevelopment, settings } from './settings.ts';
 
 const { httpHost, httpPort } = settings;
 
-const carts = cluster.entities(cart, storage); // #if !postgres
-const carts = cluster.entities(cart, { ...storage, args: () => ({ db }) }); // #if postgres
-const products = cluster.entities(product, storage);
-// #if workflow
-const orders = workflows(cluster, order, { ...storage, args: () => carts });
-const app = routes({ carts, products, orders });
-// #else
-const app = routes({ carts, products });
-// #end
-app.route('/', pages); // #if web
-const server = createServer(getRequestListener(app.fetch));
+const app = createApp(cluster, storage); // #if !postgres
+const app = createApp(cluster, storage, { db }); // #if postgres
+const http = routes(app).onError(replyWithError);
+http.route('/', pages); // #if web
+const server = createServer(getRequestListener(http.fetch));
+const web = createGateway(app);
+web.attach(server);
 
 stopOnSignal(cluster, {
   servers: [server],
@@ -41,7 +35,7 @@ stopOnSignal(cluster, {
   // #end
 });
 await createTables(); // #if postgres
-await cluster.open(createGateway(carts, server));
+await cluster.open(web);
 await cluster.open(adminEndpoint);
 await cluster.start();
 server.listen(httpPort, httpHost, () => {

@@ -5,7 +5,7 @@ import { ClusterManager } from '@actor/cluster';
 import { prometheus } from '@actor/ops';
 import { tcp } from '@actor/transport-tcp';
 import { db } from './database.ts';
-import { isDevelopment, readClusterSettings } from './settings.ts';
+import { isDevelopment, readClusterSettings, settings } from './settings.ts';
 
 const { host, port, secret } = readClusterSettings();
 
@@ -15,6 +15,7 @@ export const storage = { store: db.state };
 // All processes that use the same database form one cluster. They find each other through a table.
 export const cluster = new ClusterManager({
   clusterName: '__name__',
+  appVersion: settings.appVersion,
   nodeName: `${host}-${port}`, // unique, even if all replicas have the same settings
   host,
   port,
@@ -35,7 +36,12 @@ import { tcp } from '@actor/transport-tcp';
 import { isDevelopment, readClusterSettings, settings } from './settings.ts';
 
 export const metrics = prometheus();
-const common = { clusterName: '__name__', metrics, logLevel: isDevelopment ? 'warn' : 'info' } as const;
+const common = {
+  clusterName: '__name__',
+  appVersion: settings.appVersion,
+  metrics,
+  logLevel: isDevelopment ? 'warn' : 'info',
+} as const;
 
 /** One process, which stores the states in a local file. */
 function standalone() {

@@ -4,21 +4,17 @@
 
 import { FinalError, workflow } from '@actor/workflow';
 import { payments } from './payments.ts';
-import { type ClosedOrder, Order } from './protocol.ts';
-
-/** The workflow's dependency: the carts, or a fake in tests. */
-interface Carts {
-  get(id: string): { ask: { closeOrder(order: ClosedOrder): Promise<void> } };
-}
+import { Cart, Order } from './protocol.ts';
 
 const shipWithinMs = 3 * 24 * 60 * 60_000;
 
 export const order = workflow(
   Order,
-  async (run, { orderId, cents, cartId, card }, carts: Carts) => {
-    const close = (isShipped: boolean) => carts.get(cartId).ask.closeOrder({ orderId, isShipped });
+  async (run, { orderId, cents, cartId, card }) => {
     // The checkout has already taken the items. This step gives them back if the order is cancelled.
-    await run.step('open', () => {}, { undo: () => close(false) });
+    await run.step('open', () => {}, {
+      undo: (_, { entities }) => entities(Cart).get(cartId).ask.closeOrder({ orderId, isShipped: false }),
+    });
 
     await run.step(
       'pay',
@@ -43,7 +39,8 @@ export const order = workflow(
 
     const shipped = await run.until('shipped', { timeoutMs: shipWithinMs });
     if (shipped === undefined) throw run.cancel('not shipped in time'); // undoes both steps
-    await run.step('close', () => close(true));
+    // A call to an entity is a step that takes effect exactly once.
+    await run.entities(Cart).get(cartId).ask.closeOrder({ orderId, isShipped: true });
     return `${orderId} is on its way`;
   },
   { strict: true },

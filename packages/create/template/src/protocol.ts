@@ -14,7 +14,6 @@ export type Receipt = z.infer<typeof Receipt>;
 const Card = z.string().max(100).optional();
 
 const ClosedOrder = z.object({ orderId: z.string(), isShipped: z.boolean() });
-export type ClosedOrder = z.infer<typeof ClosedOrder>;
 
 // #end
 export const Cart = protocol('cart', {

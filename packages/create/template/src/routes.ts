@@ -1,23 +1,14 @@
-// The HTTP routes. Each one calls an actor, and errors map to status codes. There is no authentication yet.
+// The HTTP routes. Each one calls an entity. There is no authentication yet.
 
-import type { EntityHandle } from '@actor/cluster';
-import { isActorError, live } from '@actor/core';
-import { WorkflowError, type Workflows } from '@actor/workflow'; // #if workflow
+import { live } from '@actor/core';
 import { type Context, Hono } from 'hono';
 import { bodyLimit } from 'hono/body-limit';
 import { HTTPException } from 'hono/http-exception';
+import type { App } from './app.ts';
 import { popularProducts } from './database.ts'; // #if postgres
-import type { Cart, Product } from './protocol.ts'; // #if !workflow
-import type { Cart, Order, Product } from './protocol.ts'; // #if workflow
 
-interface Actors {
-  carts: EntityHandle<typeof Cart>;
-  products: EntityHandle<typeof Product>;
-  orders: Workflows<typeof Order.messages>; // #if workflow
-}
-
-export function routes({ carts, products }: Actors): Hono { // #if !workflow
-export function routes({ carts, products, orders }: Actors): Hono { // #if workflow
+export function routes({ carts, products }: App): Hono { // #if !workflow
+export function routes({ carts, products, orders }: App): Hono { // #if workflow
   const app = new Hono().use(bodyLimit({ maxSize: 100_000 }));
 
   app.get('/', (c) => c.redirect('/carts/ada')); // #if !web
@@ -64,20 +55,7 @@ export function routes({ carts, products, orders }: Actors): Hono { // #if workf
   });
   // #end
 
-  return app.onError((error, c) => {
-    if (error instanceof HTTPException) return error.getResponse();
-    if (error instanceof WorkflowError) return c.json({ code: error.code }, 409); // #if workflow
-    if (isActorError(error)) {
-      const { code, details, refusal, outcome, retryable } = error;
-      if (refusal) return c.json({ code, refusal: refusal.name, details }, 422);
-      if (code === 'ACTOR_PAYLOAD_INVALID') return c.json({ code, why: details?.why }, 400);
-      if (code === 'ACTOR_CONFIG_INVALID' && details?.path === 'id') return c.json({ code }, 400);
-      // The outcome `none` means that a retry is safe. With `unknown`, the request may have been applied.
-      if (retryable) return c.json({ code, outcome }, 503);
-    }
-    console.error(error);
-    return c.text('Internal Server Error', 500);
-  });
+  return app;
 }
 
 /** Parses the JSON body. The protocol's schema validates the value later, when it is sent to the actor. */

@@ -19,6 +19,8 @@ const host = z.union([z.hostname(), z.ipv6()]);
 export const isDevelopment = process.env.NODE_ENV === 'development'; // `__npm__ run dev` sets it
 
 export const settings = {
+  // During a rolling deploy, entities move to the nodes with the highest version.
+  appVersion: read('APP_VERSION', z.string().max(100).default('1'), 'a version such as 2 or 1.4.0'),
   // This is not named HOST, because some shells and conda export HOST for their own use.
   httpHost: read('HTTP_HOST', host.default('127.0.0.1'), 'an address to listen on, such as 0.0.0.0'),
   httpPort: readPort('PORT', 3000),
