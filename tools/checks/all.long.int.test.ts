@@ -10,7 +10,7 @@ import { install, program, threadOfPool } from './installed-app.ts';
 // The timeouts are long because the setup installs packages from a registry.
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
 
-const readme = readFileSync(join(root, 'README.md'), 'utf8');
+const page = readFileSync(join(root, 'docs/reference/packages.md'), 'utf8');
 
 describe('@actor/all, installed from the git URL or from `npm pack` in the root', () => {
   let folder = '';
@@ -31,7 +31,7 @@ describe('@actor/all, installed from the git URL or from `npm pack` in the root'
     expect(run(folder, process.execPath, 'entry-points.js')).toBe('all\n');
   });
 
-  test('the README lists exactly the entry points that need an optional package', () => {
+  test('the manual lists exactly the entry points that need an optional package', () => {
     const names = entryPoints.map((name) => name.replace('@actor/', '@actor/all/'));
     const printFailures = `for (const name of ${JSON.stringify(names)}) await import(name).catch(() => console.log(name));`;
     writeFileSync(join(folder, 'failures.js'), printFailures);
@@ -42,12 +42,12 @@ describe('@actor/all, installed from the git URL or from `npm pack` in the root'
       renameSync(`${path}-hidden`, path);
       return failures.map((name) => `${name} ${peer}`);
     });
-    const rows = [...readme.matchAll(/^\| `(@actor\/all\/.+?)` +\| `(.+?)`/gm)];
+    const rows = [...page.matchAll(/^\| `(@actor\/all\/.+?)` +\| `(.+?)`/gm)];
     expect(rows.map(([, name, peer]) => `${name} ${peer}`).toSorted()).toEqual(needs.toSorted());
   });
 
-  test('@actor/all has the alert rules and the dashboard where the README says', () => {
-    const path = /`(node_modules\/@actor\/all\/[^`]+)`/.exec(readme)?.[1] ?? '';
+  test('@actor/all has the alert rules and the dashboard where the manual says', () => {
+    const path = /`(node_modules\/@actor\/all\/[^`]+)`/.exec(page)?.[1] ?? '';
     expect(readdirSync(join(folder, path))).toEqual(['alerts.yaml', 'dashboard.json']);
   });
 

@@ -7,7 +7,8 @@ const all = listFiles();
 const textual = all.filter((path) => /\.(ts|mjs|js|json|md|ya?ml|txt|sh)$|rc$|\.ci\/run$/.test(path));
 const scripts = all.filter((path) => /\.(ts|mjs)$/.test(path));
 const tests = scripts.filter((path) => path.includes('.test.'));
-const documents = all.filter((path) => path.endsWith('.md'));
+// The template's links lead into a generated project, where the tests of `@actor/create` check them.
+const documents = all.filter((path) => path.endsWith('.md') && !path.includes('/template/'));
 // These files contain the patterns that they forbid.
 const exempt = ['tools/checks/tidy.test.ts', 'tools/checks/lint-cases.ts'];
 
@@ -176,8 +177,8 @@ describe('documents', () => {
     expect(pages.filter((page) => page !== 'README.md' && !contents.includes(`(${page})`))).toEqual([]);
   });
 
-  test('the root README names every package', () => {
-    for (const { manifest } of packages) expect(read('README.md')).toContain(manifest.name);
+  test('the list of packages names every package', () => {
+    for (const { manifest } of packages) expect(read('docs/reference/packages.md')).toContain(manifest.name);
   });
 
   test.each(['core', 'cluster'])('the architecture page lists every source folder of %s', (name) => {

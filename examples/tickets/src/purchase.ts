@@ -3,7 +3,7 @@
 
 import { isRefusal } from '@actor/core';
 import { workflow } from '@actor/workflow';
-import { Purchase, Show, Wallet } from './contract.ts';
+import { Purchase, Show, Wallet } from './protocol.ts';
 
 export const purchase = workflow(
   Purchase,

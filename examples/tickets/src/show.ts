@@ -1,15 +1,21 @@
 // The seats of one show. A seat belongs to at most one hold, which is either sold or expires.
 
 import { durable, message, refuse } from '@actor/core';
-import { type Claim, holdMs, seatCents, seatCount, Show } from './contract.ts';
+import { type Claim, holdMs, seatCents, seatCount, Show } from './protocol.ts';
 
-interface Hold {
-  readonly id: number;
-  readonly user: string;
-  readonly seats: readonly number[];
-  readonly expiresAtMs: number;
+type Hold = {
+  id: number;
+  user: string;
+  seats: readonly number[];
+  expiresAtMs: number;
   status: 'held' | 'sold';
-}
+};
+
+const statusOf = (holds: readonly Hold[], seat: number) =>
+  holds.find(({ seats }) => seats.includes(seat))?.status ?? 'free';
+
+const nextExpiry = (holds: readonly Hold[]) =>
+  Math.min(...holds.filter(({ status }) => status === 'held').map(({ expiresAtMs }) => expiresAtMs));
 
 /** Returns the buyer's unsold hold, or refuses. It checks the time, because a reminder can be late. */
 function claim(holds: readonly Hold[], { holdId, buyer }: Claim, nowMs: number): Hold {
@@ -17,13 +23,6 @@ function claim(holds: readonly Hold[], { holdId, buyer }: Claim, nowMs: number):
   if (hold?.status !== 'held' || hold.expiresAtMs <= nowMs) throw refuse(Show, 'noSuchHold');
   return hold;
 }
-
-const statusOf = (holds: readonly Hold[], seat: number) =>
-  holds.find(({ seats }) => seats.includes(seat))?.status ?? 'free';
-
-/** Returns the earliest deadline. One reminder for that time serves all holds. */
-const nextExpiry = (holds: readonly Hold[]): number =>
-  Math.min(...holds.filter(({ status }) => status === 'held').map(({ expiresAtMs }) => expiresAtMs));
 
 export const show = durable(Show, {
   state: () => ({ lastId: 0, holds: [] as Hold[] }),

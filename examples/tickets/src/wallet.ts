@@ -1,13 +1,21 @@
 // A user's money. Reliable asks and a workflow's calls take effect once, so no handler has to detect repeats.
 
 import { durable, refuse } from '@actor/core';
-import { Wallet } from './contract.ts';
+import { Wallet } from './protocol.ts';
 
 export const wallet = durable(Wallet, {
   state: () => ({ cents: 0 }),
   on: {
     topUp: (ctx, cents) => (ctx.state.cents += cents),
     balance: (ctx) => ctx.state.cents,
+    give(ctx, { to, cents }) {
+      if (cents > ctx.state.cents) throw refuse(Wallet, 'tooLow');
+      ctx.state.cents -= cents;
+      ctx.outbox(Wallet, to).tell.receive(cents);
+    },
+    receive(ctx, cents) {
+      ctx.state.cents += cents;
+    },
     pay(ctx, cents) {
       if (cents > ctx.state.cents) throw refuse(Wallet, 'tooLow');
       ctx.state.cents -= cents;

@@ -3,7 +3,7 @@
 import { isRefusal } from '@actor/core';
 import { type TestTools, testWorkflow } from '@actor/workflow/testkit';
 import { expect, test } from 'vitest';
-import { holdMs, Show, Wallet } from '../src/contract.ts';
+import { holdMs, Show, Wallet } from '../src/protocol.ts';
 import { purchase } from '../src/purchase.ts';
 import { show } from '../src/show.ts';
 import { wallet } from '../src/wallet.ts';

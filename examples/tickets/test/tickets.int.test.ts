@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 
 test('repeated requests take effect once, and another user sees the sale', () => {
-  const main = fileURLToPath(new URL('../dist/main.js', import.meta.url));
+  const main = fileURLToPath(new URL('../dist/demo.js', import.meta.url));
   const lines = execFileSync(process.execPath, [main], { encoding: 'utf8', timeout: 55_000 }).split('\n');
   expect(lines.filter((line) => line.startsWith('ada'))).toEqual([
     'ada has hold 1, and a retry returns hold 1',

@@ -39,7 +39,7 @@ export interface TestClusterOptions<H> {
 /** The options of {@link TestCluster.deploy}. */
 export interface DeployOptions {
   /**
-   * The `appVersion` of the new code. The nodes start with `'1'`. Pass the earlier version to roll back.
+   * The `appVersion` of the new code. The nodes start with `'1'`.
    * @defaultValue the next whole number above all earlier versions
    */
   readonly appVersion?: string | undefined;

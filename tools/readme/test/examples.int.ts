@@ -12,21 +12,26 @@ export interface Example {
   readonly runs: boolean;
 }
 
-/** Returns a page's code blocks, each padded so that compiler line numbers match the page. */
+/**
+ * Returns a page's code blocks, each padded so that compiler line numbers match the page. A block named
+ * `src/…` is a file of a generated project, which the tests of `@actor/create` build and run.
+ */
 export function examples(path: string, page: string): readonly Example[] {
-  return [...page.matchAll(/^```ts( check)?\n([\s\S]*?)^```$/gm)].map(([, mark, code = ''], index) => {
-    const line = page.slice(0, page.indexOf(code)).split('\n').length;
-    const name = /^\/\/ ([\w.-]+)\.ts\b/.exec(code)?.[1] ?? `block-${index + 1}`;
-    return {
-      path,
-      module: `${path
-        .replace(/\.\w+$/, '')
-        .replaceAll('/', '-')
-        .toLowerCase()}/${name}`,
-      code: `${'\n'.repeat(line - 1)}${code}\nexport {};\n`,
-      runs: mark === undefined,
-    };
-  });
+  return [...page.matchAll(/^```ts( check)?\n(?!\/\/ src\/)([\s\S]*?)^```$/gm)].map(
+    ([, mark, code = ''], index) => {
+      const line = page.slice(0, page.indexOf(code)).split('\n').length;
+      const name = /^\/\/ ([\w.-]+)\.ts\b/.exec(code)?.[1] ?? `block-${index + 1}`;
+      return {
+        path,
+        module: `${path
+          .replace(/\.\w+$/, '')
+          .replaceAll('/', '-')
+          .toLowerCase()}/${name}`,
+        code: `${'\n'.repeat(line - 1)}${code}\nexport {};\n`,
+        runs: mark === undefined,
+      };
+    },
+  );
 }
 
 export interface Run {

@@ -1,14 +1,35 @@
-// Opens the shop, and plays two customers with the client that a web page would use.
+// Opens the shop on one node in memory, and plays two customers with the client that a web page uses.
 
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { connect, reliable } from '@actor/client';
 import { live } from '@actor/client/live';
+import { ClusterManager } from '@actor/cluster';
+import { memoryStateStore, silentLogger } from '@actor/core';
+import { memory } from '@actor/transport-memory';
 import { WebSocket } from 'ws'; // needed only on Node 20
-import type { PurchaseRun, Show, Wallet } from './contract.ts';
-import { openShop } from './shop.ts';
+import { createApp } from './app.ts';
+import { createGateway } from './gateway.ts';
+import type { PurchaseRun, Show, Wallet } from './protocol.ts';
 
-await using shop = await openShop();
-const ada = connect({ url: shop.url, token: 'ada', WebSocket });
-const bob = connect({ url: shop.url, token: 'bob', WebSocket });
+await using server = createServer();
+await using cluster = new ClusterManager({
+  clusterName: 'tickets',
+  nodeName: 'one',
+  transport: memory(),
+  logger: silentLogger, // the demo prints its own output
+});
+const storage = { store: memoryStateStore(), stateLoss: 'accepted' } as const;
+const web = createGateway(createApp(cluster, storage));
+web.attach(server);
+await cluster.start();
+await cluster.open(web);
+await once(server.listen(0, '127.0.0.1'), 'listening');
+
+const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/actors`;
+const ada = connect({ url, token: 'ada', WebSocket });
+const bob = connect({ url, token: 'bob', WebSocket });
 
 // A page creates a key for each action of the user, and sends it again with every retry.
 const gala = reliable(ada.ref<typeof Show>('show', 'gala'));

@@ -1,0 +1,38 @@
+// The messages of the shop. Those that clients send have schemas. The others are internal.
+
+import { ask, protocol, refusals, tell, view } from '@actor/core';
+import { runProtocol } from '@actor/workflow';
+import { z } from 'zod';
+
+export const seatCount = 8;
+export const seatCents = 2_000;
+export const holdMs = 10 * 60_000;
+
+const Id = z.string().regex(/^[\w-]{1,64}$/);
+const Seat = z.int().min(0).lt(seatCount);
+const Cents = z.int().positive().max(100_000);
+
+export const Wallet = protocol('wallet', {
+  topUp: ask(Cents, z.int()),
+  balance: ask(z.void(), z.int()),
+  give: ask(z.object({ to: Id, cents: Cents }), z.void(), refusals<{ tooLow: void }>()),
+  receive: tell<number>(),
+  pay: ask<number, void, { tooLow: void }>(),
+  refund: ask<number>(),
+});
+
+export type Claim = { holdId: number; buyer: string };
+
+export const Show = protocol('show', {
+  hold: ask(z.array(Seat).min(1).max(seatCount), z.int(), refusals<{ taken: void }>()),
+  seats: view(undefined, z.array(z.enum(['free', 'held', 'sold']))),
+  price: ask<Claim, number, { noSuchHold: void }>(),
+  sell: ask<Claim, void, { noSuchHold: void }>(),
+  release: ask<number>(),
+  expire: tell(),
+});
+
+export const Purchase = protocol('purchase', {
+  run: ask(z.object({ showId: Id, holdId: z.int() }), z.enum(['sold', 'too little money'])),
+});
+export const PurchaseRun = runProtocol(Purchase); // the purchase as browsers see it
