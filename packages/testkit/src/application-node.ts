@@ -102,7 +102,7 @@ export class ApplicationNode {
       });
       this.#process = { cluster, run };
       const connection = store.connect(undefined, () => {});
-      const app = this.release.host(cluster, () => connection);
+      const app = await this.release.host(cluster, () => connection);
       await cluster.start();
       while (!cluster.health().ready)
         await new Promise<void>((resolve) => runtime.after(readyPollMs, resolve));

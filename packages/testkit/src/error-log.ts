@@ -1,14 +1,14 @@
 // Collects the warnings and errors that the nodes of a test log, so that the test can fail with them.
 
-import { type Logger, silentLogger } from '@actor/core';
+import { isActorError, type Logger, silentLogger } from '@actor/core';
 import { messageOf } from '@actor/core/plugin';
 
 const linesMax = 5;
 
 export class ErrorLog {
-  /** The first distinct errors that the test doesn't expect. */
+  /** The first distinct errors that the test doesn't expect: logged errors, and whatever application code throws. */
   readonly errors: Set<string> = new Set();
-  /** The latest warnings that have an error attached. */
+  /** The latest warnings about the library's own errors, which crashes and deploys cause too. */
   readonly warnings: string[] = [];
   readonly #expected: readonly RegExp[];
 
@@ -27,7 +27,9 @@ export class ErrorLog {
       ...silentLogger,
       warn: (fields: object | string, message?: string) => {
         if (!isRunning() || typeof fields === 'string' || !('err' in fields)) return;
-        if (this.warnings.push(formatLine(bindings, fields, message)) > linesMax) this.warnings.shift();
+        const line = formatLine(bindings, fields, message);
+        if (!isActorError(fields.err)) this.addError(line);
+        else if (this.warnings.push(line) > linesMax) this.warnings.shift();
       },
       error: (fields: object | string, message?: string) => {
         if (isRunning()) this.addError(formatLine(bindings, fields, message));

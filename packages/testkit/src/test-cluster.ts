@@ -12,8 +12,8 @@ import { ErrorLog } from './error-log.ts';
 
 /** The options of {@link testCluster}. `H` is the result of `host`, usually the application's handles. */
 export interface TestClusterOptions<H> {
-  /** Hosts the entity types and workflows with the given store. It runs each time a node starts. */
-  readonly host: (cluster: ClusterManager, store: StateStoreFactory) => H;
+  /** Hosts the entity types and workflows with the given store. It runs each time before a node starts. */
+  readonly host: (cluster: ClusterManager, store: StateStoreFactory) => H | Promise<H>;
   /**
    * The number of nodes, which are named `node-1`, `node-2` and so on.
    * @defaultValue 3
@@ -30,7 +30,7 @@ export interface TestClusterOptions<H> {
    */
   readonly timeoutMs?: number | undefined;
   /**
-   * Patterns for the logged errors, dead letters and undelivered outbox messages that don't fail the test.
+   * Patterns for the thrown and logged errors, dead letters and undelivered outbox messages that don't fail the test.
    * @defaultValue []
    */
   readonly expectedErrors?: readonly RegExp[] | undefined;
@@ -117,7 +117,7 @@ const staleRefAdvice = 'A ref ends with its node: take it from test.app again af
  * Runs a test against an application on a simulated cluster. Simulated time advances whenever the test waits, so
  * neither the test nor the application may wait for real timers or real I/O.
  * @throws an error that names the seed, with the original error as its `cause`: if the test throws or exceeds
- * `timeoutMs`, if a node logs an error such as a stuck workflow run, or if a dead letter or an undelivered outbox
+ * `timeoutMs`, if a handler or a step throws, if a node logs an error, or if a dead letter or an undelivered outbox
  * message is left in the given store at the end.
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID, which names the invalid option.
  *

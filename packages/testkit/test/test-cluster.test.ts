@@ -205,6 +205,27 @@ describe('testCluster with restarts and failures', { tags: 'long' }, () => {
     await run([/dead letter/]);
   });
 
+  test('a handler that throws in the background fails the test', async () => {
+    const alarm = durable(protocol('alarm', { set: ask(), ring: tell() }), {
+      state: () => ({}),
+      on: {
+        set: (ctx) => ctx.remind('ring', { afterMs: 1_000 }, message('ring')),
+        ring() {
+          throw new Error('a bug');
+        },
+      },
+    });
+    const run = testCluster({ host: (cluster, store) => cluster.entities(alarm, { store }), nodes: 1 }, (t) =>
+      t.app.get('a').ask.set(),
+    );
+    await expect(run).rejects.toThrow(/error: alarm\/a: .*a bug/);
+  });
+
+  test('an async host that rejects fails the test', async () => {
+    const run = testCluster({ host: () => Promise.reject(new Error('no config')), nodes: 1 }, () => {});
+    await expect(run).rejects.toThrow('no config');
+  });
+
   test('an outbox message that no node can deliver fails the test', async () => {
     const Sender = protocol('sender', { send: ask() });
     const sender = durable(Sender, {

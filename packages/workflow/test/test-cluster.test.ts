@@ -50,3 +50,14 @@ test('a deploy that makes an open run stuck fails the test, even if the test nev
   });
   await expect(run).rejects.toThrow('purchase/7: a run is stuck');
 });
+
+test('a step that throws fails the test before its run is stuck', async () => {
+  const broken = workflow(Purchase, (run) => run.step('pay', () => Promise.reject(new Error('a bug'))), {
+    strict: true,
+  });
+  const run = testCluster(
+    { host: (cluster, store) => workflows(cluster, broken, { store }), nodes: 1 },
+    (t) => t.app.get('a').start(1),
+  );
+  await expect(run).rejects.toThrow(/error: purchase\/a: .*a bug/);
+});
