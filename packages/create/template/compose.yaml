@@ -16,11 +16,15 @@ x-node: &node
     interval: 5s
     start_period: 30s
 
+# A node gets only these variables, and doesn't read .env. Add your own here.
 x-environment: &environment
   CLUSTER_SECRET: ${CLUSTER_SECRET:?set it to 32 random characters in .env}
   ADMIN_TOKEN: ${ADMIN_TOKEN:?set it to 32 random characters in .env}
   METRICS_TOKEN: ${METRICS_TOKEN:-}
   APP_VERSION: ${APP_VERSION:-}
+  ACTOR_MAINTENANCE: ${ACTOR_MAINTENANCE:-}
+  ACTOR_START_PAUSED: ${ACTOR_START_PAUSED:-}
+  STATES_ON_DISK: ${STATES_ON_DISK:-} # #if !postgres
   NODES: one:8081,two:8081,three:8081 # #if !postgres
   DATABASE_URL: postgres://postgres:${POSTGRES_PASSWORD}@db/postgres # #if postgres
 
