@@ -47,8 +47,7 @@ const watching = (async () => {
 })();
 
 // The id of a purchase is its key: a repeat gets the same reply, and a new attempt needs a new id.
-const buy = (id: string) =>
-  ada.ref<typeof PurchaseRun>('purchase', `ada/${id}`).ask.run({ showId: 'gala', holdId });
+const buy = (id: string) => ada.ref<typeof PurchaseRun>('purchase', id).ask.run({ showId: 'gala', holdId });
 console.log(`ada buys: ${await buy('1')}`);
 
 const wallet = ada.ref<typeof Wallet>('wallet');

@@ -11,7 +11,7 @@ export function createGateway({ shows, wallets, purchases }: App) {
   web.expose(Wallet, { messages: ['topUp', 'balance', 'give'], to: ({ user }) => wallets.get(user.subject) });
   web.expose(PurchaseRun, {
     messages: ['run'],
-    to: ({ user, key }) => key.split('/')[0] === user.subject && purchases.get(key),
+    to: ({ user, key }) => purchases.get(`${user.subject}/${key}`),
   });
   return web;
 }

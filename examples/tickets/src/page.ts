@@ -4,8 +4,8 @@ import { connect, reliable } from '@actor/client';
 import { live } from '@actor/client/live';
 import type { PurchaseRun, Show, Wallet } from './protocol.ts';
 
-const user = new URLSearchParams(location.search).get('user') ?? 'ada';
-const client = connect({ url: '/actors', token: user });
+const token = new URLSearchParams(location.search).get('user') ?? 'ada';
+const client = connect({ url: '/actors', token });
 const gala = client.ref<typeof Show>('show', 'gala');
 const wallet = client.ref<typeof Wallet>('wallet');
 const [seats, actions] = document.querySelectorAll('p');
@@ -20,7 +20,7 @@ function button(label: string, action: () => Promise<unknown>) {
 const hold = async (seat: number) => `hold ${(holdId = await reliable(gala).ask.hold([seat]))}`;
 const topUp = () => reliable(wallet).ask.topUp(5_000);
 function buy() {
-  const purchase = client.ref<typeof PurchaseRun>('purchase', `${user}/${crypto.randomUUID()}`);
+  const purchase = client.ref<typeof PurchaseRun>('purchase', crypto.randomUUID());
   return purchase.ask.run({ showId: 'gala', holdId });
 }
 

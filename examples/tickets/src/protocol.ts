@@ -8,7 +8,7 @@ export const seatCount = 8;
 export const seatCents = 2_000;
 export const holdMs = 10 * 60_000;
 
-const Id = z.string().regex(/^[\w-]{1,64}$/);
+const Id = z.string().regex(/^\w[\w@.|+-]{0,127}$/);
 const Seat = z.int().min(0).lt(seatCount);
 const Cents = z.int().positive().max(100_000);
 
