@@ -11,5 +11,8 @@ export const tarballPattern = /\.\.\/actor\/tarballs\/actor-\{?([a-z,-]+)\}?-0\.
 export const installFromNpm = (page) =>
   page
     .replaceAll(/^(# Not on npm yet: .*|npm run pack:packages --prefix actor)\n/gm, '')
-    .replaceAll(/npx --yes file:\S+actor-create-0\.0\.0\.tgz (\S+) --tarballs \S+/g, 'npm create @actor $1')
+    .replaceAll(
+      /npx --yes file:\S+actor-create-0\.0\.0\.tgz (\S+) --tarballs \S+( --web)?/g,
+      (_, name, web) => `npm create @actor ${name}${web ? ' -- --web' : ''}`,
+    )
     .replaceAll(tarballPattern, (_tarballs, names) => `@actor/${names.replaceAll(',', ' @actor/')}`);
