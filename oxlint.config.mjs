@@ -505,6 +505,9 @@ export default defineConfig({
         ],
       },
     },
-    { files: ['**/vitest*.config.ts'], rules: { 'import/no-default-export': 'off' } },
+    {
+      files: ['**/vitest*.config.ts', 'tools/docs/.vitepress/{config,theme/index}.ts'],
+      rules: { 'import/no-default-export': 'off' },
+    },
   ],
 });

@@ -26,6 +26,13 @@ jobs:
       - run: .ci/run
         env:
           REQUIRE_ETCD: 1
+      # .ci/run has built the documentation site and checked its links.
+      - uses: actions/upload-artifact@v4
+        if: matrix.node == 24
+        with:
+          name: site
+          path: tools/docs/dist/site
+          retention-days: 7
   # The README's commands and a generated app's scripts, in each platform's default shell. The full test suite
   # needs Linux, so this job runs only the tests of the options.
   first-commands:
