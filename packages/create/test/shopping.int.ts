@@ -12,8 +12,9 @@ export const patiently: { readonly timeout: number; readonly interval: number } 
 
 export const get = async (url: string): Promise<unknown> => (await fetch(url)).json();
 
-export async function post(url: string, body?: unknown): Promise<readonly [number, unknown]> {
-  const response = await fetch(url, { method: 'POST', body: JSON.stringify(body) });
+export async function post(url: string, body?: unknown, key?: string): Promise<readonly [number, unknown]> {
+  const headers = key === undefined ? {} : { 'idempotency-key': key };
+  const response = await fetch(url, { method: 'POST', headers, body: JSON.stringify(body) });
   const text = await response.text();
   return [response.status, text === '' ? undefined : JSON.parse(text)];
 }
@@ -43,7 +44,10 @@ export async function buyTea(url: string, customer: string, features: readonly F
     headers: { authorization: `Bearer ${customer}` },
   });
   expect(await post(cart, { product: 7 })).toMatchObject([400, { why: expect.stringMatching(/^product/) }]);
-  expect(await post(cart, tea[0])).toEqual([200, tea]);
+  const key = crypto.randomUUID();
+  for (const _ of ['request', 'repeat']) expect(await post(cart, tea[0], key)).toEqual([200, tea]);
+  expect(await post(cart, { product: 'ink' }, key)).toEqual([400, { code: 'ACTOR_KEY_REUSED' }]);
+  expect(await post(cart, tea[0], 'k'.repeat(300))).toEqual([400, { code: 'ACTOR_CONFIG_INVALID' }]);
   let events = '';
   for await (const text of watch.body?.pipeThrough(new TextDecoderStream()) ?? [])
     if ((events += text).includes('tea')) break;

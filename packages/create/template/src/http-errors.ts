@@ -12,11 +12,12 @@ export const replyWithError: ErrorHandler = (error, c) => {
     const { code, details, refusal, outcome, retryable } = error;
     if (refusal) return c.json({ code, refusal: refusal.name, details }, 422);
     if (code === 'ACTOR_PAYLOAD_INVALID') return c.json({ code, why: details?.why }, 400);
-    if (code === 'ACTOR_CONFIG_INVALID' && details?.path === 'id') return c.json({ code }, 400);
+    if (code === 'ACTOR_CONFIG_INVALID' && ['id', 'key'].includes(`${details?.path}`))
+      return c.json({ code }, 400);
     if (code === 'ACTOR_KEY_REUSED') return c.json({ code }, 400);
     if (code === 'ACTOR_REPLY_EXPIRED') return c.json({ code }, 410);
     // The outcome `none` means that a retry is safe. With `unknown`, the request may have been applied.
-    if (retryable) return c.json({ code, outcome }, 503);
+    if (retryable) return c.json({ code, outcome }, outcome === 'none' ? 503 : 504);
   }
   console.error(error);
   return c.text('Internal Server Error', 500);

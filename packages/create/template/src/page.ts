@@ -1,7 +1,7 @@
 // #if web
 // The browser script. It imports only the protocol's types, so the schemas stay out of the bundle.
 
-import { connect } from '@actor/client';
+import { connect, reliable } from '@actor/client';
 import { live } from '@actor/client/live';
 import type { Cart } from './protocol.ts';
 
@@ -34,7 +34,8 @@ items.subscribe(({ value = [], error }) => {
 
 form.addEventListener('submit', (event) => {
   event.preventDefault();
-  cart.ask.add({ product: input.value }).then(() => show(''), showError);
+  const added = reliable(cart).ask.add({ product: input.value }); // retries, and takes effect once
+  added.then(() => show(''), showError);
   form.reset();
 });
 document.querySelector('#check-out')!.addEventListener('click', () => {

@@ -1,6 +1,6 @@
 // The HTTP routes. Each one calls an entity. There is no authentication yet.
 
-import { live } from '@actor/core';
+import { live, reliable } from '@actor/core';
 import { type Context, Hono } from 'hono';
 import { bodyLimit } from 'hono/body-limit';
 import { HTTPException } from 'hono/http-exception';
@@ -16,7 +16,11 @@ export function routes({ carts, products, orders }: App): Hono { // #if workflow
     const cart = live(carts.get(c.req.param('id')));
     return c.json(await cart.items().get());
   });
-  app.post('/carts/:id', async (c) => c.json(await carts.get(c.req.param('id')).ask.add(await readJson(c))));
+  app.post('/carts/:id', async (c) => {
+    // If a client repeats its request with the same Idempotency-Key, the item is added only once.
+    const options = { key: c.req.header('idempotency-key'), timeoutMs: 5_000 };
+    return c.json(await reliable(carts.get(c.req.param('id'))).ask.add(await readJson(c), options));
+  });
   app.post('/carts/:id/checkout', async (c) => c.json(await carts.get(c.req.param('id')).ask.checkOut())); // #if !workflow
   // #if workflow
   app.post('/carts/:id/checkout', async (c) => {
