@@ -108,7 +108,7 @@ const tokenLengthRule = rules.that(
 const tokenRule: OptionRule = (value, show) =>
   tokenLengthRule(value, show) ?? findTokenProblem(String(value).trim());
 
-export const adminOptions: OptionTable<
+const adminOptions: OptionTable<
   AdminOptions,
   'metrics' | 'token' | 'backupToken' | 'metricsToken' | 'authenticate'
 > = new OptionTable(

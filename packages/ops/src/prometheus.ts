@@ -44,7 +44,7 @@ const isAscending = (limits: readonly number[]): boolean =>
   limits.length > 0 &&
   limits.every((limit, index) => typeof limit === 'number' && limit > (limits[index - 1] ?? 0));
 
-export const prometheusOptions: OptionTable<PrometheusOptions> = new OptionTable({
+const prometheusOptions: OptionTable<PrometheusOptions> = new OptionTable({
   labels: { rule: labels, default: {} },
   bucketsSeconds: {
     rule: rules.that(

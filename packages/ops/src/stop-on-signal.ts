@@ -40,7 +40,7 @@ export interface StopOnSignalOptions {
   readonly afterStop?: (() => unknown) | undefined;
 }
 
-export const stopOnSignalOptions: OptionTable<StopOnSignalOptions, 'afterStop'> = new OptionTable(
+const stopOnSignalOptions: OptionTable<StopOnSignalOptions, 'afterStop'> = new OptionTable(
   {
     drainMs: { rule: rules.whole(0), default: 5_000 },
     deadlineMs: { rule: rules.whole(0), default: 20_000 },

@@ -18,7 +18,7 @@ export interface TracingOptions {
   readonly tracerProvider?: TracerProvider | undefined;
 }
 
-export const tracingOptions: OptionTable<TracingOptions, 'tracerProvider'> = new OptionTable(
+const tracingOptions: OptionTable<TracingOptions, 'tracerProvider'> = new OptionTable(
   { tracerProvider: { rule: rules.has('getTracer') } },
   { takesNull: true },
 );

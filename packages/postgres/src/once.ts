@@ -27,7 +27,7 @@ export interface OnceOptions {
 
 const centuryMs = 3_155_760_000_000;
 
-export const onceOptions: OptionTable<OnceOptions> = new OptionTable({
+const onceOptions: OptionTable<OnceOptions> = new OptionTable({
   keepMs: { rule: rules.whole(1, centuryMs), default: 2_592_000_000 },
 });
 

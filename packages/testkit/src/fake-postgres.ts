@@ -42,7 +42,7 @@ export interface FakePostgresOptions {
     | undefined;
 }
 
-export const fakePostgresOptions: OptionTable<FakePostgresOptions, 'answer'> = new OptionTable({
+const fakePostgresOptions: OptionTable<FakePostgresOptions, 'answer'> = new OptionTable({
   answer: { rule: rules.callable },
 });
 

@@ -104,7 +104,7 @@ export interface SimulateOptions {
 
 type OptionWithoutDefault = 'durationMs' | 'faults' | 'workload' | 'outside' | 'check' | 'replayCommand';
 
-export const simulateOptions: OptionTable<SimulateOptions, OptionWithoutDefault> = new OptionTable({
+const simulateOptions: OptionTable<SimulateOptions, OptionWithoutDefault> = new OptionTable({
   seed: { rule: rules.that(Number.isSafeInteger, 'a whole number'), required: true },
   nodes: { rule: rules.whole(1), default: 3 },
   durationMs: { rule: rules.whole(1) },

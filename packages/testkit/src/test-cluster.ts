@@ -83,7 +83,7 @@ export interface TestCluster<H> {
 
 type AnyOptions = TestClusterOptions<unknown>;
 
-export const testClusterOptions: OptionTable<AnyOptions> = new OptionTable({
+const testClusterOptions: OptionTable<AnyOptions> = new OptionTable({
   host: { rule: rules.callable, required: true },
   nodes: { rule: rules.whole(1), default: 3 },
   seed: { rule: rules.finite, default: 1 },
@@ -94,7 +94,7 @@ export const testClusterOptions: OptionTable<AnyOptions> = new OptionTable({
   },
 });
 
-export const deployOptions: OptionTable<DeployOptions, 'appVersion' | 'nodes'> = new OptionTable({
+const deployOptions: OptionTable<DeployOptions, 'appVersion' | 'nodes'> = new OptionTable({
   appVersion: { rule: rules.text() },
   nodes: { rule: rules.listOf(rules.string) },
 });

@@ -46,7 +46,7 @@ export interface CrashReport {
 type AnyOptions = TestCrashesOptions<unknown>;
 type Settings = AnyOptions & { readonly rerun: boolean; readonly waitMs: number };
 
-export const testCrashesOptions: OptionTable<AnyOptions> = new OptionTable({
+const testCrashesOptions: OptionTable<AnyOptions> = new OptionTable({
   host: { rule: rules.callable, required: true },
   run: { rule: rules.callable, required: true },
   invariant: { rule: rules.callable, required: true },

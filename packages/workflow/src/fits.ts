@@ -37,7 +37,7 @@ export interface FitsOptions {
   readonly runtime?: Runtime | undefined;
 }
 
-export const fitsOptions: OptionTable<FitsOptions, 'args' | 'runtime'> = new OptionTable({
+const fitsOptions: OptionTable<FitsOptions, 'args' | 'runtime'> = new OptionTable({
   lateMs: { rule: rules.duration(0), default: 100 },
   args: { rule: rules.callable },
   runtime: { rule: rules.runtime },

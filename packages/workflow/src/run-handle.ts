@@ -238,23 +238,22 @@ export const delayOptions: OptionTable<
   exclusiveStartTimeRule,
 );
 
-export const startOptions: OptionTable<StartOptions, 'signal' | 'afterMs' | 'at' | 'subject'> =
-  new OptionTable(
-    { ...delayOptions.rows, replace: { rule: rules.flag, default: false }, subject: { rule: subjectRule } },
-    exclusiveStartTimeRule,
-  );
+const startOptions: OptionTable<StartOptions, 'signal' | 'afterMs' | 'at' | 'subject'> = new OptionTable(
+  { ...delayOptions.rows, replace: { rule: rules.flag, default: false }, subject: { rule: subjectRule } },
+  exclusiveStartTimeRule,
+);
 
 /** Converts the options `afterMs` and `at` to the fields of a start request. */
 export const toStartTime = ({ afterMs, at }: StartOptions): StartTime =>
   at !== undefined ? { atMs: Number(at) } : afterMs === undefined ? {} : { afterMs };
 
-export const sendOptions: OptionTable<SendOptions, 'signal' | 'key' | 'subject'> = new OptionTable({
+const sendOptions: OptionTable<SendOptions, 'signal' | 'key' | 'subject'> = new OptionTable({
   ...waitOptionRules,
   key: { rule: rules.text(256) },
   subject: { rule: subjectRule },
 });
 
-export const cancelOptions: OptionTable<CancelOptions, 'signal'> = new OptionTable({
+const cancelOptions: OptionTable<CancelOptions, 'signal'> = new OptionTable({
   ...waitOptionRules,
   undo: { rule: rules.flag, default: true },
 });

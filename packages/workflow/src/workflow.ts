@@ -20,7 +20,7 @@ export interface WorkflowOptions {
   readonly strict?: boolean | undefined;
 }
 
-export const workflowOptions: OptionTable<WorkflowOptions> = new OptionTable({
+const workflowOptions: OptionTable<WorkflowOptions> = new OptionTable({
   version: { rule: rules.whole(1), default: 1 },
   strict: { rule: rules.flag, default: false },
 });

@@ -97,7 +97,7 @@ type HostOptions = WorkflowsOptions & {
   readonly args?: ((id: string) => unknown) | undefined;
 };
 
-export const workflowsOptions: OptionTable<
+const workflowsOptions: OptionTable<
   HostOptions,
   | 'args'
   | 'stateLoss'

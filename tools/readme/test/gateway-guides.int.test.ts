@@ -30,7 +30,7 @@ async function importBlock<T>(guide: string, text: string): Promise<T> {
 
 test("the guide's byJwt accepts a valid token, rejects an expired one, and rethrows an outage", async () => {
   const { byJwt, issuer, audience } = await importBlock<{
-    byJwt(keys: JWTVerifyGetKey): Authenticate;
+    byJwt: (keys: JWTVerifyGetKey) => Authenticate;
     issuer: string;
     audience: string;
   }>('deploying-a-gateway', '// jwt.ts');

@@ -99,7 +99,7 @@ const where: OptionRule = (given, show) => {
   });
 };
 
-export const findOptions: OptionTable<FindQuery<AnyFields>, 'orderBy' | 'after'> = new OptionTable(
+const findOptions: OptionTable<FindQuery<AnyFields>, 'orderBy' | 'after'> = new OptionTable(
   {
     where: { rule: where, default: {} },
     orderBy: { rule: rules.string },

@@ -98,7 +98,7 @@ export type ReplicatedStateContext = Pick<
 
 const diskTotalMaxBytes = 10_000_000_000;
 
-export const replicatedStateOptions: OptionTable<ReplicatedStateOptions, 'storage'> = new OptionTable({
+const replicatedStateOptions: OptionTable<ReplicatedStateOptions, 'storage'> = new OptionTable({
   ...stateStoreOptions.rows,
   group: { rule: rules.string, default: 'entity-state' },
   storage: { rule: rules.callable },

@@ -56,7 +56,7 @@ const directiveKinds: readonly Directive['kind'][] = ['restart', 'resume', 'stop
  */
 export type Supervision = Directive | ((error: unknown) => Directive);
 
-export const restartOptions: OptionTable<RestartOptions, 'backoffMaxMs'> = new OptionTable(
+const restartOptions: OptionTable<RestartOptions, 'backoffMaxMs'> = new OptionTable(
   {
     max: { rule: rules.whole(0), default: 10 },
     withinMs: { rule: rules.duration(1), default: 60_000 },

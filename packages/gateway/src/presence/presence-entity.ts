@@ -39,7 +39,7 @@ export interface PresenceOptions {
 }
 
 /** @internal */
-export const presenceOptions: OptionTable<PresenceOptions> = new OptionTable({
+const presenceOptions: OptionTable<PresenceOptions> = new OptionTable({
   stateMaxBytes: { rule: rules.whole(1, 65_536), default: 512 },
   usersMax: { rule: rules.whole(1, 100_000), default: 1_000 },
   subjectStreamsMax: { rule: rules.whole(2, 1_000), default: 32 },

@@ -39,7 +39,7 @@ export interface RestoreOptions {
   readonly files?: FileSystem | undefined;
 }
 
-export const restoreOptions: OptionTable<RestoreOptions, 'storage' | 'clusterName' | 'runtime' | 'files'> =
+const restoreOptions: OptionTable<RestoreOptions, 'storage' | 'clusterName' | 'runtime' | 'files'> =
   new OptionTable({
     file: { rule: rules.string, required: true },
     storage: { rule: storage },

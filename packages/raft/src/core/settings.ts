@@ -82,7 +82,7 @@ export type Settings = Complete<Omit<RaftOptions, 'snapshot' | PersistedOption>>
 const positiveInteger = rules.whole(1);
 const mebibyte = 1024 * 1024;
 
-export const coreOptions: OptionTable<RaftOptions, PersistedOption> = new OptionTable(
+const coreOptions: OptionTable<RaftOptions, PersistedOption> = new OptionTable(
   {
     id: { rule: positiveInteger, required: true },
     random: { rule: rules.callable, required: true },

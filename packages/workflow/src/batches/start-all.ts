@@ -21,8 +21,10 @@ export interface StartAllOptions extends Omit<StartOptions, 'replace' | 'subject
   readonly key?: string | undefined;
 }
 
-export const startAllOptions: OptionTable<StartAllOptions, 'signal' | 'afterMs' | 'at' | 'key'> =
-  new OptionTable({ ...delayOptions.rows, key: { rule: rules.text(256) } });
+const startAllOptions: OptionTable<StartAllOptions, 'signal' | 'afterMs' | 'at' | 'key'> = new OptionTable({
+  ...delayOptions.rows,
+  key: { rule: rules.text(256) },
+});
 
 export interface StartAllTarget {
   readonly protocol: Protocol;

@@ -72,7 +72,7 @@ function isEntity(value: unknown): boolean {
   return 'definition' in Object(entity) && (entity === value || typeof args === 'function');
 }
 
-export const testOptions: OptionTable<
+const testOptions: OptionTable<
   TestOptions & {
     /** Returns the dependencies of the workflow, as for `workflows`. */
     readonly args?: Args | undefined;

@@ -5,6 +5,7 @@ import {
   type CollectionReader,
   type Context,
   type DurableContext,
+  type EntityContext,
   type Messages,
   protocol,
   type Runtime,
@@ -117,7 +118,7 @@ const backlogMessages = 100;
 
 /** Stages the messages that wait behind the credit of a transfer with `hasBacklog`. */
 export function stageBacklog(
-  ctx: Pick<DurableContext<Messages, unknown, unknown>, 'outbox'>,
+  ctx: Pick<EntityContext<Messages, unknown, unknown>, 'outbox'>,
   { to, hasBacklog }: Transfer,
 ): void {
   if (hasBacklog !== true) return;
