@@ -62,8 +62,12 @@ export interface GroupOptions {
  * entries in the meantime, they carry the commit index instead.
  */
 const commitBroadcastDelayMs = 2;
-/** The number of entries to apply before yielding to the event loop. */
+/**
+ * Applying yields to the event loop after this many entries or this much time. A node that replays its log
+ * after a restart must keep renewing its lease.
+ */
 const entriesAppliedPerTurn = 1_024;
+const applyMsPerTurn = 50;
 const pollIntervalMs = 5;
 
 export class Group {
@@ -226,13 +230,17 @@ export class Group {
   /** Processes the pending batches of the core. */
   processReady(): void {
     if (!this.#isStopped) this.#readBatcher.flush();
-    let applied = 0;
+    const { runtime } = this.#options;
+    let [applied, startMs] = [0, 0];
     while (!this.#isStopped) {
       const batch = this.core.ready();
       if (batch === undefined) return;
+      const count = batch.apply?.entries.length ?? 0;
+      if (applied === 0 && count > 0) startMs = runtime.monotonicMs();
       this.#processBatch(batch);
-      applied += batch.apply?.entries.length ?? 0;
-      if (applied < entriesAppliedPerTurn) continue;
+      applied += count;
+      if (count === 0) continue;
+      if (applied < entriesAppliedPerTurn && runtime.monotonicMs() - startMs < applyMsPerTurn) continue;
       this.#options.schedule(true);
       return;
     }

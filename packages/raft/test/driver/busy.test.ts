@@ -1,5 +1,5 @@
 // Tests nodes whose event loop turns are long. Each message, disk write and sync then takes a whole turn.
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { World } from './world.ts';
 
 test.each([190, 350, 490, 1_000])('nodes with turns of %i ms elect a leader and keep it', async (turnMs) => {
@@ -16,4 +16,26 @@ test.each([190, 350, 490, 1_000])('nodes with turns of %i ms elect a leader and 
     leaders.push(leader?.leader() ?? '-');
   }
   expect(leaders.join('')).toMatch(/^-{1,40}(\w)\1+$/);
+});
+
+test('a restarted node yields to the event loop while it replays slow entries', async () => {
+  const world = await World.running('a');
+  const proposals = Array.from({ length: 1_000 }, () => world.node('a').raft.propose(Uint8Array.of(1)));
+  await world.settle(Promise.all(proposals));
+  await world.stop('a');
+
+  const { host, raft, machine, runtime } = world.make('a');
+  const [apply, monotonicMs] = [machine.apply.bind(machine), runtime.monotonicMs.bind(runtime)];
+  let [applied, inThisTurn, inLongestTurn] = [0, 0, 0];
+  vi.spyOn(runtime, 'monotonicMs').mockImplementation(() => monotonicMs() + applied); // 1 ms for each entry
+  vi.spyOn(machine, 'apply').mockImplementation((...args) => {
+    if (inThisTurn === 0) runtime.macrotask(() => (inThisTurn = 0));
+    applied += 1;
+    inLongestTurn = Math.max(inLongestTurn, (inThisTurn += 1));
+    return apply(...args);
+  });
+  await world.settle(host.start().then(() => raft.start()));
+  await world.simulation.runUntil(() => applied === 1_000);
+
+  expect(inLongestTurn).toBeLessThanOrEqual(256);
 });
