@@ -112,7 +112,7 @@ test.runIf(canCreateNamespaces)(
 test.runIf(canCreateNamespaces)(
   'the application exits on a SIGTERM that arrives while its modules are loading',
   async () => {
-    const module = join(image, 'node_modules/@actor/cluster/dist/index.js');
+    const module = join(image, 'node_modules/@actor/cluster/dist/esm/index.js');
     const text = readFileSync(module);
     // This module never finishes loading, so only the signal can end the process.
     writeFileSync(

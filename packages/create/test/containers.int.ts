@@ -57,10 +57,13 @@ export function buildImage(folder: string, installed: string): Image {
 /** Returns the Compose services that run the application, with the values from `.env` substituted. */
 export function readServices(folder: string): readonly Service[] {
   const secrets = parseVariables(read(folder, '.env'));
-  const text = read(folder, 'compose.yaml').replaceAll(
-    /\$\{(\w+).*?\}/g,
-    (_, name: string) => secrets[name] ?? '',
-  );
-  const { services } = parse(text, { merge: true }) as { services: Record<string, Service> };
+  // Compose substitutes variables after it has parsed the file, so an empty one remains a string.
+  const substitute = (_key: unknown, value: unknown): unknown =>
+    typeof value === 'string'
+      ? value.replaceAll(/\$\{(\w+).*?\}/g, (_, name: string) => secrets[name] ?? '')
+      : value;
+  const { services } = parse(read(folder, 'compose.yaml'), substitute, { merge: true }) as {
+    services: Record<string, Service>;
+  };
   return Object.values(services).filter(({ build }) => build !== undefined);
 }
