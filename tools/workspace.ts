@@ -61,6 +61,7 @@ const generated = new Set([
   'node_modules',
   'dist',
   'coverage',
+  '.temp',
   'etc',
   '.git',
   '.cache',

@@ -165,8 +165,12 @@ function report(byFolder) {
     tools: measure(filesIn('tools').filter((path) => !path.includes(join('released', 'releases')))),
   };
   const docs = {
-    guides: docsRow(filesIn('docs/guides')),
-    reference: docsRow(filesIn('docs/reference')),
+    ...Object.fromEntries(
+      ['start', 'guides', 'operations', 'reference', 'internals'].map((name) => [
+        name,
+        docsRow(filesIn(`docs/${name}`)),
+      ]),
+    ),
     READMEs: docsRow(['.', 'docs', ...folders].map((folder) => join(folder, 'README.md'))),
     upgrading: docsRow(['UPGRADING.md']),
   };
