@@ -1,9 +1,11 @@
 // Applies committed entries to a replica in log order, and restores the replica from snapshots.
+import type { Runtime } from '@actor/core';
 import type { Entry, SnapshotMark } from '../core/entry.ts';
 import type { Apply } from '../core/ready.ts';
 import type { ApplyResult, Replica } from './replica.ts';
 
 export interface ApplierOptions {
+  readonly runtime: Pick<Runtime, 'macrotask' | 'monotonicMs'>;
   readonly replica: Replica;
   /** Restores the replica from a snapshot that is stored on this node. */
   readonly restore: (mark: SnapshotMark) => Promise<void>;
@@ -19,6 +21,12 @@ export interface ApplierOptions {
 }
 
 const emptyResult: ApplyResult = { result: new Uint8Array(0) };
+/**
+ * The time spent applying after which the applier yields to the event loop. A node that replays its log after a
+ * restart must keep renewing its lease.
+ */
+const busyMaxMs = 50;
+const entriesPerClockRead = 16;
 
 export class Applier {
   readonly #options: ApplierOptions;
@@ -26,6 +34,8 @@ export class Applier {
   #queue: Apply[] = [];
   #isRestoring = false;
   #isStopped = false;
+  /** The time spent applying since the last yield. At `busyMaxMs`, applying pauses until the next turn. */
+  #busyMs = 0;
 
   constructor(options: ApplierOptions) {
     this.#options = options;
@@ -88,14 +98,28 @@ export class Applier {
 
   /** Returns the entries that were applied. */
   #applyUntilPaused(entries: readonly Entry[]): readonly Entry[] {
-    const { replica, isPaused, onEntryApplied } = this.#options;
-    let count = 0;
+    const { runtime, replica, isPaused, onEntryApplied } = this.#options;
+    let [count, sinceMs] = [0, runtime.monotonicMs()];
     for (const entry of entries) {
-      if (isPaused()) return entries.slice(0, count);
+      if (this.#busyMs >= busyMaxMs || isPaused()) return entries.slice(0, count);
       onEntryApplied(entry, entry.kind === 'command' ? replica.apply(entry.data, entry) : emptyResult);
       count += 1;
+      if (count % entriesPerClockRead === 0 || count === entries.length) sinceMs = this.#addBusyTime(sinceMs);
     }
     return entries;
+  }
+
+  /** Counts the time since `sinceMs`, and returns the current time. */
+  #addBusyTime(sinceMs: number): number {
+    const { runtime } = this.#options;
+    const nowMs = runtime.monotonicMs();
+    this.#busyMs += nowMs - sinceMs;
+    if (this.#busyMs >= busyMaxMs)
+      runtime.macrotask(() => {
+        this.#busyMs = 0;
+        this.resume();
+      });
+    return nowMs;
   }
 
   /**

@@ -62,12 +62,8 @@ export interface GroupOptions {
  * entries in the meantime, they carry the commit index instead.
  */
 const commitBroadcastDelayMs = 2;
-/**
- * Applying yields to the event loop after this many entries or this much time. A node that replays its log
- * after a restart must keep renewing its lease.
- */
+/** The number of entries to apply before yielding to the event loop. */
 const entriesAppliedPerTurn = 1_024;
-const applyMsPerTurn = 50;
 const pollIntervalMs = 5;
 
 export class Group {
@@ -115,6 +111,7 @@ export class Group {
     }
     this.#readBatcher = new ReadBatcher(core, options.firstReadId);
     this.#applier = new Applier({
+      runtime: options.runtime,
       replica,
       restore: (mark) => this.#compaction.restore(mark),
       isPaused: () => this.#compaction.isPaused,
@@ -230,17 +227,13 @@ export class Group {
   /** Processes the pending batches of the core. */
   processReady(): void {
     if (!this.#isStopped) this.#readBatcher.flush();
-    const { runtime } = this.#options;
-    let [applied, startMs] = [0, 0];
+    let applied = 0;
     while (!this.#isStopped) {
       const batch = this.core.ready();
       if (batch === undefined) return;
-      const count = batch.apply?.entries.length ?? 0;
-      if (applied === 0 && count > 0) startMs = runtime.monotonicMs();
       this.#processBatch(batch);
-      applied += count;
-      if (count === 0) continue;
-      if (applied < entriesAppliedPerTurn && runtime.monotonicMs() - startMs < applyMsPerTurn) continue;
+      applied += batch.apply?.entries.length ?? 0;
+      if (applied < entriesAppliedPerTurn) continue;
       this.#options.schedule(true);
       return;
     }

@@ -68,14 +68,7 @@ export async function openCore(options: OpenCoreOptions): Promise<OpenedCore> {
   const entries: Entry[] = [];
   for await (const batch of readGroupEntries(log, number, snapshot.index))
     for (const entry of batch) entries.push(entry);
-  // The driver can yield to the event loop only between batches, so they are small.
-  const core = new Raft({
-    applyMaxEntries: 128,
-    ...options.core,
-    snapshot,
-    entries,
-    hardState: toHardState(stored),
-  });
+  const core = new Raft({ ...options.core, snapshot, entries, hardState: toHardState(stored) });
   if (loss === undefined) return { core, loss };
   core.stateLost();
   if (votersOf(core.configuration).some((id) => id !== core.id)) return { core, loss };

@@ -37,5 +37,5 @@ test('a restarted node yields to the event loop while it replays slow entries', 
   await world.settle(host.start().then(() => raft.start()));
   await world.simulation.runUntil(() => applied === 1_000);
 
-  expect(inLongestTurn).toBeLessThanOrEqual(256);
+  expect(inLongestTurn).toBeLessThanOrEqual(128);
 });
