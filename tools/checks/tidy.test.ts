@@ -1,6 +1,7 @@
 // Checks the style rules that neither the compiler nor the linter can enforce.
 import { describe, expect, test } from 'vitest';
 import { ActorError, actorErrorCodes } from '../../packages/core/src/errors.ts';
+import { anchorOf } from '../docs/site/pages.ts';
 import { exists, packages, read, sources, listFiles } from '../workspace.ts';
 
 const all = listFiles();
@@ -148,12 +149,7 @@ describe('sources', () => {
 describe('documents', () => {
   /** Returns a page's heading anchors as GitHub generates them. */
   const headingsOf = (path: string): readonly string[] =>
-    [...read(path).matchAll(/^#+ (.*)$/gm)].map(([, heading = '']) =>
-      heading
-        .toLowerCase()
-        .replace(/[^\p{L}\p{N}\- _]/gu, '')
-        .replaceAll(' ', '-'),
-    );
+    [...read(path).matchAll(/^#+ (.*)$/gm)].map(([, heading = '']) => anchorOf(heading));
 
   test('every relative link points to an existing file and heading', () => {
     const broken = documents.flatMap((path) =>
@@ -197,12 +193,7 @@ describe('documents', () => {
         ...read(path)
           .replace(/^```[\s\S]*?^```$/gm, '')
           .matchAll(/^#+ (.*)$/gm),
-      ].map(([, text = '']) =>
-        text
-          .toLowerCase()
-          .replace(/[^\p{L}\p{N} _-]/gu, '')
-          .replaceAll(' ', '-'),
-      );
+      ].map(([, text = '']) => anchorOf(text));
     const broken = documents.flatMap((path) =>
       [...read(path).matchAll(/\]\((?!https?:)([^)\s#]*)#([^)\s]+)\)/g)]
         .map(([, page = '', heading = '']) => {
