@@ -72,7 +72,7 @@ export interface DnsAddressOptions extends DnsSharedOptions {
    */
   readonly port: number;
   /**
-   * With `type: 'address'`: 4 to query only A records, or 6 to query only AAAA records. Set this if nodes
+   * Limits `type: 'address'` to A records (4) or to AAAA records (6). Set this if nodes
    * have both kinds of address but listen on only one.
    * @defaultValue both families are queried
    */

@@ -1,4 +1,4 @@
-// One machine of `testCluster`. It has a simulated disk, and runs one process of the application at a time.
+// Simulates a machine of `testCluster`, which has a simulated disk, and runs one process of the application at a time.
 
 import { type ClusterConfig, ClusterManager } from '@actor/cluster';
 import type { NodeAddress, StateStoreFactory } from '@actor/core';
@@ -8,13 +8,13 @@ import { memory, type MemoryFabric } from '@actor/transport-memory';
 import type { CrashingStore } from './crashing-store.ts';
 import type { ErrorLog } from './error-log.ts';
 
-/** One version of the application's code. */
+/** The application's code, and the `appVersion` under which it is deployed. */
 export interface Release {
   readonly host: (cluster: ClusterManager, store: StateStoreFactory) => unknown;
   readonly appVersion: string;
 }
 
-/** What the nodes of one test share. */
+/** The simulation, network, store and log that all nodes of a test share. */
 export interface Environment {
   readonly simulation: Simulation;
   readonly fabric: MemoryFabric;

@@ -6,7 +6,7 @@ import { messageOf } from '@actor/core/plugin';
 const linesMax = 5;
 
 export class ErrorLog {
-  /** The first distinct errors that the test doesn't expect: logged errors, and whatever application code throws. */
+  /** The first distinct unexpected errors. They include logged errors and errors thrown by application code. */
   readonly errors: Set<string> = new Set();
   /** The latest warnings about the library's own errors, which crashes and deploys cause too. */
   readonly warnings: string[] = [];

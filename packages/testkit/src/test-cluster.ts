@@ -136,7 +136,7 @@ export async function testCluster<H>(
   await new ClusterTestRun(options).run(body);
 }
 
-/** One run of a test. It holds no real resources, so it needs no cleanup. */
+/** Executes a test once. It holds no real resources, so it needs no cleanup. */
 class ClusterTestRun {
   readonly #simulation: Simulation;
   readonly #store = new CrashingStore();
