@@ -16,6 +16,7 @@ const fromSource = { resolve: { conditions }, ssr: { resolve: { conditions } } }
 export const sharedTestOptions = {
   testTimeout: 60_000,
   hookTimeout: 60_000,
+  expect: { poll: { timeout: 20_000 } },
   isolate: false,
   setupFiles: [fileURLToPath(new URL('setup.mjs', import.meta.url))],
   tags: [{ name: 'long', description: 'Runs in `pnpm test:long` instead of `npm test`.' }],

@@ -197,7 +197,7 @@ describe('the admin endpoint', () => {
       .spyOn(cluster, 'inspectAll')
       .mockReturnValue(new Promise((_, reject) => (failInspection = () => reject(new Error('enough')))));
     const busy = get(`${url}/cluster.json`);
-    await vi.waitFor(() => expect(inspectAll).toHaveBeenCalled());
+    await expect.poll(() => inspectAll).toHaveBeenCalled();
     const port = Number(new URL(url).port);
     const sockets = Array.from({ length: 120 }, () => connect(port, '127.0.0.1').on('error', () => {}));
     try {

@@ -85,7 +85,7 @@ describe.runIf(hasChromium)('the console', () => {
     await page.getByText('No dead letters.').waitFor();
     await press(page, 'Previous page');
     script.isOpen = true;
-    await page.getByRole('button', { name: 'Retry' }).first().click();
+    await page.getByRole('button', { name: 'Retry', exact: true }).first().click();
     await expect.poll(() => script.credited).toEqual([notes[0]]);
 
     script.failures = Infinity;

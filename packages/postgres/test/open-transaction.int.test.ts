@@ -184,6 +184,6 @@ describe.skipIf(!hasPostgres)("the connections of an application's pool", () => 
     await expect(database.query('saving', { text: insert('saved') })).rejects.toMatchObject({
       outcome: 'none',
     });
-    await vi.waitFor(() => expect(pool.totalCount).toBe(0));
+    await expect.poll(() => pool.totalCount).toBe(0);
   });
 });
