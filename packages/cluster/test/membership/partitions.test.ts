@@ -119,3 +119,23 @@ describe('a node that restarts on the smaller side of a partition', () => {
     expect(declaredDead(mesh)).toEqual(['a']);
   });
 });
+
+test('late heartbeats do not keep a member alive after it has declared the larger side dead', () => {
+  const mesh = Mesh.of('abc');
+  const a = mesh.get('a');
+  const heard = ['b', 'c'];
+  const late = { type: 'heartbeat', intervalMs: 500, heard, digest: '', members: [] } as const;
+  // The open link makes `b` and `c` wait longer for `a` than `a` waits for them.
+  for (const id of 'bc') mesh.get(id).protocol.recordLinkChange(a.identity, true);
+  mesh.cut('a', 'bc');
+  while (a.view !== 'a') mesh.run(100);
+  mesh.heal();
+  mesh.run(settings.intervalMs);
+  expect(mesh.get('b').view).toBe('abc');
+
+  for (let ms = 0; ms < settings.stallTimeoutMs; ms += 1_000) {
+    mesh.get('b').inbox.push({ from: a.identity, message: late });
+    mesh.run(1_000);
+  }
+  expect(a.eventLog).toContain('declared-dead');
+});
