@@ -13,7 +13,7 @@ const functions = `listed_as list_earlier entity_changed entity_dropped put_row 
 const tables = 'entity_key entity_place entity_wake entity_cluster entity_listing';
 
 const queueFunctions = `reject_earlier send_messages consume_messages put_items read_messages message_heads count_messages
-  update_messages get_items read_items clear_items sequences_by_sender scan_messages`;
+  update_messages get_items read_items clear_items sequences_by_sender scan_messages read_receiver consume_message`;
 
 /** Returns SQL that reverts schema step 13, which adds the queue and the items. */
 export function withoutQueue(schema: string): string {
@@ -54,7 +54,7 @@ export class EarlierReleaseStore {
 
   constructor(pool: Pool, schema: string, clusterName = 'test') {
     this.#pool = pool;
-    this.#statements = new EntityStatements(schema, 'none');
+    this.#statements = new EntityStatements(schema, { indexWriteMode: 'none' });
     this.#names = new IndexNames(clusterName);
   }
 

@@ -170,7 +170,7 @@ describe.skipIf(!hasPostgres)('the queue and the items in PostgreSQL', () => {
     expect(pages).toEqual(receivers.map((_, at) => [`a${at}`]));
   });
 
-  test('reading a long queue scans a bounded number of rows, even with stale planner statistics', async () => {
+  test('reading and consuming from a long queue scans a bounded number of rows, even with stale planner statistics', async () => {
     const { db, client } = await watched('long');
     const store = await open('long', { db });
     await sql('analyze long.entity_message');
@@ -188,7 +188,14 @@ describe.skipIf(!hasPostgres)('the queue and the items in PostgreSQL', () => {
     const before = await rowsRead();
     expect(await store.queue.heads('', 9)).toMatchObject([{ id: 'first', count: 10_000 }]);
     expect(await idsOf(store)).toHaveLength(100);
-    expect((await rowsRead()) - before).toBeLessThan(10_200);
+    expect(await Promise.all([idsOf(store, 'k/a'), idsOf(store, 'k/b'), idsOf(store)])).toMatchObject([
+      [],
+      [],
+      { length: 100 },
+    ]);
+    await save(store, 'k/to', changesOf({ consume: [{ sequence: 30_001, id: 'n30000' }] }));
+    expect((await rowsRead()) - before).toBeLessThan(10_300);
+    expect((await client.query('select from long.entity_message')).rowCount).toBe(30_000);
     await client.query('commit');
   });
 
@@ -251,6 +258,36 @@ describe.skipIf(!hasPostgres)('the queue and the items in PostgreSQL', () => {
     await save(store, 'k/1', changesOf({ send: [messageTo('k/to', 'a'), messageTo('k/to', 'b')] }));
     expect(await store.queue.heads('', 9, { countMax: 1 })).toMatchObject([{ id: 'a', count: 2 }]);
   });
+
+  test.each(['with', 'without'])(
+    'a single save sends and consumes one message only if it is accepted, %s the functions for one message',
+    async (schema) => {
+      await (await open(schema)).stop();
+      if (schema === 'without')
+        await sql(`drop function without.read_receiver, without.consume_message;
+          delete from without.schema_step where version > 17`);
+      await sql(`create role ${schema}_guest; grant usage on schema "${schema}" to ${schema}_guest;
+        grant all on all tables in schema "${schema}" to ${schema}_guest`);
+      const { db, client, statements } = await watched(schema);
+      await client.query(`set role ${schema}_guest`);
+      const store = await open(schema, { db });
+      const receiver = 'k/\\x41\0é';
+      await save(store, 'k/1', changesOf({ send: [messageTo(receiver, 'a')] }));
+      const consume = await store.queue.read(receiver, page);
+      expect(consume).toMatchObject([messageTo(receiver, 'a')]);
+      const changes = changesOf({ consume, send: [messageTo('k/to', 'reply')] });
+      const queued = async () => [await idsOf(store, receiver), await idsOf(store)];
+
+      await store.load(receiver, 2);
+      const saveAs = (epoch: number) =>
+        store.save(receiver, bytes('[1]'), { epoch, version: 1 }, { changes, events: 0 });
+      await expect(saveAs(1)).rejects.toMatchObject({ outcome: 'none' });
+      expect(await queued()).toEqual([['a'], []]);
+      await saveAs(2);
+      expect(await queued()).toEqual([[], ['reply']]);
+      expect(statements.some((text) => text.includes('read_receiver'))).toBe(schema === 'with');
+    },
+  );
 
   test('db.save commits the messages and items with the transaction, or not at all', async () => {
     const db = postgres({ pool, schema: 'within' });

@@ -34,6 +34,10 @@ export function encodeArray(type: ElementType, items: readonly ArrayElement[]): 
   return list;
 }
 
+/** Encodes one item as a parameter of its SQL type. As in an array, a string of the type `bytea` stands for its UTF-8 bytes. */
+export const encodeScalar = (type: ElementType, item: ArrayElement): ArrayElement =>
+  type === 'bytea' && typeof item === 'string' ? Buffer.from(item) : item;
+
 /** Formats strings as a `text[]` literal. */
 export const textArrayLiteral = (texts: readonly string[]): string =>
   `{${texts.map((text) => `"${text.replaceAll(/["\\]/g, String.raw`\$&`)}"`).join()}}`;

@@ -3,7 +3,7 @@
 
 import type { ItemChange, MessageRef, WriteChanges } from '@actor/core/plugin';
 
-import { type AddParameter, encodeArray } from '../connection/array-parameters.ts';
+import { type AddParameter, encodeArray, encodeScalar } from '../connection/array-parameters.ts';
 import { type ArrayColumn, newMessageColumns, receiverHash } from './message-columns.ts';
 import { acceptedWritesSql } from './row-calls.ts';
 
@@ -65,6 +65,31 @@ export function buildChangeCalls(
     ...call('send_messages', ({ send }) => send, newMessageColumns),
     ...call('put_items', ({ items }) => items, itemColumns),
   ];
+}
+
+/**
+ * Returns the end of a statement that applies the changes of one write, if they are at most one sent and one consumed
+ * message. It follows the common table expression `written`, and costs less than the calls for a batch.
+ */
+export function buildSingleMessageSql(
+  changes: EntityChanges,
+  schema: string,
+  parameter: AddParameter,
+): string | undefined {
+  const { clusterName, send, consume, items } = changes;
+  if (send.length > 1 || consume.length > 1 || items.length > 0) return undefined;
+  const list = <T>(message: T, columns: readonly ArrayColumn<T>[]): string =>
+    [clusterName, ...columns.map(([type, of]) => encodeScalar(type, of(message)))].map(parameter).join();
+  const inserts = send.map(
+    (message) => `, sent as (
+      insert into ${schema}.entity_message (cluster, receiver_hash, id, receiver, sender, sent_ms, content)
+      select ${list(message, newMessageColumns)} from written
+    )`,
+  );
+  const calls = consumedMessagesOf(changes).map(
+    (message) => `, ${schema}.consume_message(${list(message, consumedMessageColumns)})`,
+  );
+  return `${inserts.join('')} select place${calls.join('')} from written`;
 }
 
 /** The approximate size of a message or a reference to one in a statement, apart from its strings and content. */

@@ -4,7 +4,7 @@
 
 import { confirmingLockSql } from '../connection/confirming-lock.ts';
 import type { Statement } from '../connection/database.ts';
-import { buildChangeCalls, type EntityChanges } from './change-calls.ts';
+import { buildChangeCalls, buildSingleMessageSql, type EntityChanges } from './change-calls.ts';
 import type { ContentColumns } from './content.ts';
 import type { KeyColumns } from './index-names.ts';
 import {
@@ -80,27 +80,31 @@ interface StatementShape {
   readonly previousVersion: string;
 }
 
+/** What the schema supports. Each statement reads it anew, because another node may migrate the schema. */
+interface SchemaFeatures {
+  /** With `none`, the statements write neither secondary index rows nor reminders. */
+  readonly indexWriteMode: IndexWriteMode;
+  readonly hasSingleMessageFunctions?: boolean;
+}
+
 export class EntityStatements {
   readonly #schema: string;
   readonly #entityTable: string;
   readonly #eventTable: string;
   readonly #eventSequence: string;
-  readonly #indexWriteMode: IndexWriteMode;
-  readonly #hasIndexTables: boolean;
+  readonly #features: SchemaFeatures;
 
-  /**
-   * Creates the statement builder for a schema.
-   * @param rows - Which SQL functions the schema has for writing secondary index rows and reminders. With
-   * `none`, the statements write neither.
-   */
-  constructor(schema: string, rows: IndexWriteMode) {
+  constructor(schema: string, features: SchemaFeatures) {
     const name = quoteIdentifier(schema);
     this.#schema = name;
     this.#entityTable = `${name}.entity`;
     this.#eventTable = `${name}.entity_event`;
     this.#eventSequence = `'${name.replaceAll("'", "''")}.event_recorded'`;
-    this.#indexWriteMode = rows;
-    this.#hasIndexTables = rows !== 'none';
+    this.#features = features;
+  }
+
+  get #hasIndexTables(): boolean {
+    return this.#features.indexWriteMode !== 'none';
   }
 
   /**
@@ -225,7 +229,11 @@ export class EntityStatements {
     const given = buildWritesTableSql(writes, hasExtras ? allColumns : baseColumns, parameter);
     const { set, where } = this.#buildUpdateClauses(form, kind === 'append' ? parameter(valueMaxBytes) : '');
     const calls = hasExtras
-      ? buildIndexAndReminderCalls(writes, { schema: this.#schema, rows: this.#indexWriteMode, parameter })
+      ? buildIndexAndReminderCalls(writes, {
+          schema: this.#schema,
+          rows: this.#features.indexWriteMode,
+          parameter,
+        })
       : [];
     const changeCalls = buildChangeCalls(writes, this.#schema, parameter);
     const events =
@@ -275,13 +283,16 @@ export class EntityStatements {
    * collection items.
    */
   #withOutboxAndItemChanges(save: Statement, write: Write): Statement {
-    if (write.changes === undefined) return save;
+    const { changes } = write;
+    if (changes === undefined) return save;
     const values = [...(save.values ?? [])];
-    const calls = buildChangeCalls([write], this.#schema, (value) => `$${values.push(value)}`);
-    return {
-      text: `with written as (${save.text}) select place from ${['written', ...calls].join()}`,
-      values,
-    };
+    const parameter: AddParameter = (value) => `$${values.push(value)}`;
+    const rest =
+      (this.#features.hasSingleMessageFunctions
+        ? buildSingleMessageSql(changes, this.#schema, parameter)
+        : undefined) ??
+      ` select place from ${['written', ...buildChangeCalls([write], this.#schema, parameter)].join()}`;
+    return { text: `with written as (${save.text})${rest}`, values };
   }
 
   /** Returns the SET clauses and conditions for updating the entity's row. */

@@ -112,6 +112,9 @@ export class MessageQueue implements StateQueue {
   }
 
   async #readBatch(reads: readonly QueueReadRequest[]): Promise<readonly (readonly QueuedMessage[])[]> {
+    const [first] = reads;
+    if (reads.length === 1 && first !== undefined && this.#canReadAlone(first.options))
+      return [await this.#readReceiver(first)];
     const pages = reads.map((read) => ({ read, messages: [] as QueuedMessage[] }));
     // Each statement serves at least one read.
     for (let pending = pages; pending.length > 0;) {
@@ -128,6 +131,18 @@ export class MessageQueue implements StateQueue {
       pending = pending.slice(servedCount);
     }
     return pages.map(({ messages }) => messages);
+  }
+
+  #canReadAlone({ exceptSenders = [], exceptSequences = [] }: QueueReadOptions): boolean {
+    const hasExceptions = exceptSenders.length > 0 || exceptSequences.length > 0;
+    return !hasExceptions && this.#options.tables().readiness.hasSingleMessageFunctions;
+  }
+
+  async #readReceiver({ id, receiver, options }: QueueReadRequest): Promise<readonly QueuedMessage[]> {
+    const { after = 0, limit, maxBytes } = options;
+    const values = [id, after, toSqlIntegerLimit(limit), toSqlIntegerLimit(maxBytes)];
+    const rows = await callQueueFunction(this.#options, 'reading queued messages', 'read_receiver', values);
+    return rows.map((row) => toQueuedMessage(receiver, row));
   }
 }
 

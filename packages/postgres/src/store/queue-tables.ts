@@ -16,6 +16,7 @@ export interface QueueTablesOptions {
 }
 
 const hasWrittenNothingSql = 'pg_current_xact_id_if_assigned() is null';
+const hasStandbySql = "current_setting('synchronous_standby_names') <> ''";
 
 /** The functions whose result must be as durable as a write, each with the SQL condition under which that needs a lock. */
 const confirmationConditions = new Map([
@@ -23,7 +24,8 @@ const confirmationConditions = new Map([
   ['update_messages', hasWrittenNothingSql],
   ['clear_items', hasWrittenNothingSql],
   // If a failover lost a message after its delivery, the sender's retry would queue it again.
-  ['read_messages', "current_setting('synchronous_standby_names') <> ''"],
+  ['read_messages', hasStandbySql],
+  ['read_receiver', hasStandbySql],
 ]);
 
 /**

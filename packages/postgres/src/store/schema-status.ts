@@ -13,6 +13,7 @@ import {
   hasDeletionsMigration,
   hasQueueMigration,
   hasQueueReadsMigration,
+  hasSingleMessagesMigration,
   quoteIdentifier,
   type IndexWriteMode,
   readIndexWriteMode,
@@ -43,6 +44,7 @@ export class SchemaStatus {
   #canRetainDeletedEvents = false;
   #hasQueueTables = false;
   #canLimitQueueCounts = false;
+  #hasSingleMessageFunctions = false;
   #isQueueEnabled = false;
 
   constructor(options: SchemaStatusOptions) {
@@ -63,6 +65,11 @@ export class SchemaStatus {
     return this.#indexWriteMode !== 'none';
   }
 
+  /** Whether the schema had the functions for one receiver and one message when the store started. */
+  get hasSingleMessageFunctions(): boolean {
+    return this.#hasSingleMessageFunctions;
+  }
+
   get isKnownUpgraded(): boolean {
     return this.#isUpgraded;
   }
@@ -74,6 +81,10 @@ export class SchemaStatus {
   /** Backfills the first page, and continues with the rest in the background. */
   async start(): Promise<void> {
     this.#indexWriteMode = await readIndexWriteMode(this.#runStatement, this.#options.schema);
+    this.#hasSingleMessageFunctions = await hasSingleMessagesMigration(
+      this.#runStatement,
+      this.#options.schema,
+    );
     const waitMs = await this.#tryBackfillPage();
     if (!this.#isBackfilled) void this.#runBackfill(waitMs);
   }
