@@ -54,6 +54,7 @@ async function measureSaves(dir: string): Promise<string> {
     { title: 'memory, 100 MB', isOnDisk: false, count: 50_000 },
     { title: 'memory, 250 MB', isOnDisk: false, count: 125_000 },
     { title: 'disk, 100 MB', isOnDisk: true, count: 50_000 },
+    { title: 'disk, 250 MB', isOnDisk: true, count: 125_000 },
     { title: 'disk, 1 GB', isOnDisk: true, count: 500_000 },
   ];
   // All rounds together write a whole multiple of each memory store, so they include its share of snapshots.
