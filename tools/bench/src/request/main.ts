@@ -8,7 +8,13 @@ import { inParallel, measureCalls, type Sample } from '../workload.ts';
 import { type Connection, hintedConnection, httpConnection, webSocketConnection } from './connections.ts';
 import { Deployment } from './deployment.ts';
 import { Shoppers } from './shoppers.ts';
-import { callersMax, peerWorkloads, type RequestWorkload, requestWorkloads } from './workloads.ts';
+import {
+  callersMax,
+  peerWorkloads,
+  type RequestWorkload,
+  requestWorkloads,
+  scaledWorkload,
+} from './workloads.ts';
 
 /**
  * Each server warms up with the same number of requests. In the same time, a slower one would get fewer, and
@@ -25,10 +31,10 @@ const strayShareMax = 0.01;
 /** Fastify has no WebSocket API, so it is the baseline for both protocols. */
 function openConnections(
   { kind, webPorts, hasHints }: Deployment,
-  { isWebSocket }: RequestWorkload,
+  { isWebSocket, callers }: RequestWorkload,
 ): Connection[] {
   const owners = new Map<string, number>();
-  return Array.from({ length: callersMax }, (_, at) => {
+  return Array.from({ length: Math.max(callers, callersMax) }, (_, at) => {
     const [port, token] = [webPorts[at % webPorts.length] ?? 0, `user-${at}`];
     if (hasHints) return hintedConnection(webPorts, token, owners);
     return isWebSocket && kind !== 'fastify'
@@ -78,17 +84,21 @@ async function round(
 }
 
 serveBenchmark(({ contender, workload: name, warmUpMs }) => {
-  const workload = [...requestWorkloads, ...peerWorkloads].find((one) => name.split('-')[0] === one.name);
+  const workload = [...requestWorkloads, scaledWorkload, ...peerWorkloads].find(
+    (one) => name.split('-')[0] === one.name,
+  );
   if (workload === undefined) throw new Error(`Unknown workload "${name}".`);
   return withDataDir(async (dir) => {
     const deployment = await Deployment.create(contender, dir, workload.isCold);
     await deployment.startServers();
     await deployment.settle();
-    const shoppers = new Shoppers(openConnections(deployment, workload), workload.carts);
+    const callers = workload.callers * (workload.isPerServer === true ? deployment.webPorts.length : 1);
+    const load = { ...workload, callers };
+    const shoppers = new Shoppers(openConnections(deployment, load), workload.carts);
     const share = peerWarmUpShares[deployment.kind] ?? deployment.webPorts.length;
     await warmUp(shoppers, workload.carts, warmUpMs * warmUpRequestsPerMs * share);
     return {
-      round: (roundMs) => round(deployment, shoppers, workload, roundMs),
+      round: (roundMs) => round(deployment, shoppers, load, roundMs),
       async stop() {
         await shoppers.close();
         await deployment.stop();

@@ -9,7 +9,7 @@ import {
   restateSdkPackage,
   workerdPackage,
 } from './peers/packages.ts';
-import { peerWorkloads, requestWorkloads } from './workloads.ts';
+import { peerWorkloads, requestWorkloads, scaledWorkload } from './workloads.ts';
 
 function requestSection(
   title: string,
@@ -59,7 +59,7 @@ export const requestWithHints: Section = {
     { name: 'ours', role: 'ours', contender: 'postgresHinted', shapes: 'one' },
     { name: 'floor', role: 'floor', contender: 'postgres', shapes: 'one' },
   ],
-  workloads: requestWorkloads
+  workloads: [...requestWorkloads, scaledWorkload]
     .filter(({ isWebSocket, isCold }) => !isWebSocket && !isCold)
     .map(({ name, label }) => ({
       name: `${name}-hints`,

@@ -7,6 +7,8 @@ export interface RequestWorkload {
   readonly isWebSocket: boolean;
   readonly isCold: boolean;
   readonly callers: number;
+  /** True if each server gets that many callers. Otherwise the servers share them. */
+  readonly isPerServer?: boolean;
   /** The number of carts. Requests go to each of them in turn. */
   readonly carts: number;
 }
@@ -43,6 +45,17 @@ export const requestWorkloads: readonly FastifyWorkload[] = [false, true].flatMa
     ].join(', '),
   })),
 );
+
+/** Three nodes then get as many concurrent requests each as one node, and so have batches of the same size. */
+export const scaledWorkload: RequestWorkload = {
+  name: 'httpWarmScaled',
+  label: `HTTP, warm, ${callersMax} at once per node`,
+  isWebSocket: false,
+  isCold: false,
+  callers: callersMax,
+  isPerServer: true,
+  carts: cartCount,
+};
 
 export const peerWorkloads: readonly PeerWorkload[] = [
   { name: 'peersMany', label: '500 ids, 32 at once', carts: 500, callers: callersMax, goal: 2.5 },
