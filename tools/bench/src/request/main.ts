@@ -21,6 +21,8 @@ import {
  * would be measured while its code is still being optimized. V8 is still compiling after 10,000 requests.
  */
 const warmUpRequestsPerMs = 9;
+/** Single requests take other paths through the code, such as a simpler SQL statement, so those are warmed up too. */
+const singleWarmUpRequestsPerMs = 1.5;
 /** The peers' servers are native code, which needs less warm-up. Restate would take minutes for a whole one. */
 const peerWarmUpShares: Readonly<Record<string, number>> = { workerd: 0.2, restate: 0.05 };
 /** The age of this process at which the warm-up ends early, before the parent gives up waiting for it. */
@@ -43,10 +45,10 @@ function openConnections(
   });
 }
 
-/** Stores every cart, and then sends `count` more requests. */
-async function warmUp(shoppers: Shoppers, carts: number, count: number): Promise<void> {
-  const total = carts + count;
-  await inParallel(callersMax, async () => {
+/** Sends `count` more requests. If the time runs out, it still stores every cart. */
+async function warmUp(shoppers: Shoppers, carts: number, callers: number, count: number): Promise<void> {
+  const total = Math.max(carts, shoppers.sent) + count;
+  await inParallel(callers, async () => {
     while (shoppers.sent < (performance.now() < warmUpEndMs ? total : carts)) await shoppers.add();
   });
   if (shoppers.sent < total)
@@ -96,7 +98,8 @@ serveBenchmark(({ contender, workload: name, warmUpMs }) => {
     const load = { ...workload, callers };
     const shoppers = new Shoppers(openConnections(deployment, load), workload.carts);
     const share = peerWarmUpShares[deployment.kind] ?? deployment.webPorts.length;
-    await warmUp(shoppers, workload.carts, warmUpMs * warmUpRequestsPerMs * share);
+    await warmUp(shoppers, load.carts, callersMax, warmUpMs * warmUpRequestsPerMs * share);
+    if (callers === 1) await warmUp(shoppers, load.carts, 1, warmUpMs * singleWarmUpRequestsPerMs * share);
     return {
       round: (roundMs) => round(deployment, shoppers, load, roundMs),
       async stop() {
