@@ -67,6 +67,13 @@ export class MemberTable {
     );
   }
 
+  /** Returns true if another node's table says that this incarnation is dead, has left or has a successor. */
+  isEndedIn(records: readonly Member[]): boolean {
+    const { nodeId, incarnation } = this.#self;
+    const isReplaced = records.some((each) => each.nodeId === nodeId && each.incarnation > incarnation);
+    return isReplaced || this.isDeclaredDeadIn(records);
+  }
+
   /**
    * Returns the live members of another node's table that are unknown, suspected or dead here. A known member is
    * returned as this table's own record.

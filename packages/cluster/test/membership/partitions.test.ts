@@ -1,4 +1,5 @@
 // Sweeps the length of a network cut, to cover every order in which the two sides can reach their verdicts.
+import type { Member } from '@actor/core';
 import { describe, expect, test } from 'vitest';
 import { isNightly } from '../../../testkit/test/seeds.ts';
 import { Mesh, settings } from './mesh.ts';
@@ -138,4 +139,18 @@ test('late heartbeats do not keep a member alive after it has declared the large
     mesh.run(1_000);
   }
   expect(a.eventLog).toContain('declared-dead');
+});
+
+test('a node that one member has declared dead still learns from that member that it has been replaced', () => {
+  const mesh = Mesh.of('ab');
+  const [a, b] = [mesh.get('a'), mesh.get('b')];
+  const hearFromA = (record: Member): void => {
+    const members = [a.protocol.members.self, record];
+    const message = { type: 'heartbeat', intervalMs: 500, heard: [], digest: '', members } as const;
+    mesh.perform(b, b.protocol.receive(mesh.nowMs, a.identity, message));
+  };
+  hearFromA({ ...b.protocol.members.self, status: 'dead' });
+  expect(b.eventLog).toEqual([]);
+  hearFromA({ ...b.protocol.members.self, incarnation: 2, address: { host: 'elsewhere', port: 1 } });
+  expect(b.eventLog).toEqual(['declared-dead']);
 });
