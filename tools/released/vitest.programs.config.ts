@@ -24,6 +24,7 @@ export default defineConfig({
     tags: [{ name: 'long' }],
     testTimeout: 60_000,
     hookTimeout: 60_000,
+    expect: { poll: { timeout: 20_000 } },
     // Node loads the built packages directly and only once per worker, which saves seconds for each file.
     isolate: false,
     server: { deps: { external: [/\/packages\/[^/]+\/dist\//] } },

@@ -23,6 +23,7 @@ import { Pool } from 'pg';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 
 import { postgres, type Savable } from '../src/index.ts';
+import { isBouncerWanted } from './bouncer.int.ts';
 import { EarlierReleaseStore, withoutQueue } from './earlier.int.ts';
 import { hasPostgres, PostgresServer } from './server.int.ts';
 
@@ -89,6 +90,8 @@ describe.skipIf(!hasPostgres)('the queue and the items in PostgreSQL', () => {
   /** Returns a database on a single connection, and the statements that are sent on it. */
   const watched = async (schema: string) => {
     const [client, statements] = [await connect(), [] as string[]];
+    // Behind PgBouncer, a role would outlive the client.
+    onTestFinished(async () => void (await client.query('rollback; reset role')));
     let previous: Promise<unknown> = Promise.resolve();
     // The status omits the transactions in which a test measures the store's statements.
     let status = 'I';
@@ -339,32 +342,36 @@ describe.skipIf(!hasPostgres)('the queue and the items in PostgreSQL', () => {
     expect(await (await open('found', { clusterName: 'other' })).queue.isEnabled()).toBe(false);
   });
 
-  test('a database role that cannot migrate the schema can use the queue once another role has migrated it', async () => {
-    await earlier('guarded');
-    await sql(`create role guest; grant usage on schema guarded to guest;
+  // PgBouncer would give this test's other clients the server connection that has the role.
+  test.skipIf(isBouncerWanted)(
+    'a database role that cannot migrate the schema can use the queue once another role has migrated it',
+    async () => {
+      await earlier('guarded');
+      await sql(`create role guest; grant usage on schema guarded to guest;
       grant select, insert, update, delete on all tables in schema guarded to guest`);
-    const { db, client, statements } = await watched('guarded');
-    await client.query('set role guest');
-    const warn = vi.fn();
-    const store = await open('guarded', { db, logger: { ...silentLogger, warn } });
-    await save(store, 'k/1');
-    warn.mockClear();
-    statements.length = 0;
-    expect([await store.queue.heads('', 9), statements.length, warn.mock.calls]).toEqual([[], 1, []]);
-    expect([await idsOf(store), await store.queue.count('k/to')]).toEqual([[], 0]);
-    expect(await store.items.get([bytes('item')])).toEqual([undefined]);
-    expect(await store.items.range(allItems, page)).toEqual({ items: [], hasMore: false });
-    await expect(save(store, 'k/1', messageAndItem('early'))).rejects.toMatchObject(notEnabled);
-    await expect(store.queue.enable()).rejects.toThrow('has not been migrated');
+      const { db, client, statements } = await watched('guarded');
+      await client.query('set role guest');
+      const warn = vi.fn();
+      const store = await open('guarded', { db, logger: { ...silentLogger, warn } });
+      await save(store, 'k/1');
+      warn.mockClear();
+      statements.length = 0;
+      expect([await store.queue.heads('', 9), statements.length, warn.mock.calls]).toEqual([[], 1, []]);
+      expect([await idsOf(store), await store.queue.count('k/to')]).toEqual([[], 0]);
+      expect(await store.items.get([bytes('item')])).toEqual([undefined]);
+      expect(await store.items.range(allItems, page)).toEqual({ items: [], hasMore: false });
+      await expect(save(store, 'k/1', messageAndItem('early'))).rejects.toMatchObject(notEnabled);
+      await expect(store.queue.enable()).rejects.toThrow('has not been migrated');
 
-    await sql('alter default privileges revoke execute on functions from public');
-    await open('guarded');
-    await sql('alter default privileges grant execute on functions to public');
-    await store.queue.enable();
-    await save(store, 'k/1', messageAndItem('late'));
-    statements.length = 0;
-    expect([await store.queue.heads('', 9), statements.length]).toMatchObject([[{ id: 'late' }], 1]);
-  });
+      await sql('alter default privileges revoke execute on functions from public');
+      await open('guarded');
+      await sql('alter default privileges grant execute on functions to public');
+      await store.queue.enable();
+      await save(store, 'k/1', messageAndItem('late'));
+      statements.length = 0;
+      expect([await store.queue.heads('', 9), statements.length]).toMatchObject([[{ id: 'late' }], 1]);
+    },
+  );
 
   describe('db.outbox', () => {
     const cents: StandardSchema<number> = {

@@ -5,8 +5,8 @@
 import { grantToWriters } from './schema-rows.ts';
 
 /**
- * Returns the SQL that creates a function which uses only index scans. In its body, `%I` stands for the schema. Naming
- * the schema is cheaper than setting the search path on every call.
+ * Returns the SQL that creates a function which uses only index scans. The body is a pattern for PostgreSQL's `format`,
+ * whose one argument is the schema. Naming the schema is cheaper than setting the search path on every call.
  */
 const createFunctionSql = (declaration: string, body: string): string => `
   do $do$ begin

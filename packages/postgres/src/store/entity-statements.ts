@@ -80,7 +80,7 @@ interface StatementShape {
   readonly previousVersion: string;
 }
 
-/** What the schema supports. Each statement reads it anew, because another node may migrate the schema. */
+/** What the schema supports. It may change while the store is open, so each statement reads it anew. */
 interface SchemaFeatures {
   /** With `none`, the statements write neither secondary index rows nor reminders. */
   readonly indexWriteMode: IndexWriteMode;

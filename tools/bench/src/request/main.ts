@@ -45,7 +45,7 @@ function openConnections(
   });
 }
 
-/** Sends `count` more requests. If the time runs out, it still stores every cart. */
+/** Stores every cart that has had no request yet, and then sends `count` more requests. */
 async function warmUp(shoppers: Shoppers, carts: number, callers: number, count: number): Promise<void> {
   const total = Math.max(carts, shoppers.sent) + count;
   await inParallel(callers, async () => {
