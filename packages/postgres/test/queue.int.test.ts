@@ -8,53 +8,31 @@ import {
   type SaveOptions,
   silentLogger,
   type StandardSchema,
-  type StateStore,
   systemRuntime,
   tell,
 } from '@actor/core';
-import {
-  type NewMessage,
-  type StateItems,
-  type StateQueue,
-  TaggedJson,
-  type WriteChanges,
-} from '@actor/core/plugin';
+import { TaggedJson } from '@actor/core/plugin';
 import { Pool } from 'pg';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 
 import { postgres, type Savable } from '../src/index.ts';
 import { isBouncerWanted } from './bouncer.int.ts';
 import { EarlierReleaseStore, withoutQueue } from './earlier.int.ts';
+import {
+  allItems,
+  bytes,
+  changesOf,
+  idsOf,
+  messageAndItem,
+  messageTo,
+  notEnabled,
+  page,
+  save,
+  type Store,
+} from './queue.int.ts';
 import { hasPostgres, PostgresServer } from './server.int.ts';
 
-type Store = StateStore & { readonly queue: StateQueue; readonly items: StateItems };
-
 const runtime = systemRuntime();
-const bytes = (text: string) => new TextEncoder().encode(text);
-const page = { limit: 100, maxBytes: 1_000_000 };
-const allItems = { from: bytes('a'), to: bytes('z') };
-const notEnabled = { code: 'ACTOR_PROTOCOL_MISMATCH', outcome: 'none' };
-
-const messageTo = (receiver: string, id: string, content = bytes('{}')): NewMessage => ({
-  ...{ id, receiver, content },
-  sender: 'k/sender',
-  sentMs: 1,
-});
-const changesOf = (some: Partial<WriteChanges>): WriteChanges => ({
-  send: [],
-  consume: [],
-  items: [],
-  ...some,
-});
-const messageAndItem = (id: string): WriteChanges =>
-  changesOf({ send: [messageTo('k/to', id)], items: [{ name: bytes('item'), value: bytes(id) }] });
-
-async function save(store: Store, key: string, changes?: WriteChanges): Promise<void> {
-  const { fence } = await store.load(key, 1);
-  await store.save(key, bytes('[1]'), { epoch: 1, version: fence.version + 1 }, { changes, events: 0 });
-}
-const idsOf = async ({ queue }: Store, receiver = 'k/to') =>
-  (await queue.read(receiver, page)).map(({ id }) => id);
 
 describe.skipIf(!hasPostgres)('the queue and the items in PostgreSQL', () => {
   let server: PostgresServer;
@@ -394,10 +372,10 @@ describe.skipIf(!hasPostgres)('the queue and the items in PostgreSQL', () => {
       await (await open('app')).stop();
       const [db, client] = [postgres({ schema: 'app' }), await connect()];
       await client.query(`create role web; grant usage on schema app to web;
-        grant select on app.entity_cluster, app.queue_cluster to web; grant insert on app.entity_message to web; set role web`);
-      await client.query('begin');
+        grant select on app.entity_cluster, app.queue_cluster to web; grant insert on app.entity_message to web`);
+      await client.query('begin; set local role web');
       await db.outbox(client, Mail, 'bob\0').tell.paid(1);
-      await client.query('rollback; begin');
+      await client.query('rollback; begin; set local role web');
       const headers = { tenant: "o'hara" };
       await db.outbox(client, Mail, 'bob\0', { headers }).start({ at: new Date(7) });
       await db.outbox(client, Mail, 'bob\0').tell.paid(5);

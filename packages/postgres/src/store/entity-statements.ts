@@ -80,7 +80,7 @@ interface StatementShape {
   readonly previousVersion: string;
 }
 
-/** What the schema supports. It may change while the store is open, so each statement reads it anew. */
+/** The features of the schema. Each statement reads them anew, because they may change while the store is open. */
 interface SchemaFeatures {
   /** With `none`, the statements write neither secondary index rows nor reminders. */
   readonly indexWriteMode: IndexWriteMode;
