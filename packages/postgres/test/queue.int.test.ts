@@ -2,15 +2,7 @@
 
 import { Buffer } from 'node:buffer';
 
-import {
-  ask,
-  protocol,
-  type SaveOptions,
-  silentLogger,
-  type StandardSchema,
-  systemRuntime,
-  tell,
-} from '@actor/core';
+import { protocol, type SaveOptions, silentLogger, systemRuntime, tell } from '@actor/core';
 import { TaggedJson } from '@actor/core/plugin';
 import { Pool } from 'pg';
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
@@ -22,7 +14,9 @@ import {
   allItems,
   bytes,
   changesOf,
+  Counter,
   idsOf,
+  Mail,
   messageAndItem,
   messageTo,
   notEnabled,
@@ -352,22 +346,6 @@ describe.skipIf(!hasPostgres)('the queue and the items in PostgreSQL', () => {
   );
 
   describe('db.outbox', () => {
-    const cents: StandardSchema<number> = {
-      '~standard': {
-        version: 1,
-        vendor: 'test',
-        validate: (value) =>
-          Number(value) > 0 ? { value: 100 * Number(value) } : { issues: [{ message: 'too low' }] },
-      },
-    };
-    const Mail = protocol('mail', {
-      run: ask<{ at: Date }, string>(),
-      paid: tell(cents),
-      note: tell<unknown>(),
-      cancel: tell(),
-    });
-    const Counter = protocol('counter', { add: tell<number>(), total: ask<void, number>() });
-
     test('messages are queued in order when the transaction commits, while no node runs', async () => {
       await (await open('app')).stop();
       const [db, client] = [postgres({ schema: 'app' }), await connect()];

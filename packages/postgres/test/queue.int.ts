@@ -1,6 +1,6 @@
-// Builds and saves the messages and items of the queue tests.
+// The messages, items and protocols of the queue tests.
 
-import type { StateStore } from '@actor/core';
+import { ask, protocol, type StandardSchema, type StateStore, tell } from '@actor/core';
 import type { NewMessage, StateItems, StateQueue, WriteChanges } from '@actor/core/plugin';
 
 export type Store = StateStore & { readonly queue: StateQueue; readonly items: StateItems };
@@ -30,3 +30,19 @@ export async function save(store: Store, key: string, changes?: WriteChanges): P
 }
 export const idsOf = async ({ queue }: Store, receiver = 'k/to') =>
   (await queue.read(receiver, page)).map(({ id }) => id);
+
+const cents: StandardSchema<number> = {
+  '~standard': {
+    version: 1,
+    vendor: 'test',
+    validate: (value) =>
+      Number(value) > 0 ? { value: 100 * Number(value) } : { issues: [{ message: 'too low' }] },
+  },
+};
+export const Mail = protocol('mail', {
+  run: ask<{ at: Date }, string>(),
+  paid: tell(cents),
+  note: tell<unknown>(),
+  cancel: tell(),
+});
+export const Counter = protocol('counter', { add: tell<number>(), total: ask<void, number>() });
