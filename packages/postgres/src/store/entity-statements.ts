@@ -14,7 +14,7 @@ import {
   type AddParameter,
 } from '../connection/array-parameters.ts';
 import { type IndexAndReminders, buildIndexAndReminderCalls } from './row-calls.ts';
-import { quoteIdentifier, type IndexWriteMode } from '../schema/schema.ts';
+import { quoteIdentifier, type SchemaFeatures } from '../schema/schema.ts';
 
 /** A request to take ownership of one entity. */
 export interface OwnershipClaim extends KeyColumns {
@@ -80,13 +80,6 @@ interface StatementShape {
   readonly previousVersion: string;
 }
 
-/** The features of the schema. Each statement reads them anew, because they may change while the store is open. */
-interface SchemaFeatures {
-  /** With `none`, the statements write neither secondary index rows nor reminders. */
-  readonly indexWriteMode: IndexWriteMode;
-  readonly hasSingleMessageFunctions?: boolean;
-}
-
 export class EntityStatements {
   readonly #schema: string;
   readonly #entityTable: string;
@@ -94,6 +87,7 @@ export class EntityStatements {
   readonly #eventSequence: string;
   readonly #features: SchemaFeatures;
 
+  /** @param features - The builder reads this object for each statement, because a migration may change it. */
   constructor(schema: string, features: SchemaFeatures) {
     const name = quoteIdentifier(schema);
     this.#schema = name;

@@ -13,10 +13,9 @@ import {
   hasDeletionsMigration,
   hasQueueMigration,
   hasQueueReadsMigration,
-  hasSingleMessagesMigration,
   quoteIdentifier,
   type IndexWriteMode,
-  readIndexWriteMode,
+  readSchemaFeatures,
 } from '../schema/schema.ts';
 
 export interface SchemaStatusOptions {
@@ -80,11 +79,9 @@ export class SchemaStatus {
 
   /** Backfills the first page, and continues with the rest in the background. */
   async start(): Promise<void> {
-    this.#indexWriteMode = await readIndexWriteMode(this.#runStatement, this.#options.schema);
-    this.#hasSingleMessageFunctions = await hasSingleMessagesMigration(
-      this.#runStatement,
-      this.#options.schema,
-    );
+    const features = await readSchemaFeatures(this.#runStatement, this.#options.schema);
+    this.#indexWriteMode = features.indexWriteMode;
+    this.#hasSingleMessageFunctions = features.hasSingleMessageFunctions;
     const waitMs = await this.#tryBackfillPage();
     if (!this.#isBackfilled) void this.#runBackfill(waitMs);
   }
@@ -190,7 +187,7 @@ export class SchemaStatus {
 
   async #checkIndexTables(run: RunStatement): Promise<boolean> {
     if (this.hasIndexTables) return true;
-    const found = await readIndexWriteMode(run, this.#options.schema);
+    const { indexWriteMode: found } = await readSchemaFeatures(run, this.#options.schema);
     if (found !== 'none') this.#indexWriteMode = found;
     return this.hasIndexTables;
   }
