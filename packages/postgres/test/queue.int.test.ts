@@ -150,6 +150,7 @@ describe.skipIf(!hasPostgres)('the queue and the items in PostgreSQL', () => {
     const store = await open('long', { db });
     await sql('analyze long.entity_message');
     await Promise.all([store.queue.heads('', 9), idsOf(store)]);
+    await save(store, 'k/to');
     await save(store, 'k/1', changesOf({ send: [messageTo('k/to', 'first')] }));
     await sql(`insert into long.entity_message (cluster, receiver_hash, id, receiver, sender, sent_ms, content)
       select cluster, receiver_hash, 'n' || n, receiver, sender, sent_ms, content from long.entity_message, generate_series(1, 30000) as n`);
@@ -163,13 +164,15 @@ describe.skipIf(!hasPostgres)('the queue and the items in PostgreSQL', () => {
     const before = await rowsRead();
     expect(await store.queue.heads('', 9)).toMatchObject([{ id: 'first', count: 10_000 }]);
     expect(await idsOf(store)).toHaveLength(100);
+    const afterReads = await rowsRead();
+    expect(afterReads - before).toBeLessThan(10_200);
     expect(await Promise.all([idsOf(store, 'k/a'), idsOf(store, 'k/b'), idsOf(store)])).toMatchObject([
       [],
       [],
       { length: 100 },
     ]);
     await save(store, 'k/to', changesOf({ consume: [{ sequence: 30_001, id: 'n30000' }] }));
-    expect((await rowsRead()) - before).toBeLessThan(10_300);
+    expect((await rowsRead()) - afterReads).toBeLessThan(110);
     expect((await client.query('select from long.entity_message')).rowCount).toBe(30_000);
     await client.query('commit');
   });
@@ -247,6 +250,8 @@ describe.skipIf(!hasPostgres)('the queue and the items in PostgreSQL', () => {
       await client.query(`set role ${schema}_guest`);
       const store = await open(schema, { db });
       const receiver = 'k/\\x41\0é';
+      // An entity's first save also stores its key, and so uses the statement for batches.
+      for (const key of ['k/1', receiver]) await save(store, key);
       await save(store, 'k/1', changesOf({ send: [messageTo(receiver, 'a')] }));
       const consume = await store.queue.read(receiver, page);
       expect(consume).toMatchObject([messageTo(receiver, 'a')]);
@@ -255,12 +260,13 @@ describe.skipIf(!hasPostgres)('the queue and the items in PostgreSQL', () => {
 
       await store.load(receiver, 2);
       const saveAs = (epoch: number) =>
-        store.save(receiver, bytes('[1]'), { epoch, version: 1 }, { changes, events: 0 });
+        store.save(receiver, bytes('[2]'), { epoch, version: 2 }, { changes, events: 0 });
       await expect(saveAs(1)).rejects.toMatchObject({ outcome: 'none' });
       expect(await queued()).toEqual([['a'], []]);
       await saveAs(2);
       expect(await queued()).toEqual([[], ['reply']]);
-      expect(statements.some((text) => text.includes('read_receiver'))).toBe(schema === 'with');
+      for (const name of ['read_receiver', 'consume_message('])
+        expect(statements.some((text) => text.includes(name))).toBe(schema === 'with');
     },
   );
 
