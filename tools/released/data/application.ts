@@ -92,7 +92,7 @@ const Job = protocol('job', {
 });
 const Task = protocol('task', { run: ask<string, string>() });
 
-const never = (): Promise<never> => new Promise(() => {});
+export const never = (): Promise<never> => new Promise(() => {});
 export const fail = (): never => {
   throw Object.assign(new Error('The card was declined.'), { code: 'DECLINED' });
 };

@@ -5,19 +5,21 @@ import { ClusterManager, replicatedState } from '@actor/cluster';
 import { isActorError, type Runtime, silentLogger, systemRuntime } from '@actor/core';
 import { postgres } from '@actor/postgres';
 import { fileStorage, raft } from '@actor/raft';
-import { lmdbStateStore, lmdbStorage } from '@actor/storage-lmdb';
+import { lmdbReplica, lmdbStateStore, lmdbStorage } from '@actor/storage-lmdb';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { type Call, type Environment, install, journal } from './application.ts';
 import { installOrders } from './orders.ts';
+import { installPurchases } from './purchases.ts';
 import { installWallets } from './wallets.ts';
 
 /**
  * - `raft`: one node whose data is all in log entries.
  * - `raft-cluster`: three nodes that grew from one voter, with snapshots.
+ * - `raft-disk`: one node with its replica on disk, and a log that no longer has the older entries.
  * - `lmdb`: one node with its log and its states in LMDB.
  * - `postgres`: one node with discovery, consensus and states in PostgreSQL.
  */
-export const backends = ['raft', 'raft-cluster', 'lmdb', 'postgres'] as const;
+export const backends = ['raft', 'raft-cluster', 'raft-disk', 'lmdb', 'postgres'] as const;
 export type Backend = (typeof backends)[number];
 
 /** The date at which the fixtures were written, a Monday. Test clocks are relative to this date, not to the real one. */
@@ -32,6 +34,8 @@ export interface DeploymentOptions {
   readonly startMs: number;
   /** Whether the nodes also host wallets and orders, which the data of release 7561df54 lacks. */
   readonly hasShop: boolean;
+  /** Whether the nodes also host tills and purchases, which the data before release e2d6e482 lacks. */
+  readonly hasPurchases: boolean;
 }
 
 export type AppNode = Awaited<ReturnType<Deployment['start']>>;
@@ -40,6 +44,13 @@ export type ShopNode = AppNode & NonNullable<AppNode['shop']>;
 export function withShop(node: AppNode): ShopNode {
   if (node.shop === undefined) throw new Error('The deployment was started without `hasShop`.');
   return { ...node, ...node.shop };
+}
+
+export type PurchasesNode = AppNode & NonNullable<AppNode['checkout']>;
+
+export function withPurchases(node: AppNode): PurchasesNode {
+  if (node.checkout === undefined) throw new Error('The deployment was started without `hasPurchases`.');
+  return { ...node, ...node.checkout };
 }
 
 export class Deployment {
@@ -85,15 +96,26 @@ export class Deployment {
     await cluster.start();
     const environment = { version: this.#options.version, calls: this.calls };
     const application = install(cluster, store, environment);
+    // The console's name for a store that is local to one node includes that node.
+    const storeName = (type: string): string =>
+      this.#options.backend === 'lmdb' ? `${type}@${cluster.inspect().nodeId}` : type;
     const shop = this.#options.hasShop
       ? {
           ...installWallets(cluster, store, environment),
           ...installOrders(cluster, store, environment),
-          // The console's name for a store that is local to one node includes that node.
-          walletStore: this.#options.backend === 'lmdb' ? `wallet@${cluster.inspect().nodeId}` : 'wallet',
+          walletStore: storeName('wallet'),
         }
       : undefined;
-    return { ...application, shop, cluster, db, journal: await replicateJournal(cluster) };
+    const checkout = this.#options.hasPurchases ? installPurchases(cluster, store, environment) : undefined;
+    return {
+      ...application,
+      shop,
+      checkout,
+      storeName,
+      cluster,
+      db,
+      journal: await replicateJournal(cluster),
+    };
   }
 
   async stop(): Promise<void> {
@@ -112,10 +134,11 @@ export class Deployment {
       const storage = lmdbStorage({ dir: join(dir, 'log') });
       return { store: lmdbStateStore({ dir: join(dir, 'states') }), consensus: raft({ storage }) };
     }
-    const snapshots = backend === 'raft-cluster' && { snapshotAfterBytes: 4_096, keepEntries: 0 };
+    const snapshots = backend !== 'raft' && { snapshotAfterBytes: 4_096, keepEntries: 0 };
     // Segments are preallocated, and the default size is 64 MiB. The state of the paged order must fit in a quarter of one.
     const storage = fileStorage({ dir, segmentBytes: this.#options.hasShop ? 3_145_728 : 262_144 });
-    return { store: replicatedState(), consensus: raft({ storage, ...snapshots }) };
+    const replica = backend === 'raft-disk' ? { storage: lmdbReplica({ dir: `${dir}-states` }) } : {};
+    return { store: replicatedState(replica), consensus: raft({ storage, ...snapshots }) };
   }
 }
 

@@ -21,6 +21,8 @@ export interface Observed {
   readonly batches: Readonly<Record<'finished' | 'open' | 'delayed', readonly string[]>>;
   /** Absent for release 7561df54. */
   readonly shop?: ObservedShop;
+  /** Absent before release e2d6e482. */
+  readonly purchases?: Observed['jobs'];
 }
 
 export interface ObservedShop {
@@ -39,9 +41,9 @@ export interface Fixture {
 const fileOf = (release: string, backend: Backend): URL =>
   new URL(`../releases/${release}/data-${backend}.json.br`, import.meta.url);
 
-export const releasesWithData = (): string[] =>
+export const releasesWithData = (backend: Backend): string[] =>
   readdirSync(new URL('../releases', import.meta.url)).filter((release) =>
-    existsSync(fileOf(release, 'raft')),
+    existsSync(fileOf(release, backend)),
   );
 
 export const readFixture = (release: string, backend: Backend): Fixture =>

@@ -2,18 +2,27 @@
 // The copy is what a crash would leave, with steps in progress and a lock held. `add-data.mjs` runs this file.
 
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { brotliCompressSync } from 'node:zlib';
+import { brotliCompressSync, constants } from 'node:zlib';
 import { message, reliable } from '@actor/core';
 import type { RunState } from '@actor/workflow';
 import { PostgresServer } from '../../../packages/postgres/test/server.int.ts';
 import { dayMs } from './application.ts';
-import { type AppNode, type Backend, backends, Deployment, withShop, writtenMs } from './deployment.ts';
+import {
+  type AppNode,
+  type Backend,
+  backends,
+  Deployment,
+  withPurchases,
+  withShop,
+  writtenMs,
+} from './deployment.ts';
 import type { Fixture, Observed } from './fixture.ts';
 import { waitUntil } from './wait-until.ts';
+import { writeFirstPurchasesVersion, writePurchases } from './write-purchases.ts';
 import { writeFirstShopVersion, writeShop } from './write-shop.ts';
 
 /** Writes the data of application version 1, which runs on one node and shuts down gracefully. */
@@ -133,6 +142,7 @@ async function writeSecondVersion(node: AppNode, { calls }: Deployment, location
   const ids = await writeJobs(node, hasCalled);
   const batches = await writeBatches(node);
   const shop = await writeShop(withShop(node), location, hasCalled);
+  const purchases = await writePurchases(withPurchases(node), hasCalled);
 
   const readByKey = async <T>(keys: readonly string[], read: (key: string) => Promise<T>) =>
     Object.fromEntries(await Promise.all(keys.map(async (key) => [key, await read(key)] as const)));
@@ -141,6 +151,7 @@ async function writeSecondVersion(node: AppNode, { calls }: Deployment, location
     lockToken,
     batches,
     shop,
+    purchases,
     epoch: await accounts.get('saved').ask.epoch(),
     reminders: await readByKey(['reminded', 'stateless', 'failed'], (id) => accounts.reminders(id)),
     jobs: await readByKey(ids, async (id) => ({
@@ -185,13 +196,22 @@ async function write(backend: Backend, location: string): Promise<Fixture> {
     version: 1,
     startMs: writtenMs - 3_600_000,
     hasShop: true,
+    hasPurchases: true,
   });
   const firstNode = await first.start('a');
   await writeFirstVersion(firstNode);
   await writeFirstShopVersion(withShop(firstNode));
+  await writeFirstPurchasesVersion(withPurchases(firstNode));
   await first.stop();
 
-  const second = new Deployment({ backend, location, version: 2, startMs: writtenMs, hasShop: true });
+  const second = new Deployment({
+    backend,
+    location,
+    version: 2,
+    startMs: writtenMs,
+    hasShop: true,
+    hasPurchases: true,
+  });
   const node = await second.startAll();
   if (backend === 'raft-cluster') await waitForThreeNodes(node);
   const observed = await writeSecondVersion(node, second, location);
@@ -209,14 +229,15 @@ export async function writeFixtures(folder: string): Promise<void> {
   try {
     await server.start();
     for (const backend of backends) {
+      const file = join(folder, `data-${backend}.json.br`);
+      // An existing fixture is never replaced.
+      if (existsSync(file)) continue;
       const fixture = await write(
         backend,
         backend === 'postgres' ? server.connectionString : join(dir, backend),
       );
-      // The `wx` flag prevents overwriting an existing fixture.
-      writeFileSync(join(folder, `data-${backend}.json.br`), brotliCompressSync(JSON.stringify(fixture)), {
-        flag: 'wx',
-      });
+      const params = { [constants.BROTLI_PARAM_QUALITY]: 9, [constants.BROTLI_PARAM_LGWIN]: 24 };
+      writeFileSync(file, brotliCompressSync(JSON.stringify(fixture), { params }));
     }
   } finally {
     await server.remove();

@@ -71,6 +71,7 @@ export function open(
       version: 3,
       startMs: writtenMs + options.afterMs,
       hasShop: fixture.observed.shop !== undefined,
+      hasPurchases: fixture.observed.purchases !== undefined,
     });
     node = await deployment.startAll();
   });

@@ -9,6 +9,7 @@ import { dayMs, profile } from '../data/application.ts';
 import { type Backend, backends } from '../data/deployment.ts';
 import { type Fixture, readFixture, releasesWithData } from '../data/fixture.ts';
 import { eventually, longTimeout, open } from './data-copy.ts';
+import { testPurchases, testReplies } from './data-purchases.ts';
 import { testOrders, testOutbox, testShopThreeDaysLater, testWallets } from './data-shop.ts';
 
 function testOneMinuteLater(fixture: Fixture, backend: Backend, release: string): void {
@@ -172,6 +173,11 @@ function testOneMinuteLater(fixture: Fixture, backend: Backend, release: string)
     testOrders(copy, observed.shop);
   }
 
+  if (observed.purchases !== undefined) {
+    testReplies(copy);
+    testPurchases(copy, observed.purchases);
+  }
+
   test('no completed workflow step runs again, and no timer fires early', () => {
     const completed =
       /^(?!new |erased )\S+ (reserve|charge|ship|fast|quick|one|two|undo ship=ship)$|^caught work$/;
@@ -283,9 +289,12 @@ function testThreeDaysLater(fixture: Fixture, backend: Backend, release: string)
   });
 
   if (fixture.observed.shop !== undefined) testShopThreeDaysLater(copy, fixture.observed.shop);
+  if (fixture.observed.purchases !== undefined) testPurchases(copy, fixture.observed.purchases);
 }
 
-const cases = releasesWithData().flatMap((release) => backends.map((backend) => ({ release, backend })));
+const cases = backends.flatMap((backend) =>
+  releasesWithData(backend).map((release) => ({ release, backend })),
+);
 
 // The copies run at the same time, because most of their time is spent waiting for leases and elections.
 for (const { release, backend } of cases) {
