@@ -22,6 +22,9 @@ const { folder, libraries, why }: Found = isBouncerWanted
 export const isBouncerMissing = isBouncerWanted && folder === undefined;
 if (isBouncerMissing) console.warn(`\n  !! The tests behind PgBouncer are SKIPPED: ${why}.\n`);
 
+/** PgBouncer rejects a role that is not in its auth file, so this lists every role with which a test logs in. */
+const loginRoles = ['shop', 'clerk', 'guest', 'keeper', 'visitor', 'writer', 'legacy'];
+
 export class Bouncer {
   readonly #dir: string;
   readonly #user: { readonly uid: number; readonly gid: number } | undefined;
@@ -44,7 +47,7 @@ export class Bouncer {
     const config = join(this.socketDir, 'pgbouncer.ini');
     const roles = join(this.socketDir, 'roles.txt');
     writeFileSync(config, this.#config);
-    writeFileSync(roles, ['shop', 'clerk', 'guest', 'keeper'].map((role) => `"${role}" ""\n`).join(''));
+    writeFileSync(roles, loginRoles.map((role) => `"${role}" ""\n`).join(''));
     if (this.#user !== undefined)
       for (const path of [this.socketDir, config, roles]) chownSync(path, this.#user.uid, this.#user.gid);
     const bouncer = spawn(join(folder ?? '', 'pgbouncer'), [config], {

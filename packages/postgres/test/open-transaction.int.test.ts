@@ -25,7 +25,10 @@ const minimalPool = (pool: Pool): AnyPool => ({
   connect: async () => minimalConnection(await pool.connect()),
 });
 
-/** Returns a pool that sends every single statement with the extended query protocol. */
+/**
+ * Returns a pool that sends every single statement with the extended query protocol. The statements are unnamed,
+ * because PgBouncer shares a server connection, and with it the names, between clients.
+ */
 const preparingPool = (pool: Pool): AnyPool => ({
   async connect() {
     const client = await pool.connect();
@@ -33,7 +36,7 @@ const preparingPool = (pool: Pool): AnyPool => ({
       client.query<never>({
         text,
         values: [...values],
-        ...(!text.includes(';') && { name: text.slice(0, 60) }),
+        ...(!text.includes(';') && { queryMode: 'extended' }),
       });
     return { ...minimalConnection(client), query };
   },

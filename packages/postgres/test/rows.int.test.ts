@@ -8,7 +8,6 @@ import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test,
 import type { Statement } from '../src/connection/database.ts';
 import { EmptyRowSweeper } from '../src/store/empty-row-sweeper.ts';
 import { postgres } from '../src/index.ts';
-import { isBouncerWanted } from './bouncer.int.ts';
 import { EarlierReleaseStore, withoutBatches, withoutRows } from './earlier.int.ts';
 import { hasPostgres, PostgresServer } from './server.int.ts';
 
@@ -256,20 +255,17 @@ describe.skipIf(!hasPostgres)('index rows and reminders in PostgreSQL', () => {
     expect([await found(store), await entries('covered')]).toEqual(['k/a |', [{ entries: 2, copies: 2 }]]);
   });
 
-  test.skipIf(isBouncerWanted)(
-    'a role that can save entities can call the SQL functions that a migration adds, even if they are not executable by PUBLIC',
-    async () => {
-      await earlier('strict');
-      await sql(`create role writer login; grant usage on schema strict to writer;
+  test('a role that can save entities can call the SQL functions that a migration adds, even if they are not executable by PUBLIC', async () => {
+    await earlier('strict');
+    await sql(`create role writer login; grant usage on schema strict to writer;
       grant select, insert, update, delete on all tables in schema strict to writer;
       alter default privileges revoke execute on functions from public`);
-      await open('strict');
-      await sql('alter default privileges grant execute on functions to public');
-      const store = await open('strict', { user: 'writer' });
-      await save(store, 'k/a', { row: rowAt('a'), times: timesAt(1) });
-      expect([await found(store), (await store.load('k/a', 1)).times]).toEqual(['k/a |', timesAt(1)]);
-    },
-  );
+    await open('strict');
+    await sql('alter default privileges grant execute on functions to public');
+    const store = await open('strict', { user: 'writer' });
+    await save(store, 'k/a', { row: rowAt('a'), times: timesAt(1) });
+    expect([await found(store), (await store.load('k/a', 1)).times]).toEqual(['k/a |', timesAt(1)]);
+  });
 
   test('an entity whose first save has no index data is still listed, and is reported as needing to be indexed', async () => {
     const store = await open('unrowed');
@@ -314,17 +310,13 @@ describe.skipIf(!hasPostgres)('index rows and reminders in PostgreSQL', () => {
     expect(await loading).toMatchObject(written);
   });
 
-  // PgBouncer rejects roles that are not in its auth file.
-  test.skipIf(isBouncerWanted)(
-    "index rows and keys round-trip when the server's bytea_output is escape",
-    async () => {
-      await sql(`create role legacy login superuser; alter role legacy set bytea_output = 'escape'`);
-      const store = await open('escaped', { user: 'legacy' });
-      await save(store, 'k/a', { row: rowAt('a') });
-      await save(store, 'k/b');
-      expect([await found(store), (await store.load('k/a', 1)).row]).toEqual(['k/a | k/b', rowAt('a')]);
-    },
-  );
+  test("index rows and keys round-trip when the server's bytea_output is escape", async () => {
+    await sql(`create role legacy login superuser; alter role legacy set bytea_output = 'escape'`);
+    const store = await open('escaped', { user: 'legacy' });
+    await save(store, 'k/a', { row: rowAt('a') });
+    await save(store, 'k/b');
+    expect([await found(store), (await store.load('k/a', 1)).row]).toEqual(['k/a | k/b', rowAt('a')]);
+  });
 
   test('the entity_index view exposes fields with unusual strings and dates', async () => {
     const store = await open('reports');
