@@ -12,9 +12,9 @@ import {
   type Serializer,
   type TransportFactory,
 } from '@actor/core/plugin';
-import { pino } from 'pino';
 import type { ClusterConfig, ClusterDefaults, LogLevel, Preset } from './cluster-config.ts';
 import { checkConfig, configOptions, toAddresses } from './config-check.ts';
+import { createDefaultLogger, type DefaultLogger } from './default-logger.ts';
 import { readEnvironmentFlag } from './environment-flag.ts';
 import { defaultRemotingLimits } from '../codec/limits.ts';
 import { msgpack } from '../codec/msgpack.ts';
@@ -38,6 +38,8 @@ export interface CompleteConfig extends ClusterDefaults {
   readonly runtime: Runtime;
   readonly files: FileSystem;
   readonly logger: Logger;
+  /** Waits for the default logger's output. Undefined if the application has its own logger. */
+  readonly flushLog?: DefaultLogger['flushLog'];
   readonly logLevel: LogLevel | undefined;
   readonly metrics: Metrics;
 }
@@ -98,6 +100,7 @@ function buildDefaults(
 export function completeConfig(config: ClusterConfig): CompleteConfig {
   checkConfig(config, optionDefaultsFor);
   const { preset: _, joinAddresses = [], enableGossip = true, enableConsensus = true, ...given } = config;
+  const runtime = config.runtime ?? systemRuntime();
   return {
     ...optionDefaultsFor(config),
     nodeId: config.nodeName,
@@ -107,9 +110,9 @@ export function completeConfig(config: ClusterConfig): CompleteConfig {
     maintenance: config.maintenance ?? readEnvironmentFlag('ACTOR_MAINTENANCE'),
     rebalanceMinLoad: configOptions.rows.rebalanceMinLoad.default,
     rebalanceIntervalMs: configOptions.rows.rebalanceIntervalMs.default,
-    runtime: config.runtime ?? systemRuntime(),
+    runtime,
     files: config.files ?? systemFiles(),
-    logger: config.logger ?? createDefaultLogger(config.nodeName),
+    ...(config.logger ? { logger: config.logger } : createDefaultLogger(config.nodeName, runtime)),
     logLevel: undefined,
     metrics: noMetrics,
     serializer: msgpack(),
@@ -133,10 +136,3 @@ export function onlyOptions<Options extends object>(
   const entries = Object.entries(given).filter(([name]) => Object.hasOwn(known, name));
   return withoutGaps(Object.fromEntries(entries) as Options);
 }
-
-/**
- * Creates the default pino logger. It logs an error's cause as a separate field. By default pino appends the
- * cause's message to the error's message, which usually contains it already.
- */
-const createDefaultLogger = (name: string): Logger =>
-  pino({ name, serializers: { err: pino.stdSerializers.errWithCause } });

@@ -37,6 +37,9 @@ import { type NodePart, Parts } from './parts.ts';
 import { Pause } from './pause.ts';
 import { Settings, createLiveTimingView } from './settings.ts';
 
+/** The longest time that a failed `start()` waits for the log before it rejects. */
+const failedStartFlushMs = 5_000;
+
 /**
  * The internal implementation of a cluster node.
  * @typeParam Facade - the type of the node's public object, which is passed to components started with
@@ -86,6 +89,7 @@ export class ClusterNode<Facade extends MonitoredFacade> {
       parts,
       runtime,
       logger,
+      flushLog: settings.config.flushLog,
       status,
       onStopped: () => this.#onStopped(),
     });
@@ -264,6 +268,8 @@ export class ClusterNode<Facade extends MonitoredFacade> {
       await this.incarnations.start();
     } catch (error) {
       if (!this.shutdown.hasStarted) this.#fail(error);
+      const { flushLog } = this.settings.config;
+      if (flushLog !== undefined) await flushLog(failedStartFlushMs);
       if (!this.shutdown.endsProcess) throw error;
       this.settings.config.logger.info(
         { err: error },

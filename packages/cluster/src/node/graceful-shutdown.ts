@@ -25,6 +25,7 @@ export interface GracefulShutdownOptions {
   readonly parts: Pick<Parts<unknown>, 'drain' | 'close'>;
   readonly runtime: Runtime;
   readonly logger: Logger;
+  readonly flushLog: ((timeoutMs: number) => Promise<void>) | undefined;
   readonly status: NodeStatus;
   /** Called after the last step of `stop()`. */
   readonly onStopped: () => void;
@@ -42,6 +43,8 @@ const finalStepsReserveMaxMs = 5_000;
  * a fraction of the time that is reserved for the final steps of a shutdown.
  */
 const entityCleanupDeadlineFraction = 0.1;
+/** The time that the log gets even after the deadline, because its last lines say which steps ran out of time. */
+const logFlushMinMs = 250;
 
 export class GracefulShutdown {
   readonly #options: GracefulShutdownOptions;
@@ -110,9 +113,11 @@ export class GracefulShutdown {
   }
 
   async #stop(options: NodeStopOptions): Promise<void> {
-    const { leave = false } = options;
+    const { leave = false, deadlineMs } = options;
+    const { runtime, flushLog } = this.#options;
     const drained = this.#drain(options);
     if (drained !== undefined) await drained;
+    const startMs = runtime.monotonicMs();
     // This call has no effect on a failed node, whose status stays `failed` until it has stopped.
     this.#options.status.transitionTo('leaving');
     const parts: ShutdownStep = { name: 'parts', share: 0.2, run: (ms) => this.#options.parts.close(ms) };
@@ -120,6 +125,10 @@ export class GracefulShutdown {
       leave || this.#leavePromise ? (ms: number): Promise<void> => this.leave({ deadlineMs: ms }) : undefined;
     await this.#shutDown(options, (node) => stepsToStop(node, leaving), parts);
     this.#options.onStopped();
+    if (flushLog === undefined) return;
+    const remainingMs =
+      deadlineMs === undefined ? defaultDeadlineMs : startMs + deadlineMs - runtime.monotonicMs();
+    await flushLog(Math.max(remainingMs, logFlushMinMs));
   }
 
   /**
