@@ -27,7 +27,7 @@ import type {
 import { saveBackupFile } from '@actor/core/internal';
 import type { BackupFile } from '@actor/core/plugin';
 import type { ClusterConfig, NodeChanges } from './config/cluster-config.ts';
-import { type ConfigFromDefaults, toPlainConfig } from './config/default-config.ts';
+import { type ManagerConfig, toPlainConfig } from './config/default-config.ts';
 import type { ConsoleQuestions } from './console/questions.ts';
 import type { FindableEntities } from './entities/entity-handle.ts';
 import type {
@@ -71,9 +71,7 @@ import type { WorkGate } from './work-gate.ts';
  * await cluster.start();
  * ```
  */
-export class ClusterManager<
-  const C extends ClusterConfig | ConfigFromDefaults = ClusterConfig,
-> implements AsyncDisposable {
+export class ClusterManager<const C extends ManagerConfig = ClusterConfig> implements AsyncDisposable {
   /** The actor system of this node. Its actors keep running when the node rejoins the cluster, and are stopped by `stop()`. */
   readonly system: ActorSystem;
   readonly #node: ClusterNode<this>;

@@ -32,6 +32,7 @@ export {
   type DefaultConfig,
   defaultConfig,
   type Editable,
+  type ManagerConfig,
 } from './config/default-config.ts';
 export type {
   ClusterConfig,

@@ -89,8 +89,12 @@ export function attemptConnection(
   try {
     socket = security.dial(to, onSecure);
     socket.on('error', (error) => fail(dialError(error, to)));
+    // A listener that expects TLS closes a plaintext connection without a reply.
+    const hint = security.authenticated
+      ? ''
+      : '; if that node has a secret or certificates, this node needs them too';
     socket.on('close', () =>
-      fail(unreachableError(to, 'the connection was closed before the handshake completed')),
+      fail(unreachableError(to, `the connection was closed before the handshake completed${hint}`)),
     );
   } catch (error) {
     // Node throws synchronously for an invalid address, such as a port above 65,535. The caller is still

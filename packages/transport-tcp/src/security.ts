@@ -202,10 +202,19 @@ export function dialError(error: Error & { code?: string; syscall?: string }, to
       { details, cause: error },
     );
   }
-  return new ActorError('ACTOR_NO_ROUTE', `${formatAddress(to)} can't be reached: ${error.message}`, {
-    details,
-    cause: error,
-  });
+  return new ActorError(
+    'ACTOR_NO_ROUTE',
+    `${formatAddress(to)} can't be reached: ${describeNetworkError(error)}.`,
+    {
+      details,
+      cause: error,
+    },
+  );
+}
+
+// The error for a host name with several addresses, such as `localhost`, has an empty message.
+function describeNetworkError(error: Error & { code?: string }): string {
+  return error.message === '' ? (error.code ?? error.name) : error.message;
 }
 
 // Returns whether a connection error comes from TLS rather than from the network. As a rule, network errors

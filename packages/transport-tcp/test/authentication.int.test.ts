@@ -144,6 +144,15 @@ describe('authentication with a secret', () => {
     expect(a.refusals).toEqual([]);
   });
 
+  test('a node without a secret is told that its peer may require one', async () => {
+    const [a, b] = [await start({}, { nodeId: 'a' }), await start({ secret }, { nodeId: 'b' })];
+    sendText(a, b, 'hi');
+    expect(await dialFailure(a)).toMatchObject({
+      code: 'ACTOR_NO_ROUTE',
+      message: expect.stringContaining('secret'),
+    });
+  });
+
   test('a node with a secret refuses a plaintext handshake', async () => {
     const a = await start({ secret }, { nodeId: 'a' });
     const raw = new RawSocket(a.address);

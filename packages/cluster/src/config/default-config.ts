@@ -4,6 +4,7 @@
 // assigned.
 
 import type { NodeAddress } from '@actor/core';
+import type { BasicDiscovery, PluginContext } from '@actor/core/plugin';
 import type { RemotingLimits } from '../codec/limits.ts';
 import type { ClusterConfig, ClusterDefaults, Preset } from './cluster-config.ts';
 import { checkPreset, toAddresses } from './config-check.ts';
@@ -25,6 +26,11 @@ export interface DefaultConfig
 
 /** A config that starts from `defaultConfig()`. The node checks at run time that it has a `nodeName` and a `transport`. */
 export type ConfigFromDefaults = Partial<ClusterConfig> & Readonly<Record<keyof ClusterDefaults, unknown>>;
+
+/** The config that `ClusterManager` accepts. Its discovery plugin needs only the five basic methods. */
+export type ManagerConfig = (Omit<ClusterConfig, 'discovery'> | Omit<ConfigFromDefaults, 'discovery'>) & {
+  readonly discovery?: ((context: PluginContext) => BasicDiscovery) | undefined;
+};
 
 const derivedTimeoutNames = [
   'heartbeatIntervalMs',
@@ -88,7 +94,7 @@ export function defaultConfig(preset: Preset = 'default'): DefaultConfig {
 }
 
 /** Converts a config that may come from `defaultConfig()` to a plain object. The caller still has to validate it. */
-export function toPlainConfig(config: ClusterConfig | ConfigFromDefaults): ClusterConfig {
+export function toPlainConfig(config: ManagerConfig): ClusterConfig {
   if (!Object.hasOwn(Object(config) as object, defaultClusterNameKey)) return config as ClusterConfig;
   const clusterName: unknown = Reflect.get(config, defaultClusterNameKey);
   return { clusterName, ...config } as ClusterConfig;

@@ -3,12 +3,12 @@
 // a plugin call. A failed call is retried in the next discovery round.
 
 import { isActorError, type Logger, type NodeAddress, type NodeInfo, type Runtime } from '@actor/core';
-import type { Discovery, Timing } from '@actor/core/plugin';
+import type { BasicDiscovery, Timing } from '@actor/core/plugin';
 import { completesWithin } from '../shutdown.ts';
 
 export interface DiscoveryDriverOptions {
   /** Creates the plugin. A plugin can only be started once, so each start attempt needs a new instance. */
-  readonly createPlugin: () => Discovery;
+  readonly createPlugin: () => BasicDiscovery;
   readonly timing: Pick<Timing, 'discoveryIntervalMs'>;
   readonly runtime: Runtime;
   readonly logger: Logger;
@@ -27,7 +27,7 @@ export class DiscoveryDriver {
    * that an outage causes only one warning for each call.
    */
   readonly #failingCalls = new Set<PluginCall>();
-  #discovery: Discovery;
+  #discovery: BasicDiscovery;
   #isStarted = false;
   #isRegistered = false;
   /** True after `stop()`. Errors are expected from then on, and are not logged. */
@@ -51,7 +51,7 @@ export class DiscoveryDriver {
 
   /** Whether the plugin lists all of the cluster's initial nodes. */
   get isComplete(): boolean {
-    return this.#discovery.complete;
+    return this.#discovery.complete ?? true;
   }
 
   /**
@@ -101,11 +101,12 @@ export class DiscoveryDriver {
     return this.knownAddresses;
   }
 
-  /** Calls the listener with each future change. Does nothing if a watch is already running. */
+  /** Calls the listener with each future change. Does nothing if a watch is already running, or if the plugin has none. */
   watch(listener: (addresses: readonly NodeAddress[]) => void): void {
-    if (!this.#isStarted || this.#callsInFlight.has('watch')) return;
+    const watch = this.#discovery.watch?.bind(this.#discovery);
+    if (watch === undefined || !this.#isStarted || this.#callsInFlight.has('watch')) return;
     const watching = this.#trackCall('watch', async () => {
-      for await (const nodes of this.#discovery.watch({ signal: this.#options.signal })) {
+      for await (const nodes of watch({ signal: this.#options.signal })) {
         this.#failingCalls.delete('watch');
         this.#updateAddresses(nodes);
         listener(this.knownAddresses);
@@ -127,6 +128,8 @@ export class DiscoveryDriver {
   }
 
   #updateAddresses(nodes: readonly NodeInfo[]): void {
+    if (nodes.some((node) => typeof node.address !== 'object'))
+      throw new Error('The discovery plugin must list each node as { address: { host, port } }.');
     this.#knownAddresses = nodes.map((node) => node.address);
   }
 

@@ -93,14 +93,14 @@ test('a node runs with plugins that lack only non-essential methods', async () =
     ...singleNode,
     logger: log.logger,
     ...plugins.transport({ broadcast: undefined, [Symbol.asyncDispose]: undefined }),
-    ...plugins.discovery({ watch: undefined }),
+    ...plugins.discovery({ watch: undefined, deregister: undefined }),
     consensus: overriding(raft({ storage }), { addNode: undefined, removeNode: undefined }),
   });
   const store = overriding(memoryStateStore(), { append: undefined });
   const counters = a.entities(counter, { store, stateLoss: 'accepted' });
   expect(await world.simulation.settle(counters.get('x').ask.add())).toBe(1);
   expect(log.at('warn').filter((line) => line.includes('lacks'))).toEqual([
-    expect.stringContaining('discovery lacks watch()'),
+    expect.stringContaining('discovery lacks deregister()'),
     expect.stringContaining('store lacks append()'),
   ]);
 });

@@ -15,6 +15,7 @@ import type { Recipient } from '../contract/recipient.ts';
 import type { Bridge } from './bridge.ts';
 import type { Interceptor } from '../contract/interceptor.ts';
 import { aboutEntity, type Logger } from '../runtime/logger.ts';
+import { LostTellLog } from './lost-tell-log.ts';
 import { DurationMeter } from './meter.ts';
 import type { Metrics } from '../runtime/metrics.ts';
 import type { Protocol } from '../contract/protocol.ts';
@@ -26,7 +27,8 @@ import { runInEmptyContext } from '../runtime/system-empty-context.ts';
 import type { Tenure } from './ownership.ts';
 
 /** The parts of an envelope that a dead letter needs. */
-export type DiscardedMessage = Pick<Envelope, 'method' | 'payload' | 'sender'>;
+export type DiscardedMessage = Pick<Envelope, 'method' | 'payload' | 'sender'> &
+  Partial<Pick<Envelope, 'reply'>>;
 
 /**
  * The upper bound for actor uids and handler invocation ids. V8 stores integers below this bound without a
@@ -120,6 +122,7 @@ export class Kernel {
   /** Calls a handler, hook or listener in a fresh async context. */
   declare readonly runIsolated: typeof runInEmptyContext;
   private lastRunId: number;
+  readonly #lostTells: LostTellLog;
   // The async context that tracks which actor is running. It is created only for the first asynchronous
   // handler, because on Node.js 20 an active async context slows down every `await` in the process.
   #callerContext: AsyncContext<Caller | undefined> | undefined;
@@ -136,6 +139,7 @@ export class Kernel {
     this.deadlines = new Deadlines(options.runtime);
     this.deadlocks = new DeadlockDetector(options.runtime, options.logger, this.awaitingActors);
     const { metrics, runtime } = options;
+    this.#lostTells = new LostTellLog(runtime, options.logger);
     this.counts = new SystemCounts(metrics !== undefined);
     this.meter = metrics && new DurationMeter(metrics, runtime);
     this.addresses = new AddressRegistry(`actor://${options.name}`, (...letter) => this.discard(...letter));
@@ -179,13 +183,16 @@ export class Kernel {
   /** Counts, logs and publishes a dead letter. It doesn't settle the reply. */
   discard(message: DiscardedMessage, recipient: string, reason: DeadLetterReason, detail?: string): void {
     const { method, payload, sender } = message;
-    this.deadLetter({
+    const letter = {
       message: { name: method.name, payload, kind: method.kind },
       recipient,
       sender: sender?.address,
       reason,
       ...(detail !== undefined && { detail }),
-    });
+    };
+    this.deadLetter(letter);
+    if (message.reply !== undefined || this.stopDeadlineMs !== undefined) return;
+    this.#lostTells.report(letter, this.bridge !== undefined || this.addresses.detachedReason !== 'not-yet');
   }
 
   /** Sends a message, unless the sender is an entity that has lost its lease. */

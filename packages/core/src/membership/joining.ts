@@ -128,13 +128,17 @@ export class Joining {
   }
 }
 
+const shownFailuresMax = 5;
+
 function joinFailedError(addresses: readonly string[], failures: readonly unknown[]): ActorError {
   const refusal = failures.find(
     (error) => isActorError(error, 'ACTOR_UNAUTHENTICATED') || isActorError(error, 'ACTOR_PROTOCOL_MISMATCH'),
   );
   const cause = refusal ?? failures[0];
   const code = isActorError(refusal) ? refusal.code : 'ACTOR_NO_ROUTE';
-  const why = isError(cause) ? ` ${messageOf(cause)}` : '';
+  // An address where nothing listens fails first, and must not hide why the others failed.
+  const shown = refusal === undefined ? failures.slice(0, shownFailuresMax) : [refusal];
+  const why = shown.map((error) => (isError(error) ? ` ${messageOf(error)}` : '')).join('');
   const summary =
     addresses.length === 0
       ? 'There is no cluster to join: the only address is that of this node.'

@@ -234,7 +234,8 @@ class PendingConnect {
 function noRouteError(to: NodeAddress, why: string, cause?: ActorError): ActorError {
   const address = formatAddress(to);
   const options = { details: { address }, ...(cause === undefined ? {} : { cause }) };
-  return new ActorError('ACTOR_NO_ROUTE', `No node at ${address}: ${why}.`, options);
+  const lastFailure = cause === undefined ? '' : ` The last connection failed: ${cause.message}`;
+  return new ActorError('ACTOR_NO_ROUTE', `No node at ${address}: ${why}.${lastFailure}`, options);
 }
 
 function stoppedError(): ActorError {

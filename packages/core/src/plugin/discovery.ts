@@ -26,4 +26,11 @@ export interface Discovery extends Startable, Reconfigurable {
   deregister(nodeId: NodeId): Promise<void>;
 }
 
+/**
+ * The part of {@link Discovery} that a node needs. Without `watch`, the node notices changes when it calls
+ * `discover`, every `discoveryIntervalMs`. Without `complete`, it assumes that all bootstrap nodes are listed.
+ */
+export type BasicDiscovery = Pick<Discovery, 'start' | 'stop' | 'discover' | 'register' | 'deregister'> &
+  Partial<Discovery>;
+
 export type DiscoveryFactory = (context: PluginContext) => Discovery;

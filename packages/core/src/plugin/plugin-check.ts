@@ -35,7 +35,7 @@ const membersByPluginOption: Readonly<Record<PluginOption, PluginMembers>> = {
   discovery: {
     interfaceName: 'Discovery',
     required: ['start', 'discover'],
-    expected: ['stop', 'watch', 'register', 'deregister'],
+    expected: ['stop', 'register', 'deregister'],
   },
   gossip: {
     interfaceName: 'Membership',
