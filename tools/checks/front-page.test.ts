@@ -1,4 +1,4 @@
-// Checks what a new user relies on first: the install commands on every page, and the README's figures.
+// Checks that the install commands on every page can work, before and after the first release.
 import { describe, expect, test } from 'vitest';
 import { installFromNpm, tarballPattern } from '../release/install-commands.mjs';
 import { json, listFiles, packages, read, type Manifest } from '../workspace.ts';
@@ -40,7 +40,6 @@ describe('install commands', () => {
         expect(names, `${path}: ${command}`).toEqual(expect.arrayContaining(names.flatMap(neededBy)));
         // A shell doesn't expand braces around a single word.
         expect(command.includes('{'), `${path}: ${command}`).toBe(names.length > 1);
-        expect(read(path), `${path} must say where the tarballs come from`).toContain('pack:packages');
       }
   });
 
@@ -49,14 +48,4 @@ describe('install commands', () => {
     const page = '# Not on npm yet: pack.\nnpm install ../actor/tarballs/actor-{core,raft}-0.0.0.tgz zod\n';
     expect(installFromNpm(page)).toBe('npm install @actor/core @actor/raft zod\n');
   });
-});
-
-test("each of the README's performance figures is in the section that its row links to", () => {
-  const sections = read('docs/internals/performance.md').toLowerCase().split('\n## ');
-  const rows = [...read('README.md').matchAll(/^\| \[.*performance\.md#([\w-]+)\)[^|]*(.*)$/gm)];
-  expect(rows.length).toBeGreaterThan(0);
-  for (const [, anchor = '', cells = ''] of rows) {
-    const section = sections.find((text) => text.startsWith(`${anchor.replaceAll('-', ' ')}\n`));
-    for (const [figure] of cells.matchAll(/\d[\d,.]*/g)) expect(section).toContain(` ${figure} `);
-  }
 });

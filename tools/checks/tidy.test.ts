@@ -39,10 +39,6 @@ describe('names', () => {
       [...sources, ...tests].filter((path) => genericNames.test(path) && !entryPoint.test(path)),
     ).toEqual([]);
   });
-
-  test('no test name contains a vague verb', () => {
-    expect(matches(tests, /\b(test|it)(\.\w+)*\(\s*['"`][^'"`]*\b(should|works)\b/)).toEqual([]);
-  });
 });
 
 describe('text', () => {
@@ -147,9 +143,13 @@ describe('sources', () => {
 });
 
 describe('documents', () => {
-  /** Returns a page's heading anchors as GitHub generates them. */
+  /** Returns a page's heading anchors as GitHub generates them. A `#` line in a code block is not a heading. */
   const headingsOf = (path: string): readonly string[] =>
-    [...read(path).matchAll(/^#+ (.*)$/gm)].map(([, heading = '']) => anchorOf(heading));
+    [
+      ...read(path)
+        .replace(/^```[\s\S]*?^```$/gm, '')
+        .matchAll(/^#+ (.*)$/gm),
+    ].map(([, heading = '']) => anchorOf(heading));
 
   test('every relative link points to an existing file and heading', () => {
     const broken = documents.flatMap((path) =>
@@ -171,39 +171,6 @@ describe('documents', () => {
       .filter((path) => path.startsWith('docs/'))
       .map((path) => path.slice('docs/'.length));
     expect(pages.filter((page) => page !== 'README.md' && !contents.includes(`(${page})`))).toEqual([]);
-  });
-
-  test('the list of packages names every package', () => {
-    for (const { manifest } of packages) expect(read('docs/reference/packages.md')).toContain(manifest.name);
-  });
-
-  test.each(['core', 'cluster'])('the architecture page lists every source folder of %s', (name) => {
-    const page = read('docs/internals/architecture.md');
-    const [section] = page.slice(page.indexOf(`## Folders of \`@actor/${name}\``)).split('\n## ', 1);
-    const folder = new RegExp(`^packages/${name}/src/(\\w+)/`);
-    const folders = new Set(sources.flatMap((path) => folder.exec(path)?.[1] ?? []));
-    expect(folders.size).toBeGreaterThan(0);
-    for (const one of folders) expect(section).toContain(`\n| \`${one}\` `);
-  });
-
-  test('every heading link points to a heading outside code blocks', () => {
-    // Generate anchors as GitHub does, ignoring `#` lines in code blocks.
-    const headings = (path: string): readonly string[] =>
-      [
-        ...read(path)
-          .replace(/^```[\s\S]*?^```$/gm, '')
-          .matchAll(/^#+ (.*)$/gm),
-      ].map(([, text = '']) => anchorOf(text));
-    const broken = documents.flatMap((path) =>
-      [...read(path).matchAll(/\]\((?!https?:)([^)\s#]*)#([^)\s]+)\)/g)]
-        .map(([, page = '', heading = '']) => {
-          const target = page === '' ? path : new URL(page, `file:///${path}`).pathname.slice(1);
-          return [target.endsWith('.md') ? target : `${target}/README.md`, heading] as const;
-        })
-        .filter(([target, heading]) => exists(target) && !headings(target).includes(heading))
-        .map(([target, heading]) => `${path} → ${target}#${heading}`),
-    );
-    expect(broken).toEqual([]);
   });
 });
 

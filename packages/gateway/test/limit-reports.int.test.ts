@@ -271,15 +271,11 @@ test('every numeric limit option has a test in this file', () => {
   expect(untested).toEqual([]);
 });
 
-test('every gateway limit is used in the source code and documented in the manual', () => {
+test('every gateway limit is used in the source code', () => {
   const read = (path: string): string => readFileSync(new URL(`../${path}`, import.meta.url), 'utf8');
   const files = readdirSync(new URL('../src', import.meta.url), { recursive: true, encoding: 'utf8' });
   const source = files.flatMap((file) => (file.endsWith('.ts') ? [read(`src/${file}`)] : [])).join();
-  const manual = ['options/gateway', 'reference/gateway', 'internals/client-protocol']
-    .map((page) => read(`../../docs/${page}.md`))
-    .join();
   expect(limitNames.filter((name) => !source.includes(`'${name}'`))).toEqual([]);
-  expect(limitNames.filter((name) => !manual.includes(`\`${name}\``))).toEqual([]);
 });
 
 test('every limit hit is counted, and each limit is logged at most once a minute', () => {

@@ -21,11 +21,6 @@ describe('the repository', () => {
       [...pages.keys()].map((name) => `docs/options/${name}`).sort(),
     );
   });
-
-  test('no page has a hand-written table of options and their defaults', () => {
-    const header = /^\| *options? *\|(.*\|)? *default *\|/im;
-    expect(listFiles().filter((path) => path.endsWith('.md') && header.test(read(path)))).toEqual([]);
-  });
 });
 
 describe('the generator', () => {

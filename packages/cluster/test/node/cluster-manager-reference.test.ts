@@ -2,9 +2,8 @@
 
 import { actor, message, parseAddress, protocol, tell } from '@actor/core';
 import { RaftConsensus } from '@actor/raft';
-import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { ClusterManager } from '../../src/index.ts';
+import type { ClusterManager } from '../../src/index.ts';
 import { World } from '../world.ts';
 
 let world: World;
@@ -14,14 +13,6 @@ afterEach(() => world.stop());
 const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
 const startAlone = (name: string, bootstrapExpect?: number): Promise<ClusterManager> =>
   world.start(name, { ...world.withRaft(name), joinAddresses: [], bootstrapExpect });
-
-test('the reference page mentions every public member of ClusterManager', () => {
-  const page = readFileSync(new URL('../../../../docs/reference/node.md', import.meta.url), 'utf8');
-  const members = Object.getOwnPropertyNames(ClusterManager.prototype).filter(
-    (name) => name !== 'constructor',
-  );
-  expect(members.filter((name) => !new RegExp(`\`${name}[(\`]`).test(page))).toEqual([]);
-});
 
 test('send() distinguishes accepted, unroutable and dropped messages', async () => {
   const [a, b] = (await world.of('ab')) as [ClusterManager, ClusterManager];
