@@ -161,8 +161,11 @@ const frameworks = new Set([
   ...['@nestjs/common', '@nestjs/core', 'express', 'fastify'],
 ]);
 
+/** The guides that build on a generated project. The basic API starts from an empty folder. */
+const guides = readdirSync(join(root, 'docs/guides')).filter((guide) => guide !== 'basic-api.md');
+
 /** The packages that each guide imports. */
-const guideImports = readdirSync(join(root, 'docs/guides')).flatMap((guide) => {
+const guideImports = guides.flatMap((guide) => {
   const text = readFileSync(join(root, 'docs/guides', guide), 'utf8');
   const installs = [...text.matchAll(/npm install ([^`\n]+)/g)].flatMap(([, names = '']) =>
     names.split(' ').map((name) => name.replace(/(?<=.)@.*/, '')),

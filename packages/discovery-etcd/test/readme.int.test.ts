@@ -26,25 +26,28 @@ describe.skipIf(!hasEtcd)('the README, checked against a real etcd', () => {
     await server.close();
   });
 
-  test('the README example prints the documented output and leaves nothing in etcd', () => {
-    const [, code = ''] = /```ts check\n([\s\S]*?)```/.exec(readme) ?? [];
-    const [, expectedOutput] = /console\.log.*\/\/ (.*)$/m.exec(code) ?? [];
-    const folder = packagePath('.cache');
-    mkdirSync(folder, { recursive: true });
-    try {
-      // The example has no type annotations, so Node can run it directly against the built packages.
-      writeFileSync(`${folder}/example.mjs`, code.replace('http://127.0.0.1:2379', server.url));
-      const { stdout, stderr } = spawnSync(process.execPath, [`${folder}/example.mjs`], {
-        encoding: 'utf8',
-        timeout: 30_000,
-      });
-      // Log lines are JSON, so every other line is output of the example.
-      expect(stdout.match(/^[^{].*$/gm), stderr).toEqual([expectedOutput]);
-      expect(server.ctl('get', '--prefix', '/actor/')).toBe('');
-    } finally {
-      rmSync(folder, { recursive: true });
-    }
-  });
+  test.each(['README.md', '../../docs/guides/basic-api.md'])(
+    'the example of %s prints the documented output and leaves nothing in etcd',
+    (page) => {
+      const [, code = ''] = /```ts check\n([\s\S]*?)```/.exec(readFileSync(packagePath(page), 'utf8')) ?? [];
+      const [, expectedOutput] = /console\.log.*\/\/ (.*)$/m.exec(code) ?? [];
+      const folder = packagePath('.cache');
+      mkdirSync(folder, { recursive: true });
+      try {
+        // The example has no type annotations, so Node can run it directly against the built packages.
+        writeFileSync(`${folder}/example.mjs`, code.replace('http://127.0.0.1:2379', server.url));
+        const { stdout, stderr } = spawnSync(process.execPath, [`${folder}/example.mjs`], {
+          encoding: 'utf8',
+          timeout: 30_000,
+        });
+        // Log lines are JSON, so every other line is output of the example.
+        expect(stdout.match(/^[^{].*$/gm), stderr).toEqual([expectedOutput]);
+        expect(server.ctl('get', '--prefix', '/actor/')).toBe('');
+      } finally {
+        rmSync(folder, { recursive: true });
+      }
+    },
+  );
 
   test('etcdctl prints exactly what the README shows', async () => {
     const zones = [

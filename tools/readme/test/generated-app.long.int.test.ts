@@ -12,7 +12,11 @@ import { examples, runPages } from './examples.int.ts';
 vi.setConfig({ testTimeout: 600_000, hookTimeout: 600_000 });
 
 const aiGuide = 'docs/guides/streaming-an-answer.md';
-const guides = listFiles().filter((path) => path.startsWith('docs/guides/') && path !== aiGuide);
+// This guide starts from an empty folder instead.
+const basicGuide = 'docs/guides/basic-api.md';
+const guides = listFiles().filter(
+  (path) => path.startsWith('docs/guides/') && path !== aiGuide && path !== basicGuide,
+);
 const scratch = mkdtempSync(join(tmpdir(), 'actor-guides-'));
 const app = join(scratch, 'shop');
 

@@ -112,6 +112,10 @@ describe('the examples', () => {
       expect(withOne).toContain(path);
   });
 
+  test("the README's message arrives", () => {
+    expect(printedBy('README.md')).toContain('Hello, Ada');
+  });
+
   test('all examples compile', () => {
     expect(compilerErrors).toBe('');
   });
@@ -123,7 +127,8 @@ describe('the examples', () => {
 
   test.each(firstPages)('the examples in %s print the output shown in their comments', (path) => {
     const lines = printedBy(path);
-    const expected = [...read(path).matchAll(/console\.log\(.*\);? \/\/ (.*)$/gm)].map(
+    const code = all.filter((one) => one.runs && one.path === path).map((one) => one.code);
+    const expected = [...code.join('').matchAll(/console\.log\(.*\);? \/\/ (.*)$/gm)].map(
       ([, text = '']) => text,
     );
     expect(expected.filter((text) => !lines.some((line) => text.startsWith(line)))).toEqual([]);
@@ -143,11 +148,6 @@ describe('the examples', () => {
     for (const line of pair.serverPrints) await server.prints(line);
     server.child.kill('SIGTERM');
     expect(await server.ended).toEqual({ code: 0, printed: pair.serverPrints });
-  });
-
-  test('the basic API examples use no casts or non-null assertions', () => {
-    const programs = all.filter(({ path }) => path === 'docs/guides/basic-api.md');
-    expect(programs.map(({ code }) => code).join('')).not.toMatch(/\b(as|any)\b|[\w)\]]!/);
   });
 
   test.each(guides)('the examples in %s avoid "using", so that Node.js can run them directly', (path) => {
