@@ -9,9 +9,9 @@ export function install(folder: string, ...tarballs: readonly string[]): void {
   npmInstall(folder, ...tarballs);
 }
 
-/** A minimal application with two nodes and one remote ask, which shows that the packages work together. */
+/** A minimal application with two nodes, a stored entity and one remote ask, which shows that the packages work together. */
 export const program = `
-import { actor, ask, protocol } from '@actor/core';
+import { actor, ask, durable, memoryStateStore, protocol } from '@actor/core';
 import { ClusterManager } from '@actor/cluster';
 import { staticDiscovery } from '@actor/discovery-static';
 import { tcp } from '@actor/transport-tcp';
@@ -21,6 +21,10 @@ const greeter = actor(Greeter, { state: () => ({}), on: { greet: (_ctx, name) =>
 const secret = 'a secret that only this test uses';
 const a = new ClusterManager({ clusterName: 'packed', nodeName: 'a', host: '127.0.0.1', port: 0, transport: tcp({ secret }), discovery: staticDiscovery([]) });
 await a.start();
+const echo = durable(protocol('echo', { add: ask<string, string>() }), { state: () => ({ text: '' }), on: { add(ctx, text) { ctx.stop(); return (ctx.state.text += text); } } });
+const stored = a.entities(echo, { store: memoryStateStore(), stateLoss: 'accepted' }).get('one');
+await stored.ask.add('saved');
+if ((await stored.ask.add(' and loaded')) !== 'saved and loaded') throw new Error('The state was lost.');
 a.registerActor(greeter, { name: 'greeter' });
 const b = new ClusterManager({ clusterName: 'packed', nodeName: 'b', host: '127.0.0.1', port: 0, transport: tcp({ secret }), discovery: staticDiscovery([String(a.address)]) });
 await b.start();

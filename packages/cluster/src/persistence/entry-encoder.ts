@@ -10,9 +10,11 @@ import {
   toNotSerializableError,
   findProblem,
   notSerializable,
+  ProblemSearch,
   type SerializationProblem,
   type EncodingPurpose,
 } from '../codec/not-serializable.ts';
+import { ordinarySizeMax, packOrdinary } from '../codec/ordinary-data.ts';
 import { type LostMethods, findLostMethods, methodsOf } from './lost-methods.ts';
 import type { StateUpgrade } from './state-upgrade.ts';
 import { readableSinceMarker, type StoredEntry } from './stored-entry.ts';
@@ -63,7 +65,8 @@ export class EntryEncoder {
     const { oldestReaderVersion, version } = this.#options.upgrade;
     const purpose = { root, verb: 'stored' } as const;
     const isBuiltIn = serializer instanceof Msgpack || serializer instanceof TaggedJson;
-    const problem = findProblem(stored[0], storedValueLimits, purpose);
+    const search = new ProblemSearch(storedValueLimits, purpose);
+    const problem = search.value(stored[0]);
     if (problem !== undefined && (isBuiltIn || !this.#canSerializerRestore(stored[0], problem.path, purpose)))
       throw unstorableError(stored[0], problem, purpose);
     try {
@@ -71,7 +74,9 @@ export class EntryEncoder {
         oldestReaderVersion < version || newerFields !== ''
           ? [`${readableSinceMarker} ${oldestReaderVersion} ${version}${newerFields}`]
           : [];
-      const encoded = serializer.encode([...stored, ...marks]);
+      const entry: StoredEntry = [...stored, ...marks];
+      const isOrdinary = serializer instanceof Msgpack && hasOrdinarySize(entry, search.ordinarySize);
+      const encoded = (isOrdinary ? packOrdinary(entry) : undefined) ?? serializer.encode(entry);
       // Copy the output of a custom serializer, because it may reuse its buffer.
       return withVersion({ version, bytes: isBuiltIn ? encoded : new Uint8Array(encoded) });
     } catch (error) {
@@ -120,6 +125,14 @@ export class EntryEncoder {
       return false;
     }
   }
+}
+
+/** Returns true if the entry is small enough for msgpackr, with its deduplication keys and markers. */
+function hasOrdinarySize(entry: StoredEntry, contentSize: number): boolean {
+  let size = contentSize + entry.length;
+  for (let at = 1; at < entry.length && size <= ordinarySizeMax; at += 1)
+    size += (entry[at] as string).length;
+  return size <= ordinarySizeMax;
 }
 
 /**

@@ -5,7 +5,9 @@ import { ActorError, type Logger, type Migrations, type StateCodec } from '@acto
 import type { BridgePort, KeptEvent, KeptState } from '@actor/core/internal';
 import { readVersion, type Serializer, storageCorrupt, TaggedJson } from '@actor/core/plugin';
 import { defaultRemotingLimits } from '../codec/limits.ts';
+import { Msgpack } from '../codec/msgpack.ts';
 import type { EncodingPurpose } from '../codec/not-serializable.ts';
+import { unpackOrdinary } from '../codec/ordinary-bytes.ts';
 import { type PayloadReader, createPayloadReader } from '../remoting/payload-codec.ts';
 import { asBuffer } from '../codec/wire.ts';
 import { EntryEncoder } from './entry-encoder.ts';
@@ -306,8 +308,9 @@ export class StateFormat {
       this.#decodeCache.delete(stored);
       return seen;
     }
-    const { bytes } = readVersion(stored);
-    const content = this.#reader.decode(asBuffer(bytes), 0, bytes.length);
+    const bytes = asBuffer(readVersion(stored).bytes);
+    const ordinary = this.#options.serializer instanceof Msgpack ? unpackOrdinary(bytes) : undefined;
+    const content = ordinary ?? this.#reader.decode(bytes, 0, bytes.length);
     if (isStoredEntry(content)) return content;
     throw storageCorrupt('a stored state or event of an entity has an invalid format');
   }
