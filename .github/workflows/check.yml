@@ -10,25 +10,29 @@ permissions:
   contents: read
 jobs:
   check:
-    name: Node ${{ matrix.node }}
+    name: ${{ matrix.part }}, Node ${{ matrix.node }}
     runs-on: ubuntu-latest
     timeout-minutes: 30
     strategy:
       fail-fast: false
       matrix:
+        part: [quick, slow]
         node: [20, 22, 24, 26]
+        include:
+          - part: checks
+            node: 24
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
           node-version: ${{ matrix.node }}
           package-manager-cache: false
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.part }}
         env:
           REQUIRE_ETCD: 1
       # .ci/run has built the documentation site and checked its links.
       - uses: actions/upload-artifact@v4
-        if: matrix.node == 24
+        if: matrix.part == 'checks'
         with:
           name: site
           path: tools/docs/dist/site

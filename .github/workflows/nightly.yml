@@ -3,18 +3,26 @@ on:
   schedule:
     - cron: '17 2 * * *'
   workflow_dispatch:
+  # The release workflow runs this one before it publishes.
+  workflow_call:
 permissions:
   contents: read
 jobs:
   nightly:
     runs-on: ubuntu-latest
     timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [files, seeds, postgres, released, packages, rehearsal]
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
           node-version: 24
           package-manager-cache: false
+      # Consul and the other versions of PostgreSQL come from conda-forge.
+      - uses: mamba-org/setup-micromamba@v2
       - run: node tools/run.mjs setup
       - run: echo "$PWD/node_modules/.bin" >> "$GITHUB_PATH"
-      - run: pnpm test:nightly
+      - run: pnpm test:nightly ${{ matrix.part }}

@@ -12,13 +12,18 @@ permissions:
   pull-requests: write
   id-token: write
 jobs:
-  release:
+  nightly:
     # Release only a commit that was pushed to main and passed the checks. If main has moved on since, the
     # checks of the newer commit start this workflow again.
     if: >-
       github.event.workflow_run.conclusion == 'success' &&
       github.event.workflow_run.event == 'push' &&
       github.event.workflow_run.head_sha == github.sha
+    permissions:
+      contents: read
+    uses: ./.github/workflows/nightly.yml
+  release:
+    needs: nightly
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:

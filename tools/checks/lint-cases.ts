@@ -1,4 +1,4 @@
-// The code samples for lint.test.ts: those that each lint rule must reject, and those that it must allow.
+// The code samples for lint.slow.test.ts: those that each lint rule must reject, and those that it must allow.
 
 import { join } from 'node:path';
 

@@ -26,7 +26,7 @@ export function pack(folder: string): readonly string[] {
 }
 
 export function npmInstall(folder: string, ...args: readonly string[]): void {
-  // tools/testing/built-projects.ts sets the certificates aside.
+  // tools/testing/projects.ts sets the certificates aside.
   const { REGISTRY_CA_CERTS: certificates } = process.env;
   const variables = certificates ? [`NODE_EXTRA_CA_CERTS=${certificates}`] : [];
   const options = ['--prefer-offline', '--no-audit', '--no-fund', '--ignore-scripts'];

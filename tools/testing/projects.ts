@@ -1,127 +1,84 @@
-// The Vitest projects that run the sources, and the settings that all projects share.
+// The two kinds of Vitest project: one runs the packages' sources, and the other their build.
+import { availableParallelism } from 'node:os';
 import { fileURLToPath } from 'node:url';
-import { defineProject } from 'vitest/config';
-import { listFiles } from '../workspace.ts';
+import { defineProject, type Plugin, type TestUserConfig } from 'vitest/config';
 
 export type Project = ReturnType<typeof defineProject>;
 
-/** Workspace packages resolve to their TypeScript source, so no unit test needs a build. */
-const conditions = ['@actor/source', 'node', 'development|production'];
-const fromSource = { resolve: { conditions }, ssr: { resolve: { conditions } } };
+export type ProjectOptions = Pick<
+  TestUserConfig,
+  'include' | 'exclude' | 'env' | 'execArgv' | 'maxWorkers' | 'sequence' | 'testTimeout' | 'hookTimeout'
+>;
 
-/**
- * Settings shared by all projects. The timeouts are long, so that a busy machine doesn't fail a test.
- * Isolation is off, because no module has mutable state and test files can share their imports.
- */
-export const sharedTestOptions = {
-  testTimeout: 60_000,
-  hookTimeout: 60_000,
+const withDefaults = (name: string, options: ProjectOptions) => ({
+  name,
+  // Only a hung test should time out, even on a busy machine.
+  testTimeout: 180_000,
+  hookTimeout: 180_000,
   expect: { poll: { timeout: 20_000 } },
+  // No module has mutable state, so test files can share their imports.
   isolate: false,
   setupFiles: [fileURLToPath(new URL('setup.mjs', import.meta.url))],
-  tags: [{ name: 'long', description: 'Runs in `pnpm test:long` instead of `npm test`.' }],
-};
+  ...options,
+  // Without these patterns, the search for test files follows every link between packages.
+  exclude: ['**/node_modules/**', '**/dist/**', ...(options.exclude ?? [])],
+});
 
-/** A project's `exclude` replaces Vitest's default. Without these patterns, the search for test files follows every link between packages. */
-export const excluding = (patterns: readonly string[] = []): string[] => [
-  '**/node_modules/**',
-  '**/dist/**',
-  ...patterns,
-];
+const conditions = ['@actor/source', 'node', 'development|production'];
 
-interface ProjectOverrides {
-  readonly include: string[];
-  readonly exclude?: string[];
-  readonly env?: Record<string, string>;
-}
-
-const unit = (name: string, overrides: ProjectOverrides): Project =>
+/** Returns a project in which the packages resolve to their TypeScript source, so it needs no build. */
+export const fromSource = (name: string, options: ProjectOptions): Project =>
   defineProject({
-    ...fromSource,
-    test: {
-      name,
-      ...sharedTestOptions,
-      ...overrides,
-      exclude: excluding(overrides.exclude ?? ['**/*.int.test.ts']),
-    },
+    resolve: { conditions },
+    ssr: { resolve: { conditions } },
+    test: withDefaults(name, options),
   });
 
-/** The `packages/cluster` tests that run a second time with gossip membership. */
-export const withGossip = {
-  include: [
-    'packages/cluster/test/{simulations/cluster-*,node/ends,node/incarnations,node/lifecycle}.test.ts',
-  ],
-  env: { MEMBERSHIP: 'gossip' },
+/** Redirects imports of `packages/NAME/src/FILE.ts` to `packages/NAME/dist/FILE.js`. */
+const sourceToBuild: Plugin = {
+  name: 'source-to-build',
+  enforce: 'pre',
+  async resolveId(id, importer, options) {
+    const found = await this.resolve(id, importer, options);
+    return (
+      found && { ...found, id: found.id.replace(/(\/packages\/[^/]+)\/src\/(.+)\.ts$/, '$1/dist/$2.js') }
+    );
+  },
 };
-
-/** The `*.long.int.test.ts` files that `pnpm test:nightly` runs instead of `pnpm test:long`. */
-export const nightlyFiles = [
-  'examples/chat/test/recovery.long.int.test.ts',
-  'examples/production/test/copied.long.int.test.ts',
-  'examples/production/test/deploys.long.int.test.ts',
-  'examples/replicated-kv/test/faults.long.int.test.ts',
-  'packages/cluster/test/processes/entity-faults.long.int.test.ts',
-  'packages/cluster/test/processes/process-faults.long.int.test.ts',
-  'packages/cluster/test/replicated-store/disk-conformance.long.int.test.ts',
-  'packages/create/test/move.long.int.test.ts',
-  'packages/create/test/operations.long.int.test.ts',
-  'packages/create/test/variants.long.int.test.ts',
-  'packages/discovery-consul/test/restart.long.int.test.ts',
-  'packages/gateway/test/haproxy.long.int.test.ts',
-  'packages/ops/test/dev.long.int.test.ts',
-  'packages/ops/test/transfer/seeds.long.int.test.ts',
-  'packages/ops/test/transfer/stores.long.int.test.ts',
-  'packages/postgres/test/reminders.long.int.test.ts',
-  'packages/workflow/test/backup-restore.long.int.test.ts',
-  'tools/bench/test/bench.long.int.test.ts',
-  'tools/bench/test/servers.long.int.test.ts',
-  'tools/bench/test/trials.long.int.test.ts',
-  'tools/checks/all.long.int.test.ts',
-  'tools/nemesis/test/nightly.long.int.test.ts',
-  'tools/readme/test/ai-chat.long.int.test.ts',
-  'tools/readme/test/existing-app.long.int.test.ts',
-  'tools/readme/test/generated-app.long.int.test.ts',
-  'tools/released/test/outbox-postgres.long.int.test.ts',
-  'tools/released/test/outbox.long.int.test.ts',
-  'tools/released/test/stores.long.int.test.ts',
-  'tools/released/test/tombstones.long.int.test.ts',
-  'tools/released/test/upgrade.long.int.test.ts',
-  'tools/sim/test/disk.long.int.test.ts',
-  'tools/sim/test/ledger.long.int.test.ts',
-  'tools/sim/test/postgres.long.int.test.ts',
-  'tools/sim/test/seeds.long.int.test.ts',
-  'tools/sim/test/sim.long.int.test.ts',
-];
 
 /**
- * The packages whose tests start worker threads. Node.js loads worker code without Vitest, so these tests use
- * the built packages.
+ * Node.js 20 parses all root certificates at startup if `NODE_EXTRA_CA_CERTS` is set, and tests start hundreds of
+ * processes. Only `npmInstall` needs the certificates.
  */
-const threaded = new Set(['core', 'released']);
+const withoutExtraCertificates = {
+  NODE_EXTRA_CA_CERTS: '',
+  REGISTRY_CA_CERTS: process.env['NODE_EXTRA_CA_CERTS'] ?? '',
+};
 
-export const integration = (name: string, overrides: ProjectOverrides): Project =>
+/**
+ * Returns a project that imports the built packages. Node.js loads those directly, which takes a third less CPU
+ * time than running the sources through Vitest's module runner.
+ */
+export const built = (name: string, options: ProjectOptions): Project =>
   defineProject({
-    ...(!threaded.has(name) && fromSource),
+    plugins: [sourceToBuild],
     test: {
-      name: `${name}:int`,
-      ...sharedTestOptions,
-      ...overrides,
-      exclude: excluding(overrides.exclude ?? ['**/*.long.int.test.ts']),
+      ...withDefaults(name, options),
+      server: { deps: { external: [/\/packages\/[^/]+\/dist\//] } },
+      env: { ...withoutExtraCertificates, ...options.env },
     },
   });
 
-/** Returns a project for the unit tests of each package, example and tool, and one for its integration tests. */
-export function projectsByFolder(): Project[] {
-  const projects = new Map([['cluster-gossip', unit('cluster-gossip', withGossip)]]);
-  for (const path of listFiles()) {
-    const [, folder, group, short] =
-      /^((packages|examples|tools)\/([^/]+))\/(?!template\/).*\.test\.ts$/.exec(path) ?? [];
-    if (short === undefined || path.startsWith('tools/released/releases/')) continue;
-    const name = group === 'examples' ? `example-${short}` : short;
-    const tests = short === 'checks' ? folder : `${folder}/test/**`;
-    if (path.endsWith('.int.test.ts'))
-      projects.set(`${name}:int`, integration(name, { include: [`${tests}/*.int.test.ts`] }));
-    else projects.set(name, unit(name, { include: [`${tests}/*.test.ts`] }));
-  }
-  return [...projects.values()];
-}
+/** V8 flags for simulations, which run a lot of code briefly, so inlining costs more time than it saves. */
+export const simulated: ProjectOptions = {
+  execArgv: ['--no-turbo-inlining', '--min-semi-space-size=32', '--max-semi-space-size=32'],
+};
+
+/**
+ * Settings for tests that mostly wait for timers and other processes. They run last, with more workers than a
+ * small machine has cores.
+ */
+export const mostlyWaiting: ProjectOptions = {
+  maxWorkers: Math.max(4, availableParallelism()),
+  sequence: { groupOrder: 1 },
+};

@@ -20,7 +20,7 @@ test('values are encoded and decoded the same way as in stored state', () => {
     expect(text).toBe(new TextDecoder().decode(stored.encode(value)));
     expect(fromWire(JSON.parse(text))).toEqual(stored.decode(stored.encode(value)));
   });
-  fc.assert(property, { numRuns: 500, seed: 1 });
+  fc.assert(property, { numRuns: 500 });
 });
 
 test('a class instance is encoded as its fields, or as the result of its toJSON method', () => {

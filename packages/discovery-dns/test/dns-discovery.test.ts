@@ -225,38 +225,34 @@ describe('watch', () => {
     await stopAndExpectWatchEnd(setup, reading);
   });
 
-  test(
-    'during an outage, watch yields nothing, backs off, and warns once a minute',
-    { tags: 'long' },
-    async () => {
-      const setup = setUpDiscovery({ ...bySrv, intervalMs: 1_000, backoffMaxMs: 8_000 });
-      const { simulation, resolver, warnings } = setup;
-      resolver.srvRecords = [srv('a', 1)];
-      const { seen, reading } = recordWatch(setup);
+  test('during an outage, watch yields nothing, backs off, and warns once a minute', async () => {
+    const setup = setUpDiscovery({ ...bySrv, intervalMs: 1_000, backoffMaxMs: 8_000 });
+    const { simulation, resolver, warnings } = setup;
+    resolver.srvRecords = [srv('a', 1)];
+    const { seen, reading } = recordWatch(setup);
+    await simulation.advance(10);
+    resolver.srvRecords = new Error('SERVFAIL');
+    const times: number[] = [];
+    for (let known = 1; simulation.nowMs < 90_000;) {
       await simulation.advance(10);
-      resolver.srvRecords = new Error('SERVFAIL');
-      const times: number[] = [];
-      for (let known = 1; simulation.nowMs < 90_000;) {
-        await simulation.advance(10);
-        if (resolver.queries.length > known) times.push(simulation.nowMs);
-        known = resolver.queries.length;
-      }
-      const pauses = times.slice(1).map((time, index) => time - (times[index] ?? 0));
-      for (const [index, pauseMs] of pauses.entries()) {
-        const leastMs = [1_000, 2_000, 4_000][index] ?? 8_000;
-        expect(pauseMs).toBeGreaterThanOrEqual(leastMs - 10);
-        expect(pauseMs).toBeLessThanOrEqual(leastMs * 1.25 + 10);
-      }
-      expect(warnings).toHaveLength(2);
+      if (resolver.queries.length > known) times.push(simulation.nowMs);
+      known = resolver.queries.length;
+    }
+    const pauses = times.slice(1).map((time, index) => time - (times[index] ?? 0));
+    for (const [index, pauseMs] of pauses.entries()) {
+      const leastMs = [1_000, 2_000, 4_000][index] ?? 8_000;
+      expect(pauseMs).toBeGreaterThanOrEqual(leastMs - 10);
+      expect(pauseMs).toBeLessThanOrEqual(leastMs * 1.25 + 10);
+    }
+    expect(warnings).toHaveLength(2);
 
-      resolver.srvRecords = [srv('a', 1)];
-      await simulation.advance(10_000);
-      resolver.srvRecords = [srv('a', 1), srv('b', 1)];
-      await simulation.advance(1_260);
-      expect(seen).toEqual(['a', 'a,b']);
-      await stopAndExpectWatchEnd(setup, reading);
-    },
-  );
+    resolver.srvRecords = [srv('a', 1)];
+    await simulation.advance(10_000);
+    resolver.srvRecords = [srv('a', 1), srv('b', 1)];
+    await simulation.advance(1_260);
+    expect(seen).toEqual(['a', 'a,b']);
+    await stopAndExpectWatchEnd(setup, reading);
+  });
 
   test('watch ends immediately if its signal aborts while the consumer is handling a result', async () => {
     const { simulation, resolver, discovery } = setUpDiscovery();

@@ -181,22 +181,18 @@ describe('calls', () => {
 });
 
 describe('streams', () => {
-  test(
-    'flow-control frames from many fast streams do not get the client disconnected for flooding',
-    { tags: 'long' },
-    async () => {
-      const world = await World.of();
-      world.internet.delayMs = 0.1;
-      for (let id = 1; id <= 700; id += 1) world.controls.lines.push({ id, by: '', text: '' });
-      const { lobby } = world.client();
-      const reads = numbers(20).map(() => collectStream(lobby.stream.lines({ after: 0 }, { aheadMax: 1 })));
-      await world.pass(2_000);
-      expect([reads.every(({ values }) => values.length === 700), world.internet.wires.length]).toEqual([
-        true,
-        1,
-      ]);
-    },
-  );
+  test('flow-control frames from many fast streams do not get the client disconnected for flooding', async () => {
+    const world = await World.of();
+    world.internet.delayMs = 0.1;
+    for (let id = 1; id <= 700; id += 1) world.controls.lines.push({ id, by: '', text: '' });
+    const { lobby } = world.client();
+    const reads = numbers(20).map(() => collectStream(lobby.stream.lines({ after: 0 }, { aheadMax: 1 })));
+    await world.pass(2_000);
+    expect([reads.every(({ values }) => values.length === 700), world.internet.wires.length]).toEqual([
+      true,
+      1,
+    ]);
+  });
 
   test.each(['a', 'b'])(
     'streams that saturate a slow connection to node %s deliver all values',

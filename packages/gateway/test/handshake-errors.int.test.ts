@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 import { ActorError } from '@actor/core';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { WebSocket } from 'ws';
-import { call, readLastEvent, post } from './http.int.ts';
+import { call } from './http.int.ts';
 import type { Room } from './room.ts';
 import { startGateway } from './gateway-server.int.ts';
 
@@ -81,19 +81,5 @@ test.each([
     const tooLarge = { code: 'ACTOR_FRAME_TOO_LARGE', message: expect.stringContaining('token') };
     await expect(ada.ref<typeof Room>('room').ask.me()).rejects.toMatchObject(tooLarge);
     expect([ada.status, ada.lastError, token.mock.calls.length]).toMatchObject(['refused', tooLarge, 1]);
-  },
-);
-
-test(
-  'a node that is not ready ends its server-sent events with a retryable error',
-  { tags: 'long' },
-  async () => {
-    const { url, cluster } = await startGateway();
-    const response = await post(`${url}/stream/room/lines?key=lobby`, '{"after":0}');
-    vi.spyOn(cluster, 'health').mockReturnValue({ live: true, ready: false, reasons: ['no quorum'] });
-    expect(await readLastEvent(response)).toMatchObject([
-      'error',
-      { code: 'ACTOR_NO_ROUTE', retryable: true },
-    ]);
   },
 );

@@ -37,26 +37,22 @@ function bySender({ heard }: Node): Record<string, string[]> {
 
 const lossyNetwork = { lost: 0.3, doubled: 0.2 };
 
-test(
-  'every member delivers each event once and in sender order despite lost, duplicated and reordered messages',
-  { tags: 'long' },
-  () => {
-    for (let seed = 1; seed <= 3; seed += 1) {
-      const { group, nodes } = groupOf(8, { seed, delayMs: 60 });
-      group.faults = lossyNetwork;
-      for (const number of numbers(100)) {
-        for (const node of nodes) emit(group, node, number);
-        group.pass(50);
-      }
-      group.pass(30_000);
-      const all = Object.fromEntries(nodes.map(({ identity }) => [identity.nodeId, numbers(100)]));
-      for (const node of nodes) {
-        expect(bySender(node)).toEqual(all);
-        expect(node.gaps).toBe(0);
-      }
+test('every member delivers each event once and in sender order despite lost, duplicated and reordered messages', () => {
+  for (let seed = 1; seed <= 3; seed += 1) {
+    const { group, nodes } = groupOf(8, { seed, delayMs: 60 });
+    group.faults = lossyNetwork;
+    for (const number of numbers(100)) {
+      for (const node of nodes) emit(group, node, number);
+      group.pass(50);
     }
-  },
-);
+    group.pass(30_000);
+    const all = Object.fromEntries(nodes.map(({ identity }) => [identity.nodeId, numbers(100)]));
+    for (const node of nodes) {
+      expect(bySender(node)).toEqual(all);
+      expect(node.gaps).toBe(0);
+    }
+  }
+});
 
 test('without message loss, occasional events reach all members within a second', () => {
   const { group, nodes } = groupOf(8);

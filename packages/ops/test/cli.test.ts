@@ -137,7 +137,6 @@ function reportAfter(scenario: Scenario, seconds: number): ClusterReport {
 
 test.each([healthy, lostNode, partition, stuckHandler, fullMailbox, largeCluster])(
   'top fits the screen and always shows the members table',
-  { tags: 'long' },
   (scenario) => {
     for (const [columns, rows] of [
       [40, 12],

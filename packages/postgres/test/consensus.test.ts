@@ -79,23 +79,19 @@ describe('nodes with consensus through a database', () => {
     expect(events.flat()).toEqual([]);
   });
 
-  test(
-    'a node restores a snapshot after it joins late or was paused for a long time',
-    { tags: 'long' },
-    async () => {
-      const { nodes, all } = await trio(() => new CountingMachine());
-      const [a] = all;
-      nodes.simulation.pause('c', 30_000);
-      for (let at = 0; at < 36; at += 1) await settle(nodes, a.propose(new Uint8Array(1_000_000)));
-      await nodes.passage.pass(10_000);
-      const machine = new CountingMachine();
-      const late = await nodes.start('d', machine);
-      expect(text(await settle(nodes, late.read()))).toBe('36');
-      expect(machine.applied).toBeLessThan(36);
-      await nodes.passage.pass(30_000);
-      expect(text(await settle(nodes, all[2].read()))).toBe('36');
-    },
-  );
+  test('a node restores a snapshot after it joins late or was paused for a long time', async () => {
+    const { nodes, all } = await trio(() => new CountingMachine());
+    const [a] = all;
+    nodes.simulation.pause('c', 30_000);
+    for (let at = 0; at < 36; at += 1) await settle(nodes, a.propose(new Uint8Array(1_000_000)));
+    await nodes.passage.pass(10_000);
+    const machine = new CountingMachine();
+    const late = await nodes.start('d', machine);
+    expect(text(await settle(nodes, late.read()))).toBe('36');
+    expect(machine.applied).toBeLessThan(36);
+    await nodes.passage.pass(30_000);
+    expect(text(await settle(nodes, all[2].read()))).toBe('36');
+  });
 
   test('a lagging node catches up with smaller reads when large responses time out', async () => {
     const { nodes, all } = await trio(() => new CountingMachine());
@@ -198,7 +194,7 @@ describe('nodes with consensus through a database', () => {
       expect(d.status()).toBe('leader');
     });
 
-    test('only members that have been inactive for a long time are removed', { tags: 'long' }, async () => {
+    test('only members that have been inactive for a long time are removed', async () => {
       const { nodes, all } = await trio();
       const [a, b] = all;
       nodes.database.setClock(byMs);

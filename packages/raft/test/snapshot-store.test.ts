@@ -110,53 +110,45 @@ describe('a failed snapshot write', () => {
 });
 
 describe('a corrupted snapshot', () => {
-  test(
-    'reading a snapshot fails if any byte is corrupt or the file is truncated or missing',
-    { tags: 'long' },
-    async () => {
-      const node = await started();
-      await node.write(snapshotKey(5), state('x', 250));
-      const [name] = await node.names();
-      const path = `${dir}/${name}`;
-      const sizeBytes = 512 + 3 * 4 + 250;
-      for (let at = 0; at < sizeBytes; at += at < 72 || at > 508 ? 1 : 40) {
-        node.disk.faults.rot(path, at, 4);
-        await expect(node.read(snapshotKey(5)), `byte ${at}`).rejects.toMatchObject(corrupt);
-        node.disk.faults.rot(path, at, 4);
-      }
-      expect(await node.read(snapshotKey(5))).toEqual(state('x', 250));
-      node.disk.faults.cut(path, sizeBytes - 1);
-      await expect(node.read(snapshotKey(5))).rejects.toMatchObject(corrupt);
-      node.disk.faults.lose(path);
-      await expect(node.read(snapshotKey(5))).rejects.toMatchObject(corrupt);
-    },
-  );
+  test('reading a snapshot fails if any byte is corrupt or the file is truncated or missing', async () => {
+    const node = await started();
+    await node.write(snapshotKey(5), state('x', 250));
+    const [name] = await node.names();
+    const path = `${dir}/${name}`;
+    const sizeBytes = 512 + 3 * 4 + 250;
+    for (let at = 0; at < sizeBytes; at += at < 72 || at > 508 ? 1 : 40) {
+      node.disk.faults.rot(path, at, 4);
+      await expect(node.read(snapshotKey(5)), `byte ${at}`).rejects.toMatchObject(corrupt);
+      node.disk.faults.rot(path, at, 4);
+    }
+    expect(await node.read(snapshotKey(5))).toEqual(state('x', 250));
+    node.disk.faults.cut(path, sizeBytes - 1);
+    await expect(node.read(snapshotKey(5))).rejects.toMatchObject(corrupt);
+    node.disk.faults.lose(path);
+    await expect(node.read(snapshotKey(5))).rejects.toMatchObject(corrupt);
+  });
 });
 
 describe('a power failure during a snapshot write', () => {
-  test(
-    'after a power failure at any moment, either the old or the new snapshot is intact',
-    { tags: 'long' },
-    async () => {
-      const found = new Set<string>();
-      for (let seed = 1; seed <= 150; seed += 1) {
-        const node = await started(seed);
-        const random = new RandomStream(seed);
-        await node.write(snapshotKey(5), state('old', 1_000));
-        const write = { isDone: false };
-        void node.store.write(snapshotKey(5), pieces(state('new', 700))).then(() => (write.isDone = true));
-        await node.advance(random.next() * 5);
-        await node.restart(random.pick([0, 0.5, 1]));
-        const text = (await node.read(snapshotKey(5))).toString();
-        const which = text === state('new', 700).toString() ? 'new' : 'old';
-        if (which === 'old') expect(text).toBe(state('old', 1_000).toString());
-        if (write.isDone) expect(which, `seed ${seed}`).toBe('new');
-        expect(await node.names()).toHaveLength(1);
-        found.add(`${which} ${write.isDone}`);
-      }
-      expect([...found].toSorted()).toEqual(['new false', 'new true', 'old false']);
-    },
-  );
+  test('after a power failure at any moment, either the old or the new snapshot is intact', async () => {
+    const found = new Set<string>();
+    for (let seed = 1; seed <= 150; seed += 1) {
+      const node = await started(seed);
+      const random = new RandomStream(seed);
+      await node.write(snapshotKey(5), state('old', 1_000));
+      const write = { isDone: false };
+      void node.store.write(snapshotKey(5), pieces(state('new', 700))).then(() => (write.isDone = true));
+      await node.advance(random.next() * 5);
+      await node.restart(random.pick([0, 0.5, 1]));
+      const text = (await node.read(snapshotKey(5))).toString();
+      const which = text === state('new', 700).toString() ? 'new' : 'old';
+      if (which === 'old') expect(text).toBe(state('old', 1_000).toString());
+      if (write.isDone) expect(which, `seed ${seed}`).toBe('new');
+      expect(await node.names()).toHaveLength(1);
+      found.add(`${which} ${write.isDone}`);
+    }
+    expect([...found].toSorted()).toEqual(['new false', 'new true', 'old false']);
+  });
 });
 
 describe('a superseded snapshot', () => {

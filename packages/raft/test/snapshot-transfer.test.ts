@@ -114,7 +114,7 @@ describe('interrupted snapshot downloads', () => {
     expect(await follower.read(snapshotKey(7))).toEqual(state('a', 1_950));
   });
 
-  test('a power failure loses at most 4 MiB of a partial download', { tags: 'long' }, async () => {
+  test('a power failure loses at most 4 MiB of a partial download', async () => {
     const chunkBytes = 524_288;
     await nodes({}, { store: { chunkBytes } });
     await leader.write(snapshotKey(7), state('a', 11 * chunkBytes - 1));

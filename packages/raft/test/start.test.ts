@@ -52,19 +52,15 @@ describe('creating a Raft core', () => {
     expect(raft.ready()).toBeUndefined();
   });
 
-  test(
-    'nodes that start together almost always elect a leader within two election timeouts',
-    { tags: 'long' },
-    () => {
-      let late = 0;
-      for (let seed = 1; seed <= 200; seed++) {
-        let state = seed;
-        const random = (): number => (state = (state * 48271) % 2147483647) / 2147483647;
-        const cluster = new Cluster({ voters: [1, 2, 3, 4, 5] }, { random });
-        cluster.run(20);
-        if (cluster.leaders.length !== 1) late++;
-      }
-      expect(late).toBeLessThanOrEqual(2);
-    },
-  );
+  test('nodes that start together almost always elect a leader within two election timeouts', () => {
+    let late = 0;
+    for (let seed = 1; seed <= 200; seed++) {
+      let state = seed;
+      const random = (): number => (state = (state * 48271) % 2147483647) / 2147483647;
+      const cluster = new Cluster({ voters: [1, 2, 3, 4, 5] }, { random });
+      cluster.run(20);
+      if (cluster.leaders.length !== 1) late++;
+    }
+    expect(late).toBeLessThanOrEqual(2);
+  });
 });

@@ -125,7 +125,7 @@ describe('segment rotation', () => {
 
 test(
   'a power failure while many segments are being deleted leaves no gap between segments',
-  { tags: 'long', timeout: 60_000 },
+  { timeout: 60_000 },
   async () => {
     const counts = new Set<number>();
     for (let seed = 1; seed <= 15; seed += 1) {

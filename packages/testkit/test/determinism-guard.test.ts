@@ -3,7 +3,7 @@ import { actor, ask, protocol, stream, tell } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
 import { describe, expect, test } from 'vitest';
 import { DeterminismGuard } from '../src/determinism-guard.ts';
-import { mixedWorkload, simulate, type SimulateOptions, type Workload } from '../src/index.ts';
+import { simulate, type SimulateOptions, type Workload } from '../src/index.ts';
 
 const originalGlobals = globals();
 const Odd = protocol('odd', { tell: tell<void>(), ask: ask<void, void>(), stream: stream<void, number>() });
@@ -97,12 +97,6 @@ describe('the determinism guard', () => {
   test('creating a Date from a fixed timestamp is allowed', async () => {
     expect(await runAndGetViolations(() => new Date(7), 'tell')).toEqual([]);
   });
-});
-
-test('the determinism guard does not change the trace hash of a run', { tags: 'long' }, async () => {
-  const { traceHash } = await simulate({ ...base, seed: 3 });
-  const watched = await simulate({ ...base, seed: 3, workload: mixedWorkload() });
-  expect(watched.traceHash).toBe(traceHash);
 });
 
 test('the determinism guard also covers workload code outside actors', async () => {

@@ -1,16 +1,16 @@
 // Chooses the seeds of a simulation test. The range is fixed, so that a new failure is caused by a code
-// change. `npm test` runs the first few seeds, and `pnpm test:nightly` the rest. SEED=7 runs only that seed,
+// change. `.ci/run` runs the first few seeds, and `pnpm test:nightly` all of them. SEED=7 runs only that seed,
 // and RUNS=1000 runs that many random seeds, which appear in the test names.
 
 interface Range {
   readonly first: number;
   readonly count: number;
-  /** The number of seeds that `npm test` runs. */
+  /** The number of seeds that `.ci/run` runs. */
   readonly always: number;
 }
 
 /** True in `pnpm test:nightly`, where some tests also run more combinations. */
-export const isNightly: boolean = process.env['SEEDS'] === 'rest';
+export const isNightly: boolean = process.env['SEEDS'] === 'all';
 
 export function seeds({ first, count, always }: Range): number[] {
   const { SEED, RUNS } = process.env;
@@ -18,5 +18,5 @@ export function seeds({ first, count, always }: Range): number[] {
   if (RUNS !== undefined)
     return Array.from({ length: Number(RUNS) }, () => Math.floor(Math.random() * 2 ** 31));
   const all = Array.from({ length: count }, (_, index) => first + index);
-  return isNightly ? all.slice(always) : all.slice(0, always);
+  return isNightly ? all : all.slice(0, always);
 }

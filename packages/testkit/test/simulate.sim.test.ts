@@ -67,24 +67,6 @@ describe('simulate', () => {
     expect(ids.toSorted()).toEqual(['node-1#1', 'node-2#1', 'node-2#2', 'node-2#3']);
     expect(stats.faults).toBe(3);
   });
-
-  test(
-    'the same seed reproduces a run, also with its fault schedule loaded from JSON',
-    { tags: 'long' },
-    async () => {
-      const options = { seed: 4, nodes: 3, durationMs: 16_000, config };
-      const first = await simulate(options);
-      const second = await simulate(options);
-      const third = await simulate({
-        ...options,
-        faults: JSON.parse(JSON.stringify(first.schedule)) as FaultSchedule,
-      });
-      expect(first.stats.faults).toBeGreaterThan(0);
-      expect(second.traceHash).toBe(first.traceHash);
-      expect(third.traceHash).toBe(first.traceHash);
-      expect((await simulate({ ...options, seed: 5 })).traceHash).not.toBe(first.traceHash);
-    },
-  );
 });
 
 describe('a failing simulation', () => {

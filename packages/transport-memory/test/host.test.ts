@@ -104,18 +104,14 @@ describe('hosts over a transport', () => {
     expect(events).toEqual(['+a#1', 'a:5']);
   });
 
-  test(
-    'a channel rejects a payload that does not fit in a frame with its header',
-    { tags: 'long' },
-    async () => {
-      const [a, b] = [await start('a'), await start('b')];
-      await connect(a, b);
-      const { frameMaxBytes } = a.transport.supports;
-      const channel = a.context.channel('x', 'bulk');
-      expect(() => channel.send('b', new Uint8Array(frameMaxBytes))).toThrow(
-        expect.objectContaining({ code: 'ACTOR_FRAME_TOO_LARGE' }),
-      );
-      expect(channel.send('b', new Uint8Array(frameMaxBytes - 2))).toBe(true);
-    },
-  );
+  test('a channel rejects a payload that does not fit in a frame with its header', async () => {
+    const [a, b] = [await start('a'), await start('b')];
+    await connect(a, b);
+    const { frameMaxBytes } = a.transport.supports;
+    const channel = a.context.channel('x', 'bulk');
+    expect(() => channel.send('b', new Uint8Array(frameMaxBytes))).toThrow(
+      expect.objectContaining({ code: 'ACTOR_FRAME_TOO_LARGE' }),
+    );
+    expect(channel.send('b', new Uint8Array(frameMaxBytes - 2))).toBe(true);
+  });
 });

@@ -148,7 +148,7 @@ describe('startAll', () => {
   });
 });
 
-test('a batch with a higher priority overtakes waiting batches', { tags: 'long' }, async () => {
+test('a batch with a higher priority overtakes waiting batches', async () => {
   const [world, order] = [new World(), [] as string[]];
   const job = workflow(Job, (run, input) =>
     run.step('work', () => world.sleep(10).then(() => order.push(input)), { priority: Number(input) }),

@@ -196,24 +196,20 @@ test('after repeated crashes, the interrupted steps are run one at a time', asyn
   expect(unkept).toEqual([]);
 });
 
-test(
-  'a sleeping run still wakes after a store outage that outlasts all retries of its reminder',
-  { tags: 'long' },
-  async () => {
-    const world = new World();
-    const runs = await world.node(
-      'a',
-      workflow(Job, (run) => run.sleep('rest', 60_000)),
-    );
-    await world.settle(runs.get('1').start(''));
-    await world.pass(100);
-    world.isStoreFull = true;
-    await world.pass(3_000_000);
-    world.isStoreFull = false;
-    await world.pass(1_300_000);
-    expect(await world.settle(runs.count({ where: { state: 'done' } }))).toBe(1);
-  },
-);
+test('a sleeping run still wakes after a store outage that outlasts all retries of its reminder', async () => {
+  const world = new World();
+  const runs = await world.node(
+    'a',
+    workflow(Job, (run) => run.sleep('rest', 60_000)),
+  );
+  await world.settle(runs.get('1').start(''));
+  await world.pass(100);
+  world.isStoreFull = true;
+  await world.pass(3_000_000);
+  world.isStoreFull = false;
+  await world.pass(1_300_000);
+  expect(await world.settle(runs.count({ where: { state: 'done' } }))).toBe(1);
+});
 
 test('a run with too much data becomes stuck with WORKFLOW_TOO_LARGE before the store rejects its state', async () => {
   const [world, ran, large] = [new World(), [] as string[], 'x'.repeat(99_000)];

@@ -25,30 +25,26 @@ describe('decoding untrusted bytes', () => {
     expect(decode(0xd4, 0x72, 0x60, 0x91, 0xa1, 0x61, 1)).toEqual({ a: 1 });
   });
 
-  test(
-    'random bytes decode to a value or throw ACTOR_BAD_FRAME, and do not affect the next payload',
-    { tags: 'long' },
-    () => {
-      const { encoder, decoder } = pair();
-      const value = { sku: 'book', qty: 2, tags: ['a', 'b'] };
-      for (let i = 0; i < 4; i += 1) encoded(encoder, decoder, value);
-      const interesting = fc.oneof(
-        fc.nat(255),
-        fc.constantFrom(0x40, 0x60, 0x72, 0xd4, 0xd5, 0xc7, 0x41, 0x73, 0x65, 0x74, 0x78),
-      );
-      fc.assert(
-        fc.property(fc.array(interesting, { maxLength: 40 }), (garbage) => {
-          try {
-            decoder.decode(Buffer.from(garbage), 0, garbage.length);
-          } catch (error) {
-            expect(isActorError(error, 'ACTOR_BAD_FRAME')).toBe(true);
-          }
-          expect(decoder.decode(...encoded(encoder, decoder, value))).toEqual(value);
-        }),
-        { numRuns: 3_000 },
-      );
-    },
-  );
+  test('random bytes decode to a value or throw ACTOR_BAD_FRAME, and do not affect the next payload', () => {
+    const { encoder, decoder } = pair();
+    const value = { sku: 'book', qty: 2, tags: ['a', 'b'] };
+    for (let i = 0; i < 4; i += 1) encoded(encoder, decoder, value);
+    const interesting = fc.oneof(
+      fc.nat(255),
+      fc.constantFrom(0x40, 0x60, 0x72, 0xd4, 0xd5, 0xc7, 0x41, 0x73, 0x65, 0x74, 0x78),
+    );
+    fc.assert(
+      fc.property(fc.array(interesting, { maxLength: 40 }), (garbage) => {
+        try {
+          decoder.decode(Buffer.from(garbage), 0, garbage.length);
+        } catch (error) {
+          expect(isActorError(error, 'ACTOR_BAD_FRAME')).toBe(true);
+        }
+        expect(decoder.decode(...encoded(encoder, decoder, value))).toEqual(value);
+      }),
+      { numRuns: 3_000 },
+    );
+  });
 
   test('a payload with any bit flipped decodes to a value or throws ACTOR_BAD_FRAME', () => {
     const { encoder, decoder } = pair();

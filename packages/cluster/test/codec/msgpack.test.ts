@@ -12,21 +12,17 @@ describe('an object with more than 65,535 keys', () => {
   const large = Object.fromEntries(Array.from({ length: 70_000 }, (_, at) => [`user-${at}`, at]));
   const generousLimits = { ...limits, elementsMax: 1_000_000 };
 
-  test(
-    'an object with more than 65,535 keys can be sent and stored if all readers support it',
-    { tags: 'long' },
-    () => {
-      const encoder = new PayloadEncoder({
-        limits: generousLimits,
-        sharesShapes: true,
-        isLargeRead: () => true,
-      });
-      const decoder = new PayloadDecoder({ limits: generousLimits, ref });
-      deepStrictEqual(decoder.decode(...encoded(encoder, decoder, large)), large);
-      const store = storageSerializer(msgpack(), () => true);
-      deepStrictEqual(store.decode(store.encode([large])), [large]);
-    },
-  );
+  test('an object with more than 65,535 keys can be sent and stored if all readers support it', () => {
+    const encoder = new PayloadEncoder({
+      limits: generousLimits,
+      sharesShapes: true,
+      isLargeRead: () => true,
+    });
+    const decoder = new PayloadDecoder({ limits: generousLimits, ref });
+    deepStrictEqual(decoder.decode(...encoded(encoder, decoder, large)), large);
+    const store = storageSerializer(msgpack(), () => true);
+    deepStrictEqual(store.decode(store.encode([large])), [large]);
+  });
 
   test('by default, the encoder rejects an object with more than 65,535 keys, but accepts a Map of that size', () => {
     const encoder = new PayloadEncoder({ limits: generousLimits, sharesShapes: true });
@@ -93,24 +89,20 @@ describe('payloads', () => {
     expect([...msgpack().encode(new Error('x'))].slice(0, 5)).toEqual([0xd4, 0x65, 0, 0x93, 0xa5]);
   });
 
-  test(
-    'any sequence of JSON-like values survives a round trip through one encoder and decoder',
-    { tags: 'long' },
-    () => {
-      fc.assert(
-        fc.property(
-          fc.array(fc.anything({ withDate: true, withBigInt: true, withMap: true, withSet: true }), {
-            maxLength: 12,
-          }),
-          (values) => {
-            const { roundTrip } = pair();
-            for (const value of values) expect(roundTrip({ value })).toEqual({ value });
-          },
-        ),
-        { numRuns: 300 },
-      );
-    },
-  );
+  test('any sequence of JSON-like values survives a round trip through one encoder and decoder', () => {
+    fc.assert(
+      fc.property(
+        fc.array(fc.anything({ withDate: true, withBigInt: true, withMap: true, withSet: true }), {
+          maxLength: 12,
+        }),
+        (values) => {
+          const { roundTrip } = pair();
+          for (const value of values) expect(roundTrip({ value })).toEqual({ value });
+        },
+      ),
+      { numRuns: 300 },
+    );
+  });
 
   test('large typed arrays and Buffers keep their type and content', () => {
     const { roundTrip } = pair();

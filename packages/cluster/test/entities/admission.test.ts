@@ -54,20 +54,16 @@ test('two separately bootstrapped clusters refuse to join each other, and share 
   expect([world.view('a'), world.view('b')]).toEqual(['a', 'b']);
 });
 
-test(
-  'a node with join addresses of two separate clusters joins one of them without merging them',
-  { tags: 'long' },
-  async () => {
-    for (const name of 'ab') {
-      const node = await world.start(name, { ...world.withRaft(name), ...alone });
-      await world.simulation.runUntil(() => node.leader() === name);
-    }
-    await world.start('c', world.withRaft('c'));
-    await world.simulation.advance(60_000);
-    const views = [...'abc'].map((name) => world.view(name));
-    expect([
-      ['ac', 'b', 'ac'],
-      ['a', 'bc', 'bc'],
-    ]).toContainEqual(views);
-  },
-);
+test('a node with join addresses of two separate clusters joins one of them without merging them', async () => {
+  for (const name of 'ab') {
+    const node = await world.start(name, { ...world.withRaft(name), ...alone });
+    await world.simulation.runUntil(() => node.leader() === name);
+  }
+  await world.start('c', world.withRaft('c'));
+  await world.simulation.advance(60_000);
+  const views = [...'abc'].map((name) => world.view(name));
+  expect([
+    ['ac', 'b', 'ac'],
+    ['a', 'bc', 'bc'],
+  ]).toContainEqual(views);
+});

@@ -195,7 +195,7 @@ describe.each(Object.entries(modes))('entities %s', (_, configOf) => {
     expect(new Set(totals)).toEqual(new Set([0, 1]));
   });
 
-  test('entities of a leaving node move to other nodes without losing an ask', { tags: 'long' }, async () => {
+  test('entities of a leaving node move to other nodes without losing an ask', async () => {
     const handles = await counters('abc', configOf);
     const asks: Promise<unknown>[] = [];
     const asking = (): void => {

@@ -1,4 +1,4 @@
-// Tests the failures of a backup and of its restore. `backup-restore.long.int.test.ts` in @actor/workflow tests
+// Tests the failures of a backup and of its restore. `backup-restore.nightly.int.test.ts` in @actor/workflow tests
 // that a restored cluster is complete.
 import type { StateMachine } from '@actor/core';
 import { fileStorage, memoryStorage, RaftConsensus, restoreBackup, type RestoreOptions } from '@actor/raft';

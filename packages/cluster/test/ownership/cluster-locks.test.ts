@@ -235,26 +235,22 @@ describe('waiting for a lock', () => {
     expect(nodes.map((node) => node.inspect().ownership?.lockClaims)).toEqual([1, 1, 1]);
   });
 
-  test(
-    'a lock request keeps waiting through a partition and a new incarnation of its node',
-    { tags: 'long' },
-    async () => {
-      await startCluster('abc');
-      const held = await settle(lock('a'));
-      const order: Lock[] = [];
-      queueForLock('b', order);
-      await advance(1_000);
-      world.network.isolate('b');
-      await advance(30_000);
-      world.network.heal();
-      await world.agree('abc');
-      expect(order).toEqual([]);
-      await settle(held.release());
-      await advance(5_000);
-      expect(order).toHaveLength(1);
-      expect(order[0]?.isHeld).toBe(true);
-    },
-  );
+  test('a lock request keeps waiting through a partition and a new incarnation of its node', async () => {
+    await startCluster('abc');
+    const held = await settle(lock('a'));
+    const order: Lock[] = [];
+    queueForLock('b', order);
+    await advance(1_000);
+    world.network.isolate('b');
+    await advance(30_000);
+    world.network.heal();
+    await world.agree('abc');
+    expect(order).toEqual([]);
+    await settle(held.release());
+    await advance(5_000);
+    expect(order).toHaveLength(1);
+    expect(order[0]?.isHeld).toBe(true);
+  });
 
   test('a lock request rejects with ACTOR_NO_QUORUM after the quorum is lost', async () => {
     await startCluster('abc');

@@ -1,8 +1,7 @@
 import { expect, test } from 'vitest';
 import { ActorError, type Fence, silentLogger, type StateStore } from '@actor/core';
-import { RandomStream } from '@actor/core/testkit';
 import { applyChange, RememberedIds } from '../../src/entities/remembered-ids.ts';
-import { TestEntity, newStore, owners, settle, simulation, statesIn, flakyStore } from './state-helpers.ts';
+import { TestEntity, newStore, owners, settle, simulation, statesIn } from './state-helpers.ts';
 
 const unknownOutcomeError = (): ActorError => new ActorError('ACTOR_NO_QUORUM', 'The outcome is unknown.');
 
@@ -161,32 +160,6 @@ test('a saved state includes earlier events, but not changes made after the call
   expect(await next()).toMatchObject({ state: ['a', 'b'], receipts: ['1', '2'] });
 });
 
-test.each([1, 2, 3, 4, 5])(
-  'with concurrent saves and events on a slow, failing store, the next owner loads every acknowledged write (seed %i)',
-  { tags: 'long' },
-  async (seed) => {
-    const random = new RandomStream(seed);
-    const next = owners(flakyStore(seed));
-    const acknowledged = new Set<string>();
-    const sent = new Set<string>();
-    for (let round = 0; round < 10; round += 1) {
-      const kept = await settle(next());
-      expect(new Set(kept.state).size).toBe(kept.state.length);
-      expect([...acknowledged].filter((what) => !kept.state.includes(what))).toEqual([]);
-      expect(kept.state.filter((what) => !sent.has(what))).toEqual([]);
-      const calls = Array.from({ length: random.below(250) }, async (_, number) => {
-        if (random.below(5) === 0) return kept.save();
-        const what = `${round}.${number}`;
-        sent.add(what);
-        await kept.record(what);
-        acknowledged.add(what);
-      });
-      await settle(Promise.allSettled(calls));
-    }
-    expect(acknowledged.size).toBeGreaterThan(100);
-  },
-);
-
 test('an entity with a small state can record any number of large events', async () => {
   const next = owners(newStore({ valueMaxBytes: 10_000 }));
   const first = await next();
@@ -239,28 +212,6 @@ test('the stored list of active entities stays complete when entities stop and r
   await Promise.all(ids.flatMap((id) => [first.remove(id), first.add(id)]));
   expect((await open(2)).ids.toSorted()).toEqual(ids.toSorted());
 });
-
-test(
-  'a change to a long list of remembered entities writes about as many bytes as a change to a short one',
-  { tags: 'long' },
-  async () => {
-    const store = newStore();
-    let writtenBytes = 0;
-    for (const call of ['save', 'append'] as const) {
-      const write = store[call].bind(store);
-      store[call] = (key: string, bytes: Uint8Array, fence: Fence) => {
-        writtenBytes += bytes.length;
-        return write(key, bytes, fence);
-      };
-    }
-    const list = new RememberedIds(
-      await statesIn(store, { apply: applyChange }, undefined, true).load('shard', 1),
-    );
-    const ids = Array.from({ length: 20_000 }, (_, number) => `user-${number}`);
-    await Promise.all(ids.map((id) => list.add(id)));
-    expect(writtenBytes / ids.length).toBeLessThan(100);
-  },
-);
 
 test('an event after a saved `undefined` is applied to `undefined`, not to the initial state', async () => {
   const states = statesIn(newStore(), { apply: (state, event) => `${String(state)}, ${String(event)}` });

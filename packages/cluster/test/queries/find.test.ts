@@ -90,7 +90,7 @@ describe.each(Object.entries(stores))('with %s', (_, storeOf) => {
     await world.simulation.advance(2_000);
   });
 
-  test('every query returns the same entities as a scan', { tags: 'long' }, async () => {
+  test('every query returns the same entities as a scan', async () => {
     const random = new RandomStream(_.length);
     const states = new Map<string, OrderState>();
     for (let step = 1; step <= 300; step += 1) {

@@ -282,7 +282,7 @@ describe('`deleteAt`', () => {
     },
   );
 
-  test('deleteAt is retried through a long store failure', { tags: 'long' }, async () => {
+  test('deleteAt is retried through a long store failure', async () => {
     await save({ deleteAt: now() + minute });
     const write = store.delete.bind(store);
     store.delete = () => Promise.reject(new ActorError('ACTOR_STORAGE_CORRUPT', 'No.', { outcome: 'none' }));

@@ -202,7 +202,7 @@ describe('an error thrown by a remote handler', () => {
   });
 });
 
-test('any error fields from a peer decode to an ActorError', { tags: 'long' }, () => {
+test('any error fields from a peer decode to an ActorError', () => {
   const key = fc.constantFrom(
     'remote',
     'refusal',

@@ -159,25 +159,21 @@ describe('a large reply', () => {
   });
 });
 
-test(
-  'an ask that times out while its payload is in flight never runs, and is counted as undelivered',
-  { tags: 'long' },
-  async () => {
-    const { world, a, b } = await pair({ conditions: { delayMeanMs: 20 } });
-    boxesOn(b, 'x');
-    const x = a.system.ref(Box, b.at('x'));
-    for (const timeoutMs of [1, 30, 60]) {
-      const error = await world.sim.settle(
-        failureOf(x.ask.length({ text: 'x'.repeat(8 * large) }, { timeoutMs })),
-      );
-      expect(error).toMatchObject({ code: 'ACTOR_ASK_TIMEOUT' });
-      await world.sim.advance(10_000);
-      expect(world.unaccounted()).toBe(0);
-    }
-    expect(b.system.stats().processed).toBe(0);
-    expect(await world.sim.settle(x.ask.length({ text: 'again' }))).toBe(5);
-  },
-);
+test('an ask that times out while its payload is in flight never runs, and is counted as undelivered', async () => {
+  const { world, a, b } = await pair({ conditions: { delayMeanMs: 20 } });
+  boxesOn(b, 'x');
+  const x = a.system.ref(Box, b.at('x'));
+  for (const timeoutMs of [1, 30, 60]) {
+    const error = await world.sim.settle(
+      failureOf(x.ask.length({ text: 'x'.repeat(8 * large) }, { timeoutMs })),
+    );
+    expect(error).toMatchObject({ code: 'ACTOR_ASK_TIMEOUT' });
+    await world.sim.advance(10_000);
+    expect(world.unaccounted()).toBe(0);
+  }
+  expect(b.system.stats().processed).toBe(0);
+  expect(await world.sim.settle(x.ask.length({ text: 'again' }))).toBe(5);
+});
 
 test('large messages in flight are reported when the peer is lost', async () => {
   const { world, a, b } = await pair();
@@ -193,44 +189,40 @@ test('large messages in flight are reported when the peer is lost', async () => 
   expect(world.unaccounted()).toBe(0);
 });
 
-test(
-  'messages of mixed sizes arrive once and in order over a network that loses and duplicates frames',
-  { tags: 'long' },
-  async () => {
-    const message = fc.record({
-      sender: fc.constantFrom('s', 't'),
-      box: fc.constantFrom('x', 'y'),
-      bytes: fc.constantFrom(1, 1, 1, 10_000, 262_144, 400_000),
-      pauseMs: fc.constantFrom(0, 0, 0, 1, 10),
-    });
-    await fc.assert(
-      fc.asyncProperty(fc.array(message, { maxLength: 30 }), fc.nat(), async (messages, seed) => {
-        const conditions = { delayMeanMs: 2, lossRate: 0.05, duplicationRate: 0.05, reorderRate: 0.05 };
-        const { world, a, b } = await pair({ seed, conditions });
-        const got = boxesOn(b, 'x', 'y');
-        const Sender = protocol('sender', { say: tell<{ box: string; number: number; bytes: number }>() });
-        const senders = new Map(
-          ['s', 't'].map((from) => {
-            const say = (
-              _ctx: unknown,
-              { box, number, bytes }: { box: string; number: number; bytes: number },
-            ) => void a.system.ref(Box, b.at(box)).tell.put({ from, number, bytes: 'x'.repeat(bytes) });
-            return [from, a.system.spawn(actor(Sender, { on: { say } }), { name: from })] as const;
-          }),
-        );
-        const expected = new Map<string, string[]>();
-        for (const [number, { sender, box, bytes, pauseMs }] of messages.entries()) {
-          senders.get(sender)?.tell.say({ box, number, bytes });
-          const key = `${box}: ${sender}`;
-          expected.set(key, [...(expected.get(key) ?? []), `${key} ${number} ${bytes}`]);
-          await world.sim.advance(pauseMs);
-        }
-        await world.sim.runUntil(() => got.length === messages.length, { withinMs: 600_000 });
-        for (const [key, ofPair] of expected)
-          expect(got.filter((each) => each.startsWith(key))).toEqual(ofPair);
-        expect(world.unaccounted()).toBe(0);
-      }),
-      { numRuns: 40, endOnFailure: true },
-    );
-  },
-);
+test('messages of mixed sizes arrive once and in order over a network that loses and duplicates frames', async () => {
+  const message = fc.record({
+    sender: fc.constantFrom('s', 't'),
+    box: fc.constantFrom('x', 'y'),
+    bytes: fc.constantFrom(1, 1, 1, 10_000, 262_144, 400_000),
+    pauseMs: fc.constantFrom(0, 0, 0, 1, 10),
+  });
+  await fc.assert(
+    fc.asyncProperty(fc.array(message, { maxLength: 30 }), fc.nat(), async (messages, seed) => {
+      const conditions = { delayMeanMs: 2, lossRate: 0.05, duplicationRate: 0.05, reorderRate: 0.05 };
+      const { world, a, b } = await pair({ seed, conditions });
+      const got = boxesOn(b, 'x', 'y');
+      const Sender = protocol('sender', { say: tell<{ box: string; number: number; bytes: number }>() });
+      const senders = new Map(
+        ['s', 't'].map((from) => {
+          const say = (
+            _ctx: unknown,
+            { box, number, bytes }: { box: string; number: number; bytes: number },
+          ) => void a.system.ref(Box, b.at(box)).tell.put({ from, number, bytes: 'x'.repeat(bytes) });
+          return [from, a.system.spawn(actor(Sender, { on: { say } }), { name: from })] as const;
+        }),
+      );
+      const expected = new Map<string, string[]>();
+      for (const [number, { sender, box, bytes, pauseMs }] of messages.entries()) {
+        senders.get(sender)?.tell.say({ box, number, bytes });
+        const key = `${box}: ${sender}`;
+        expected.set(key, [...(expected.get(key) ?? []), `${key} ${number} ${bytes}`]);
+        await world.sim.advance(pauseMs);
+      }
+      await world.sim.runUntil(() => got.length === messages.length, { withinMs: 600_000 });
+      for (const [key, ofPair] of expected)
+        expect(got.filter((each) => each.startsWith(key))).toEqual(ofPair);
+      expect(world.unaccounted()).toBe(0);
+    }),
+    { numRuns: 40, endOnFailure: true },
+  );
+});

@@ -92,58 +92,54 @@ class Wire {
 }
 
 describe('reliable delivery in a session', () => {
-  test(
-    'a session delivers every batch once and in order under any loss, duplication and reordering',
-    { tags: 'long' },
-    () => {
-      const network = fc.record({
-        loss: fc.nat(60),
-        twice: fc.nat(40),
-        spread: fc.nat(400),
-        seed: fc.nat(),
-        flaps: fc.nat(3),
-      });
-      fc.assert(
-        fc.property(network, ({ loss, twice, spread, seed, flaps }) => {
-          const wire = new Wire();
-          // The state must be between 1 and the modulus. A state of 0 would stay 0, and every frame would be
-          // lost.
-          let state = (seed % 2_147_483_646) + 1;
-          const random = (below: number): number => {
-            state = (state * 48_271) % 2_147_483_647;
-            return state % below;
-          };
-          wire.arrivalTimes = (now) => {
-            if (random(100) < loss) return [];
-            const arrivals = [now + 1 + random(spread + 1)];
-            if (random(100) < twice) arrivals.push(now + 1 + random(3 * spread + 1));
-            return arrivals;
-          };
-          const offered: [number, number] = [0, 0];
-          for (let round = 0; offered[0] < 60 || offered[1] < 60; round += 1) {
-            for (const end of [0, 1] as const) {
-              for (
-                let burst = random(6);
-                burst > 0 && wire.ends[end].hasWindowCapacity(8) && offered[end] < 60;
-                burst -= 1
-              ) {
-                wire.ends[end].enqueueBatch(offered[end], 8);
-                offered[end] += 1;
-              }
+  test('a session delivers every batch once and in order under any loss, duplication and reordering', () => {
+    const network = fc.record({
+      loss: fc.nat(60),
+      twice: fc.nat(40),
+      spread: fc.nat(400),
+      seed: fc.nat(),
+      flaps: fc.nat(3),
+    });
+    fc.assert(
+      fc.property(network, ({ loss, twice, spread, seed, flaps }) => {
+        const wire = new Wire();
+        // The state must be between 1 and the modulus. A state of 0 would stay 0, and every frame would be
+        // lost.
+        let state = (seed % 2_147_483_646) + 1;
+        const random = (below: number): number => {
+          state = (state * 48_271) % 2_147_483_647;
+          return state % below;
+        };
+        wire.arrivalTimes = (now) => {
+          if (random(100) < loss) return [];
+          const arrivals = [now + 1 + random(spread + 1)];
+          if (random(100) < twice) arrivals.push(now + 1 + random(3 * spread + 1));
+          return arrivals;
+        };
+        const offered: [number, number] = [0, 0];
+        for (let round = 0; offered[0] < 60 || offered[1] < 60; round += 1) {
+          for (const end of [0, 1] as const) {
+            for (
+              let burst = random(6);
+              burst > 0 && wire.ends[end].hasWindowCapacity(8) && offered[end] < 60;
+              burst -= 1
+            ) {
+              wire.ends[end].enqueueBatch(offered[end], 8);
+              offered[end] += 1;
             }
-            if (round % 20 < flaps) for (const end of wire.ends) end.linkUp();
-            wire.step();
           }
-          wire.settle();
-          const all = Array.from({ length: 60 }, (_, index) => index);
-          expect(wire.delivered).toEqual([all, all]);
-          expect(wire.acked).toEqual([all, all]);
-          expect(wire.ends.map((end) => end.isIdle)).toEqual([true, true]);
-        }),
-        { numRuns: 60, endOnFailure: true },
-      );
-    },
-  );
+          if (round % 20 < flaps) for (const end of wire.ends) end.linkUp();
+          wire.step();
+        }
+        wire.settle();
+        const all = Array.from({ length: 60 }, (_, index) => index);
+        expect(wire.delivered).toEqual([all, all]);
+        expect(wire.acked).toEqual([all, all]);
+        expect(wire.ends.map((end) => end.isIdle)).toEqual([true, true]);
+      }),
+      { numRuns: 60, endOnFailure: true },
+    );
+  });
 
   test('a session sends each batch only once over a reliable network', () => {
     const wire = new Wire();

@@ -72,23 +72,19 @@ describe('StateTable', () => {
     }
   });
 
-  test(
-    'the state table frees replaced states, even if they share a block with a live one',
-    { tags: 'long' },
-    () => {
-      const table = new StateTable();
-      for (let version = 1; version <= 60; version += 1)
-        for (let at = 0; at < 1_000; at += 1) {
-          save(table, `busy ${at}`, version, 1_000);
-          if (at % 16 === 0) save(table, `lasting ${version} ${at}`, 1, 1_000);
-        }
-      const states = [...table.entries()];
-      expect(states).toHaveLength(1_000 + 60 * 63);
-      const sizeBytes = [...buffersOf(table)].reduce((sum, { byteLength }) => sum + byteLength, 0);
-      // In total, 64 MB were written.
-      expect(sizeBytes).toBeLessThan(2 * 1_000 * states.length + 256 * 2 * 16_384);
-    },
-  );
+  test('the state table frees replaced states, even if they share a block with a live one', () => {
+    const table = new StateTable();
+    for (let version = 1; version <= 60; version += 1)
+      for (let at = 0; at < 1_000; at += 1) {
+        save(table, `busy ${at}`, version, 1_000);
+        if (at % 16 === 0) save(table, `lasting ${version} ${at}`, 1, 1_000);
+      }
+    const states = [...table.entries()];
+    expect(states).toHaveLength(1_000 + 60 * 63);
+    const sizeBytes = [...buffersOf(table)].reduce((sum, { byteLength }) => sum + byteLength, 0);
+    // In total, 64 MB were written.
+    expect(sizeBytes).toBeLessThan(2 * 1_000 * states.length + 256 * 2 * 16_384);
+  });
 
   test('a state table that is restored from a snapshot behaves like the original', () => {
     const one = new StateTable();

@@ -77,23 +77,19 @@ describe('cluster bootstrap', () => {
 });
 
 describe('joining an existing cluster', () => {
-  test(
-    'a new node joins as an observer, and becomes a voter when that makes the number of voters odd',
-    { tags: 'long' },
-    async () => {
-      const world = new World('abc');
-      await world.start('ab');
-      await world.propose('a', 'one');
-      await world.start('c');
-      await world.until(() => world.members('c') === 'a b c', 'c is a voter');
-      expect(await world.read('c')).toBe('one');
-      await world.start('d');
-      await world.until(() => world.members('d') === 'a b c (d)', 'd is an observer');
-      await world.start('e');
-      await world.until(() => world.members('e') === 'a b c d e', 'd and e are voters');
-      expect(world.node('e').warnings).toEqual([]);
-    },
-  );
+  test('a new node joins as an observer, and becomes a voter when that makes the number of voters odd', async () => {
+    const world = new World('abc');
+    await world.start('ab');
+    await world.propose('a', 'one');
+    await world.start('c');
+    await world.until(() => world.members('c') === 'a b c', 'c is a voter');
+    expect(await world.read('c')).toBe('one');
+    await world.start('d');
+    await world.until(() => world.members('d') === 'a b c (d)', 'd is an observer');
+    await world.start('e');
+    await world.until(() => world.members('e') === 'a b c d e', 'd and e are voters');
+    expect(world.node('e').warnings).toEqual([]);
+  });
 
   test('a node that has learned of the cluster rejoins after a restart without configured peers', async () => {
     const world = await World.running('abc');

@@ -23,7 +23,7 @@ test('a proposal waits for the disks of a majority, but not for the remaining di
   }
 });
 
-test('a leader stays in office while all disks are slow but make progress', { tags: 'long' }, async () => {
+test('a leader stays in office while all disks are slow but make progress', async () => {
   const world = await World.running('abc');
   const { nodeId } = await world.leader();
   for (const name of 'abc') world.disk(name).faults.slow(600);

@@ -59,17 +59,13 @@ describe('replicate', () => {
     await replicate(world, 'b');
   });
 
-  test(
-    "a group beyond the log's groupsMax is rejected without affecting the other groups",
-    { tags: 'long' },
-    async () => {
-      const world = await World.running('a', { storage: fileStorage({ dir: 'data', groupsMax: 3 }) });
-      await replicate(world, 'a');
-      const { raft } = world.node('a');
-      expect(await world.failure(raft.replicate('carts', new Chronicle()))).toBe('ACTOR_STORAGE_FULL none');
-      expect(await world.propose('a', 'one')).toBe('1');
-    },
-  );
+  test("a group beyond the log's groupsMax is rejected without affecting the other groups", async () => {
+    const world = await World.running('a', { storage: fileStorage({ dir: 'data', groupsMax: 3 }) });
+    await replicate(world, 'a');
+    const { raft } = world.node('a');
+    expect(await world.failure(raft.replicate('carts', new Chronicle()))).toBe('ACTOR_STORAGE_FULL none');
+    expect(await world.propose('a', 'one')).toBe('1');
+  });
 
   test('a named group recovers its state from the log and snapshots after a power failure', async () => {
     const world = await World.running('abc', { snapshotAfterBytes: 1_000, keepEntries: 0 });

@@ -131,7 +131,6 @@ test('a rolling restart keeps the same voters and loses no data', async () => {
 
 test.for([1, 2, 3])(
   'the cluster stays available while random nodes leave and join, also concurrently: seed %i',
-  { tags: 'long' },
   async (seed) => {
     const world = new World('abcdefg', { seed, bootstrapExpect: 3 });
     await world.start('abc');

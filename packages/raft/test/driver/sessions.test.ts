@@ -2,7 +2,7 @@ import { Chronicle } from '@actor/core/testkit';
 import { describe, expect, test } from 'vitest';
 import { Replica } from '../../src/driver/replica.ts';
 import { encodeCommand } from '../../src/driver/command.ts';
-import { bytes, failureOf, text, World } from './world.ts';
+import { bytes, failureOf, World } from './world.ts';
 
 describe('client sessions', () => {
   test('a session command is applied once, however often and through whichever node it is sent', async () => {
@@ -26,26 +26,6 @@ describe('client sessions', () => {
     }
   });
 
-  test(
-    '300 concurrent session commands are each applied once despite a leader crash',
-    { tags: 'long' },
-    async () => {
-      for (const seed of [1, 2, 3, 4]) {
-        const world = await World.running('abc', { seed });
-        const { nodeId } = await world.leader();
-        const { raft } = world.follower();
-        const id = await world.settle(raft.openSession());
-        const propose = (serial: number) =>
-          raft.propose(bytes(`c${serial}`), { session: { id, serial }, timeoutMs: 20_000 });
-        const all = Promise.all(Array.from({ length: 300 }, (_, at) => propose(at + 1)));
-        await world.simulation.advance(0.3 * seed);
-        world.crash(nodeId);
-        await world.settle(all);
-        expect(text(await world.settle(raft.read())).split(' ')).toHaveLength(300);
-      }
-    },
-  );
-
   test('a session has at most 64 commands in flight, and a further command that times out while waiting has no effect', async () => {
     const world = await World.running('abc');
     const { raft, nodeId } = world.follower();
@@ -60,16 +40,6 @@ describe('client sessions', () => {
     await world.leader();
     const later = raft.propose(bytes('y'), { session: { id, serial: 71 } });
     expect(await world.settle(later)).toMatchObject({ kind: 'committed' });
-  });
-
-  test('session results survive restarts and snapshots', { tags: 'long' }, async () => {
-    const world = await World.running('abc', { snapshotAfterBytes: 1_000, keepEntries: 0 });
-    const id = await world.settle(world.node('a').raft.openSession());
-    await world.propose('a', 'one', { session: { id, serial: 1 } });
-    for (let n = 0; n < 50; n += 1) await world.propose('b', 'x'.repeat(50));
-    for (const name of 'abc') world.crash(name, { losesPower: true });
-    await world.start('abc');
-    expect(await world.propose('c', 'one', { session: { id, serial: 1 } })).toBe('1');
   });
 
   test('a command of an unknown session rejects with ACTOR_SESSION_EXPIRED and an unknown outcome', async () => {
@@ -109,27 +79,6 @@ describe('deterministic session eviction', () => {
     expect(log.once(id, 1)).toBeUndefined();
     expect(log.machine.lines.length).toBe(65);
   });
-
-  test(
-    'a snapshot of the sessions is not affected by commands applied while it is being serialized',
-    { tags: 'long' },
-    async () => {
-      const read = async (pieces: AsyncIterable<Uint8Array>): Promise<Uint8Array[]> => {
-        const all: Uint8Array[] = [];
-        for await (const piece of pieces) all.push(piece);
-        return all;
-      };
-      const log = new Log();
-      const ids = Array.from({ length: 1_000 }, () => log.open());
-      for (const id of ids) log.once(id, 1);
-      const before = await read(log.replica.snapshot());
-      const late = log.replica.snapshot();
-      for (const id of ids) for (let serial = 2; serial < 70; serial += 1) log.once(id, serial);
-      log.open();
-      expect(Buffer.concat(await read(late)).equals(Buffer.concat(before))).toBe(true);
-      expect(before.filter(({ length }) => length === 0)).toHaveLength(3);
-    },
-  );
 
   test('the least recently used session is evicted when there are more than 65,536 sessions', () => {
     const log = new Log();

@@ -465,7 +465,7 @@ const testedBugs: readonly TestedBug[] = [
     row: 'C24',
     bug: 'a reliable message is handled again after its entity is deleted',
     test: [
-      'entities/entity-deletion.test.ts',
+      'entities/entity-deletion.slow.test.ts',
       'a retried reliable message does not recreate a deleted entity for ten minutes',
     ],
     why: 'Few messages are resent in a simulation, and even fewer to an entity that was deleted in between.',
@@ -474,7 +474,7 @@ const testedBugs: readonly TestedBug[] = [
     row: 'C29',
     bug: 'the next owner of an entity does not load its reminders',
     test: [
-      'reminders/reminder-moves.sim.test.ts',
+      'reminders/reminder-moves.sim.slow.test.ts',
       'replicated reminders fire on time after every node has crashed and restarted',
     ],
     why: 'A node scans all of its reminders soon after one is set, and a simulation sets many.',
@@ -483,7 +483,7 @@ const testedBugs: readonly TestedBug[] = [
     row: 'O2',
     bug: 'a deletion forgets which messages of another store were handled',
     test: [
-      'outbox/transfers.test.ts',
+      'outbox/transfers.slow.test.ts',
       'a handled outbox message that could not be removed from the sender’s store is not handled again, even after its receiver was deleted',
     ],
     why: "The sender's store must fail repeatedly while the receiver is being deleted, which is rare in a simulation.",

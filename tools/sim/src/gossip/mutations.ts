@@ -96,7 +96,7 @@ const testedBugs: readonly TestedBug[] = [
     row: 'S10',
     bug: 'a message larger than a packet is sent as a datagram',
     test: [
-      'driver.test.ts',
+      'driver.slow.test.ts',
       'no datagram exceeds the packet size with large metadata, and larger messages use the transport',
     ],
     why: 'Simulated members have little metadata.',

@@ -207,7 +207,7 @@ const testedBugs: readonly TestedBug[] = [
     row: 'R28',
     bug: "a node takes a snapshot at an index that the leader's snapshot has already replaced",
     test: [
-      'driver/snapshots.test.ts',
+      'driver/snapshots.slow.test.ts',
       "a follower can install the leader's snapshot while it writes its own and another is due",
     ],
     why: "The next local snapshot must become due exactly while the leader's snapshot waits for the disk.",
@@ -216,7 +216,7 @@ const testedBugs: readonly TestedBug[] = [
     row: 'R28',
     bug: 'a node keeps waiting for the snapshot of a crashed leader',
     test: [
-      'driver/snapshots.test.ts',
+      'driver/snapshots.slow.test.ts',
       'when the leader crashes during a snapshot transfer, the next leader sends its own snapshot',
     ],
     why: 'Every crashed node restarts during a run, and the snapshot then arrives.',
@@ -357,7 +357,7 @@ const testedBugs: readonly TestedBug[] = [
     row: 'R25',
     bug: 'damage in the middle of the log is treated as its end',
     test: [
-      'wal-faults.test.ts',
+      'wal-faults.slow.test.ts',
       'the WAL reports the index and term of a corrupt entry, and keeps the other entries readable',
     ],
     why: 'The simulator itself replaces any disk that has lost data, whether or not the log detects the loss.',

@@ -1,0 +1,208 @@
+// Tests reminders and `deleteAt` when shards move or the store fails.
+import {
+  actor,
+  ask,
+  type HandlerContext,
+  memoryStateStore,
+  message,
+  type Messages,
+  protocol,
+  type SavedReminder,
+  type StateStore,
+  tell,
+} from '@actor/core';
+import { type StateIndex, storageFull } from '@actor/core/plugin';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+
+import type { ClusterManager, EntitiesOf } from '../../src/index.ts';
+import { LogRecorder, World } from '../world.ts';
+
+const [second, minute, day] = [1_000, 60_000, 86_400_000];
+const settle = <T>(promise: Promise<T>): Promise<T> => world.simulation.settle(promise);
+const pass = (ms: number): Promise<void> => world.simulation.advance(ms);
+const sleep = (ms: number): Promise<void> =>
+  new Promise((resolve) => void world.simulation.after(ms, resolve));
+
+type Ctx = HandlerContext<Messages, { count: number }, void>;
+const Bell = protocol('bell', {
+  run: ask<(ctx: Ctx) => Promise<unknown>, unknown>(),
+  ring: tell(),
+  work: tell(),
+  keep: tell(),
+  count: ask<void, number>(),
+});
+let world: World;
+let bells: EntitiesOf<typeof Bell>;
+let store: StateStore & { readonly index: StateIndex };
+let fired: string[];
+let log: LogRecorder;
+
+const after = (afterMs: number, name = 'a'): SavedReminder => ({
+  name,
+  time: { afterMs },
+  message: message('ring'),
+});
+const bell = actor(Bell, {
+  state: () => ({ count: 0 }),
+  apply: (state) => void (state.count += 1),
+  on: {
+    run: (ctx, body) => body(ctx as never),
+    ring: (ctx) => void fired.push(`${ctx.entityId}`),
+    async work(ctx) {
+      await ctx.record(1, { deleteAt: ctx.now() + 200, remind: after(100) });
+      await sleep(2 * second);
+    },
+    async keep(ctx) {
+      await ctx.record(1, { deleteAt: null, remind: { name: 'a', time: null } });
+      // The next owner may have fired the reminder before this message arrived.
+      fired = fired.filter((id) => id !== ctx.entityId);
+    },
+    count: (ctx) => ctx.state.count,
+  },
+});
+
+function hostBells(node: ClusterManager, shards = 1): EntitiesOf<typeof Bell> {
+  // The store outlives each node.
+  Object.assign(store, { scope: 'cluster', stop: () => Promise.resolve() });
+  return node.entities(bell, { shards, passivateAfterMs: second, store: () => store });
+}
+
+async function start(): Promise<void> {
+  const config = { joinAddresses: [], heartbeatIntervalMs: minute, logger: log.logger };
+  bells = hostBells(await world.start('a', config));
+}
+
+beforeEach(() => {
+  [world, fired, log, store] = [new World(), [], new LogRecorder(), memoryStateStore()()];
+});
+afterEach(() => world.stop());
+
+const run = (body: (ctx: Ctx) => Promise<unknown>, id = '7'): Promise<unknown> =>
+  settle(bells.get(id).ask.run(body));
+const remind = (id: string, afterMs: number): Promise<void> =>
+  bells.remind(id, 'a', { afterMs }, message('ring'));
+const idsOf = (length: number): string[] => Array.from({ length }, (_, number) => `${number}`);
+
+test.each(['with', 'without'])(
+  'a queued message can still cancel an entity’s reminder and expiry while its node is leaving, %s a consensus',
+  async (how) => {
+    const own = how === 'with' ? Object.fromEntries([...'abc'].map((n) => [n, world.withRaft(n)])) : {};
+    const nodes = await world.of('abc', {}, own);
+    const handles = nodes.map((node) => hostBells(node, 16));
+    await pass(3 * second);
+    const ids = idsOf(20);
+    for (const id of ids) handles[1]?.get(id).tell.work();
+    for (const id of ids) handles[1]?.get(id).tell.keep();
+    await pass(second);
+    await settle(world.node('b').leave());
+    await pass(minute);
+    const counts = await settle(Promise.all(ids.map(async (id) => handles[0]?.get(id).ask.count())));
+    expect(counts).not.toContain(0);
+    expect(fired).toEqual([]);
+    const sum = (name: 'sent' | 'processed' | 'deadLettered'): number =>
+      nodes.reduce((total, { system }) => total + system.stats()[name], 0);
+    expect(sum('processed') + sum('deadLettered')).toBe(sum('sent'));
+  },
+);
+
+test('the body of a transaction that saves a reminder can call `remind`', async () => {
+  const saveWithin: StateStore['saveWithin'] = (_, ...rest) => store.save(...rest);
+  Object.assign(store, { saveWithin });
+  await start();
+  await run((ctx) =>
+    ctx.save({
+      remind: after(second, 'a'),
+      async within(save) {
+        await ctx.remind('b', { afterMs: second }, message('ring'));
+        await save(undefined);
+      },
+    }),
+  );
+  await pass(minute);
+  expect(fired).toEqual(['7', '7']);
+});
+
+test('a store wrapper that drops the last argument of a write loses no reminder change', async () => {
+  const [append, drop] = [store.append.bind(store), store.delete.bind(store)];
+  store.append = (key, event, fence) => append(key, event, fence);
+  store.delete = (key, fence) => drop(key, fence);
+  await start();
+  for (const id of ['7', '8']) {
+    await run((ctx) => ctx.remind('a', { afterMs: minute }, message('ring')), id);
+    await settle(bells.delete(id));
+  }
+  await run((ctx) => ctx.record(1, { remind: after(minute) }), '9');
+  await pass(2 * minute);
+  expect(fired).toEqual(['9']);
+  expect(log.at('warn')).toEqual(Array.from({ length: 2 }, () => expect.stringContaining('last argument')));
+});
+
+test('a reminder whose write was applied but not acknowledged still fires, and the reminder count stays correct', async () => {
+  await start();
+  await pass(10 * minute);
+  const putTimes = store.index.putTimes.bind(store.index);
+  store.index.putTimes = (...all) => putTimes(...all).then(() => Promise.reject(new Error('ECONNRESET')));
+  await expect(settle(remind('7', 0))).rejects.toThrow('ECONNRESET');
+  store.index.putTimes = putTimes;
+  await pass(2 * minute);
+  await settle(remind('8', day));
+  await pass(minute);
+  expect([fired, world.node('a').inspect().entities]).toMatchObject([['7'], [{ reminders: 1 }]]);
+});
+
+test('a retried change of reminders needs a write of its own, although the unacknowledged one is visible', async () => {
+  await start();
+  await settle(remind('7', day));
+  const putTimes = store.index.putTimes.bind(store.index);
+  store.index.putTimes = (...all) => putTimes(...all).then(() => Promise.reject(new Error('ECONNRESET')));
+  const cancel = () => settle(bells.forget('7', 'a'));
+  // A busy entity keeps its record of the reminders between the calls.
+  await run(async (ctx) => ctx.work(sleep(minute)));
+  await expect(cancel()).rejects.toThrow('ECONNRESET');
+  await expect(cancel()).rejects.toThrow('ECONNRESET');
+  store.index.putTimes = putTimes;
+  await cancel();
+});
+
+test('the migration of reminders to the new storage format ends when the node stops', async () => {
+  let [isUpgraded, writes] = [false, 0];
+  const putTimes = store.index.putTimes.bind(store.index);
+  store.index.isUpgraded = () => Promise.resolve(isUpgraded);
+  store.index.putTimes = (...all) => ((writes += 1), sleep(second).then(() => putTimes(...all)));
+  await start();
+  await settle(Promise.all(idsOf(100).map((id) => remind(id, day))));
+  isUpgraded = true;
+  await world.simulation.runUntil(() => writes > 0, { what: 'the first write', withinMs: 2 * minute });
+  await settle(world.node('a').stop());
+  await pass(minute);
+  expect(writes).toBe(20);
+});
+
+test('a warning is logged once when the store fails to report due reminders', async () => {
+  await start();
+  await settle(remind('7', minute));
+  store.index.due = () => Promise.reject(new Error('permission denied'));
+  await pass(2 * minute);
+  expect(log.at('warn')).toEqual(['failed to read due reminders from the store; reminders may be late']);
+});
+
+test('a full store pauses the migration of reminders to the new storage format, and no reminder is lost', async () => {
+  let [isUpgraded, remainingWrites] = [false, 30];
+  const putTimes = store.index.putTimes.bind(store.index);
+  store.index.isUpgraded = () => Promise.resolve(isUpgraded);
+  store.index.putTimes = (key, times, epoch) =>
+    times.wake !== undefined && (remainingWrites -= 1) < 0
+      ? Promise.reject(storageFull('no room'))
+      : putTimes(key, times, epoch);
+  await start();
+  await settle(Promise.all(idsOf(50).map((id) => remind(id, id === '49' ? 2 * minute : 10 * minute))));
+  isUpgraded = true;
+  await pass(3 * minute);
+  await settle(bells.delete('0'));
+  expect([fired, log.at('warn')]).toEqual([['49'], [expect.stringContaining('too full to migrate')]]);
+  remainingWrites = Infinity;
+  await pass(2 * minute);
+  expect(await store.index.tally('bell', [0])).toMatchObject([{ count: 48 }]);
+  await pass(10 * minute);
+  expect(fired.toSorted()).toEqual(idsOf(50).slice(1).toSorted());
+});

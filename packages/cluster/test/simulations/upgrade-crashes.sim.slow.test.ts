@@ -1,0 +1,136 @@
+// Runs `cluster.upgrade()` while nodes crash and entities are written. No reminder from a per-shard list may
+// be lost or reappear, and queries must match the stored states.
+
+import { actor, ask, isActorError, message, protocol, tell } from '@actor/core';
+import { RandomStream } from '@actor/core/testkit';
+import { expect, test } from 'vitest';
+import { type FindableEntities, replicatedState, type ReplicatedStateContext } from '../../src/index.ts';
+import { findAll } from '../queries/shop.ts';
+import { World } from '../world.ts';
+
+const Bell = protocol('bell', { set: ask<number, void>(), get: ask<void, State>(), ring: tell<string>() });
+interface State {
+  pitch: number;
+  readonly rung: string[];
+}
+const bell = actor(Bell, {
+  state: (): State => ({ pitch: 0, rung: [] }),
+  on: {
+    set: (ctx, pitch) => ((ctx.state.pitch = pitch), ctx.save()),
+    get: (ctx) => ctx.state,
+    ring: (ctx, name) => (ctx.state.rung.push(name), ctx.save()),
+  },
+});
+const index = { fields: ({ pitch }: State) => ({ pitch }), lists: [['pitch']] } as const;
+
+/**
+ * Creates a replicated store that needs an explicit upgrade, as in a cluster that once had a node of an
+ * earlier release.
+ */
+const storeNeedingUpgrade = ({ excludeEarlier, ...context }: ReplicatedStateContext) =>
+  replicatedState()({
+    ...context,
+    excludeEarlier: async (when) => when === 'now' && (await excludeEarlier?.(when)) === true,
+  });
+
+const ids = Array.from({ length: 12 }, (_, number) => `${number}`);
+const seeds = Array.from({ length: Number(process.env['RUNS'] ?? 1) }, (_, at) => at + 1);
+
+/** Resolves to true if the call is known to have succeeded. */
+const succeeds = (call: Promise<unknown>): Promise<boolean> =>
+  call.then(
+    () => true,
+    (error: unknown) => {
+      if (!isActorError(error) || (!error.retryable && error.outcome !== 'unknown')) throw error;
+      return false;
+    },
+  );
+
+class Run {
+  readonly world: World;
+  readonly random: RandomStream;
+  readonly nodes = new Map<string, FindableEntities<typeof Bell, { pitch: number }>>();
+  /** The allowed delivery counts of each reminder, keyed by `id name`. */
+  readonly rings = new Map<string, readonly number[]>();
+
+  constructor(seed: number) {
+    [this.world, this.random] = [new World(seed), new RandomStream(seed)];
+  }
+
+  get anyName(): string {
+    return this.random.pick([...this.nodes.keys()]);
+  }
+
+  get any(): FindableEntities<typeof Bell, { pitch: number }> {
+    return this.random.pick([...this.nodes.values()]);
+  }
+
+  start(name: string): Promise<void> {
+    const node = this.world.make(name, this.world.withRaft(name));
+    const passivateAfterMs = this.random.pick([2_000, 600_000]);
+    this.nodes.set(
+      name,
+      node.entities(bell, { store: storeNeedingUpgrade, shards: 4, passivateAfterMs, index }),
+    );
+    return node.start();
+  }
+
+  /**
+   * Saves a random entity and sets a reminder with a random delay. Half of the longest reminders are deleted
+   * again.
+   */
+  async work(): Promise<void> {
+    const { random, rings, any: bells } = this;
+    const [id, name, afterMs] = [random.pick(ids), `${rings.size}`, random.pick([5, 50, 3_000, 60_000])];
+    const key = `${id} ${name}`;
+    rings.set(key, [0, 1]);
+    void succeeds(bells.get(id).ask.set(random.below(4)));
+    if (!(await succeeds(bells.remind(id, name, { afterMs }, message('ring', name))))) return;
+    const isForgotten = afterMs === 60_000 && random.below(2) === 0;
+    if (!isForgotten) rings.set(key, [1]);
+    else if (await succeeds(bells.forget(id, name))) rings.set(key, [0]);
+  }
+
+  async workFor(steps: number, stepMs: number): Promise<void> {
+    for (let step = 0; step < steps; step += 1) {
+      void this.work();
+      await this.world.simulation.advance(stepMs);
+    }
+  }
+}
+
+test.each(seeds)('an upgrade during crashes loses no reminder and no index row (seed %i)', async (seed) => {
+  const run = new Run(seed);
+  const { world, random } = run;
+  const { simulation } = world;
+  await simulation.settle(Promise.all([...'abc'].map((name) => run.start(name))));
+  await simulation.settle(Promise.all(Array.from({ length: 40 }, () => run.work())));
+  await expect(simulation.settle(run.any.count())).rejects.toThrow('actor-ops upgrade');
+  for (let round = 0; round < 2; round += 1) {
+    await run.workFor(3, 1);
+    void succeeds(world.node(run.anyName).upgrade());
+    await run.workFor(random.below(12), random.pick([1, 4, 15]));
+    const victims = random.below(4) === 0 ? [...'abc'] : [run.anyName];
+    for (const name of victims) world.crash(name);
+    await simulation.advance(random.pick([10, 6_000]));
+    await simulation.settle(Promise.all(victims.map((name) => run.start(name))));
+    await run.workFor(8, random.pick([5, 1_000]));
+  }
+  await world.agree('abc');
+  await simulation.settle(world.node(run.anyName).upgrade());
+  await simulation.advance(90_000);
+
+  const states = await simulation.settle(Promise.all(ids.map((id) => run.any.get(id).ask.get())));
+  const rung = states.flatMap((state, at) => state.rung.map((name) => `${at} ${name}`));
+  const times = (key: string): number => rung.filter((one) => one === key).length;
+  expect([...run.rings].filter(([key, allowedCounts]) => !allowedCounts.includes(times(key)))).toEqual([]);
+  const exist = await simulation.settle(Promise.all(ids.map((id) => run.any.exists(id))));
+  const held = states.flatMap(({ pitch }, at) => (exist[at] ? `${pitch} ${at}` : []));
+  for (const bells of run.nodes.values()) {
+    const found = await simulation.settle(findAll(bells, { orderBy: 'pitch', limit: 5 }));
+    expect(found.map(({ pitch, id }) => `${pitch} ${id}`)).toEqual(held.toSorted());
+  }
+  const left = await simulation.settle(Promise.all(ids.map((id) => run.any.reminders(id))));
+  expect(left.flat()).toEqual([]);
+  await world.stop();
+});

@@ -1,0 +1,62 @@
+// Tests paging, the error filter and bulk actions of the Workflows view in a browser.
+
+import { expect, onTestFinished, test } from 'vitest';
+import { hasChromium, launch } from './chromium.int.ts';
+import { startNodeWithStuckRuns } from './many-runs.int.ts';
+import { expectReadable } from './readable.int.ts';
+
+test.runIf(hasChromium)(
+  'the Workflows view filters runs by error, and retries or cancels them in bulk after a confirmation',
+  async () => {
+    const { url, invoices, retried } = await startNodeWithStuckRuns(60);
+    for (const id of ['3', '4']) await invoices.get(id).ask.set({ stepsAfterFailure: ['refund'] });
+    await invoices.get('6').ask.set({ retryError: 'disk full' });
+    const browser = await launch();
+    onTestFinished(() => browser.close());
+    const page = await browser.newPage();
+    const click = (name: string) => page.getByRole('button', { name, exact: true }).click();
+    const rows = () => page.getByRole('checkbox').count();
+    const confirm = async (typed: string): Promise<void> => {
+      await page.getByLabel('Type the workflow name').fill(typed);
+      await click('Confirm');
+    };
+    await page.context().addCookies([{ name: 'session', value: 'ann', url }]);
+    await page.goto(`${url}/#/workflows?kind=invoice&state=stuck`);
+    await page.getByRole('link', { name: 'Next page' }).click();
+    await expect.poll(rows).toBe(10);
+
+    await page.getByLabel('Select 1').check();
+    await page.getByLabel('Select 2').check();
+    await click('Cancel 2 selected');
+    await page.getByLabel('Reason').fill('late');
+    await confirm('invoice');
+    await page.getByText('2 cancelled.').waitFor();
+    expect(await invoices.count({ where: { state: 'cancelled' } })).toBe(2);
+
+    await page.getByLabel('Error contains').fill('bank');
+    await click('Filter');
+    await expect.poll(rows).toBe(20);
+    await click('Retry all matching');
+    await page.getByText('Retry 20 stuck runs of invoice?').waitFor();
+    await confirm('order');
+    await page.getByText('Type "invoice" to confirm.').waitFor();
+    await confirm('invoice');
+    await page.getByText('18 retried, 1 failed, 1 waiting for confirmation.').waitFor();
+    await page.getByText(/6: .*disk full/).waitFor();
+    await expectReadable(page);
+    expect(retried).not.toContain('3');
+    await click('Retry 1 run anyway');
+    await page.getByText('19 retried, 1 failed.').waitFor();
+
+    await page.goto(`${url}/#/entity?kind=invoice&id=4`);
+    await page.getByLabel('type the entity id').fill('4');
+    // The fake workflow has no stored history, so the page treats the run as not started and hides the
+    // button.
+    await page.getByText('Retry run').dispatchEvent('click');
+    await page.getByText('These steps ran after the failure: "refund".').waitFor();
+    expect(retried).not.toContain('4');
+    await click('Retry anyway');
+    await page.getByText('The run is running.').waitFor();
+    expect(retried).toContain('4');
+  },
+);

@@ -1,0 +1,88 @@
+import { silentLogger, systemRuntime } from '@actor/core';
+import {
+  realTime,
+  type StateIndexFixture,
+  stateIndexSuite,
+  stateItemsSuite,
+  stateQueueSuite,
+  stateSnapshotSuite,
+} from '@actor/core/testkit';
+import { Pool } from 'pg';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+
+import { postgres } from '../src/index.ts';
+import { EarlierReleaseStore, withoutRows } from './earlier.int.ts';
+import { hasPostgres, PostgresServer } from './server.int.ts';
+
+const runtime = systemRuntime();
+
+describe.skipIf(!hasPostgres)('state conformance', () => {
+  let server: PostgresServer;
+  let pool: Pool;
+  beforeAll(async () => {
+    server = new PostgresServer();
+    await server.start();
+    pool = new Pool({ connectionString: server.connectionString });
+    // The server may stop before a connection has finished closing.
+    pool.on('error', () => {});
+  });
+  afterAll(async () => {
+    await pool.end();
+    await server.remove();
+  });
+
+  test('snapshots leave half of a pool to the entities, and a small pool has none', async () => {
+    const context = { runtime, clusterName: 'snapshots', logger: silentLogger } as never;
+    const { connectionString } = server;
+    await using store = postgres({ connectionString }).state(context);
+    await store.start();
+    const [first] = [await store.snapshot?.(), await store.snapshot?.()];
+    await expect(store.snapshot?.()).rejects.toMatchObject({ code: 'ACTOR_STORAGE_UNAVAILABLE' });
+    await store.load('k/1', 1);
+    await store.save('k/1', Buffer.from('1'), { epoch: 1, version: 1 });
+    await pool.query(
+      "select pg_terminate_backend(pid, 10000) from pg_stat_activity where state = 'idle in transaction'",
+    );
+    await expect(first?.read('k/1')).rejects.toMatchObject({ outcome: 'none' });
+    await first?.release();
+    expect((await (await store.snapshot?.())?.read('k/1'))?.fence.version).toBe(1);
+
+    const small = new Pool({ connectionString, max: 2 });
+    for (const options of [{ pool: small }, { connectionString, connectionsMax: 2 }]) {
+      await using other = postgres(options).state(context);
+      await other.start();
+      expect(await other.snapshot?.()).toBeUndefined();
+    }
+    await small.end();
+  });
+
+  // Each case uses its own cluster name in the same tables, which also tests isolation between clusters.
+  let made = 0;
+  const fixture = async (): Promise<StateIndexFixture> => {
+    const clusterName = `cluster-${(made += 1)}`;
+    const context = { runtime, clusterName, logger: silentLogger } as never;
+    let db = postgres({ connectionString: server.connectionString, valueMaxBytes: 100_000 });
+    return {
+      ...realTime(runtime),
+      make: () => db.state(context),
+      close: async () => {},
+      transact: (work) => db.save({ save: async (options) => options?.within?.(work) }, async () => {}),
+      async writeAsEarlier(key) {
+        db = postgres({ connectionString: server.connectionString, schema: 'earlier' });
+        await using store = db.state(context);
+        await store.start();
+        await pool.query(withoutRows('earlier'));
+        await new EarlierReleaseStore(pool, 'earlier', clusterName).write(key, ['save']);
+      },
+    };
+  };
+  describe.each([
+    ['index', stateIndexSuite],
+    ['queue', stateQueueSuite],
+    ['items', stateItemsSuite],
+    ['snapshot', stateSnapshotSuite],
+  ] as const)('%s', (_, suiteOf) => {
+    const cases = suiteOf(fixture).filter(({ requires }) => requires !== 'bounded');
+    for (const c of cases) test(c.name, () => c.run());
+  });
+});

@@ -1,0 +1,145 @@
+// Tests that a full disk leaves the file unchanged, and that the store recovers once there is space.
+import { spawnSync } from 'node:child_process';
+import { mkdtemp, rm, stat } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+import { type FileSystem, isActorError, systemFiles, systemRuntime } from '@actor/core';
+import type { IndexRow } from '@actor/core/plugin';
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
+
+import { lmdbStateStore, lmdbStorage } from '../src/index.ts';
+
+let root: string;
+beforeEach(async () => {
+  root = await mkdtemp(join(tmpdir(), 'actor-full-'));
+});
+afterEach(() => rm(root, { recursive: true }));
+
+/** Returns the real file system, modified to fail with ENOSPC halfway through a write or on sync. */
+function fullDisk(): { readonly files: FileSystem; without: 'nothing' | 'write' | 'sync' } {
+  const files = systemFiles();
+  const noSpace = (): Error => Object.assign(new Error('ENOSPC'), { code: 'ENOSPC' });
+  const disk = {
+    without: 'nothing' as 'nothing' | 'write' | 'sync',
+    files: {
+      ...files,
+      open: async (...how: Parameters<FileSystem['open']>) => {
+        const file = await files.open(...how);
+        return {
+          read: file.read.bind(file),
+          truncate: file.truncate.bind(file),
+          size: file.size.bind(file),
+          close: file.close.bind(file),
+          write: async (bytes: Uint8Array, position: number) => {
+            if (disk.without !== 'write') return file.write(bytes, position);
+            await file.write(bytes.subarray(0, bytes.length / 2), position);
+            throw noSpace();
+          },
+          datasync: () => (disk.without === 'sync' ? Promise.reject(noSpace()) : file.datasync()),
+        };
+      },
+    },
+  };
+  return disk;
+}
+
+test.each(['write', 'sync'] as const)(
+  'running out of disk space during a %s only rejects appends until space is available',
+  async (call) => {
+    const disk = fullDisk();
+    const context = { runtime: systemRuntime(), files: disk.files, clusterName: 'test' };
+    const log = lmdbStorage({ dir: root })(context);
+    await log.start();
+    const append = (): Promise<string> => {
+      const index = log.state(1).last.index + 1;
+      const entry = { index, term: 1, kind: 0, data: new Uint8Array(500_000).fill(index) };
+      return log.append([{ group: 1, entries: [entry] }]).then(
+        () => 'taken',
+        (error: unknown) => (isActorError(error) ? error.code : String(error)),
+      );
+    };
+    disk.without = call;
+    const sizeOfFile = async (): Promise<number> => (await stat(join(root, 'logs.mdb'))).size;
+    const sizeBytes = await sizeOfFile();
+    while ((await append()) === 'taken');
+    const { index } = log.state(1).last;
+    expect([await append(), await append()]).toEqual(['ACTOR_STORAGE_FULL', 'ACTOR_STORAGE_FULL']);
+    expect(await sizeOfFile()).toBe(sizeBytes);
+    disk.without = 'nothing';
+    expect([await append(), await append()]).toEqual(['taken', 'taken']);
+    await log.stop();
+    const next = lmdbStorage({ dir: root })(context);
+    await next.start();
+    expect(next.damage()).toEqual([]);
+    expect(next.state(1).last.index).toBe(index + 2);
+    await next.stop();
+  },
+);
+
+test('small writes that touch many index pages are rejected before the file outgrows its preallocated space', async () => {
+  const disk = fullDisk();
+  const store = lmdbStateStore({ dir: root })({
+    runtime: systemRuntime(),
+    files: disk.files,
+    clusterName: 'test',
+  });
+  await store.start();
+  onTestFinished(() => store.stop());
+  const keys = Array.from({ length: 1_000 }, (_, at) => `k/${at}`);
+  await Promise.all(keys.map((key) => store.load(key, 1)));
+  const placesOf = (key: string) =>
+    Object.fromEntries(
+      ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h'].map((list) => [list, Buffer.from(key.padEnd(700))]),
+    );
+  const save = (key: string, version: number, row?: IndexRow) =>
+    store.save(key, Buffer.of(1), { epoch: 1, version }, { row });
+  for (let at = 0; at < keys.length; at += 20)
+    await Promise.all(
+      keys.slice(at, at + 20).map((key) => save(key, 1, { fields: {}, places: placesOf(key) })),
+    );
+  const dropRows = () => Promise.all(keys.filter((_, at) => at % 2 === 0).map((key) => save(key, 2)));
+  disk.without = 'write';
+  await expect(dropRows()).rejects.toMatchObject({ code: 'ACTOR_STORAGE_FULL' });
+  disk.without = 'nothing';
+  await dropRows();
+  // LMDB itself may add a few single pages.
+  expect((await stat(join(root, 'states.mdb'))).size % 4_194_304).toBeLessThan(65_536);
+}, 30_000);
+
+/** Limits the file size that this process may write, which simulates a full disk. */
+const allow = (bytes: number | 'unlimited'): boolean =>
+  spawnSync('prlimit', ['--pid', String(process.pid), `--fsize=${bytes}:`]).status === 0;
+
+test.runIf(allow('unlimited'))(
+  'running out of space during a commit fails the store permanently but does not crash the process',
+  async () => {
+    const context = { runtime: systemRuntime(), files: systemFiles(), clusterName: 'test' };
+    const log = lmdbStorage({ dir: root })(context);
+    await log.start();
+    const append = (): Promise<string> => {
+      const index = log.state(1).last.index + 1;
+      const entry = { index, term: 1, kind: 0, data: new Uint8Array(100_000).fill(index) };
+      return log.append([{ group: 1, entries: [entry] }]).then(
+        () => 'taken',
+        (error: unknown) => (isActorError(error) ? error.code : String(error)),
+      );
+    };
+    expect(await append()).toBe('taken');
+    try {
+      // The space is preallocated, but writes to it fail.
+      allow(16_384);
+      expect([await append(), await append(), await append()]).toEqual([
+        ...['ACTOR_STORAGE_IO', 'ACTOR_STORAGE_IO', 'ACTOR_STORAGE_IO'],
+      ]);
+    } finally {
+      allow('unlimited');
+    }
+    await log.stop();
+    const next = lmdbStorage({ dir: root })(context);
+    await next.start();
+    expect(next.damage()).toEqual([]);
+    expect(next.state(1).last.index).toBe(1);
+    await next.stop();
+  },
+);

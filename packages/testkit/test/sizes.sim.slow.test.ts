@@ -1,0 +1,18 @@
+// The same simulation as cluster.sim.slow.test.ts, with two to seven nodes. It is a separate file so that it runs
+// in parallel.
+import { describe, expect, test } from 'vitest';
+import { simulate } from '../src/index.ts';
+import { seeds } from './seeds.ts';
+
+describe('clusters of two to seven nodes under random faults', () => {
+  test.each(seeds({ first: 101, count: 16, always: 3 }))(
+    'the messaging, death watch and healing guarantees hold with seed %i',
+    { timeout: 60_000 },
+    async (seed) => {
+      const nodes = 2 + (seed % 6);
+      const replayCommand = `pnpm sim cluster --seeds 1 --first-seed ${seed} --nodes ${nodes}`;
+      const { stats } = await simulate({ seed, nodes, replayCommand });
+      expect(stats.virtualMs).toBeGreaterThanOrEqual(30_000);
+    },
+  );
+});

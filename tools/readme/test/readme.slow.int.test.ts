@@ -1,0 +1,156 @@
+// Compiles and runs the examples in every Markdown page and
+// `@example` comment against the built packages. A ```ts block is a complete application that must compile,
+// run and exit, and a ```ts check block only has to compile. A first line such as `// cart.ts` names the
+// file, so that later blocks on the page can import it. Ports 8080 and 8081 are replaced with free ones.
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer, type AddressInfo } from 'node:net';
+import { dirname, join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { packages, read, root, sources, listFiles } from '../../workspace.ts';
+import { examples, type Run, runPages } from './examples.int.ts';
+
+const scratch = join(root, 'tools/readme/.cache');
+
+/** Converts a source file to a page with only its `@example` blocks, preserving line numbers. */
+function commentsOf(path: string): string {
+  let isExample = false;
+  return read(path)
+    .split('\n')
+    .map((line) => {
+      const text = /^\s*\* ?(?!\/)(.*)$/.exec(line)?.[1];
+      if (text === undefined || text.startsWith('@')) isExample = text?.startsWith('@example') ?? false;
+      return isExample && text !== undefined && !text.startsWith('@')
+        ? text.replace(/^```ts\b.*/, '```ts check')
+        : '';
+    })
+    .join('\n');
+}
+
+const pages = listFiles().filter((path) => path.endsWith('.md'));
+const all = [
+  ...pages.flatMap((path) => examples(path, read(path))),
+  ...sources.flatMap((path) => examples(path, commentsOf(path))),
+];
+const pagesThatRun = [...new Set(all.filter(({ runs }) => runs).map(({ path }) => path))];
+const guides = pages.filter((path) => path.startsWith('docs/guides/'));
+const firstPages = ['README.md', ...guides];
+
+const tsc = (...args: readonly string[]): string =>
+  spawnSync(join(root, 'node_modules/.bin/tsc'), args, { cwd: root, encoding: 'utf8' }).stdout;
+
+async function freePorts(count: number): Promise<readonly string[]> {
+  const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'));
+  await Promise.all(servers.map((server) => once(server, 'listening')));
+  const ports = servers.map((server) => String((server.address() as AddressInfo).port));
+  for (const server of servers) server.close();
+  return ports;
+}
+
+/** Starts a compiled example from the basic API guide as a separate process. */
+function startBasic(name: string) {
+  const file = join(scratch, 'dist/docs-guides-basic-api', `${name}.js`);
+  const child = spawn(process.execPath, [file], { stdio: ['ignore', 'pipe', 'inherit'] });
+  onTestFinished(() => void child.kill('SIGKILL'));
+  const printed: string[] = [];
+  const lines = createInterface(child.stdout).on('line', (line) => {
+    // Drop info log lines, but keep warnings and errors.
+    if (!line.startsWith('{"level":30')) printed.push(line);
+  });
+  const ended = once(child, 'close').then(([code]: unknown[]) => ({ code, printed }));
+  const prints = (text: string): Promise<void> =>
+    new Promise((resolve, reject) => {
+      if (printed.includes(text)) resolve();
+      lines.on('line', (line) => line === text && resolve());
+      void ended.then(() =>
+        reject(new Error(`${name} ended without printing "${text}": ${printed.join('\n')}`)),
+      );
+    });
+  return { child, ended, prints };
+}
+
+describe('the examples', () => {
+  let compilerErrors = '';
+  let runs: readonly Run[] = [];
+  /** Returns the lines that a page's examples printed, or none if it has no runnable examples. */
+  const printedBy = (path: string): readonly string[] =>
+    (runs.find((one) => one.path === path)?.printed ?? '').split('\n').filter(Boolean);
+
+  beforeAll(async () => {
+    rmSync(scratch, { recursive: true, force: true });
+    const [port = '', otherPort = ''] = await freePorts(2);
+    for (const { module, code } of all) {
+      mkdirSync(dirname(join(scratch, 'src', module)), { recursive: true });
+      writeFileSync(
+        join(scratch, 'src', `${module}.ts`),
+        code.replaceAll('8081', port).replaceAll('8080', otherPort),
+      );
+    }
+    writeFileSync(
+      join(scratch, 'tsconfig.json'),
+      JSON.stringify({
+        extends: '../../../tsconfig.base.json',
+        compilerOptions: {
+          composite: false,
+          isolatedDeclarations: false,
+          declarationMap: false,
+          customConditions: [],
+        },
+      }),
+    );
+    compilerErrors = tsc('-b', ...packages.map(({ path }) => path)) || tsc('-p', scratch, '--singleThreaded');
+    if (compilerErrors === '') runs = runPages(scratch, all, pagesThatRun);
+  }, 400_000);
+
+  test('the root README and the README of every library have an example', () => {
+    const withOne = new Set(all.map(({ path }) => path));
+    const libraries = packages.filter(({ manifest }) => manifest.exports?.['.'] !== undefined);
+    for (const path of ['README.md', ...libraries.map(({ path }) => `${path}/README.md`)])
+      expect(withOne).toContain(path);
+  });
+
+  test("the README's message arrives", () => {
+    expect(printedBy('README.md')).toContain('Hello, Ada');
+  });
+
+  test('all examples compile', () => {
+    expect(compilerErrors).toBe('');
+  });
+
+  test.each(pagesThatRun)('the examples in %s run and exit', (path) => {
+    const found = runs.find((one) => one.path === path);
+    expect(found).toEqual({ path, printed: expect.any(String) });
+  });
+
+  test.each(firstPages)('the examples in %s print the output shown in their comments', (path) => {
+    const lines = printedBy(path);
+    const code = all.filter((one) => one.runs && one.path === path).map((one) => one.code);
+    const expected = [...code.join('').matchAll(/console\.log\(.*\);? \/\/ (.*)$/gm)].map(
+      ([, text = '']) => text,
+    );
+    expect(expected.filter((text) => !lines.some((line) => text.startsWith(line)))).toEqual([]);
+  });
+
+  test.each(firstPages)('the examples in %s log no warnings or errors', (path) => {
+    expect(printedBy(path).filter((line) => /^\{"level":[4-6]0/.test(line))).toEqual([]);
+  });
+
+  test.each([
+    { server: 'other-node', serverPrints: ['ready', 'Hello, Ada'], client: 'my-node', prints: ['accepted'] },
+    { server: 'first', serverPrints: ['ready'], client: 'second', prints: ['first alive', 'second alive'] },
+  ])('the basic API: $client and $server run as two processes over TCP', async (pair) => {
+    const server = startBasic(pair.server);
+    await server.prints('ready');
+    expect(await startBasic(pair.client).ended).toEqual({ code: 0, printed: pair.prints });
+    for (const line of pair.serverPrints) await server.prints(line);
+    server.child.kill('SIGTERM');
+    expect(await server.ended).toEqual({ code: 0, printed: pair.serverPrints });
+  });
+
+  test.each(guides)('the examples in %s avoid "using", so that Node.js can run them directly', (path) => {
+    // Node 22 doesn't support `using`.
+    expect(read(path)).not.toMatch(/^\s*(await )?using /m);
+  });
+});
