@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { ActorError, actorErrorCodes } from '../../packages/core/src/errors.ts';
 import { anchorOf } from '../docs/site/pages.ts';
-import { exists, packages, read, sources, listFiles } from '../workspace.ts';
+import { exists, read, sources, listFiles } from '../workspace.ts';
 
 const all = listFiles();
 const textual = all.filter((path) => /\.(ts|mjs|js|json|md|ya?ml|txt|sh)$|rc$|\.ci\/run$/.test(path));
