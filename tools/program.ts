@@ -1,7 +1,6 @@
 // Runs an application as a child process, so that tests can check its output and exit code.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { type AddressInfo, createServer } from 'node:net';
 
 /** Options for running a file with a specific working directory and environment. */
 export interface StartOptions {
@@ -47,13 +46,4 @@ export class Program {
   get #hasEnded(): boolean {
     return this.process.exitCode !== null || this.process.signalCode !== null;
   }
-}
-
-/** Returns ports that were free a moment ago. */
-export async function freePorts(count: number): Promise<readonly number[]> {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'));
-  await Promise.all(servers.map((server) => once(server, 'listening')));
-  const ports = servers.map((server) => (server.address() as AddressInfo).port);
-  await Promise.all(servers.map((server) => (server.close(), once(server, 'close'))));
-  return ports;
 }

@@ -1,8 +1,8 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { createServer, type AddressInfo } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { afterEach, expect, test } from 'vitest';
+import { freePort } from '../../../tools/testing/free-port.ts';
 
 const main = fileURLToPath(new URL('../dist/main.js', import.meta.url));
 const running: ChildProcess[] = [];
@@ -23,20 +23,11 @@ class Person {
   }
 }
 
-async function freePort(): Promise<string> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  server.close();
-  await once(server, 'close');
-  return String(port);
-}
-
 test('each process sees joins, status updates, graceful leaves and crashes of the others', async () => {
-  const [first, second, third] = [await freePort(), await freePort(), await freePort()];
+  const first = String(await freePort());
   const ada = new Person('ada', first);
-  const bob = new Person('bob', second, first);
-  const eve = new Person('eve', third, first);
+  const bob = new Person('bob', '0', first);
+  const eve = new Person('eve', '0', first);
   await Promise.all([ada.sees('bob joined'), ada.sees('eve joined'), bob.sees('eve joined')]);
   bob.process.stdin?.write('reading\n');
   await Promise.all([ada.sees('bob: reading'), eve.sees('bob: reading')]);

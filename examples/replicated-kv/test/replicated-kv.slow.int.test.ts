@@ -7,7 +7,8 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { freePorts, Program } from '../../../tools/program.ts';
+import { Program } from '../../../tools/program.ts';
+import { freePorts } from '../../../tools/testing/free-port.ts';
 import { ask, names, type Reply } from './store.int.ts';
 
 const folder = fileURLToPath(new URL('..', import.meta.url));

@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Proxy } from '../../../packages/cluster/test/processes/proxy.int.ts';
-import { freePorts, Program } from '../../../tools/program.ts';
+import { Program } from '../../../tools/program.ts';
+import { freePorts } from '../../../tools/testing/free-port.ts';
 
 export const names = ['a', 'b', 'c'] as const;
 const main = fileURLToPath(new URL('../dist/main.js', import.meta.url));

@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { freePorts } from '../../../tools/program.ts';
+import { freePorts } from '../../../tools/testing/free-port.ts';
 import { parseVariables, type Variables } from './containers.int.ts';
 import type { GeneratedApps, RunningApp } from './generated-apps.int.ts';
 import { untilReady } from './shopping.int.ts';

@@ -4,8 +4,9 @@ import { once } from 'node:events';
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
-import { freePorts, type Program } from '../../../tools/program.ts';
+import { type Program } from '../../../tools/program.ts';
 import { run, tool } from '../../../tools/release/packing.ts';
+import { freePorts } from '../../../tools/testing/free-port.ts';
 import { root } from '../../../tools/workspace.ts';
 import { type Feature, features } from '../src/arguments.ts';
 import { buildImage, type Image, readManifest, readServices } from './containers.int.ts';
@@ -19,9 +20,6 @@ const variants: Readonly<Record<string, readonly Feature[]>> = {
 const apps = new GeneratedApps({ ...variants, edited: [] });
 let testCount = 0;
 beforeEach(() => apps.useNewDatabase(`test_${(testCount += 1)}`));
-
-/** Returns the first of nine consecutive ports. They are below the range from which `freePorts` draws. */
-const portRange = (index: number): number => 20_000 + (process.pid % 500) * 20 + index * 10;
 
 describe.each(Object.entries(variants))('the generated application "%s"', (name, enabled) => {
   const folder = apps.folderOf(name);
@@ -57,7 +55,7 @@ describe.each(Object.entries(variants))('the generated application "%s"', (name,
 
   test('the cluster script starts three nodes, which survive the loss of one', async ({ skip }) => {
     skip(lacksDatabase());
-    const port = portRange(enabled.length);
+    const [port = 0] = await freePorts(9);
     const env = { PORT: `${port}`, ADMIN_PORT: `${port + 3}`, NODE_PORT: `${port + 6}` };
     const [, file = '', ...args] = readManifest(folder).scripts['cluster']?.split(' ') ?? [];
     const program = apps.launch({ file, cwd: folder, env }, ...args);
@@ -99,7 +97,8 @@ describe.each(Object.entries(variants))('the generated application "%s"', (name,
 });
 
 describe('the cluster script', () => {
-  const port = portRange(0);
+  let port = 0;
+  beforeAll(async () => void ([port = 0] = await freePorts(9)));
   async function startCluster(): Promise<Program> {
     const cwd = apps.folderOf('plain');
     const ports = { PORT: `${port}`, ADMIN_PORT: `${port + 3}`, NODE_PORT: `${port + 6}` };

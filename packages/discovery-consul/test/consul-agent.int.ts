@@ -1,7 +1,7 @@
 // A real Consul agent for tests. It listens only on loopback, on ports chosen here, and has update checks disabled.
 
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
-import { randomInt, randomUUID } from 'node:crypto';
+import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { freePorts } from '../../../tools/testing/free-port.ts';
 
 const finder = fileURLToPath(new URL('../../../tools/servers/consul.mjs', import.meta.url));
 const found = JSON.parse(spawnSync(process.execPath, [finder], { encoding: 'utf8' }).stdout) as {
@@ -168,14 +169,4 @@ async function canListen(port: number, host: string): Promise<boolean> {
   }
   await once(server.close(), 'close');
   return true;
-}
-
-/** The ports are below the ephemeral range, so that no outgoing connection takes one while the agent restarts. */
-async function freePorts(count: number): Promise<readonly number[]> {
-  const ports = new Set<number>();
-  while (ports.size < count) {
-    const port = randomInt(20_000, 32_000);
-    if (await canListen(port, '127.0.0.1')) ports.add(port);
-  }
-  return [...ports];
 }

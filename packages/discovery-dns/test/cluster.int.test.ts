@@ -1,13 +1,12 @@
 // Tests complete nodes over TCP that find each other only through a DNS name.
 
-import { once } from 'node:events';
-import { createServer, type AddressInfo } from 'node:net';
 import { ClusterManager } from '@actor/cluster';
-import { isActorError, parseAddress, silentLogger, systemRuntime } from '@actor/core';
+import { parseAddress, silentLogger, systemRuntime } from '@actor/core';
 import { realTime } from '@actor/core/testkit';
 import { tcp } from '@actor/transport-tcp';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import { dns, type DnsOptions } from '../src/index.ts';
+import { freePort } from '../../../tools/testing/free-port.ts';
 import { NameServer } from './name-server.int.ts';
 
 const time = realTime(systemRuntime());
@@ -29,7 +28,7 @@ function node(nodeName: string, listen: { host: string; port: number }, options:
     logger: silentLogger,
     discoveryIntervalMs: 1_000,
     transport: tcp({ secret }),
-    discovery: dns({ intervalMs: 50, timeoutMs: 500, servers: [server.address], ...options }),
+    discovery: dns({ intervalMs: 50, servers: [server.address], ...options }),
   });
   onTestFinished(() => manager.stop());
   return manager;
@@ -41,15 +40,6 @@ const seesAllNodes = (one: ClusterManager): boolean =>
     .map(({ nodeId }) => nodeId)
     .toSorted()
     .join() === names.join();
-
-async function freePort(): Promise<number> {
-  const probe = createServer().listen(0, '127.0.0.1');
-  await once(probe, 'listening');
-  const { port } = probe.address() as AddressInfo;
-  probe.close();
-  await once(probe, 'close');
-  return port;
-}
 
 test('three nodes find each other through SRV records that are published after they start', async () => {
   const name = '_actor._tcp.carts.shop.svc.cluster.local';
@@ -113,21 +103,15 @@ test.runIf(process.platform === 'linux')(
     const name = 'carts.shop.svc.cluster.local';
     const hosts = ['127.0.0.1', '127.0.0.2', '127.0.0.3'];
     server.set(name, 'A', hosts, 1);
-    const startAt = (port: number): Promise<readonly ClusterManager[]> =>
-      Promise.all(
-        names.map(async (nodeName, index) => {
-          const host = hosts[index] ?? '';
-          const one = node(nodeName, { host, port }, { type: 'address', name, port, family: 4 });
-          await one.start();
-          return one;
-        }),
-      );
-    const retryIfPortTaken = async (error: unknown): Promise<readonly ClusterManager[]> => {
-      // Another process took the port between the check and the start.
-      if (isActorError(error, 'ACTOR_BIND_FAILED')) return startAt(await freePort());
-      throw error;
-    };
-    const nodes = await startAt(await freePort()).catch(retryIfPortTaken);
+    const port = await freePort();
+    const nodes = await Promise.all(
+      names.map(async (nodeName, index) => {
+        const host = hosts[index] ?? '';
+        const one = node(nodeName, { host, port }, { type: 'address', name, port, family: 4 });
+        await one.start();
+        return one;
+      }),
+    );
     await time.eventually(() => nodes.every(seesAllNodes), 'every node knows all three');
   },
 );

@@ -2,14 +2,13 @@
 // a temporary directory, and a test can kill, pause or wipe it.
 
 import { execFile, spawn, spawnSync, type ChildProcess } from 'node:child_process';
-import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { freePorts } from '../../../tools/testing/free-port.ts';
 
 const finder = fileURLToPath(new URL('../../../tools/servers/etcd.mjs', import.meta.url));
 const found = JSON.parse(spawnSync(process.execPath, [finder], { encoding: 'utf8' }).stdout) as {
@@ -156,25 +155,4 @@ function peerArgs(peers: readonly number[], index: number, clients: readonly num
     ...['--listen-peer-urls', own, '--initial-advertise-peer-urls', own],
     ...['--initial-cluster', cluster],
   ];
-}
-
-/**
- * Returns distinct ports that are currently free. They are below the ephemeral range, because a client that
- * keeps dialing a stopped etcd would otherwise eventually be assigned its port and connect to itself.
- */
-async function freePorts(count: number): Promise<readonly number[]> {
-  const ports = new Set<number>();
-  while (ports.size < count) {
-    const port = randomInt(20_000, 32_000);
-    const server = createServer().listen(port, '127.0.0.1');
-    const isFree = await once(server, 'listening').then(
-      () => true,
-      () => false,
-    );
-    if (!isFree) continue;
-    ports.add(port);
-    server.close();
-    await once(server, 'close');
-  }
-  return [...ports];
 }

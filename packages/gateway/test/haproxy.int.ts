@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, vi } from 'vitest';
-import { freePorts } from '../../../tools/program.ts';
+import { freePort } from '../../../tools/testing/free-port.ts';
 import { waitOptions } from './http.int.ts';
 
 const inRepository = (path: string): string => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
@@ -47,7 +47,7 @@ function configuration(port: number, nodes: readonly NodePorts[]): string {
 /** Starts HAProxy, and resolves to its port. A warning about the configuration makes it fail. */
 export async function startHaproxy(nodes: readonly NodePorts[]): Promise<number> {
   const dir = mkdtempSync(join(tmpdir(), 'haproxy-test-'));
-  const [port = 0] = await freePorts(1);
+  const port = await freePort();
   const file = join(dir, 'haproxy.cfg');
   writeFileSync(file, configuration(port, nodes));
   const haproxy = spawn(join(folder ?? '', 'haproxy'), ['-db', '-dW', '-f', file], {

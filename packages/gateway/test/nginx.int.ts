@@ -2,12 +2,13 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { type AddressInfo, connect, createServer } from 'node:net';
+import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, vi } from 'vitest';
 import { Authority } from '../../transport-tcp/test/certificates.ts';
+import { freePort } from '../../../tools/testing/free-port.ts';
 import { waitOptions } from './http.int.ts';
 
 const inRepository = (path: string): string => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
@@ -35,14 +36,6 @@ function configuration(port: number, nodePorts: readonly number[]): string {
   const user = process.getuid?.() === 0 ? 'user root;' : '';
   return `${user} daemon off; master_process off; pid nginx.pid; events {}
     http { access_log off; ${temporary.join(' ')}\n${text}}`;
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  await once(server.close(), 'close');
-  return port;
 }
 
 /** Starts nginx, and resolves to its port and the CA certificate. */

@@ -4,8 +4,9 @@ import { mkdirSync, mkdtempSync, existsSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
-import { freePorts, Program } from '../../program.ts';
+import { Program } from '../../program.ts';
 import { npmInstall, pack, run } from '../../release/packing.ts';
+import { freePort } from '../../testing/free-port.ts';
 import { entryPoints, read } from '../../workspace.ts';
 
 vi.setConfig({ testTimeout: 400_000, hookTimeout: 600_000 });
@@ -38,7 +39,7 @@ afterAll(() => {
 /** Writes `actors.ts` and the named files of the guide to a new folder, with a free port instead of 3000. */
 async function project(...names: readonly string[]) {
   const cwd = mkdtempSync(join(folder, 'app-'));
-  const port = String((await freePorts(1))[0]);
+  const port = String(await freePort());
   for (const name of ['actors.ts', ...names]) {
     expect([...guideFiles.keys()]).toContain(name);
     mkdirSync(dirname(join(cwd, name)), { recursive: true });

@@ -4,8 +4,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { freePorts } from '../../program.ts';
 import { npmInstall, pack, run } from '../../release/packing.ts';
+import { freePorts } from '../../testing/free-port.ts';
 import { listFiles, read, root } from '../../workspace.ts';
 import { examples, runPages } from './examples.int.ts';
 

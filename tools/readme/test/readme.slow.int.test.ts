@@ -5,10 +5,10 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { createServer, type AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { freePorts } from '../../testing/free-port.ts';
 import { packages, read, root, sources, listFiles } from '../../workspace.ts';
 import { examples, type Run, runPages } from './examples.int.ts';
 
@@ -41,14 +41,6 @@ const firstPages = ['README.md', ...guides];
 const tsc = (...args: readonly string[]): string =>
   spawnSync(join(root, 'node_modules/.bin/tsc'), args, { cwd: root, encoding: 'utf8' }).stdout;
 
-async function freePorts(count: number): Promise<readonly string[]> {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'));
-  await Promise.all(servers.map((server) => once(server, 'listening')));
-  const ports = servers.map((server) => String((server.address() as AddressInfo).port));
-  for (const server of servers) server.close();
-  return ports;
-}
-
 /** Starts a compiled example from the basic API guide as a separate process. */
 function startBasic(name: string) {
   const file = join(scratch, 'dist/docs-guides-basic-api', `${name}.js`);
@@ -80,7 +72,7 @@ describe('the examples', () => {
 
   beforeAll(async () => {
     rmSync(scratch, { recursive: true, force: true });
-    const [port = '', otherPort = ''] = await freePorts(2);
+    const [port = '', otherPort = ''] = (await freePorts(2)).map(String);
     for (const { module, code } of all) {
       mkdirSync(dirname(join(scratch, 'src', module)), { recursive: true });
       writeFileSync(

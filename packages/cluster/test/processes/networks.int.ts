@@ -2,7 +2,8 @@
 // runs as root, and proxies otherwise.
 
 import { execFileSync } from 'node:child_process';
-import { freePort, Proxy } from './proxy.int.ts';
+import { freePort } from '../../../../tools/testing/free-port.ts';
+import { Proxy } from './proxy.int.ts';
 
 export interface Network {
   /** The listen address of each node. */

@@ -8,8 +8,9 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { ask, protocol, tell } from '@actor/core';
 import { tcp } from '@actor/transport-tcp';
 import type { ClusterConfig } from '../../src/index.ts';
+import { freePort } from '../../../../tools/testing/free-port.ts';
 import { portOf, ProcessWorld, secret, time, type Child } from './process-world.int.ts';
-import { freePort, Proxy } from './proxy.int.ts';
+import { Proxy } from './proxy.int.ts';
 
 const Cart = protocol('cart', {
   add: tell<number>(),

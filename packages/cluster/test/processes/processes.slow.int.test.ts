@@ -3,8 +3,8 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { actor, ask, protocol, tell, type ActorRef } from '@actor/core';
 import { tcp, type TcpOptions } from '@actor/transport-tcp';
+import { freePort } from '../../../../tools/testing/free-port.ts';
 import { clock, portOf, ProcessWorld, secret, startNode, time, type Report } from './process-world.int.ts';
-import { freePort } from './proxy.int.ts';
 
 const Cart = protocol('cart', { add: tell<number>(), total: ask<void, number>() });
 const Watcher = protocol('watchman', { watch: tell<{ ref: ActorRef }>() });

@@ -1,8 +1,7 @@
 // The comedy library with a remote actor. Its listener starts a process for the actor, which replies over
 // TCP.
-import { once } from 'node:events';
-import { createServer, type AddressInfo } from 'node:net';
 import { createSystem, type ActorRef, type ActorSystem } from 'comedy';
+import { freePorts } from '../raft/cluster.ts';
 import type { Received, RemoteClient } from './contender.ts';
 import type { Message } from './kinds.ts';
 
@@ -34,7 +33,8 @@ export class ComedyClient implements RemoteClient {
 
   static async connect(): Promise<ComedyClient> {
     const system = createSystem({ test: true, config: {} });
-    const at = { host: '127.0.0.1', port: await freePort() };
+    const [port = 0] = await freePorts(1);
+    const at = { host: '127.0.0.1', port };
     await system.listen(at.port, at.host);
     const root = await system.rootActor();
     return new ComedyClient(system, await root.createChild(ComedyReceiver, { mode: 'remote', ...at }));
@@ -61,13 +61,4 @@ export class ComedyClient implements RemoteClient {
   async stop(): Promise<void> {
     await this.#system.destroy();
   }
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  server.close();
-  await once(server, 'close');
-  return port;
 }

@@ -1,0 +1,49 @@
+// Reserves ports for tests that must know a port before its server listens. Every other test listens on port 0.
+//
+// The ports are below the ephemeral range, so neither an outgoing connection nor a listener on port 0 takes one.
+// They come in blocks. A process owns a block by listening on its first port until the process exits, so parallel
+// tests never get the same port, even while a server restarts.
+import { randomInt } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer, type Server } from 'node:net';
+
+const firstPort = 16_000;
+const blockSize = 16;
+const blockCount = 1_000;
+
+/** Reserves consecutive ports of 127.0.0.1 for this process. */
+export async function freePorts(count: number): Promise<readonly number[]> {
+  if (count >= blockSize) throw new RangeError(`One call can reserve ${blockSize - 1} ports, not ${count}.`);
+  const start = randomInt(blockCount);
+  for (let attempt = 0; attempt < blockCount; attempt += 1) {
+    const lockPort = firstPort + ((start + attempt) % blockCount) * blockSize;
+    if ((await tryListen(lockPort)) === undefined) continue;
+    const ports = Array.from({ length: count }, (_, index) => lockPort + 1 + index);
+    if ((await Promise.all(ports.map(isFree))).every(Boolean)) return ports;
+  }
+  throw new Error(`All ${blockCount} blocks of ports from ${firstPort} are in use.`);
+}
+
+/** Reserves one port of 127.0.0.1 for this process. */
+export async function freePort(): Promise<number> {
+  const [port = 0] = await freePorts(1);
+  return port;
+}
+
+async function isFree(port: number): Promise<boolean> {
+  const server = await tryListen(port);
+  if (server !== undefined) await once(server.close(), 'close');
+  return server !== undefined;
+}
+
+/** Returns a listener that doesn't keep the process alive, or undefined if the port is in use. */
+async function tryListen(port: number): Promise<Server | undefined> {
+  const server = createServer((socket) => socket.destroy()).listen(port, '127.0.0.1');
+  try {
+    await once(server, 'listening');
+    return server.unref();
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'EADDRINUSE') return undefined;
+    throw error;
+  }
+}
