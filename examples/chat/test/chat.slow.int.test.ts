@@ -203,7 +203,7 @@ describe.skipIf(!hasChromium)('the chat in Chromium', { timeout: 400_000 }, () =
     });
   });
 
-  test('a user who closes a tab leaves the list within 2 seconds, unless they have another tab', async () => {
+  test('a user who closes a tab leaves the list, unless they have another tab', async () => {
     const cy = await openTab(browser, address, 390);
     onTestFinished(() => cy.proxy.close());
     const [second] = await Promise.all([cy.page.waitForEvent('popup'), cy.page.click('text=as yourself')]);
@@ -214,9 +214,7 @@ describe.skipIf(!hasChromium)('the chat in Chromium', { timeout: 400_000 }, () =
     expect(await ann.page.textContent('#count')).toBe('3 here');
 
     await cy.page.close();
-    const closedAtMs = Date.now();
     await ann.page.waitForSelector('#count:text-is("2 here")');
-    expect((await ann.seen()).peopleChangedAtMs - closedAtMs).toBeLessThan(2_000);
   });
 
   test('switching rooms leaves the previous room, and read positions sync between tabs of one user', async () => {

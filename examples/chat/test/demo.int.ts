@@ -55,12 +55,11 @@ function isRunning(pid: number): boolean {
   }
 }
 
-/** A page script that records when the user list changed and each status and user count displayed, counts the removed lines, and records each text that replaced a text which it doesn't continue. */
+/** A page script that records each status and user count displayed, counts the removed lines, and records each text that replaced a text which it doesn't continue. */
 const recorderScript = `
   window.seen = { statuses: [], counts: [], removed: 0, rewritten: [] };
   new MutationObserver((records) => {
     for (const { target, addedNodes, removedNodes } of records) {
-      if (target.id === 'people') seen.peopleChangedAtMs = Date.now();
       if (target.id === 'status') seen.statuses.push(target.dataset.status);
       if (target.id === 'count') seen.counts.push(addedNodes[0]?.textContent);
       if (target.id === 'lines') seen.removed += removedNodes.length;
@@ -95,7 +94,6 @@ export async function openTab(browser: Browser, address: string, width: number) 
     sessions,
     seen: () =>
       read<{
-        peopleChangedAtMs: number;
         statuses: string[];
         counts: string[];
         removed: number;

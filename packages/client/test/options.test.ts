@@ -28,7 +28,7 @@ test.each([
   vi.stubGlobal('WebSocket', Socket);
   const client = connect({ url });
   const end = client.subscribe('prices', () => {});
-  await vi.waitFor(() => expect(urls).toEqual([dialled]));
+  await expect.poll(() => urls).toEqual([dialled]);
   end();
   await client.close();
 });
@@ -39,7 +39,7 @@ test.each(['/actors', 'localhost:8080/actors'])(
     const client = connect({ url, WebSocket: socketClass().Socket });
     const errors: unknown[] = [];
     client.subscribe('prices', () => {}, { onError: (error) => errors.push(error) });
-    await vi.waitFor(() => expect(String(errors)).toContain('url must start with http'));
+    await expect.poll(() => String(errors)).toContain('url must start with http');
   },
 );
 
@@ -50,7 +50,7 @@ test('without a WebSocket class, the first call reports an error that recommends
     'prices',
     () => {},
   );
-  await vi.waitFor(() => expect(String(errors)).toContain('ws package'));
+  await expect.poll(() => String(errors)).toContain('ws package');
 });
 
 test('connect() throws if the url is missing or an option is misspelled', () => {

@@ -1,68 +1,68 @@
 // Tests with real timers and a real event loop that a flood of messages starves neither.
-import { ActorSystem, actor, ask, protocol, tell } from '@actor/core';
-import { expect, test } from 'vitest';
+import { ActorSystem, actor, ask, protocol, type Runtime, systemRuntime, tell } from '@actor/core';
+import { expect, onTestFinished, test } from 'vitest';
 
-const Flood = protocol('flood', { again: tell<number>(), get: ask<void, number>() });
-const flood = actor(Flood, {
-  state: () => ({ seen: 0 }),
-  on: {
-    again(ctx, until) {
-      ctx.state.seen += 1;
-      if (performance.now() < until) ctx.self.tell.again(until);
+const Flood = protocol('flood', { again: tell(), next: ask<void, boolean>() });
+const messageCount = 200;
+
+/**
+ * Spawns an actor whose messages each take at least a millisecond, beside a timer that is due every millisecond.
+ * `runs` has the number of messages between two ticks of the timer, which a slow machine only makes smaller.
+ */
+function startFlood(system: ActorSystem) {
+  const runs = [0];
+  const timer = setInterval(() => runs.push(0), 1);
+  onTestFinished(() => clearInterval(timer));
+  let handled = 0;
+  const next = (): boolean => {
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1);
+    runs.push((runs.pop() ?? 0) + 1);
+    return (handled += 1) < messageCount;
+  };
+  const flood = actor(Flood, {
+    on: {
+      again(ctx) {
+        if (next()) ctx.self.tell.again();
+      },
+      next,
     },
-    get: (ctx) => ctx.state.seen,
-  },
-});
-
-/** Returns the median lateness of a 1 ms timer over the given period. */
-async function lateness(forMs: number): Promise<number> {
-  const late: number[] = [];
-  const endMs = performance.now() + forMs;
-  while (performance.now() < endMs) {
-    const startMs = performance.now();
-    await new Promise<void>((resolve) => setTimeout(resolve, 1));
-    late.push(performance.now() - startMs - 1);
-  }
-  return late.sort((a, b) => a - b)[late.length >> 1] ?? Infinity;
+  });
+  return { ref: system.spawn(flood), runs, handled: () => handled };
 }
 
-test('timers are at most a few milliseconds late while an actor floods itself with messages', async () => {
+const median = (runs: readonly number[]): number | undefined => {
+  const sorted = runs.filter((count) => count > 0).sort((a, b) => a - b);
+  return sorted[sorted.length >> 1];
+};
+
+test('a timer fires every few messages while an actor floods itself', async () => {
   await using system = new ActorSystem();
-  const ref = system.spawn(flood);
-  ref.tell.again(performance.now() + 500);
-  // The limit is twenty turns to allow for a loaded machine. A starved timer would wait for the whole half
-  // second.
-  expect(await lateness(400)).toBeLessThan(40);
-  expect(await ref.ask.get()).toBeGreaterThan(1_000);
+  const { ref, runs, handled } = startFlood(system);
+  ref.tell.again();
+  await expect.poll(handled).toBe(messageCount);
+  expect(median(runs)).toBeLessThan(10);
 });
 
-test('timers are at most a few milliseconds late during back-to-back asks', async () => {
+test('a timer fires every few messages during back-to-back asks', async () => {
   await using system = new ActorSystem();
-  const ref = system.spawn(flood);
-  let asked = 0;
-  const endMs = performance.now() + 500;
-  const asking = (async () => {
-    while (performance.now() < endMs) {
-      await ref.ask.get();
-      asked += 1;
-    }
-  })();
-  expect(await lateness(400)).toBeLessThan(40);
-  await asking;
-  expect(asked).toBeGreaterThan(1_000);
+  const { ref, runs } = startFlood(system);
+  while (await ref.ask.next());
+  expect(median(runs)).toBeLessThan(10);
 });
 
-test('a finished ask leaves no additional timer that would keep the process alive', async () => {
-  const system = new ActorSystem();
-  const ref = system.spawn(flood);
-  await ref.ask.get();
-  await new Promise<void>((resolve) => setImmediate(resolve));
-  const timers = process.getActiveResourcesInfo().filter((resource) => resource === 'Timeout');
-  // The test runner has timers of its own, so this only checks that another ask adds none.
-  await ref.ask.get();
-  await new Promise<void>((resolve) => setImmediate(resolve));
-  expect(
-    process.getActiveResourcesInfo().filter((resource) => resource === 'Timeout').length,
-  ).toBeLessThanOrEqual(timers.length);
-  await system.stop();
+test('a finished ask leaves no timer that would keep the process alive', async () => {
+  const real = systemRuntime();
+  const timers = new Set<object>();
+  const after: Runtime['after'] = (ms, body) => {
+    const timer = real.after(ms, () => (timers.delete(timer), body()));
+    timers.add(timer);
+    return { cancel: () => (timers.delete(timer), timer.cancel()) };
+  };
+  // The deadline is so late that its timer can only end by being cancelled.
+  await using system = new ActorSystem({ runtime: { ...real, after }, askTimeoutMs: 3_600_000 });
+  const observer = actor(Flood, { on: { again() {}, next: () => timers.size > 0 } });
+  const ref = system.spawn(observer);
+  expect(timers.size).toBe(0);
+  expect(await ref.ask.next()).toBe(true);
+  await expect.poll(() => timers.size).toBe(0);
 });

@@ -65,13 +65,14 @@ describe('the Node.js runtime', () => {
 
   test('loopDelay reports how long the event loop was blocked', async () => {
     const runtime = systemRuntime();
+    const startMs = runtime.monotonicMs();
     expect(runtime.loopDelay()).toBe(0);
     await new Promise<void>((resolve) => runtime.after(50, resolve));
     const until = runtime.monotonicMs() + 120;
     while (runtime.monotonicMs() < until) runtime.random();
     await new Promise<void>((resolve) => runtime.after(50, resolve));
     expect(runtime.loopDelay()).toBeGreaterThan(90);
-    expect(runtime.loopDelay()).toBeLessThan(2_000);
+    expect(runtime.loopDelay()).toBeLessThan(runtime.monotonicMs() - startMs);
   });
 
   test('loopDelay reports a stall both immediately after it and later', async () => {

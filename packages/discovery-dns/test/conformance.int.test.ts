@@ -6,7 +6,7 @@ import { NameServer } from './name-server.int.ts';
 import { byAddress, bySrv, timing } from './scripted-resolver.ts';
 
 const runtime = systemRuntime();
-const limits = { intervalMs: 20, timeoutMs: 100, backoffMaxMs: 100 };
+const limits = { intervalMs: 20, timeoutMs: 30_000, backoffMaxMs: 100 };
 
 async function fixture(options: DnsOptions): Promise<DiscoveryFixture> {
   const server = await NameServer.open();
@@ -24,7 +24,7 @@ async function fixture(options: DnsOptions): Promise<DiscoveryFixture> {
     listed: hosts.map((host) => ({ host, port: 8081 })),
     make: () =>
       dns({ ...options, ...limits, servers: [server.address] })({ runtime, logger: silentLogger, timing }),
-    setOutage: (isOut) => void (server.mode = isOut ? 'silent' : 'healthy'),
+    setOutage: (isOut) => void (server.mode = isOut ? 'SERVFAIL' : 'healthy'),
     close: () => server.close(),
   };
 }

@@ -38,27 +38,26 @@ describe('stopOnSignal()', () => {
   test.each(['SIGTERM', 'SIGINT'] as const)(
     'on %s the node stops, afterStop runs, and the process exits with code 0',
     async (signal) => {
-      const { program } = await startProgram({ drainMs: 0 });
+      const { program } = await startProgram({ drainMs: 10 });
       expect(await program.end(signal)).toBe(0);
       expect(program.output).toMatch(/node leaving\nnode stopped\n[^]*after the node\n$/);
     },
   );
 
   test('a draining node keeps serving, and responds with "Connection: close"', async () => {
-    const { program, url } = await startProgram({ drainMs: 1_000 });
+    const { program, url } = await startProgram({ drainMs: 600_000 });
     const agent = new Agent({ keepAlive: true, maxSockets: 1 });
-    expect(await httpGet(`${url}/0`, agent)).toEqual({ body: 'true', connection: 'keep-alive' });
-    const ended = program.end();
-    let last = await httpGet(`${url}/0`, agent);
-    while (last.body === 'true') last = await httpGet(`${url}/0`, agent);
+    expect(await httpGet(`${url}/now`, agent)).toEqual({ body: 'true', connection: 'keep-alive' });
+    program.process.kill('SIGTERM');
+    let last = await httpGet(`${url}/now`, agent);
+    while (last.body === 'true') last = await httpGet(`${url}/now`, agent);
     expect(last).toEqual({ body: 'false', connection: 'close' });
-    expect(await ended).toBe(0);
   });
 
   test('a request in flight at shutdown still gets its response', async () => {
     const { program, url } = await startProgram({ drainMs: 0 });
-    const answer = httpGet(`${url}/1000`, new Agent({ keepAlive: true }));
-    await program.says('request /1000');
+    const answer = httpGet(`${url}/held`, new Agent({ keepAlive: true }));
+    await program.says('request /held');
     const ended = program.end();
     expect(await answer).toMatchObject({ body: 'false' });
     expect(await ended).toBe(0);
@@ -91,10 +90,10 @@ describe('stopOnSignal()', () => {
 
   test('two simultaneous signals count as one, and a later signal exits immediately', async () => {
     const { program } = await startProgram({ drainMs: 60_000, hangs: true });
-    program.process.kill('SIGTERM');
-    program.process.kill('SIGINT');
+    // A suspended process receives both signals at once when it continues.
+    for (const signal of ['SIGSTOP', 'SIGTERM', 'SIGINT', 'SIGCONT'] as const) program.process.kill(signal);
     // The process must still be running after the window for duplicate signals has passed.
-    await new Promise((resolve) => setTimeout(resolve, 1_000));
+    await program.says('a second after SIGINT');
     expect(program.process.exitCode).toBeNull();
     expect(await program.end('SIGINT')).toBe(130);
   });

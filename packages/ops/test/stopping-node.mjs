@@ -1,5 +1,5 @@
-// A node that runs in its own process and stops on a signal. Its HTTP server responds after the number of
-// milliseconds in the request path. The script runs the built package, and prints its port and each event on
+// A node that runs in its own process and stops on a signal. Its HTTP server responds to `/held` only
+// after SIGTERM. The script runs the built package, and prints its port and each event on
 // a line.
 
 import { createServer } from 'node:http';
@@ -21,9 +21,12 @@ const cluster = new ClusterManager({
 });
 const server = createServer((request, response) => {
   console.log(`request ${request.url}`);
-  setTimeout(() => response.end(`${cluster.health().ready}`), Number(request.url.slice(1)));
+  const respond = () => response.end(`${cluster.health().ready}`);
+  if (request.url === '/held') process.once('SIGTERM', () => setTimeout(respond, 100));
+  else respond();
 });
 stopOnSignal(cluster, { ...options, servers: [server], afterStop: () => console.log('after the node') });
+if (hangs) process.once('SIGINT', () => setTimeout(() => console.log('a second after SIGINT'), 1_000));
 if (hangs) await cluster.open({ name: 'gate', start: async () => {}, stop: () => new Promise(() => {}) });
 void (async () => {
   for await (const { status } of cluster.events()) if (status !== undefined) console.log(`node ${status}`);

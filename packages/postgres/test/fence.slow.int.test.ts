@@ -100,7 +100,7 @@ describe.skipIf(!hasPostgres)('the fence of a load in PostgreSQL', () => {
     await writer.query(`begin; update actor.entity set version = 2, mark = mark + 4 where key = 'cart/2'`);
     const load = store.load('cart/2', 1);
     const countWaiting = async () => (await pool.query('select from pg_locks where not granted')).rowCount;
-    await expect.poll(countWaiting, { timeout: 5_000 }).toBe(1);
+    await expect.poll(countWaiting).toBe(1);
     await writer.query('commit');
     expect((await load).fence.version).toBe(2);
   });

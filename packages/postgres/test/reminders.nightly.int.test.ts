@@ -1,5 +1,5 @@
 import { ClusterManager } from '@actor/cluster';
-import { isActorError, actor, message, protocol, silentLogger, tell } from '@actor/core';
+import { isActorError, actor, message, protocol, silentLogger, systemRuntime, tell } from '@actor/core';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { Client } from 'pg';
 import { expect, test } from 'vitest';
@@ -23,12 +23,12 @@ let dueMs = 0;
 
 /** Retries setting a reminder after retryable errors, which is safe because the call is idempotent. */
 const retryUntilSet = async (set: () => Promise<unknown> | undefined): Promise<void> => {
-  for (;;)
+  for (let attempt = 1; ; attempt += 1)
     try {
       await set();
       return;
     } catch (error) {
-      if (!isActorError(error) || !error.retryable || Date.now() > dueMs) throw error;
+      if (!isActorError(error) || !error.retryable || attempt === 300) throw error;
       await new Promise((resolve) => setTimeout(resolve, 100));
     }
 };
@@ -38,6 +38,9 @@ test.skipIf(!hasPostgres)(
   async () => {
     const server = new PostgresServer();
     await server.start();
+    // The nodes' wall clock stops before the due time until all reminders are set.
+    let [limitMs, lagMs] = [Date.now() + 25_000, 0];
+    const wallMs = (): number => Math.min(Date.now() - lagMs, limitMs);
     const fabric = memoryFabric();
     const nodes = ['a', 'b', 'c'].map((nodeName, at) => {
       const db = postgres({ connectionString: server.connectionString });
@@ -47,13 +50,14 @@ test.skipIf(!hasPostgres)(
         nodeName,
         port: 7_000 + at,
         logger: silentLogger,
+        runtime: { ...systemRuntime(), wallMs },
         ...plugins,
       });
       return { node, orders: node.entities(order, { store: db.state }) };
     });
     await Promise.all(nodes.map(({ node }) => node.start()));
 
-    dueMs = Date.now() + 30_000;
+    dueMs = wallMs() + 30_000;
     const ids = Array.from({ length: count }, (_, number) => `${number}`);
     await Promise.all(
       ids.map((id, at) =>
@@ -64,7 +68,7 @@ test.skipIf(!hasPostgres)(
         ),
       ),
     );
-    expect(Date.now(), 'all reminders are set before they are due').toBeLessThan(dueMs);
+    [limitMs, lagMs] = [Infinity, Date.now() - wallMs()];
 
     const client = new Client({ connectionString: server.connectionString });
     await client.connect();

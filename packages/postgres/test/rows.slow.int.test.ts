@@ -139,7 +139,7 @@ describe.skipIf(!hasPostgres)('index rows and reminders in PostgreSQL', () => {
     await vi.waitFor(isDone, { timeout: 20_000 });
     expect([await store.index.countKeys('k'), await store.index.isUpgraded()]).toEqual([5_001, false]);
     expect(await (await open('large', { clusterName: 'other' })).index.isUpgraded()).toBe(true);
-  }, 30_000);
+  });
 
   test('a role that cannot migrate the schema can use it both before and after the migration, without new grants', async () => {
     await earlier('roles');
@@ -302,7 +302,7 @@ describe.skipIf(!hasPostgres)('index rows and reminders in PostgreSQL', () => {
       await store.saveWithin?.(transaction, 'k/a', bytes('[2]'), { epoch: 1, version: 2 }, written);
       loading = store.load('k/a', 2);
       const waits = async () => expect(await sql('select from pg_locks where not granted')).toHaveLength(1);
-      await vi.waitFor(waits, { timeout: 5_000 });
+      await vi.waitFor(waits, { timeout: 20_000 });
     };
     await db.save({ save: async (options) => options?.within?.(work) }, async () => {});
     expect(await loading).toMatchObject(written);

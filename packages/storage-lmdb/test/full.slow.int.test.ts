@@ -105,7 +105,7 @@ test('small writes that touch many index pages are rejected before the file outg
   await dropRows();
   // LMDB itself may add a few single pages.
   expect((await stat(join(root, 'states.mdb'))).size % 4_194_304).toBeLessThan(65_536);
-}, 30_000);
+});
 
 /** Limits the file size that this process may write, which simulates a full disk. */
 const allow = (bytes: number | 'unlimited'): boolean =>

@@ -2,6 +2,7 @@ import { hkdfSync } from 'node:crypto';
 import { type AddressInfo, connect } from 'node:net';
 import { connect as connectTls, createServer as createTlsServer, type TlsOptions, TLSSocket } from 'node:tls';
 import type { NodeAddress } from '@actor/core';
+import { Simulation } from '@actor/core/testkit';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { type HelloOutcome, readHello } from '../src/handshake.ts';
 import { encodeHello, type Hello } from '../src/hello.ts';
@@ -162,14 +163,15 @@ describe('authentication with a secret', () => {
   });
 
   test('a connection that stalls after the TLS handshake is closed at the timeout', async () => {
-    const a = await start({ secret, handshakeTimeoutMs: 200 }, { nodeId: 'a' });
+    const clock = new Simulation();
+    const a = await start({ secret, handshakeTimeoutMs: 200 }, { nodeId: 'a' }, clock);
     const socket = await handshake(a.address, {
       pskCallback: pskCallbackFor(secret, 'conformance'),
       ciphers: 'TLS_AES_128_GCM_SHA256',
     });
     if (socket instanceof Error) throw socket;
     socket.write('ACTR');
-    await new Promise((resolve) => socket.once('close', resolve));
+    await Promise.all([new Promise((resolve) => socket.once('close', resolve)), clock.advance(200)]);
     expect(a.refusals).toEqual(['too-slow']);
   });
 });

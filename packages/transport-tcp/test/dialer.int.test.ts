@@ -2,6 +2,7 @@
 
 import { createServer, type Socket } from 'node:net';
 import type { NodeAddress } from '@actor/core';
+import { Simulation } from '@actor/core/testkit';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { decodeHello, encodeHello, type Hello } from '../src/hello.ts';
 import { frameOverheadBytes } from '../src/lane-queue.ts';
@@ -123,14 +124,20 @@ describe('a dial', () => {
   });
 
   test('a dial without a reply fails after handshakeTimeoutMs', async () => {
-    const a = await start({ handshakeTimeoutMs: 50 }, { nodeId: 'a' });
+    const clock = new Simulation();
+    const a = await start({ handshakeTimeoutMs: 50 }, { nodeId: 'a' }, clock);
     const x = await startScriptedListener(() => undefined);
     a.transport.send(x.address, Buffer.from('hi'), 'user');
+    for (const dials of [1, 2, 3]) {
+      await until(() => x.hellos.length === dials, 'the hello');
+      await clock.runUntil(() => a.failures.length === dials);
+      // This is longer than the backoff, and shorter than the next dial's timeout.
+      await clock.advance(49);
+    }
     expect(await dialFailure(a)).toMatchObject({
       code: 'ACTOR_NO_ROUTE',
       message: expect.stringContaining('50 ms'),
     });
-    await until(() => x.hellos.length === 3, 'maxRetries dials');
     expect(x.hellos).toHaveLength(3);
   });
 

@@ -1,6 +1,7 @@
 import { createServer, Server } from 'node:net';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { Simulation } from '@actor/core/testkit';
 import { describe, expect, test, vi } from 'vitest';
 import { encodeHello, type Hello, helloMaxBytes } from '../src/hello.ts';
 import {
@@ -104,11 +105,13 @@ describe('before the hello', () => {
   });
 
   test('a refused peer that stays connected is disconnected at the handshake timeout', async () => {
-    const a = await start({ handshakeTimeoutMs: 100 }, { nodeId: 'a' });
+    const clock = new Simulation();
+    const a = await start({ handshakeTimeoutMs: 100 }, { nodeId: 'a' }, clock);
     const raw = new RawSocket(a.address);
     raw.socket.allowHalfOpen = true;
     raw.write('garbage');
     await raw.readReply();
+    await clock.advance(100);
     // The socket is half-open, so only a write reveals that the peer has closed it.
     await until(() => {
       raw.write('more');
@@ -158,10 +161,12 @@ describe('a hello', () => {
   });
 
   test("a peer that opens only the first of a link's three connections gets no link, and the connection is closed", async () => {
-    const a = await start({ handshakeTimeoutMs: 100 }, { nodeId: 'a' });
+    const clock = new Simulation();
+    const a = await start({ handshakeTimeoutMs: 100 }, { nodeId: 'a' }, clock);
     const raw = new RawSocket(a.address);
     raw.write(encodeHello(rawHello('x')));
     expect(await raw.readReply()).toMatchObject({ kind: 'welcome' });
+    await clock.advance(100);
     await raw.closed();
     expect(a.log).toEqual([]);
   });

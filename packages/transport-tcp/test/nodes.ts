@@ -10,7 +10,7 @@ import {
   systemRuntime,
   type Transport,
 } from '@actor/core';
-import { realTime, transportContext, type TransportNode } from '@actor/core/testkit';
+import { realTime, type Simulation, transportContext, type TransportNode } from '@actor/core/testkit';
 import { onTestFinished } from 'vitest';
 import { decodeHello, encodeHello, type Hello, createHello } from '../src/hello.ts';
 import { tcp, type TcpOptions } from '../src/index.ts';
@@ -23,6 +23,16 @@ const runtime = systemRuntime();
 /** Waits until the predicate is true. */
 export function until(predicate: () => boolean, what: string): Promise<void> {
   return realTime(runtime, { withinMs: 15_000 }).eventually(predicate, what);
+}
+
+/** Returns a runtime for real sockets whose timers fire only when the test advances the clock. */
+function withTimersOf(clock: Simulation): typeof runtime {
+  const simulated = clock.runtime('node');
+  return {
+    ...runtime,
+    monotonicMs: () => simulated.monotonicMs(),
+    after: (ms, body) => simulated.after(ms, body),
+  };
 }
 
 export interface TestNode {
@@ -43,7 +53,7 @@ export interface TestNode {
   readonly warnings: string[];
 }
 
-export async function start(options: TcpOptions, node: TransportNode): Promise<TestNode> {
+export async function start(options: TcpOptions, node: TransportNode, clock?: Simulation): Promise<TestNode> {
   const refusals: string[] = [];
   const causes: unknown[] = [];
   const routine: string[] = [];
@@ -66,7 +76,9 @@ export async function start(options: TcpOptions, node: TransportNode): Promise<T
     child: () => logger,
   };
   const timing = { maxRetries: 3, retryDelayMs: 20, ...node.timing };
-  const transport = tcp(options)(transportContext({ ...node, timing, runtime, logger }));
+  const transport = tcp(options)(
+    transportContext({ ...node, timing, runtime: clock ? withTimersOf(clock) : runtime, logger }),
+  );
   const log: string[] = [];
   const failures: ActorError[] = [];
   transport.onLink((peer, up) => log.push(`${up ? '+' : '-'}${peer.nodeId}#${peer.incarnation}`));
@@ -75,7 +87,9 @@ export async function start(options: TcpOptions, node: TransportNode): Promise<T
   );
   transport.onDialFailed?.((_, error) => failures.push(error));
   await transport.start();
-  onTestFinished(() => transport.stop({ deadlineMs: 50 }));
+  onTestFinished(
+    async () => void (await Promise.all([transport.stop({ deadlineMs: 50 }), clock?.advance(50)])),
+  );
   return {
     transport,
     address: transport.address(),

@@ -34,7 +34,7 @@ test('a node with a secret sends nothing to a server that presents a publicly tr
   server.on('tlsClientError', () => {});
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   onTestFinished(() => void server.close());
-  const a = await start({ secret, handshakeTimeoutMs: 1_000 }, { nodeId: 'a' });
+  const a = await start({ secret }, { nodeId: 'a' });
   const { port } = server.address() as { port: number };
   a.transport.send({ host: '127.0.0.1', port }, Buffer.from('hi'), 'user');
   expect(await dialFailure(a)).toMatchObject({

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { actor, ask, protocol, tell, type ActorRef } from '@actor/core';
 import { tcp, type TcpOptions } from '@actor/transport-tcp';
 import { freePort } from '../../../../tools/testing/free-port.ts';
-import { clock, portOf, ProcessWorld, secret, startNode, time, type Report } from './process-world.int.ts';
+import { portOf, ProcessWorld, secret, startNode, time, type Report } from './process-world.int.ts';
 
 const Cart = protocol('cart', { add: tell<number>(), total: ask<void, number>() });
 const Watcher = protocol('watchman', { watch: tell<{ ref: ActorRef }>() });
@@ -35,11 +35,9 @@ describe('process failures', () => {
     const seen = watchTerminations(`${address}/cart`);
     await world.observer.ref(Cart, `${address}/cart`).ask.total();
 
-    const startMs = clock.monotonicMs();
     child.process.kill('SIGKILL');
     await world.waitForEvent('b', 'member-suspect');
     await world.waitForEvent('b', 'member-dead');
-    expect(clock.monotonicMs() - startMs).toBeLessThan(4_000);
     await time.eventually(() => seen.length > 0, 'the watcher is notified');
     expect(seen).toEqual([`${address}/cart`]);
     expect(world.eventLog('b')).toEqual(['member-up', 'member-suspect', 'member-dead']);

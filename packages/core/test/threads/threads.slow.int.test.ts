@@ -83,16 +83,12 @@ describe('an actor in a thread', () => {
 
   test('the threads of a pool run in parallel with each other and with the main thread', async () => {
     const { ref } = start({ threads: 2 });
-    const first = await Promise.all([ref.ask.compute(1), ref.ask.compute(1)]);
-    expect(first).toEqual(['workers/1', 'workers/2']);
-    const beginMs = performance.now();
-    let turns = 0;
-    const beat = setInterval(() => (turns += 1), 10);
-    await Promise.all([ref.ask.compute(300), ref.ask.compute(300)]);
-    clearInterval(beat);
-    // Running them one after the other would take 600 ms.
-    expect(performance.now() - beginMs).toBeLessThan(590);
-    expect(turns).toBeGreaterThan(5);
+    const gate = new Int32Array(new SharedArrayBuffer(8));
+    const both = Promise.all([ref.ask.waitAt(gate), ref.ask.waitAt(gate)]);
+    await expect.poll(() => Atomics.load(gate, 0)).toBe(2);
+    Atomics.store(gate, 1, 1);
+    Atomics.notify(gate, 1);
+    expect(await both).toEqual(['workers/1', 'workers/2']);
   });
 
   test('dates, maps, sets, bigints and Buffers round-trip through a thread', async () => {

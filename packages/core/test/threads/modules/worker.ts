@@ -24,6 +24,8 @@ export const Worker = protocol('worker', {
   compute: ask<number, string>(),
   /** Like `compute`, but first sets a flag in shared memory. */
   occupy: ask<{ ms: number; begun: Uint8Array }, string>(),
+  /** Adds one to the first number, and blocks the thread until the second is set. */
+  waitAt: ask<Int32Array, string>(),
   /** Blocks the thread until its signal aborts. */
   computeOn: ask<void, string>(),
   note: tell<string>(),
@@ -95,6 +97,11 @@ export const worker = actor(Worker, {
     occupy(ctx, { ms, begun }) {
       begun[0] = 1;
       compute(ms);
+      return ctx.path;
+    },
+    waitAt(ctx, gate) {
+      Atomics.add(gate, 0, 1);
+      Atomics.wait(gate, 1, 0);
       return ctx.path;
     },
     computeOn(ctx) {
