@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { run } from '../release/packing.ts';
 import { entryPoints, json, root, type Manifest } from '../workspace.ts';
-import { install, program, threadOfPool } from './installed-app.ts';
+import { consolePage, install, program, threadOfPool } from './installed-app.ts';
 
 // The timeouts are long because the setup installs packages from a registry.
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
@@ -53,6 +53,10 @@ describe('@actor/all, installed from the git URL or from `npm pack` in the root'
 
   test('@actor/all includes the CLI', () => {
     expect(run(folder, 'npx', '--no-install', '@actor/all', '--help')).toContain('npx @actor/all status');
+  });
+
+  test('@actor/all serves the console without a bundler', () => {
+    expect(consolePage(folder, '@actor/all/')).toMatch(/<script type="module">.*createElement/);
   });
 
   test('a pool runs in worker threads on @actor/all', () => {

@@ -53,3 +53,20 @@ export function threadOfPool(folder: string, core: string): number {
   writeFileSync(join(folder, 'pool.js'), main);
   return Number(run(folder, process.execPath, 'pool.js'));
 }
+
+/** Starts a node on the installed packages whose names start with `prefix`, and returns its console's HTML. */
+export function consolePage(folder: string, prefix: string): string {
+  const main = `
+    import { ClusterManager } from '${prefix}cluster';
+    import { silentLogger } from '${prefix}core';
+    import { admin } from '${prefix}ops';
+    import { memory } from '${prefix}transport-memory';
+    const node = new ClusterManager({ clusterName: 'packed', nodeName: 'a', transport: memory(), logger: silentLogger });
+    await node.start();
+    const { url } = await node.open(admin({ port: 0 }));
+    console.log(await (await fetch(url)).text());
+    await node.stop();
+  `;
+  writeFileSync(join(folder, 'console.js'), main);
+  return run(folder, process.execPath, 'console.js');
+}

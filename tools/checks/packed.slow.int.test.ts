@@ -7,7 +7,7 @@ import { gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { pack, run, tool } from '../release/packing.ts';
 import { exists, packages, read, root, listFiles, type Manifest } from '../workspace.ts';
-import { install, program, threadOfPool } from './installed-app.ts';
+import { consolePage, install, program, threadOfPool } from './installed-app.ts';
 
 // The timeouts are long because the setup installs packages from a registry.
 vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
@@ -60,11 +60,10 @@ describe('the packed packages', () => {
           .map((entry) => join(entry.parentPath, entry.name).slice(join(unpacked(short), sub).length + 1))
           .toSorted();
       expect(list('src')).toEqual(modules.map((name) => `${name}.ts`).toSorted());
+      const extensions = ['.d.ts', '.d.ts.map', ...(short === 'create' ? ['.js', '.js.map'] : [])];
       const built = list('dist').filter((file) => !/^(cjs|esm|manual)\//.test(file));
       expect(built, 'stale build output: run "pnpm clean" and build again').toEqual(
-        modules
-          .flatMap((name) => ['.d.ts', '.d.ts.map', '.js', '.js.map'].map((end) => name + end))
-          .toSorted(),
+        modules.flatMap((name) => extensions.map((end) => name + end)).toSorted(),
       );
       expect(readdirSync(unpacked(short)).toSorted()).toEqual([
         'LICENSE',
@@ -163,6 +162,10 @@ describe('the packed packages', () => {
 
   test('the packed packages include the CLI', () => {
     expect(run(folder, 'npx', '--no-install', '@actor/ops', '--help')).toContain('npx @actor/ops status');
+  });
+
+  test('the packed packages serve the console without a bundler', () => {
+    expect(consolePage(folder, '@actor/')).toMatch(/<script type="module">.*createElement/);
   });
 
   test('the packed packages are the same for require() and import', () => {

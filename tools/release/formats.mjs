@@ -14,10 +14,10 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, isAbsolute, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 
-/** The entry point of core's worker threads, which is started by its path. */
-const workerEntry = 'threads/system-entry.js';
+/** The modules that are started by their paths: core's worker thread, the CLI of ops, and the hook of its `dev`. */
+const programs = ['threads/system-entry.js', 'cli/main.js', 'cli/dev-hook.js'];
 /** The module that finds the worker's entry point relative to its own file, so it must keep its path. */
 const workerLocator = { name: 'runtime/system-worker-url', test: /system-worker-url\.js$/ };
 
@@ -30,12 +30,12 @@ const workerLocator = { name: 'runtime/system-worker-url', test: /system-worker-
 export async function buildFormats(source, entryPoints, targets) {
   const compiled = filesIn(source).filter((path) => path.endsWith('.js') && !path.startsWith(targets.esm));
   const changedAt = Math.max(...[...compiled, fileURLToPath(import.meta.url)].map(modifiedAt));
-  const workerEntries = existsSync(join(source, workerEntry)) ? [workerEntry] : [];
+  const ownPrograms = programs.filter((path) => existsSync(join(source, path)));
 
   // Node.js loads a few large files several times faster than hundreds of small ones. Code that several entry
   // points use goes into shared chunks, so that each class exists once.
   await convert(
-    { source, changedAt, entryPoints: [...entryPoints, ...workerEntries] },
+    { source, changedAt, entryPoints: [...entryPoints, ...ownPrograms] },
     {
       dir: targets.esm,
       format: 'esm',
@@ -83,7 +83,7 @@ async function convert({ source, changedAt, entryPoints }, options) {
     preserveEntrySignatures: 'strict',
     tsconfig: false,
     treeshake: false,
-    plugins: options.sourcemap ? [compilerSourceMaps] : [],
+    plugins: [consoleScript, options.sourcemap && compilerSourceMaps],
   });
   const { output } = await build.generate({ ...options, keepNames: true, minify: false });
   await build.close();
@@ -94,6 +94,17 @@ async function convert({ source, changedAt, entryPoints }, options) {
   for (const path of filesIn(options.dir)) if (!files.has(path)) rmSync(path, { force: true });
   for (const path of entryFiles) replace(path, files.get(path));
 }
+
+/** Replaces the module that bundles the console's script with one that returns the result. */
+const consoleScript = {
+  name: 'console-script',
+  async load(path) {
+    if (!path.endsWith(join('page', 'script.js'))) return null;
+    const { loadScript } = await import(pathToFileURL(path).href);
+    const code = `export const loadScript = async () => ${JSON.stringify(await loadScript())};`;
+    return { code, map: { mappings: '' } };
+  },
+};
 
 /** Reads the compiler's source maps, so that the published ones point to the TypeScript sources. */
 const compilerSourceMaps = {

@@ -20,7 +20,7 @@ import { type Development, devPortsMax } from './development.ts';
 import { limitConnections } from './connection-limit.ts';
 import type { LeavingNode } from './leave-route.ts';
 import { SnapshotCache } from './snapshot-cache.ts';
-import { consoleHtml, consoleSecurityPolicy } from './page/document.ts';
+import { loadConsolePage } from './page/document.ts';
 import type { PrometheusMetrics } from './prometheus.ts';
 import { notFound, routes } from './routes.ts';
 import type { TransferringNode } from './transfer-routes.ts';
@@ -163,6 +163,7 @@ export class Admin implements NodePart<AdminNode> {
   readonly #host: string;
   readonly #port: number;
   readonly #devModeSettings: Development | undefined;
+  #consolePage: Promise<AdminResponse> | undefined;
   #server: Server | undefined;
   #auditLog: AuditLog | undefined;
 
@@ -258,6 +259,11 @@ export class Admin implements NodePart<AdminNode> {
     response.end(request.method === 'HEAD' ? undefined : body);
   }
 
+  #serveConsole(): Promise<AdminResponse> {
+    this.#consolePage ??= loadConsolePage();
+    return this.#consolePage;
+  }
+
   async #route(endpoint: EndpointContext, request: IncomingMessage): Promise<AdminResponse> {
     const { node, snapshots, access, auditLog, seenRequestIds } = endpoint;
     const [path, query] = (request.url ?? '/').split('?');
@@ -267,7 +273,7 @@ export class Admin implements NodePart<AdminNode> {
     if (name === 'GET /health/ready') return serveHealth(endpoint, request, 'ready');
     // The page contains no cluster data and prompts for the token itself, so it is served without
     // authentication.
-    if (name === 'GET /' && access.requiresAuthentication) return consolePageResponse;
+    if (name === 'GET /' && access.requiresAuthentication) return this.#serveConsole();
     const route = routes[name] ?? (method === 'GET' ? notFound : undefined);
     if (route === undefined)
       return textResponse(
@@ -276,7 +282,7 @@ export class Admin implements NodePart<AdminNode> {
       );
     const decision = await access.check(request, route === notFound ? 'unknown' : name, route.permission);
     if ('refusal' in decision) return decision.refusal;
-    if (name === 'GET /') return consolePageResponse;
+    if (name === 'GET /') return this.#serveConsole();
     const audit = auditLog.forRequest(decision.subject);
     const { metrics } = this.#options;
     const isDevelopment = this.#devModeSettings !== undefined;
@@ -314,13 +320,6 @@ function listen(server: Server, host: string, port: number): Promise<Error | und
     server.listen({ port, host: host === '::' ? undefined : host, exclusive: true });
   });
 }
-
-const consolePageResponse: AdminResponse = {
-  status: 200,
-  type: 'text/html',
-  body: consoleHtml,
-  policy: consoleSecurityPolicy,
-};
 
 async function serveHealth(
   { node, access }: EndpointContext,

@@ -6,7 +6,7 @@ import { memory, memoryFabric } from '@actor/transport-memory';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { admin } from '../src/index.ts';
-import { consoleHtml as html, consoleSecurityPolicy } from '../src/page/document.ts';
+import { loadConsolePage } from '../src/page/document.ts';
 import { findProblems } from '../src/page/report.ts';
 import type { Snapshot } from '../src/page/snapshot.ts';
 import { hasChromium, launch } from './chromium.int.ts';
@@ -33,10 +33,11 @@ const pages: Page[] = [];
 beforeAll(async () => {
   if (!hasChromium) return;
   browser = await launch();
+  const { body, policy } = await loadConsolePage();
   server = createServer(({ url: path, headers }, response) => {
     if (path === '/') {
       response.setHeader('content-type', 'text/html');
-      return response.setHeader('content-security-policy', consoleSecurityPolicy).end(html);
+      return response.setHeader('content-security-policy', policy).end(body);
     }
     const status = token === undefined || headers.authorization === `Bearer ${token}` ? 200 : 401;
     return typeof nextResponse === 'number'

@@ -1,5 +1,5 @@
 // The console's browser entry point. It polls its node for snapshots and renders them. This file and its
-// imports are bundled into `script.ts`.
+// imports are bundled by `script.ts`.
 
 import { setAttribute, setText } from './elements.ts';
 import type { PanelId } from './finding.ts';

@@ -2,26 +2,34 @@
 // content security policy only allows requests to its own endpoint.
 
 import { createHash } from 'node:crypto';
-import { script } from './script.ts';
+import type { AdminResponse } from '../response.ts';
+import { loadScript } from './script.ts';
 import { style } from './style.ts';
 
 const toCspHash = (text: string): string => `'sha256-${createHash('sha256').update(text).digest('base64')}'`;
 
-export const consoleSecurityPolicy: string = [
-  "default-src 'none'",
-  `script-src ${toCspHash(script)}`,
-  `style-src ${toCspHash(style)}`,
-  "connect-src 'self'",
-  'img-src data:',
-  "base-uri 'none'",
-  "form-action 'none'",
-  "frame-ancestors 'none'",
-  // Trusted Types prevent cluster data from being parsed as HTML, even if the script has a bug.
-  "require-trusted-types-for 'script'",
-  "trusted-types 'none'",
-].join('; ');
+/** Returns the response that serves the console. */
+export async function loadConsolePage(): Promise<AdminResponse & { readonly policy: string }> {
+  const script = await loadScript();
+  return { status: 200, type: 'text/html', body: renderHtml(script), policy: securityPolicyFor(script) };
+}
 
-export const consoleHtml: string = `<!doctype html>
+const securityPolicyFor = (script: string): string =>
+  [
+    "default-src 'none'",
+    `script-src ${toCspHash(script)}`,
+    `style-src ${toCspHash(style)}`,
+    "connect-src 'self'",
+    'img-src data:',
+    "base-uri 'none'",
+    "form-action 'none'",
+    "frame-ancestors 'none'",
+    // Trusted Types prevent cluster data from being parsed as HTML, even if the script has a bug.
+    "require-trusted-types-for 'script'",
+    "trusted-types 'none'",
+  ].join('; ');
+
+const renderHtml = (script: string): string => `<!doctype html>
 <html lang="en">
 <head>
 <meta charset="utf-8">
