@@ -4,8 +4,8 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { bumpVersions } from '../release/bump-versions.mjs';
-import { packages, root, type Manifest } from '../workspace.ts';
+import { bumpVersions, coupled } from '../release/bump-versions.mjs';
+import { packages, read, root, sources, type Manifest } from '../workspace.ts';
 
 let copy = '';
 const manifestOf = (short: string): Manifest =>
@@ -23,7 +23,7 @@ beforeEach(() => {
     cpSync(join(root, path, 'package.json'), join(copy, path, 'package.json'));
     writeFileSync(
       join(copy, path, 'package.json'),
-      text.replaceAll(/workspace:(>=|\^)\d[^"]*/g, 'workspace:>=0.1.0 <1.0.0'),
+      text.replaceAll(/workspace:(>=|\^|~)\d[^"]*/g, 'workspace:>=0.1.0 <1.0.0'),
     );
   }
 });
@@ -38,25 +38,38 @@ function release(bumps: Readonly<Record<string, string>>): Readonly<Record<strin
   return Object.fromEntries(versions.filter(([, version]) => version !== '0.1.0'));
 }
 
-test('a minor release of core releases only the generator with it', () => {
-  expect(release({ core: 'minor' })).toEqual({ core: '0.2.0', create: '0.2.0' });
-  expect(coreRangeOf('raft')).toBe('workspace:>=0.1.0 <1.0.0');
+test('exactly the coupled packages import the internals of core', () => {
+  const users = sources.filter((path) => read(path).includes('@actor/core/internal'));
+  expect(new Set(users.map((path) => `@actor/${path.split('/')[1]}`))).toEqual(new Set(coupled));
 });
 
-test('a minor release requires the current core, and a patch release keeps its range', () => {
-  // The gateway installs the client, so it needs the same core as the client.
-  expect(release({ core: 'minor', client: 'minor', ops: 'patch' })).toEqual({
-    client: '0.2.0',
-    core: '0.2.0',
-    create: '0.2.0',
-    gateway: '0.2.0',
-    ops: '0.1.1',
+test('a minor release of one coupled package releases all of them, and no plugin', () => {
+  for (const version of ['0.2.0', '0.3.0']) {
+    const names = [...coupled.map((name) => name.slice('@actor/'.length)), 'create'];
+    expect(release({ workflow: 'minor' })).toEqual(Object.fromEntries(names.map((name) => [name, version])));
+    expect(['gateway', 'raft'].map(coreRangeOf)).toEqual([
+      `workspace:~${version}`,
+      'workspace:>=0.1.0 <1.0.0',
+    ]);
+  }
+});
+
+test('a patch, and a minor release of a plugin, are released alone', () => {
+  expect(release({ core: 'patch', 'discovery-etcd': 'minor' })).toEqual({
+    core: '0.1.1',
+    'discovery-etcd': '0.2.0',
   });
-  expect(['client', 'gateway', 'ops'].map(coreRangeOf)).toEqual([
-    'workspace:>=0.2.0 <1.0.0',
-    'workspace:>=0.2.0 <1.0.0',
-    'workspace:>=0.1.0 <1.0.0',
-  ]);
+  expect(coreRangeOf('discovery-etcd')).toBe('workspace:>=0.1.1 <1.0.0');
+});
+
+test('a coupled package accepts the minor releases of a plugin, and a major one releases all coupled packages', () => {
+  release({ core: 'minor' });
+  expect(release({ raft: 'minor' })).toMatchObject({ raft: '0.2.0', testkit: '0.2.0' });
+  expect(release({ raft: 'major' })).toMatchObject({ core: '0.3.0', gateway: '0.3.0', testkit: '1.0.0' });
+  expect(manifestOf('testkit').peerDependencies).toMatchObject({
+    '@actor/core': 'workspace:~0.3.0',
+    '@actor/raft': 'workspace:^1.0.0',
+  });
 });
 
 test('a major release of core releases its dependents with a range that ends at the next major version', () => {

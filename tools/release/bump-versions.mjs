@@ -1,5 +1,6 @@
-// Applies the pending changesets, and adds two rules that changesets can't express. Together they ensure that
-// a patch release never needs a newer core, and that a generated application gets matching versions.
+// Applies the pending changesets, and adds the rules that changesets can't express. They ensure that the peer ranges
+// allow only versions that work together, that a patch release never needs a newer peer, and that a generated
+// application gets matching versions.
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -10,7 +11,15 @@ const changesetCli = createRequire(import.meta.url).resolve('@changesets/cli/bin
 const minorOf = (version) => version.split('.', 2).join('.');
 
 /** Below 1.0, a caret range would exclude the next minor release. */
-const peerRange = (version) => (version.startsWith('0.') ? `>=${version} <1.0.0` : `^${version}`);
+const untilNextMajor = (version) => (version.startsWith('0.') ? `>=${version} <1.0.0` : `^${version}`);
+
+/**
+ * Core, and the packages that import `@actor/core/internal`. They also rely on each other's undocumented behaviour,
+ * so they get their minor releases together, and accept only each other's patches.
+ */
+export const coupled = ['client', 'cluster', 'core', 'gateway', 'ops', 'testkit', 'workflow'].map(
+  (short) => `@actor/${short}`,
+);
 
 /**
  * Sets the next versions in the checkout at `root`.
@@ -19,7 +28,8 @@ const peerRange = (version) => (version.startsWith('0.') ? `>=${version} <1.0.0`
  */
 export function bumpVersions(root) {
   const before = readManifests(root);
-  addChangesetForDependents(root, before);
+  releaseCoupledTogether(root, before);
+  releaseGenerator(root, before);
   execFileSync(process.execPath, [changesetCli, 'version'], {
     cwd: root,
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -27,37 +37,57 @@ export function bumpVersions(root) {
   const after = readManifests(root);
   const released = after.filter(({ version }, index) => minorOf(version) !== minorOf(before[index].version));
   // A minor or major release may use anything that its peers offer today, so it requires their current versions.
-  for (const manifest of released) {
-    for (const { name, version } of after)
-      if (manifest.peerDependencies?.[name])
-        manifest.peerDependencies[name] = `workspace:${peerRange(version)}`;
-    writeManifest(root, manifest);
-  }
+  for (const manifest of released)
+    writePeerRanges(root, manifest, after, (peer) =>
+      isCoupled(manifest) && isCoupled(peer) ? `~${peer.version}` : untilNextMajor(peer.version),
+    );
   return released;
 }
 
-/**
- * Adds a minor release for each package that installs a package whose next version leaves its caret range.
- * Changesets alone would release such a dependent as a patch, and would not release the generator at all.
- */
-function addChangesetForDependents(root, manifests) {
+const isCoupled = ({ name }) => coupled.includes(name);
+
+/** Adds a minor release of every coupled package if one of them gets more than a patch. */
+function releaseCoupledTogether(root, manifests) {
   const bumps = pendingBumps(root);
-  const leavingRange = manifests.filter(
-    ({ name, version }) =>
-      bumps.has(`${name} major`) || (bumps.has(`${name} minor`) && version.startsWith('0.')),
-  );
-  const lines = manifests
-    .filter(({ name }) => !bumps.has(`${name} minor`) && !bumps.has(`${name} major`))
-    .filter((manifest) => leavingRange.some(({ name }) => installedBy(manifest)?.[name]))
-    .map(({ name }) => `'${name}': minor\n`);
-  if (lines.length === 0) return;
-  const text = `---\n${lines.join('')}---\n\nUses the latest releases of the other \`@actor\` packages.\n`;
-  writeFileSync(join(root, '.changeset', 'updated-dependencies.md'), text);
+  const members = manifests.filter(isCoupled);
+  // A major release of a peer, such as the testkit's Raft, causes a major release of its dependent.
+  const exceedsPatch = ({ name, peerDependencies = {} }) =>
+    bumps.has(`${name} minor`) ||
+    [name, ...Object.keys(peerDependencies)].some((cause) => bumps.has(`${cause} major`));
+  if (!members.some(exceedsPatch)) return;
+  const names = coupled.map((name) => `\`${name}\``).join(', ');
+  addMinorChangeset(root, 'coupled-packages', coupled, `Upgrade these packages together: ${names}.`);
+  // Changesets makes a major release of a package whose peer leaves its range, so widen the ranges meanwhile.
+  for (const manifest of members)
+    writePeerRanges(root, manifest, manifests, ({ version }) => untilNextMajor(version));
 }
 
-/** The generator copies the ranges of its development dependencies into each new application. */
-const installedBy = (manifest) =>
-  manifest.name === '@actor/create' ? manifest.devDependencies : manifest.dependencies;
+/**
+ * Adds a minor release of the generator if a package leaves its caret range. The generator copies the ranges of its
+ * development dependencies into each new application, and changesets releases nothing for those.
+ */
+function releaseGenerator(root, manifests) {
+  const bumps = pendingBumps(root);
+  const generator = manifests.find(({ name }) => name === '@actor/create');
+  const leavesRange = ({ name, version }) =>
+    name in generator.devDependencies &&
+    (bumps.has(`${name} major`) || (bumps.has(`${name} minor`) && version.startsWith('0.')));
+  if (!manifests.some(leavesRange)) return;
+  const summary = 'Uses the latest releases of the other `@actor` packages.';
+  addMinorChangeset(root, 'updated-dependencies', [generator.name], summary);
+}
+
+function writePeerRanges(root, manifest, manifests, rangeOf) {
+  for (const peer of manifests)
+    if (manifest.peerDependencies?.[peer.name])
+      manifest.peerDependencies[peer.name] = `workspace:${rangeOf(peer)}`;
+  writeManifest(root, manifest);
+}
+
+function addMinorChangeset(root, id, names, summary) {
+  const header = names.map((name) => `'${name}': minor\n`).join('');
+  writeFileSync(join(root, '.changeset', `${id}.md`), `---\n${header}---\n\n${summary}\n`);
+}
 
 /** Returns the bumps that the changesets ask for, such as `@actor/core minor`. */
 function pendingBumps(root) {

@@ -1,5 +1,5 @@
 // Rehearses two releases in a copy of the repository, with the commands of the release workflow and a registry
-// on loopback: first the pending changesets, then a minor release of core alone. It then builds and tests a
+// on loopback: first the pending changesets, then a patch release of core alone. It then builds and tests a
 // generated application. Run it before the first release and after packaging changes.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -77,9 +77,9 @@ async function copyRepository() {
   }
 }
 
-/** Adds a minor changeset for the packages, runs both passes of the workflow, and returns what was published. */
-async function release(names) {
-  const header = names.map((name) => `'${name}': minor\n`).join('');
+/** Adds a changeset for the packages, runs both passes of the workflow, and returns what was published. */
+async function release(names, bump = 'minor') {
+  const header = names.map((name) => `'${name}': ${bump}\n`).join('');
   writeFileSync(join(copy, '.changeset', 'rehearsal.md'), `---\n${header}---\n\nRehearsal.\n`);
   await commit('change');
   await inCopy(workflowCommand('version'));
@@ -126,13 +126,9 @@ try {
   await asUser('existing', `npm install --ignore-scripts ${names.join(' ')}`);
 
   printHeading('releasing core alone');
-  const second = await release(['@actor/core']);
+  const second = await release(['@actor/core'], 'patch');
   const core = second.find((published) => nameOf(published) === '@actor/core');
-  // Below 1.0, the generator is released too, so that new applications get the new core.
-  assert.deepEqual(
-    second.map(nameOf).filter((name) => name !== '@actor/create'),
-    ['@actor/core'],
-  );
+  assert.deepEqual(second.map(nameOf), ['@actor/core']);
   const tags = (await inCopy('git tag')).trim().split('\n');
   assert.deepEqual(new Set(tags), new Set([...first, ...second]));
 
