@@ -16,10 +16,11 @@ import {
   type Topic,
   type Unsubscribe,
 } from '@actor/core';
-import { ask, type CallTarget, reliableAsk, sendReliably, stream, tell } from './calls.ts';
+import { ask, type CallTarget, reliableAsk, reliableTell, tell } from './calls.ts';
 import { type ClientOptions, resolveSettings } from './options.ts';
 import { targetsByRef } from './ref-target.ts';
 import { type ClientStatus, Session } from './session.ts';
+import { stream } from './stream.ts';
 import { subscribe } from './subscription.ts';
 
 /**
@@ -158,7 +159,7 @@ export function connect(options: ClientOptions): Client {
             // `await`, `JSON.stringify` and loggers read properties such as `then` and `toJSON`. Don't treat
             // those as message names.
             get: (plain, m) =>
-              typeof m === 'symbol' || /^(then|toJSON)$/.test(m) || m in plain
+              typeof m === 'symbol' || m === 'then' || m === 'toJSON' || m in plain
                 ? (plain as Record<PropertyKey, unknown>)[m]
                 : (payload: unknown, options?: O) => call(session, { to, key, m }, payload, options),
           },
@@ -167,7 +168,7 @@ export function connect(options: ClientOptions): Client {
         tell: createMethodProxy(tell),
         ask: createMethodProxy(ask),
         stream: createMethodProxy(stream),
-        reliable: { tell: createMethodProxy(sendReliably), ask: createMethodProxy(reliableAsk) },
+        reliable: { tell: createMethodProxy(reliableTell), ask: createMethodProxy(reliableAsk) },
         isRefusal: (error: unknown, name: string) => isActorError(error) && error.refusal?.name === name,
       } as ClientRef<P>;
       targetsByRef.set(ref, [session, to, key]);

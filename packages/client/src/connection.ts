@@ -130,7 +130,8 @@ export class Connection {
   }
 
   onWelcome(beatMs: number): void {
-    this.#consecutiveFailures = this.#tokenRetries = 0;
+    this.#consecutiveFailures = 0;
+    this.#tokenRetries = 0;
     this.#failuresLeftBeforeError = reconnectFailuresMax;
     this.error = undefined;
     this.#heartbeatIntervalMs = beatMs;
@@ -210,7 +211,8 @@ export class Connection {
       const token = await this.token();
       if (attempt !== this.#socketGeneration) return;
       const [Socket, url] = resolveEndpoint(this.#settings);
-      const socket = (this.#socket = new Socket(url, subprotocol));
+      const socket = new Socket(url, subprotocol);
+      this.#socket = socket;
       const received = ({ data }: { readonly data: unknown }): void => {
         if (this.#heartbeatIntervalMs > 0) {
           this.#frameTimeoutMultiplier = 1;
@@ -227,10 +229,10 @@ export class Connection {
       // Some platforms emit only `error`, and no `close`, after a rejected handshake.
       socket.addEventListener('error', ifCurrent(closed));
     } catch (cause) {
-      ifCurrent(() => {
+      if (attempt === this.#socketGeneration) {
         this.error = new ActorError('ACTOR_NO_ROUTE', `Can't connect: ${messageOf(cause)}`, { cause });
         this.redial();
-      })();
+      }
       this.#settings.onError(cause);
     }
   }
@@ -249,7 +251,8 @@ export class Connection {
     const socket = this.#socket;
     this.#socketGeneration += 1;
     this.#timer?.cancel();
-    this.#socket = this.#frameDeadlineMs = undefined;
+    this.#socket = undefined;
+    this.#frameDeadlineMs = undefined;
     this.#heartbeatIntervalMs = 0;
     socket?.close(code);
     if (!socket?.terminate) return;

@@ -3,7 +3,7 @@
 import { ActorError, type AskOptions, isActorError } from '@actor/core';
 import { invalidOption } from './options.ts';
 import type { CallHeader } from './send-queue.ts';
-import type { Session } from './session.ts';
+import type { ClientStatus, Session } from './session.ts';
 
 /**
  * Sends a call. Resolves with the reply to an ask, or when a stream ends.
@@ -70,14 +70,16 @@ export function createRetryBackoff(
     if (!isActorError(error) || !error.retryable || runtime.monotonicMs() + waitMs >= deadlineMs) throw error;
     if (signal?.aborted) return;
     await new Promise<void>((resolve) => {
-      const wake = (status = 'closed'): void => {
-        if (status !== 'closed') return;
+      const wake = (): void => {
         timer.cancel();
-        statusListeners.delete(wake);
+        statusListeners.delete(wakeIfClosed);
         resolve();
       };
+      const wakeIfClosed = (status: ClientStatus): void => {
+        if (status === 'closed') wake();
+      };
       const timer = runtime.after(waitMs, wake);
-      statusListeners.add(wake);
+      statusListeners.add(wakeIfClosed);
     });
   };
 }

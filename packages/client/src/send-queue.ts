@@ -136,7 +136,10 @@ export class SendQueue {
   }
 
   acknowledge(count: number): void {
-    for (; this.#ackedCount < count && this.#queue[0]?.sent; this.#ackedCount += 1) this.#removeEntryAt(0);
+    while (this.#ackedCount < count && this.#queue[0]?.sent) {
+      this.#removeEntryAt(0);
+      this.#ackedCount += 1;
+    }
     this.#flush();
   }
 
@@ -158,7 +161,8 @@ export class SendQueue {
     const all = [...this.#openCalls.values()].filter(({ sent }) => sent);
     for (const entry of this.#queue) if (entry.sink && !(entry.id && entry.sent)) all.push(entry);
     this.#queue = [];
-    this.#queuedBytes = this.#ackedCount = 0;
+    this.#queuedBytes = 0;
+    this.#ackedCount = 0;
     this.isHeld = false;
     this.setConnection();
     for (const entry of all) {
@@ -177,19 +181,22 @@ export class SendQueue {
   }
 
   #removeEntryAt(at: number): void {
-    this.#queuedBytes -= weightOf((this.#queue.splice(at, 1)[0] as QueueEntry).text);
+    const [removed] = this.#queue.splice(at, 1) as [QueueEntry];
+    this.#queuedBytes -= weightOf(removed.text);
     if (at < this.#sentCount) this.#sentCount -= 1;
   }
 
   #flush(): void {
     let windowLeft = this.#gatewayLimits?.windowBytes ?? 0;
-    for (let at = 0, entry; windowLeft > 0 && (entry = this.#queue[at]); at += 1) {
+    let at = 0;
+    while (windowLeft > 0 && at < this.#queue.length) {
+      const entry = this.#queue[at] as QueueEntry;
       if (at === this.#sentCount) {
         if (this.isHeld && entry.sink && !entry.sent) return;
         try {
           if (!entry.sent) this.#checkFrameSize(entry.text);
         } catch (error) {
-          this.#removeEntryAt(at--);
+          this.#removeEntryAt(at);
           this.#failCall(entry, error);
           continue;
         }
@@ -198,6 +205,7 @@ export class SendQueue {
         this.#transmit(entry);
       }
       windowLeft -= weightOf(entry.text);
+      at += 1;
     }
   }
 

@@ -59,7 +59,7 @@ export class Session {
   /** The welcome frame of the latest connection. */
   welcome: Welcome | undefined;
   /** The number of counted frames that have arrived in this session. */
-  seen = 0;
+  receivedFrameCount = 0;
   closing: Promise<void> | undefined;
   readonly #connection: Connection;
   /** The identity of the user that this client is permanently bound to. */
@@ -151,7 +151,7 @@ export class Session {
       hello: 1,
       token,
       session: this.id,
-      seen: this.seen,
+      seen: this.receivedFrameCount,
       identity: this.#userIdentity,
       subject: this.settings.subject,
     });
@@ -159,21 +159,23 @@ export class Session {
 
   #receiveFrame(text: string): void {
     this.#isAwaitingFrame = false;
-    let frame: Frame, kind: string;
+    let frame: Frame;
+    let kind: string;
     try {
-      kind = kindOf((frame = JSON.parse(text) as Frame));
+      frame = JSON.parse(text) as Frame;
+      kind = kindOf(frame);
     } catch {
       return this.#connection.fail('a frame is not JSON');
     }
     if (counts(kind)) {
-      this.seen += 1;
+      this.receivedFrameCount += 1;
       this.#unackedBytes += weightOf(text);
     }
     if (this.#unackedBytes > (kind === 'beat' ? 0 : unackedMaxBytes)) {
       this.#unackedBytes = 0;
-      this.#sendControl({ seen: this.seen });
+      this.#sendControl({ seen: this.receivedFrameCount });
     }
-    const id = frame[kind as 'n'];
+    const id = Reflect.get(frame, kind) as number;
     try {
       this.#dispatchFrame(kind, id, frame);
     } catch (cause) {
@@ -200,7 +202,7 @@ export class Session {
       case 'error': {
         const sink = sendQueue.sink(id, true);
         const error = toActorError(sink?.wasRepeated ? { ...frame, outcome: 'unknown' } : frame, value);
-        return (id ? sink?.reject : this.settings.onError)?.(error);
+        return id ? sink?.reject(error) : this.settings.onError(error);
       }
       case 'news':
         for (const listener of this.topicListeners) runIsolated(() => listener(frame.news, frame.n, frame.p));
@@ -226,12 +228,13 @@ export class Session {
     connection.error = error('none');
     if (reason === 'user-changed') this.#userChangedFrame = frame;
     if (frame.retryable) this.settings.onError(connection.error);
-    // Retry only if the token was rejected and a fresh one may help. A client that has never had a token or a
-    // user is not signed in, so it has nothing to refresh.
-    else if (
-      !(reason === 'token-rejected' && connection.rejectToken() && (this.#hasHadToken || this.#userIdentity))
-    )
-      return this.#stop('refused', error);
+    else {
+      // Retry only if the token was rejected and a fresh one may help. A client that has never had a token or a
+      // user is not signed in, so it has nothing to refresh.
+      const canRefreshToken = reason === 'token-rejected' && connection.rejectToken();
+      const wasSignedIn = this.#hasHadToken || Boolean(this.#userIdentity);
+      if (!canRefreshToken || !wasSignedIn) return this.#stop('refused', error);
+    }
     connection.redial();
   }
 
@@ -279,7 +282,8 @@ export class Session {
 
   #endSession(error: (outcome: Outcome) => ActorError, isFinal?: boolean): void {
     this.id = undefined;
-    this.seen = this.#unackedBytes = 0;
+    this.receivedFrameCount = 0;
+    this.#unackedBytes = 0;
     this.sendQueue.end(error, isFinal);
   }
 

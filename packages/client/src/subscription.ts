@@ -38,7 +38,8 @@ export function subscribe(
     if (name !== topic || subscribedSessionId !== session.id || n <= lastSequence || signal.aborted) return;
     const skipped = n - lastSequence - 1;
     const missed = gap + skipped;
-    [lastSequence, gap] = [n, 0];
+    lastSequence = n;
+    gap = 0;
     runIsolated(() => listener(fromWire(json), missed));
     if (skipped) reportGap();
   };
