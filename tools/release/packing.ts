@@ -25,10 +25,15 @@ export function pack(folder: string): readonly string[] {
   return readdirSync(folder).map((name) => join(folder, name));
 }
 
-export function npmInstall(folder: string, ...args: readonly string[]): void {
+/** Runs a command that needs the registry. */
+export function runInstaller(folder: string, ...command: readonly string[]): void {
   // tools/testing/projects.ts sets the certificates aside.
   const { REGISTRY_CA_CERTS: certificates } = process.env;
   const variables = certificates ? [`NODE_EXTRA_CA_CERTS=${certificates}`] : [];
+  run(folder, 'env', ...variables, ...command);
+}
+
+export function npmInstall(folder: string, ...args: readonly string[]): void {
   const options = ['--prefer-offline', '--no-audit', '--no-fund', '--ignore-scripts'];
-  run(folder, 'env', ...variables, 'npm', 'install', ...options, ...args);
+  runInstaller(folder, 'npm', 'install', ...options, ...args);
 }

@@ -1,0 +1,71 @@
+// Follows the manual's installation steps with npm, with pnpm, and with the lowest supported TypeScript version.
+import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { pack, run, runInstaller, tool } from '../release/packing.ts';
+import { entryPoints, json, packages, read, root, type Manifest } from '../workspace.ts';
+import { install, program } from './installed-app.ts';
+
+// The timeouts are long because the tests install packages from a registry.
+vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
+
+const page = read('docs/reference/packages.md');
+const importsOf = (names: readonly string[]): string => names.map((name) => `import '${name}';\n`).join('');
+
+let parent = '';
+let tarballs: readonly string[] = [];
+beforeAll(() => {
+  parent = mkdtempSync(join(tmpdir(), 'actor-installs-'));
+  tarballs = pack(join(parent, 'actor/tarballs'));
+});
+afterAll(() => rmSync(parent, { recursive: true, force: true }));
+
+/** Replaces registry names with tarballs, so that the commands also install this checkout after a release. */
+const fromTarballs = (args: string): string =>
+  args.replaceAll(/@actor\/([\w-]+)/g, '../actor/tarballs/actor-$1-*.tgz');
+
+describe.each([
+  ['npm', 'npm install --no-audit'],
+  // With this setting, an install script that is neither allowed nor denied is an error, as it is in pnpm 12.
+  ['pnpm', `"${tool('pnpm')}" add --config.strict-dep-builds=true`],
+])('with %s', (_, command) => {
+  test.each(packages.filter(({ manifest }) => manifest.exports?.['.']))(
+    'the command in the README of $short installs all that the package imports',
+    ({ path, manifest }) => {
+      const folder = mkdtempSync(join(parent, 'app-'));
+      writeFileSync(join(folder, 'package.json'), '{ "private": true, "type": "module" }');
+      writeFileSync(join(folder, 'pnpm-workspace.yaml'), /```yaml\n([^`]+)/.exec(page)?.[1] ?? '');
+      const [, args = ''] = /^npm install (.+)$/m.exec(read(`${path}/README.md`)) ?? [];
+      runInstaller(folder, 'bash', '-c', `${command} --prefer-offline ${fromTarballs(args)}`);
+
+      // React is an optional peer.
+      const names = entryPoints.filter((name) => name.startsWith(manifest.name) && !name.endsWith('/react'));
+      writeFileSync(join(folder, 'main.js'), `${importsOf(names)}console.log('loaded');`);
+      expect(run(folder, process.execPath, 'main.js')).toBe('loaded\n');
+    },
+  );
+});
+
+test("the lowest TypeScript version in the manual compiles the tutorial and every entry point's types", () => {
+  const version = /TypeScript (\d+\.\d+)/.exec(page)?.[1];
+  const { dependencies, devDependencies } = json<Manifest>('examples/tickets/package.json');
+  const thirdParty = Object.entries({ ...dependencies, ...devDependencies })
+    .filter(([name]) => !name.startsWith('@actor/'))
+    .map(([name, range]) => `${name}@${range}`);
+  const folder = mkdtempSync(join(parent, 'app-'));
+  install(folder, ...tarballs, ...thirdParty, `typescript@${version}`, '@types/node@20', '@types/react@18');
+
+  cpSync(join(root, 'examples/tickets/src'), join(folder, 'src'), { recursive: true });
+  writeFileSync(join(folder, 'src/program.ts'), importsOf(entryPoints) + program);
+  const compilerOptions = {
+    strict: true,
+    skipLibCheck: false,
+    target: 'es2023',
+    module: 'nodenext',
+    rewriteRelativeImportExtensions: true,
+    noEmit: true,
+  };
+  writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions, include: ['src'] }));
+  expect(run(folder, process.execPath, 'node_modules/typescript/bin/tsc')).toBe('');
+});
