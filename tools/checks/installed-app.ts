@@ -63,8 +63,9 @@ export function consolePage(folder: string, prefix: string): string {
     import { memory } from '${prefix}transport-memory';
     const node = new ClusterManager({ clusterName: 'packed', nodeName: 'a', transport: memory(), logger: silentLogger });
     await node.start();
-    const { url } = await node.open(admin({ port: 0 }));
-    console.log(await (await fetch(url)).text());
+    const endpoint = admin({ port: 0 });
+    await node.open(endpoint);
+    console.log(await (await fetch(endpoint.url)).text());
     await node.stop();
   `;
   writeFileSync(join(folder, 'console.js'), main);
