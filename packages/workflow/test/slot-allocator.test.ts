@@ -30,6 +30,19 @@ test('a restarted slot allocator counts the slots that nodes hold, and grants th
   expect(allocator.nextAction(0)).toEqual({ invite: row('3') });
 });
 
+test('a run keeps its place if a restarted allocator has offered it a slot that turns out to be taken', () => {
+  const allocator = new SlotAllocator();
+  allocator.beginAudit('a')(['held'], 0);
+  allocator.haveAllNodesReportedSlots = true;
+  allocator.queue.addPage([row('1'), row('2')]);
+  expect(allocator.nextAction(0)).toEqual({ invite: row('1') });
+  expect(
+    allocator.acquire({ turn: '1', node: 'b', terms: { atOnce: 1 }, isInvited: true }, 0),
+  ).toBeUndefined();
+  allocator.release('held', 0);
+  expect(allocator.nextAction(0)).toEqual({ invite: row('1') });
+});
+
 test('the allocator reclaims a slot that a node no longer reports, unless the slot was granted after the report was requested', () => {
   const allocator = new SlotAllocator();
   allocator.haveAllNodesReportedSlots = true;

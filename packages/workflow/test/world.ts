@@ -44,6 +44,8 @@ export class World {
   onChange: (() => void) | undefined;
   /** While true, the store rejects every call, like a database that is restarting. */
   isStoreDown = false;
+  /** Returns true to reject a call of the store's method with this name in the same way. */
+  failsCall: (name: string) => boolean = () => false;
   /** While true, the store rejects the writes of runs with ACTOR_STORAGE_FULL. */
   isStoreFull = false;
   /** The maximum random latency that is added to the base latency of 1 ms for each store call. */
@@ -219,7 +221,7 @@ export class World {
           name,
           async (...given: unknown[]) => {
             await pause(runtime, 1 + runtime.random() * this.storeMs);
-            if (this.isStoreDown)
+            if (this.isStoreDown || this.failsCall(name))
               throw new ActorError('ACTOR_STORAGE_UNAVAILABLE', 'away', { outcome: 'none' });
             const [key] = given;
             const isWatched =

@@ -8,6 +8,7 @@ import {
   type Actor,
   actor,
   ask,
+  type AskOptions,
   type AskSpec,
   type HandlerContext,
   protocol,
@@ -21,8 +22,10 @@ import { WorkflowDirectory } from '../directory.ts';
 import { findActorOnNode, isMissingActorError } from '../peer-actor.ts';
 import { SlotHolder, decodeHeldSlots } from './holder.ts';
 import { SlotAllocator, type LimitSettings } from './slot-allocator.ts';
+import { OrderRetries } from './order-retries.ts';
 import { PauseSwitch } from './pause-switch.ts';
-import { queuePageSize, type QueuedRun } from './queue.ts';
+import type { QueuedRun } from './queue.ts';
+import { listHostedWorkflows, readQueuePage } from './stored-queue.ts';
 
 interface SlotRequest {
   readonly turn: string;
@@ -67,12 +70,12 @@ export const LimitProtocol: Protocol<LimitMessages> = protocol('workflow-limit',
 });
 
 const auditIntervalMs = 2_000;
+const auditOptions = { timeoutMs: auditIntervalMs };
 /**
  * How long after offering a slot to a queued step the limit checks on that step. If the step still can't
  * start because its node is running the maximum number of steps (`stepsMax`), the slot goes to another step.
  */
 const invitationAuditDelayMs = 250;
-const inviteTimeoutMs = 10_000;
 /**
  * How often the queue of a workflow is read again from the start, to find runs whose `queued` message was
  * lost.
@@ -85,6 +88,7 @@ class LimitDriver {
   readonly #ctx: HandlerContext<LimitMessages, unknown, void>;
   readonly #name: string;
   readonly #pauseSwitch: PauseSwitch;
+  readonly #retries: OrderRetries;
   /** For each workflow, the time at which its queue was last read from the start. */
   readonly #queueReadAtMs = new Map<string, number>();
   #recheckTimer: Timer | undefined;
@@ -99,6 +103,7 @@ class LimitDriver {
     this.#ctx = ctx;
     this.#name = ctx.entityId ?? '';
     this.#pauseSwitch = new PauseSwitch(cluster, this.#name, this.allocator, ctx.log);
+    this.#retries = new OrderRetries(cluster.system.runtime, ctx.stopping);
   }
 
   get nowMs(): number {
@@ -208,11 +213,16 @@ class LimitDriver {
     const { allocator } = this;
     const members = this.#cluster.members().map(({ nodeId }) => nodeId);
     const nodes = new Set([...allocator.nodes, ...(allocator.haveAllNodesReportedSlots ? [] : members)]);
-    const [answers] = await Promise.all([
+    const [answers, workflows] = await Promise.all([
       Promise.all([...nodes].map((node) => this.#auditNode(node))),
+      allocator.haveAllNodesReportedSlots ? undefined : listHostedWorkflows(this.#cluster, auditOptions),
       this.#pauseSwitch.loadOrWarn(),
     ]);
-    allocator.haveAllNodesReportedSlots ||= members.length > 0 && !answers.includes(false);
+    if (workflows !== undefined && members.length > 0 && !answers.includes(false)) {
+      // Read the queue before the first grant, or a new step would overtake the stored ones.
+      await Promise.all(workflows.map((workflow) => this.#readFirstPage(workflow)));
+      allocator.haveAllNodesReportedSlots = true;
+    }
     this.#isAuditScheduled = false;
     // Handle the stashed slot requests again. This removes the requests whose callers have timed out, which
     // would otherwise accumulate in the stash.
@@ -226,9 +236,7 @@ class LimitDriver {
     let report: readonly string[] = [];
     try {
       report =
-        (await findActorOnNode(this.#cluster, node, SlotHolder)?.ask.held(this.#name, {
-          timeoutMs: auditIntervalMs,
-        })) ?? [];
+        (await findActorOnNode(this.#cluster, node, SlotHolder)?.ask.held(this.#name, auditOptions)) ?? [];
     } catch (error) {
       if (!isMissingActorError(error)) return false;
     }
@@ -250,26 +258,44 @@ class LimitDriver {
     this.runAllocator();
   }
 
-  async #inviteRun({ workflow, id, turn }: QueuedRun): Promise<void> {
-    const { ask: run } = WorkflowDirectory.of(this.#cluster).getWorkflowRuns(workflow).get(id);
-    const node = await run['workflow-turn'](
-      { limit: this.#name, turn },
-      { timeoutMs: inviteTimeoutMs },
-    ).catch(() => undefined);
-    if (node === undefined) return this.allocator.markDeclined(turn, this.nowMs);
-    this.allocator.markAccepted(turn, node);
+  async #inviteRun(run: QueuedRun): Promise<void> {
+    const { allocator } = this;
+    const { workflow, id, turn } = run;
+    const ref = WorkflowDirectory.of(this.#cluster).getWorkflowRuns(workflow).get(id);
+    const offer = async (options: AskOptions): Promise<string | undefined> =>
+      allocator.awaitsReplyOf(run)
+        ? ref.ask['workflow-turn']({ limit: this.#name, turn }, options)
+        : undefined;
+    let node: string | undefined;
+    try {
+      node = await this.#retries.send(workflow, offer);
+    } catch (error) {
+      this.#ctx.log.debug(
+        { err: error, workflow, run: id },
+        'failed to offer a slot to a queued run; skipping it',
+      );
+    }
+    if (!allocator.awaitsReplyOf(run)) return;
+    if (node === undefined) return allocator.markDeclined(turn, this.nowMs);
+    allocator.markAccepted(turn, node);
     this.#scheduleInvitationAudit();
+  }
+
+  /** Reads the head of a workflow's queue. After a failure the queue counts as unread, so new steps join it. */
+  async #readFirstPage(workflow: string): Promise<void> {
+    const { queue } = this.allocator;
+    await readQueuePage(this.#cluster, { limit: this.#name, workflow, from: '' }, auditOptions).then(
+      (page) => queue.addPage(page),
+      () => queue.markUnread(workflow, ''),
+    );
   }
 
   async #readQueue({ workflow, from }: { readonly workflow: string; readonly from: string }): Promise<void> {
     let page: readonly QueuedRun[] = [];
     try {
-      const runs = WorkflowDirectory.of(this.#cluster).getWorkflowRuns(workflow);
-      const where = { limit: this.#name, turn: { from } };
-      // `allowIncomplete` keeps the query from failing if the store holds states that an old release stored
-      // without their ids. Such states may belong to any entity type, and must not block this queue.
-      const { items } = await runs.find({ where, limit: queuePageSize, allowIncomplete: true });
-      page = items.map(({ id, turn }) => ({ workflow, id, turn: turn ?? '' }));
+      page = await this.#retries.send(workflow, (options) =>
+        readQueuePage(this.#cluster, { limit: this.#name, workflow, from }, options),
+      );
     } catch (error) {
       this.#queueReadAtMs.delete(workflow);
       this.#ctx.log.debug({ err: error, workflow }, 'failed to read the queue of a limit from the store');

@@ -73,14 +73,24 @@ export class QueueHead {
   }
 
   /**
-   * Adds a page of queue rows that was read from the store. After a failed read, the caller passes an empty
-   * page. That loses nothing, because the nodes periodically report their queued runs again.
+   * Adds a page of queue rows that was read from the store. A caller that gives up on a read passes an empty
+   * page. That loses no run, because the nodes periodically report their queued runs again.
    */
   addPage(page: readonly QueuedRun[]): void {
     this.#pendingRead = undefined;
     const last = page.at(-1);
     if (last !== undefined && page.length >= queuePageSize) this.markUnread(last.workflow, `${last.turn}!`);
-    const byTurn = new Map([...this.#cachedRuns, ...page].map((one) => [one.turn, one]));
+    this.#insert(page);
+  }
+
+  /** Returns a run that `shift` has removed to its position. */
+  putBack(run: QueuedRun): void {
+    // The copy lets the allocator tell the next offer to this run from the previous one.
+    this.#insert([{ ...run }]);
+  }
+
+  #insert(rows: readonly QueuedRun[]): void {
+    const byTurn = new Map([...this.#cachedRuns, ...rows].map((one) => [one.turn, one]));
     const counts = new Map<string, number>();
     this.#cachedRuns = [];
     for (const row of [...byTurn.values()].sort((a, b) => (a.turn < b.turn ? -1 : 1))) {

@@ -3,7 +3,7 @@
 // node has reported its slots, so the limit is not exceeded when it moves to another node.
 //
 // A step is identified by its `turn`, which is its sort key in the queue. To "invite" a queued run is to
-// offer a slot to its step.
+// offer a slot to its step. An invited run that can't use its slot returns to its position in the queue.
 
 import type { Limit } from '../run.ts';
 import { WaitList } from './wait-list.ts';
@@ -40,10 +40,10 @@ interface Slot {
   /** True if the rate limiter has reserved a start for this step and the step has not started yet. */
   isRateReserved: boolean;
   /**
-   * The workflow of the queued step that was offered this slot. The field is cleared when the step requests
+   * The queued run that was offered this slot. The field is cleared when the step requests
    * to start. Until then, the limit takes the slot back if the step's node is too busy to start it.
    */
-  invitedOf?: string | undefined;
+  invitedRun?: QueuedRun | undefined;
 }
 
 /**
@@ -94,7 +94,7 @@ export class SlotAllocator {
 
   /** The nodes on which a queued step has been offered a slot but has not yet requested to start. */
   get nodesWithInvitedSteps(): ReadonlySet<string> {
-    const invited = [...this.#slots.values()].filter(({ invitedOf }) => invitedOf !== undefined);
+    const invited = [...this.#slots.values()].filter(({ invitedRun }) => invitedRun !== undefined);
     return new Set(invited.flatMap(({ node }) => node ?? []));
   }
 
@@ -128,15 +128,15 @@ export class SlotAllocator {
     nowMs: number,
   ): number | 'soon' | 'parked' | undefined {
     this.#settings = terms;
+    const known = this.#slots.get(turn);
+    if (isInvited) this.markAccepted(turn, node);
     if (this.isPaused) {
       this.release(turn, nowMs);
       this.waitList.remove(turn);
       return undefined;
     }
-    const known = this.#slots.get(turn);
     if (known?.fromMs !== undefined && isInvited) {
-      this.markAccepted(turn, node);
-      known.invitedOf = undefined;
+      known.invitedRun = undefined;
       return known.fromMs;
     }
     if (
@@ -147,13 +147,16 @@ export class SlotAllocator {
       return 'parked';
     // Release any slot that this step already has, so that it isn't counted twice. It may have one from a
     // node's report, or from an offer that was made before the limit's settings were known.
-    this.release(turn, nowMs);
+    this.#removeSlot(turn, nowMs);
     const isOpen = this.haveAllNodesReportedSlots && this.queue.isEmpty && !isInvited;
     const rank = isOpen ? this.waitList.addAndGetPosition(turn, nowMs) : undefined;
     if (rank !== undefined && this.#slots.size + rank >= (terms.atOnce ?? Infinity)) return 'soon';
     this.waitList.remove(turn);
     const fromMs = this.#nextStartMs(nowMs);
-    if (fromMs > nowMs + slotOfferLeadTimeMs || !(isInvited || this.queue.isEmpty)) return undefined;
+    if (fromMs > nowMs + slotOfferLeadTimeMs || !(isInvited || this.queue.isEmpty)) {
+      if (known?.invitedRun !== undefined) this.queue.putBack(known.invitedRun);
+      return undefined;
+    }
     this.#grantSlot(turn, node, fromMs, nowMs);
     return fromMs;
   }
@@ -165,7 +168,21 @@ export class SlotAllocator {
     this.#rateLimiter.markStarted(nowMs);
   }
 
+  /** Frees the slot of a step, unless the slot is on offer. The outcome of the offer then decides. */
   release(turn: string, nowMs: number): void {
+    const { node, invitedRun } = this.#slots.get(turn) ?? {};
+    if (invitedRun !== undefined && node === undefined) return;
+    this.#removeSlot(turn, nowMs);
+    if (invitedRun !== undefined) this.queue.putBack(invitedRun);
+  }
+
+  /** Returns true while the offer of this `invite` action is neither accepted nor declined. */
+  awaitsReplyOf(run: QueuedRun): boolean {
+    const slot = this.#slots.get(run.turn);
+    return slot?.invitedRun === run && slot.node === undefined;
+  }
+
+  #removeSlot(turn: string, nowMs: number): void {
     this.markStarted(turn, nowMs);
     if (this.#slots.has(turn) && this.#slots.get(turn)?.node === undefined) this.#pendingInvitationCount -= 1;
     this.#slots.delete(turn);
@@ -180,7 +197,7 @@ export class SlotAllocator {
     slot.node = node;
   }
 
-  /** Revokes the slot of an invited run that declined or did not reply. */
+  /** Revokes the slot of an invited run that declined or stayed unreachable. */
   markDeclined(turn: string, nowMs: number): void {
     const slot = this.#slots.get(turn);
     if (slot !== undefined && slot.node === undefined) this.#revokeSlot(turn, slot, nowMs);
@@ -203,10 +220,10 @@ export class SlotAllocator {
         if (!stillHeld.has(turn)) this.release(turn, nowMs);
         // The node has reported that it is too busy to start this step, so take the slot back. The exception
         // is a step that has requested to start since the node sent its report. Such a step no longer has
-        // `invitedOf`, and keeps its slot.
-        else if (waits.has(turn) && slot.invitedOf !== undefined) {
+        // `invitedRun`, and keeps its slot.
+        else if (waits.has(turn) && slot.invitedRun !== undefined) {
           this.#revokeSlot(turn, slot, nowMs);
-          this.#parkedSteps.add(turn, node, slot.invitedOf);
+          this.#parkedSteps.add(turn, node, slot.invitedRun.workflow);
         }
       }
       if (!adoptsSlots) return;
@@ -239,7 +256,7 @@ export class SlotAllocator {
       if (this.#slots.has(first.turn) || this.#parkedSteps.has(first.turn)) continue;
       this.#pendingInvitationCount += 1;
       this.#lastInvitedSortKey = first.turn;
-      this.#grantSlot(first.turn, undefined, fromMs, nowMs, first.workflow);
+      this.#grantSlot(first.turn, undefined, fromMs, nowMs, first);
       return { invite: first };
     }
     const read = this.queue.beginNextPageRead(skipped);
@@ -250,7 +267,7 @@ export class SlotAllocator {
   #revokeSlot(turn: string, slot: Slot, nowMs: number): void {
     if (slot.isRateReserved) this.#rateLimiter.cancelReservation(this.#settings?.perSecond ?? Infinity);
     slot.isRateReserved = false;
-    this.release(turn, nowMs);
+    this.#removeSlot(turn, nowMs);
   }
 
   #nextStartMs(nowMs: number): number {
@@ -265,7 +282,7 @@ export class SlotAllocator {
     node: string | undefined,
     fromMs: number,
     nowMs: number,
-    invitedOf?: string,
+    invitedRun?: QueuedRun,
   ): void {
     const { perSecond } = this.#settings ?? {};
     if (perSecond !== undefined) this.#rateLimiter.reserve(perSecond, nowMs);
@@ -273,7 +290,7 @@ export class SlotAllocator {
       node,
       fromMs: this.#settings && fromMs,
       isRateReserved: perSecond !== undefined,
-      invitedOf,
+      invitedRun,
     });
   }
 }

@@ -1,6 +1,7 @@
 // Handles a limit's offer of a slot to a queued run. The run accepts once its workflow function has requested
 // the step again.
 
+import { ActorError } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import type { Runner } from './runner.ts';
 
@@ -11,7 +12,10 @@ import type { Runner } from './runner.ts';
  */
 const replayMaxMs = 5_000;
 
-/** Offers a slot to the run. Returns the id of this node if the run accepts, or undefined if it declines. */
+/**
+ * Offers a slot to the run. Returns the id of this node if the run accepts, or undefined if it has left the queue.
+ * @throws a refusal that the limit retries, if the run is still queued but can't accept now, such as during a move.
+ */
 export async function offerSlotToRun(
   runner: Runner,
   limit: string,
@@ -33,5 +37,9 @@ export async function offerSlotToRun(
     await runner.flush();
     waitedMs += pauseMs;
   }
-  return slots.findSlotHolderNodeId(limit, turn);
+  const node = slots.findSlotHolderNodeId(limit, turn);
+  if (node !== undefined || runner.journal.history.summary.turn !== turn) return node;
+  const message = "The run is queued, but can't accept a slot now. Offer it again.";
+  const refusal = { protocol: runner.host.workflow.protocol.name, name: 'ACTOR_SHARD_MOVING' };
+  throw new ActorError('ACTOR_REFUSED', message, { details: { message }, refusal });
 }

@@ -1,0 +1,83 @@
+// Tests that a limit starts its queued runs in order after a restart, and when a query, an offer or a request fails.
+
+import { ActorError, type Intercepted } from '@actor/core';
+import { expect, test } from 'vitest';
+import { workflow } from '../src/index.ts';
+import { ids, Job, World } from './world.ts';
+
+const stepMs = 1_000;
+
+/** Starts a node on which `first` has the only slot, and the urgent runs are queued before `ordinary`. */
+async function startQueue(urgent = ['urgent']) {
+  const world = new World();
+  const order: string[] = [];
+  const faults = { rejects: (_: Intercepted): boolean => false };
+  world.interceptors = [
+    {
+      handle(message, next) {
+        if (faults.rejects(message)) throw new ActorError('ACTOR_SHARD_MOVING', 'The shard is moving.');
+        return next();
+      },
+    },
+  ];
+  const code = workflow(Job, (run) =>
+    run.step('work', () => (order.push(run.id), world.sleep(stepMs)), {
+      limit: { name: 'one', atOnce: 1 },
+      priority: urgent.includes(run.id) ? 5 : 0,
+    }),
+  );
+  const runs = await world.node('a', code);
+  for (const id of ['first', 'ordinary', ...urgent]) await world.settle(runs.get(id).start(''));
+  await world.pass(stepMs / 2);
+  expect(order.splice(0)).toEqual(['first']);
+  const started = (count: number, withinMs?: number) =>
+    world.until(() => order.length >= count, withinMs).then(() => order);
+  return { world, code, faults, started };
+}
+
+test('a new run does not overtake the queue of a limit that has restarted', async () => {
+  const { world, code, started } = await startQueue();
+  await world.stop('a');
+  const runs = await world.node('a', code);
+  await world.settle(runs.get('new').start(''));
+  expect(await started(3)).toEqual(['urgent', 'ordinary', 'new']);
+});
+
+test('a limit that fails to read its queue does not take it for empty', async () => {
+  const { world, code, started } = await startQueue();
+  await world.stop('a');
+  const runs = await world.node('a', code);
+  world.failsCall = (name) => name === 'find';
+  await world.settle(runs.get('new').start(''));
+  await world.pass(stepMs);
+  await world.settle(runs.get('newer').start(''));
+  expect(await world.pass(stepMs).then(() => started(0))).toEqual([]);
+  world.failsCall = () => false;
+  expect(await started(4)).toEqual(['urgent', 'ordinary', 'new', 'newer']);
+});
+
+test.each([
+  ['the offer of a slot', 'workflow-turn'],
+  ['its request for the offered slot', 'take'],
+])('a queued run keeps its place if %s fails', async (_, failing) => {
+  const { faults, started } = await startQueue();
+  let failures = 0;
+  faults.rejects = ({ name }) => name === failing && (failures += 1) === 1;
+  expect(await started(2)).toEqual(['urgent', 'ordinary']);
+});
+
+test('a queued run keeps its place if it loses its lease while it accepts a slot', async () => {
+  const { world, started } = await startQueue();
+  let failures = 0;
+  world.losesWrite = (key) => key === 'job/urgent' && (failures += 1) === 1;
+  expect(await started(2)).toEqual(['urgent', 'ordinary']);
+});
+
+test('unreachable runs hold up the queue for 30 seconds in all, and start once they are reachable', async () => {
+  const urgent = ids(5, 'urgent-');
+  const { faults, started } = await startQueue(urgent);
+  faults.rejects = ({ recipient }) => recipient.includes('urgent');
+  expect(await started(1, 32_000)).toEqual(['ordinary']);
+  faults.rejects = () => false;
+  expect(await started(6)).toEqual(['ordinary', ...urgent]);
+});
