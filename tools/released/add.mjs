@@ -2,7 +2,7 @@
 // which preserve the release's wire and storage formats, and the programs that were written against its public API.
 // `pnpm run version` runs this script for each minor or major release. Existing fixtures never change, because users still run those releases.
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { brotliCompressSync, constants } from 'node:zlib';
@@ -106,4 +106,5 @@ for (const [file, program] of [
 const engine = await bundleProgram('packages/workflow/src/index.ts', [/^@actor\//]);
 writeFileSync(join(folder, 'workflow.mjs.br'), compress(engine));
 writeFileSync(join(folder, 'programs.json.br'), compress(JSON.stringify(collectPrograms())));
+appendFileSync(new URL('releases.txt', import.meta.url), `${name}\n`);
 console.log(`Added the fixtures for release ${name}.`);

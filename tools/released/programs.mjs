@@ -5,7 +5,6 @@ import {
   existsSync,
   mkdirSync,
   mkdtempSync,
-  readdirSync,
   readFileSync,
   rmSync,
   symlinkSync,
@@ -15,6 +14,7 @@ import { dirname, join } from 'node:path';
 import { argv } from 'node:process';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { brotliDecompressSync } from 'node:zlib';
+import { repeatedTests } from './repeated-tests.mjs';
 
 const folder = dirname(fileURLToPath(import.meta.url));
 const compilerOptions = {
@@ -112,8 +112,10 @@ const outdatedTests = Object.values({
   ],
 }).flat();
 
-/** Returns the names of all releases that have fixtures. */
-export const releases = () => readdirSync(join(folder, 'releases'));
+/** Returns the names of all releases that have fixtures, oldest first. */
+export const releases = () => readFileSync(join(folder, 'releases.txt'), 'utf8').trim().split(/\s+/);
+
+export const latestRelease = () => releases().at(-1) ?? '';
 
 /** Returns the decompressed content of one fixture file of a release. */
 export const released = (release, file) =>
@@ -145,11 +147,13 @@ export const releasedPackages = (release, directory) => importBundle(release, 'p
 export const releasesWith = (file) =>
   releases().filter((release) => existsSync(join(folder, 'releases', release, file)));
 
+const programsOf = (release) => JSON.parse(released(release, 'programs.json.br'));
+
 /** Unpacks the programs of a release, with a `tsconfig*.json` for each project, and returns their folder. */
 export function unpack(release) {
   const target = join(folder, '.cache', release);
   rmSync(target, { recursive: true, force: true });
-  const programs = JSON.parse(released(release, 'programs.json.br'));
+  const programs = programsOf(release);
   for (const [path, text] of Object.entries(programs)) {
     mkdirSync(dirname(join(target, 'src', path)), { recursive: true });
     writeFileSync(join(target, 'src', path), text);
@@ -182,10 +186,18 @@ if (argv[1] === fileURLToPath(import.meta.url)) {
   const [first, ...rest] = argv.slice(2);
   const isRelease = releases().includes(first);
   const filters = isRelease || first === undefined ? rest : [first, ...rest];
-  for (const release of isRelease ? [first] : releases()) {
-    const args = ['run', '--config', join(folder, 'vitest.programs.config.ts'), '--dir', unpack(release)];
+  let newerPrograms = {};
+  for (const release of isRelease ? [first] : releases().toReversed()) {
+    const [target, programs] = [unpack(release), programsOf(release)];
+    // With a filter, dropping the repeated files could leave a release without tests, which Vitest reports as a failure.
+    const repeated = filters.length === 0 ? repeatedTests(programs, newerPrograms) : [];
+    newerPrograms = programs;
+    const args = ['run', '--config', join(folder, 'vitest.programs.config.ts'), '--dir', target];
     args.push('--testNamePattern', `^(?!.*(${outdatedTests.join('|')}))`);
+    for (const path of repeated) rmSync(join(target, 'src', path));
+    if (repeated.length > 0) args.push('--passWithNoTests');
+    console.log(`Release ${release}, without ${repeated.length} test files that a later release repeats`);
     const { status } = spawnSync('vitest', [...args, ...filters], { stdio: 'inherit' });
-    if (status !== 0) process.exit(status ?? 1);
+    if (status !== 0) process.exitCode = status ?? 1;
   }
 }

@@ -1,11 +1,12 @@
 // Runs the tests of a release, which import the built packages by name, as users do.
+import { availableParallelism } from 'node:os';
 import { defineConfig, type Plugin } from 'vitest/config';
 import { type Patches, patchSource, releasedPath } from './wording/patch-source.ts';
 import patches from './wording/patches.json' with { type: 'json' };
 
 /** The tests that read sources or fixtures of their release, which users don't have. */
 const testsThatReadSources =
-  '**/{browser,cluster-manager-reference,page-script,recipes,released,size}.test.ts';
+  '**/{browser,cluster-manager-reference,page-script,recipes,released,size}{,.slow}.test.ts';
 
 const patchesByFile: Readonly<Record<string, Patches>> = patches;
 const ignoreWording: Plugin = {
@@ -20,7 +21,12 @@ const ignoreWording: Plugin = {
 export default defineConfig({
   plugins: [ignoreWording],
   test: {
-    exclude: ['**/*.int.test.ts', '**/node_modules/**', testsThatReadSources],
+    exclude: ['**/*.{int,nightly}.test.ts', '**/node_modules/**', testsThatReadSources],
+    // Vitest's default leaves one core idle.
+    maxWorkers: availableParallelism(),
+    // Simulations run a lot of code briefly, so inlining costs more time than it saves.
+    execArgv: ['--no-turbo-inlining', '--min-semi-space-size=32', '--max-semi-space-size=32'],
+    // Some releases tag their tests, and Vitest rejects an undeclared tag.
     tags: [{ name: 'long' }],
     testTimeout: 60_000,
     hookTimeout: 60_000,

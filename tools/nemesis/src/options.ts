@@ -2,6 +2,7 @@
 import { randomInt } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { parseArgs } from 'node:util';
+import { isOldestRelease } from './release-features.ts';
 
 export const usage = `Usage: pnpm nemesis raft|postgres [options]
   --minutes N, --seconds N  how long to start new faults (default: 3 minutes)
@@ -69,8 +70,8 @@ export function parseOptions(args: string[]): Options {
   if (values.minutes !== undefined && values.seconds !== undefined)
     throw new TypeError('Pass either --minutes or --seconds.');
   const { release } = values;
-  if (values.disk && (consensus !== 'raft' || release !== undefined))
-    throw new TypeError("--disk needs raft, and can't be used with --release.");
+  if (values.disk && (consensus !== 'raft' || isOldestRelease(release)))
+    throw new TypeError('--disk needs raft, and a release that has replicas on disk.');
   const bundle = new URL(`../../released/releases/${release}/packages.mjs.br`, import.meta.url);
   if (release !== undefined && !existsSync(bundle))
     throw new TypeError(`The release "${release}" has no packages.mjs.br in tools/released/releases.`);

@@ -8,6 +8,7 @@ import { nowMs } from './clock.ts';
 import type { Cluster } from './cluster/cluster.ts';
 import type { History } from './history.ts';
 import type { CounterKey, Input, Output, RequestName, Response } from './messages.ts';
+import { isOldestRelease } from './release-features.ts';
 
 /** The requests of clients. Each is as frequent as it is listed. */
 const callMix = [
@@ -17,9 +18,9 @@ const callMix = [
 ];
 export type CallMix = readonly (typeof callMix)[number][];
 
-/** Returns the requests of a run. Any node may get a request, and a released one has no reliable asks. */
+/** Returns the requests of a run. Any node may get a request, so the release must support them all. */
 export const callMixFor = (release: string | undefined): CallMix =>
-  callMix.filter((name) => release === undefined || name !== 'sell');
+  callMix.filter((name) => !isOldestRelease(release) || name !== 'sell');
 
 /** A node with this many open requests gets no more calls, so the load adapts to a slow machine. */
 const pendingMax = 20;

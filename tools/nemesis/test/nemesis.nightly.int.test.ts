@@ -10,6 +10,8 @@ test
     'raft --minutes 1 --disk --faults kill-snapshot-receiver,kill-snapshot-senders,kill-all,disk-full',
     'raft --minutes 1 --release da64e3d6',
     'postgres --minutes 1 --release da64e3d6',
+    'raft --minutes 1 --disk --release e2d6e482',
+    'postgres --minutes 1 --release e2d6e482',
   ])('pnpm nemesis %s finds no violation', { timeout: timeoutMs }, async (args, context) => {
   const { status, output } = await nemesis(args, context);
   expect(status, output).toBe(0);

@@ -18,8 +18,9 @@ async function importEngine(release: string): Promise<Engine> {
   return (await import(file.href)) as Engine;
 }
 
-/** The releases that don't know strict runs. Those before 7561df54 have no workflows. */
+/** The releases before 7561df54 have no workflows. */
 export const releasedEngines = {
   '7561df54': await importEngine('7561df54'),
   da64e3d6: await importEngine('da64e3d6'),
+  e2d6e482: await importEngine('e2d6e482'),
 };

@@ -107,9 +107,9 @@ export function tillEntity({ core }: Packages) {
 
 /**
  * Samples `ctx.isOwner` from a plain timer, which the lease doesn't hold back, like code after an `await`.
- * @param isRelease - true for a release, in which `isOwner` stays true after the entity has moved gracefully
+ * @param staysOwner - true for a release in which `isOwner` stays true after the entity has moved gracefully
  */
-export function beaconEntity({ core }: Packages, isRelease: boolean) {
+export function beaconEntity({ core }: Packages, staysOwner: boolean) {
   const holder = randomUUID();
   return core.entity(core.protocol('beacon', { ping: core.ask<void, void>() }), {
     state: () => ({}),
@@ -118,7 +118,7 @@ export function beaconEntity({ core }: Packages, isRelease: boolean) {
       const timer = setInterval(() => {
         if (!sampleIf(claim, () => ctx.isOwner)) clearInterval(timer);
       }, beaconIntervalMs);
-      if (isRelease) ctx.stopping.addEventListener('abort', () => clearInterval(timer));
+      if (staysOwner) ctx.stopping.addEventListener('abort', () => clearInterval(timer));
     },
     on: { ping: () => {} },
   });

@@ -20,7 +20,7 @@ export class LockContender {
     this.#cluster = cluster;
   }
 
-  /** @param trustsSignal - false for a release, whose signal can abort late while its node is busy */
+  /** @param trustsSignal - false for a release whose signal can abort late while its node is busy */
   start(trustsSignal: boolean): void {
     const isRequested = (acquiredMs: number): boolean => this.#releaseRequestedMs > acquiredMs;
     void this.#compete('brief', 'lock.isHeld', (acquiredMs) => nowMs() > acquiredMs + briefHoldMs);

@@ -12,6 +12,7 @@ import { loadPackages } from './packages.ts';
 import { watchedReplica } from './replica.ts';
 import { report } from './report.ts';
 import { redirectConnections } from './routes.ts';
+import { isOldestRelease } from '../release-features.ts';
 
 process.once('disconnect', () => process.exit());
 const config = JSON.parse(process.argv[2] ?? '') as NodeConfig;
@@ -60,9 +61,9 @@ const counters = {
   journal: cluster.entities(counterEntity(packages, 'journal', isSabotaged), hosting),
 };
 const accounts = cluster.entities(accountEntity(packages), hosting);
-const till = config.release === undefined ? tillEntity(packages) : undefined;
+const till = isOldestRelease(config.release) ? undefined : tillEntity(packages);
 const tills = till && cluster.entities(till, { ...hosting, deduplicateForMs: 1_800_000 });
-const beacons = cluster.entities(beaconEntity(packages, config.release !== undefined), { shards: 6 });
+const beacons = cluster.entities(beaconEntity(packages, isOldestRelease(config.release)), { shards: 6 });
 const orders = packages.workflow.workflows(cluster, orderWorkflow(packages), {
   shards: 6,
   store,
@@ -80,7 +81,7 @@ async function overload(turnMs: number, forMs: number): Promise<void> {
 const timeout = { timeoutMs: 5_000 };
 
 function requireTills(): NonNullable<typeof tills> {
-  if (tills === undefined) throw new TypeError('A released node has no reliable asks.');
+  if (tills === undefined) throw new TypeError('This release has no reliable asks.');
   return tills;
 }
 
@@ -140,5 +141,5 @@ process.on('message', (request: Request) => {
 });
 process.once('SIGTERM', () => void cluster.stop({ deadlineMs: 20_000 }).then(() => process.exit()));
 await cluster.start();
-locks.start(config.release === undefined);
+locks.start(!isOldestRelease(config.release));
 await report({ kind: 'started' });

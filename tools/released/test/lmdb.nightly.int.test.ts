@@ -1,5 +1,4 @@
 // Tests that a release and the current LMDB state store can take turns opening the same file.
-// @module-tag long
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,5 +1,4 @@
 // Tests that a run which is not strict continues from every state, after an upgrade from each release and after a rollback to it.
-// @module-tag long
 
 import * as currentEngine from '@actor/workflow';
 import { describe, expect, test } from 'vitest';
@@ -25,7 +24,7 @@ interface Scenario {
   readonly end?: object;
   /** True if release 7561df54 lacks the feature. */
   readonly needsDa64e3d6?: boolean;
-  /** True if release 7561df54 leaves the run stuck after a rollback, which `workflows.int.test.ts` covers. */
+  /** True if release 7561df54 leaves the run stuck after a rollback, which `workflows.nightly.int.test.ts` covers. */
   readonly hasRetryMarker?: boolean;
 }
 

@@ -1,6 +1,5 @@
 // Tests that the current packages open the data that a release left behind in a crash: nothing is lost, and unfinished work resumes.
 // `data/write.ts` shows what the data contains. Node clocks are relative to the date in the data, not to the real date.
-// @module-tag long
 
 import { reliable } from '@actor/core';
 import { describe, expect, test } from 'vitest';

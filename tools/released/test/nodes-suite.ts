@@ -1,25 +1,24 @@
-// Tests that nodes of each supported release and current nodes run in one cluster and can open each other's data directories.
-// @module-tag long
+// Tests that nodes of a release and current nodes run in one cluster and can open each other's data directories.
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { checkLinearizability, kvRegister } from '@actor/core/testkit';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { EntityWorld, present } from '../../../packages/cluster/test/processes/entity-world.int.ts';
 import { time } from '../../../packages/cluster/test/processes/process-world.int.ts';
-import { isNightly } from '../../../packages/testkit/test/seeds.ts';
-import { released, releases } from '../programs.mjs';
+import { released } from '../programs.mjs';
 
-const folder = mkdtempSync(join(tmpdir(), 'released-'));
-afterAll(() => rmSync(folder, { recursive: true }));
 const keys = Array.from({ length: 10 }, (_, number) => `register-${number}`);
 
-describe.each(releases())('a cluster that mixes release %s with the current version', (release) => {
+/** The nodes that are restarted. Nodes 0, 2 and 4 start on the release, and nodes 1 and 3 on the current version. */
+type Restarts = Readonly<Record<'upgraded' | 'rolledBack', readonly number[]>>;
+
+export function testNodes(release: string, { upgraded, rolledBack }: Restarts): void {
+  const folder = mkdtempSync(join(tmpdir(), 'released-'));
+  afterAll(() => rmSync(folder, { recursive: true }));
   const isFirstRelease = release === 'e5a0424';
   const supportsUpgrade = !isFirstRelease && release !== '7e99e9b5';
-  // Nodes 1 and 3 start on the current version. The oldest and the newest release always replace every node.
-  const isPartial = !isNightly && ['7e99e9b5', '7561df54'].includes(release);
   const releasedProgram = join(folder, `${release}.mjs`);
   let world: EntityWorld;
   beforeAll(async () => {
@@ -142,13 +141,16 @@ describe.each(releases())('a cluster that mixes release %s with the current vers
   );
 
   test('entities keep their state during a rolling upgrade under load', () =>
-    rollingRestart(present, '2.0.0', isPartial ? [0] : [0, 2, 4]));
+    rollingRestart(present, '2.0.0', upgraded));
 
-  test('reminders that were set in the mixed cluster are delivered after the upgrade', async () => {
-    for (const key of remindedKeys)
-      while ((await world.ask(1, 'get', key)).value !== key) await time.pass(50);
-  });
+  test.runIf(isFirstRelease)(
+    'reminders that were set in the mixed cluster are delivered after the upgrade',
+    async () => {
+      for (const key of remindedKeys)
+        while ((await world.ask(1, 'get', key)).value !== key) await time.pass(50);
+    },
+  );
 
   test('after a rolling rollback, released nodes read the data that current nodes stored', () =>
-    rollingRestart(releasedProgram, '1.0.0', isPartial ? [0, 1, 3] : [0, 1, 2, 3, 4]));
-});
+    rollingRestart(releasedProgram, '1.0.0', rolledBack));
+}

@@ -1,5 +1,4 @@
 // Tests the index rows and reminders of the current PostgreSQL store alongside a node of a release that supports neither.
-// @module-tag long
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,20 +1,17 @@
 // Tests one application on a node of a release and a current node in the same cluster. `releasedPackages` supplies the release.
-// @module-tag long
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Undelivered } from '@actor/core';
-import { afterAll, describe, expect, onTestFinished, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { hasPostgres, PostgresServer } from '../../../packages/postgres/test/server.int.ts';
 import * as current from '../packages.mjs';
-import { releasedPackages, releasesWith } from '../programs.mjs';
+import { releasedPackages } from '../programs.mjs';
+import { hostCheckout } from './checkout.ts';
 
 type Packages = typeof current;
 type Form = 'entity' | 'durable';
-
-const root = mkdtempSync(join(tmpdir(), 'released-packages-'));
-afterAll(() => rmSync(root, { recursive: true }));
 
 /** Each node builds the application from its own packages, as it does in a rolling deploy. */
 function walletEntity(
@@ -113,15 +110,14 @@ async function startNode(
   onTestFinished(() => cluster.stop({ deadlineMs: 2_000 }));
   await cluster.start();
   const store = db?.state ?? packages.cluster.replicatedState();
-  const host = (form: Form = 'entity') =>
-    cluster.entities(walletEntity(packages, nodeName, form), { store, shards: 6 });
+  const host = (form: Form) => cluster.entities(walletEntity(packages, nodeName, form), { store, shards: 6 });
   /** Replicates the store without hosting wallets. */
   const joinStore = () =>
     cluster.entities(packages.core.entity(packages.core.protocol('other', {}), { on: {} }), {
       store,
       shards: 1,
     });
-  return { cluster, host, joinStore };
+  return { cluster, host, joinStore, hostCheckout: () => hostCheckout(packages, cluster, store) };
 }
 
 async function startPostgres(): Promise<string> {
@@ -131,25 +127,26 @@ async function startPostgres(): Promise<string> {
   return server.connectionString;
 }
 
-describe.each(releasesWith('packages.mjs.br'))('a node of release %s and a current node', (release) => {
-  test.for([
-    ['Raft', 'entity'],
-    ['Raft', 'durable'],
-    ['PostgreSQL', 'entity'],
-    ['PostgreSQL', 'durable'],
-  ] as const)(
-    'exchange outbox messages on %s with %s(), and each takes over the states, items and deduplication keys of the other',
-    async ([backend, form], { skip }) => {
+export function testPackages(release: string, form: Form): void {
+  // Release da64e3d6 has no `durable()`, reliable asks or strict workflows.
+  const releasedForm = release === 'da64e3d6' ? 'entity' : form;
+  test.for(['Raft', 'PostgreSQL'])(
+    `a released and a current node work together on %s with ${form}(), and each takes over the data of the other`,
+    async (backend, { skip }) => {
       skip(backend === 'PostgreSQL' && !hasPostgres);
       const connectionString = backend === 'PostgreSQL' ? await startPostgres() : undefined;
+      const root = mkdtempSync(join(tmpdir(), 'released-packages-'));
+      onTestFinished(() => rmSync(root, { recursive: true }));
       const place = { connectionString, dir: mkdtempSync(join(root, 'logs-')) };
       const released = await releasedPackages(release, root);
       const old = await startNode(released, 'old', place);
       const fresh = await startNode(current, 'new', place, old.cluster.address);
       // Raft needs three voters to survive the loss of one.
       if (backend === 'Raft') (await startNode(current, 'third', place, old.cluster.address)).joinStore();
-      old.host();
+      old.host(releasedForm);
       let wallets = fresh.host(form);
+      const checkoutOn = (node: typeof old) => (releasedForm === 'durable' ? node.hostCheckout() : undefined);
+      const [oldCheckout, freshCheckout] = [old, fresh].map(checkoutOn);
       const waitFor = <T>(check: () => Promise<T>) => vi.waitFor(check, { timeout: 40_000, interval: 50 });
       const ids = await waitFor(async () => {
         const candidates = Array.from({ length: 24 }, (_, index) => `wallet-${index}`);
@@ -176,16 +173,23 @@ describe.each(releasesWith('packages.mjs.br'))('a node of release %s and a curre
         await waitFor(async () =>
           expect(fresh.cluster.inspect().groups.map(({ voters }) => voters.length)).toEqual([3, 3]),
         );
+      await freshCheckout?.start('mixed');
+      await oldCheckout?.finish('mixed');
+      await oldCheckout?.start('upgraded');
       await old.cluster.stop();
+      await freshCheckout?.finish('upgraded');
+      await freshCheckout?.start('rolled-back');
       await pay();
       expect(await read()).toEqual(expected);
 
       const rolledBack = await startNode(released, 'old', place, fresh.cluster.address);
-      wallets = rolledBack.host();
+      wallets = rolledBack.host(releasedForm);
+      const rolledBackCheckout = checkoutOn(rolledBack);
       await waitFor(read);
       await fresh.cluster.stop();
+      await rolledBackCheckout?.finish('rolled-back');
       await pay(released);
       expect(await read()).toEqual(expected);
     },
   );
-});
+}

@@ -1,5 +1,4 @@
 // Tests a rollback after current nodes have created the PostgreSQL schema and log: the release uses both, and honours `restored()`.
-// @module-tag long
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

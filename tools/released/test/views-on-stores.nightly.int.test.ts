@@ -1,5 +1,4 @@
 // Tests that a view shows exactly the acknowledged writes, on each store and for each way to write.
-// @module-tag long
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,5 +1,4 @@
 // Tests views between the current code and the clients and gateways of a release that has no views.
-// @module-tag long
 import { live } from '@actor/client/live';
 import { actor, ask, protocol, view } from '@actor/core';
 import { afterAll, beforeAll, expect, test } from 'vitest';

@@ -1,6 +1,5 @@
 // Tests that workflow runs can move between the engine of release 7561df54 and the current one, in both directions. Both engines run on
-// the current cluster package, in virtual time, and share one store. `data.int.test.ts` covers data written by real nodes.
-// @module-tag long
+// the current cluster package, in virtual time, and share one store. `data.slow.int.test.ts` covers data written by real nodes.
 
 import { ClusterManager } from '@actor/cluster';
 import { ask, memoryStateStore, protocol, silentLogger, type StateStore, tell } from '@actor/core';

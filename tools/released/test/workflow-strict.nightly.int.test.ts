@@ -1,6 +1,5 @@
 // Tests what the releases that don't know the option `strict` do with a strict run: they execute nothing, and the run
 // continues once an upgraded node owns it. A released node runs the same function without the option.
-// @module-tag long
 
 import { ask, protocol } from '@actor/core';
 import * as currentEngine from '@actor/workflow';
@@ -122,7 +121,9 @@ async function expectNoEffect(app: App, call: Promise<unknown>): Promise<void> {
   expect([await app.status(), app.calls]).toMatchObject([unsupported, []]);
 }
 
-describe.each(Object.entries(releasedEngines))('release %s', (_, release) => {
+describe.each(['7561df54', 'da64e3d6'] as const)('release %s', (releaseName) => {
+  const release = releasedEngines[releaseName];
+
   test('the release ignores the option with a warning, and its runs are not strict after the upgrade', async () => {
     using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
     const app = new App(order);

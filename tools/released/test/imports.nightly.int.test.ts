@@ -1,5 +1,4 @@
 // Tests the current import command against a released node, and a rollback in the middle of an import.
-// @module-tag long
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,5 +1,4 @@
 // Tests a run's calls to entities with a release that doesn't know them. Both use the same store, in virtual time.
-// @module-tag long
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

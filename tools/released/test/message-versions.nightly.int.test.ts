@@ -1,6 +1,5 @@
 // Tests versioned messages with a release that has no versions. One node alternates between that release, whose
 // application has version 1 of `credit`, and today's packages with version 2. Both use the same store, in virtual time.
-// @module-tag long
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,5 +1,4 @@
 // Tests that values arrive unchanged on every path: one node, two nodes, a thread, and each store.
-// @module-tag long
 
 import { deepStrictEqual } from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';

@@ -1,5 +1,4 @@
 // Tests durable() on each real store, and what only PostgreSQL has: the application's own rows, and retained events.
-// @module-tag long
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,6 +1,5 @@
 // Tests that the programs written against each release, including its public tests and examples, compile against the current packages.
 // `pnpm released` also runs them.
-// @module-tag long
 import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';

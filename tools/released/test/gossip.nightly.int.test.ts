@@ -1,5 +1,4 @@
 // Tests that nodes of each supported release and current nodes form one cluster with UDP gossip.
-// @module-tag long
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,0 +1,7 @@
+// Says what a run can expect from the nodes of a release.
+
+/**
+ * Returns true for the oldest release that a run supports. It has no reliable asks and no replicas on disk, and its
+ * entities and locks may learn late that they have lost their ownership.
+ */
+export const isOldestRelease = (release: string | undefined): boolean => release === 'da64e3d6';

@@ -1,0 +1,21 @@
+// Tests clusters that mix each release with the current code, except for the cases of `latest-release.slow.int.test.ts`.
+
+import { describe } from 'vitest';
+import { latestRelease, releases, releasesWith } from '../programs.mjs';
+import { testGateways } from './gateways-suite.ts';
+import { testNodes } from './nodes-suite.ts';
+import { testPackages } from './packages-suite.ts';
+
+const isEarlier = (release: string): boolean => release !== latestRelease();
+
+describe.each(releases())('nodes of release %s', (release) =>
+  testNodes(release, { upgraded: [0, 2, 4], rolledBack: [0, 1, 2, 3, 4] }),
+);
+describe.each(releasesWith('gateway.mjs.br').filter(isEarlier))(
+  'gateways and clients of release %s',
+  (release) => testGateways(release),
+);
+describe.each(releasesWith('packages.mjs.br'))('an application on release %s', (release) => {
+  testPackages(release, 'entity');
+  if (isEarlier(release)) testPackages(release, 'durable');
+});
