@@ -1,27 +1,48 @@
-// Restores a stored-data fixture, and runs today's nodes on the copy. Importing this file starts PostgreSQL for the test file.
+// Restores a stored-data fixture, and runs today's nodes on the copy.
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pg from 'pg';
-import { afterAll, beforeAll, expect, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, vi } from 'vitest';
 import { hasPostgres, PostgresServer } from '../../../packages/postgres/test/server.int.ts';
 import type { Call } from '../data/application.ts';
-import { type AppNode, type Backend, Deployment, writtenMs } from '../data/deployment.ts';
-import { type Fixture, restoreFiles } from '../data/fixture.ts';
+import { type AppNode, type Backend, backends, Deployment, writtenMs } from '../data/deployment.ts';
+import { type Fixture, readFixture, releasesWithData, restoreFiles } from '../data/fixture.ts';
 
 export const longTimeout = { timeoutMs: 50_000 };
 export const eventually = (check: () => unknown): Promise<unknown> =>
   vi.waitFor(check, { timeout: 50_000, interval: 20 });
 
-const root = mkdtempSync(join(tmpdir(), 'released-data-'));
-const server = hasPostgres ? new PostgresServer() : undefined;
+let root: string;
+let server: PostgresServer | undefined;
 let databases = 0;
-beforeAll(() => server?.start());
-afterAll(async () => {
-  await server?.remove();
-  rmSync(root, { recursive: true });
-});
+
+/** Declares a suite for each fixture of each release, and runs PostgreSQL for them. Call it once in a test file. */
+export function describeFixtures(
+  title: string,
+  tests: (fixture: Fixture, backend: Backend, release: string) => void,
+): void {
+  beforeAll(async () => {
+    root = mkdtempSync(join(tmpdir(), 'released-data-'));
+    server = hasPostgres ? new PostgresServer() : undefined;
+    await server?.start();
+  });
+  afterAll(async () => {
+    await server?.remove();
+    rmSync(root, { recursive: true });
+  });
+  for (const backend of backends) {
+    // The copies run at the same time, because most of their time is spent waiting for leases and elections.
+    const options = { concurrent: true, skip: backend === 'postgres' && !hasPostgres };
+    for (const release of releasesWithData(backend))
+      describe(`data of release ${release} on ${backend}`, options, () => {
+        describe(title, { concurrent: false }, () => {
+          tests(readFixture(release, backend), backend, release);
+        });
+      });
+  }
+}
 
 /** Makes a restored dump look like the database that the release used, as in an upgrade in place. */
 const sameServerSql = `

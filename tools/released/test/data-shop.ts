@@ -1,4 +1,4 @@
-// The tests of `data.slow.int.test.ts` for wallets and orders. `data/write-shop.ts` shows what their data contains.
+// The tests of the stored data for wallets and orders. `data/write-shop.ts` shows what their data contains.
 
 import { reliable } from '@actor/core';
 import { limits } from '@actor/workflow';

@@ -2,14 +2,13 @@
 // `data/write.ts` shows what the data contains. Node clocks are relative to the date in the data, not to the real date.
 
 import { reliable } from '@actor/core';
-import { describe, expect, test } from 'vitest';
-import { hasPostgres } from '../../../packages/postgres/test/server.int.ts';
-import { dayMs, profile } from '../data/application.ts';
-import { type Backend, backends } from '../data/deployment.ts';
-import { type Fixture, readFixture, releasesWithData } from '../data/fixture.ts';
-import { eventually, longTimeout, open } from './data-copy.ts';
+import { expect, test } from 'vitest';
+import { profile } from '../data/application.ts';
+import type { Backend } from '../data/deployment.ts';
+import type { Fixture } from '../data/fixture.ts';
+import { describeFixtures, eventually, longTimeout, open } from './data-copy.ts';
 import { testPurchases, testReplies } from './data-purchases.ts';
-import { testOrders, testOutbox, testShopThreeDaysLater, testWallets } from './data-shop.ts';
+import { testOrders, testOutbox, testWallets } from './data-shop.ts';
 
 function testOneMinuteLater(fixture: Fixture, backend: Backend, release: string): void {
   const { observed } = fixture;
@@ -226,86 +225,4 @@ function testOneMinuteLater(fixture: Fixture, backend: Backend, release: string)
   });
 }
 
-function testThreeDaysLater(fixture: Fixture, backend: Backend, release: string): void {
-  const copy = open(fixture, backend, {
-    afterMs: 3 * dayMs,
-    isSameServer: false,
-  });
-  const { node, callNames, waitForCall, read, job, result, keyBeforeCrash } = copy;
-
-  test('overdue workflow sleeps, timeouts, retry backoffs and delayed starts fire', async () => {
-    for (const name of ['sleeping work', 'timing-out work', 'delayed reserve']) await waitForCall(name);
-    expect(await waitForCall('retrying work')).toMatchObject({
-      attempt: 2,
-      key: keyBeforeCrash('retrying work'),
-    });
-    await waitForCall(`${fixture.observed.batches.delayed[0]} later`);
-    expect(await Promise.all(['sleeping', 'timing-out', 'retrying', 'delayed'].map(result))).toEqual([
-      'work',
-      'work',
-      'work',
-      'delayed',
-    ]);
-  });
-
-  test('a workflow schedule starts a single run for all of its missed occurrences', async () => {
-    const runs = () => new Set(callNames().filter((name) => name.startsWith('schedule/')));
-    await eventually(() => expect(runs().size).toBe(1));
-    const [id = ''] = [...runs()].map((name) => name.replace(/ reserve$/, ''));
-    expect(await result(id)).toBe('scheduled');
-    expect(await job('schedule').status(longTimeout)).toMatchObject({ state: 'scheduled' });
-  });
-
-  test('overdue reminders are delivered once, and a recurring reminder advances to its next occurrence', async () => {
-    for (const name of ['reminded daily', 'reminded once', 'reminded welcome', 'stateless once'])
-      await waitForCall(name);
-    await eventually(async () =>
-      expect(await node().accounts.reminders('reminded')).toMatchObject([
-        { name: 'daily', dueMs: Date.parse('2026-01-09T09:00+01:00') },
-        { name: 'distant' },
-      ]),
-    );
-    expect((await read('reminded')).notes.toSorted()).toEqual(['daily', 'once', 'welcome']);
-  });
-
-  test('expired entities and finished workflow runs are deleted, and all others are retained', async () => {
-    const { accounts, jobs } = node();
-    // Later releases wake a run that was never started to log its lost messages, and delete it a minute after that.
-    const expired = ['done', 'cancelled', ...(release === '7561df54' ? ['new'] : [])];
-    await eventually(async () => expect(await accounts.exists('expiring')).toBe(false));
-    await eventually(async () => {
-      const { items } = await jobs.find({});
-      expect(items.filter(({ id }) => expired.includes(id))).toEqual([]);
-    });
-    expect(await accounts.exists('saved', longTimeout)).toBe(true);
-    expect(await job('stuck').status(longTimeout)).toMatchObject({ state: 'stuck' });
-  });
-
-  test('an expired message for a run that was never started is dropped', async () => {
-    await job('new').start('waiting', longTimeout);
-    await job('new').tell.approve('bob', longTimeout);
-    expect(await result('new')).toBe('bob');
-  });
-
-  if (fixture.observed.shop !== undefined) testShopThreeDaysLater(copy, fixture.observed.shop);
-  if (fixture.observed.purchases !== undefined) testPurchases(copy, fixture.observed.purchases);
-}
-
-const cases = backends.flatMap((backend) =>
-  releasesWithData(backend).map((release) => ({ release, backend })),
-);
-
-// The copies run at the same time, because most of their time is spent waiting for leases and elections.
-for (const { release, backend } of cases) {
-  const skip = backend === 'postgres' && !hasPostgres;
-  const fixture = readFixture(release, backend);
-  for (const [when, tests] of [
-    ['a minute later', testOneMinuteLater],
-    ['three days later', testThreeDaysLater],
-  ] as const)
-    describe(`data of release ${release} on ${backend}`, { concurrent: true, skip }, () => {
-      describe(when, { concurrent: false }, () => {
-        tests(fixture, backend, release);
-      });
-    });
-}
+describeFixtures('a minute later', testOneMinuteLater);
