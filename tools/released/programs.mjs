@@ -163,7 +163,7 @@ export function unpack(release) {
     Object.keys(programs)
       .filter(isWanted)
       .map((path) => `src/${path}`);
-  const pages = pathsWhere((path) => path.includes('/src/page/'));
+  const pages = pathsWhere((path) => /\/src\/page(\/|\.ts$)/.test(path));
   const reactImporters = pathsWhere((path) =>
     /from '(@actor\/client\/|@ai-sdk\/)?react/.test(programs[path]),
   );
@@ -174,7 +174,8 @@ export function unpack(release) {
       join(target, name),
       JSON.stringify({ extends: '../../../../tsconfig.base.json', compilerOptions, ...config }),
     );
-  writeConfig('tsconfig.json', { exclude: [...pages, ...withReact] });
+  // The tutorial's blocks are files of a generated project, and `examples/tickets` has the same code.
+  writeConfig('tsconfig.json', { exclude: ['src/pages/docs/start/tutorial', ...pages, ...withReact] });
   const lib = ['es2023', 'esnext.disposable', 'dom'];
   if (pages.length > 0)
     writeConfig('tsconfig.pages.json', { compilerOptions: { ...compilerOptions, lib }, include: pages });
