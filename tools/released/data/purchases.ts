@@ -71,8 +71,17 @@ export type CallStage = keyof typeof callStages;
 
 type PurchaseRun = Run<typeof purchaseMessages>;
 
+/** What the calls of a run and those of an undo have in common. */
+interface Tills {
+  get(id: string): { readonly ask: { add(entry: Entry): Promise<number> } };
+}
+
 /** Makes three calls, of which the second is interrupted. The later payloads depend on the earlier replies. */
-async function addThree(entities: PurchaseRun['entities'], id: string, stage: CallStage): Promise<number> {
+async function addThree(
+  entities: (type: typeof Till) => Tills,
+  id: string,
+  stage: CallStage,
+): Promise<number> {
   const { type, ...fault } = callStages[stage];
   const till = entities(Till).get(id).ask;
   const first = await till.add({ cents: 1 });

@@ -8,12 +8,14 @@ import { testPackages } from './packages-suite.ts';
 
 const isEarlier = (release: string): boolean => release !== latestRelease();
 
-describe.each(releases())('nodes of release %s', (release) =>
-  testNodes(release, { upgraded: [0, 2, 4], rolledBack: [0, 1, 2, 3, 4] }),
-);
+describe.each(releases())('nodes of release %s', (release) => {
+  testNodes(release, { upgraded: [0, 2, 4], rolledBack: [0, 1, 2, 3, 4] });
+});
 describe.each(releasesWith('gateway.mjs.br').filter(isEarlier))(
   'gateways and clients of release %s',
-  (release) => testGateways(release),
+  (release) => {
+    testGateways(release);
+  },
 );
 describe.each(releasesWith('packages.mjs.br'))('an application on release %s', (release) => {
   testPackages(release, 'entity');

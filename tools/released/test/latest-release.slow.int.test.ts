@@ -8,6 +8,12 @@ import { testPackages } from './packages-suite.ts';
 
 const release = latestRelease();
 
-describe(`nodes of release ${release}`, () => testNodes(release, { upgraded: [0], rolledBack: [0, 1] }));
-describe(`gateways and clients of release ${release}`, () => testGateways(release));
-describe(`an application on release ${release}`, () => testPackages(release, 'durable'));
+describe(`nodes of release ${release}`, () => {
+  testNodes(release, { upgraded: [0], rolledBack: [0, 1] });
+});
+describe(`gateways and clients of release ${release}`, () => {
+  testGateways(release);
+});
+describe(`an application on release ${release}`, () => {
+  testPackages(release, 'durable');
+});
