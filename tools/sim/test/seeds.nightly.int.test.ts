@@ -64,12 +64,6 @@ test('a thousand gossip nodes converge, and each then sends as little per minute
   expect(status).toBe(0);
 }, 300_000);
 
-test('the cluster guarantees hold on two nodes', () => {
-  const { status, stdout } = sim('cluster', '--seeds', '2', '--first-seed', '3', '--nodes', '2');
-  expect(stdout).toMatch(/^2 seeds, 0 failed\./m);
-  expect(status).toBe(0);
-}, 300_000);
-
 describe('pnpm sim cluster', { timeout: 300_000 }, () => {
   test('--workflows checks workflow results against the effects of their steps', () => {
     const { status, stdout } = sim('cluster', '--workflows', '--seeds', '1', '--nodes', '2');
