@@ -1,4 +1,4 @@
-// Tests the command's arguments and output. `programs.slow.int.test.ts` runs the generated applications.
+// Tests the command's arguments and output. `programs.nightly.int.test.ts` runs the generated applications.
 
 import {
   existsSync,

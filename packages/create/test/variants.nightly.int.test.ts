@@ -1,4 +1,4 @@
-// Runs the variants and scripts of the generated application that `programs.slow.int.test.ts` leaves out.
+// Runs the variants and scripts of the generated application that `programs.nightly.int.test.ts` leaves out.
 
 import { once } from 'node:events';
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

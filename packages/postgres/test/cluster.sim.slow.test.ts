@@ -76,7 +76,7 @@ describe('five nodes with consensus through a database', () => {
     },
   );
 
-  test.each(seeds({ first: 401, count: 8, always: 1 }))(
+  test.each(seeds({ first: 401, count: 8, always: 0 }))(
     'all cluster invariants hold when the database loses recent writes, with seed %i',
     { timeout: 120_000 },
     async (seed) => {

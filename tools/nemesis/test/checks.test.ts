@@ -1,5 +1,5 @@
 // Damages a correct history once for each rule, to prove that the checks can fail. The rule `crash` needs a real
-// process, and is tested in nemesis.slow.int.test.ts.
+// process, and is tested in short-runs.nightly.int.test.ts.
 import { describe, expect, test } from 'vitest';
 import { checkCounter, type CounterCall, type CounterHistory } from '../src/checks/counters.ts';
 import { checkCoverage } from '../src/checks/coverage.ts';

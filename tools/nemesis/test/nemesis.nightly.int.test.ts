@@ -1,4 +1,4 @@
-// Runs of `pnpm nemesis` that take too long for `.ci/run`.
+// Runs of `pnpm nemesis` with replaced disks, and with deploys from a release.
 import { expect, test } from 'vitest';
 import { hasPostgres } from '../../../packages/postgres/test/server.int.ts';
 import { nemesis, timeoutMs } from './command.int.ts';

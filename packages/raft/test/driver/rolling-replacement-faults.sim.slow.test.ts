@@ -2,11 +2,12 @@
 // processes are killed, including the leader, and links fail. No acknowledged entry may be lost, and the
 // cluster must stay available.
 import { expect, test } from 'vitest';
+import { seeds } from '../../../testkit/test/seeds.ts';
 import { World } from './world.ts';
 
 const sizes = ['abc', 'abcd', 'abcde'];
 
-test.for(Array.from({ length: 12 }, (_, at) => at + 1))(
+test.for(seeds({ first: 1, count: 12, always: 3 }))(
   'a rolling replacement of disks under faults loses no acknowledged entry: seed %i',
   async (seed) => {
     const names = sizes[seed % sizes.length] ?? '';

@@ -1,4 +1,4 @@
-// Strict workflows as an application would write them. `builds.slow.int.test.ts` compiles this file in several ways.
+// Strict workflows as an application would write them. `builds.nightly.int.test.ts` compiles this file in several ways.
 
 import { ask, protocol, tell } from '@actor/core';
 import { FinalError, type Run, type StepContext, type Workflow, workflow } from '../../src/index.ts';
