@@ -49,6 +49,7 @@ writeFileSync(npmrc, `registry=${registry.url}\n${registry.url.replace('http:', 
 const workflowEnv = {
   ...Object.fromEntries(inherited.filter(([name]) => !/^npm_/i.test(name))),
   CI: 'true',
+  TURBO_TELEMETRY_DISABLED: '1',
   PATH: join(copy, 'node_modules', '.bin') + delimiter + process.env.PATH,
   npm_config_userconfig: npmrc,
   npm_config_registry: registry.url,
