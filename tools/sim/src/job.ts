@@ -1,7 +1,6 @@
 // The plain-data jobs and outcomes exchanged with the workers. An outcome's job is sufficient to reproduce
 // the run.
 import type { FaultSchedule, TimedFault } from '@actor/core/testkit';
-import type { MutatedSources } from './mutated-sources.ts';
 
 export const simulations = ['cluster', 'gossip', 'ledger', 'postgres', 'raft'] as const;
 export type SimulationName = (typeof simulations)[number];
@@ -14,10 +13,6 @@ export interface Job {
   readonly schedule?: FaultSchedule<TimedFault>;
   /** True to return a readable trace of the run. */
   readonly isTold?: boolean;
-  /** The folder of a copy of the package under test with an injected bug. */
-  readonly mutant?: string;
-  /** The files with an injected bug that are loaded instead of the built ones. */
-  readonly sources?: MutatedSources;
 }
 
 export interface Size {
@@ -31,8 +26,6 @@ export interface Size {
   readonly images?: boolean;
   /** The number of uncommitted entries at which a Raft machine's own storage is full, or 0 if it has none. */
   readonly uncommittedMax?: number;
-  /** True if nodes change their own and the cluster's settings. */
-  readonly reconfigure?: boolean;
   /** True to run only the workload of indexed entities with reminders. */
   readonly tickets?: boolean;
   /**

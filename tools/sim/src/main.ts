@@ -2,17 +2,10 @@
 import { randomInt } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
-import { runClientMutations } from './clients/run-mutations.ts';
-import { clusterBugs } from './cluster/mutations.ts';
 import { type Job, type Outcome, simulations, type Size } from './job.ts';
-import { gossipBugs } from './gossip/mutations.ts';
 import { showFigures, showGrid } from './gossip/show.ts';
 import { features, parseFeatures } from './ledger/features.ts';
-import { ledgerBugs } from './ledger/mutations.ts';
-import { runMutations } from './mutation-gate.ts';
 import { runAll } from './pool.ts';
-import { postgresBugs } from './postgres/mutations.ts';
-import { raftBugs } from './raft/mutations.ts';
 import { report } from './report.ts';
 
 const usage = `Usage:
@@ -34,7 +27,6 @@ const usage = `Usage:
   pnpm sim replay FILE                   replays the output of --json or --shrink
   pnpm sim gossip [--nodes n] [--row links]   prints each measurement with its target
   pnpm sim gossip --grid                 measures a grid of stalls, with and without Lifeguard
-  pnpm sim clients | cluster | gossip | ledger | postgres | raft --mutations [--row R7]   injects known bugs and checks that they are found
 --fresh picks random untested seeds, and prints how to repeat them.
 Ctrl+C stops and prints the results so far. A second Ctrl+C exits immediately.
 Common options: [--workers w] [--shrink] [--story] [--json]`;
@@ -60,7 +52,6 @@ const options = {
   strict: { type: 'boolean' },
   without: { type: 'string' },
   grid: { type: 'boolean' },
-  mutations: { type: 'boolean' },
   shrink: { type: 'boolean' },
   story: { type: 'boolean' },
   json: { type: 'boolean' },
@@ -89,11 +80,7 @@ async function main(): Promise<boolean> {
   const [command, file] = positionals;
   const simulation = simulations.find((name) => name === command);
   const isReplay = command === 'replay' && file !== undefined;
-  const isClientMutations = command === 'clients' && values.mutations === true;
-  if (
-    positionals.length !== (isReplay ? 2 : 1) ||
-    !(isReplay || isClientMutations || simulation !== undefined)
-  )
+  if (positionals.length !== (isReplay ? 2 : 1) || !(isReplay || simulation !== undefined))
     throw new TypeError(`Specify one simulation: ${simulations.join(', ')}.`);
   if (values.fresh === true && values['first-seed'] !== undefined)
     throw new TypeError("--fresh and --first-seed can't be used together.");
@@ -110,18 +97,6 @@ async function main(): Promise<boolean> {
   if (values.fresh === true && values.json !== true)
     console.log(`Fresh seeds: repeat this run with --first-seed ${firstSeed}`);
   const [workers, isTold] = [number('workers', 2), values.story === true];
-  if (isClientMutations)
-    return runClientMutations({ row: values.row, firstSeed, seeds: number('seeds', 50) });
-  if (values.mutations === true && simulation !== undefined) {
-    const catalogue = {
-      cluster: clusterBugs,
-      gossip: gossipBugs,
-      ledger: ledgerBugs,
-      postgres: postgresBugs,
-      raft: raftBugs,
-    }[simulation];
-    return runMutations(catalogue, { row: values.row, firstSeed, seeds: number('seeds', 500), workers });
-  }
   if (simulation === 'gossip' && values.grid === true) return showGrid({ seed: firstSeed });
   if (simulation === 'gossip' && values.seeds === undefined && values.minutes === undefined)
     return showFigures({ seed: firstSeed, nodes: number('nodes', 1_000), row: values.row });

@@ -2,7 +2,6 @@
 // as failed.
 import { parentPort } from 'node:worker_threads';
 import type { Job, Simulate, SimulationName } from './job.ts';
-import { injectorOf } from './mutated-sources.ts';
 
 // Load each simulation on demand, so that it doesn't load the packages of the others.
 const simulations: Readonly<Record<SimulationName, () => Promise<Simulate>>> = {
@@ -20,7 +19,6 @@ parentPort?.on('message', (job: Job) => {
 async function run(job: Job): ReturnType<Simulate> {
   // Simulations create thousands of errors, so skip stack traces. Rerunning with `--story` captures them.
   Error.stackTraceLimit = job.isTold === true ? 50 : 0;
-  if (job.sources !== undefined) await import(injectorOf(job.sources));
   const simulate = await simulations[job.simulation]();
   return simulate(job);
 }

@@ -70,19 +70,4 @@ describe('pnpm sim cluster', { timeout: 300_000 }, () => {
     expect(stdout).toMatch(/^1 seeds, 0 failed\./m);
     expect(status).toBe(0);
   });
-
-  test('--durable finds a reply that is released before its write', () => {
-    const { status, stdout } = sim(
-      'cluster',
-      '--mutations',
-      '--row',
-      'D1',
-      '--seeds',
-      '1',
-      '--first-seed',
-      '1',
-    );
-    expect(stdout).toMatch(/^D1 .*\n +1 seeds: .* transfer \d+ was booked as \[\] instead of/);
-    expect(status).toBe(0);
-  });
 });

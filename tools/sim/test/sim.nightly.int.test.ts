@@ -40,13 +40,6 @@ describe('pnpm sim cluster', () => {
     }
   });
 
-  test('--mutations exits with code 1 when no seed finds a known bug', () => {
-    const { status, stdout, stderr } = sim('raft', '--mutations', '--row', 'R1', '--seeds', '0');
-    expect(stderr).toBe('');
-    expect(stdout).toMatch(/^R1 .*\n +NOT FOUND by 0 seeds/);
-    expect(status).toBe(1);
-  });
-
   test.each([[['paxos']], [['cluster', '--seeds', 'many']]])(
     'the invalid arguments %j print the usage and exit with code 2',
     (args) => {

@@ -1,5 +1,6 @@
 // `replicatedState()` on the stand-in for LMDB, with a comparison of the replicas. Each node commits at moments of its
 // own, and all nodes also commit after certain entries. Their results and their contents at those entries must be equal.
+import { replicatedState } from '@actor/cluster';
 import { createHash } from 'node:crypto';
 import type { LogPlace, MachineStorage, StateMachine, StateStoreFactory } from '@actor/core';
 import { simulatedReplica } from '@actor/storage-lmdb';
@@ -15,9 +16,7 @@ export interface DiskStore {
 
 export const diskSituations = ['replicas compared', 'replicas reopened', 'snapshots installed'] as const;
 
-export async function diskStore(): Promise<DiskStore> {
-  // Import lazily, because the package may have been replaced by a copy with an injected bug.
-  const { replicatedState } = await import('@actor/cluster');
+export function diskStore(): DiskStore {
   const violations: Violation[] = [];
   const counts = { 'replicas compared': 0, 'replicas reopened': 0, 'snapshots installed': 0 };
   const firstSeen = new Map<string, { readonly nodeId: string; readonly value: string }>();

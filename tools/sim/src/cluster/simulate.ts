@@ -3,13 +3,12 @@ import type { StateStoreFactory } from '@actor/core';
 import { type Fault, type FaultSchedule, planFaults, RandomStream } from '@actor/core/testkit';
 import { gossip } from '@actor/gossip';
 import { fileStorage, raft } from '@actor/raft';
-import type { SimulatedConfig } from '@actor/testkit';
+import { describeFailure, simulate, type SimulatedConfig } from '@actor/testkit';
 import { type Job, type Outcome, replayCommand, type Size } from '../job.ts';
 import { eagerBalancing } from '../subscriptions/subscription.ts';
 import { Deploys } from '../transfers/deploys.ts';
 import { situations } from '../transfers/transfer.ts';
 import { diskSituations, diskStore } from './disk-store.ts';
-import { load } from './subject.ts';
 import { subscriptionRun, withOneWrongClock } from './subscription-run.ts';
 import { type Program, ticketRun } from './ticket-run.ts';
 import { transferRun } from './transfer-run.ts';
@@ -119,18 +118,20 @@ function planOf(job: Job) {
   if (config === undefined) throw new TypeError(`Unknown mode "${mode}". Use one of: ${names.join(', ')}.`);
   // In half of the runs, nodes that leave are replaced as in a rolling deploy.
   const quarter = Math.floor(Math.abs(seed) / (2 * modesBySeed.length)) % 4;
-  const isChosenBySeed =
-    job.mutant === undefined &&
-    ![size.tickets, size.subscriptions, size.workflows, size.transfers, size.durable].includes(true);
+  const isChosenBySeed = ![
+    size.tickets,
+    size.subscriptions,
+    size.workflows,
+    size.transfers,
+    size.durable,
+  ].includes(true);
   const {
     nodes = size.transfers === true || size.durable === true ? 3 : 5,
     faultsMs = 11_500,
     // A single node can't be replaced, because losing its disk loses the whole cluster.
     renewals = nodes > 1 &&
       (size.images === true || Math.floor(Math.abs(seed) / modesBySeed.length) % 2 === 1),
-    images = job.mutant === undefined && renewals && config.consensus !== undefined && quarter > 0,
-    // Mutation runs use only the features chosen for their bug.
-    reconfigure = job.mutant === undefined && seed % 3 !== 0,
+    images = renewals && config.consensus !== undefined && quarter > 0,
     tickets = isChosenBySeed && seed % 5 === 0,
     subscriptions = isChosenBySeed && config.consensus !== undefined && seed % 5 === 1,
     workflows = isChosenBySeed &&
@@ -160,7 +161,7 @@ function planOf(job: Job) {
     faults,
     renewals,
     images,
-    reconfigure,
+    reconfigure: seed % 3 !== 0,
     tickets,
     subscriptions,
     workflows,
@@ -170,33 +171,26 @@ function planOf(job: Job) {
 }
 
 /** Returns the test application of a run, or undefined for the default workload. */
-async function programOf(
-  { mutant }: Job,
+function programOf(
   plan: ReturnType<typeof planOf>,
   onDisk: StateStoreFactory | undefined,
-): Promise<Program | undefined> {
+): Program | undefined {
   const { config, nodes, faults, faultsMs, deploys } = plan;
   const hasConsensus = config.consensus !== undefined;
-  if (plan.workflows) return workflowRun(mutant);
-  if (plan.tickets) return ticketRun(hasConsensus, mutant === undefined, onDisk);
+  if (plan.workflows) return workflowRun();
+  if (plan.tickets) return ticketRun(hasConsensus, onDisk);
   if (plan.subscriptions && faults !== undefined) return subscriptionRun(faults, nodes, onDisk);
   if (!plan.transfers) return undefined;
   return transferRun(hasConsensus, deploys && { deploys, callsMs: faultsStartMs + faultsMs + 1_000 }, onDisk);
 }
 
-let testkit: ReturnType<typeof load> | undefined;
-
 export async function simulateCluster(job: Job): Promise<Outcome> {
   const { seed, size = {} } = job;
-  // In a workflow run, the injected bug is in the workflow package rather than the cluster.
-  testkit ??= load(size.workflows === true ? undefined : job.mutant);
-  const { describeFailure, simulate } = await testkit;
   const plan = planOf(job);
   const { config, nodes, durationMs, faults, renewals, images, reconfigure, subscriptions, deploys } = plan;
-  const disk = size.disk === true ? await diskStore() : undefined;
-  const program = await programOf(job, plan, disk?.store);
-  const hasValues =
-    program !== undefined && !plan.transfers && config.consensus !== undefined && job.mutant === undefined;
+  const disk = size.disk === true ? diskStore() : undefined;
+  const program = programOf(plan, disk?.store);
+  const hasValues = program !== undefined && !plan.transfers && config.consensus !== undefined;
   const { workload, check, judged } = hasValues ? withValues(program) : (program ?? {});
   const ran = await simulate({
     seed,

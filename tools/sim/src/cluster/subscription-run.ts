@@ -1,6 +1,7 @@
 // The workload for expiring entities with long handlers under load balancing. Each process runs one of two
 // versions, so a run includes deploys and rollbacks across a `migrate` step. In most runs, one node's clock
 // is far off for a while.
+import { replicatedState } from '@actor/cluster';
 import { isActorError, type StateStoreFactory } from '@actor/core';
 import { type Fault, type FaultSchedule, RandomStream } from '@actor/core/testkit';
 import type { SimulatedProcess, Violation } from '@actor/testkit';
@@ -47,13 +48,11 @@ function clockChanges({ faults }: FaultSchedule): readonly ClockChange[] {
   });
 }
 
-export async function subscriptionRun(
+export function subscriptionRun(
   schedule: FaultSchedule,
   nodeCount: number,
   onDisk?: StateStoreFactory,
-): Promise<Program> {
-  // Import lazily, because the package may have been replaced by a copy with an injected bug.
-  const { replicatedState } = await import('@actor/cluster');
+): Program {
   const store = onDisk ?? replicatedState();
   const violations: Violation[] = [];
   const broken = (text: string): void => void violations.push({ promise: 'check', text });

@@ -1,5 +1,6 @@
 // The workload for indexed entities with reminders. Each process runs one of two versions, so a run includes
 // both deploys and rollbacks.
+import { replicatedState } from '@actor/cluster';
 import { isActorError, memoryStateStore, type StateStoreFactory } from '@actor/core';
 import type { SimulatedProcess, SimulateOptions, SimulationResult, Violation } from '@actor/testkit';
 import { inspectTicket } from '../tickets/operator.ts';
@@ -21,13 +22,7 @@ const consoleReadMs = 1_000;
 const upgradeMs = 15_000;
 
 /** Creates the ticket workload. Without consensus, each node stores the state of its own shards. */
-export async function ticketRun(
-  hasConsensus: boolean,
-  hasOperator: boolean,
-  onDisk?: StateStoreFactory,
-): Promise<Program> {
-  // Import lazily, because the package may have been replaced by a copy with an injected bug.
-  const { replicatedState } = await import('@actor/cluster');
+export function ticketRun(hasConsensus: boolean, onDisk?: StateStoreFactory): Program {
   const store = hasConsensus ? (onDisk ?? replicatedState()) : memoryStateStore();
   const failures: { readonly text: string; readonly unlessClockOf?: string }[] = [];
   const broken = (text: string): void => void failures.push({ text });
@@ -46,8 +41,7 @@ export async function ticketRun(
       process.every(queryMs, () => clients.query(node, random).catch(ignoreActorError));
       upgrades ??= random.chance(0.5);
       if (upgrades) process.every(upgradeMs, () => cluster.upgrade().then(() => {}, ignoreActorError));
-      if (hasOperator)
-        process.every(consoleReadMs, () => inspectTicket(process, broken).catch(ignoreActorError));
+      process.every(consoleReadMs, () => inspectTicket(process, broken).catch(ignoreActorError));
     },
     async check({ processes }) {
       const running = [...processes.values()];

@@ -1,5 +1,6 @@
 // The workload for the outbox and collections: accounts that transfer money. The first store is replicated if the
 // cluster has a consensus. Every other store is a simulated database.
+import { replicatedState } from '@actor/cluster';
 import { isActorError, type StateStoreFactory } from '@actor/core';
 import type { SimulatedProcess, Violation } from '@actor/testkit';
 import { hostAccounts } from '../transfers/accounts.ts';
@@ -18,13 +19,11 @@ export interface DurableRun {
   readonly callsMs: number;
 }
 
-export async function transferRun(
+export function transferRun(
   hasConsensus: boolean,
   durable?: DurableRun,
   onDisk?: StateStoreFactory,
-): Promise<Program> {
-  // Import lazily, because the package may have been replaced by a copy with an injected bug.
-  const { replicatedState } = await import('@actor/cluster');
+): Program {
   const violations: Violation[] = [];
   const broken = (text: string): void => void violations.push({ promise: 'check', text });
   let [nowMs, hasClients] = [(): number => 0, true];

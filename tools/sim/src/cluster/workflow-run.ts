@@ -1,11 +1,11 @@
 // The workflow workload: every node starts, confirms and cancels trips, and starts cards in batches. At the
 // end, each run must have completed all of its steps or undone them all.
-import { pathToFileURL } from 'node:url';
 import { isActorError } from '@actor/core';
 import type { SimulatedProcess, Violation } from '@actor/testkit';
-import type * as Package from '@actor/workflow';
+import { WorkflowError } from '@actor/workflow';
+import { CardSender } from '../trips/cards.ts';
 import { EffectLog } from '../trips/effect-log.ts';
-import type { Cards, Trips } from '../trips/trip.ts';
+import { allSteps, type Cards, hostTrips, limit, type Trips } from '../trips/trip.ts';
 import type { Program } from './ticket-run.ts';
 
 /** The mean interval between the trips that one process starts. */
@@ -13,14 +13,7 @@ const tripMs = 1_000;
 const batchMs = 4_000;
 const longTimeout = { timeoutMs: 120_000 };
 
-/** @param mutant - The folder of a copy of @actor/workflow with an injected bug. */
-export async function workflowRun(mutant: string | undefined): Promise<Program> {
-  const subject = (await import(
-    mutant === undefined ? '@actor/workflow' : pathToFileURL(`${mutant}/index.js`).href
-  )) as typeof Package;
-  const { allSteps, hostTrips, limit } = await import('../trips/trip.ts');
-  const { CardSender } = await import('../trips/cards.ts');
-  const { WorkflowError } = subject;
+export function workflowRun(): Program {
   const ignoreExpectedError = (error: unknown): void => {
     const isLate =
       error instanceof WorkflowError && ['WORKFLOW_ENDED', 'WORKFLOW_CANCELLED'].includes(error.code);
@@ -62,7 +55,7 @@ export async function workflowRun(mutant: string | undefined): Promise<Program> 
 
   return {
     async workload(process) {
-      const { trips, cards } = hostTrips(subject, process, world);
+      const { trips, cards } = hostTrips(process, world);
       nodes.set(process, { trips, cards });
       await process.started;
       process.every(tripMs, () => startTrip(process, trips).catch(ignoreExpectedError));

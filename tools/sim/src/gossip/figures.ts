@@ -1,17 +1,15 @@
 // Measures each performance target of gossip membership.
 import type { NodeId } from '@actor/core';
-import type { Profile } from '@actor/gossip/core';
+import { type Profile, profiles } from '@actor/gossip/core';
 import { detect } from './detection.ts';
 import { type Figure, seconds } from './figure.ts';
 import { Group } from './group.ts';
 import { mean, median, quantile } from './sample.ts';
 import { falseDeaths, type StallOptions, trueDeathMs } from './stalls.ts';
-import type { Subject } from './subject.ts';
 import { measureTraffic, rates } from './traffic.ts';
 import { Views } from './views.ts';
 
 export interface FigureOptions {
-  readonly subject: Subject;
   readonly seed: number;
   /** The size of the groups that use the `lan` profile. */
   readonly nodes: number;
@@ -52,9 +50,9 @@ function* withProfile(profile: Profile, cells: Iterable<Measurement>): Iterable<
   for (const cell of cells) yield { profile, ...cell };
 }
 
-function groupOf({ subject, seed }: Measured, profile: Profile): Group {
-  const settings = subject.core.profiles[profile];
-  return new Group({ subject, seed, settings, isConnected: profile === 'actor' });
+function groupOf({ seed }: Measured, profile: Profile): Group {
+  const settings = profiles[profile];
+  return new Group({ seed, settings, isConnected: profile === 'actor' });
 }
 
 function convergedGroupOf(options: Measured, profile: Profile, nodes: number): Group {
@@ -65,7 +63,7 @@ function convergedGroupOf(options: Measured, profile: Profile, nodes: number): G
 }
 
 function* load(options: Measured, profile: Profile, nodes: number): Iterable<Measurement> {
-  const periodMs = options.subject.core.profiles[profile].probeIntervalMs;
+  const periodMs = profiles[profile].probeIntervalMs;
   const group = convergedGroupOf(options, profile, nodes);
   const idle = measureTraffic(group, 40);
   const packets = (idle.packets * periodMs) / 1_000;
@@ -136,8 +134,8 @@ const stallCases = {
   ],
 } as const;
 
-function* stall({ subject, seed }: Measured, profile: 'lan' | 'actor'): Iterable<Measurement> {
-  const common = { subject, seed, settings: subject.core.profiles[profile] };
+function* stall({ seed }: Measured, profile: 'lan' | 'actor'): Iterable<Measurement> {
+  const common = { seed, settings: profiles[profile] };
   const how: StallOptions['how'] = profile === 'lan' ? 'deaf' : 'blocked';
   const [on, off] = [true, false].map((hasLifeguard): StallOptions => {
     return { ...common, how, hasLifeguard, isConnected: profile === 'actor' };

@@ -3,12 +3,21 @@
 // being declared dead.
 import type { MembershipEvent, NodeId } from '@actor/core';
 import { Agenda, RandomStream } from '@actor/core/testkit';
-import type { Entry, Letter, Message, Names, Rumour, SwimSettings } from '@actor/gossip/core';
+import {
+  Entries,
+  type Entry,
+  Gossip,
+  type Letter,
+  type Message,
+  Names,
+  type Rumour,
+  type SwimSettings,
+} from '@actor/gossip/core';
+// The real wire encoding determines message sizes. It is not part of the package's API.
+import { encodeMessage, sizeOfRumour } from '../../../../packages/gossip/dist/driver/wire.js';
 import { Node } from './node.ts';
-import type { Subject } from './subject.ts';
 
 export interface GroupOptions {
-  readonly subject: Subject;
   readonly seed: number;
   readonly settings: SwimSettings;
   /**
@@ -54,7 +63,7 @@ export class Group {
     this.#options = options;
     this.random = new RandomStream(options.seed);
     this.#agenda = new Agenda(options.seed);
-    this.#names = new options.subject.core.Names();
+    this.#names = new Names();
   }
 
   get nowMs(): number {
@@ -92,19 +101,19 @@ export class Group {
 
   /** Starts a new process for a node, killing the previous one. */
   start(nodeId: NodeId, incarnation: number, seeds: readonly NodeId[]): Node {
-    const { subject, settings } = this.#options;
+    const { settings } = this.#options;
     this.crash(nodeId);
     const stream = this.random.fork(`${nodeId}#${incarnation}`);
     const index = (this.#started += 1);
     const identity = { nodeId, incarnation, address: { host: nodeId, port: 7_946 } };
-    const state = new subject.core.Entries({
+    const state = new Entries({
       entriesMax: 100_000,
       graceMs: 3_600_000,
       wallMs: () => this.nowMs,
     });
     const sizeOf = (rumour: Rumour): number => this.#sizeOf(rumour);
     const parts = { settings, sizeOf, state, names: this.#names, random: () => stream.next() };
-    const gossip = new subject.core.Gossip({ ...identity, ...parts, metadata: {} }, this.nowMs);
+    const gossip = new Gossip({ ...identity, ...parts, metadata: {} }, this.nowMs);
     const node = new Node(
       identity,
       gossip,
@@ -277,12 +286,12 @@ export class Group {
   #sizeOf(rumour: Rumour): number {
     const known = this.#sizes.get(rumour);
     if (known !== undefined) return known;
-    const bytes = this.#options.subject.wire.sizeOfRumour(rumour);
+    const bytes = sizeOfRumour(rumour);
     this.#sizes.set(rumour, bytes);
     return bytes;
   }
 
   #bytesOf(message: Message): number {
-    return this.#options.subject.wire.encodeMessage(message).length + envelopeBytes;
+    return encodeMessage(message).length + envelopeBytes;
   }
 }

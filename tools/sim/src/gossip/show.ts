@@ -1,8 +1,8 @@
 // Prints measurements as they complete: each figure with its target, or the full grid of stall scenarios.
+import { profiles } from '@actor/gossip/core';
 import type { Figure } from './figure.ts';
 import { measures } from './figures.ts';
 import { falseDeaths, type StallOptions } from './stalls.ts';
-import { load } from './subject.ts';
 
 export interface ShowOptions {
   readonly seed: number;
@@ -12,14 +12,13 @@ export interface ShowOptions {
 }
 
 /** Prints the figures, and returns whether every target was met. */
-export async function showFigures({ row, ...options }: ShowOptions): Promise<boolean> {
+export function showFigures({ row, ...options }: ShowOptions): boolean {
   const asked = Object.entries(measures).filter(([name]) => row === undefined || name === row);
   if (asked.length === 0)
     throw new TypeError(`Unknown figure. Choose one of: ${Object.keys(measures).join(', ')}.`);
-  const subject = await load();
   const shown: Figure[] = [];
   for (const [, measure] of asked) {
-    for (const figure of measure({ subject, ...options })) {
+    for (const figure of measure(options)) {
       const { profile, claim, target, measured, isMet } = figure;
       console.log(`${isMet ? 'met   ' : 'MISSED'} ${profile.padEnd(5)} ${claim}: ${measured} (${target})`);
       shown.push(figure);
@@ -34,8 +33,7 @@ const stalled = [1, 2, 4, 8, 16, 32];
 const stallsMs = [1_000, 2_000, 4_000, 8_000, 16_000, 32_000];
 
 /** Prints the stall grid, and returns whether Lifeguard reduces false positives by a factor of 50 overall. */
-export async function showGrid({ seed }: Pick<ShowOptions, 'seed'>): Promise<boolean> {
-  const subject = await load();
+export function showGrid({ seed }: Pick<ShowOptions, 'seed'>): boolean {
   let isMet = true;
   for (const profile of ['lan', 'actor'] as const) {
     const how = profile === 'lan' ? 'deaf' : 'blocked';
@@ -46,9 +44,8 @@ export async function showGrid({ seed }: Pick<ShowOptions, 'seed'>): Promise<boo
       ['stalled', ...stallsMs.map((ms) => `${ms / 1_000} s`)].map((cell) => cell.padStart(12)).join(''),
     );
     const common = {
-      subject,
       seed,
-      settings: subject.core.profiles[profile],
+      settings: profiles[profile],
       isConnected: profile === 'actor',
       how,
     } as const;

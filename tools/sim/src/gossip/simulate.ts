@@ -18,7 +18,6 @@ import { memory, memoryFabric } from '@actor/transport-memory';
 import { type Job, type Outcome, replayCommand } from '../job.ts';
 import { SimulatedMachine } from './simulated-machine.ts';
 import { Invariants } from './invariants.ts';
-import { load, type Subject } from './subject.ts';
 
 const formMs = 5_000;
 /** The time allowed for probes that were in flight when the faults ended. */
@@ -30,11 +29,11 @@ const calmMs = 10_000;
 const shownMax = 5;
 
 export async function simulateGossip(job: Job): Promise<Outcome> {
-  const { seed, size = {}, mutant } = job;
+  const { seed, size = {} } = job;
   const random = new RandomStream(seed).fork('plan');
   const nodes = size.nodes ?? random.pick([3, 3, 4, 5, 5, 7, 10, 15, 30]);
   const faultsMs = size.faultsMs ?? 30_000;
-  const group = new Group(seed, nodes, random.chance(0.5), await load(mutant));
+  const group = new Group(seed, nodes, random.chance(0.5));
   const { simulation, invariants } = group;
   const untilMs = formMs + faultsMs;
   const schedule =
@@ -80,7 +79,7 @@ class Group implements Stage {
   readonly invariants: Invariants;
   readonly #random: RandomStream;
 
-  constructor(seed: number, nodes: number, isUdp: boolean, subject: Subject) {
+  constructor(seed: number, nodes: number, isUdp: boolean) {
     const simulation = new Simulation({ seed });
     this.simulation = simulation;
     this.#random = simulation.random('work');
@@ -101,7 +100,6 @@ class Group implements Stage {
           nodeIds: this.nodeIds,
           isUdp,
           simulation,
-          subject,
           transport,
           datagrams,
           hostile: this.hostile,

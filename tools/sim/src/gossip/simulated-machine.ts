@@ -16,9 +16,8 @@ import {
   type SimulatedRuntime,
   type Simulation,
 } from '@actor/core/testkit';
-import type { GossipConsensus } from '@actor/gossip';
+import { gossip, type GossipConsensus, Keyring } from '@actor/gossip';
 import { hostileChannel } from '../hostile-channel.ts';
-import type { Subject } from './subject.ts';
 
 export interface SimulatedMachineOptions {
   readonly nodeId: NodeId;
@@ -26,7 +25,6 @@ export interface SimulatedMachineOptions {
   /** Whether gossip uses UDP instead of the transport. */
   readonly isUdp: boolean;
   readonly simulation: Simulation;
-  readonly subject: Subject;
   readonly transport: TransportFactory;
   readonly datagrams: SimulatedDatagrams;
   /** The fault model for gossip messages on the transport. */
@@ -38,7 +36,7 @@ export interface SimulatedMachineOptions {
 
 interface Process {
   readonly runtime: SimulatedRuntime;
-  readonly gossip: ReturnType<Subject['plugin']['gossip']>;
+  readonly gossip: ReturnType<typeof gossip>;
 }
 
 interface Incarnation {
@@ -76,10 +74,10 @@ export class SimulatedMachine implements FaultyNode {
   start(): void {
     if (this.#isLeaving) this.crash();
     if (this.#process !== undefined) return;
-    const { simulation, subject, isUdp, nodeId } = this.#options;
+    const { simulation, isUdp, nodeId } = this.#options;
     const runtime = simulation.runtime(nodeId, { offsetMs: this.#offsetMs, rate: this.#rate });
-    const udp = isUdp ? { udp: new subject.plugin.Keyring('a secret of all these nodes') } : {};
-    const process = { runtime, gossip: subject.plugin.gossip(udp) };
+    const udp = isUdp ? { udp: new Keyring('a secret of all these nodes') } : {};
+    const process = { runtime, gossip: gossip(udp) };
     this.#process = process;
     runtime.macrotask(() => void this.#startIncarnation(process, 0));
   }

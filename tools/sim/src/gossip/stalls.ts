@@ -5,7 +5,7 @@ import { detect } from './detection.ts';
 import { Group, type GroupOptions } from './group.ts';
 import { median } from './sample.ts';
 
-export interface StallOptions extends Pick<GroupOptions, 'subject' | 'seed' | 'isConnected'> {
+export interface StallOptions extends Pick<GroupOptions, 'seed' | 'isConnected'> {
   readonly settings: SwimSettings;
   /**
    * The kind of stall. With `deaf`, timers run and messages are delayed, as in the paper. With `blocked`, the

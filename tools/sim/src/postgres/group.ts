@@ -1,7 +1,6 @@
 // Manages the nodes and the database of a run, and applies faults to them.
 import { setTimeout as pause } from 'node:timers/promises';
 import type { RandomStream } from '@actor/core/testkit';
-import type { MutatedSources } from '../mutated-sources.ts';
 import type { Deploys } from '../transfers/deploys.ts';
 import type { Observation } from '../transfers/transfer.ts';
 import { DatabaseServer } from './database-server.ts';
@@ -19,8 +18,6 @@ export interface GroupOptions extends Pick<NodeOptions, 'subscriptions'> {
   readonly observe: (observation: Observation) => void;
   readonly random: RandomStream;
   readonly invariants: Invariants;
-  readonly mutant: string | undefined;
-  readonly sources: MutatedSources | undefined;
   readonly tell: (line: string) => void;
 }
 
@@ -160,7 +157,7 @@ export class Group {
   }
 
   #startNode(member: Member): NodeProcess {
-    const { invariants, subscriptions, hasTransfers, deploys, mutant, sources, random } = this.#options;
+    const { invariants, subscriptions, hasTransfers, deploys, random } = this.#options;
     const { name, proxy, aheadMs } = member;
     const onReport = (report: Report): void => this.#handleReport(name, report);
     const after = invariants.lastPosition(name);
@@ -177,10 +174,8 @@ export class Group {
         transfers: hasTransfers
           ? { hostsAllTypes: name !== 'node-3', definition: deploys?.next(name) }
           : undefined,
-        mutant,
       },
       onReport,
-      sources,
     );
     return member.process;
   }

@@ -84,5 +84,4 @@ export interface NodeOptions {
   readonly leaseMs?: number | undefined;
   /** Set if several processes use this node's name. They all advertise this port. */
   readonly sharedPort?: number | undefined;
-  readonly mutant: string | undefined;
 }

@@ -3,7 +3,6 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { ActorError, type ActorErrorCode } from '@actor/core';
-import { injectorOf, type MutatedSources } from '../mutated-sources.ts';
 import type { SubscriptionCall } from '../subscriptions/subscription.ts';
 import type { Program, TicketCall } from '../tickets/ticket.ts';
 import type { TransferCall } from '../transfers/transfer.ts';
@@ -25,11 +24,11 @@ export class NodeProcess {
   #requests = 0;
   #isStarted = false;
 
-  constructor(options: NodeOptions, onReport: (report: Report) => void, sources?: MutatedSources) {
+  constructor(options: NodeOptions, onReport: (report: Report) => void) {
     this.program = options.program;
     this.hostsAllTypes = options.transfers?.hostsAllTypes === true;
     this.#process = fork(script, [JSON.stringify(options)], {
-      execArgv: sources === undefined ? [] : ['--import', injectorOf(sources)],
+      execArgv: [],
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
     });
     this.#process.stderr?.on('data', (data) =>

@@ -10,6 +10,7 @@ import {
   silentLogger,
   systemRuntime,
 } from '@actor/core';
+import { postgres } from '@actor/postgres';
 import { tcp } from '@actor/transport-tcp';
 import { type Command, decode, encode, Registers, type RegisterResult as Held } from '../raft/registers.ts';
 import { eagerBalancing, hostSubscriptions } from '../subscriptions/subscription.ts';
@@ -17,9 +18,8 @@ import { hostTickets } from '../tickets/ticket.ts';
 import { hostAccounts } from '../transfers/accounts.ts';
 import type { EntryTable } from '../transfers/protocols.ts';
 import type { Failure, NodeOptions, Report, Request, EntityReply, Task } from './messages.ts';
-import { load } from './subject.ts';
 
-const { nodeName, connectionString, after, program, subscriptions, transfers, mutant, ...given } = JSON.parse(
+const { nodeName, connectionString, after, program, subscriptions, transfers, ...given } = JSON.parse(
   process.argv[2] ?? '',
 ) as NodeOptions;
 const timeoutMs = 5_000;
@@ -39,7 +39,6 @@ const runtime: Runtime = {
 const machineMs = (): number => Number(process.hrtime.bigint()) / 1e6;
 const report = (one: Report): void => void process.send?.(one);
 
-const { postgres } = await load(mutant);
 // Consensus must be durable even with `synchronous_commit` off, so only its connections use that setting.
 const asyncCommitDb = postgres({
   connectionString: `${connectionString}?options=-c%20synchronous_commit%3Doff`,

@@ -33,7 +33,7 @@ const expected = [
 ];
 
 export async function simulatePostgres(job: Job): Promise<Outcome> {
-  const { seed, size = {}, isTold, mutant, sources } = job;
+  const { seed, size = {}, isTold } = job;
   if (size.duplicates === true) return simulateDuplicates(job);
   const { nodes = 3, clients: count = 6, faultsMs = 12_000 } = size;
   const names = Array.from({ length: nodes }, (_, at) => `node-${at + 1}`);
@@ -52,7 +52,7 @@ export async function simulatePostgres(job: Job): Promise<Outcome> {
   const transfers = new TransferClients({ nowMs: Date.now, broken, hasDurable, readRows });
   const observe = (observation: Observation): void => transfers.observe(observation);
   const workload = { subscriptions: expiry, hasTransfers, deploys, observe };
-  const group: Group = new Group({ names, random, invariants, mutant, sources, tell, ...workload });
+  const group: Group = new Group({ names, random, invariants, tell, ...workload });
   let calls = 0;
   try {
     await group.start();
@@ -128,8 +128,8 @@ function drawKinds(random: RandomStream): typeof allKinds {
 }
 
 /** Returns the workload and faults of a run. The seed decides whatever the job leaves open. */
-function planOf({ seed, size, mutant, schedule }: Job, nodes: readonly string[], faultsMs: number) {
-  const isDrawn = mutant === undefined && ![size?.tickets, size?.transfers, size?.durable].includes(true);
+function planOf({ seed, size, schedule }: Job, nodes: readonly string[], faultsMs: number) {
+  const isDrawn = ![size?.tickets, size?.transfers, size?.durable].includes(true);
   const hasSubscriptions = size?.subscriptions ?? (isDrawn && seed % 3 === 1);
   const hasDurable = !hasSubscriptions && (size?.durable ?? (isDrawn && seed % 6 === 5));
   const hasTransfers = hasDurable || (!hasSubscriptions && (size?.transfers ?? (isDrawn && seed % 6 === 3)));

@@ -9,12 +9,10 @@ import { Node } from './node.ts';
 import { Oracle } from './oracle.ts';
 import { soleVoterMs, type Plan } from './plan.ts';
 import { EventLog } from './event-log.ts';
-import type { Subject } from './subject.ts';
 
 export interface GroupOptions {
   readonly seed: number;
   readonly plan: Plan;
-  readonly subject: Subject;
   /** Whether to record a readable event log of the run. */
   readonly isTold?: boolean | undefined;
 }
@@ -33,7 +31,7 @@ export class Group implements Stage {
   /** The number of client calls that succeeded. */
   completedCalls = 0;
 
-  constructor({ seed, plan, subject, isTold = false }: GroupOptions) {
+  constructor({ seed, plan, isTold = false }: GroupOptions) {
     const simulation = new Simulation({ seed });
     const nowMs = (): number => simulation.nowMs;
     const fail = (text: string): void => this.fail(text);
@@ -48,7 +46,7 @@ export class Group implements Stage {
     this.oracle = new Oracle({ nowMs, fail });
     this.eventLog = isTold ? new EventLog(nowMs) : undefined;
     const { hostile, invariants, eventLog, oracle } = this;
-    const common = { nodeIds, plan, subject, simulation, hostile, invariants, oracle, eventLog, fail };
+    const common = { nodeIds, plan, simulation, hostile, invariants, oracle, eventLog, fail };
     const transport = this.network.wrap(memory({ fabric }));
     this.nodes = nodeIds.map((nodeId) => {
       const disconnect = (): void => void fabric.crash({ host: nodeId, port: 1 });

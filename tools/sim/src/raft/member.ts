@@ -2,7 +2,6 @@
 // restarts as a new member.
 import type { LogState, LogWrite, StateMachine } from '@actor/core';
 import type { Configuration } from '@actor/raft/core';
-// Messages are decoded with the built package, never with a mutated copy.
 import { decodeFrame } from '../../../../packages/raft/dist/driver/wire.js';
 import { DiskLog } from './disk-log.ts';
 import type { Invariants } from './invariants.ts';

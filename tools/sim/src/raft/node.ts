@@ -20,7 +20,7 @@ import {
   type SimulatedRuntime,
   type Simulation,
 } from '@actor/core/testkit';
-import type { RaftConsensus } from '@actor/raft';
+import { fileStorage, raft as createRaft, type RaftConsensus } from '@actor/raft';
 import type { Damage } from './faults.ts';
 import { hostileChannel } from '../hostile-channel.ts';
 import type { Invariants } from './invariants.ts';
@@ -29,7 +29,6 @@ import { Member } from './member.ts';
 import type { Oracle } from './oracle.ts';
 import type { Plan } from './plan.ts';
 import type { EventLog } from './event-log.ts';
-import type { Subject } from './subject.ts';
 import { WatchedLog } from './watched-log.ts';
 
 export interface NodeOptions {
@@ -37,7 +36,6 @@ export interface NodeOptions {
   readonly nodeIds: readonly NodeId[];
   readonly plan: Plan;
   readonly simulation: Simulation;
-  readonly subject: Subject;
   readonly invariants: Invariants;
   readonly eventLog: EventLog | undefined;
   readonly transport: TransportFactory;
@@ -106,7 +104,7 @@ export class Node implements FaultyNode {
   start(): void {
     if (this.#isLeaving) this.crash();
     if (this.#process !== undefined) return;
-    const { nodeId, simulation, subject, transport, nodeIds, plan, hostile, eventLog } = this.#options;
+    const { nodeId, simulation, transport, nodeIds, plan, hostile, eventLog } = this.#options;
     const runtime = simulation.runtime(nodeId, { offsetMs: this.#offsetMs, rate: this.#rate });
     const host = pluginHost({
       nodeId,
@@ -119,10 +117,10 @@ export class Node implements FaultyNode {
       logger: eventLog?.logger(nodeId) ?? silentLogger,
     });
     const member = this.#member;
-    const storage = subject.fileStorage({ dir: 'data', segmentBytes: plan.segmentBytes });
+    const storage = fileStorage({ dir: 'data', segmentBytes: plan.segmentBytes });
     const peers = nodeIds.map((peer) => formatAddress({ host: peer, port: 1 }));
     const isBootstrapper = nodeId === nodeIds[0] && this.#disks === 1;
-    const raft = subject.raft({
+    const raft = createRaft({
       peers,
       ...plan.raft,
       ...(plan.images && { bootstrapExpect: isBootstrapper ? 1 : nodeIds.length + 1 }),

@@ -7,14 +7,13 @@ import { Group } from './group.ts';
 import { checkHealth, runFor, waitUntilStable } from './health.ts';
 import { GroupInjection } from './injection.ts';
 import { soleVoterMs, type Plan, createPlan } from './plan.ts';
-import { load } from './subject.ts';
 
 const reportedViolationsMax = 5;
 
 export async function simulateRaft(job: Job): Promise<Outcome> {
-  const { seed, size, isTold, mutant } = job;
-  const plan = createPlan(seed, mutant === undefined ? size : { images: false, uncommittedMax: 0, ...size });
-  const group = new Group({ seed, plan, subject: await load(mutant), isTold });
+  const { seed, size, isTold } = job;
+  const plan = createPlan(seed, size);
+  const group = new Group({ seed, plan, isTold });
   const injection = new GroupInjection(group);
   const { simulation, violations, eventLog } = group;
   const nodes = group.nodes.map(({ nodeId }) => nodeId);

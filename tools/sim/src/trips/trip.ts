@@ -3,14 +3,14 @@
 import { replicatedState } from '@actor/cluster';
 import { ask, protocol, tell } from '@actor/core';
 import type { SimulatedProcess } from '@actor/testkit';
-import type * as Package from '@actor/workflow';
+import { type Run, workflow, type Workflows, workflows } from '@actor/workflow';
 import type { StepExecution, EffectLog } from './effect-log.ts';
 
 const Trip = protocol('trip', { run: ask<void, void>(), confirmed: tell() });
 const Leg = protocol('leg', { run: ask<{ trip: string; name: string }, void>() });
 const Card = protocol('card', { run: ask<string, string>() });
-export type Trips = Package.Workflows<(typeof Trip)['messages']>;
-export type Cards = Package.Workflows<(typeof Card)['messages']>;
+export type Trips = Workflows<(typeof Trip)['messages']>;
+export type Cards = Workflows<(typeof Card)['messages']>;
 
 export const limit = { name: 'desk', atOnce: 2 };
 const legs = ['back', 'out'];
@@ -23,12 +23,11 @@ export const allSteps = [...legs, 'pay', 'reserve'].join();
 export const isPosted = (card: string): boolean => card.startsWith('posted');
 
 export function hostTrips(
-  { workflow, workflows }: typeof Package,
   process: SimulatedProcess,
   world: EffectLog,
 ): { readonly trips: Trips; readonly cards: Cards } {
   const { cluster, runtime, random, heldMs } = process;
-  const step = (run: Package.Run, act: Omit<StepExecution, 'key'>, isLimited = false): Promise<void> =>
+  const step = (run: Run, act: Omit<StepExecution, 'key'>, isLimited = false): Promise<void> =>
     run.step(
       act.name,
       async ({ key, signal }) => {

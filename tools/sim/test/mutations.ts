@@ -1,0 +1,194 @@
+// One bug for each guarantee in docs/reference/guarantees.md, with the run that must detect it.
+
+export interface Mutation {
+  readonly guarantee: string;
+  readonly bug: string;
+  /** A built file, relative to `packages`, in which `text` occurs exactly once. */
+  readonly file: string;
+  readonly text: string;
+  readonly replacement: string;
+  /** The arguments of `pnpm sim` or of `vitest run`. */
+  readonly run: { readonly sim: string } | { readonly vitest: string };
+  /** A seed that is known to detect the bug. The search starts there. Omit it for a run that takes no seed. */
+  readonly seed?: number;
+  /** The report of the violation. Any other failure, such as a crash, doesn't count. */
+  readonly report: RegExp;
+}
+
+const withoutConsensus = { sim: 'cluster --mode alone --nodes 3' };
+const withRaft = { sim: 'cluster --mode raft --nodes 3' };
+/** Random partitions are rarely this long. */
+const withLongPartition = { sim: 'replay tools/sim/test/long-partition.json' };
+
+export const mutations: readonly Mutation[] = [
+  {
+    guarantee: 'Stored data',
+    bug: 'a reply is released before its write',
+    file: 'core/dist/durable/transaction-runner.js',
+    text: 'this.#result = result;',
+    replacement: `this.#result = result;
+      if (message.reply?.key === undefined && result.value?.owner !== undefined) {
+        message.reply?.resolve(result.value);
+        this.#message = { ...message, reply: { resolve() {}, reject() {} } };
+      }`,
+    run: { sim: 'cluster --mode alone --durable' },
+    seed: 1,
+    report: /transfer \d+ was booked as \[\] instead of/,
+  },
+  {
+    guarantee: 'Stored data',
+    bug: 'a Raft follower acknowledges an entry before it is durable',
+    file: 'raft/dist/core/raft.js',
+    text: "this.#sendQueue.sendAfterWrites({ kind: 'append-reply'",
+    replacement: "this.#sendQueue.send({ kind: 'append-reply'",
+    run: { sim: 'raft --nodes 3' },
+    seed: 1,
+    report: /acknowledges entry \d+, but its log ends at/,
+  },
+  {
+    guarantee: 'Outbox',
+    bug: 'a refused message is deleted without notifying its sender',
+    file: 'cluster/dist/outbox/settle.js',
+    text: 'if (failure === undefined)',
+    replacement: 'if (true)',
+    run: { sim: 'cluster --mode alone --transfers' },
+    seed: 1,
+    report: /was booked as \[debit of \S+\] instead of/,
+  },
+  {
+    guarantee: 'Reminders',
+    bug: 'the next owner of a shard does not load due reminders from the store',
+    file: 'cluster/dist/reminders/reminder-index.js',
+    text: 'of hits)',
+    replacement: 'of [])',
+    run: { sim: 'cluster --mode raft --nodes 3 --tickets' },
+    seed: 2,
+    report: /has not fired by/,
+  },
+  {
+    guarantee: 'Views',
+    bug: 'a view reads the working state instead of the committed one',
+    file: 'core/dist/cell/view-values.js',
+    text: 'this.#committed === undefined ? readMemory()?.state : this.#committed.read()',
+    replacement: 'readMemory()?.state',
+    run: { vitest: '--mode slow clients.sim -t committed' },
+    seed: 26,
+    report: /committed \(\w+\): .* which was not stored/,
+  },
+  {
+    guarantee: 'Workflows',
+    bug: 'a call that has failed is undone',
+    file: 'workflow/dist/history/undo.js',
+    text: '!doneIds.has(id)',
+    replacement: 'false',
+    run: { sim: 'ledger --strict' },
+    seed: 1,
+    report: /was refunded, but it is not charged/,
+  },
+  {
+    guarantee: 'Message order',
+    bug: 'batches that arrived early are delivered in reverse order',
+    file: 'cluster/dist/remoting/session.js',
+    text: 'batches.push(next);',
+    replacement: 'batches.unshift(next);',
+    run: withoutConsensus,
+    seed: 3,
+    report: /G1 order/,
+  },
+  {
+    guarantee: 'At-most-once delivery',
+    bug: 'a retransmitted batch is delivered again',
+    file: 'cluster/dist/remoting/session.js',
+    text: 'if (sequence > this.#receivedSequence)',
+    replacement: 'if (sequence <= this.#receivedSequence) return [batch]; else',
+    run: withoutConsensus,
+    seed: 2,
+    report: /G2 at most once/,
+  },
+  {
+    guarantee: 'No silent loss',
+    bug: 'unacknowledged messages are not reported when their session ends',
+    file: 'cluster/dist/remoting/peer-session.js',
+    text: 'for (const batch of unknown)',
+    replacement: 'for (const batch of [])',
+    run: withLongPartition,
+    report: /G8 accounted/,
+  },
+  {
+    guarantee: 'Every ask settles',
+    bug: 'an ask keeps waiting after its deadline',
+    file: 'core/dist/ref/ask.js',
+    text: "this.withdraw('expired', askTimeoutError(this.recipient.address, this.method, this), false);",
+    replacement: '',
+    run: withoutConsensus,
+    seed: 2,
+    report: /G5 settles/,
+  },
+  {
+    guarantee: 'Reliable messages',
+    bug: 'a reliable message loses its key when it is sent to another node',
+    file: 'cluster/dist/remoting/batch-dispatcher.js',
+    text: 'new ServedAsk(serving, head, key)',
+    replacement: 'new ServedAsk(serving, head)',
+    run: withoutConsensus,
+    seed: 2,
+    report: /G3 reliable/,
+  },
+  {
+    guarantee: 'Deadlocks',
+    bug: 'the request that closes a cycle is not rejected',
+    file: 'core/dist/cell/receiver.js',
+    text: 'envelope.reply?.reject(callCycleError(path, envelope.method));',
+    replacement: '',
+    run: { vitest: '--mode quick core/test/deadlocks' },
+    report: /ask each other in a cycle.*\n.* did not reply/,
+  },
+  {
+    guarantee: 'Death watch',
+    bug: 'watches are silently lost when their session ends',
+    file: 'cluster/dist/remoting/peer-session.js',
+    text: 'this.exchange.end(lost);',
+    replacement: 'this.exchange.watching.end = () => {}; this.exchange.end(lost);',
+    run: withoutConsensus,
+    seed: 3,
+    report: /G6 death watch/,
+  },
+  {
+    guarantee: 'Single owner',
+    bug: 'a new owner reuses the previous epoch',
+    file: 'cluster/dist/ownership/shard-table.js',
+    text: 'epoch: Math.max(epoch + 1,',
+    replacement: 'epoch: Math.max(1, epoch,',
+    run: withRaft,
+    seed: 2,
+    report: /G4 one owner/,
+  },
+  {
+    guarantee: 'The minority stops',
+    bug: 'a lease never expires on its owner',
+    file: 'cluster/dist/ownership/lease.js',
+    text: 'msSince(this.#runtime, this.#requestedAt)',
+    replacement: '0',
+    run: withRaft,
+    seed: 2,
+    report: /was evicted at .* before its lease expired/,
+  },
+  {
+    guarantee: 'Partition healing',
+    bug: 'a node that was declared dead does not rejoin',
+    file: 'cluster/dist/node/components.js',
+    text: 'this.#callbacks.onDeclaredDead(event);',
+    replacement: ';',
+    run: withLongPartition,
+    report: /G7 heals/,
+  },
+  {
+    guarantee: 'Rolling upgrades',
+    bug: 'a node assumes that an earlier release has every feature',
+    file: 'core/dist/plugin/features.js',
+    text: '?.has(name) === true',
+    replacement: ' !== undefined',
+    run: { vitest: '--mode quick cluster/test/node/pause -t earlier' },
+    report: /FAIL .* a member of an earlier release is named in a health warning/,
+  },
+];
