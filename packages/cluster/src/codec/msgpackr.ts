@@ -3,6 +3,7 @@
 // threads share. This build also has its own buffer.
 
 import type * as Msgpackr from 'msgpackr';
+// oxlint-disable-next-line typescript/ban-ts-comment -- an ambient declaration would not reach the projects that import this source
 // @ts-expect-error -- this entry point has the same API as the main one, but no types
 import * as untyped from 'msgpackr/index-no-eval';
 
