@@ -1,4 +1,4 @@
-// Follows the manual's installation steps with npm, with pnpm, and with the lowest supported TypeScript version.
+// Follows the manual's installation steps with pnpm, and with the lowest supported TypeScript version.
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -25,11 +25,11 @@ afterAll(() => rmSync(parent, { recursive: true, force: true }));
 const fromTarballs = (args: string): string =>
   args.replaceAll(/@actor\/([\w-]+)/g, '../actor/tarballs/actor-$1-*.tgz');
 
-describe.each([
-  ['npm', 'npm install --no-audit'],
+// pnpm is stricter than npm about what a package may import. `packed.nightly.int.test.ts` installs with npm.
+describe('with pnpm', () => {
   // With this setting, an install script that is neither allowed nor denied is an error, as it is in pnpm 12.
-  ['pnpm', `"${tool('pnpm')}" add --config.strict-dep-builds=true`],
-])('with %s', (_, command) => {
+  const command = `"${tool('pnpm')}" add --config.strict-dep-builds=true`;
+
   test.each(packages.filter(({ manifest }) => manifest.exports?.['.']))(
     'the command in the README of $short installs all that the package imports',
     ({ path, manifest }) => {
