@@ -8,7 +8,7 @@ import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
 
 function startNode(options: object, stdout: 'pipe' | number = 'pipe') {
-  const child = fork(join(import.meta.dirname, 'logging-node.mjs'), [JSON.stringify(options)], {
+  const child = fork(new URL('./logging-node.mjs', import.meta.url), [JSON.stringify(options)], {
     stdio: ['ignore', stdout, 'inherit', 'ipc'],
     execArgv: [],
   });
