@@ -53,7 +53,6 @@ test('a step whose run has moved to another node holds its slot until its body e
   );
   const runs = await world.node('a', job, { stopTimeoutMs: 500 });
   await world.settle(Promise.all(ids(8).map((id) => runs.get(id).start(id))));
-  await world.until(() => started.length === 8);
   await world.node('b', job, { stopTimeoutMs: 500 });
   await world.settle(Promise.all(ids(8).map((id) => runs.get(id).result())));
   expect(started.length + overlaps.length).toBeGreaterThan(8);

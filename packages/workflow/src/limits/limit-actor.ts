@@ -24,8 +24,7 @@ import { SlotHolder, decodeHeldSlots } from './holder.ts';
 import { SlotAllocator, type LimitSettings } from './slot-allocator.ts';
 import { OrderRetries } from './order-retries.ts';
 import { PauseSwitch } from './pause-switch.ts';
-import type { QueuedRun } from './queue.ts';
-import { listHostedWorkflows, readQueuePage } from './stored-queue.ts';
+import { queuePageSize, type QueuedRun } from './queue.ts';
 
 interface SlotRequest {
   readonly turn: string;
@@ -70,7 +69,6 @@ export const LimitProtocol: Protocol<LimitMessages> = protocol('workflow-limit',
 });
 
 const auditIntervalMs = 2_000;
-const auditOptions = { timeoutMs: auditIntervalMs };
 /**
  * How long after offering a slot to a queued step the limit checks on that step. If the step still can't
  * start because its node is running the maximum number of steps (`stepsMax`), the slot goes to another step.
@@ -213,16 +211,11 @@ class LimitDriver {
     const { allocator } = this;
     const members = this.#cluster.members().map(({ nodeId }) => nodeId);
     const nodes = new Set([...allocator.nodes, ...(allocator.haveAllNodesReportedSlots ? [] : members)]);
-    const [answers, workflows] = await Promise.all([
+    const [answers] = await Promise.all([
       Promise.all([...nodes].map((node) => this.#auditNode(node))),
-      allocator.haveAllNodesReportedSlots ? undefined : listHostedWorkflows(this.#cluster, auditOptions),
       this.#pauseSwitch.loadOrWarn(),
     ]);
-    if (workflows !== undefined && members.length > 0 && !answers.includes(false)) {
-      // Read the queue before the first grant, or a new step would overtake the stored ones.
-      await Promise.all(workflows.map((workflow) => this.#readFirstPage(workflow)));
-      allocator.haveAllNodesReportedSlots = true;
-    }
+    allocator.haveAllNodesReportedSlots ||= members.length > 0 && !answers.includes(false);
     this.#isAuditScheduled = false;
     // Handle the stashed slot requests again. This removes the requests whose callers have timed out, which
     // would otherwise accumulate in the stash.
@@ -236,7 +229,9 @@ class LimitDriver {
     let report: readonly string[] = [];
     try {
       report =
-        (await findActorOnNode(this.#cluster, node, SlotHolder)?.ask.held(this.#name, auditOptions)) ?? [];
+        (await findActorOnNode(this.#cluster, node, SlotHolder)?.ask.held(this.#name, {
+          timeoutMs: auditIntervalMs,
+        })) ?? [];
     } catch (error) {
       if (!isMissingActorError(error)) return false;
     }
@@ -281,21 +276,16 @@ class LimitDriver {
     this.#scheduleInvitationAudit();
   }
 
-  /** Reads the head of a workflow's queue. After a failure the queue counts as unread, so new steps join it. */
-  async #readFirstPage(workflow: string): Promise<void> {
-    const { queue } = this.allocator;
-    await readQueuePage(this.#cluster, { limit: this.#name, workflow, from: '' }, auditOptions).then(
-      (page) => queue.addPage(page),
-      () => queue.markUnread(workflow, ''),
-    );
-  }
-
   async #readQueue({ workflow, from }: { readonly workflow: string; readonly from: string }): Promise<void> {
     let page: readonly QueuedRun[] = [];
     try {
-      page = await this.#retries.send(workflow, (options) =>
-        readQueuePage(this.#cluster, { limit: this.#name, workflow, from }, options),
-      );
+      const runs = WorkflowDirectory.of(this.#cluster).getWorkflowRuns(workflow);
+      const where = { limit: this.#name, turn: { from } };
+      // `allowIncomplete` keeps the query from failing if the store holds states that an old release stored
+      // without their ids. Such states may belong to any entity type, and must not block this queue.
+      const query = { where, limit: queuePageSize, allowIncomplete: true };
+      const { items } = await this.#retries.send(workflow, (options) => runs.find(query, options));
+      page = items.map(({ id, turn }) => ({ workflow, id, turn: turn ?? '' }));
     } catch (error) {
       this.#queueReadAtMs.delete(workflow);
       this.#ctx.log.debug({ err: error, workflow }, 'failed to read the queue of a limit from the store');
