@@ -11,7 +11,7 @@ const intervalMaxMs = 600_000;
 
 const explanations: Readonly<Partial<Record<DeadLetterReason, string>>> = {
   'no-such-actor':
-    "no actor is at the recipient's address; check its name, and that the address of another node starts with a scheme such as tcp://",
+    "no actor is at the recipient's address; unless the actor has stopped or its group is empty, check its name, and that the address of another node starts with a scheme such as tcp://",
   'unknown-message': "the recipient has no handler for it; check the message's name",
   'no-route':
     'the node has not started, or this system is not part of a cluster; await start() before sending',
