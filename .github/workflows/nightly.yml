@@ -26,3 +26,11 @@ jobs:
       - run: node tools/run.mjs setup
       - run: echo "$PWD/node_modules/.bin" >> "$GITHUB_PATH"
       - run: pnpm test:nightly ${{ matrix.part }}
+        # A release must not pass because a missing program made its tests skip.
+        env:
+          REQUIRE_CHROMIUM: 1
+          REQUIRE_CONSUL: 1
+          REQUIRE_ETCD: 1
+          REQUIRE_HAPROXY: 1
+          REQUIRE_NGINX: 1
+          REQUIRE_PROMETHEUS: 1

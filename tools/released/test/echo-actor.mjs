@@ -1,4 +1,4 @@
-// The actor of values-in-transit.int.test.ts. It is JavaScript because a worker thread imports it.
+// The actor of the tests of values in transit. It is JavaScript because a worker thread imports it.
 import { actor, ask, protocol } from '@actor/core';
 
 export const Echo = protocol('echo', { echo: ask() });
