@@ -69,7 +69,7 @@ describe('the linter', () => {
       { cwd: folder, encoding: 'utf8', maxBuffer: 1 << 26 },
     );
     diagnostics = (JSON.parse(stdout) as { diagnostics: Diagnostic[] }).diagnostics;
-  }, 60_000);
+  });
   afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
   test.each(violations.map((b) => [b.why, b] as const))('the linter rejects: %s', (_, { file, rule }) => {

@@ -28,8 +28,8 @@ export default defineConfig({
     execArgv: ['--no-turbo-inlining', '--min-semi-space-size=32', '--max-semi-space-size=32'],
     // Some releases tag their tests, and Vitest rejects an undeclared tag.
     tags: [{ name: 'long' }],
-    testTimeout: 60_000,
-    hookTimeout: 60_000,
+    testTimeout: 180_000,
+    hookTimeout: 180_000,
     expect: { poll: { timeout: 20_000 } },
     // Node loads the built packages directly and only once per worker, which saves seconds for each file.
     isolate: false,

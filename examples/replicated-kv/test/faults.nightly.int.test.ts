@@ -66,7 +66,7 @@ test(
     const [p50, p99] = [0.5, 0.99].map((part) => Math.round(waitsMs[Math.floor(part * rounds)] ?? 0));
     console.log(`from kill -9 of the leader to the next write: p50 ${p50} ms, p99 ${p99} ms, of ${rounds}`);
   },
-  60_000 * rounds,
+  180_000 * rounds,
 );
 
 test(

@@ -343,42 +343,38 @@ describe('random schedules', () => {
     escalate(),
   );
 
-  test(
-    'under random sequences of sends and failures, messages run at most once, asks settle, watches fire once and every sent message is accounted for',
-    { timeout: 60_000 },
-    async () => {
-      const directives = fc.array(directive, { minLength: names.length, maxLength: names.length });
-      const steps = fc.array(step, { maxLength: 60, size: 'max' });
-      await fc.assert(
-        fc.asyncProperty(directives, steps, async (supervise, schedule) => {
-          const scenario = new Scenario(supervise);
-          for (const next of schedule) await scenario.take(next);
-          await scenario.close();
-          const { sent, processed, deadLettered, reportedUnknown } = scenario.world.system.stats();
-          expect(processed + deadLettered + reportedUnknown, 'message counters').toBe(sent);
-          const { protocols } = scenario.world.system.inspect();
-          expect(protocols.reduce((sum, { handled }) => sum + handled, 0)).toBe(processed);
-          for (const counts of protocols) expect(counts).toMatchObject({ actors: 0, waiting: 0 });
-          expect(
-            [...scenario.ran].filter(([, times]) => times > 1),
-            'messages that ran twice',
-          ).toEqual([]);
-          expect(
-            scenario.calls.filter(({ settled }) => !settled),
-            'asks that never settled',
-          ).toEqual([]);
-          expect(
-            [...scenario.ends].filter(([, times]) => times !== 1),
-            'watches that did not fire once',
-          ).toEqual([]);
-          expect(scenario.violations, 'senders and timers').toEqual([]);
-          await scenario.world.advance(1_000);
-          const { events } = scenario.world.simulation;
-          await scenario.world.advance(600_000);
-          expect(scenario.world.simulation.events, 'events after the system has stopped').toBe(events);
-        }),
-        { numRuns: 150 },
-      );
-    },
-  );
+  test('under random sequences of sends and failures, messages run at most once, asks settle, watches fire once and every sent message is accounted for', async () => {
+    const directives = fc.array(directive, { minLength: names.length, maxLength: names.length });
+    const steps = fc.array(step, { maxLength: 60, size: 'max' });
+    await fc.assert(
+      fc.asyncProperty(directives, steps, async (supervise, schedule) => {
+        const scenario = new Scenario(supervise);
+        for (const next of schedule) await scenario.take(next);
+        await scenario.close();
+        const { sent, processed, deadLettered, reportedUnknown } = scenario.world.system.stats();
+        expect(processed + deadLettered + reportedUnknown, 'message counters').toBe(sent);
+        const { protocols } = scenario.world.system.inspect();
+        expect(protocols.reduce((sum, { handled }) => sum + handled, 0)).toBe(processed);
+        for (const counts of protocols) expect(counts).toMatchObject({ actors: 0, waiting: 0 });
+        expect(
+          [...scenario.ran].filter(([, times]) => times > 1),
+          'messages that ran twice',
+        ).toEqual([]);
+        expect(
+          scenario.calls.filter(({ settled }) => !settled),
+          'asks that never settled',
+        ).toEqual([]);
+        expect(
+          [...scenario.ends].filter(([, times]) => times !== 1),
+          'watches that did not fire once',
+        ).toEqual([]);
+        expect(scenario.violations, 'senders and timers').toEqual([]);
+        await scenario.world.advance(1_000);
+        const { events } = scenario.world.simulation;
+        await scenario.world.advance(600_000);
+        expect(scenario.world.simulation.events, 'events after the system has stopped').toBe(events);
+      }),
+      { numRuns: 150 },
+    );
+  });
 });

@@ -57,7 +57,7 @@ async function passing(agent: ConsulAgent): Promise<string> {
     .join();
 }
 
-describe.skipIf(!hasConsul)('with a real Consul agent', { timeout: 180_000 }, () => {
+describe.skipIf(!hasConsul)('with a real Consul agent', () => {
   const nodes = new Discoveries();
   afterEach(() => nodes.stop());
 

@@ -56,7 +56,7 @@ async function proxyTo(target: () => string, options?: FaultyProxyOptions) {
 
 const until = (check: () => unknown) => vi.waitFor(check, { timeout: 50_000, interval: 20 });
 
-describe.skipIf(!hasChromium)('in Chromium', { timeout: 120_000 }, () => {
+describe.skipIf(!hasChromium)('in Chromium', () => {
   let browser: Awaited<ReturnType<typeof launch>>;
   beforeAll(async () => void (browser = await launch()));
   afterAll(() => browser.close());

@@ -68,7 +68,6 @@ async function run(
 describe('five nodes with consensus through a database', () => {
   test.each(seeds({ first: 301, count: 8, always: 1 }))(
     'all cluster invariants hold under random faults and database restarts, with seed %i',
-    { timeout: 120_000 },
     async (seed) => {
       const { violations, epochs } = await run(seed, { reconfigure: seed % 2 === 1 }, { restarts: true });
       expect(violations).toEqual([]);
@@ -78,7 +77,6 @@ describe('five nodes with consensus through a database', () => {
 
   test.each(seeds({ first: 401, count: 8, always: 0 }))(
     'all cluster invariants hold when the database loses recent writes, with seed %i',
-    { timeout: 120_000 },
     async (seed) => {
       const workload = mixedWorkload({ reconfigure: seed % 2 === 1 });
       const { violations, epochs, hasLost } = await run(seed, { workload }, { restarts: true, losses: true });
@@ -89,7 +87,6 @@ describe('five nodes with consensus through a database', () => {
 
   test.each(seeds({ first: 601, count: 8, always: 0 }))(
     'all cluster invariants hold when nodes lose the database, with seed %i',
-    { timeout: 120_000 },
     async (seed) => {
       const { violations, epochs } = await run(
         seed,
@@ -121,7 +118,6 @@ describe('five nodes with consensus through a database', () => {
 
   test.each(seeds({ first: 501, count: 1, always: 0 }))(
     'the simulation reports a lease violation if the write pause after database data loss is disabled, with seed %i',
-    { timeout: 120_000 },
     async (seed) => {
       const { violations } = await run(seed, withoutStore, { losses: true, skipsPause: true });
       expect(violations.map(({ text }) => text).join()).toMatch(/before its lease expired/);
@@ -129,7 +125,7 @@ describe('five nodes with consensus through a database', () => {
   );
 });
 
-test('all cluster invariants hold while shards are rebalanced by load', { timeout: 120_000 }, async () => {
+test('all cluster invariants hold while shards are rebalanced by load', async () => {
   const database = new SimulatedDatabase();
   let moves = 0;
   await simulate({

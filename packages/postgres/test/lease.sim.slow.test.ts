@@ -55,7 +55,6 @@ function injectFault(
 
 test.each(seeds({ first: 1, count: 100, always: 2 }))(
   'a lock never has two holders, with late statements and nodes that lack the table of leases, with seed %i',
-  { timeout: 120_000 },
   async (seed) => {
     const database = new SimulatedDatabase();
     // The lowest three bits of every other seed choose the nodes that need grants from the leader.

@@ -86,5 +86,4 @@ test.skipIf(!hasPostgres)(
     await Promise.all(nodes.map(({ node }) => node.stop()));
     await server.remove();
   },
-  180_000,
 );

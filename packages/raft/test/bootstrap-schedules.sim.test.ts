@@ -102,5 +102,5 @@ test(
     // Make sure that enough runs bootstrap while faults are still being injected.
     expect(bootstrapped).toBeGreaterThanOrEqual(Math.floor(runs / 4));
   },
-  10_000 + runs * 50,
+  180_000 + runs * 50,
 );

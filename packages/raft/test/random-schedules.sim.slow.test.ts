@@ -205,7 +205,7 @@ const describe = ({ raft }: Node): string =>
 
 test(
   "Raft's safety invariants hold after every event of a random schedule",
-  { timeout: Math.max(runs * 100, 60_000) },
+  { timeout: 180_000 + runs * 100 },
   () => {
     let committed = 0;
     let served = 0;

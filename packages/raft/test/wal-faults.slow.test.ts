@@ -170,7 +170,7 @@ describe('a torn batch', () => {
 describe('single-byte corruption of a small WAL', () => {
   const flips = [0x01, 0x80, 0xff];
 
-  test('flipping any byte is either reported as damage or has no effect', { timeout: 60_000 }, async () => {
+  test('flipping any byte is either reported as damage or has no effect', async () => {
     const machine = new Machine();
     const log = await machine.open();
     const data = new Uint8Array(1_200);

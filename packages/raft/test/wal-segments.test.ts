@@ -123,25 +123,21 @@ describe('segment rotation', () => {
   });
 });
 
-test(
-  'a power failure while many segments are being deleted leaves no gap between segments',
-  { timeout: 60_000 },
-  async () => {
-    const counts = new Set<number>();
-    for (let seed = 1; seed <= 15; seed += 1) {
-      const machine = new Machine(seed);
-      const log = await machine.open();
-      await fillSegments(machine, log, 5);
-      await machine.settle(log.append([{ group: 2, dropThrough: log.state(2).last }]));
-      await machine.simulation.advance(seed / 2.5);
-      machine.losePower();
-      expect((await machine.open()).damage(), `seed ${seed}`).toEqual([]);
-      counts.add((await machine.segments()).length);
-    }
-    // Make sure that some power failures hit the middle of the deletions.
-    expect(counts.size).toBeGreaterThan(2);
-  },
-);
+test('a power failure while many segments are being deleted leaves no gap between segments', async () => {
+  const counts = new Set<number>();
+  for (let seed = 1; seed <= 15; seed += 1) {
+    const machine = new Machine(seed);
+    const log = await machine.open();
+    await fillSegments(machine, log, 5);
+    await machine.settle(log.append([{ group: 2, dropThrough: log.state(2).last }]));
+    await machine.simulation.advance(seed / 2.5);
+    machine.losePower();
+    expect((await machine.open()).damage(), `seed ${seed}`).toEqual([]);
+    counts.add((await machine.segments()).length);
+  }
+  // Make sure that some power failures hit the middle of the deletions.
+  expect(counts.size).toBeGreaterThan(2);
+});
 
 test('a stopped WAL deletes no more segments, because another process may own the directory', async () => {
   const machine = new Machine();

@@ -7,7 +7,6 @@ import { seeds } from './seeds.ts';
 describe('clusters of two to seven nodes under random faults', () => {
   test.each(seeds({ first: 101, count: 16, always: 3 }))(
     'the messaging, death watch and healing guarantees hold with seed %i',
-    { timeout: 60_000 },
     async (seed) => {
       const nodes = 2 + (seed % 6);
       const replayCommand = `pnpm sim cluster --seeds 1 --first-seed ${seed} --nodes ${nodes}`;

@@ -9,7 +9,6 @@ const config = { consensus: raft({ storage: fileStorage({ dir: 'data', segmentBy
 describe('five nodes with Raft under random faults', () => {
   test.each(seeds({ first: 201, count: 8, always: 1 }))(
     'entities have one owner and their replies are linearizable with seed %i',
-    { timeout: 120_000 },
     async (seed) => {
       const replayCommand = `pnpm sim cluster --seeds 1 --first-seed ${seed} --mode raft`;
       const { history } = await simulate({ seed, nodes: 5, config, replayCommand });

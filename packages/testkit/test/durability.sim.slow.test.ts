@@ -2,10 +2,8 @@
 import { replicatedState } from '@actor/cluster';
 import { actor, ask, protocol } from '@actor/core';
 import { fileStorage, raft } from '@actor/raft';
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { type Fault, simulate, type SimulateOptions } from '../src/index.ts';
-
-vi.setConfig({ testTimeout: 120_000 });
 
 const config = { consensus: raft({ storage: fileStorage({ dir: 'data', segmentBytes: 65_536 }) }) };
 

@@ -19,7 +19,6 @@ const seedWithCopies = 6;
 
 test.each(seeds({ first: seedWithCopies, count: 6, always: 1 }))(
   'all guarantees hold when nodes return with empty or copied disks, with seed %i',
-  { timeout: 120_000 },
   async (seed) => {
     const warnings: unknown[] = [];
     const warn = (...said: readonly unknown[]): void => void warnings.push(said.at(-1));

@@ -1,10 +1,8 @@
 // Simulates service registration and topic publishing under random faults.
 import { actor, type ActorRef, protocol, tell, topic } from '@actor/core';
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { simulate, type SimulatedProcess } from '../src/index.ts';
 import { seeds } from './seeds.ts';
-
-vi.setConfig({ testTimeout: 60_000 });
 
 const Cart = protocol('cart', { add: tell<number>() });
 const cart = actor(Cart, { on: { add: () => {} } });

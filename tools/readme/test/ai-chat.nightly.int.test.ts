@@ -162,4 +162,4 @@ test('an answer continues after a reload, and only its last step is repeated aft
     'assistant: A unit of state.',
     'user: Why?',
   ]);
-}, 120_000);
+});

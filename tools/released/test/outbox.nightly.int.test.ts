@@ -102,7 +102,7 @@ async function untilEachPayerHasPaid(count: number): Promise<void> {
   while (goals.some(({ pair, goal }) => pair.acknowledged < goal)) await time.pass(50);
 }
 
-describe(`a cluster of release ${release} under load`, { timeout: 180_000 }, () => {
+describe(`a cluster of release ${release} under load`, () => {
   beforeAll(async () => {
     writeFileSync(releasedProgram, released(release, 'node.mjs.br'));
     world = await EntityWorld.open();

@@ -70,5 +70,4 @@ test.skipIf(!hasPostgres)(
     expect(await findHitsAndStale()).toBe('| till/a till/c till/d');
     expect((await store.read?.('till/e'))?.times).toEqual({ revision: 1, wake });
   },
-  60_000,
 );

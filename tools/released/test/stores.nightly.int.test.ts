@@ -97,12 +97,12 @@ describe.skipIf(!hasPostgres).each(cases)(
       await exerciseCluster();
       await rollingRestart(currentProgram);
       await waitForReminders();
-    }, 180_000);
+    });
 
     test('after a rolling rollback, the release continues from the data that current nodes stored', async () => {
       await rollingRestart(releasedProgram);
       await waitForReminders();
-    }, 180_000);
+    });
 
     test.runIf(consensus === 'PostgreSQL' && release === '7e99e9b5')(
       'upgrade() migrates the per-shard reminder lists to the reminder table',
@@ -129,7 +129,6 @@ describe.skipIf(!hasPostgres).each(cases)(
         await expect.poll(counts, { timeout: 90_000 }).toEqual([false, keys.length]);
         expect(await listReminders()).toEqual(before);
       },
-      180_000,
     );
   },
 );

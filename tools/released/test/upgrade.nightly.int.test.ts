@@ -22,7 +22,7 @@ function withErrorLog(program: string, path: string): string {
   return program.replace(/(\(\{dir:[\w$]+\}\)\}\),)logger:([\w$]+)/, `$1${logger}`);
 }
 
-describe.each(releases())('the replicated states of release %s', { timeout: 180_000 }, (release) => {
+describe.each(releases())('the replicated states of release %s', (release) => {
   const releasedProgram = join(folder, `${release}.mjs`);
   const hasIndex = !['e5a0424', '7e99e9b5'].includes(release);
   const hasQueue = hasIndex && release !== '7561df54';
@@ -32,8 +32,8 @@ describe.each(releases())('the replicated states of release %s', { timeout: 180_
     world = await EntityWorld.open();
     await Promise.all(nodes.map((node) => world.start(node, '1.0.0', releasedProgram)));
     await put('first');
-  }, 60_000);
-  afterAll(() => world.close(), 60_000);
+  });
+  afterAll(() => world.close());
 
   const ask = async (node: number, operation: string, key: string, value?: unknown): Promise<unknown> => {
     for (;;) {

@@ -106,7 +106,7 @@ beforeAll(async () => {
   await server.start();
   const { state } = postgres({ connectionString: server.connectionString });
   roundTrips.set('PostgreSQL', throughStore(singleNode, 'postgres', { store: state }));
-}, 60_000);
+});
 
 afterAll(async () => {
   await Promise.all(nodes.map((node) => node.stop()));

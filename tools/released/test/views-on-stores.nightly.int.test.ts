@@ -102,13 +102,9 @@ test('a view follows the writes to Raft', () => checkWrites('raft', replicatedSt
 
 test('a view follows the writes to LMDB', () => checkWrites('lmdb', lmdbStateStore({ dir: folder })));
 
-test.skipIf(!hasPostgres)(
-  'a view follows the writes and transactions of PostgreSQL',
-  { timeout: 60_000 },
-  async () => {
-    server = new PostgresServer();
-    await server.start();
-    const db = postgres({ connectionString: server.connectionString });
-    await checkWrites('postgres', db.state, db);
-  },
-);
+test.skipIf(!hasPostgres)('a view follows the writes and transactions of PostgreSQL', async () => {
+  server = new PostgresServer();
+  await server.start();
+  const db = postgres({ connectionString: server.connectionString });
+  await checkWrites('postgres', db.state, db);
+});

@@ -79,5 +79,4 @@ test.each([
     expect(await simulation.settle(run.result({ timeoutMs: hourMs }), { withinMs: hourMs })).toBe(1);
     expect([payments, await store.queue.count('$dead')]).toEqual([[7], 0]);
   },
-  60_000,
 );

@@ -40,4 +40,4 @@ test('the applicationâ€™s msgpackr extensions, for any class or type code, donâ€
   expect(execFileSync(process.execPath, ['--input-type=module', '-e', application], options)).toBe(
     'unchanged\n',
   );
-}, 60_000);
+});

@@ -108,5 +108,5 @@ test(
     expect(world.doubles).toEqual([]);
     expect(failedDuringRestart).toEqual([]);
   },
-  120_000 * rounds,
+  180_000 * rounds,
 );

@@ -18,10 +18,6 @@ import {
 import { EntityStateMachine } from '../../src/replicated-store/state-machine.ts';
 import { RaftNodes } from './raft-nodes.ts';
 
-// These tests use bounded virtual time. The real timeout only catches hangs, so it is generous enough for a
-// busy machine.
-vi.setConfig({ testTimeout: 60_000 });
-
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const text = (data: Uint8Array | undefined): string => new TextDecoder().decode(data);
 

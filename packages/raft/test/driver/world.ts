@@ -24,11 +24,7 @@ import {
   type SimulatedRuntime,
 } from '@actor/core/testkit';
 import { memory, memoryFabric, type MemoryFabric } from '@actor/transport-memory';
-import { vi } from 'vitest';
 import { fileStorage, raft, type RaftConsensus, type RaftOptions } from '../../src/index.ts';
-
-// Simulated time has its own limits. This real timeout only catches hangs, and allows for a busy machine.
-vi.setConfig({ testTimeout: 60_000 });
 
 export const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 export const text = (data: Uint8Array): string => new TextDecoder().decode(data);
