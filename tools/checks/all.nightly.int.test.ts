@@ -8,7 +8,7 @@ import { entryPoints, json, root, type Manifest } from '../workspace.ts';
 import { consolePage, install, program, threadOfPool } from './installed-app.ts';
 
 // The timeouts are long because the setup installs packages from a registry.
-vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
+vi.setConfig({ testTimeout: 900_000, hookTimeout: 900_000 });
 
 const page = readFileSync(join(root, 'docs/reference/packages.md'), 'utf8');
 

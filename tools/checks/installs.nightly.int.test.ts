@@ -8,7 +8,7 @@ import { entryPoints, json, packages, read, root, type Manifest } from '../works
 import { install, program } from './installed-app.ts';
 
 // The timeouts are long because the tests install packages from a registry.
-vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
+vi.setConfig({ testTimeout: 900_000, hookTimeout: 900_000 });
 
 const page = read('docs/reference/packages.md');
 const importsOf = (names: readonly string[]): string => names.map((name) => `import '${name}';\n`).join('');

@@ -10,7 +10,7 @@ import { exists, packages, read, root, listFiles, type Manifest } from '../works
 import { consolePage, install, program, threadOfPool } from './installed-app.ts';
 
 // The timeouts are long because the setup installs packages from a registry.
-vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
+vi.setConfig({ testTimeout: 900_000, hookTimeout: 900_000 });
 
 /** A CommonJS application that requires the same classes. */
 const required = `

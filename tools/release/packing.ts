@@ -9,7 +9,7 @@ export function run(cwd: string, command: string, ...args: readonly string[]): s
   const { status, stdout, stderr, error } = spawnSync(command, args, {
     cwd,
     encoding: 'utf8',
-    timeout: 200_000,
+    timeout: 900_000,
   });
   if (error !== undefined || status !== 0)
     throw new Error(`${command} ${args.join(' ')}\n${stdout}\n${stderr}`, { cause: error });

@@ -127,7 +127,7 @@ async function stopOwner(name: string): Promise<void> {
   let asks = 0;
   while (nodes.has(owner)) {
     const sinceMs = performance.now();
-    await other.send('read', { name, timeoutMs: 5_000 });
+    await other.send('read', { name, timeoutMs: 60_000 });
     slowestMs = Math.max(slowestMs, performance.now() - sinceMs);
     asks += 1;
   }

@@ -16,7 +16,7 @@ export interface NodeOptions {
 type Timed<R> = R & { readonly atMs: number };
 type Match<R> = (report: Report) => R | undefined;
 
-const reportTimeoutMs = 20_000;
+const reportTimeoutMs = 120_000;
 
 export class NodeProcess {
   readonly name: string;

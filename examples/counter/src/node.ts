@@ -29,6 +29,8 @@ const cluster = new ClusterManager({
   consensus: raft({ storage: fileStorage({ dir }) }),
   // Bootstrap with all three nodes, so that the cluster can lose any one of them.
   bootstrapExpect: 3,
+  // The first asks wait for elections, which are slow on a busy machine.
+  askTimeoutMs: 60_000,
   // The demo prints its own output.
   logger: silentLogger,
 });

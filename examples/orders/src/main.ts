@@ -41,7 +41,7 @@ const placeOrder = (id: string, cents: number, payWithinMs: number) =>
 const latestOrders = async () =>
   (await orders.find({ where: { customer }, orderBy: 'placedAt', descending: true })).items;
 
-const waitMs = 45_000;
+const waitMs = 120_000;
 
 /**
  * Polls until the condition is true. Ignores retryable errors, which are expected while nodes start and stop.

@@ -17,7 +17,7 @@ describe.skipIf(finder.stdout.includes('"why"'))('the shop on PostgreSQL', () =>
     output = execFileSync(process.execPath, [path('../dist/main.js')], {
       encoding: 'utf8',
       env,
-      timeout: 55_000,
+      timeout: 170_000,
     });
   });
 

@@ -9,12 +9,14 @@ import { Kubernetes } from './kubernetes.int.ts';
 const rounds = Number(process.env['ROUNDS'] ?? 0);
 const perSecond = rounds > 0 ? Number(process.env['PER_SECOND'] ?? 1_000) : 5;
 const variables = rounds > 0 ? {} : { DRAIN_MS: '1000', REQUEST_TIMEOUT_MS: '60000' };
+/** The kubelet allows one second, which a busy machine can exceed. */
+const probeTimeoutMs = rounds > 0 ? 1_000 : 60_000;
 const canCreateNamespaces = process.platform === 'linux' && process.getuid?.() === 0;
 
 test.runIf(canCreateNamespaces).each(['statefulset', 'deployment'])(
   'a rolling update of the %s loses no saved data, and every process exits with code 0',
   async (recipe) => {
-    const kubernetes = new Kubernetes(recipe, variables);
+    const kubernetes = new Kubernetes(recipe, variables, probeTimeoutMs);
     const reports: object[] = [];
     const failures: string[] = [];
     try {

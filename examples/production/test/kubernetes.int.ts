@@ -20,6 +20,7 @@ export class Kubernetes {
   readonly #workload: Workload;
   readonly #services: readonly Service[];
   readonly #variables: Readonly<Record<string, string>>;
+  readonly #probeTimeoutMs: number;
   readonly #bridge = `k${process.pid}`;
   readonly #net = `10.${100 + (process.pid % 100)}.${Math.floor(process.pid / 100) % 250}`;
   readonly #folder = mkdtempSync(join(tmpdir(), 'pods-'));
@@ -30,9 +31,10 @@ export class Kubernetes {
   #suffixes = 0;
 
   /** @param variables - Overrides for the manifest's environment variables. */
-  constructor(recipe: string, variables: Readonly<Record<string, string>> = {}) {
+  constructor(recipe: string, variables: Readonly<Record<string, string>>, probeTimeoutMs: number) {
     ({ workload: this.#workload, services: this.#services } = manifest(recipe));
     this.#variables = variables;
+    this.#probeTimeoutMs = probeTimeoutMs;
   }
 
   /** Starts the pods, and resolves when all are ready. */
@@ -95,6 +97,7 @@ export class Kubernetes {
       command: command(),
       env: this.#environment(name, host),
       graceSeconds: spec.terminationGracePeriodSeconds,
+      probeTimeoutMs: this.#probeTimeoutMs,
     });
     this.pods.push(pod);
     this.#publish();

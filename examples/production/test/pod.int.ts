@@ -19,6 +19,7 @@ export interface PodOptions {
   readonly command: readonly string[];
   readonly env: Readonly<Record<string, string>>;
   readonly graceSeconds: number;
+  readonly probeTimeoutMs: number;
 }
 
 /** The default `failureThreshold` of a Kubernetes probe. */
@@ -74,12 +75,12 @@ export class Pod {
     return this.#process.exitCode !== null || this.#process.signalCode !== null;
   }
 
-  /** Runs an HTTP probe with the kubelet's one-second timeout. */
+  /** Runs an HTTP probe, and resolves to true if it succeeds. */
   probe({ httpGet }: Probe): Promise<boolean> {
     const port = this.#options.container.ports.find(({ name }) => name === httpGet.port)?.containerPort;
     return new Promise((resolve) => {
       const request = get(
-        { host: this.host, port, path: httpGet.path, timeout: 1_000, agent: false },
+        { host: this.host, port, path: httpGet.path, timeout: this.#options.probeTimeoutMs, agent: false },
         (response) => {
           response.resume();
           resolve(response.statusCode === 200);

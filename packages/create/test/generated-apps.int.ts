@@ -39,7 +39,7 @@ export class GeneratedApps {
     install: (scratch: string) => void = installTarballs,
   ) {
     // The setup installs packages from a registry.
-    vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
+    vi.setConfig({ testTimeout: 900_000, hookTimeout: 900_000 });
     beforeAll(async () => {
       const server = spawn(process.execPath, [join(root, 'tools/postgres-server.mjs')]);
       this.#postgres = server;

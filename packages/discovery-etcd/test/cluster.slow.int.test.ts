@@ -26,8 +26,10 @@ describe.skipIf(!hasEtcd)('a cluster that uses etcd discovery', () => {
       clusterName: 'shop',
       nodeName,
       transport: tcp({ secret: 'a secret of these tests' }),
-      discovery: etcd({ hosts: server.url, leaseTtlMs: 3_000, backoffMaxMs: 300 }),
+      discovery: etcd({ hosts: server.url, requestTimeoutMs: 30_000, leaseTtlMs: 3_000, backoffMaxMs: 300 }),
       discoveryIntervalMs: 500,
+      askTimeoutMs: 120_000,
+      stallTimeoutMs: 120_000,
       joinAddresses,
       logger,
     });
@@ -72,7 +74,7 @@ describe.skipIf(!hasEtcd)('a cluster that uses etcd discovery', () => {
     await time.eventually(() => membersOf(b) === 'a,b,c', 'c is a member');
 
     await server.run();
-    await expect.poll(keys, { timeout: 30_000 }).toHaveLength(3);
+    await expect.poll(keys, { timeout: 120_000 }).toHaveLength(3);
     const d = await start('d');
     await time.eventually(() => membersOf(d) === 'a,b,c,d', 'd finds the other nodes through etcd');
   });

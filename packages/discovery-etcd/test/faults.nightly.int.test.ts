@@ -61,7 +61,11 @@ describe.skipIf(!hasEtcd)('a single etcd member', () => {
   });
 
   test('countAt returns undefined for a compacted or future revision', async () => {
-    const endpoint = new HostEndpoint(server.url, resolveSettings({ hosts: server.url }), clock);
+    const endpoint = new HostEndpoint(
+      server.url,
+      resolveSettings({ hosts: server.url, requestTimeoutMs: 30_000 }),
+      clock,
+    );
     await nodes.registered('a', { hosts: server.url });
     const prefix = '/actor/shop/nodes/';
     const { revision } = await endpoint.list(prefix, 10);
@@ -78,7 +82,11 @@ describe.skipIf(!hasEtcd)('a single etcd member', () => {
   });
 
   test('countAt returns undefined after etcd is wiped, even if new writes reach the same revision', async () => {
-    const endpoint = new HostEndpoint(server.url, resolveSettings({ hosts: server.url }), clock);
+    const endpoint = new HostEndpoint(
+      server.url,
+      resolveSettings({ hosts: server.url, requestTimeoutMs: 30_000 }),
+      clock,
+    );
     const prefix = '/actor/shop/nodes/';
     const fill = async (key: string): Promise<number> => {
       const { lease } = await endpoint.grant(60_000);

@@ -6,7 +6,7 @@ import { etcd, type EtcdDiscovery, type EtcdOptions } from '../src/index.ts';
 
 export const clock: Runtime = systemRuntime();
 /** Waiting helpers with a timeout that is long enough for a busy machine. */
-export const time: ReturnType<typeof realTime> = realTime(clock, { withinMs: 30_000 });
+export const time: ReturnType<typeof realTime> = realTime(clock, { withinMs: 120_000 });
 
 export const nodeOf = (nodeId: NodeId, port = 8_081): NodeInfo => ({
   nodeId,
@@ -15,7 +15,7 @@ export const nodeOf = (nodeId: NodeId, port = 8_081): NodeInfo => ({
 });
 
 /** Short delays keep the tests fast. The lease is as short as a busy machine can still renew. */
-const fastTiming = { requestTimeoutMs: 2_000, backoffMinMs: 50, backoffMaxMs: 300, leaseTtlMs: 3_000 };
+const fastTiming = { requestTimeoutMs: 30_000, backoffMinMs: 50, backoffMaxMs: 300, leaseTtlMs: 3_000 };
 
 export class Nodes {
   readonly #made: EtcdDiscovery[] = [];

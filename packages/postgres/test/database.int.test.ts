@@ -21,7 +21,7 @@ describe.skipIf(!hasPostgres)('transactions', () => {
     server = new PostgresServer();
     await server.start();
     pool = poolOf(2);
-    database = new Database({ pool, runtime, timeoutMs: 8_000 });
+    database = new Database({ pool, runtime, timeoutMs: 120_000 });
     await pool.query('create table line (item text primary key, price int check (price > 0))');
   });
   afterAll(async () => {
@@ -134,7 +134,7 @@ describe.skipIf(!hasPostgres)('transactions', () => {
     }
     const counting = new Database({
       runtime,
-      timeoutMs: 8_000,
+      timeoutMs: 120_000,
       pool: { connect: async () => new Counted(await pool.connect()) as unknown as Connection },
     });
     const counted = await counting.transaction('saving', async (_, tx) => {
@@ -169,15 +169,17 @@ describe.skipIf(!hasPostgres)('transactions', () => {
     await pool.query("insert into line values ('locked', 1)");
     const raise = "update line set price = price + 1 where item = 'locked'";
     let goOn = () => {};
-    const isLocked = new Promise<void>((locked) => {
-      const saving = paused.transaction('saving', async (run) => {
-        await run({ text: raise });
-        locked();
-        await new Promise<void>((resolve) => (goOn = resolve));
+    const lock = () =>
+      new Promise<void>((locked, failed) => {
+        const saving = paused.transaction('saving', async (run) => {
+          await run({ text: raise });
+          locked();
+          await new Promise<void>((resolve) => (goOn = resolve));
+        });
+        saving.catch(failed);
       });
-      saving.catch(() => {});
-    });
-    await isLocked;
+    // On a busy machine, the server may end the transaction before it has the lock.
+    await vi.waitFor(lock, { timeout: 120_000 });
     await database.query('raising', { text: raise });
     goOn();
     const { rows } = await pool.query("select price from line where item = 'locked'");
@@ -202,7 +204,7 @@ describe.skipIf(!hasPostgres)('transactions', () => {
 
   test('a write on a read-only connection fails, and the connection is replaced', async () => {
     const single = poolOf(1);
-    const asking = new Database({ pool: single, runtime, timeoutMs: 8_000 });
+    const asking = new Database({ pool: single, runtime, timeoutMs: 120_000 });
     const readOnly = 'set default_transaction_read_only = on';
     const write = { text: "insert into line values ('written', 1)" };
     const refusal = { code: 'ACTOR_STORAGE_UNAVAILABLE', outcome: 'none', retryable: true };

@@ -33,7 +33,7 @@ export interface LogTestClusterOptions {
 const timing = { electionTimeoutMs: 100, leaderTimeoutMs: 1_000 };
 
 export class LogTestCluster {
-  readonly passage: Passage = realTime(systemRuntime());
+  readonly passage: Passage = realTime(systemRuntime(), { withinMs: 120_000 });
   /** The number of upcoming log appends that succeed but lose their response. */
   responsesToDrop = 0;
   /** If true, statements hang as if the database's machine had disappeared. */

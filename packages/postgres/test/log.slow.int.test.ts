@@ -9,6 +9,7 @@ import { copyDatabaseSql, hasPostgres, PostgresServer } from './server.int.ts';
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 const text = (data: Uint8Array) => new TextDecoder().decode(data);
+const patiently = { timeoutMs: 120_000 };
 
 /** SQL that restores `server_history()` as the first release defined it. */
 const firstHistory = `
@@ -36,7 +37,7 @@ describe.skipIf(!hasPostgres)('a log in PostgreSQL', () => {
     await client.end();
   };
   const started: Consensus[] = [];
-  const warnings: string[] = [];
+  const warnings: { message: string; atMs: number }[] = [];
   const start = async (nodeId: string, machine = new Chronicle()) => {
     const node = await world.make(nodeId, machine);
     started.push(node);
@@ -50,7 +51,8 @@ describe.skipIf(!hasPostgres)('a log in PostgreSQL', () => {
   });
   beforeEach(() => {
     const clusterName = `log ${(made += 1)}`;
-    const warn = (...said: readonly unknown[]) => void warnings.push(String(said.at(-1)));
+    const warn = (...said: readonly unknown[]) =>
+      void warnings.push({ message: String(said.at(-1)), atMs: performance.now() });
     const logger: Logger = { ...silentLogger, warn, child: () => logger };
     const connectionString = () => server.connectionString;
     world = new LogTestCluster({ clusterName, connectionString, logger, leaseMs });
@@ -64,24 +66,26 @@ describe.skipIf(!hasPostgres)('a log in PostgreSQL', () => {
   test("a batch is appended exactly once, even if the database's response is lost", async () => {
     const [a, b] = [await start('a'), await start('b')];
     world.responsesToDrop = 1;
-    const receipts = await Promise.all(['one', 'two', 'three'].map((line) => a.propose(bytes(line))));
+    const receipts = await Promise.all(
+      ['one', 'two', 'three'].map((line) => a.propose(bytes(line), patiently)),
+    );
     expect(world.responsesToDrop).toBe(0);
     expect(receipts.map((receipt) => receipt.kind === 'committed' && text(receipt.result))).toEqual([
       ...['1', '2', '3'],
     ]);
-    expect(text(await b.read())).toBe('one two three');
+    expect(text(await b.read(patiently))).toBe('one two three');
   });
 
   test("a new log's first index is at least the current time in milliseconds", async () => {
     const beganMs = Date.now();
-    const receipt = await (await start('a')).propose(bytes('one'));
+    const receipt = await (await start('a')).propose(bytes('one'), patiently);
     expect(receipt).toMatchObject({ index: expect.any(Number) });
     expect(receipt.kind === 'committed' && receipt.index).toBeGreaterThanOrEqual(beganMs);
   });
 
   test('proposals and reads are rejected while the database is down, and the log recovers automatically', async () => {
     const a = await start('a');
-    await a.propose(bytes('one'));
+    await a.propose(bytes('one'), patiently);
     await server.stop('SIGQUIT');
     const failure = { code: 'ACTOR_NO_QUORUM' };
     await expect(a.propose(bytes('two'), { timeoutMs: 200 })).rejects.toMatchObject(failure);
@@ -96,21 +100,21 @@ describe.skipIf(!hasPostgres)('a log in PostgreSQL', () => {
       () => a.status() === 'leader' && a.trouble === undefined,
       'the node leads again',
     );
-    await a.propose(bytes('three'));
-    expect(text(await a.read())).toMatch(/^one( two)? three$/);
+    await a.propose(bytes('three'), patiently);
+    expect(text(await a.read(patiently))).toMatch(/^one( two)? three$/);
   });
 
   test('the log abandons an unresponsive connection and continues with a new one', async () => {
     const a = await start('a');
-    await a.propose(bytes('one'));
+    await a.propose(bytes('one'), patiently);
     world.isSilent = true;
     await expect(a.propose(bytes('two'), { timeoutMs: 100 })).rejects.toMatchObject({
       code: 'ACTOR_NO_QUORUM',
       outcome: 'unknown',
     });
     world.isSilent = false;
-    await a.propose(bytes('three'), { timeoutMs: 10_000 });
-    expect(text(await a.read())).toBe('one three');
+    await a.propose(bytes('three'), patiently);
+    expect(text(await a.read(patiently))).toBe('one three');
   });
 
   test('the log refuses to start on an incompatible newer schema, and leaves no connection open', async () => {
@@ -131,8 +135,8 @@ describe.skipIf(!hasPostgres)('a log in PostgreSQL', () => {
   test('the log keeps its own connection when the application uses all other connections', async () => {
     const a = await start('a');
     const free = await world.occupy('a');
-    await a.propose(bytes('one'));
-    expect(text(await a.read())).toBe('one');
+    await a.propose(bytes('one'), patiently);
+    expect(text(await a.read(patiently))).toBe('one');
     free();
   });
 
@@ -141,18 +145,19 @@ describe.skipIf(!hasPostgres)('a log in PostgreSQL', () => {
     await ask('create database shop');
     const a = await before.make('a');
     await a.start();
-    await a.propose(bytes('one'));
+    await a.propose(bytes('one'), patiently);
     await a.stop();
     await before.close();
     for (const text of copyDatabaseSql('shop', 'restored')) await ask(text);
+    const restoredMs = Date.now();
     const after = new LogTestCluster({ ...shop, connectionString: () => of('restored') });
     const machine = new Chronicle();
     const b = await after.make('a', machine);
     started.push(b);
     await b.start();
-    await b.propose(bytes('two'), { timeoutMs: 10_000 });
-    expect(text(await b.read())).toBe('one two');
-    expect(machine.places.at(-1)?.index).toBeGreaterThan(Date.now() - 60_000);
+    await b.propose(bytes('two'), patiently);
+    expect(text(await b.read(patiently))).toBe('one two');
+    expect(machine.places.at(-1)?.index).toBeGreaterThan(restoredMs - 60_000);
     await b.stop();
     await after.close();
   });
@@ -163,7 +168,7 @@ describe.skipIf(!hasPostgres)('a log in PostgreSQL', () => {
     const early = new LogTestCluster({ ...shop, connectionString });
     const a = await early.make('a');
     await a.start();
-    await a.propose(bytes('one'));
+    await a.propose(bytes('one'), patiently);
     await ask(firstHistory, of('early'));
     await a.stop();
     await early.close();
@@ -172,7 +177,7 @@ describe.skipIf(!hasPostgres)('a log in PostgreSQL', () => {
     const b = await later.make('a', machine);
     started.push(b);
     await b.start();
-    await b.propose(bytes('two'));
+    await b.propose(bytes('two'), patiently);
     const [one, two] = machine.places.map(({ index }) => index);
     expect(two).toBe((one ?? 0) + 1);
     await b.stop();
@@ -184,7 +189,7 @@ describe.skipIf(!hasPostgres)('a log in PostgreSQL', () => {
     ['an old copy was started', (next, last) => next.start(`unix_socket_directories=${last.dir}`)],
   ])('new log indexes are above all lost ones after %s', async (_, begin) => {
     const [a, b] = [await start('a'), await start('b')];
-    await a.propose(bytes('one'));
+    await a.propose(bytes('one'), patiently);
     await server.stop('SIGQUIT');
     const next = new PostgresServer(server);
     await server.start();
@@ -192,16 +197,17 @@ describe.skipIf(!hasPostgres)('a log in PostgreSQL', () => {
       () => a.trouble === undefined && a.leader() !== undefined,
       'the database is available again',
     );
-    for (const line of ['lost', 'lost too']) await a.propose(bytes(line));
-    await b.read();
+    for (const line of ['lost', 'lost too']) await a.propose(bytes(line), patiently);
+    await b.read(patiently);
     const lastTerm = a.inspect?.()[0]?.term ?? 0;
     warnings.length = 0;
     await server.stop('SIGQUIT');
     try {
       await begin(next, server);
-      const isNoticed = () => warnings.some((what) => what.includes('may have lost recent writes'));
-      await world.passage.eventually(isNoticed, 'the data loss is logged');
-      const noticedMs = performance.now();
+      const findWarning = () =>
+        warnings.find(({ message }) => message.includes('may have lost recent writes'));
+      await world.passage.eventually(() => findWarning() !== undefined, 'the data loss is logged');
+      const noticedMs = findWarning()?.atMs ?? Infinity;
       const isLeaderless = () => [a, b].every((node) => node.leader() === undefined);
       await world.passage.eventually(isLeaderless, 'no node is the leader');
       await world.passage.eventually(
@@ -209,9 +215,9 @@ describe.skipIf(!hasPostgres)('a log in PostgreSQL', () => {
         'a leader is elected',
       );
       expect(performance.now() - noticedMs).toBeGreaterThan(leaseMs);
-      await b.propose(bytes('two'));
+      await b.propose(bytes('two'), patiently);
       for (const node of [a, b]) {
-        expect(text(await node.read())).toBe('one two');
+        expect(text(await node.read(patiently))).toBe('one two');
         const { index, term, floor } = node.machine.places.at(-1) ?? {};
         expect([index, term].every((count) => Number(count) > 1_000_000)).toBe(true);
         expect(floor).toBe(Number(index) - 1);

@@ -1,4 +1,6 @@
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Lane } from '@actor/core';
+import { Simulation } from '@actor/core/testkit';
 import { describe, expect, test } from 'vitest';
 import { concatFrames } from '../src/frame.ts';
 import { encodeHello } from '../src/hello.ts';
@@ -172,16 +174,19 @@ describe('a link', () => {
   });
 
   test('when the peer closes a link, the remaining data is read however slowly it arrives', async () => {
-    const a = await start({}, { nodeId: 'a' });
+    const clock = new Simulation();
+    const a = await start({}, { nodeId: 'a' }, clock);
     const [control, user, bulk] = await rawLink(a.address, 'x');
     await until(() => linkEvents(a).length === 1, 'the link');
     control?.socket.end();
     bulk?.socket.end();
     const text = 'a frame that takes longer than a second';
     const frame = Buffer.concat([concatFrames([Buffer.from(text)])]);
-    const sinceMs = performance.now();
     for (let piece = 0; piece < 6; piece += 1) {
-      await until(() => performance.now() - sinceMs > piece * 300, 'the next piece');
+      // Node.js reads its sockets between two turns.
+      await nextTurn();
+      await nextTurn();
+      await clock.advance(300);
       user?.write(frame.subarray(piece * 9, piece === 5 ? frame.length : piece * 9 + 9));
     }
     user?.socket.end();
@@ -302,7 +307,7 @@ describe('stopping the transport', () => {
     await until(() => receivedTexts(b).length === 1, 'a link');
     a.transport.send(b.address, new Uint8Array(16 * mebibyte), 'user');
     sendText(a, b, 'goodbye', 'control');
-    await a.transport.stop({ deadlineMs: 10_000 });
+    await a.transport.stop({ deadlineMs: 120_000 });
     await until(() => linkEvents(b).includes('-a#1'), 'link-down');
     expect(receivedTexts(b).map((text) => text.length)).toEqual(expect.arrayContaining([16 * mebibyte, 7]));
   });

@@ -22,7 +22,7 @@ const runtime = systemRuntime();
 
 /** Waits until the predicate is true. */
 export function until(predicate: () => boolean, what: string): Promise<void> {
-  return realTime(runtime, { withinMs: 15_000 }).eventually(predicate, what);
+  return realTime(runtime, { withinMs: 100_000 }).eventually(predicate, what);
 }
 
 /** Returns a runtime for real sockets whose timers fire only when the test advances the clock. */

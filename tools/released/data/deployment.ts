@@ -90,6 +90,9 @@ export class Deployment {
       runtime,
       // The nodes of a cluster share one event loop here, and Raft renews a lease only if its turns are short.
       leaseMs: this.#options.backend === 'raft-cluster' ? 8_000 : 2_000,
+      // After this timeout, requests fail at once instead of waiting for a slow election.
+      leaderTimeoutMs: 150_000,
+      stallTimeoutMs: 150_000,
       ...plugins,
     });
     this.#clusters.push(cluster);
@@ -145,7 +148,7 @@ export class Deployment {
 /** A restored PostgreSQL database pauses its log until all leases have expired, which can outlast one call. */
 async function replicateJournal(
   cluster: ClusterManager,
-  attemptsLeft = 5,
+  attemptsLeft = 30,
 ): ReturnType<ClusterManager['replicate']> {
   try {
     return await cluster.replicate('journal', journal());

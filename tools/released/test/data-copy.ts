@@ -10,9 +10,9 @@ import type { Call } from '../data/application.ts';
 import { type AppNode, type Backend, backends, Deployment, writtenMs } from '../data/deployment.ts';
 import { type Fixture, readFixture, releasesWithData, restoreFiles } from '../data/fixture.ts';
 
-export const longTimeout = { timeoutMs: 50_000 };
+export const longTimeout = { timeoutMs: 150_000 };
 export const eventually = (check: () => unknown): Promise<unknown> =>
-  vi.waitFor(check, { timeout: 50_000, interval: 20 });
+  vi.waitFor(check, { timeout: 150_000, interval: 20 });
 
 let root: string;
 let server: PostgresServer | undefined;

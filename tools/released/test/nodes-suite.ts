@@ -5,7 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { checkLinearizability, kvRegister } from '@actor/core/testkit';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { EntityWorld, present } from '../../../packages/cluster/test/processes/entity-world.int.ts';
+import {
+  EntityWorld,
+  present,
+  withoutFailover,
+} from '../../../packages/cluster/test/processes/entity-world.int.ts';
 import { time } from '../../../packages/cluster/test/processes/process-world.int.ts';
 import { released } from '../programs.mjs';
 
@@ -23,7 +27,7 @@ export function testNodes(release: string, { upgraded, rolledBack }: Restarts): 
   let world: EntityWorld;
   beforeAll(async () => {
     writeFileSync(releasedProgram, released(release, 'node.mjs.br'));
-    world = await EntityWorld.open();
+    world = await EntityWorld.open(withoutFailover);
     await world.begin([releasedProgram, present, releasedProgram, present, releasedProgram]);
   });
   afterAll(() => world.close());

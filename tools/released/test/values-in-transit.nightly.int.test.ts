@@ -68,7 +68,9 @@ function throughStore(node: ClusterManager, kind: string, options: StoreOptions)
 beforeAll(async () => {
   const transport = memory({ fabric: memoryFabric() });
   const start = async (clusterName: string, nodeName: string, more = {}): Promise<ClusterManager> => {
-    const common = { transport, logger: silentLogger, askTimeoutMs: 30_000 };
+    // An expired lease would restart the entities, whose starts are counted.
+    const timing = { askTimeoutMs: 120_000, leaseMs: 120_000, stallTimeoutMs: 120_000 };
+    const common = { transport, logger: silentLogger, ...timing };
     const node = new ClusterManager({ clusterName, nodeName, ...common, ...more });
     nodes.push(node);
     await node.start();

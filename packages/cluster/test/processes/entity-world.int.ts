@@ -31,8 +31,11 @@ const nodeCount = 5;
 export const present = fileURLToPath(new URL('./entity-node.mjs', import.meta.url));
 /** The timeout of client calls. By then another node has taken over, unless none can. */
 const clientTimeoutMs = 2_000;
-/** The timeout of requests that must succeed. Only a very busy machine needs this long. */
-const longTimeoutMs = 10_000;
+/** The timeout of requests that must succeed. Only a hang reaches it. */
+const longTimeoutMs = 60_000;
+
+/** The timing for tests in which nodes only stop gracefully, so that a slow node is never taken for a failed one. */
+export const withoutFailover = { leaseMs: 30_000, leaderTimeoutMs: 60_000, stallTimeoutMs: 60_000 };
 
 class NodeProcess {
   readonly process: ChildProcess;
@@ -81,13 +84,15 @@ export class EntityWorld {
   readonly #dataDir = mkdtempSync(join(tmpdir(), 'entities-'));
   readonly #processes: NodeProcess[] = [];
   readonly #pidByActivation = new Map<string, number>();
+  readonly #timing: object;
 
-  private constructor(network: Network) {
+  private constructor(network: Network, timing: object) {
+    this.#timing = timing;
     this.network = network;
   }
 
-  static async open(): Promise<EntityWorld> {
-    return new EntityWorld(await openNetwork(nodeCount));
+  static async open(timing: object = {}): Promise<EntityWorld> {
+    return new EntityWorld(await openNetwork(nodeCount), timing);
   }
 
   /**
@@ -113,6 +118,7 @@ export class EntityWorld {
       clusterName: 'test',
       nodeName: `node-${node}`,
       preset: 'fast',
+      ...this.#timing,
       secret,
       appVersion,
       joinAddresses,

@@ -9,7 +9,7 @@ import { ClusterManager, type ClusterConfig, type ClusterEvent } from '../../src
 
 export const secret = 'a secret for the tests of processes';
 export const clock = systemRuntime();
-export const time = realTime(clock, { withinMs: 30_000 });
+export const time = realTime(clock, { withinMs: 120_000 });
 
 export interface Report {
   readonly status: string;

@@ -1,17 +1,43 @@
 // Tests of how a cluster of processes over TCP reacts to SIGKILL, SIGSTOP and restarts.
 
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { actor, ask, protocol, tell, type ActorRef } from '@actor/core';
+import { actor, ask, protocol, systemRuntime, tell, type ActorRef, type Runtime } from '@actor/core';
+import { Simulation } from '@actor/core/testkit';
 import { tcp, type TcpOptions } from '@actor/transport-tcp';
 import { freePort } from '../../../../tools/testing/free-port.ts';
-import { portOf, ProcessWorld, secret, startNode, time, type Report } from './process-world.int.ts';
+import {
+  portOf,
+  ProcessWorld,
+  secret,
+  startNode,
+  time,
+  type Child,
+  type Report,
+} from './process-world.int.ts';
 
 const Cart = protocol('cart', { add: tell<number>(), total: ask<void, number>() });
 const Watcher = protocol('watchman', { watch: tell<{ ref: ActorRef }>() });
 
 let world: ProcessWorld;
-beforeEach(async () => (world = await ProcessWorld.open()));
+beforeEach(async () => (world = await ProcessWorld.open({ askTimeoutMs: 120_000 })));
 afterEach(() => world.close());
+
+/** Returns a runtime for real I/O whose timers fire only when the test advances the clock. */
+function withTimersOf(clock: Simulation): Runtime {
+  const simulated = clock.runtime('node');
+  return {
+    ...systemRuntime(),
+    monotonicMs: () => simulated.monotonicMs(),
+    after: (ms, body) => simulated.after(ms, body),
+  };
+}
+
+/** Spawns node `b` for a new observer that suspects a silent node only when the test advances the clock. */
+async function spawnWithClock(clock: Simulation): Promise<Child> {
+  await world.close();
+  world = await ProcessWorld.open({ runtime: withTimersOf(clock) });
+  return world.spawn({ nodeName: 'b', stallTimeoutMs: 120_000 });
+}
 
 /** Spawns an actor that watches the address, and returns the live list of terminations reported to it. */
 function watchTerminations(address: string): string[] {
@@ -27,7 +53,8 @@ function watchTerminations(address: string): string[] {
 
 describe('process failures', () => {
   test('a killed process is suspected, then declared dead, and a watcher of its actor is notified once', async () => {
-    const child = world.spawn({ nodeName: 'b' });
+    const clock = new Simulation();
+    const child = await spawnWithClock(clock);
     const { address } = await child.running();
     const ref = world.observer.ref(Cart, `${address}/cart`);
     ref.tell.add(2);
@@ -36,6 +63,10 @@ describe('process failures', () => {
     await world.observer.ref(Cart, `${address}/cart`).ask.total();
 
     child.process.kill('SIGKILL');
+    await child.exited();
+    // The observer reads the last heartbeats before its clock moves.
+    await time.pass(1);
+    await clock.advance(10_000);
     await world.waitForEvent('b', 'member-suspect');
     await world.waitForEvent('b', 'member-dead');
     await time.eventually(() => seen.length > 0, 'the watcher is notified');
@@ -95,7 +126,7 @@ describe('process failures', () => {
   });
 
   test('a process that shuts down gracefully is reported as having left', async () => {
-    const child = world.spawn({ nodeName: 'b' });
+    const child = await spawnWithClock(new Simulation());
     await child.running();
     child.process.send('stop');
     await world.waitForEvent('b', 'member-left');

@@ -1,32 +1,46 @@
 import { actor, bounded } from '@actor/core';
 import { describe, expect, test } from 'vitest';
-import { failure, blockWorker, start, worker } from './thread-fixture.ts';
+import {
+  failure,
+  blockWorker,
+  newFlags,
+  start,
+  startWithClock,
+  waitForHandler,
+  worker,
+} from './thread-fixture.ts';
 
 describe('a handler that blocks its thread past its deadline', () => {
   test('a thread whose handler blocks past its deadline is replaced, and the next message runs in the new one', async () => {
-    const { ref } = start();
+    const { ref, clock } = startWithClock();
     await ref.ask.add({ a: 1, b: 2 });
-    const { answer } = await blockWorker(ref, 60_000, { timeoutMs: 500 });
+    const { answer } = await blockWorker(ref, { timeoutMs: 60_000 });
     const next = ref.ask.add({ a: 1, b: 2 });
+    await clock.advance(61_000);
     expect(await failure(answer)).toMatchObject({ code: 'ACTOR_ASK_TIMEOUT', outcome: 'unknown' });
     expect(await next).toBe(3);
     expect(await ref.ask.notes()).toEqual(['first']);
   });
 
   test('a blocking handler that checks its signal and returns keeps its thread', async () => {
-    const { ref } = start();
+    const { ref, clock } = startWithClock();
     ref.tell.note('kept');
     await ref.ask.add({ a: 1, b: 2 });
-    expect(await failure(ref.ask.computeOn(undefined, { timeoutMs: 500 }))).toMatchObject({
-      code: 'ACTOR_ASK_TIMEOUT',
-    });
+    const flags = newFlags();
+    const timedOut = failure(ref.ask.computeOn(flags, { timeoutMs: 60_000 }));
+    await waitForHandler(flags);
+    // The deadline passes, but not the grace period after it.
+    await clock.advance(60_025);
+    expect(await timedOut).toMatchObject({ code: 'ACTOR_ASK_TIMEOUT' });
+    expect(await ref.ask.notes()).toEqual(['first', 'kept', 'gave up']);
+    await clock.advance(1_000);
     expect(await ref.ask.notes()).toEqual(['first', 'kept', 'gave up']);
   });
 
   test('a thread whose handler keeps blocking after the caller cancels is replaced', async () => {
     const { ref } = start();
     const controller = new AbortController();
-    const { answer } = await blockWorker(ref, 60_000, { signal: controller.signal });
+    const { answer } = await blockWorker(ref, { signal: controller.signal });
     const next = ref.ask.add({ a: 1, b: 2 });
     controller.abort(new Error('no need'));
     expect(await failure(answer)).toMatchObject({ message: 'no need' });
@@ -42,12 +56,13 @@ test('a thread whose stream handler keeps blocking after the consumer has left i
 
 test('a message that is cancelled while it is queued in the thread never runs', async () => {
   const { ref, system } = start();
-  const { answer } = await blockWorker(ref, 100);
+  const { answer, release } = await blockWorker(ref);
   const controller = new AbortController();
   const withdrawn = failure(ref.ask.stash('x', { signal: controller.signal }));
   await new Promise((resolve) => void setImmediate(resolve));
   controller.abort(new Error('no need'));
   await withdrawn;
+  release();
   await answer;
   await ref.ask.add({ a: 1, b: 2 });
   expect(system.stats()).toEqual({ sent: 3, processed: 2, deadLettered: 1, reportedUnknown: 0 });
@@ -56,9 +71,10 @@ test('a message that is cancelled while it is queued in the thread never runs', 
 describe('a lost thread', () => {
   test('process.exit in a thread fails the current message, and the queued ones run in a new thread', async () => {
     const { ref, system } = start();
-    const { answer } = await blockWorker(ref, 50);
+    const { answer, release } = await blockWorker(ref);
     const lost = failure(ref.ask.exit(3));
     const others = [1, 2, 3].map((b) => ref.ask.add({ a: 1, b }));
+    release();
     expect(await answer).toBe('workers/1');
     expect(await lost).toMatchObject({
       code: 'ACTOR_THREAD_LOST',
@@ -94,11 +110,11 @@ describe('a lost thread', () => {
 
 test('an actor in a thread keeps accepting messages after many of its asks and streams were cancelled', async () => {
   const few = { stashMax: 1, streamsMax: 1, mailbox: bounded(2) };
-  const { ref, system } = start({}, actor(worker.protocol, { ...worker.definition, ...few }));
+  const { ref, system } = startWithClock(actor(worker.protocol, { ...worker.definition, ...few }));
   for (let round = 0; round < 20; round += 1) {
     for await (const number of ref.stream.count(1_000)) if (number === 3) break;
     const controller = new AbortController();
-    const asked = failure(ref.ask.computeOn(undefined, { signal: controller.signal }));
+    const asked = failure(ref.ask.computeOn(newFlags(), { signal: controller.signal }));
     await new Promise((resolve) => void setImmediate(resolve));
     controller.abort(new Error('no need'));
     await asked;
@@ -137,7 +153,7 @@ test('every sent message is accounted for in the stats under random failures, ca
 
 test("an ask still settles if the thread's reply is nested too deeply to be read", async () => {
   const { ref } = start();
-  const outcome = await ref.ask.nest(3_000, { timeoutMs: 10_000 }).then(
+  const outcome = await ref.ask.nest(3_000).then(
     () => 'answered',
     (error: { code: string }) => error.code,
   );

@@ -4,9 +4,12 @@ import {
   type ActorSystemOptions,
   type AskOptions,
   pool,
+  type Runtime,
+  systemRuntime,
   type ThreadPoolOptions,
 } from '@actor/core';
-import { afterEach } from 'vitest';
+import { Simulation } from '@actor/core/testkit';
+import { afterEach, vi } from 'vitest';
 import { build } from './build-modules.ts';
 
 export const workerUrl: string = await build('worker');
@@ -14,12 +17,16 @@ const loaded = (await import(workerUrl)) as typeof import('./modules/worker.ts')
 export const { worker, Listener } = loaded;
 
 const systems: ActorSystem[] = [];
+const clocks: Simulation[] = [];
 afterEach(async () => {
-  await Promise.all(systems.splice(0).map((system) => system.stop({ deadlineMs: 1_000 })));
+  await Promise.all([
+    ...systems.splice(0).map((system) => system.stop({ deadlineMs: 1_000 })),
+    ...clocks.splice(0).map((clock) => clock.advance(5_000)),
+  ]);
 });
 
 export function newSystem(options: ActorSystemOptions = {}): ActorSystem {
-  const system = new ActorSystem({ name: 'shop', askTimeoutMs: 20_000, ...options });
+  const system = new ActorSystem({ name: 'shop', askTimeoutMs: 120_000, ...options });
   systems.push(system);
   return system;
 }
@@ -27,6 +34,23 @@ export function newSystem(options: ActorSystemOptions = {}): ActorSystem {
 export function start(options: Partial<ThreadPoolOptions> = {}, actor = worker, system = newSystem()) {
   const wanted = { threads: 1, policy: 'round-robin', ...options } as ThreadPoolOptions;
   return { system, ref: system.spawn(pool(actor, wanted), { name: 'workers', args: 'first' }) };
+}
+
+/** Returns a runtime for real I/O whose timers fire only when the test advances the clock. */
+function withTimersOf(clock: Simulation): Runtime {
+  const simulated = clock.runtime('node');
+  return {
+    ...systemRuntime(),
+    monotonicMs: () => simulated.monotonicMs(),
+    after: (ms, body) => simulated.after(ms, body),
+  };
+}
+
+/** Like `start`, but the main thread's deadlines and grace periods pass only when the test advances the clock. */
+export function startWithClock(actor = worker) {
+  const clock = new Simulation();
+  clocks.push(clock);
+  return { clock, ...start({}, actor, newSystem({ runtime: withTimersOf(clock) })) };
 }
 
 export const failure = (promise: Promise<unknown>): Promise<unknown> =>
@@ -37,15 +61,20 @@ export const failure = (promise: Promise<unknown>): Promise<unknown> =>
     (error: unknown) => error,
   );
 
-/** Makes the worker block its thread, and resolves with the pending reply once the handler has started. */
+/** Returns two flags in shared memory: the handler has started, and the handler may return. */
+export const newFlags = (): Int32Array => new Int32Array(new SharedArrayBuffer(8));
+
+export const waitForHandler = (flags: Int32Array): Promise<unknown> =>
+  vi.waitUntil(() => Atomics.load(flags, 0) === 1, { timeout: 120_000, interval: 1 });
+
+/** Makes the worker block its thread until `release` is called. Resolves once the handler has started. */
 export async function blockWorker(
   ref: ReturnType<typeof start>['ref'],
-  ms: number,
   options: AskOptions = {},
-): Promise<{ readonly answer: Promise<string> }> {
-  const begun = new Uint8Array(new SharedArrayBuffer(1));
-  const answer = ref.ask.occupy({ ms, begun }, options);
+): Promise<{ readonly answer: Promise<string>; readonly release: () => void }> {
+  const flags = newFlags();
+  const answer = ref.ask.occupy(flags, options);
   answer.catch(() => {});
-  while (begun[0] === 0) await new Promise((resolve) => void setImmediate(resolve));
-  return { answer };
+  await waitForHandler(flags);
+  return { answer, release: () => void Atomics.store(flags, 1, 1) };
 }

@@ -10,7 +10,7 @@ import { failure, newSystem, worker, workerUrl } from './thread-fixture.ts';
 /** Runs a script to completion and returns its output. */
 async function run(url: string, ...args: readonly string[]): Promise<string> {
   const { stdout } = await promisify(execFile)(process.execPath, [...args, fileURLToPath(url)], {
-    timeout: 50_000,
+    timeout: 100_000,
   });
   return stdout.trim();
 }

@@ -13,7 +13,15 @@ import {
   type SystemEvent,
 } from '@actor/core';
 import { describe, expect, test } from 'vitest';
-import { failure, Listener, newSystem, blockWorker, start, worker } from './thread-fixture.ts';
+import {
+  failure,
+  Listener,
+  newSystem,
+  blockWorker,
+  start,
+  startWithClock,
+  worker,
+} from './thread-fixture.ts';
 
 describe('an actor in a thread', () => {
   test('an actor in a thread replies and keeps its state', async () => {
@@ -223,9 +231,10 @@ describe('the mailbox of an actor in a thread', () => {
 
   test('the mailbox capacity includes the messages that are queued in the thread', async () => {
     const { ref } = start({}, withMailbox(bounded(3, 'reject')));
-    const { answer } = await blockWorker(ref, 100);
+    const { answer, release } = await blockWorker(ref);
     const results = [1, 2, 3, 4, 5].map((number) => ref.tell.note(`${number}`));
     expect(results).toEqual(['accepted', 'accepted', 'accepted', 'rejected', 'rejected']);
+    release();
     await answer;
     expect(await ref.ask.notes()).toEqual(['first', '1', '2', '3']);
   });
@@ -233,8 +242,9 @@ describe('the mailbox of an actor in a thread', () => {
   test('a drop-oldest mailbox of an actor in a thread drops its oldest messages', async () => {
     const { ref, system } = start({}, withMailbox(bounded(2, 'drop-oldest')));
     const letters = system.deadLetters();
-    const { answer } = await blockWorker(ref, 100);
+    const { answer, release } = await blockWorker(ref);
     for (const number of [1, 2, 3, 4]) ref.tell.note(`${number}`);
+    release();
     await answer;
     const dropped: unknown[] = [];
     for await (const { message } of letters) if (dropped.push(message.payload) === 2) break;
@@ -254,8 +264,7 @@ describe('stopping an actor in a thread', () => {
   });
 
   test('an actor in a thread and its pool stop with the reason system-stopped', async () => {
-    const system = newSystem();
-    const { ref } = start({}, worker, system);
+    const { ref, system } = startWithClock();
     await ref.ask.add({ a: 1, b: 2 });
     const events: SystemEvent[] = [];
     const reading = (async () => {
@@ -268,10 +277,13 @@ describe('stopping an actor in a thread', () => {
   });
 
   test('messages that are queued for a thread become dead letters when the system stops', async () => {
-    const { ref, system } = start();
-    const { answer } = await blockWorker(ref, 50);
+    const { ref, system } = startWithClock();
+    const { answer, release } = await blockWorker(ref);
     const waiting = [1, 2, 3].map(() => failure(ref.ask.add({ a: 1, b: 2 })));
-    await system.stop();
+    const stopped = system.stop();
+    await new Promise((resolve) => void setImmediate(resolve));
+    release();
+    await stopped;
     expect(await answer).toBe('workers/1');
     for (const error of await Promise.all(waiting))
       expect(error).toMatchObject({ code: 'ACTOR_TERMINATED', outcome: 'none' });
@@ -280,7 +292,7 @@ describe('stopping an actor in a thread', () => {
 
   test('system.stop terminates a thread whose handler keeps blocking', async () => {
     const { ref, system } = start();
-    const { answer } = await blockWorker(ref, 60_000);
+    const { answer } = await blockWorker(ref);
     await system.stop();
     expect(await failure(answer)).toMatchObject({ code: 'ACTOR_STOP_TIMEOUT' });
     expect(system.stats()).toEqual({ sent: 1, processed: 0, deadLettered: 0, reportedUnknown: 1 });

@@ -22,12 +22,12 @@ export const Worker = protocol('worker', {
   askBadly: ask<ActorRef, string>(),
   /** Blocks the thread for the given number of milliseconds. */
   compute: ask<number, string>(),
-  /** Like `compute`, but first sets a flag in shared memory. */
-  occupy: ask<{ ms: number; begun: Uint8Array }, string>(),
+  /** Sets the first flag, and computes until the second is set. */
+  occupy: ask<Int32Array, string>(),
   /** Adds one to the first number, and blocks the thread until the second is set. */
   waitAt: ask<Int32Array, string>(),
-  /** Blocks the thread until its signal aborts. */
-  computeOn: ask<void, string>(),
+  /** Sets the first flag, and blocks the thread until its signal aborts. */
+  computeOn: ask<Int32Array, string>(),
   note: tell<string>(),
   notes: ask<void, readonly string[]>(),
   fail: ask<string>(),
@@ -94,9 +94,9 @@ export const worker = actor(Worker, {
       compute(ms);
       return ctx.path;
     },
-    occupy(ctx, { ms, begun }) {
-      begun[0] = 1;
-      compute(ms);
+    occupy(ctx, flags) {
+      Atomics.store(flags, 0, 1);
+      while (Atomics.load(flags, 1) === 0);
       return ctx.path;
     },
     waitAt(ctx, gate) {
@@ -104,7 +104,8 @@ export const worker = actor(Worker, {
       Atomics.wait(gate, 1, 0);
       return ctx.path;
     },
-    computeOn(ctx) {
+    computeOn(ctx, flags) {
+      Atomics.store(flags, 0, 1);
       while (!ctx.signal.aborted);
       ctx.state.notes.push('gave up');
       return '';
