@@ -40,9 +40,9 @@ describe.skipIf(!hasPostgres)('state conformance', () => {
     await expect(store.snapshot?.()).rejects.toMatchObject({ code: 'ACTOR_STORAGE_UNAVAILABLE' });
     await store.load('k/1', 1);
     await store.save('k/1', Buffer.from('1'), { epoch: 1, version: 1 });
-    await pool.query(
-      "select pg_terminate_backend(pid, 10000) from pg_stat_activity where state = 'idle in transaction'",
-    );
+    const terminate =
+      "select pg_terminate_backend(pid) from pg_stat_activity where state = 'idle in transaction'";
+    await expect.poll(async () => (await pool.query(terminate)).rowCount).toBe(0);
     await expect(first?.read('k/1')).rejects.toMatchObject({ outcome: 'none' });
     await first?.release();
     expect((await (await store.snapshot?.())?.read('k/1'))?.fence.version).toBe(1);

@@ -93,7 +93,9 @@ describe.skipIf(!hasPostgres)('prepared statements', () => {
     expect(await currentPlan()).toContain('Index');
   });
 
-  test.skipIf(isBouncerWanted)('small batches of saves reuse their plan', async () => {
+  test.skipIf(isBouncerWanted)('small batches of saves reuse their plan', async ({ skip }) => {
+    const [settings] = (await pool.query('show server_version_num')).rows;
+    skip(Number(settings.server_version_num) < 140_000, 'PostgreSQL 13 does not count plans');
     const single = new Pool({ connectionString: server.connectionString, max: 1 });
     const context = { runtime: systemRuntime(), clusterName: 'test', logger: silentLogger };
     const store = postgres({ pool: single }).state(context as never);
