@@ -4,7 +4,6 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { hasChromium, launch } from '../../../packages/ops/test/chromium.int.ts';
-import { isNightly } from '../../../packages/testkit/test/seeds.ts';
 import { pageLines } from '../src/rules.ts';
 import { type Demo, openTab, startDemo, type Tab, until } from './demo.int.ts';
 
@@ -138,7 +137,7 @@ describe.skipIf(!hasChromium)('the chat in Chromium', { timeout: 400_000 }, () =
     });
   });
 
-  test.runIf(isNightly)('no post is lost or duplicated during a rolling deploy', async () => {
+  test('no post is lost or duplicated during a rolling deploy', async () => {
     await expectNothingLost(async () => {
       await press('#deploy');
       await waitUntilAllUp();
@@ -238,6 +237,6 @@ describe.skipIf(!hasChromium)('the chat in Chromium', { timeout: 400_000 }, () =
     const left = await demo.interrupt();
     expect(left).toMatchObject({ exitCode: 0, running: [], files: [] });
     // Three nodes start, at least one restarts after a kill, and the deploy restarts all three.
-    expect(left.started).toBeGreaterThanOrEqual(isNightly ? 7 : 4);
+    expect(left.started).toBeGreaterThanOrEqual(7);
   });
 });

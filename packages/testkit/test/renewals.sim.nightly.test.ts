@@ -17,7 +17,7 @@ const faults = [...nodes, ...nodes].map((node, turn): Fault => ({
 /** A seed in which at least one node gets a copied disk. Other seeds may have none. */
 const seedWithCopies = 6;
 
-test.each(seeds({ first: seedWithCopies, count: 6, always: 1 }))(
+test.each(seeds({ first: seedWithCopies, count: 6 }))(
   'all guarantees hold when nodes return with empty or copied disks, with seed %i',
   async (seed) => {
     const warnings: unknown[] = [];
@@ -29,7 +29,7 @@ test.each(seeds({ first: seedWithCopies, count: 6, always: 1 }))(
       faults: { faults },
       renewals: true,
       config: { consensus, logger },
-      replayCommand: `SEED=${seed} vitest run --project testkit renewals`,
+      replayCommand: `SEED=${seed} pnpm test:nightly files renewals`,
     });
     if (seed === seedWithCopies)
       expect(warnings).toContainEqual(expect.stringContaining('the disk belonged to another node'));

@@ -5,8 +5,8 @@
 interface Range {
   readonly first: number;
   readonly count: number;
-  /** The number of seeds that `.ci/run` runs. */
-  readonly always: number;
+  /** The number of seeds that `.ci/run` runs. A nightly file omits it, and runs all of them. */
+  readonly always?: number;
 }
 
 /** True in `pnpm test:nightly`, where some tests also run more combinations. */
