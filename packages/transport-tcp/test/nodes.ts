@@ -15,6 +15,7 @@ import { onTestFinished } from 'vitest';
 import { decodeHello, encodeHello, type Hello, createHello } from '../src/hello.ts';
 import { tcp, type TcpOptions } from '../src/index.ts';
 import { plainSecurity, type Security } from '../src/security.ts';
+import { withTimersOf } from '../../../tools/testing/manual-timers.ts';
 
 export const secret = 'correct horse battery staple';
 
@@ -23,16 +24,6 @@ const runtime = systemRuntime();
 /** Waits until the predicate is true. */
 export function until(predicate: () => boolean, what: string): Promise<void> {
   return realTime(runtime, { withinMs: 100_000 }).eventually(predicate, what);
-}
-
-/** Returns a runtime for real sockets whose timers fire only when the test advances the clock. */
-function withTimersOf(clock: Simulation): typeof runtime {
-  const simulated = clock.runtime('node');
-  return {
-    ...runtime,
-    monotonicMs: () => simulated.monotonicMs(),
-    after: (ms, body) => simulated.after(ms, body),
-  };
 }
 
 export interface TestNode {
@@ -77,7 +68,7 @@ export async function start(options: TcpOptions, node: TransportNode, clock?: Si
   };
   const timing = { maxRetries: 3, retryDelayMs: 20, ...node.timing };
   const transport = tcp(options)(
-    transportContext({ ...node, timing, runtime: clock ? withTimersOf(clock) : runtime, logger }),
+    transportContext({ ...node, timing, runtime: clock ? withTimersOf(clock, runtime) : runtime, logger }),
   );
   const log: string[] = [];
   const failures: ActorError[] = [];

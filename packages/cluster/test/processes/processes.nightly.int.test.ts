@@ -1,7 +1,7 @@
 // Tests of how a cluster of processes over TCP reacts to SIGKILL, SIGSTOP and restarts.
 
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { actor, ask, protocol, systemRuntime, tell, type ActorRef, type Runtime } from '@actor/core';
+import { actor, ask, protocol, systemRuntime, tell, type ActorRef } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
 import { tcp, type TcpOptions } from '@actor/transport-tcp';
 import { freePort } from '../../../../tools/testing/free-port.ts';
@@ -14,6 +14,7 @@ import {
   type Child,
   type Report,
 } from './process-world.int.ts';
+import { withTimersOf } from '../../../../tools/testing/manual-timers.ts';
 
 const Cart = protocol('cart', { add: tell<number>(), total: ask<void, number>() });
 const Watcher = protocol('watchman', { watch: tell<{ ref: ActorRef }>() });
@@ -22,20 +23,10 @@ let world: ProcessWorld;
 beforeEach(async () => (world = await ProcessWorld.open({ askTimeoutMs: 120_000 })));
 afterEach(() => world.close());
 
-/** Returns a runtime for real I/O whose timers fire only when the test advances the clock. */
-function withTimersOf(clock: Simulation): Runtime {
-  const simulated = clock.runtime('node');
-  return {
-    ...systemRuntime(),
-    monotonicMs: () => simulated.monotonicMs(),
-    after: (ms, body) => simulated.after(ms, body),
-  };
-}
-
 /** Spawns node `b` for a new observer that suspects a silent node only when the test advances the clock. */
 async function spawnWithClock(clock: Simulation): Promise<Child> {
   await world.close();
-  world = await ProcessWorld.open({ runtime: withTimersOf(clock) });
+  world = await ProcessWorld.open({ runtime: withTimersOf(clock, systemRuntime()) });
   return world.spawn({ nodeName: 'b', stallTimeoutMs: 120_000 });
 }
 

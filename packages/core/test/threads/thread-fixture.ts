@@ -4,13 +4,13 @@ import {
   type ActorSystemOptions,
   type AskOptions,
   pool,
-  type Runtime,
   systemRuntime,
   type ThreadPoolOptions,
 } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
 import { afterEach, vi } from 'vitest';
 import { build } from './build-modules.ts';
+import { withTimersOf } from '../../../../tools/testing/manual-timers.ts';
 
 export const workerUrl: string = await build('worker');
 const loaded = (await import(workerUrl)) as typeof import('./modules/worker.ts');
@@ -36,21 +36,11 @@ export function start(options: Partial<ThreadPoolOptions> = {}, actor = worker, 
   return { system, ref: system.spawn(pool(actor, wanted), { name: 'workers', args: 'first' }) };
 }
 
-/** Returns a runtime for real I/O whose timers fire only when the test advances the clock. */
-function withTimersOf(clock: Simulation): Runtime {
-  const simulated = clock.runtime('node');
-  return {
-    ...systemRuntime(),
-    monotonicMs: () => simulated.monotonicMs(),
-    after: (ms, body) => simulated.after(ms, body),
-  };
-}
-
 /** Like `start`, but the main thread's deadlines and grace periods pass only when the test advances the clock. */
 export function startWithClock(actor = worker) {
   const clock = new Simulation();
   clocks.push(clock);
-  return { clock, ...start({}, actor, newSystem({ runtime: withTimersOf(clock) })) };
+  return { clock, ...start({}, actor, newSystem({ runtime: withTimersOf(clock, systemRuntime()) })) };
 }
 
 export const failure = (promise: Promise<unknown>): Promise<unknown> =>
