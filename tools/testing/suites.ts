@@ -43,6 +43,18 @@ export const unitTests = (selection: Selection): Project[] => [
 export const integrationTests = (selection: Selection, name = 'int'): Project =>
   built(name, { ...filesOf(selection, '.int'), env: { ...selection.env }, ...mostlyWaiting });
 
+/** Returns the nightly projects. Files named `NAME.exclusive…` run last and one at a time. */
+export function nightlyTests(env: Record<string, string>): Project[] {
+  const selection = { suites: ['nightly'], env } as const;
+  const { include, exclude } = filesOf(selection, '.int');
+  const exclusive = filesOf(selection, '.int', '*.exclusive');
+  return [
+    ...unitTests(selection),
+    built('int', { include, exclude: [...exclude, ...exclusive.include], env, ...mostlyWaiting }),
+    built('exclusive', { ...exclusive, env, maxWorkers: 1, sequence: { groupOrder: 2 } }),
+  ];
+}
+
 /** These tests start worker threads, whose code Node.js loads without Vitest, so they need the built packages. */
 const threaded = new Set(['core', 'released']);
 

@@ -21,7 +21,10 @@ export function openNetwork(size: number): Promise<Network> {
   return canCreateNamespaces ? Promise.resolve(new NamespaceNetwork(size)) : ProxyNetwork.open(size);
 }
 
-/** A network of namespaces, each of which has a veth link to one of two bridges. */
+/**
+ * A network of namespaces, each of which has a veth link to one of two bridges. The bridges have a namespace too,
+ * because a change to the host's interfaces makes Chromium abort the requests of other tests.
+ */
 class NamespaceNetwork implements Network {
   readonly addresses;
   readonly #name = `a${process.pid}`;
@@ -31,15 +34,16 @@ class NamespaceNetwork implements Network {
       host: `10.77.0.${node + 1}`,
       port: 7_000,
     }));
+    ip(`netns add ${this.#name}`);
     for (const side of [0, 1]) {
-      ip(`link add ${this.#name}b${side} type bridge`);
-      ip(`link set ${this.#name}b${side} up`);
+      ip(`-n ${this.#name} link add ${this.#name}b${side} type bridge`);
+      ip(`-n ${this.#name} link set ${this.#name}b${side} up`);
     }
     for (const [node, { host }] of this.addresses.entries()) {
       const [namespace, veth] = [this.#namespace(node), this.#veth(node)];
       ip(`netns add ${namespace}`);
-      ip(`link add ${veth} type veth peer name eth0 netns ${namespace}`);
-      ip(`link set ${veth} master ${this.#name}b0 up`);
+      ip(`-n ${this.#name} link add ${veth} type veth peer name eth0 netns ${namespace}`);
+      ip(`-n ${this.#name} link set ${veth} master ${this.#name}b0 up`);
       ip(`-n ${namespace} address add ${host}/24 dev eth0`);
       for (const device of ['eth0', 'lo']) ip(`-n ${namespace} link set ${device} up`);
     }
@@ -50,16 +54,17 @@ class NamespaceNetwork implements Network {
   }
 
   split(nodes: readonly number[]): void {
-    for (const node of nodes) ip(`link set ${this.#veth(node)} master ${this.#name}b1`);
+    for (const node of nodes) ip(`-n ${this.#name} link set ${this.#veth(node)} master ${this.#name}b1`);
   }
 
   heal(): void {
-    for (const node of this.addresses.keys()) ip(`link set ${this.#veth(node)} master ${this.#name}b0`);
+    for (const node of this.addresses.keys())
+      ip(`-n ${this.#name} link set ${this.#veth(node)} master ${this.#name}b0`);
   }
 
   async close(): Promise<void> {
     for (const node of this.addresses.keys()) ip(`netns delete ${this.#namespace(node)}`);
-    for (const side of [0, 1]) ip(`link delete ${this.#name}b${side}`);
+    ip(`netns delete ${this.#name}`);
   }
 
   #namespace = (node: number): string => `${this.#name}n${node}`;
