@@ -11,7 +11,7 @@ import { msgpackr } from './msgpackr.ts';
  * The scan and msgpackr take about twice as long as our reader, which would show in the cost of a request with a larger
  * state. Each value takes at least one byte, so this also enforces `elementsMax`.
  */
-const ordinaryMaxBytes = 1_024;
+const ordinaryMaxBytes = 256;
 const { depthMax } = defaultRemotingLimits;
 const firstOwnShapeToken = firstShapeToken + sharedShapesMax;
 /** The sizes of the numbers that follow the tokens 0xca to 0xd3. */
