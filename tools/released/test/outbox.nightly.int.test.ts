@@ -8,7 +8,11 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { checkLinearizability, kvRegister } from '@actor/core/testkit';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { type Answer, EntityWorld } from '../../../packages/cluster/test/processes/entity-world.int.ts';
+import {
+  type Answer,
+  EntityWorld,
+  slowFailover,
+} from '../../../packages/cluster/test/processes/entity-world.int.ts';
 import { time } from '../../../packages/cluster/test/processes/process-world.int.ts';
 import { released } from '../programs.mjs';
 
@@ -105,7 +109,7 @@ async function untilEachPayerHasPaid(count: number): Promise<void> {
 describe(`a cluster of release ${release} under load`, () => {
   beforeAll(async () => {
     writeFileSync(releasedProgram, released(release, 'node.mjs.br'));
-    world = await EntityWorld.open();
+    world = await EntityWorld.open(slowFailover);
     await Promise.all(nodes.map((node) => world.start(node, '1.0.0', releasedProgram)));
     for (const { payer, payee } of pairs)
       for (const key of [payer, payee]) await ask('put', key, openingBalance);

@@ -5,7 +5,11 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { EntityWorld, present } from '../../../packages/cluster/test/processes/entity-world.int.ts';
+import {
+  EntityWorld,
+  present,
+  slowFailover,
+} from '../../../packages/cluster/test/processes/entity-world.int.ts';
 import { time } from '../../../packages/cluster/test/processes/process-world.int.ts';
 import { released, releases } from '../programs.mjs';
 
@@ -29,7 +33,7 @@ describe.each(releases())('the replicated states of release %s', (release) => {
   let world: EntityWorld;
   beforeAll(async () => {
     writeFileSync(releasedProgram, released(release, 'node.mjs.br'));
-    world = await EntityWorld.open();
+    world = await EntityWorld.open(slowFailover);
     await Promise.all(nodes.map((node) => world.start(node, '1.0.0', releasedProgram)));
     await put('first');
   });

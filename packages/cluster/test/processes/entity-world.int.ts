@@ -36,6 +36,8 @@ const longTimeoutMs = 60_000;
 
 /** The timing for tests in which nodes only stop gracefully, so that a slow node is never taken for a failed one. */
 export const withoutFailover = { leaseMs: 30_000, leaderTimeoutMs: 60_000, stallTimeoutMs: 60_000 };
+/** The timing for tests that kill a node, and can wait for its lease to end. */
+export const slowFailover = { ...withoutFailover, leaseMs: 10_000 };
 
 class NodeProcess {
   readonly process: ChildProcess;
