@@ -11,6 +11,8 @@ export interface KeyRetention {
   readonly retentionMs: number | undefined;
   /** True if the actor sets `receiptsMax`, which retains its keys by count. */
   readonly isRetainedByCount: boolean;
+  /** True if the keys that callers pass expire even while they are among the newest. */
+  readonly isRetainedByTimeOnly: boolean;
 }
 
 export interface KeyArchivePolicyOptions extends KeyRetention {
@@ -22,11 +24,18 @@ export interface KeyArchivePolicyOptions extends KeyRetention {
 export function keyRetentionOf({
   actor,
   deduplicateForMs,
+  deduplicateBy,
 }: {
   readonly actor: Actor;
   readonly deduplicateForMs?: number | undefined;
+  readonly deduplicateBy?: string | undefined;
 }): KeyRetention {
-  return { retentionMs: deduplicateForMs, isRetainedByCount: actor.definition.receiptsMax !== undefined };
+  const isRetainedByCount = actor.definition.receiptsMax !== undefined;
+  return {
+    retentionMs: deduplicateForMs,
+    isRetainedByCount,
+    isRetainedByTimeOnly: deduplicateBy === 'time' && !isRetainedByCount,
+  };
 }
 
 const diskRetentionMs = 86_400_000;
@@ -59,6 +68,10 @@ export class KeyArchivePolicy {
   get retentionMs(): number {
     const { retentionMs, store } = this.#options;
     return retentionMs ?? (store.isHeldInMemory ? memoryRetentionMs : diskRetentionMs);
+  }
+
+  get isRetainedByTimeOnly(): boolean {
+    return this.#options.isRetainedByTimeOnly;
   }
 
   /** Returns the expiry time of the window for keys that are stored now. */

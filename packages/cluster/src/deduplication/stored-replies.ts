@@ -65,6 +65,10 @@ export class StoredReplies {
     this.#names = new ItemNames(options.entityKey, replyGeneration);
   }
 
+  get replacesKeys(): boolean {
+    return this.#options.policy.isRetainedByTimeOnly;
+  }
+
   /** @throws if the payload is not plain data, or the stored reply can't be decoded. */
   find(receipt: string, payload: unknown, upcoming: (max: number) => readonly string[]): ReplyLookup {
     const found =

@@ -62,10 +62,17 @@ export type EntityOptions<A, Ordered extends boolean = boolean, S = unknown> = {
   readonly remember?: boolean | undefined;
   /**
    * The minimum time in milliseconds for which the store retains the deduplication key of a reliable message, from one
-   * minute to ten years. The last 1,000 keys never expire. Requires a `store`, and an actor without `receiptsMax`.
+   * minute to ten years. Requires a `store`, and an actor without `receiptsMax`.
    * @defaultValue 3_600_000 for a store that is held in memory, such as `replicatedState()`, otherwise 86_400_000
    */
   readonly deduplicateForMs?: number | undefined;
+  /**
+   * With `'time'`, a key that a caller passes expires after `deduplicateForMs`, so steady traffic needs steady space.
+   * With `'time-and-count'`, it also stays while it is among the entity's last 1,000. A change applies only to new
+   * keys. An actor's `receiptsMax` takes precedence.
+   * @defaultValue 'time-and-count'
+   */
+  readonly deduplicateBy?: 'time' | 'time-and-count' | undefined;
   /**
    * Required with a node-local store such as `memoryStateStore()`, to confirm that states are lost with the
    * node and don't follow an entity that moves.
@@ -191,6 +198,11 @@ export const entityOptions: OptionTable<
       rule: rules.whole(60_000, 315_360_000_000),
       change: { restart: 'it is part of the store configuration' },
     },
+    deduplicateBy: {
+      rule: rules.oneOf('time', 'time-and-count'),
+      default: 'time-and-count',
+      change: { restart: 'it is part of the store configuration' },
+    },
     remember: {
       rule: rules.flag,
       default: false,
@@ -267,6 +279,7 @@ export function createEntityType<M extends Messages, S, A>(
     parts: checked.parts,
     hooks: checked.hooks ?? hooksOfEarlierWorkflow(actor.protocol),
     deduplicateForMs: checked.deduplicateForMs,
+    deduplicateBy: checked.deduplicateBy,
     store: opened,
     index: index && new IndexDefinition(index, actor.definition),
     ignoresUnnamedStates: checked.ignoreUnnamedStates,

@@ -37,4 +37,5 @@ export interface EntityTypeConfig extends EntityTypeSpec {
   readonly parts?: EntityParts | undefined;
   readonly hooks?: EntityTypeHooks | undefined;
   readonly deduplicateForMs?: number | undefined;
+  readonly deduplicateBy?: 'time' | 'time-and-count' | undefined;
 }

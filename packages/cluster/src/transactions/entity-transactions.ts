@@ -93,7 +93,8 @@ export class EntityTransactions implements TransactionStore {
     if (rejection !== undefined) throw rejection;
     const content = this.#running ?? new WriteContent();
     if (staged !== undefined) content.addStaged(staged);
-    if (receipt !== undefined) this.#addReceipt(content, receipt, transaction, hasState);
+    const isKeyInReply = reply !== undefined && this.#target.stager().replies.replacesKeys;
+    if (receipt !== undefined && !isKeyInReply) this.#addReceipt(content, receipt, transaction, hasState);
     if (reply !== undefined) content.addReply(reply);
     const storesState = hasState && !deletes;
     const stateBytes = storesState ? this.#checkState(transaction, content) : Infinity;
