@@ -11,7 +11,7 @@ export function createApp(cluster: ClusterManager, storage: { store: StateStoreF
   return {
     shows: cluster.entities(show, storage),
     wallets: cluster.entities(wallet, storage),
-    purchases: workflows(cluster, purchase, storage),
+    purchases: workflows(cluster, purchase, { ...storage, keepMs: 0 }),
   };
 }
 

@@ -41,19 +41,18 @@ console.log(
 const seats = live(bob.ref<typeof Show>('show', 'gala')).seats();
 const watching = (async () => {
   for await (const map of seats) {
-    console.log(`bob sees: ${map.join(' ')}`);
+    console.log(`bob sees: ${map.slice(0, 8).join(' ')}`);
     if (map.includes('sold')) break;
   }
 })();
 
-// The id of a purchase is its key: a repeat gets the same reply, and a new attempt needs a new id.
-const buy = (id: string) => ada.ref<typeof PurchaseRun>('purchase', id).ask.run({ showId: 'gala', holdId });
-console.log(`ada buys: ${await buy('1')}`);
+const buy = () => ada.ref<typeof PurchaseRun>('purchase').ask.run({ showId: 'gala', holdId });
+console.log(`ada buys: ${await buy()}`);
 
 const wallet = ada.ref<typeof Wallet>('wallet');
 const topUp = () => reliable(wallet).ask.topUp(5_000, { key: 'top-up-1' });
 console.log(`ada tops up with a double click: ${(await Promise.all([topUp(), topUp()])).join(', ')}`);
-console.log(`ada buys with a double click: ${(await Promise.all([buy('2'), buy('2')])).join(', ')}`);
+console.log(`ada buys with a double click: ${(await Promise.all([buy(), buy()])).join(', ')}`);
 
 await watching;
 console.log(`ada has ${await wallet.ask.balance()} cents left`);

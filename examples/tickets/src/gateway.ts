@@ -9,9 +9,6 @@ export function createGateway({ shows, wallets, purchases }: App) {
   const web = gateway({ authenticate: ({ token }) => (token ? { subject: token } : undefined) });
   web.expose(Show, { messages: ['hold', 'seats'], to: ({ key }) => key === 'gala' && shows.get(key) });
   web.expose(Wallet, { messages: ['topUp', 'balance', 'give'], to: ({ user }) => wallets.get(user.subject) });
-  web.expose(PurchaseRun, {
-    messages: ['run'],
-    to: ({ user, key }) => purchases.get(`${user.subject}/${key}`),
-  });
+  web.expose(PurchaseRun, { messages: ['run'], to: ({ user }) => purchases.get(user.subject) });
   return web;
 }

@@ -8,6 +8,7 @@ const token = new URLSearchParams(location.search).get('user') ?? 'ada';
 const client = connect({ url: '/actors', token });
 const gala = client.ref<typeof Show>('show', 'gala');
 const wallet = client.ref<typeof Wallet>('wallet');
+const purchase = client.ref<typeof PurchaseRun>('purchase');
 const [seats, actions] = document.querySelectorAll('p');
 const output = document.querySelector('output');
 let holdId = 0;
@@ -19,13 +20,15 @@ function button(label: string, action: () => Promise<unknown>) {
 
 const hold = async (seat: number) => `hold ${(holdId = await reliable(gala).ask.hold([seat]))}`;
 const topUp = () => reliable(wallet).ask.topUp(5_000);
-function buy() {
-  const purchase = client.ref<typeof PurchaseRun>('purchase', crypto.randomUUID());
-  return purchase.ask.run({ showId: 'gala', holdId });
-}
+const buy = () => reliable(purchase).ask.run({ showId: 'gala', holdId });
 
+const buttons: HTMLElement[] = [];
 const seatMap = live(gala).seats();
 seatMap.subscribe(({ value = [] }) => {
-  seats?.replaceChildren(...value.map((status, seat) => button(`${seat} ${status}`, () => hold(seat))));
+  for (const [seat, status] of value.entries()) {
+    const element = (buttons[seat] ??= button(`${seat}`, () => hold(seat)));
+    if (!element.title) seats?.append(element);
+    if (element.title !== status) element.title = status;
+  }
 });
 actions?.append(button('Top up', topUp), button('Buy', buy));

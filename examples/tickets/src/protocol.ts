@@ -1,10 +1,11 @@
 // The messages of the shop. Those that clients send have schemas. The others are internal.
 
-import { ask, protocol, refusals, tell, view } from '@actor/core';
+import { ask, protocol, refusals, tell, type Undelivered, view } from '@actor/core';
 import { runProtocol } from '@actor/workflow';
 import { z } from 'zod';
 
-export const seatCount = 8;
+export const seatCount = 2_000;
+export const heldSeatsMax = 8;
 export const seatCents = 2_000;
 export const holdMs = 10 * 60_000;
 
@@ -16,7 +17,8 @@ export const Wallet = protocol('wallet', {
   topUp: ask(Cents, z.int()),
   balance: ask(z.void(), z.int()),
   give: ask(z.object({ to: Id, cents: Cents }), z.void(), refusals<{ tooLow: void }>()),
-  receive: tell<number>(),
+  receive: tell<number, { notOpen: void }>(),
+  takeBack: tell<Undelivered<number, { notOpen: void }>>(),
   pay: ask<number, void, { tooLow: void }>(),
   refund: ask<number>(),
 });
@@ -24,15 +26,16 @@ export const Wallet = protocol('wallet', {
 export type Claim = { holdId: number; buyer: string };
 
 export const Show = protocol('show', {
-  hold: ask(z.array(Seat).min(1).max(seatCount), z.int(), refusals<{ taken: void }>()),
+  hold: ask(z.array(Seat).min(1).max(heldSeatsMax), z.int(), refusals<{ taken: void; tooMany: void }>()),
   seats: view(undefined, z.array(z.enum(['free', 'held', 'sold']))),
   price: ask<Claim, number, { noSuchHold: void }>(),
   sell: ask<Claim, void, { noSuchHold: void }>(),
+  isSold: ask<Claim, boolean>(),
   release: ask<number>(),
   expire: tell(),
 });
 
 export const Purchase = protocol('purchase', {
-  run: ask(z.object({ showId: Id, holdId: z.int() }), z.enum(['sold', 'too little money'])),
+  run: ask(z.object({ showId: z.literal('gala'), holdId: z.int() }), z.enum(['sold', 'too little money'])),
 });
 export const PurchaseRun = runProtocol(Purchase); // the purchase as browsers see it

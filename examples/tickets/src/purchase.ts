@@ -12,11 +12,12 @@ export const purchase = workflow(
     if (buyer === undefined) throw run.cancel('a purchase needs a user');
     const [show, wallet] = [run.entities(Show).get(showId).ask, run.entities(Wallet).get(buyer).ask];
     const hold = { holdId, buyer };
-    const cents = await show.price(hold);
     try {
+      const cents = await show.price(hold);
       await wallet.pay(cents, { undo: (_, { entities }) => entities(Wallet).get(buyer).ask.refund(cents) });
     } catch (error) {
       if (isRefusal(error, Wallet, 'tooLow')) return 'too little money';
+      if (isRefusal(error, Show, 'noSuchHold') && (await show.isSold(hold))) return 'sold';
       throw error;
     }
     await show.sell(hold, { undo: (_, { entities }) => entities(Show).get(showId).ask.release(holdId) });

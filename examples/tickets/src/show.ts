@@ -1,57 +1,56 @@
 // The seats of one show. A seat belongs to at most one hold, which is either sold or expires.
 
-import { durable, message, refuse } from '@actor/core';
-import { type Claim, holdMs, seatCents, seatCount, Show } from './protocol.ts';
+import { collection, durable, message, refuse } from '@actor/core';
+import { type Claim, heldSeatsMax, holdMs, seatCents, seatCount, Show } from './protocol.ts';
 
-type Hold = {
-  id: number;
-  user: string;
-  seats: readonly number[];
-  expiresAtMs: number;
-  status: 'held' | 'sold';
-};
+type Hold = { id: number; user: string | null; seats: readonly number[]; expiresAtMs: number };
+type State = { lastId: number; seats: ('free' | 'held' | 'sold')[]; holds: Hold[] };
 
-const statusOf = (holds: readonly Hold[], seat: number) =>
-  holds.find(({ seats }) => seats.includes(seat))?.status ?? 'free';
+const Sales = collection<Hold>('sales');
 
-const nextExpiry = (holds: readonly Hold[]) =>
-  Math.min(...holds.filter(({ status }) => status === 'held').map(({ expiresAtMs }) => expiresAtMs));
-
-/** Returns the buyer's unsold hold, or refuses. It checks the time, because a reminder can be late. */
-function claim(holds: readonly Hold[], { holdId, buyer }: Claim, nowMs: number): Hold {
-  const hold = holds.find(({ id, user }) => id === holdId && user === buyer);
-  if (hold?.status !== 'held' || hold.expiresAtMs <= nowMs) throw refuse(Show, 'noSuchHold');
+/** Returns the buyer's hold, or refuses. It checks the time, because a reminder can be late. */
+function claim({ holds }: State, { holdId, buyer }: Claim, nowMs: number): Hold {
+  const hold = holds.find(({ id }) => id === holdId);
+  if (hold?.user !== buyer || hold.expiresAtMs <= nowMs) throw refuse(Show, 'noSuchHold');
   return hold;
 }
 
 export const show = durable(Show, {
-  state: () => ({ lastId: 0, holds: [] as Hold[] }),
-  views: {
-    seats: ({ state }) => Array.from({ length: seatCount }, (_, seat) => statusOf(state.holds, seat)),
-  },
+  state: (): State => ({ lastId: 0, seats: Array<'free'>(seatCount).fill('free'), holds: [] }),
+  views: { seats: ({ state }) => state.seats },
   on: {
     hold(ctx, seats) {
+      for (const seat of seats) {
+        if (ctx.state.seats[seat] !== 'free') throw refuse(Show, 'taken');
+        ctx.state.seats[seat] = 'held';
+      }
       const { holds } = ctx.state;
-      if (seats.some((seat) => statusOf(holds, seat) !== 'free')) throw refuse(Show, 'taken');
-      const id = ++ctx.state.lastId;
-      const user = ctx.headers?.['subject'] ?? 'box-office'; // only the server's own calls have no subject
-      holds.push({ id, user, seats: [...new Set(seats)], expiresAtMs: ctx.now() + holdMs, status: 'held' });
-      ctx.remind('expire', { at: nextExpiry(holds) }, message('expire'));
-      return id;
+      const user = ctx.headers?.['subject'] ?? null; // null is the box office: the server's own calls
+      const held = holds.filter((hold) => hold.user === user).flatMap((hold) => hold.seats);
+      if (user !== null && held.length + seats.length > heldSeatsMax) throw refuse(Show, 'tooMany');
+      if (holds.length === 0) ctx.remind('expire', { afterMs: holdMs }, message('expire'));
+      holds.push({ id: ++ctx.state.lastId, user, seats, expiresAtMs: ctx.now() + holdMs });
+      return ctx.state.lastId;
     },
-    price: (ctx, request) => claim(ctx.state.holds, request, ctx.now()).seats.length * seatCents,
+    price: (ctx, request) => claim(ctx.state, request, ctx.now()).seats.length * seatCents,
     sell(ctx, request) {
-      claim(ctx.state.holds, request, ctx.now()).status = 'sold';
+      const hold = claim(ctx.state, request, ctx.now());
+      for (const seat of hold.seats) ctx.state.seats[seat] = 'sold';
+      ctx.collection(Sales).put(`${hold.id}`, hold);
+      ctx.state.holds = ctx.state.holds.filter(({ id }) => id !== hold.id);
     },
-    release(ctx, holdId) {
-      ctx.state.holds = ctx.state.holds.filter(({ id }) => id !== holdId);
+    isSold: async (ctx, { holdId, buyer }) => (await ctx.collection(Sales).get(`${holdId}`))?.user === buyer,
+    async release(ctx, holdId) {
+      const sale = await ctx.collection(Sales).get(`${holdId}`);
+      for (const seat of sale?.seats ?? []) ctx.state.seats[seat] = 'free';
+      ctx.collection(Sales).delete(`${holdId}`);
     },
     expire(ctx) {
-      ctx.state.holds = ctx.state.holds.filter(
-        (hold) => hold.status === 'sold' || hold.expiresAtMs > ctx.now(),
-      );
-      const at = nextExpiry(ctx.state.holds);
-      if (at < Infinity) ctx.remind('expire', { at }, message('expire'));
+      const { holds, seats } = ctx.state;
+      const next = holds.find((hold) => hold.expiresAtMs > ctx.now()); // the oldest holds come first
+      const expired = holds.splice(0, next ? holds.indexOf(next) : holds.length);
+      for (const seat of expired.flatMap((hold) => hold.seats)) seats[seat] = 'free';
+      if (next) ctx.remind('expire', { at: next.expiresAtMs }, message('expire'));
     },
   },
 });

@@ -5,13 +5,28 @@ import { type TestTools, testWorkflow } from '@actor/workflow/testkit';
 import { expect, test } from 'vitest';
 import { holdMs, Show, Wallet } from '../src/protocol.ts';
 import { purchase } from '../src/purchase.ts';
-import { show } from '../src/show.ts';
+import { show as realShow } from '../src/show.ts';
 import { wallet } from '../src/wallet.ts';
 
-/** The test's own calls have no subject, so its holds belong to this user. */
-const buyer = { subject: 'box-office' };
-const order = { showId: 'gala', holdId: 1 };
+const buyer = { subject: 'ada' };
+const order = { showId: 'gala', holdId: 1 } as const;
 const noSuchHold = { code: 'WORKFLOW_CANCELLED', cause: { refusal: { name: 'noSuchHold' } } };
+
+/** The calls of `testWorkflow` have no subject, so this show gives each hold to the buyer. */
+const show: typeof realShow = {
+  ...realShow,
+  definition: {
+    ...realShow.definition,
+    on: {
+      ...realShow.definition.on,
+      hold(ctx, seats) {
+        const id = realShow.definition.on.hold(ctx, seats);
+        for (const hold of ctx.state.holds) hold.user = buyer.subject;
+        return id;
+      },
+    },
+  },
+};
 
 /** Holds seats 0 and 1, which cost 4,000 cents, and gives the buyer `cents`. */
 async function prepare({ entities }: TestTools, cents: number) {
@@ -21,7 +36,7 @@ async function prepare({ entities }: TestTools, cents: number) {
   await money.topUp(cents);
   const isFree = (seat: number) =>
     gala.hold([seat]).then(
-      (id) => gala.release(id).then(() => true),
+      () => true,
       (error: unknown) => (isRefusal(error, Show, 'taken') ? false : Promise.reject(error as Error)),
     );
   return { gala, money, isFree };
@@ -50,7 +65,8 @@ test('a purchase succeeds after a top-up and charges once, wherever it crashes',
       expect(await purchases.get('1').run(order, buyer)).toBe('too little money');
       await money.topUp(6_000);
       expect(await purchases.get('2').run(order, buyer)).toBe('sold');
-      await expect(purchases.get('3').run(order, buyer)).rejects.toMatchObject(noSuchHold);
+      expect(await purchases.get('3').run(order, buyer)).toBe('sold');
+      await expect(purchases.get('4').run(order, { subject: 'bob' })).rejects.toMatchObject(noSuchHold);
       await tools.sleep(holdMs);
       expect([await money.balance(), await isFree(0)]).toEqual([5_000, false]);
     },

@@ -65,15 +65,15 @@ test('a sale and the money survive a kill and a rolling deploy', async () => {
   const order = { showId: 'gala', holdId: await ask('show/hold?key=gala', [0]) };
 
   await nodes[0]?.program.end('SIGKILL');
-  await expect.poll(() => ask('purchase/run?key=1', order), patiently).toBe('sold');
+  await expect.poll(() => ask('purchase/run', order), patiently).toBe('sold');
   for (const [index, node] of nodes.entries()) {
     if (index > 0) await node.program.end('SIGTERM');
     nodes[index] = await readme.startNode(index, { APP_VERSION: '2' });
   }
 
-  expect(await ask('purchase/run?key=1', order)).toBe('sold');
+  expect(await ask('purchase/run', order)).toBe('sold');
   expect(await ask('wallet/balance')).toBe(3_000);
-  expect(await get(`${nodes[2]?.url}/seats`)).toEqual(['sold', ...Array<string>(7).fill('free')]);
+  expect(await get(`${nodes[2]?.url}/seats`)).toEqual(['sold', ...Array<string>(1_999).fill('free')]);
   const headers = { authorization: `Bearer ${readme.secrets['ADMIN_TOKEN']}` };
   const inspection = await fetch(`http://127.0.0.1:${nodes[2]?.env['ADMIN_PORT']}/cluster.json`, { headers });
   expect(await inspection.text()).toContain('"appVersion":"2"');
