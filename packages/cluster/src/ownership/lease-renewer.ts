@@ -1,7 +1,7 @@
 // Keeps the lease of this node's host. A lease comes from the consensus's lease table if there is one, and
 // otherwise from the leader. Either way, it is counted from the moment at which it was requested.
 
-import type { Consensus, Logger, NodeId, Runtime, Timer } from '@actor/core';
+import type { Consensus, Counter, Logger, NodeId, Runtime, Timer } from '@actor/core';
 import { type Channel, type LeaseTable, type Moment, momentOf } from '@actor/core/plugin';
 import type { ClusterSettingsState } from './agreement.ts';
 import type { Host } from './host.ts';
@@ -16,6 +16,7 @@ export interface LeaseRenewerOptions {
   readonly channel: Pick<Channel, 'send'>;
   readonly runtime: Runtime;
   readonly logger: Logger;
+  readonly lostLeases?: Counter;
   /** The lease length. It is read on each use, because the cluster can change it. */
   readonly leaseMs: number;
   /** Returns the cluster-wide settings from this node's copy of the shard table. */
@@ -190,11 +191,13 @@ export class LeaseRenewer {
     if (isHeld) this.#expiryTimer = runtime.after(remainingMs, () => this.#checkLease());
     if (isHeld === this.#wasHeld) return;
     this.#wasHeld = isHeld;
-    if (!isHeld && this.#hostId !== undefined)
+    if (!isHeld && this.#hostId !== undefined) {
+      this.#options.lostLeases?.add(1);
       logger.warn(
         { leaseMs: lengthMs },
         "this node's lease has expired, so its entities stop and its locks abort; if its event loop was blocked, raise leaseMs",
       );
+    }
     onLeaseChanged();
   }
 }

@@ -106,6 +106,19 @@ describe('the lease holder', () => {
     expect(harness.warnings).toEqual([{ leaseMs }]);
   });
 
+  test('an expired lease is counted once, and a lease that ends with its node is not', async () => {
+    let count = 0;
+    const host = new HostHarness({ lostLeases: { add: (amount) => void (count += amount) } });
+    await host.leaseHolder.addEntityType(kind('cart'));
+    host.grant();
+    await host.simulation.advance(3 * leaseMs);
+    host.grant();
+    expect([count, host.leaseHolder.isHeld]).toEqual([1, true]);
+    host.leaseHolder.stop();
+    await host.simulation.advance(3 * leaseMs);
+    expect(count).toBe(1);
+  });
+
   test('a lease that expired while the machine was suspended is reported as lost before it is renewed', async () => {
     harness.grant();
     harness.changes.length = 0;
