@@ -4,12 +4,14 @@ import { ask, protocol, refusals, tell, type Undelivered, view } from '@actor/co
 import { runProtocol } from '@actor/workflow';
 import { z } from 'zod';
 
+export const showIds = new Set(['gala']);
 export const seatCount = 2_000;
 export const heldSeatsMax = 8;
 export const seatCents = 2_000;
 export const holdMs = 10 * 60_000;
 
 const Id = z.string().regex(/^\w[\w@.|+-]{0,127}$/);
+const ShowId = z.string().refine((id) => showIds.has(id));
 const Seat = z.int().min(0).lt(seatCount);
 const Cents = z.int().positive().max(100_000);
 
@@ -36,6 +38,6 @@ export const Show = protocol('show', {
 });
 
 export const Purchase = protocol('purchase', {
-  run: ask(z.object({ showId: z.literal('gala'), holdId: z.int() }), z.enum(['sold', 'too little money'])),
+  run: ask(z.object({ showId: ShowId, holdId: z.int() }), z.enum(['sold', 'too little money'])),
 });
 export const PurchaseRun = runProtocol(Purchase); // the purchase as browsers see it
