@@ -1,2 +1,10 @@
 /** The benchmarks that are whole programs with their own options, each in the folder of its name. */
-export const programNames: readonly string[] = ['balance', 'growth', 'large', 'rolling', 'trials', 'wake'];
+export const programNames: readonly string[] = [
+  'balance',
+  'growth',
+  'large',
+  'rolling',
+  'tickets',
+  'trials',
+  'wake',
+];
