@@ -52,6 +52,7 @@ export type ActorErrorCode =
   | 'ACTOR_SESSION_EXPIRED'
   | 'ACTOR_REPLY_EXPIRED'
   | 'ACTOR_REMOTE'
+  | 'ACTOR_HANDLER_TIMEOUT'
   | 'ACTOR_DISCOVERY_UNAVAILABLE'
   | 'ACTOR_LEASE_LOST'
   | 'ACTOR_BIND_FAILED'
@@ -107,6 +108,7 @@ const traitsByCode: Readonly<Record<ActorErrorCode, ErrorTraits>> = {
   ACTOR_REPLY_EXPIRED: permanentUnknownOutcomeTraits,
   // These codes report a failure in the receiver.
   ACTOR_REMOTE: permanentUnknownOutcomeTraits,
+  ACTOR_HANDLER_TIMEOUT: permanentUnknownOutcomeTraits,
   // These codes report a problem in the node's environment.
   ACTOR_DISCOVERY_UNAVAILABLE: transientTraits,
   ACTOR_LEASE_LOST: transientTraits,

@@ -36,6 +36,7 @@ export interface ActivationHost {
   readonly isHeld: boolean;
   readonly runtime: Runtime;
   readonly protocol: Protocol;
+  readonly handlerTimeoutMs: number | undefined;
   refOf(id: string): ActorRef;
   /** Connects an entity whose state has been loaded to the outbox. */
   createMail(activation: Activation, state: EntityState): EntityMail;
@@ -169,6 +170,10 @@ export class Activation implements Tenure, MailReceiver {
     this.isNotified = options.isNotified ?? false;
     this.#isTriggeredByMessage = options.isAwaited;
     this.#isPersistent = options.isPersistent;
+  }
+
+  get handlerTimeoutMs(): number | undefined {
+    return this.#host.handlerTimeoutMs;
   }
 
   get epoch(): number | undefined {

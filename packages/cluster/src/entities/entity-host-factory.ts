@@ -98,6 +98,7 @@ export class EntityHostFactory {
       actor,
       args,
       passivateAfterMs,
+      handlerTimeoutMs: kind.handlerTimeoutMs,
       singletonId,
       gate: this.#options.gate,
       isInMaintenance,

@@ -47,6 +47,7 @@ import { UnreadableStates } from '../persistence/unreadable-states.ts';
 
 export interface EntityHostOptions extends EntityMailOptions {
   readonly passivateAfterMs: number;
+  readonly handlerTimeoutMs?: number | undefined;
   readonly refuseDelete?: ((id: string) => string | undefined) | undefined;
   /** The id of the only instance if the entity type is a singleton, and otherwise undefined. */
   readonly singletonId: string | undefined;
@@ -171,6 +172,10 @@ export class EntityHost implements LocalEntities, ActivationHost {
 
   get protocol(): Protocol {
     return this.#options.actor.protocol;
+  }
+
+  get handlerTimeoutMs(): number | undefined {
+    return this.#options.handlerTimeoutMs;
   }
 
   get reminders(): Reminders | undefined {

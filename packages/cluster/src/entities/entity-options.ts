@@ -45,6 +45,12 @@ export type EntityOptions<A, Ordered extends boolean = boolean, S = unknown> = {
    */
   readonly passivateAfterMs?: number | undefined;
   /**
+   * How long an asynchronous handler may take before it fails, in milliseconds. A `handlerTimeoutMs` in the definition
+   * takes precedence, so all entity types can share one options object.
+   * @defaultValue none: a handler that hangs blocks its entity
+   */
+  readonly handlerTimeoutMs?: number | undefined;
+  /**
    * Restricts the entities to nodes with this metadata.
    * @defaultValue {}: every node that calls `entities()` with the actor
    */
@@ -159,6 +165,7 @@ export const entityOptions: OptionTable<
   | 'refuseDelete'
   | 'parts'
   | 'hooks'
+  | 'handlerTimeoutMs'
   | 'deduplicateForMs'
 > = new OptionTable(
   {
@@ -209,6 +216,7 @@ export const entityOptions: OptionTable<
       change: { restart: 'entities are recorded when they are activated' },
     },
     passivateAfterMs: { rule: rules.patience, default: 300_000, change: 'node' },
+    handlerTimeoutMs: { rule: rules.patience, change: { restart: 'it is part of the application code' } },
     where: {
       rule: rules.object,
       default: {},
@@ -268,6 +276,7 @@ export function createEntityType<M extends Messages, S, A>(
     shards,
     where,
     passivateAfterMs,
+    handlerTimeoutMs: checked.handlerTimeoutMs,
     actor: actor as unknown as Actor,
     args: args ?? (() => undefined),
     isExclusive: exclusive,

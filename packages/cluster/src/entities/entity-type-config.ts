@@ -12,6 +12,7 @@ export interface EntityTypeConfig extends EntityTypeSpec {
   readonly actor: Actor;
   readonly args: (id: string) => unknown;
   readonly passivateAfterMs: number;
+  readonly handlerTimeoutMs?: number | undefined;
   readonly store: StoreAdapter | undefined;
   readonly index?: IndexDefinition | undefined;
   readonly ignoresUnnamedStates?: boolean | undefined;

@@ -124,10 +124,11 @@ export abstract class Activity<C extends Child<C>> implements Caller {
     if (run === undefined) return;
     this.currentRun = undefined;
     run.stopTimer?.cancel();
+    run.deadline?.cancel();
     // A resource that the handler created, such as a socket, may keep the `Run` object alive through its
-    // async context. The timer and the abort controller are cleared so that they can be garbage-collected
+    // async context. The timers and the abort controller are cleared so that they can be garbage-collected
     // anyway.
-    run.stopTimer = run.abortController = undefined;
+    run.stopTimer = run.deadline = run.abortController = undefined;
   }
 
   /** Runs `body` to completion and then calls `done`. A throw and a rejection are treated alike. */
@@ -245,11 +246,13 @@ export abstract class Activity<C extends Child<C>> implements Caller {
 
   /**
    * Returns true if the error is the reason with which `ctx.signal` of the running handler was aborted. Such
-   * a handler was cancelled and hasn't failed.
+   * a handler was cancelled and hasn't failed, unless it has missed its deadline.
    */
   isAbortReason(error: unknown): boolean {
     const signal = this.currentRun?.abortController?.signal;
-    return signal?.aborted === true && signal.reason === error;
+    return (
+      signal?.aborted === true && signal.reason === error && this.currentRun?.deadline?.hasPassed !== true
+    );
   }
 
   protected abort(

@@ -24,6 +24,7 @@ export interface Definition {
   readonly views?: Readonly<Record<string, Handler>>;
   readonly apply?: (state: unknown, event: unknown) => unknown;
   readonly receiptsMax?: number;
+  readonly handlerTimeoutMs?: number;
   readonly onStart?: (ctx: object) => unknown;
   readonly onStop?: (ctx: object, reason: StopReason) => unknown;
   readonly onTerminated?: (ctx: object, ref: ActorRef) => unknown;

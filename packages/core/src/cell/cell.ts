@@ -169,7 +169,7 @@ export class Cell extends Receiver implements ContextOwner {
       // handlers share. That object is now reserved for this handler, and later messages get a new one.
       if (handlerContext === this.context)
         this.context = handlerContext.bindToAsyncHandler(new MessageScope(this, this.runId, mailbox));
-      this.awaitHandlerResult(result, mailbox, counts, stopTiming);
+      this.awaitHandlerResult(this.withDeadline(result), mailbox, counts, stopTiming);
     }
   }
 

@@ -219,7 +219,13 @@ export abstract class Committer extends BackgroundWriteGuard {
       this.pendingWork?.hasBackgroundWork === true ||
       mayReferToState(this.context?.local);
     if (this.phase !== 'running' || !isAffected || this.ownership?.hasRejectedWrite === true) return;
-    const error = new ActorError('ACTOR_TERMINATED', 'The actor restarts because its state was rolled back.');
+    this.enqueueRestart(
+      new ActorError('ACTOR_TERMINATED', 'The actor restarts because its state was rolled back.'),
+    );
+  }
+
+  /** Restarts the actor after the running invocation, without a backoff, unless it is restarting or stopping by then. */
+  protected enqueueRestart(error: ActorError): void {
     const history = this.lazyFields?.restarts?.history ?? [];
     this.enqueueCommand({ kind: 'verdict', decision: { kind: 'restart', delayMs: 0, history }, error });
   }

@@ -45,6 +45,8 @@ export class LazyFields<C extends Child<C>> {
   /** The supervision strategy from the spawn options, which overrides that of the definition. */
   supervise: Supervision | undefined = undefined;
   restarts: RestartState | undefined = undefined;
+  /** True from a handler's missed deadline until the restart, because that handler may still change the state. */
+  isStateAbandoned = false;
   /** The controller of `ctx.stopping`, or `true` once the actor is about to stop or restart. */
   stoppingController: AbortController | true | undefined = undefined;
   /** The callbacks to run when `ctx.stopping` aborts. */

@@ -8,6 +8,7 @@
 //                    └──────── stop ───────┴─────────────────┴──▶ stopping ──onStop──▶ stopped
 // ```
 
+import { isThenable } from '../async/thenable.ts';
 import { isAsync } from './behaviour.ts';
 import type { Blueprint } from './blueprint.ts';
 import type { CellContext } from './cell-context.ts';
@@ -19,7 +20,8 @@ import {
   type FailureCircumstances,
   type Supervision,
 } from '../contract/supervision.ts';
-import { isActorError } from '../errors.ts';
+import { type ActorError, isActorError } from '../errors.ts';
+import { HandlerDeadline } from '../kernel/handler-deadline.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { Tenure } from '../kernel/ownership.ts';
 import { RefHandle } from '../ref/ref-handle.ts';
@@ -125,11 +127,11 @@ export abstract class Lifecycle extends UnsavedChangeGuard {
   }
 
   /**
-   * Returns true if `context` holds the actor's current state, and false if a restart or stop has made it
-   * obsolete.
+   * Returns true if `context` holds the actor's current state, and false if a restart, a stop or a missed
+   * deadline has made it obsolete.
    */
   owns(context: object): boolean {
-    return this.context?.root === context;
+    return this.context?.root === context && this.lazyFields?.isStateAbandoned !== true;
   }
 
   protected override handleCommand(command: SystemCommand): void {
@@ -161,9 +163,31 @@ export abstract class Lifecycle extends UnsavedChangeGuard {
   }
 
   protected runCallback(body: () => unknown): void {
-    this.invokeCallback(body, isAsync(body), (failure) => {
+    const run = (): unknown => this.withDeadline(body());
+    this.invokeCallback(run, isAsync(body), (failure) => {
       if (failure !== undefined) this.fail(failure.error);
     });
+  }
+
+  /** Returns the result of the running handler or hook. If that is a promise, it rejects after `handlerTimeoutMs`. */
+  withDeadline(result: unknown): unknown {
+    const timeoutMs =
+      this.blueprint.definition.handlerTimeoutMs ?? this.ownership?.handlerTimeoutMs ?? Infinity;
+    if (timeoutMs === Infinity || this.runId === 0 || !isThenable(result)) return result;
+    const onPassed = this.onDeadlinePassed.bind(this);
+    const deadline = new HandlerDeadline(result, { runtime: this.kernel.runtime, timeoutMs, onPassed });
+    this.getRun().deadline = deadline;
+    return deadline.result;
+  }
+
+  /**
+   * Aborts a handler that has missed its deadline. It may still change the state in memory, so that state is neither
+   * saved nor used for another message. The restart takes effect only if the supervision strategy resumes.
+   */
+  protected onDeadlinePassed(error: ActorError): void {
+    this.ensureLazyFields().isStateAbandoned = true;
+    this.abort(error);
+    this.enqueueRestart(error);
   }
 
   protected override startStopTimeout(): void {
@@ -206,7 +230,11 @@ export abstract class Lifecycle extends UnsavedChangeGuard {
   /** Calls a hook of the definition within the current invocation. */
   protected callHook(name: Hook, context: CellContext, ...argument: [] | [unknown]): unknown {
     const { definition } = this.blueprint;
-    return Reflect.apply(definition[name] as () => unknown, definition, [context, ...argument]);
+    const result: unknown = Reflect.apply(definition[name] as () => unknown, definition, [
+      context,
+      ...argument,
+    ]);
+    return name === 'onStop' ? result : this.withDeadline(result);
   }
 
   protected createState(context: CellContext): boolean {
@@ -460,6 +488,7 @@ export abstract class Lifecycle extends UnsavedChangeGuard {
   private restartNow(): void {
     this.endBackoff();
     this.ensureLazyFields().stopReason = this.ensureLazyFields().stoppingController = undefined;
+    this.ensureLazyFields().isStateAbandoned = false;
     this.phase = 'new';
     this.scheduleIfReady();
   }

@@ -87,7 +87,7 @@ interface CommonContext<M extends Messages, A> {
    * A signal that aborts when the caller cancels or times out, or when the actor stops or restarts.
    * Passivating, moving or deleting an entity aborts it only if the handler exceeds `stopTimeoutMs`. Pass the
    * signal to the operations that you await. A handler that throws the signal's reason doesn't count as
-   * failed.
+   * failed. The signal also aborts after `handlerTimeoutMs`, which is always a failure.
    *
    * @example
    * const response = await fetch(url, { signal: ctx.signal });
@@ -510,6 +510,13 @@ export interface ActorDefinition<M extends Messages, S, A, L = unknown> {
    * @defaultValue 5000
    */
   readonly stopTimeoutMs?: number | undefined;
+  /**
+   * How long an asynchronous handler, timer callback, `onStart` or `onTerminated` may take, in milliseconds. After that,
+   * `ctx.signal` aborts, and the handler fails as if it had thrown ACTOR_HANDLER_TIMEOUT. `durable()` rolls it back. Any
+   * other actor loses its unsaved state, even with `resume()`. Streams and background work have no deadline.
+   * @defaultValue the `handlerTimeoutMs` with which an entity is hosted, otherwise `Infinity`
+   */
+  readonly handlerTimeoutMs?: number | undefined;
   /**
    * Interceptors that wrap this actor's handlers, inside those of the system. Only their `handle` method is
    * used.

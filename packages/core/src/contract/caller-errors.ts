@@ -174,6 +174,12 @@ export function viewStreamsFullError(actor: string, viewStreamsMax: number): Act
   return new ActorError('ACTOR_STREAMS_FULL', why, { details: { actor, viewStreamsMax } });
 }
 
+/** Creates the error with which a handler fails at its deadline. The caller gets it as the cause of ACTOR_REMOTE. */
+export function handlerTimeoutError(handlerTimeoutMs: number): ActorError {
+  const why = `The handler did not finish within ${handlerTimeoutMs} ms. Check what it awaits, or raise handlerTimeoutMs.`;
+  return new ActorError('ACTOR_HANDLER_TIMEOUT', why, { details: { handlerTimeoutMs } });
+}
+
 export function stopTimeoutError(actor: string, { name }: Method): ActorError {
   return new ActorError(
     'ACTOR_STOP_TIMEOUT',

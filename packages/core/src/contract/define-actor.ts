@@ -34,6 +34,7 @@ type OptionWithoutDefault =
   | 'migrate'
   | 'subjectStreamsMax'
   | 'detectDeadlocks'
+  | 'handlerTimeoutMs'
   | Hook;
 
 /** @internal */
@@ -59,6 +60,7 @@ export const actorOptions: OptionTable<
   viewStreamsMax: { rule: rules.whole(1), default: 10_000 },
   timersMax: { rule: rules.whole(1), default: 1_000 },
   stopTimeoutMs: { rule: rules.duration(1), default: 5_000 },
+  handlerTimeoutMs: { rule: rules.patience },
   interceptors: { rule: rules.listOf(rules.interceptor), default: [] },
   onStart: { rule: rules.callable },
   onStop: { rule: rules.callable },

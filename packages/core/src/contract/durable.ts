@@ -200,6 +200,7 @@ export interface DurableDefinition<M extends Messages, S, A, L = unknown, E = ne
   | 'viewStreamsMax'
   | 'timersMax'
   | 'stopTimeoutMs'
+  | 'handlerTimeoutMs'
   | 'interceptors'
 > {
   /**

@@ -164,6 +164,12 @@ export class DurableCell extends Cell implements GatedEntity, RunnerHost {
     return undefined;
   }
 
+  /** The abort listeners run before the rollback, because they may read the draft. */
+  protected override onDeadlinePassed(error: ActorError): void {
+    this.abort(error);
+    this.#runner.rollBack();
+  }
+
   protected override abandonInvocation(): void {
     this.#runner.rollBack();
     super.abandonInvocation();

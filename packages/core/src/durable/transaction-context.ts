@@ -203,7 +203,7 @@ export class TransactionContext
         // No timer fires during a handler, so a cancellation can wait until that handler has returned.
         const canceller = this.#host.callersTransaction;
         if (canceller?.isRunning === true) canceller.addOutput({ onAccept: cancel });
-        else cancel();
+        else if (canceller?.outcome !== 'rolled-back') cancel();
       },
     };
   }

@@ -113,7 +113,7 @@ export class TransactionRunner implements GroupCommitOwner {
       const run = cell.wrapHandler(mailbox, transact, payload, context);
       result = runsAhead ? kernel.runIsolated(run) : kernel.runAs(cell.getRun(), run);
       if (isThenable(result))
-        return cell.awaitInvocation(result, (failure, value) => {
+        return cell.awaitInvocation(cell.withDeadline(result), (failure, value) => {
           stopTiming?.();
           this.#endHandler(mailbox, counts, failure, value);
         });
@@ -285,7 +285,7 @@ export class TransactionRunner implements GroupCommitOwner {
   ): Promise<unknown> {
     if (!this.isIdle) await this.#untilStored(nothingCommitted);
     if (name === 'onStop') return hook(new ReadContext(context, this.store));
-    await this.#transact(context, scope, false, hook);
+    await this.#cell.withDeadline(this.#transact(context, scope, false, hook));
     let committed: Committed;
     try {
       committed = this.#commit(undefined);

@@ -37,6 +37,8 @@ export interface Tenure {
   readonly keeper: StateKeeper | undefined;
   /** The entity's reminders, or undefined if it has no store or the cluster version doesn't support them. */
   readonly reminders?: ReminderKeeper | undefined;
+  /** The deadline of the entity's handlers, unless its definition sets one. */
+  readonly handlerTimeoutMs?: number | undefined;
   /** The meter for the entity's load, or undefined if load is not measured. */
   readonly work?: WorkMeter | undefined;
   /**

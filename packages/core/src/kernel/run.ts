@@ -6,6 +6,7 @@ import type { Recipient } from '../contract/recipient.ts';
 import type { ActorRef, SendResult } from '../contract/ref.ts';
 import type { StartupAsks } from './startup-asks.ts';
 import { causesMax, type Cause } from '../contract/reply.ts';
+import type { HandlerDeadline } from './handler-deadline.ts';
 import type { Tenure } from './ownership.ts';
 import type { Timer } from '../runtime/runtime.ts';
 import type { PendingWork } from './pending-work.ts';
@@ -61,6 +62,8 @@ export class Run implements Caller, Cause {
   abortController: AbortController | undefined = undefined;
   /** The timer that abandons this handler invocation when `stopTimeoutMs` expires. */
   stopTimer: Timer | undefined = undefined;
+  /** The deadline that `handlerTimeoutMs` gives this invocation. */
+  deadline: HandlerDeadline | undefined = undefined;
   /**
    * The most recent ask or reliable tell that this handler invocation has sent and that has not settled. The
    * older ones are linked from it.
