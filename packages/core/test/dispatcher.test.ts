@@ -33,10 +33,14 @@ class EndlessRunnable implements Runnable {
     this.#work = work;
   }
   run(limit: number): number {
-    for (let n = 0; n < limit; n += 1) this.#work();
-    this.done += limit;
+    let count = 0;
+    do {
+      this.#work();
+      count += 1;
+    } while (this.#dispatcher.endItem(false) && count < limit);
+    this.done += count;
     this.#dispatcher.schedule(this);
-    return limit;
+    return count;
   }
 }
 
@@ -49,13 +53,12 @@ describe('the dispatcher', () => {
       const flood = new EndlessRunnable(dispatcher, () => (loop.nowMs += costMs));
       dispatcher.schedule(flood);
       loop.runMicrotasks();
-      const longest: number[] = [];
+      const longest: number[] = [loop.nowMs];
       for (let turn = 0; turn < 50; turn += 1) {
         const before = loop.nowMs;
         loop.turn();
         longest.push(loop.nowMs - before);
       }
-      // The first turn, in which the dispatcher measures the cost of a message, is excluded.
       expect(Math.max(...longest)).toBeLessThanOrEqual(2 + Math.max(costMs, 0.25) * 2);
       expect(flood.done).toBeGreaterThan(50);
     },
@@ -70,6 +73,7 @@ describe('the dispatcher', () => {
         const count = Math.min(limit, waiting);
         waiting -= count;
         loop.nowMs += count * 0.0002;
+        dispatcher.endItem(true);
         if (waiting > 0) dispatcher.schedule(actor);
         return count;
       },
@@ -99,6 +103,7 @@ describe('the dispatcher', () => {
       run() {
         answers += 1;
         loop.nowMs += 0.001;
+        dispatcher.endItem(false);
         // The caller asks again as soon as it has the reply.
         loop.microtasks.push(() => dispatcher.schedule(asked));
         return 1;
@@ -108,7 +113,7 @@ describe('the dispatcher', () => {
     loop.runMicrotasks();
     expect(answers).toBeGreaterThan(1_900);
     expect(answers).toBeLessThan(2_200);
-    expect(clockReads).toBeLessThan(200);
+    expect(clockReads).toBeLessThan(64 + answers / 8);
   });
 
   test('the dispatcher yields to the event loop even if the clock does not advance', () => {

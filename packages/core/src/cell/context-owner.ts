@@ -18,7 +18,7 @@ import type { Timers } from './timers.ts';
 export interface ContextOwner {
   readonly kernel: Pick<
     Kernel,
-    'runtime' | 'log' | 'cluster' | 'interceptsSends' | 'interceptors' | 'discard'
+    'runtime' | 'log' | 'cluster' | 'dispatcher' | 'interceptsSends' | 'interceptors' | 'discard'
   > & {
     sentMessageCount: number;
   };

@@ -120,6 +120,7 @@ export abstract class RunLoop extends TreeNode implements Runnable {
         if (!this.acceptsMessages || !this.handleNext()) break;
       }
       count += 1;
+      if (!kernel.dispatcher.endItem(this.ownership !== undefined, this.isAwaitingHandler)) break;
     }
     this.lazyFields?.views?.touch();
     work?.end(count, this.isAwaitingHandler);

@@ -70,9 +70,10 @@ export function createCollectionItems<T>(
 ): CollectionItems<T> {
   const { get, range } = createCollectionReader(context.forReading, declared);
   const { stage, unwrap } = context;
+  const { untilResumed } = context.cell.kernel.dispatcher;
   return {
-    get,
-    range,
+    get: (key) => get(key).finally(untilResumed),
+    range: (options) => range(options).finally(untilResumed),
     append: (value) => stage((stager) => stager.appendItem(declared, unwrap?.(value) ?? value)),
     put: (key, value) => stage((stager) => stager.putItem(declared, key, unwrap?.(value) ?? value)),
     delete: (key) => stage((stager) => stager.deleteItem(declared, key)),

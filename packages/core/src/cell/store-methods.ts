@@ -221,6 +221,7 @@ async function trackStoreWrite<T>(
   try {
     written = await body(ownership.keeper, ownership.reminders);
   } finally {
+    await cell.kernel.dispatcher.untilResumed();
     pendingWork?.end('write');
   }
   // The actor may have restarted or stopped during the write, and then the caller must not continue.

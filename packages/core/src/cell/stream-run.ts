@@ -111,6 +111,7 @@ export class StreamRun implements Runnable, Caller {
     } catch (error) {
       this.#fail(error);
     }
+    this.#kernel.dispatcher.endItem(false, true);
     return 1;
   }
 

@@ -161,6 +161,7 @@ export class ViewValues {
         if (this.#timer !== timer) return 1;
         const entry = entries[next++];
         if (entry !== undefined && this.#entries.get(entry.key) === entry) this.#update(entry);
+        dispatcher.endItem(true);
         if (next < entries.length) dispatcher.schedule(updater);
         else {
           this.#timer = undefined;

@@ -1,5 +1,5 @@
 // Serves the requests for an actor's views, which contract/view-frame.ts lists. They bypass the mailbox, and wait only
-// for the actor to start. An error of a view fails its readers, and never the actor.
+// for the actor to start and for a turn. An error of a view fails its readers, and never the actor.
 
 import {
   invalidPayloadError,
@@ -20,6 +20,7 @@ import { viewMethodsOf, type ViewPosition } from '../contract/view-frame.ts';
 import { toWire } from '../contract/wire-value.ts';
 import type { ActorError } from '../errors.ts';
 import { outcomeOf } from '../kernel/counts.ts';
+import { RingBuffer } from '../ring-buffer.ts';
 import { messageOf } from '../thrown.ts';
 import { withInterceptors } from './behaviour.ts';
 import type { Blueprint } from './blueprint.ts';
@@ -35,6 +36,8 @@ export class Views {
   #streams: Streams | undefined;
   /** The requests that wait for the actor to start. */
   #waiting: Envelope[] = [];
+  /** The requests that have arrived after the end of the dispatcher's turn. */
+  #deferred: RingBuffer<Envelope> | undefined;
   #isServing = false;
   #stopReason: StopReason | undefined;
 
@@ -68,7 +71,7 @@ export class Views {
 
   /** Serves a request that `handles` accepts, as soon as the actor has started. */
   send(envelope: Envelope): SendResult {
-    if (this.#isServing) return this.#serve(envelope);
+    if (this.#isServing) return this.#serveInTurn(envelope);
     const { viewStreamsMax } = this.#blueprint;
     if (this.#waiting.length >= viewStreamsMax)
       this.#waiting = this.#waiting.filter((one) => !this.#discardIfClosed(one));
@@ -87,6 +90,8 @@ export class Views {
   end(reason: StopReason): void {
     this.#isServing = false;
     this.#stopReason = reason;
+    for (let next = this.#deferred?.shift(); next !== undefined; next = this.#deferred?.shift())
+      this.#waiting.push(next);
     this.#streams?.end(reason);
   }
 
@@ -97,6 +102,33 @@ export class Views {
   #typeOf({ method, reply }: Envelope): ViewRequestType | undefined {
     const type = this.#blueprint.viewRequests?.get(method.name);
     return type?.method.kind === reply?.kind ? type : undefined;
+  }
+
+  /** Serving a request may compute a view, so it counts against the dispatcher's turn. Requests stay in order. */
+  #serveInTurn(envelope: Envelope): SendResult {
+    const { dispatcher } = this.#owner.kernel;
+    if (this.#deferred === undefined && dispatcher.tryBeginItem()) {
+      const result = this.#serve(envelope);
+      dispatcher.endItem(true);
+      return result;
+    }
+    if (this.#deferred === undefined) dispatcher.schedule(this);
+    (this.#deferred ??= new RingBuffer()).push(envelope);
+    return 'accepted';
+  }
+
+  /** Serves the deferred requests. */
+  run(limit: number): number {
+    const { dispatcher } = this.#owner.kernel;
+    let count = 0;
+    for (let next = this.#deferred?.shift(); next !== undefined; next = this.#deferred?.shift()) {
+      this.#serve(next);
+      count += 1;
+      if (!dispatcher.endItem(true) || count === limit) break;
+    }
+    if (this.#deferred?.length === 0) this.#deferred = undefined;
+    else dispatcher.schedule(this);
+    return count;
   }
 
   #serve(envelope: Envelope): SendResult {

@@ -1,6 +1,6 @@
-// Schedules the actors that are ready to run. For low latency, they run in a microtask until they have used
-// `turnMs` in the current event loop iteration (a turn). The remaining actors run in a macrotask, after
-// timers and I/O. A busy actor yields to the next one after a batch of messages, so that no actor starves.
+// Schedules the actors that are ready to run. For low latency, they run in microtasks until they have used `turnMs`
+// (a turn). The remaining actors run in a macrotask, after timers and I/O. A busy actor yields to the next one after
+// a batch of messages, so that no actor starves.
 
 import { RingBuffer } from '../ring-buffer.ts';
 import { afterReactions } from '../runtime/reactions.ts';
@@ -9,55 +9,45 @@ import type { Runtime } from '../runtime/runtime.ts';
 /** A unit of work that the dispatcher can schedule. */
 export interface Runnable {
   /**
-   * Processes up to `limit` items and returns how many it processed. It must schedule itself again if work
-   * remains.
+   * Processes up to `limit` items and returns how many it processed. It must call `endItem` after each one, stop if
+   * that returns false, and schedule itself again if work remains.
    */
   run(limit: number): number;
 }
 
-const batchSizeMax = 64;
-/** The target duration of one batch. Slow handlers make the batches smaller. */
-const batchTargetMs = 0.25;
+const batchSize = 64;
+/** The number of items that end a turn even if the clock doesn't advance, as in a simulation. */
+const turnItemsMax = 100_000;
 /**
- * The maximum number of messages to handle before yielding to the event loop. This limit applies even if the
- * clock doesn't advance, as in a simulation.
+ * Reading the clock costs half as much as a local tell. Once a turn has had time for `floodItems` in a row, the clock is
+ * therefore read only for every `floodStride`th item, unless it belongs to an entity.
  */
-const turnMessagesMax = 100_000;
+const floodItems = 64;
+const floodStride = 8;
+/** The most microtasks for which the next item waits, so that the code after an `await` is timed before it starts. */
+const continuationMicrotasksMax = 4;
 
 export class Dispatcher {
   readonly #runtime: Runtime;
   readonly #turnBudgetMs: number;
   /** The queue of runnables. Only the dispatcher may change it. */
   readonly readyQueue: RingBuffer<Runnable> = new RingBuffer();
+  /** The handlers that can continue. They alternate with the runnables, instead of waiting behind all of them. */
+  readonly #continuations = new RingBuffer<() => void>();
   readonly #wrapTurn: (work: () => void) => void;
-  readonly #runReadyCallback = (): void => this.#runReady();
-  readonly #drainQueue = (): void => this.#wrapTurn(this.#runReadyCallback);
-  readonly #onMacrotask = (): void => this.#nextTurn();
-  readonly #stopTiming = (): void => {
-    if (!this.#isMeasuringTime) return;
-    this.#isMeasuringTime = false;
-    this.#turnUsedMs += this.#runtime.monotonicMs() - this.#lastClockMs;
-  };
-  /** True while a microtask that drains the queue is scheduled or running. */
+  /** True while a microtask that drains the queues is scheduled or running. */
   #isDrainScheduled = false;
-  /** True while a macrotask is scheduled that will reset the time budget in the next event loop iteration. */
-  #isTurnOpen = false;
-  /** True once the actors have used up their time budget for this event loop iteration. */
+  /** True from the end of a turn until the macrotask that starts the next one. */
   #isBudgetSpent = false;
-  /**
-   * How long actors have run in this event loop iteration, as of the last clock reading. Time that was spent
-   * on I/O is excluded.
-   */
+  /** True while time counts against the budget: from an item until the last promise reaction. I/O doesn't count. */
+  #isTiming = false;
+  #isContinuationNext = true;
+  #hasUntimedReactions = false;
   #turnUsedMs = 0;
-  /**
-   * True while elapsed time counts against the actors' time budget. Counting stops after a full batch of
-   * messages, or when the microtask queue is empty.
-   */
-  #isMeasuringTime = false;
-  #messagesThisTurn = 0;
+  #turnItemCount = 0;
+  #floodStartsAtItem = floodItems;
   #lastClockMs = 0;
-  #batchSize = batchSizeMax;
-  #messagesLeftInBatch = batchSizeMax;
+  #microtasksToWait = 0;
 
   /** @param wrap - runs each turn, for example in a particular async context */
   constructor(runtime: Runtime, turnMs: number, wrap: (work: () => void) => void = (work) => work()) {
@@ -68,76 +58,117 @@ export class Dispatcher {
 
   schedule(runnable: Runnable): void {
     this.readyQueue.push(runnable);
-    if (!this.#isDrainScheduled && !this.#isBudgetSpent) this.#scheduleDrain();
-  }
-
-  #scheduleDrain(): void {
-    this.#isDrainScheduled = true;
-    this.#runtime.microtask(this.#drainQueue);
-  }
-
-  #runReady(): void {
-    this.#isDrainScheduled = true;
-    if (!this.#isMeasuringTime) {
-      this.#lastClockMs = this.#runtime.monotonicMs();
-      if (this.#isTurnOpen) this.#startTiming();
-    }
-    let isLong = false;
-    try {
-      while (!this.#isBudgetSpent) {
-        const runnable = this.readyQueue.shift();
-        if (runnable === undefined) break;
-        this.#messagesLeftInBatch -= runnable.run(this.#messagesLeftInBatch);
-        if (this.#messagesLeftInBatch > 0) continue;
-        this.#endBatch();
-        isLong = true;
-      }
-    } finally {
-      this.#isDrainScheduled = false;
-      if (isLong) this.#stopTiming();
-      // If a runnable threw, which it must not, the remaining ones still need to run.
-      if (this.readyQueue.length > 0 && !this.#isBudgetSpent) this.#scheduleDrain();
-    }
-  }
-
-  #endBatch(): void {
-    // The actors' time budget is reset by a macrotask in the next event loop iteration. That macrotask is
-    // scheduled only once a full batch of messages has been handled, because scheduling it for a single
-    // message would cost more than handling the message.
-    if (!this.#isTurnOpen) this.#openTurn();
-    const nowMs = this.#runtime.monotonicMs();
-    const tookMs = nowMs - this.#lastClockMs;
-    this.#lastClockMs = nowMs;
-    this.#turnUsedMs += tookMs;
-    this.#messagesThisTurn += this.#batchSize;
-    this.#isBudgetSpent = this.#turnUsedMs >= this.#turnBudgetMs || this.#messagesThisTurn >= turnMessagesMax;
-    this.#batchSize =
-      tookMs > batchTargetMs
-        ? Math.max(1, Math.floor((this.#batchSize * batchTargetMs) / tookMs))
-        : Math.min(batchSizeMax, this.#batchSize * 2);
-    this.#messagesLeftInBatch = this.#batchSize;
-  }
-
-  #openTurn(): void {
-    this.#isTurnOpen = true;
-    this.#turnUsedMs = 0;
-    this.#messagesThisTurn = 0;
-    this.#runtime.macrotask(this.#onMacrotask);
-    this.#startTiming();
+    this.#scheduleDrain();
   }
 
   /**
-   * Starts counting elapsed time against the actors' time budget. The clock keeps running between short
-   * handlers, because reading it before and after each one would take longer than the handler.
+   * Calls `settle`, which settles a promise that a handler awaits, in a turn that has time left. Otherwise one batch of
+   * replies or writes would continue all of its handlers at once.
    */
+  resume(settle: () => void): void {
+    this.#continuations.push(settle);
+    this.#scheduleDrain();
+  }
+
+  /** Resolves when a handler may continue. See {@link resume}. */
+  readonly untilResumed = (): Promise<void> => new Promise((resolve) => this.resume(resolve));
+
+  /** Returns true if an item may run right now, outside the queue. The caller must call `endItem` after it. */
+  tryBeginItem(): boolean {
+    if (this.#isBudgetSpent) return false;
+    this.#startTiming();
+    return true;
+  }
+
+  /**
+   * Counts a handler, a view or other code of the application. Returns true if the turn has time left.
+   * @param isAlwaysTimed - true if reading the clock is cheap compared with the item
+   * @param isAsync - true if the item continues in promise reactions
+   */
+  endItem(isAlwaysTimed: boolean, isAsync = false): boolean {
+    const count = (this.#turnItemCount += 1);
+    if (isAsync) this.#hasUntimedReactions = true;
+    if (isAlwaysTimed || count % floodStride === 0 || count < this.#floodStartsAtItem) {
+      this.#readClock();
+      if (this.#hasUntimedReactions) this.#microtasksToWait = continuationMicrotasksMax;
+      this.#hasUntimedReactions = false;
+    }
+    return !this.#isBudgetSpent;
+  }
+
+  #scheduleDrain(): void {
+    if (this.#isDrainScheduled || this.#isBudgetSpent) return;
+    this.#isDrainScheduled = true;
+    this.#runtime.microtask(this.#drain);
+  }
+
+  get #hasWork(): boolean {
+    return this.readyQueue.length > 0 || this.#continuations.length > 0;
+  }
+
+  readonly #drain = (): void => {
+    if (this.#microtasksToWait > 0) {
+      this.#microtasksToWait -= 1;
+      if (this.#microtasksToWait > 0) return this.#runtime.microtask(this.#drain);
+      if (this.#isTiming) this.#readClock();
+    }
+    this.#wrapTurn(this.#runReady);
+  };
+
+  readonly #runReady = (): void => {
+    this.#isDrainScheduled = true;
+    this.#startTiming();
+    try {
+      while (!this.#isBudgetSpent && this.#microtasksToWait === 0 && this.#hasWork) this.#runNext();
+    } finally {
+      this.#isDrainScheduled = false;
+      // If a runnable threw, which it must not, the remaining ones still need to run.
+      if (this.#hasWork) this.#scheduleDrain();
+      else this.#microtasksToWait = Math.min(1, this.#microtasksToWait);
+    }
+  };
+
+  #runNext(): void {
+    const mayContinue = this.#isContinuationNext || this.readyQueue.length === 0;
+    const settle = mayContinue ? this.#continuations.shift() : undefined;
+    this.#isContinuationNext = settle === undefined;
+    if (settle === undefined) this.readyQueue.shift()?.run(batchSize);
+    else {
+      settle();
+      this.endItem(false, true);
+    }
+  }
+
+  #readClock(): void {
+    if (this.#isBudgetSpent) return;
+    const nowMs = this.#runtime.monotonicMs();
+    this.#turnUsedMs += nowMs - this.#lastClockMs;
+    this.#lastClockMs = nowMs;
+    if (this.#turnUsedMs < this.#turnBudgetMs && this.#turnItemCount < turnItemsMax) return;
+    // Only a spent budget is reset, because a macrotask for each message would cost more than handling it. A turn may
+    // therefore span several iterations of the event loop.
+    this.#isBudgetSpent = true;
+    this.#runtime.macrotask(this.#nextTurn);
+  }
+
   #startTiming(): void {
-    this.#isMeasuringTime = true;
+    if (this.#isTiming) return;
+    this.#isTiming = true;
+    this.#floodStartsAtItem = this.#turnItemCount + floodItems;
+    this.#lastClockMs = this.#runtime.monotonicMs();
     afterReactions(this.#runtime, this.#stopTiming);
   }
 
-  #nextTurn(): void {
-    this.#isTurnOpen = false;
-    this.#isBudgetSpent = false;
-    if (this.readyQueue.length > 0) this.#drainQueue();
-  }
+  readonly #stopTiming = (): void => {
+    // A runtime that can't detect the last promise reaction calls this too early.
+    if (this.#isDrainScheduled) return afterReactions(this.#runtime, this.#stopTiming);
+    if (this.#isTiming) this.#readClock();
+    this.#isTiming = false;
+  };
+
+  readonly #nextTurn = (): void => {
+    this.#isBudgetSpent = this.#isTiming = false;
+    this.#turnUsedMs = this.#turnItemCount = this.#microtasksToWait = 0;
+    if (this.#hasWork) this.#drain();
+  };
 }

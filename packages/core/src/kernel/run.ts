@@ -31,6 +31,8 @@ export interface Caller {
   readonly stopping?: AbortSignal | undefined;
   /** The gate through which the caller's messages leave. Only a `durable()` entity has one. */
   readonly outputGate?: OutputGate | undefined;
+  /** The id of the actor's running invocation. */
+  readonly runId?: number | undefined;
   cause(): Run;
 }
 
@@ -73,7 +75,7 @@ export class Run implements Caller, Cause {
   lastProgressScanNumber = 0;
   /** An upper bound for the length of the chain of asks that ends with this invocation. */
   declare private readonly askChainLength: number;
-  declare private readonly actor: Pick<Caller, 'stopping' | 'outputGate'>;
+  declare private readonly actor: Pick<Caller, 'stopping' | 'outputGate' | 'runId'>;
 
   constructor(
     actor: Omit<Caller, 'cause'>,
@@ -102,6 +104,11 @@ export class Run implements Caller, Cause {
 
   get outputGate(): OutputGate | undefined {
     return this.actor.outputGate;
+  }
+
+  /** True while the actor waits for this invocation. */
+  get isRunning(): boolean {
+    return this.actor.runId === this.run;
   }
 
   get address(): string {

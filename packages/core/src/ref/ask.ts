@@ -83,14 +83,20 @@ export class PendingAsk implements ReplySink, Pending, OpenRequest {
     if (!this.close()) return;
     this.kernel.meter?.recordAskSuccess(this);
     this.onAnswer?.({ value });
-    this.resolvePromise(value);
+    if (this.cause?.isRunning === true) this.resumeHandler(this.resolvePromise, value);
+    else this.resolvePromise(value);
   }
 
   reject(error: ActorError): void {
     if (!this.close()) return;
     this.kernel.meter?.recordAskFailure(this, error.code);
     this.onAnswer?.({ error });
-    this.rejectPromise(error);
+    if (this.cause?.isRunning === true) this.resumeHandler(this.rejectPromise, error);
+    else this.rejectPromise(error);
+  }
+
+  private resumeHandler(settle: (result: unknown) => void, result: unknown): void {
+    this.kernel.dispatcher.resume(() => settle(result));
   }
 
   /** Called by the timing wheel when the deadline has passed. */
