@@ -12,6 +12,8 @@ export interface Entries {
   set(key: unknown, value: unknown): void;
   delete(key: unknown): boolean;
   clear(): void;
+  /** Returns the members of a set as an ordinary set, which the caller must not change. */
+  members(): object;
   /** Iterates over the keys, including those that are added meanwhile. */
   iterate<T>(select: (key: unknown) => T): IterableIterator<T>;
 }
@@ -87,7 +89,7 @@ for (const name of [
   ...['isSubsetOf', 'isSupersetOf', 'isDisjointFrom'],
 ]) {
   setMethods[name] = function (other: unknown) {
-    const members = new Set(keys.call(this));
+    const members = this[partKey].members();
     return (Reflect.get(members, name) as (other: unknown) => unknown).call(members, other);
   };
 }

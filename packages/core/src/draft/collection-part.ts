@@ -9,13 +9,14 @@ import {
   Part,
   type PartBuilder,
   type PartOwner,
+  type SlotHolder,
 } from './part.ts';
 import { isObject } from './plain-data.ts';
 import { containerBytes, slotBytes } from './size-bounds.ts';
 
 type Collection = Map<unknown, unknown> | Set<unknown>;
 
-export class CollectionPart extends Part implements Entries {
+export class CollectionPart extends Part implements Entries, SlotHolder {
   readonly facade: object;
   readonly #base: Collection;
   /** Has the current keys, and the values of those that are not in `#slots`. */
@@ -26,6 +27,8 @@ export class CollectionPart extends Part implements Entries {
   readonly #slots = new Map<unknown, unknown>();
   /** The committed key for each object that was handed out as a key. */
   #committedKeys: Map<unknown, unknown> | undefined;
+  /** The last keys of `#source`, starting with the first object that was added and is not adopted. */
+  #lastKeys: Set<unknown> | undefined;
 
   constructor(owner: PartOwner, kind: 'map' | 'set', nesting: Nesting, base: object) {
     super(owner, kind, nesting);
@@ -56,7 +59,11 @@ export class CollectionPart extends Part implements Entries {
   set(key: unknown, value: unknown): void {
     this.owner.beginWrite();
     if (isObject(key)) this.#ownSource();
-    if (!this.#source.has(key)) this.#put(this.#ownSource(), key, value);
+    if (!this.#source.has(key)) {
+      this.#put(this.#ownSource(), key, value);
+      if (isObject(key)) this.#lastKeys ??= new Set();
+      this.#lastKeys?.add(key);
+    }
     this.#slots.set(key, value);
     if (isObject(key) || isObject(value)) this.owner.noteAssigned(this, key);
   }
@@ -64,6 +71,7 @@ export class CollectionPart extends Part implements Entries {
   delete(key: unknown): boolean {
     this.owner.beginWrite();
     this.#slots.delete(key);
+    this.#lastKeys?.delete(key);
     return this.#source.has(key) && this.#ownSource().delete(key);
   }
 
@@ -73,6 +81,12 @@ export class CollectionPart extends Part implements Entries {
     else this.#source = this.#create();
     this.#ownsSource = true;
     this.#slots.clear();
+    this.#lastKeys = undefined;
+  }
+
+  members(): object {
+    this.owner.checkOpen();
+    return this.#ownSource();
   }
 
   iterate<T>(select: (key: unknown) => T): IterableIterator<T> {
@@ -96,16 +110,17 @@ export class CollectionPart extends Part implements Entries {
   }
 
   adoptSlot(key: unknown, adopt: (value: unknown) => unknown): void {
-    if (!this.#slots.has(key)) return;
-    const value = this.#slots.get(key);
-    const adoptedKey = adopt(key);
-    this.#slots.delete(key);
-    this.#slots.set(adoptedKey, this.kind === 'set' ? adoptedKey : adopt(value));
-    if (Object.is(adoptedKey, key)) return;
-    // A key can't be replaced in place, so the entries are inserted again to keep their order.
-    const entries = [...this.#source.entries()];
-    this.#source.clear();
-    for (const [one, held] of entries) this.#put(this.#source, one === key ? adoptedKey : one, held);
+    // A key can't be replaced in place, so the entries after it are inserted again to keep their order.
+    for (const added of this.#lastKeys ?? []) {
+      const adoptedKey = adopt(added);
+      const value = this.kind === 'set' ? adoptedKey : adopt(this.#slots.get(added));
+      this.#slots.delete(added);
+      this.#slots.set(adoptedKey, value);
+      this.#source.delete(added);
+      this.#put(this.#source, adoptedKey, value);
+    }
+    this.#lastKeys = undefined;
+    if (this.#slots.has(key)) this.#slots.set(key, adopt(this.#slots.get(key)));
   }
 
   build(builder: PartBuilder): object {

@@ -48,7 +48,7 @@ export interface PartBuilder {
   reject(why: string): never;
 }
 
-export abstract class Part implements SlotHolder {
+export abstract class Part {
   /** The object that the handler sees. */
   abstract readonly facade: object;
   readonly owner: PartOwner;
@@ -67,7 +67,6 @@ export abstract class Part implements SlotHolder {
   abstract content(): object;
   /** Returns the next committed value, which is the previous one if nothing has changed. */
   abstract build(builder: PartBuilder): object;
-  abstract adoptSlot(key: unknown, adopt: (value: unknown) => unknown): void;
 
   /** Returns what the handler gets for a committed value in this container. */
   protected handOut(committed: unknown): unknown {

@@ -49,7 +49,7 @@ export function dataKind(value: object): DataKind {
 }
 
 /** Sets an own property, even if its key is `__proto__`. */
-export function setField(fields: object, key: string | symbol, value: unknown): void {
+export function setField(fields: object, key: PropertyKey, value: unknown): void {
   if (key !== '__proto__') (fields as Fields)[key] = value;
   else Object.defineProperty(fields, key, { value, writable: true, enumerable: true, configurable: true });
 }
@@ -67,6 +67,8 @@ const toUint8Array = (bytes: Bytes): Uint8Array =>
 /** Returns a copy of a date or bytes that shares no memory with the original. */
 export function copyLeaf(leaf: object): object {
   if (!isBytes(leaf)) return new Date((leaf as Date).getTime());
+  // Reading `buffer` makes the engine move a short array out of its heap, which is slow.
+  if (Object.getPrototypeOf(leaf) === Uint8Array.prototype) return (leaf as Uint8Array).slice();
   const memory = toUint8Array(leaf).slice().buffer;
   if (isBuffer(leaf)) return Buffer.from(memory);
   const type = viewTypes.get(typeTag(leaf));

@@ -1,7 +1,7 @@
 // The draft of an object or an array. The part is the handler of the proxy that the application sees.
 
 import { ActorError } from '../errors.ts';
-import { arrayMethods, type MovableElements } from './array-moves.ts';
+import { arrayMethods, type Elements } from './array-methods.ts';
 import {
   absent,
   inspectFacade,
@@ -15,8 +15,7 @@ import {
 } from './part.ts';
 import { type Fields, isObject, setField } from './plain-data.ts';
 import { containerBytes, keysBytes, primitiveBytes, slotBytes, valuesMax } from './size-bounds.ts';
-
-type Key = string | symbol;
+import { type Key, Slots } from './slots.ts';
 
 // All proxies share these targets, which hold no data. `util.inspect` bypasses the traps and looks here.
 const inspectable = { [inspectKey]: { value: inspectFacade, configurable: true } };
@@ -29,12 +28,13 @@ const unsupported = (action: string): ActorError =>
     `Can't ${action} the state, which is plain data. Do that to the result of ctx.copy() instead.`,
   );
 
-function toIndex(key: Key): number | undefined {
-  const at = typeof key === 'string' ? Number(key) >>> 0 : 0;
-  return String(at) === key && at < 2 ** 32 - 1 ? at : undefined;
+/** Does what `splice` does. Engines remove a first element in constant time only in `shift`. */
+function move(array: unknown[], start: number, count: number, items: readonly unknown[]): void {
+  if (start === 0 && count === 1 && items.length === 0) array.shift();
+  else array.splice(start, count, ...items);
 }
 
-export class RecordPart extends Part implements ProxyHandler<object>, MovableElements {
+export class RecordPart extends Part implements ProxyHandler<object>, Elements {
   readonly facade: object;
   readonly #base: Fields;
   /** Has the current keys, and the values of those that are not in `#slots`. */
@@ -45,7 +45,7 @@ export class RecordPart extends Part implements ProxyHandler<object>, MovableEle
   /** True if an index may lead to another committed element than it does in the base. */
   #hasMovedElements = false;
   /** The values that were written, and the objects that were handed out. */
-  #slots: Map<Key, unknown> | undefined;
+  #slots: Slots | undefined;
 
   constructor(owner: PartOwner, kind: 'object' | 'array', nesting: Nesting, base: object) {
     super(owner, kind, nesting);
@@ -56,7 +56,7 @@ export class RecordPart extends Part implements ProxyHandler<object>, MovableEle
   get(_target: object, key: Key): unknown {
     if (key === partKey) return this;
     this.owner.checkOpen();
-    if (Object.hasOwn(this.#source, key)) return this.#read(key);
+    if (Object.hasOwn(this.#source, key)) return this.#read(this.#slotKey(key));
     // `state.byName[name].count = 1` must not write to Object.prototype, for any name.
     if (key === '__proto__') return undefined;
     return ((this.kind === 'array' ? arrayMethods : Object.prototype) as Fields)[key];
@@ -68,13 +68,13 @@ export class RecordPart extends Part implements ProxyHandler<object>, MovableEle
     this.owner.beginWrite();
     if (this.#isLength(key)) return this.#setLength(value as number);
     if (!Object.hasOwn(this.#source, key)) setField(this.#changeKeys(), key, value);
-    this.#write(key, value);
+    this.#write(this.#slotKey(key), value);
     return true;
   }
 
   deleteProperty(_target: object, key: Key): boolean {
     this.owner.beginWrite();
-    this.#slots?.delete(key);
+    this.#slots?.delete(this.#slotKey(key));
     return !Object.hasOwn(this.#source, key) || Reflect.deleteProperty(this.#changeKeys(), key);
   }
 
@@ -92,7 +92,7 @@ export class RecordPart extends Part implements ProxyHandler<object>, MovableEle
     return key in this.#source;
   }
 
-  ownKeys(): Key[] {
+  ownKeys(): (string | symbol)[] {
     this.owner.checkOpen();
     return Reflect.ownKeys(this.#source);
   }
@@ -101,7 +101,12 @@ export class RecordPart extends Part implements ProxyHandler<object>, MovableEle
     this.owner.checkOpen();
     if (!Object.hasOwn(this.#source, key)) return undefined;
     const isField = !this.#isLength(key);
-    return { value: this.#read(key), writable: true, enumerable: isField, configurable: isField };
+    return {
+      value: this.#read(this.#slotKey(key)),
+      writable: true,
+      enumerable: isField,
+      configurable: isField,
+    };
   }
 
   getPrototypeOf(): object {
@@ -123,13 +128,19 @@ export class RecordPart extends Part implements ProxyHandler<object>, MovableEle
     this.owner.checkOpen();
     if (this.#slots === undefined) return this.#source;
     const content = this.#copySource();
-    for (const [key, value] of this.#slots) setField(content, key, value);
+    this.#slots.forEach((value, key) => setField(content, key, value));
     return content;
   }
 
-  adoptSlot(key: unknown, adopt: (value: unknown) => unknown): void {
-    const slots = this.#slots;
-    if (slots?.has(key as Key) === true) slots.set(key as Key, adopt(slots.get(key as Key)));
+  findElement(item: unknown, start: number, step: 1 | -1): number {
+    const source = this.#source as unknown as unknown[];
+    const slots = this.#slots?.elements(source.length);
+    for (let at = start; at >= 0 && at < source.length; at += step) {
+      // An element without a slot needs no draft, because a new draft could not be the item.
+      const slot = slots?.[at];
+      if ((slot === undefined ? source[at] : slot.value) === item) return at;
+    }
+    return -1;
   }
 
   moveElements(start: number, count: number, items: readonly unknown[]): unknown[] {
@@ -137,18 +148,13 @@ export class RecordPart extends Part implements ProxyHandler<object>, MovableEle
     // `slice` through the proxy would take longer than the rest of this method.
     const removed: unknown[] = [];
     for (let at = 0; at < count; at += 1)
-      if (Object.hasOwn(this.#source, start + at)) removed[at] = this.#read(String(start + at));
+      if (Object.hasOwn(this.#source, start + at)) removed[at] = this.#read(start + at);
     removed.length = count;
-    (this.#changeKeys() as unknown as unknown[]).splice(start, count, ...items);
+    const emptySlots = items.map(() => undefined);
+    move((this.#slots ??= new Slots()).elements(this.#length()), start, count, emptySlots);
+    move(this.#changeKeys() as unknown as unknown[], start, count, items);
     this.#hasMovedElements = true;
-    const slots = this.#slots ?? [];
-    this.#slots = new Map();
-    for (const [key, value] of slots) {
-      const at = toIndex(key);
-      if (at === undefined || at < start) this.#slots.set(key, value);
-      else if (at >= start + count) this.#write(String(at - count + items.length), value);
-    }
-    items.forEach((item, at) => this.#write(String(start + at), item));
+    items.forEach((item, at) => this.#write(start + at, item));
     return removed;
   }
 
@@ -171,7 +177,7 @@ export class RecordPart extends Part implements ProxyHandler<object>, MovableEle
     const mayHaveHoles = this.#mayHaveOtherKeys && this.kind === 'array';
     const holes = mayHaveHoles ? builder.findHoles(this.#source as unknown as unknown[]) : [];
     // A store turns a hole into `undefined`.
-    for (const at of holes) buildSlot(undefined, String(at));
+    for (const at of holes) buildSlot(undefined, at);
     this.#slots?.forEach(buildSlot);
     if (this.#mayHaveOtherKeys && this.#countNewKeys(builder)) hasChanged = true;
     if (!hasChanged) return base;
@@ -185,7 +191,7 @@ export class RecordPart extends Part implements ProxyHandler<object>, MovableEle
 
   #checkNewKey(key: Key, builder: PartBuilder): void {
     if (typeof key === 'symbol') builder.reject(`it has the key ${String(key)}, which is not a string`);
-    if (this.kind === 'array' && toIndex(key) === undefined)
+    if (this.kind === 'array' && typeof key !== 'number')
       builder.reject(`it is an array, and "${key}" is not an index`);
   }
 
@@ -200,33 +206,33 @@ export class RecordPart extends Part implements ProxyHandler<object>, MovableEle
     return true;
   }
 
+  #slotKey(key: Key): Key {
+    if (this.kind !== 'array' || typeof key !== 'string' || key === 'length') return key;
+    const at = Number(key) >>> 0;
+    return String(at) === key && at < 2 ** 32 - 1 ? at : key;
+  }
+
   #read(key: Key): unknown {
-    const slots = this.#slots;
-    if (slots !== undefined) {
-      const value = slots.get(key);
-      if (value !== undefined || slots.has(key)) return value;
-    }
+    const slot = this.#slots?.get(key);
+    if (slot !== undefined) return slot.value;
     const committed = this.#source[key];
     if (typeof committed !== 'object' && typeof committed !== 'function') return committed;
     const value = this.handOut(committed);
-    if (value !== committed) (this.#slots ??= new Map()).set(key, value);
+    if (value !== committed) (this.#slots ??= new Slots()).set(key, value);
     return value;
   }
 
   #write(key: Key, value: unknown): void {
-    (this.#slots ??= new Map()).set(key, value);
-    if (isObject(value)) this.owner.noteAssigned(this, key);
+    const slot = (this.#slots ??= new Slots()).set(key, value);
+    if (isObject(value)) this.owner.noteAssigned(slot, key);
   }
 
   #setLength(length: number): boolean {
     const before = this.#length();
     if (length === before) return true;
     this.#changeKeys()['length'] = length;
-    const slots = this.#slots;
-    if (slots === undefined) return true;
     const after = this.#length();
-    if (before - after < slots.size) for (let at = after; at < before; at += 1) slots.delete(String(at));
-    else for (const key of slots.keys()) if (!Object.hasOwn(this.#source, key)) slots.delete(key);
+    if (this.#slots !== undefined && after < before) this.#slots.elements(before).length = after;
     return true;
   }
 

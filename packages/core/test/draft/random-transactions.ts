@@ -118,7 +118,7 @@ function actionsOn(target: unknown, { at, key: name }: Operation, written: unkno
       () => (target[at] = written),
       () => (target.length = at),
       () => Reflect.deleteProperty(target, at),
-      () => target.indexOf(written),
+      () => [target.indexOf(written), target.lastIndexOf(written, at - 2), target.includes(written, at - 2)],
     ];
   const fields = target as Fields;
   return [
