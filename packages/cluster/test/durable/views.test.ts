@@ -1,5 +1,6 @@
 // The views of a durable() entity share its stored state.
 
+import { types } from 'node:util';
 import { live } from '@actor/core';
 import { afterEach, expect, test, vi } from 'vitest';
 import { StateFormat } from '../../src/persistence/state-format.ts';
@@ -58,4 +59,33 @@ test('a read that follows a deletion shows the initial state', async () => {
     await act((ctx) => (ctx.state.n = 1));
     expect(await settle(remove().then(read))).toBe(0);
   }
+});
+
+test('a view reads ordinary data from its first call, apart from a short check for writes', async () => {
+  let proxyReads = 0;
+  const { act, read } = await openWithView(({ state }) => {
+    for (const _ of state.list) for (const item of state.list) if (types.isProxy(item)) proxyReads += 1;
+    return state.list.length;
+  });
+  const item = { at: new Date(1), byId: new Map([[1, {}]]), tags: new Set(['a']), hash: Uint8Array.of(1) };
+  await act((ctx) => void (ctx.state.list = Array.from({ length: 200 }, () => item)));
+  expect(await read()).toBe(200);
+  expect(proxyReads).toBeLessThan(5_000);
+});
+
+test('a view that fails without a write keeps its own error', async () => {
+  const { read } = await openWithView(() => {
+    throw new TypeError("Cannot assign to read only property 'mine'");
+  });
+  await expect(read()).rejects.toThrow("property 'mine'");
+});
+
+test("a view's change to a date or to bytes reaches neither the state nor the next call", async () => {
+  const { act, read } = await openWithView(({ state }) => {
+    const [date, bytes] = state.list as [Date, Uint8Array];
+    return date.setTime(date.getTime() + 1) + ++bytes[0]!;
+  });
+  await act((ctx) => void (ctx.state.list = [new Date(0), Uint8Array.of(0)]));
+  expect([await read(), await read()]).toEqual([2, 2]);
+  expect(await act((ctx) => ctx.state.list)).toEqual([new Date(0), Uint8Array.of(0)]);
 });

@@ -3,20 +3,31 @@
 
 const arrayMutators = ['copyWithin', 'fill', 'pop', 'push', 'reverse', 'shift', 'sort', 'splice', 'unshift'];
 const collectionMutators = ['add', 'clear', 'delete', 'set'];
+const interruption = new Error('The check for writes has ended.');
 
 /**
  * Runs `body`, and describes its first attempt to change a value that it has passed through `readOnly`. The attempt
  * has no effect. Plain objects, arrays, maps and sets are protected, but instances of other classes are not.
+ * @param readsMax - `body` is interrupted after this many reads, because proxies make each one far slower
  */
-export function findMutation(body: (readOnly: (value: unknown) => unknown) => unknown): string | undefined {
+export function findMutation(
+  body: (readOnly: (value: unknown) => unknown) => unknown,
+  readsMax: number,
+): string | undefined {
   let mutation: string | undefined;
+  let reads = 0;
+  const countReads = (count: number): void => {
+    reads += count;
+    if (reads > readsMax) throw interruption;
+  };
   const reject = (description: string): never => {
-    mutation ??= description;
+    if (reads <= readsMax) mutation ??= description;
     throw new TypeError('The value is read-only.');
   };
   const proxies = new Map<object, object>();
   const handler: ProxyHandler<object> = {
     get(target, key) {
+      countReads(1);
       const part: unknown = Reflect.get(target, key);
       if (typeof part !== 'function') return readOnly(part);
       const isCollection = target instanceof Map || target instanceof Set;
@@ -24,6 +35,14 @@ export function findMutation(body: (readOnly: (value: unknown) => unknown) => un
       // A call is rejected even if it would change nothing, so that an empty list already shows the mistake.
       if (mutators.includes(String(key))) return () => reject(`calls ${String(key)}()`);
       return isCollection ? (...args: unknown[]): unknown => Reflect.apply(part, target, args) : part;
+    },
+    has(target, key) {
+      countReads(1);
+      return Reflect.has(target, key);
+    },
+    getOwnPropertyDescriptor(target, key) {
+      countReads(1);
+      return Reflect.getOwnPropertyDescriptor(target, key);
     },
     set: (_, key) => reject(`sets "${String(key)}"`),
     defineProperty: (_, key) => reject(`sets "${String(key)}"`),
@@ -37,6 +56,7 @@ export function findMutation(body: (readOnly: (value: unknown) => unknown) => un
   };
   // The methods and iterators of a map or set return its items without going through the proxy.
   const withReadOnlyItems = (value: object): object => {
+    if (value instanceof Map || value instanceof Set) countReads(value.size);
     if (value instanceof Map)
       return new Map([...value].map(([key, item]) => [readOnly(key), readOnly(item)]));
     return value instanceof Set ? new Set([...value].map(readOnly)) : value;

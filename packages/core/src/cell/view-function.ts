@@ -12,11 +12,18 @@ import { messageOf } from '../thrown.ts';
 import { findMutation } from './mutation-check.ts';
 import { isThenable } from '../async/thenable.ts';
 
+/** The source of a state that is frozen, so that a write to it throws a `TypeError`. */
+export interface FrozenState {
+  /** Returns the same state in a read-only form that can be wrapped in proxies. */
+  readDraft(): unknown;
+  /** Returns a writable copy of a value that may contain parts of the state. */
+  thaw(value: unknown): unknown;
+}
+
 /** The data that a view is computed from. `local` is a function, so that its caller learns whether the view needs it. */
 export interface ViewInput {
   readonly state: unknown;
-  /** Copies a value that may contain drafts of the state, which is much faster than walking them. */
-  readonly toPlain: ((value: unknown) => unknown) | undefined;
+  readonly frozen: FrozenState | undefined;
   readonly local: () => unknown;
   readonly entityId: string | undefined;
   readonly subject: string | undefined;
@@ -50,6 +57,10 @@ export function viewRequestsOf(
 
 /** The checks for mistakes are slow. They run for this many calls, and after that whenever their number has doubled. */
 const checkedCallsMin = 16;
+/** The check for writes ends after this many reads, which take a few milliseconds. */
+const checkedReadsMax = 5_000;
+/** The same limit for a view that has failed, possibly because of a write. */
+const diagnosedReadsMax = 50_000;
 
 /** The function of one view. All actors of a definition share it. */
 export class ViewFunction {
@@ -72,9 +83,18 @@ export class ViewFunction {
   evaluate(input: ViewInput): unknown {
     const calls = (this.#calls += 1);
     const isChecked = this.#hasFailedCheck || calls <= checkedCallsMin || Number.isInteger(Math.log2(calls));
-    if (isChecked) this.#rejectMutation(input);
-    const value = this.#call(input, (part) => part);
-    const tree = this.#encode(input.toPlain === undefined ? value : input.toPlain(value));
+    if (isChecked) this.#rejectMutation(input, checkedReadsMax);
+    let value: unknown;
+    try {
+      value = this.#call(input, (part) => part);
+    } catch (error) {
+      if (input.frozen !== undefined && error instanceof TypeError)
+        this.#rejectMutation(input, diagnosedReadsMax);
+      throw error;
+    }
+    // A schema may change its input.
+    if (input.frozen !== undefined && this.method.reply !== undefined) value = input.frozen.thaw(value);
+    const tree = this.#encode(value);
     if (isChecked) this.#rejectTransform(tree);
     return tree;
   }
@@ -99,12 +119,13 @@ export class ViewFunction {
     }
   }
 
-  #rejectMutation(input: ViewInput): void {
-    const mutation = findMutation((readOnly) => this.#call(input, readOnly));
+  #rejectMutation(input: ViewInput, readsMax: number): void {
+    const state = input.frozen === undefined ? input.state : input.frozen.readDraft();
+    const mutation = findMutation((readOnly) => this.#call({ ...input, state }, readOnly), readsMax);
     if (mutation === undefined) return;
     this.#hasFailedCheck = true;
     throw this.#mistake(
-      `The view "${this.method.name}" changes the actor's data: it ${mutation}. Work on a copy, as with toSorted() or slice().`,
+      `The view "${this.method.name}" changes the actor's data: it ${mutation}. A view can't change the state or "local". Work on a copy, as with toSorted() or slice().`,
     );
   }
 

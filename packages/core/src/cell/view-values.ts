@@ -7,11 +7,11 @@ import type { ProtocolCounts } from '../kernel/counts.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { CommittedState, Tenure } from '../kernel/ownership.ts';
 import type { Timer } from '../runtime/runtime.ts';
-import type { ViewFunction, ViewInput } from './view-function.ts';
+import type { FrozenState, ViewFunction } from './view-function.ts';
 import { ViewSeries } from './view-series.ts';
 
 /** The state that the store has acknowledged. */
-export type ViewedState = CommittedState & Partial<Pick<ViewInput, 'toPlain'>>;
+export type ViewedState = CommittedState | (CommittedState & FrozenState);
 
 /** The actor whose views are computed. */
 export interface ViewedActor {
@@ -212,7 +212,7 @@ export class ViewValues {
     const { view, params, subject } = entry.query;
     return view.evaluate({
       state: this.#committed === undefined ? readMemory()?.state : this.#committed.read(),
-      toPlain: this.#committed?.toPlain,
+      frozen: this.#committed !== undefined && 'thaw' in this.#committed ? this.#committed : undefined,
       local: () => readMemory()?.local,
       entityId: ownership?.entityId,
       subject,

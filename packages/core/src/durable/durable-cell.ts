@@ -15,8 +15,7 @@ import { keyReusedError, replyExpiredError, toCallerError } from '../contract/ca
 import { isDeletion } from '../contract/entity-protocol.ts';
 import { isOfReminder, isReliableAsk, payloadFingerprintOf, receiptOf } from '../contract/envelope.ts';
 import type { Method } from '../contract/method.ts';
-import { Draft } from '../draft/draft.ts';
-import { plainCopy } from '../draft/plain-copy.ts';
+import { FrozenCopy } from '../draft/frozen-copy.ts';
 import { ActorError, isActorError } from '../errors.ts';
 import type { MessageCounts } from '../kernel/counts.ts';
 import type { ChangeStager, Tenure } from '../kernel/ownership.ts';
@@ -27,7 +26,6 @@ import { plainValuesOf, ReadContext } from './read-context.ts';
 import { type DurableSettings, type RunnerHost, TransactionRunner } from './transaction-runner.ts';
 import type { Transaction } from './transaction.ts';
 
-const viewsOnlyRead = "A view can't change the state. Work on a copy, as with toSorted() or slice().";
 const noSender = { sender: undefined, headers: undefined };
 
 export class DurableCell extends Cell implements GatedEntity, RunnerHost {
@@ -65,10 +63,8 @@ export class DurableCell extends Cell implements GatedEntity, RunnerHost {
     return count;
   }
 
-  /** A stored state is never changed, so the views share it. A read-only draft costs only as much as they read. */
   protected override followCommits(): ViewedState {
-    const stored = (): unknown => (this.#isDeleted ? this.initialState() : this.context?.peekState());
-    return { read: () => new Draft(stored(), viewsOnlyRead).state, toPlain: plainCopy, release() {} };
+    return new FrozenCopy(() => (this.#isDeleted ? this.initialState() : this.context?.peekState()));
   }
 
   override enqueueCommand(command: SystemCommand): void {

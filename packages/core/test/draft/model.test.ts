@@ -2,7 +2,9 @@ import { inspect } from 'node:util';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Draft, toState } from '../../src/draft/draft.ts';
+import { FrozenCopy } from '../../src/draft/frozen-copy.ts';
 import { plainCopy } from '../../src/draft/plain-copy.ts';
+import { isActorError } from '../../src/errors.ts';
 import { initialState, objectsIn, perform, reload, transactions } from './random-transactions.ts';
 
 /** Shows the whole content, including the order of keys. */
@@ -62,5 +64,30 @@ test('a read-only draft takes the same writes in allowWrites, and detects them a
       expect(show(base)).toBe(show(initial));
     }),
     { numRuns: 150 },
+  );
+});
+
+test('the copy for views equals each committed state, whatever earlier views have done to it', () => {
+  fc.assert(
+    fc.property(initialState, transactions, (initial, all) => {
+      let committed = toState(initial);
+      const copy = new FrozenCopy(() => committed);
+      for (const { operations, isDropped } of all) {
+        const expected = show(committed);
+        const draft = new Draft(committed);
+        for (const operation of operations) {
+          try {
+            perform({ state: copy.read() }, operation);
+          } catch (error) {
+            if (!(error instanceof TypeError) && !isActorError(error)) throw error;
+          }
+          expect([show(reload(copy.read())), show(committed)]).toEqual([expected, expected]);
+          perform(draft, operation);
+        }
+        if (isDropped) copy.release();
+        else committed = draft.finish().state;
+      }
+    }),
+    { numRuns: 100 },
   );
 });

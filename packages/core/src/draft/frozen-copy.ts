@@ -1,0 +1,147 @@
+// The copy of a committed state that views read. It is ordinary frozen data, so a read passes through no proxy, and a
+// write can't reach the committed state. Successive states share their unchanged parts, and so do their copies.
+//
+// Dates and bytes can't be frozen. A change to one lasts only until the next `read`.
+
+/* oxlint-disable no-restricted-globals -- dates are values here, and no clock is read */
+
+import { Draft } from './draft.ts';
+import { plainCopy } from './plain-copy.ts';
+import { copyLeaf, dataKind, type Fields, isBytes, isObject, setField } from './plain-data.ts';
+
+const viewsOnlyRead = "A view can't change the state. Work on a copy, as with toSorted() or slice().";
+/** Stands for the copy of bytes, or of a map or set of bytes. Each `read` gets its own copy or draft of such a value. */
+const unshared = Symbol('unshared');
+/** The fields of a state are copied on first use. A state with more is a dictionary, which getters would slow down. */
+const lazyFieldsMax = 64;
+
+/** The dates that were changed since the last `read` of any copy, with their committed times. */
+const changedDates = new Map<Date, number>();
+
+// The guards are own properties, because a subclass would fail a comparison of prototypes.
+const dateGuards = Object.getOwnPropertyNames(Date.prototype)
+  .filter((name) => name.startsWith('set'))
+  .map((name) => ({
+    name,
+    value(this: Date, ...args: unknown[]): unknown {
+      if (!changedDates.has(this)) changedDates.set(this, this.getTime());
+      return Reflect.apply(Reflect.get(Date.prototype, name) as () => number, this, args);
+    },
+  }));
+const collectionGuards = ['add', 'clear', 'delete', 'set', 'getOrInsert', 'getOrInsertComputed'].map(
+  (name) => ({
+    name,
+    value(this: Map<unknown, unknown>, key: unknown): unknown {
+      if (name.startsWith('get') && this.has(key)) return this.get(key);
+      throw new TypeError(viewsOnlyRead);
+    },
+  }),
+);
+
+function guarded(copy: object, guards: readonly { name: string; value: unknown }[]): object {
+  for (const guard of guards) if (guard.name in copy) Object.defineProperty(copy, guard.name, guard);
+  return Object.freeze(copy);
+}
+
+const draftOf = (value: unknown): unknown => new Draft(value, viewsOnlyRead).state;
+
+export class FrozenCopy {
+  readonly #committed: () => unknown;
+  #copies: WeakMap<object, unknown> | undefined;
+  #readCount = 0;
+  #readCountAtRelease = 0;
+
+  constructor(committed: () => unknown) {
+    this.#committed = committed;
+  }
+
+  /** Returns the copy of the committed state. It is valid until the next call. */
+  read(): unknown {
+    this.#readCount += 1;
+    for (const [date, timeMs] of changedDates) Date.prototype.setTime.call(date, timeMs);
+    changedDates.clear();
+    return this.#handOut(this.#committed(), true);
+  }
+
+  /** Returns the committed state as a read-only draft. Unlike frozen data, it can be wrapped in proxies. */
+  readDraft(): unknown {
+    return draftOf(this.#committed());
+  }
+
+  thaw(value: unknown): unknown {
+    return plainCopy(value);
+  }
+
+  /** Frees the copy, unless it was read since the last call: a caller that reads after each write still needs it. */
+  release(): void {
+    if (this.#readCount === this.#readCountAtRelease) this.#copies = undefined;
+    this.#readCountAtRelease = this.#readCount;
+  }
+
+  #handOut(value: unknown, isRoot = false): unknown {
+    const copy = this.#copyOf(value, isRoot);
+    if (copy !== unshared) return copy;
+    return isBytes(value as object) ? copyLeaf(value as object) : draftOf(value);
+  }
+
+  #copyOf(value: unknown, isRoot = false): unknown {
+    if (!isObject(value)) return value;
+    const copies = (this.#copies ??= new WeakMap());
+    let copy = copies.get(value);
+    if (copy === undefined) copies.set(value, (copy = this.#create(value, isRoot)));
+    return copy;
+  }
+
+  #create(value: object, isRoot: boolean): unknown {
+    const copyAll = (items: Iterable<unknown>): unknown[] => [...items].map((item) => this.#copyOf(item));
+    switch (dataKind(value)) {
+      case 'object':
+        return this.#createObject(value as Fields, isRoot);
+      case 'array': {
+        const items = copyAll(value as unknown[]);
+        for (let at = 0; at < items.length; at += 1)
+          if (items[at] === unshared) this.#defineGetter(items, at, (value as unknown[])[at]);
+        return Object.freeze(items);
+      }
+      case 'map': {
+        const map = value as Map<unknown, unknown>;
+        const [keys, items] = [copyAll(map.keys()), copyAll(map.values())];
+        if (keys.includes(unshared) || items.includes(unshared)) return unshared;
+        return guarded(new Map(keys.map((key, at) => [key, items[at]])), collectionGuards);
+      }
+      case 'set': {
+        const members = new Set(copyAll(value as Set<unknown>));
+        return members.has(unshared) ? unshared : guarded(members, collectionGuards);
+      }
+      case 'leaf':
+        return isBytes(value) ? unshared : guarded(copyLeaf(value), dateGuards);
+      case 'ref':
+      case 'opaque':
+        return value;
+    }
+  }
+
+  #createObject(fields: Fields, isRoot: boolean): object {
+    const keys = Object.keys(fields);
+    const isLazy = isRoot && keys.length <= lazyFieldsMax;
+    const copy = {};
+    for (const key of keys) {
+      const field = isLazy && isObject(fields[key]) ? unshared : this.#copyOf(fields[key]);
+      if (field === unshared) this.#defineGetter(copy, key, fields[key]);
+      else setField(copy, key, field);
+    }
+    return Object.freeze(copy);
+  }
+
+  /** Defines a property that hands out a committed value on its first use after each `read`. */
+  #defineGetter(holder: object, key: string | number, committed: unknown): void {
+    let readCount = 0;
+    let value: unknown;
+    const get = (): unknown => {
+      if (readCount !== this.#readCount) value = this.#handOut(committed);
+      readCount = this.#readCount;
+      return value;
+    };
+    Object.defineProperty(holder, key, { get, enumerable: true });
+  }
+}
