@@ -66,4 +66,4 @@ spec:
           volumeMounts: [{ name: data, mountPath: /data }]
   volumeClaimTemplates:
     - metadata: { name: data }
-      spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 10Gi } } }
+      spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 100Gi } } }

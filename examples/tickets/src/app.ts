@@ -8,9 +8,15 @@ import { show } from './show.ts';
 import { wallet } from './wallet.ts';
 
 export function createApp(cluster: ClusterManager, storage: { store: StateStoreFactory }) {
+  const options = {
+    ...storage,
+    deduplicateBy: 'time', // idempotency keys expire
+    deduplicateForMs: 3_600_000, // after an hour, so that even a flood of refused calls fits in the store
+    handlerTimeoutMs: 30_000, // a handler that hangs is rolled back
+  } as const;
   return {
-    shows: cluster.entities(show, storage),
-    wallets: cluster.entities(wallet, storage),
+    shows: cluster.entities(show, options),
+    wallets: cluster.entities(wallet, options),
     purchases: workflows(cluster, purchase, { ...storage, keepMs: 0 }),
   };
 }

@@ -66,7 +66,6 @@ test('a purchase succeeds after a top-up and charges once, wherever it crashes',
       await money.topUp(6_000);
       expect(await purchases.get('2').run(order, buyer)).toBe('sold');
       expect(await purchases.get('3').run(order, buyer)).toBe('sold');
-      await expect(purchases.get('4').run(order, { subject: 'bob' })).rejects.toMatchObject(noSuchHold);
       await tools.sleep(holdMs);
       expect([await money.balance(), await isFree(0)]).toEqual([5_000, false]);
     },

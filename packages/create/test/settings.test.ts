@@ -60,7 +60,9 @@ test.each<[Variables, unknown]>([
   [{ NODE_ENV: 'development' }, { isStandalone: true }],
   [{ STANDALONE: 'true', HOST: 'x86_64-conda-linux-gnu' }, { httpHost: '127.0.0.1' }],
   [{ STANDALONE: 'maybe' }, 'STANDALONE is invalid. Set it to true or false.\n'],
-  [node, { isStandalone: false, name: 'one' }],
+  [node, { isStandalone: false, name: 'one', hasStatesOnDisk: true }],
+  [{ ...node, STATES_ON_DISK: '' }, { hasStatesOnDisk: true }], // as Compose passes it
+  [{ ...node, STATES_ON_DISK: 'false' }, { hasStatesOnDisk: false }],
   [{ ...node, NODES: '' }, expect.stringMatching(/^NODES is not set/)],
   [{ ...node, PORT: '80a' }, 'PORT is invalid. Set it to a port number.\n'],
   [{ ...node, ADMIN_TOKEN: '' }, expect.stringMatching(/^ADMIN_TOKEN is not set/)],

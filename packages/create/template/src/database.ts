@@ -22,6 +22,7 @@ export async function createTables(): Promise<void> {
     await client.query(`
       select pg_advisory_xact_lock(hashtext('create tables')); -- several nodes may start at the same time
       create table if not exists public.addition (
+        id bigint generated always as identity primary key,
         cart_id text not null,
         product text not null,
         added_at timestamptz not null default now()
@@ -31,10 +32,12 @@ export async function createTables(): Promise<void> {
   }
 }
 
+/** Counts only the latest rows, so that the query stays fast as the table grows. */
 export async function popularProducts(): Promise<{ product: string; count: number }[]> {
-  const { rows } = await pool.query(
-    'select product, count(*)::int from public.addition group by product order by count desc limit 10',
-  );
+  const { rows } = await pool.query(`
+    select product, count(*)::int
+    from (select product from public.addition order by id desc limit 10000) as latest
+    group by product order by count desc limit 10`);
   return rows;
 }
 // #end

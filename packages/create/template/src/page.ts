@@ -39,6 +39,7 @@ form.addEventListener('submit', (event) => {
   form.reset();
 });
 document.querySelector('#check-out')!.addEventListener('click', () => {
-  cart.ask.checkOut().then(({ orderId, cents }) => show(`Order ${orderId} costs ${cents} cents.`), showError);
+  const receipt = reliable(cart).ask.checkOut();
+  receipt.then(({ orderId, cents }) => show(`Order ${orderId} costs ${cents} cents.`), showError);
 });
 // #end

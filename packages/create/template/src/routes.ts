@@ -17,14 +17,14 @@ export function routes({ carts, products, orders }: App): Hono { // #if workflow
     return c.json(await cart.items().get());
   });
   app.post('/carts/:id', async (c) => {
-    // If a client repeats its request with the same Idempotency-Key, the item is added only once.
-    const options = { key: c.req.header('idempotency-key'), timeoutMs: 5_000 };
-    return c.json(await reliable(carts.get(c.req.param('id'))).ask.add(await readJson(c), options));
+    const cart = reliable(carts.get(c.req.param('id')));
+    return c.json(await cart.ask.add(await readJson(c), callOptions(c)));
   });
-  app.post('/carts/:id/checkout', async (c) => c.json(await carts.get(c.req.param('id')).ask.checkOut())); // #if !workflow
-  // #if workflow
   app.post('/carts/:id/checkout', async (c) => {
-    const receipt = await carts.get(c.req.param('id')).ask.checkOut(c.req.query('card'));
+    const cart = reliable(carts.get(c.req.param('id')));
+    return c.json(await cart.ask.checkOut(undefined, callOptions(c))); // #if !workflow
+    // #if workflow
+    const receipt = await cart.ask.checkOut(c.req.query('card'), callOptions(c));
     const order = orders.get(receipt.orderId);
     // Wait briefly for the payment. If the wait fails or times out, the order continues in the background.
     const signal = AbortSignal.timeout(3_000);
@@ -37,8 +37,8 @@ export function routes({ carts, products, orders }: App): Hono { // #if workflow
       if (!signal.aborted) console.error(error);
     }
     return c.json(receipt, 202);
+    // #end
   });
-  // #end
   app.get('/products/:id', async (c) => {
     const product = live(products.get(c.req.param('id')));
     return c.json(await product.sales().get());
@@ -60,6 +60,11 @@ export function routes({ carts, products, orders }: App): Hono { // #if workflow
   // #end
 
   return app;
+}
+
+/** If a client repeats its request with the same Idempotency-Key, the call takes effect only once. */
+function callOptions(c: Context) {
+  return { key: c.req.header('idempotency-key'), timeoutMs: 5_000 };
 }
 
 /** Parses the JSON body. The protocol's schema validates the value later, when it is sent to the actor. */

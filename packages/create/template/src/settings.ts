@@ -34,7 +34,7 @@ export const settings = {
   // Two standalone processes would each have their own carts, so production never defaults to standalone.
   isStandalone: read('STANDALONE', z.stringbool().default(isDevelopment), 'true or false'),
   // Choose this before the cluster's first start. Changing it later needs an export and an import.
-  hasStatesOnDisk: read('STATES_ON_DISK', z.stringbool().default(false), 'true or false'),
+  hasStatesOnDisk: read('STATES_ON_DISK', z.stringbool().default(true), 'true or false'),
   // #end
 };
 

@@ -1,0 +1,8 @@
+// The options that all entity types share, in production and in the tests.
+
+export const entityOptions = {
+  // Idempotency keys expire, after a day by default. Otherwise each entity would store its last 1,000 forever.
+  deduplicateBy: 'time',
+  // A handler that takes longer is rolled back, so a request that hangs can't block its entity.
+  handlerTimeoutMs: 30_000,
+} as const;
