@@ -15,19 +15,30 @@ const unshared = Symbol('unshared');
 /** The fields of a state are copied on first use. A state with more is a dictionary, which getters would slow down. */
 const lazyFieldsMax = 64;
 
-/** The dates that were changed since the last `read` of any copy, with their committed times. */
-const changedDates = new Map<Date, number>();
+/** A method that hides a built-in one. It is an own property, because a subclass would fail a comparison of prototypes. */
+interface Guard {
+  readonly name: string;
+  readonly value: unknown;
+}
 
-// The guards are own properties, because a subclass would fail a comparison of prototypes.
-const dateGuards = Object.getOwnPropertyNames(Date.prototype)
-  .filter((name) => name.startsWith('set'))
-  .map((name) => ({
+/** Returns guards for the setters of dates, and a function that undoes their calls. */
+function trackDates(): { readonly guards: readonly Guard[]; readonly undo: () => void } {
+  const originalTimes = new Map<Date, number>();
+  const setters = Object.getOwnPropertyNames(Date.prototype).filter((name) => name.startsWith('set'));
+  const guards = setters.map((name) => ({
     name,
     value(this: Date, ...args: unknown[]): unknown {
-      if (!changedDates.has(this)) changedDates.set(this, this.getTime());
+      if (!originalTimes.has(this)) originalTimes.set(this, this.getTime());
       return Reflect.apply(Reflect.get(Date.prototype, name) as () => number, this, args);
     },
   }));
+  const undo = (): void => {
+    for (const [date, timeMs] of originalTimes) Date.prototype.setTime.call(date, timeMs);
+    originalTimes.clear();
+  };
+  return { guards, undo };
+}
+
 const collectionGuards = ['add', 'clear', 'delete', 'set', 'getOrInsert', 'getOrInsertComputed'].map(
   (name) => ({
     name,
@@ -38,7 +49,7 @@ const collectionGuards = ['add', 'clear', 'delete', 'set', 'getOrInsert', 'getOr
   }),
 );
 
-function guarded(copy: object, guards: readonly { name: string; value: unknown }[]): object {
+function guarded(copy: object, guards: readonly Guard[]): object {
   for (const guard of guards) if (guard.name in copy) Object.defineProperty(copy, guard.name, guard);
   return Object.freeze(copy);
 }
@@ -48,6 +59,7 @@ const draftOf = (value: unknown): unknown => new Draft(value, viewsOnlyRead).sta
 export class FrozenCopy {
   readonly #committed: () => unknown;
   #copies: WeakMap<object, unknown> | undefined;
+  #dates: ReturnType<typeof trackDates> | undefined;
   #readCount = 0;
   #readCountAtRelease = 0;
 
@@ -58,8 +70,7 @@ export class FrozenCopy {
   /** Returns the copy of the committed state. It is valid until the next call. */
   read(): unknown {
     this.#readCount += 1;
-    for (const [date, timeMs] of changedDates) Date.prototype.setTime.call(date, timeMs);
-    changedDates.clear();
+    this.#dates?.undo();
     return this.#handOut(this.#committed(), true);
   }
 
@@ -114,7 +125,7 @@ export class FrozenCopy {
         return members.has(unshared) ? unshared : guarded(members, collectionGuards);
       }
       case 'leaf':
-        return isBytes(value) ? unshared : guarded(copyLeaf(value), dateGuards);
+        return isBytes(value) ? unshared : guarded(copyLeaf(value), (this.#dates ??= trackDates()).guards);
       case 'ref':
       case 'opaque':
         return value;
