@@ -28,14 +28,14 @@ export type MemberRequest =
 
 export interface MemberStatus {
   readonly url: string;
-  /** True if the node is ready, and owns shards of every type. */
+  /** True if the node is ready, and owns about its share of the shards. */
   readonly isServing: boolean;
   readonly lostLeases: number;
 }
 
 function pluginsFor({ ports, dir, connectionString }: MemberOptions) {
   if (connectionString !== undefined) {
-    const { discovery, consensus, state } = postgres({ connectionString });
+    const { discovery, consensus, state } = postgres({ connectionString, schema: 'tickets' });
     return { discovery, consensus, store: state };
   }
   return {
@@ -59,15 +59,16 @@ async function start(options: MemberOptions): Promise<() => MemberStatus> {
     metrics,
     ...plugins,
   });
-  const storage = { store, deduplicateBy: 'time' } as const;
-  const [web, server] = [createGateway(createApp(cluster, storage)), createServer()];
+  const [web, server] = [createGateway(createApp(cluster, { store })), createServer()];
   web.attach(server);
   await cluster.open(web);
   await cluster.start();
   await once(server.listen(0, '127.0.0.1'), 'listening');
   return () => ({
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/actors`,
-    isServing: cluster.health().ready && cluster.inspect().shards.every(({ owned }) => owned > 0),
+    isServing:
+      cluster.health().ready &&
+      cluster.inspect().shards.every(({ owned, total }) => owned >= Math.floor(total / 4)),
     lostLeases: Number(/^actor_leases_lost_total (\d+)/m.exec(metrics.text())?.[1]),
   });
 }
