@@ -65,9 +65,17 @@ export function createRetryBackoff(
   signal?: AbortSignal,
 ): RetryBackoff {
   let attempts = 0;
+  let rejections = 0;
+  const halfTimeMs = (runtime.monotonicMs() + deadlineMs) / 2;
   return async (error) => {
-    const waitMs = Math.min(backoffMaxMs, 50 * 2 ** attempts++) * (1 - runtime.random() / 2);
-    if (!isActorError(error) || !error.retryable || runtime.monotonicMs() + waitMs >= deadlineMs) throw error;
+    if (!isActorError(error) || !error.retryable) throw error;
+    // Quick retries would multiply an overload, and a late one might end with an unknown outcome.
+    const isShed = error.details['isOverloaded'] === true;
+    const fullMs = isShed
+      ? backoffMaxMs * Math.min(8, 2 ** rejections++)
+      : Math.min(backoffMaxMs, 50 * 2 ** attempts++);
+    const waitMs = fullMs * (1 - runtime.random() / 2);
+    if (runtime.monotonicMs() + waitMs >= (isShed ? halfTimeMs : deadlineMs)) throw error;
     if (signal?.aborted) return;
     await new Promise<void>((resolve) => {
       const wake = (): void => {

@@ -2,8 +2,15 @@
 // know the outcome can ask again.
 
 import { ActorError, type AskOptions, isActorError, type Runtime } from '@actor/core';
+import { isOverloadedError, overloadBackoffMs } from '@actor/core/internal';
 import { backoffMs, pause, withJitter, withTimeout } from '@actor/core/plugin';
-import { unwrapReplyError, isPendingReply, type Poll } from './messages.ts';
+import {
+  unwrapReplyError,
+  isPendingReply,
+  type Poll,
+  type ResultRequest,
+  type StartRequest,
+} from './messages.ts';
 import { newToken } from './token.ts';
 
 export interface RetryDeadline {
@@ -31,7 +38,7 @@ const retryBackoff = { minMs: 25, maxMs: 2_000 };
 /**
  * Calls `ask` until it succeeds, with exponential backoff after transient errors.
  * @throws any error that is not transient; ACTOR_ASK_TIMEOUT, with the last error as its cause; the signal's
- * reason.
+ * reason; ACTOR_MAILBOX_FULL if the ask was shed and no attempt was handled.
  */
 export async function retryAsk<T>(
   runtime: Runtime,
@@ -39,6 +46,8 @@ export async function retryAsk<T>(
   ask: (options: AskOptions) => Promise<T>,
 ): Promise<T> {
   const remainingMs = (): number => untilMs - runtime.monotonicMs();
+  let rejections = 0;
+  let mayHaveRun = false;
   for (let tries = 0; ; tries += 1) {
     try {
       return await ask({ timeoutMs: Math.max(1, Math.min(askTimeoutMaxMs, remainingMs())), signal });
@@ -47,7 +56,11 @@ export async function retryAsk<T>(
       const error = unwrapReplyError(answer);
       if (!isTransient(error)) throw error;
       if (error.code === 'ACTOR_ASK_TIMEOUT') tries = 0;
-      const pauseMs = withJitter(backoffMs(retryBackoff, tries + 1), runtime.random());
+      mayHaveRun ||= error.outcome !== 'none' || error !== answer;
+      const pauseMs = isOverloadedError(error)
+        ? overloadBackoffMs((rejections += 1), timeoutMs, remainingMs(), runtime.random())
+        : withJitter(backoffMs(retryBackoff, tries + 1), runtime.random());
+      if (pauseMs === undefined) throw mayHaveRun ? timeoutError(timeoutMs, error) : error;
       if (remainingMs() <= pauseMs) throw timeoutError(timeoutMs, error);
       await pause(runtime, pauseMs, signal);
     }
@@ -97,6 +110,20 @@ export function longPoll<T>(
     throw timeoutError(timeoutMs);
   };
   return withTimeout(polling, { runtime, timeoutMs: remainingMs(), onTimeout });
+}
+
+/** Returns true if the message starts a run, unless a parent or a schedule has sent it. */
+export function isNewWork(message: string, payload: unknown): boolean {
+  if (message !== 'workflow-start') return message === 'run' || message === 'workflow-start-as';
+  const request = payload as StartRequest | undefined;
+  return (request?.parent ?? request?.holder) === undefined;
+}
+
+/** Returns the time until the caller gives up, if the message is its last poll for the result of a run. */
+export function resultWaitMs(message: string, payload: unknown): number | undefined {
+  const waitMs =
+    message === 'workflow-result' ? (payload as ResultRequest | undefined)?.poll?.waitMs : undefined;
+  return typeof waitMs === 'number' && waitMs < pollMaxMs ? waitMs : undefined;
 }
 
 /**

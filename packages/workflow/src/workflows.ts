@@ -15,6 +15,7 @@ import { ValueCodec } from './history/values.ts';
 import { inMemoryWaitMaxMs } from './history/waits.ts';
 import { pageActor, pageProtocol } from './page-actor.ts';
 import { PublicRunHandle, toClientProtocol } from './public-run-handle.ts';
+import { isNewWork, resultWaitMs } from './retry-ask.ts';
 import { runActor } from './run-actor.ts';
 import type { RunHandle } from './run-handle.ts';
 import type { InputOf, WorkflowMessages } from './run.ts';
@@ -247,6 +248,8 @@ function hostWorkflow(cluster: ClusterManager, workflow: Workflow, options: Host
       // An input that the schema rejects fails its message at once, as it fails `start()`.
       isFinalFailure: ({ code, details }) => code === 'ACTOR_PAYLOAD_INVALID' && details['method'] === 'run',
       redactConsoleReply: hideQuotedErrors,
+      isNewWork,
+      resultWaitMs,
     },
     // Pass only the indexed fields, because the history is an internal format that applications must not
     // depend on.
@@ -257,6 +260,7 @@ function hostWorkflow(cluster: ClusterManager, workflow: Workflow, options: Host
   cluster.entities(
     pageActor(pages, (id) => node.getRunRef(name, id)),
     {
+      hooks: { isNewWork: () => false },
       store,
       stateLoss,
       ignoreUnnamedStates,

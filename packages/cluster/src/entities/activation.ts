@@ -29,6 +29,7 @@ import { EntityTransactions } from '../transactions/entity-transactions.ts';
 import { recordArrival } from '../reminders/arrivals.ts';
 import type { EntityMail, MailReceiver } from './entity-mail.ts';
 import { ExpiryGate, isExpiryCheck } from '../reminders/expiry-gate.ts';
+import type { Backlog } from '../shedding/backlog.ts';
 import { readOnlyError, ReadOnlyMode } from './read-only-mode.ts';
 
 /** The host that an activation belongs to. */
@@ -91,6 +92,7 @@ export class Activation implements Tenure, MailReceiver {
   deleteIf: ((receipts: Iterable<string>, condition: () => boolean) => Promise<boolean>) | undefined =
     undefined;
   readonly reminders: EntityReminders | undefined;
+  readonly backlog: Backlog;
   readonly work: WorkMeter | undefined;
   /** The time of the entity's last message, on the monotonic clock. */
   lastUsedMs: number;
@@ -156,6 +158,7 @@ export class Activation implements Tenure, MailReceiver {
       readonly isLoadedForCleanup?: boolean | undefined;
       readonly isNotified?: boolean | undefined;
       readonly reminders: EntityReminders | undefined;
+      readonly backlog: Backlog;
       readonly work?: WorkMeter | undefined;
     },
   ) {
@@ -165,6 +168,7 @@ export class Activation implements Tenure, MailReceiver {
     this.lastUsedMs = options.nowMs;
     this.isInLeavingShard = options.isInLeavingShard;
     this.reminders = options.reminders;
+    this.backlog = options.backlog;
     this.work = options.work;
     this.isLoadedForCleanup = options.isLoadedForCleanup ?? false;
     this.isNotified = options.isNotified ?? false;
@@ -178,6 +182,10 @@ export class Activation implements Tenure, MailReceiver {
 
   get epoch(): number | undefined {
     return this.shard.epoch;
+  }
+
+  get callsWaitSinceMs(): number | undefined {
+    return this.mail?.inbox.callsWaitSinceMs;
   }
 
   get self(): ActorRef {

@@ -14,6 +14,7 @@ import type { PeerClocks } from '../reminders/peer-clocks.ts';
 import { expiryReminder } from '../reminders/reminder.ts';
 import { Reminders } from '../reminders/reminders.ts';
 import type { ShardSet } from '../shards/shard-set.ts';
+import { LoadShedder } from '../shedding/load-shedder.ts';
 import { entityAddress, entityPath } from './entity-address.ts';
 import { createRecordLoadLimit } from '../shards/shard-records.ts';
 import type { WorkGate } from '../work-gate.ts';
@@ -60,9 +61,11 @@ export class EntityHostFactory {
    * replicates share one semaphore.
    */
   readonly #loadSemaphoresByStore = new Map<StoreAdapter | string, Semaphore>();
+  readonly #shedder: LoadShedder;
 
   constructor(options: EntityHostFactoryOptions) {
     this.#options = options;
+    this.#shedder = new LoadShedder(options.runtime);
   }
 
   /** @param typeStore - undefined if the entity type has no store */
@@ -111,6 +114,8 @@ export class EntityHostFactory {
       shards,
       reminders,
       deletions,
+      shedder: this.#shedder,
+      hooks: kind.hooks,
       isFinalFailure: kind.hooks?.isFinalFailure,
       outbox:
         typeStore &&

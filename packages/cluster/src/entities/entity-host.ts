@@ -17,6 +17,7 @@ import {
 import {
   type Envelope,
   isReliableAsk,
+  overloadedError,
   receiptOf,
   type Tenant,
   type Tenure,
@@ -38,6 +39,9 @@ import { RememberedEntities, type RememberedEntitiesOptions } from './remembered
 import type { Reminders } from '../reminders/reminders.ts';
 import type { Shard } from '../shards/shard.ts';
 import type { ShardSet } from '../shards/shard-set.ts';
+import type { Backlog } from '../shedding/backlog.ts';
+import type { LoadShedder, SheddingHooks } from '../shedding/load-shedder.ts';
+import { entityAddress } from './entity-address.ts';
 import { IdleScan } from './idle-scan.ts';
 import { ShardDrains } from './shard-drains.ts';
 import { ShardHandover } from './shard-handover.ts';
@@ -52,6 +56,8 @@ export interface EntityHostOptions extends EntityMailOptions {
   /** The id of the only instance if the entity type is a singleton, and otherwise undefined. */
   readonly singletonId: string | undefined;
   readonly ownership: Ownership;
+  readonly shedder: LoadShedder;
+  readonly hooks?: SheddingHooks | undefined;
   /** True if the host must reject every message and activate no entity. */
   readonly isInMaintenance?: boolean | undefined;
   readonly shards: ShardSet<Activation>;
@@ -260,7 +266,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
     { epoch, isLeaving }: Pick<Owner, 'epoch' | 'isLeaving'>,
     envelope: Envelope,
   ): void {
-    const { runtime, deletions, requests, isInMaintenance } = this.#options;
+    const { runtime, deletions, requests, isInMaintenance, shedder, hooks } = this.#options;
     if (isInMaintenance === true) return this.refuse(id, envelope, maintenanceError());
     const handler = requests.get(envelope.method.name);
     if (handler?.({ id, shard: this.#shards.acquire(shard, epoch) }, envelope) === true) return;
@@ -274,10 +280,12 @@ export class EntityHost implements LocalEntities, ActivationHost {
       if (deletions?.deduplicate(entity, envelope, receipt) === true) return recordArrival(envelope, nowMs);
     }
     const known = this.find(id, shard);
-    if (known === undefined)
+    const backlog = known?.backlog ?? shedder.createBacklog();
+    if (!shedder.admit(envelope, known ?? { backlog }, hooks, nowMs)) this.#shed(id, envelope);
+    else if (known === undefined)
       void this.#activate(
         id,
-        { shard: this.#shards.acquire(shard, epoch), nowMs, isInLeavingShard: isLeaving },
+        { shard: this.#shards.acquire(shard, epoch), nowMs, isInLeavingShard: isLeaving, backlog },
         envelope,
       );
     else if (known.waiting >= waitingMessagesMax)
@@ -292,6 +300,13 @@ export class EntityHost implements LocalEntities, ActivationHost {
       if (known.waiting > (this.#mostBackloggedActivation?.waiting ?? 0))
         this.#mostBackloggedActivation = known;
     }
+  }
+
+  #shed(id: string, envelope: Envelope): void {
+    const { kind, localSystem } = this.#options;
+    const address = entityAddress({ kind, id });
+    localSystem.discard(envelope, address, 'overloaded');
+    envelope.reply?.reject(overloadedError(address));
   }
 
   /** Stops the entities whose shard is lost or leaving, and releases the shards that are empty. Call it after each change of ownership. */
@@ -422,6 +437,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
       readonly nowMs: number;
       readonly isLoadedForCleanup?: boolean;
       readonly isNotified?: boolean;
+      readonly backlog?: Backlog;
     },
     first?: Envelope,
   ): Promise<void> {
@@ -443,6 +459,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
       isAwaited,
       reminders,
       work,
+      backlog: options.backlog ?? this.#options.shedder.createBacklog(),
     });
     if (options.isInLeavingShard) this.#handover.scheduleCheck();
     shard.activations.set(id, activation);

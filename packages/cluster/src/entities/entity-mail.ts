@@ -22,7 +22,7 @@ export interface EntityMailOptions {
   /** See `EntityTypeHooks.isFinalFailure`. */
   readonly isFinalFailure?: ((error: ActorError) => boolean) | undefined;
   readonly gate: WorkGate;
-  readonly localSystem: Pick<BridgePort, 'ref' | 'sent' | 'deliver'>;
+  readonly localSystem: Pick<BridgePort, 'ref' | 'sent' | 'deliver' | 'discard'>;
 }
 
 /** The activation that receives the messages. */

@@ -8,6 +8,10 @@ export interface EntityTypeHooks {
   readonly helperTypes?: readonly string[] | undefined;
   /** Returns true if an outbox message that has failed with this error must not be retried. */
   readonly isFinalFailure?: ((error: ActorError) => boolean) | undefined;
+  /** Returns false for an ask that belongs to accepted work, which an overloaded node must not reject. */
+  readonly isNewWork?: ((message: string, payload: unknown) => boolean) | undefined;
+  /** Returns the time until the caller gives up, if the ask waits for the result of work that calls other entities. */
+  readonly resultWaitMs?: ((message: string, payload: unknown) => number | undefined) | undefined;
   /** Returns what the console may show of a reply about an entity that stores data of other entity types. */
   readonly redactConsoleReply?: ((reply: unknown, context: RedactionContext) => unknown) | undefined;
 }

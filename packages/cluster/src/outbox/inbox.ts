@@ -79,6 +79,10 @@ export class Inbox {
   /** The results of the current page's messages whose handlers have ended before their writes. They never reject. */
   readonly #queuedWrites: Promise<{ readonly error: unknown } | undefined>[] = [];
   #isRunning = false;
+  /** The times of the oldest notifications whose messages are being delivered, and have not been read yet. */
+  #deliveringSinceMs: number | undefined;
+  #unreadSinceMs: number | undefined;
+  #isDeliveringAsks = false;
   #onDeliveryOrIdle: (() => void) | undefined;
   #scheduledRetry: { readonly timer: Timer; readonly atMs: number } | undefined;
   readonly #sourcesToRetry = new Set<string>();
@@ -96,6 +100,11 @@ export class Inbox {
     return this.#isRunning;
   }
 
+  /** The time since which messages have been waiting, if calls of workflow runs are among them. */
+  get callsWaitSinceMs(): number | undefined {
+    return this.#isDeliveringAsks ? this.#deliveringSinceMs : undefined;
+  }
+
   /** The ids of the stashed messages, or `full` if the inbox delivers nothing until one of them is handled. */
   get stashedIds(): readonly string[] | 'full' {
     const ids = [...this.#stashed.keys()].flatMap(({ isStashed, key }) => (isStashed ? key : []));
@@ -104,6 +113,7 @@ export class Inbox {
 
   notify(source: string): void {
     for (const one of this.#context.sourcesToRead(source)) this.#sourcesToRead.add(one);
+    this.#unreadSinceMs ??= this.#context.runtime.monotonicMs();
     if (!this.#isRunning) void this.#run();
   }
 
@@ -124,15 +134,19 @@ export class Inbox {
     for (const source of this.#sourcesToRead) {
       if (!this.#owner.acceptsMessages()) break;
       this.#sourcesToRead.delete(source);
+      this.#deliveringSinceMs ??= this.#unreadSinceMs;
+      this.#unreadSinceMs = undefined;
       try {
         if (await this.#deliverPageFromSource(source)) this.#sourcesToRead.add(source);
+        else this.#deliveringSinceMs = undefined;
       } catch (error) {
         await Promise.all(this.#queuedWrites.splice(0));
         // No retry is needed here, because the periodic queue scan will notify the entity again.
         this.#logFailure(error, source);
       }
     }
-    this.#isRunning = false;
+    this.#isRunning = this.#isDeliveringAsks = false;
+    this.#deliveringSinceMs = undefined;
     this.#onDeliveryOrIdle?.();
     if (!this.#owner.acceptsMessages()) this.#renotifyUnreadSources();
   }
@@ -293,6 +307,7 @@ export class Inbox {
       return this.#storeOutcome(delivery, toActorError(error));
     }
     delivery.isAsk = decoded.name === queuedAskName;
+    this.#isDeliveringAsks ||= delivery.isAsk;
     if (delivery.isAsk && !this.#owner.isDurable)
       return this.#storeOutcome(delivery, notDurableError(this.#owner.key));
     try {

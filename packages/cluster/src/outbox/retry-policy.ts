@@ -1,6 +1,7 @@
 // Decides what happens to a queued message whose handler or write has failed.
 
 import { type ActorError, type ActorErrorCode, storeFailureOf } from '@actor/core';
+import { isOverloadedError } from '@actor/core/internal';
 
 /**
  * The number of failed attempts after which an outbox message is given up. With the backoff between them, the
@@ -39,5 +40,7 @@ export function countsAsAttempt(error: ActorError, wasStarted: boolean): boolean
 /** Returns true if the error says that the receiver or a store is temporarily unavailable. */
 export function isOutage(error: ActorError): boolean {
   if (error.details['isValueTooLarge'] === true) return false;
+  // The handler has asked an entity that is overloaded.
+  if (isOverloadedError(error.cause)) return true;
   return outageCodes.has(error.code) || storeFailureOf(error) !== undefined;
 }

@@ -1,6 +1,7 @@
 // Sends due reminders to their entities with limited concurrency, and stores the outcome of each.
 
 import { ActorError, isActorError, type Logger, type Runtime } from '@actor/core';
+import { isOverloadedError } from '@actor/core/internal';
 import { backoffMs, pause, Semaphore, storageError } from '@actor/core/plugin';
 import type { Alarm } from './alarm.ts';
 import type { Calendar } from './calendar.ts';
@@ -267,11 +268,12 @@ export class Dispatcher {
       readonly remote?: { readonly message?: string; readonly code?: unknown };
     };
     const code = remote?.code ?? error.code;
-    const isStoreFailure = typeof code === 'string' && code.startsWith('ACTOR_STORAGE_');
+    const isOutage =
+      (typeof code === 'string' && code.startsWith('ACTOR_STORAGE_')) || isOverloadedError(error.cause);
     const failure = (remote?.message ?? error.message).slice(0, failureMessageMaxLength);
     const next: ScheduleState = isActorError(error, 'ACTOR_UNKNOWN_MESSAGE')
       ? { ...course, failure, end: 'unknown' }
-      : scheduleAfterFailure(course, recurrence, nowMs, calendar, failure, isStoreFailure);
+      : scheduleAfterFailure(course, recurrence, nowMs, calendar, failure, isOutage);
     if (next.againMs !== undefined) logger.debug(fields, 'a reminder failed and will be retried');
     else {
       // A recurring reminder may fail on every occurrence, so only its first failure is a warning.

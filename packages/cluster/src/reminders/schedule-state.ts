@@ -150,7 +150,7 @@ export function scheduleAfterSuccess(
 /**
  * Returns the schedule state after a failed attempt. The reminder is retried with exponential backoff. A
  * recurring reminder moves on to its next occurrence instead if that is due before the retry.
- * @param isStoreFailure - true if the handler failed because of the store. Such a failure never uses up the
+ * @param isOutage - true if the handler failed because of the store or an overload. Such a failure never uses up the
  * last attempt.
  */
 export function scheduleAfterFailure(
@@ -159,9 +159,9 @@ export function scheduleAfterFailure(
   nowMs: number,
   calendar: Calendar,
   failure: string,
-  isStoreFailure = false,
+  isOutage = false,
 ): ScheduleState {
-  const failures = Math.min((course.failures ?? 0) + 1, isStoreFailure ? reminderAttemptsMax - 1 : Infinity);
+  const failures = Math.min((course.failures ?? 0) + 1, isOutage ? reminderAttemptsMax - 1 : Infinity);
   const againMs = Math.ceil(nowMs + backoffMs(retryBackoff, failures));
   const next = scheduleAfterSuccess(course, recurrence, nowMs, calendar);
   if (next !== undefined && (failures >= reminderAttemptsMax || next.dueMs <= againMs))

@@ -14,6 +14,7 @@ import { expect, test } from 'vitest';
 import { EntityHost, type EntityHostOptions } from '../../src/entities/entity-host.ts';
 import type { Ownership } from '../../src/ownership/ownership.ts';
 import { ShardSet } from '../../src/shards/shard-set.ts';
+import { LoadShedder } from '../../src/shedding/load-shedder.ts';
 import { openGate } from '../open-gate.ts';
 
 const Clerk = protocol('clerk', {});
@@ -41,6 +42,7 @@ function hostOf(
   };
   return new EntityHost({
     gate: openGate,
+    shedder: new LoadShedder(options.runtime),
     ownership: complete,
     shards: new ShardSet('clerk', complete),
     requests: new Map(),

@@ -174,15 +174,22 @@ export abstract class Activity<C extends Child<C>> implements Caller {
   /**
    * Calls `onSettled` when the promise settles, unless the run has been abandoned. The actor runs nothing
    * else until then.
+   * @param isOwnCode - false if the promise is a read of the library, and not the actor's code
    */
-  awaitInvocation(promise: unknown, onSettled: (failure: RunFailure, value?: unknown) => void): void {
+  awaitInvocation(
+    promise: unknown,
+    onSettled: (failure: RunFailure, value?: unknown) => void,
+    isOwnCode = true,
+  ): void {
     const { runId, kernel } = this;
+    if (isOwnCode) this.ownership?.backlog?.setAwaitingOwnCode(true);
     this.isAwaitingHandler = true;
     kernel.awaitingActors.add(this);
     const settle = (failure: RunFailure, value?: unknown): void => {
       if (this.runId !== runId) return;
       this.isAwaitingHandler = false;
       kernel.awaitingActors.remove(this);
+      this.ownership?.backlog?.setAwaitingOwnCode(false);
       const before = kernel.currentCaller;
       kernel.currentCaller = this;
       onSettled(failure, value);
@@ -211,6 +218,7 @@ export abstract class Activity<C extends Child<C>> implements Caller {
     this.abort();
     if (this.isAwaitingHandler) this.kernel.awaitingActors.remove(this);
     this.isAwaitingHandler = false;
+    this.ownership?.backlog?.setAwaitingOwnCode(false);
     this.endInvocation();
   }
 

@@ -111,6 +111,8 @@ export class Cell extends Receiver implements ContextOwner {
       payload = checked.value;
     }
     if (reply !== undefined) {
+      if (reply.kind === 'ask' && reply.ticket?.isTooLate() === true)
+        return this.shed(mailbox.releaseCurrent());
       const isReliable = reply.kind === 'ask' && reply.key !== undefined && reply.isQueued !== true;
       if (isReliable && isReliableAsk(reply) && this.replyWithoutHandler(mailbox, entry.counts)) return;
       if (isReliable && this.deduplicate(mailbox, context, entry.counts)) return;
@@ -206,7 +208,7 @@ export class Cell extends Receiver implements ContextOwner {
   protected handleAgainAfter(read: Promise<void>, mailbox: Mailbox): void {
     mailbox.unshift(mailbox.releaseCurrent());
     this.beginInvocation();
-    this.awaitInvocation(read, () => this.endInvocation());
+    this.awaitInvocation(read, () => this.endInvocation(), false);
   }
 
   /** Takes over a reliable ask whose handler must not run now, and returns true. Only a `durable()` entity accepts one. */

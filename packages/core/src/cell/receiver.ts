@@ -7,6 +7,7 @@ import { Envelope, type Headers } from '../contract/envelope.ts';
 import {
   callCycleError,
   mailboxFullError,
+  overloadedError,
   stoppedError,
   timeoutBeforeRestartError,
   invalidPayloadError,
@@ -221,6 +222,11 @@ export abstract class Receiver extends Lifecycle implements Recipient, WaitingAc
     this.rejectCycle(cycle, envelope);
   }
 
+  protected shed(envelope: Envelope): void {
+    this.kernel.discard(envelope, this.address, 'overloaded');
+    envelope.reply?.reject(overloadedError(this.address));
+  }
+
   protected rejectPayload(envelope: Envelope, reason: string): void {
     this.kernel.discard(envelope, this.address, 'payload-invalid');
     envelope.reply?.reject(invalidPayloadError(this.address, envelope.method, reason));
@@ -307,6 +313,7 @@ export abstract class Receiver extends Lifecycle implements Recipient, WaitingAc
     if (mailbox.stash.length >= stashMax) throw stashFullError(this.address, stashMax);
     mailbox.stash.push(mailbox.envelope());
     mailbox.isStashed = true;
+    if (mailbox.reply?.kind === 'ask') mailbox.reply.ticket?.onStashed();
     mailbox.reply?.onAside?.();
   }
 

@@ -124,6 +124,22 @@ export function unknownMessageError(actor: string, method: Method): ActorError {
   });
 }
 
+/**
+ * Creates the error for an ask that is shed. It has a code that every release knows.
+ * @experimental
+ */
+export function overloadedError(actor: string): ActorError {
+  const why = `${actor} or its node is overloaded, so the message was not handled. Retry later.`;
+  return new ActorError('ACTOR_MAILBOX_FULL', why, { details: { actor, isOverloaded: true } });
+}
+
+/**
+ * Returns true for an {@link overloadedError}, also from another node.
+ * @experimental
+ */
+export const isOverloadedError = (error: unknown): boolean =>
+  isActorError(error, 'ACTOR_MAILBOX_FULL') && error.details['isOverloaded'] === true;
+
 export function mailboxFullError(actor: string, capacity: number): ActorError {
   return new ActorError(
     'ACTOR_MAILBOX_FULL',

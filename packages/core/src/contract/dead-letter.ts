@@ -8,6 +8,8 @@ import type { MessageKind } from './method.ts';
 export type DeadLetterReason =
   /** The mailbox was full and its policy rejected or dropped the message. */
   | 'mailbox-full'
+  /** The entity or its node was overloaded, and rejected the ask. */
+  | 'overloaded'
   /** A link's send queue was full. */
   | 'queue-full'
   /** No actor exists at that path. */

@@ -105,6 +105,18 @@ export interface ReplySink extends Request {
    * message may be delivered. The reply follows when that write ends. It must not throw.
    */
   onWriteQueued?(): void;
+  /**
+   * Set by the entity's owner when it admits the ask. A sink that has this property must call `onClosed`. The message of
+   * any other sink is never shed.
+   */
+  ticket?:
+    | {
+        /** Returns true if the ask must be rejected as overload instead of being started. */
+        isTooLate(): boolean;
+        onStashed(): void;
+        onClosed(): void;
+      }
+    | undefined;
   resolve(value: unknown): void;
 }
 

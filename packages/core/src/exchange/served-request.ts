@@ -47,6 +47,7 @@ export abstract class ServedRequest implements Pending {
   onAbort: ((reason: unknown) => void) | undefined = undefined;
   onClosed: (() => void) | undefined = undefined;
   onAnswer: ((answer: Answer) => void) | undefined = undefined;
+  ticket: ReplySink['ticket'] = undefined;
   protected readonly answers: Answers;
   protected isOver = false;
   #stage: Stage = 'delivered';
@@ -92,8 +93,9 @@ export abstract class ServedRequest implements Pending {
 
   /** Closes the request because the caller cancelled, timed out or disconnected. */
   withdraw(why: Withdrawal, reason: unknown): void {
-    if (!this.close()) return;
+    if (this.isOver) return;
     this.withdrawn = why;
+    this.close();
     this.onAnswer?.({ error: reason });
     this.onAbort?.(reason);
   }
@@ -102,6 +104,7 @@ export abstract class ServedRequest implements Pending {
   protected close(): boolean {
     if (this.isOver) return false;
     this.isOver = true;
+    this.ticket?.onClosed();
     this.onClosed?.();
     return true;
   }

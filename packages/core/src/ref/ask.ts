@@ -24,6 +24,7 @@ export class PendingAsk implements ReplySink, Pending, OpenRequest {
   closed = false;
   copiesBytes = false;
   isLongPoll = false;
+  ticket: ReplySink['ticket'] = undefined;
   onAbort: ((reason: unknown) => void) | undefined = undefined;
   onClosed: (() => void) | undefined = undefined;
   onAnswer: ((answer: Answer) => void) | undefined = undefined;
@@ -131,6 +132,7 @@ export class PendingAsk implements ReplySink, Pending, OpenRequest {
     if (inWheel) this.kernel.deadlines.remove(this);
     if (this.cause !== undefined) this.kernel.deadlocks.untrackRequest(this.cause, this);
     if (this.removeAbortListener !== undefined) this.removeAbortListener();
+    if (this.ticket !== undefined) this.ticket.onClosed();
     if (this.onClosed !== undefined) this.onClosed();
     if (this.pendingWork !== undefined) this.pendingWork.end('other');
     return true;

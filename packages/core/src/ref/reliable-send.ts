@@ -5,13 +5,13 @@ import { PendingAsk } from './ask.ts';
 import { reliableOptions } from '../contract/call-options.ts';
 import { Envelope, reliableAskKey, reliableAskNamePrefix } from '../contract/envelope.ts';
 import { ActorError, isActorError, type Outcome } from '../errors.ts';
-import { notDurableError, unacknowledgedError } from '../contract/caller-errors.ts';
+import { isOverloadedError, notDurableError, unacknowledgedError } from '../contract/caller-errors.ts';
 import type { Recipient } from '../contract/recipient.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { Method } from '../contract/method.ts';
 import type { ReliableOptions } from '../contract/ref.ts';
 import { copyIfContainsBytes } from '../contract/snapshot.ts';
-import { mayFareBetter, waitBeforeRetry } from './retry.ts';
+import { mayFareBetter, overloadBackoffMs, pauseUnlessStopped, waitBeforeRetry } from './retry.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 
 export interface ReliableSend {
@@ -48,6 +48,7 @@ export async function sendReliably(
       kernel.send(new Envelope(method, payload, sender, call, headers), recipient, ownership);
     });
   let outcome: Outcome = 'none';
+  let rejections = 0;
   for (let tries = 1; ; tries += 1) {
     try {
       return await send();
@@ -65,6 +66,12 @@ export async function sendReliably(
         throw unacknowledgedError(recipient.address, method, { timeoutMs, tries, outcome, cause: error });
       const maySend = !kernel.stopped && ownership?.isHeld !== false;
       if (!maySend || !mayFareBetter(error, recipient)) throw withOutcome(error, outcome);
+      if (isOverloadedError(error)) {
+        const waitMs = overloadBackoffMs((rejections += 1), timeoutMs, remainingMs(), runtime.random());
+        if (waitMs === undefined) throw withOutcome(error, outcome);
+        await pauseUnlessStopped(kernel, waitMs, signal);
+        continue;
+      }
     }
     await waitBeforeRetry(kernel, tries, remainingMs(), signal);
   }

@@ -27,22 +27,46 @@ export function mayFareBetter(
 }
 
 /**
+ * Returns the backoff after a call has been shed `rejections` times, or undefined if the call must fail now. Quick
+ * retries would multiply the load, and one in the second half of the timeout might end with an unknown outcome.
+ * @experimental
+ */
+export function overloadBackoffMs(
+  rejections: number,
+  timeoutMs: number,
+  remainingMs: number,
+  random: number,
+): number | undefined {
+  const waitMs = withJitter(backoffMs({ minMs: 2_000, maxMs: 16_000 }, rejections), random);
+  return remainingMs - waitMs >= timeoutMs / 2 ? waitMs : undefined;
+}
+
+/**
  * Waits for the backoff after `attempts` attempts, but at most `remainingMs`. It returns early if a signal
  * aborts or the system stops.
  */
-export async function waitBeforeRetry(
+export function waitBeforeRetry(
   kernel: Pick<Kernel, 'runtime' | 'retryAbortControllers'>,
   attempts: number,
   remainingMs: number,
   ...signals: readonly (AbortSignal | undefined)[]
 ): Promise<void> {
-  const { runtime, retryAbortControllers } = kernel;
+  const { runtime } = kernel;
   const waitMs = withJitter(
     backoffMs({ minMs: retryDelayMinMs, maxMs: retryDelayMaxMs }, attempts),
     runtime.random(),
   );
+  return pauseUnlessStopped(kernel, Math.min(waitMs, remainingMs), ...signals);
+}
+
+/** Waits for `ms`. It returns early if a signal aborts or the system stops. */
+export async function pauseUnlessStopped(
+  { runtime, retryAbortControllers }: Pick<Kernel, 'runtime' | 'retryAbortControllers'>,
+  ms: number,
+  ...signals: readonly (AbortSignal | undefined)[]
+): Promise<void> {
   const wait = new AbortController();
   retryAbortControllers.add(wait);
-  await pause(runtime, Math.min(waitMs, remainingMs), ...signals, wait.signal);
+  await pause(runtime, ms, ...signals, wait.signal);
   retryAbortControllers.delete(wait);
 }

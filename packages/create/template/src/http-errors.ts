@@ -17,7 +17,8 @@ export const replyWithError: ErrorHandler = (error, c) => {
     if (code === 'ACTOR_KEY_REUSED') return c.json({ code }, 400);
     if (code === 'ACTOR_REPLY_EXPIRED') return c.json({ code }, 410);
     // The outcome `none` means that a retry is safe. With `unknown`, the request may have been applied.
-    if (retryable) return c.json({ code, outcome }, outcome === 'none' ? 503 : 504);
+    if (retryable && outcome === 'none') return c.json({ code, outcome }, 503, { 'retry-after': '1' });
+    if (retryable) return c.json({ code, outcome }, 504);
   }
   console.error(error);
   return c.text('Internal Server Error', 500);

@@ -11,7 +11,7 @@ import {
   type SendResult,
   storeFailureOf,
 } from '@actor/core';
-import { mayFareBetter } from '@actor/core/internal';
+import { isOverloadedError, mayFareBetter } from '@actor/core/internal';
 
 class PublicError extends ActorError {}
 
@@ -88,6 +88,7 @@ export function toFailure(error: unknown, contract?: string, tag?: Tag): Failure
   if (!isActorError(error)) return opaqueFailure;
   const { code, outcome, message, refusal } = error;
   if (error instanceof PublicError) return { code, outcome, retryable: error.retryable, message };
+  if (isOverloadedError(error)) return { code, outcome, retryable: true, details: { isOverloaded: true } };
   if (code !== 'ACTOR_REFUSED') {
     const retryable = mayFareBetter(error, { uid: undefined }) || nodeDownCodes.includes(code);
     // If the handler failed because of the store, the storage error is in `cause`, which is never sent to

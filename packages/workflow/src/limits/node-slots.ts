@@ -106,7 +106,11 @@ export class NodeSlots {
       on: { held: (_, limit) => this.#buildHeldSlotsReport(limit), stores: () => [...this.#stores] },
     });
     cluster.registerActor(holderActor, { name: SlotHolder.name });
-    this.#limits = cluster.entities(limitActor(cluster), { shards: 16, passivateAfterMs: 30_000 });
+    this.#limits = cluster.entities(limitActor(cluster), {
+      shards: 16,
+      passivateAfterMs: 30_000,
+      hooks: { isNewWork: () => false },
+    });
   }
 
   /** Records the storage of a workflow. The first workflow's storage also holds the list of paused limits. */
