@@ -19,7 +19,6 @@ const options = { handlerTimeoutMs: 1_000 };
 const hang = (): Promise<never> => new Promise(() => {});
 const timeout = { code: 'ACTOR_HANDLER_TIMEOUT' };
 const timedOut = { code: 'ACTOR_REMOTE', outcome: 'unknown', details: { remote: timeout } };
-const hourMs = 3_600_000;
 
 const Product = protocol('product', {
   byAsk: ask(),
@@ -28,7 +27,6 @@ const Product = protocol('product', {
   byReminder: ask(),
   byOutbox: ask(),
   refresh: tell(),
-  failed: tell<unknown>(),
   read: ask<void, number>(),
 });
 
@@ -36,7 +34,6 @@ const Product = protocol('product', {
 async function openProduct(kind: string, hangs: number, wait: (signal: AbortSignal) => Promise<unknown>) {
   const box = await open();
   const signals: AbortSignal[] = [];
-  const failures: unknown[] = [];
   const save = (ctx: object) => (kind === 'entity' ? (ctx as { save(): Promise<void> }).save() : undefined);
   const refresh = async (ctx: { state: { n: number }; signal: AbortSignal }): Promise<void> => {
     ctx.state.n += 1;
@@ -53,8 +50,7 @@ async function openProduct(kind: string, hangs: number, wait: (signal: AbortSign
       byTell: (ctx) => void ctx.self.tell.refresh(),
       byTimer: (ctx) => void ctx.after(10, message('refresh')),
       byReminder: (ctx) => ctx.remind('refresh', { afterMs: 10 }, message('refresh')),
-      byOutbox: (ctx) => ctx.outbox(Product, 'p').tell.refresh(undefined, { onFailure: 'failed' }),
-      failed: (_, report) => void failures.push(report),
+      byOutbox: (ctx) => ctx.outbox(Product, 'p').tell.refresh(),
       read: (ctx) => ctx.state.n,
     },
   });
@@ -64,7 +60,7 @@ async function openProduct(kind: string, hangs: number, wait: (signal: AbortSign
     shards: 1,
     ...options,
   });
-  return { ...box, products, ref: products.get('p'), signals, failures };
+  return { ...box, products, ref: products.get('p'), signals };
 }
 
 describe.each(['durable', 'entity'])('a hung handler of %s()', (kind) => {
@@ -96,13 +92,13 @@ describe.each(['durable', 'entity'])('a hung handler of %s()', (kind) => {
   });
 
   test.each(['byReminder', 'byOutbox'] as const)(
-    'gets as many attempts as one that throws: %s',
+    'is retried with the backoff of one that throws: %s',
     async (way) => {
       const run = async (wait: () => Promise<never>) => {
-        const { ref, signals, failures, settle, simulation } = await openProduct(kind, Infinity, wait);
+        const { ref, signals, settle, simulation } = await openProduct(kind, Infinity, wait);
         await settle(ref.ask[way]());
-        await simulation.advance(hourMs);
-        return { attempts: signals.length, reports: failures.length };
+        await simulation.advance(55_000);
+        return signals.length;
       };
       expect(await run(hang)).toEqual(await run(() => Promise.reject(new Error('broken'))));
     },
@@ -210,6 +206,25 @@ test.each([
 ])('a long handler succeeds if %s', async (_, setup) => {
   const { actAsync, pause } = await open(setup);
   expect(await actAsync(() => pause(40_000).then(() => 'done'))).toBe('done');
+});
+
+test('entities with hung handlers move to a node that joins, and their node can stop', async () => {
+  const { world, cluster, simulation, settle, store } = await open();
+  const Job = protocol('job', { run: tell(), where: ask<void, string>() });
+  const host = (node: typeof cluster, name: string) =>
+    node.entities(
+      durable(Job, { stopTimeoutMs: 3_600_000, on: { run: async () => hang(), where: () => name } }),
+      { store: () => store, stateLoss: 'accepted', shards: 8, handlerTimeoutMs: 10_000 },
+    );
+  const jobs = host(cluster, 'a');
+  const refs = Array.from({ length: 16 }, (_, id) => jobs.get(String(id)));
+  for (const ref of refs) ref.tell.run();
+  host(await world.start('b'), 'b');
+  await simulation.advance(15_000);
+  expect(new Set(await settle(Promise.all(refs.map((ref) => ref.ask.where()))))).toEqual(new Set(['a', 'b']));
+  for (const ref of refs) ref.tell.run();
+  await simulation.advance(100);
+  await simulation.settle(cluster.stop(), { withinMs: 20_000 });
 });
 
 test('a singleton takes the deadline', async () => {

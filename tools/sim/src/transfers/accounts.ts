@@ -13,7 +13,7 @@ import {
 import { durableAccount, durableWallet } from './durable-accounts.ts';
 import { entityAccount, entityWallet } from './entity-accounts.ts';
 import { retryDeadLetters, retryFailingMessages } from './operator.ts';
-import { Accounts, type AccountsOptions, Auditor, pause, Wallet } from './protocols.ts';
+import { Accounts, type AccountsOptions, Auditor, handlerTimeoutMs, pause, Wallet } from './protocols.ts';
 import type {
   AccountType,
   Delivery,
@@ -132,8 +132,13 @@ export function hostAccounts(
       return store;
     };
   const [first, second] = [observed(options.stores[0]), observed(options.stores[1])];
-  const common = { shards: 4, passivateAfterMs: 500, deduplicateForMs };
   const { hostsAllTypes, definition, runtime, observe } = options;
+  const common = {
+    shards: 4,
+    passivateAfterMs: 500,
+    deduplicateForMs,
+    ...(definition && { handlerTimeoutMs }),
+  };
   const [defineAccount, defineWallet] =
     definition === 'durable' ? [durableAccount, durableWallet] : [entityAccount, entityWallet];
   const host = (type: AccountType, store: StateStoreFactory) =>

@@ -19,6 +19,7 @@ import {
   readAll,
   refunded,
   stageBacklog,
+  throwOrHang,
   Wallet,
   walletLifeMs,
   type walletMessages,
@@ -121,11 +122,21 @@ class Bookkeeper {
 
 export function durableAccount(type: AccountType, options: AccountsOptions) {
   const keeper = new Bookkeeper(type, options);
-  const endLater = async <T>(ctx: AccountContext, { slowMs }: Transfer, end: () => T): Promise<T> => {
+  const endLater = async <T>(ctx: AccountContext, transfer: Transfer, end: () => T): Promise<T> => {
+    const { id, slowMs } = transfer;
     if (slowMs > 0) await pause(options.runtime, slowMs);
     // Half of the handlers ignore that their caller has given up.
     if (slowMs % 2 === 1) ctx.signal.throwIfAborted();
-    return end();
+    try {
+      return end();
+    } catch (error) {
+      await throwOrHang(error, id, options);
+      // The model rejects this tell, because no transfer has that id.
+      ctx.entities(Auditor).get('main').tell.debited(-1);
+      keeper.book(ctx, entryOf('credit', transfer), transfer);
+      options.broken(`a handler has booked transfer ${id} after its deadline`);
+      throw error;
+    }
   };
   return durable(Accounts[type], {
     state: emptyAccount,

@@ -17,6 +17,7 @@ import {
   readAll,
   refunded,
   stageBacklog,
+  throwOrHang,
   Wallet,
   walletLifeMs,
   type walletMessages,
@@ -27,7 +28,8 @@ type AccountContext = EntityContext<typeof messages, AccountState, void>;
 type Style = Transfer['style'];
 
 /** Returns a function that changes the balance and logs that. It throws `error` after these changes and before the write. */
-function bookkeeper(type: AccountType, { runtime, table, definition }: AccountsOptions) {
+function bookkeeper(type: AccountType, options: AccountsOptions) {
+  const { runtime, table, definition } = options;
   const styleFor = (wanted: Style): Style => {
     // `durable()` either stores every change of a type as an event, or can't read events at all.
     if (definition !== undefined && eventSourcedTypes.includes(type)) return 'record';
@@ -45,7 +47,7 @@ function bookkeeper(type: AccountType, { runtime, table, definition }: AccountsO
     if (type !== 'legacy') ctx.collection(Log).append(entry);
     if (style !== 'record') applyEntry(type, ctx.state, entry);
     if (slowMs > 0) await pause(runtime, slowMs);
-    if (error !== undefined) throw error;
+    if (error !== undefined) await throwOrHang(error, entry.transfer, options);
     if (style === 'record') await ctx.record(entry);
     else if (style === 'transaction') await table?.save(ctx, `${type}/${ctx.entityId}`, entry);
     else if (style !== 'implicit') await ctx.save();

@@ -6,6 +6,7 @@ import {
   type Context,
   type DurableContext,
   type EntityContext,
+  isActorError,
   type Messages,
   protocol,
   type Runtime,
@@ -136,6 +137,27 @@ export const plannedError = (): Error => new Error('This handler fails on purpos
 
 export const pause = (runtime: Runtime, ms: number): Promise<void> =>
   new Promise((resolve) => runtime.after(ms, resolve));
+
+/** The deadline of all handlers in a run with `durable()`. */
+export const handlerTimeoutMs = 500;
+
+/**
+ * Fails a handler with `error`. In a run with `durable()`, some handlers hang instead of throwing. Most of those continue
+ * after their deadline as if nothing had happened, and the model expects the same as if they had thrown.
+ */
+export async function throwOrHang(
+  error: unknown,
+  transferId: number,
+  options: AccountsOptions,
+): Promise<void> {
+  const { definition, runtime, observe } = options;
+  if (definition === undefined || isActorError(error) || transferId % 4 === 0) throw error;
+  observe({ situation: 'handlers that hung' });
+  if (transferId % 4 === 1) return new Promise(() => {});
+  // The deadline starts when the handler first awaits, so this timer must start later.
+  await pause(runtime, 1);
+  await pause(runtime, handlerTimeoutMs + (transferId % 20));
+}
 
 export async function readAll<T>(reader: CollectionReader<T>): Promise<T[]> {
   const values: T[] = [];

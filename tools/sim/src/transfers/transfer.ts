@@ -125,6 +125,7 @@ export const situations = [
   'debits stored as events',
   'debits that ran ahead of a write',
   'debits that shared a write',
+  'handlers that hung',
   'messages from durable() to entity()',
   'messages from entity() to durable()',
   'moves from durable() to entity()',
