@@ -14,6 +14,10 @@ export interface CallTarget {
 
 /** The longest timeout that a frame carries. JSON can't represent `Infinity`. */
 const frameTimeoutMaxMs = 2 ** 31;
+/** The `age` of a first transmission. It has more characters than any age that replaces it. */
+const noAge = -(2 ** 44);
+/** A generated key outlasts its call's timeout by more than this. */
+const lateRetryMaxMs = 180_000;
 
 export function tell(session: Session, target: object, payload: unknown): SendResult {
   const reject = session.settings.onError;
@@ -37,7 +41,7 @@ export function ask(
 ): Promise<unknown> {
   const timeoutMs = options?.timeoutMs ?? session.settings.askTimeoutMs;
   const header: CallHeader = ['ask', { ...target, ms: Math.min(timeoutMs, frameTimeoutMaxMs) }];
-  return request(session, header, payload, { ...options, timeoutMs });
+  return request(session, header, payload, { signal: options?.signal, timeoutMs });
 }
 
 export function reliableTell(
@@ -71,17 +75,39 @@ async function sendReliably(
   const deadlineMs = runtime.monotonicMs() + timeoutMs;
   const retry = createRetryBackoff(session, deadlineMs, signal);
   let mayHaveRun = false;
+  const generated = options.key ? undefined : { total: Math.min(timeoutMs, frameTimeoutMaxMs), age: noAge };
+  let firstSent: readonly [monotonicMs: number, wallMs: number] | undefined;
+  const stamp = (text: string): string | undefined => {
+    const [monotonicMs, wallMs] = [runtime.monotonicMs(), runtime.wallMs?.() ?? 0];
+    if (!firstSent) {
+      firstSent = [monotonicMs, wallMs];
+      return text;
+    }
+    // The monotonic clock may stand still while the device sleeps, but the key expires meanwhile.
+    const ageMs = Math.ceil(Math.max(monotonicMs - firstSent[0], wallMs - firstSent[1]));
+    return ageMs > timeoutMs + lateRetryMaxMs
+      ? undefined
+      : text.replace(`,"age":${noAge}`, `,"age":${ageMs}`);
+  };
   for (;;) {
     const leftMs = Math.max(1, deadlineMs - runtime.monotonicMs());
-    const header: CallHeader = [kind, { ...target, once: key, ms: Math.min(leftMs, frameTimeoutMaxMs) }];
+    const header: CallHeader = [
+      kind,
+      { ...target, ...generated, once: key, ms: Math.min(leftMs, frameTimeoutMaxMs) },
+    ];
     try {
-      return await request(session, header, payload, { timeoutMs: leftMs, signal });
+      return await request(session, header, payload, {
+        timeoutMs: leftMs,
+        signal,
+        stamp: generated && stamp,
+      });
     } catch (error) {
       if (signal?.aborted) throw error;
       // If any earlier attempt may have run, the outcome stays unknown, regardless of how the last attempt
       // failed.
       mayHaveRun ||= (error as ActorError).outcome === 'unknown';
       if (mayHaveRun) (error as { outcome: string }).outcome = 'unknown';
+      else firstSent = undefined;
       await retry(error);
     }
   }

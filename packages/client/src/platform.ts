@@ -4,7 +4,8 @@
 import type { Runtime } from '@actor/core';
 
 /** The clock and random number source that a client uses. */
-export type ClientRuntime = Pick<Runtime, 'after' | 'monotonicMs' | 'random'>;
+export type ClientRuntime = Pick<Runtime, 'after' | 'monotonicMs' | 'random'> &
+  Partial<Pick<Runtime, 'wallMs'>>;
 
 /** The subset of the `WebSocket` interface that the client uses. */
 export interface ClientSocket {
@@ -38,6 +39,7 @@ export const platformRuntime: ClientRuntime = {
     return { cancel: () => clearTimeout(timer) };
   },
   monotonicMs: () => performance.now(),
+  wallMs: () => Date.now(),
   random: () => Math.random(),
 };
 

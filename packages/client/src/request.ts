@@ -2,7 +2,7 @@
 
 import { ActorError, type AskOptions, isActorError } from '@actor/core';
 import { invalidOption } from './options.ts';
-import type { CallHeader } from './send-queue.ts';
+import type { CallCallbacks, CallHeader } from './send-queue.ts';
 import type { ClientStatus, Session } from './session.ts';
 
 /**
@@ -13,7 +13,7 @@ export function request(
   session: Session,
   header: CallHeader,
   payload: unknown,
-  { timeoutMs = Infinity, signal }: AskOptions,
+  { timeoutMs = Infinity, signal, stamp }: AskOptions & Pick<CallCallbacks, 'stamp'>,
   next?: (value: unknown, id: unknown) => void,
 ): Promise<unknown> {
   let cleanUp: (() => void) | undefined;
@@ -26,6 +26,7 @@ export function request(
     const id = session.sendQueue.add(header, payload, {
       resolve,
       reject,
+      stamp,
       leftMs: () => Math.ceil(deadlineMs - runtime.monotonicMs()),
       next: next && ((value) => next(value, id)),
     });

@@ -20,6 +20,8 @@ export interface CallCallbacks {
   readonly next?: ((value: unknown) => void) | undefined;
   /** Returns the time until the call's deadline. */
   readonly leftMs?: () => number;
+  /** Called for each transmission. Returns the frame to send, which must not be longer, or undefined to cancel the call. */
+  readonly stamp?: ((text: string) => string | undefined) | undefined;
   /**
    * True if the call was already sent in an earlier session. Such a call may have run, even if the current
    * session reports that it did not.
@@ -217,9 +219,11 @@ export class SendQueue {
    * all later frames.
    */
   #transmit(entry: QueueEntry): void {
-    const { text, id, ms, sink } = entry;
+    const { id, ms, sink } = entry;
+    const text = sink?.stamp ? sink.stamp(entry.text) : entry.text;
     const leftMs = sink?.leftMs?.() ?? Infinity;
-    if (id && (leftMs <= 0 || !this.#openCalls.has(id))) return this.#send(JSON.stringify({ cancel: id }));
+    if (!text || (id && (leftMs <= 0 || !this.#openCalls.has(id))))
+      return this.#send(JSON.stringify({ cancel: id }));
     entry.outcome = 'unknown';
     // `replace` changes only the first `"ms"` field. That is the call's timeout, because the payload comes
     // last in the frame.

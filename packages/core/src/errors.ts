@@ -51,6 +51,7 @@ export type ActorErrorCode =
   | 'ACTOR_THREAD_LOST'
   | 'ACTOR_SESSION_EXPIRED'
   | 'ACTOR_REPLY_EXPIRED'
+  | 'ACTOR_KEY_EXPIRED'
   | 'ACTOR_REMOTE'
   | 'ACTOR_HANDLER_TIMEOUT'
   | 'ACTOR_DISCOVERY_UNAVAILABLE'
@@ -105,6 +106,7 @@ const traitsByCode: Readonly<Record<ActorErrorCode, ErrorTraits>> = {
   ACTOR_STOP_TIMEOUT: transientUnknownOutcomeTraits,
   ACTOR_THREAD_LOST: transientUnknownOutcomeTraits,
   ACTOR_SESSION_EXPIRED: permanentUnknownOutcomeTraits,
+  ACTOR_KEY_EXPIRED: permanentUnknownOutcomeTraits,
   ACTOR_REPLY_EXPIRED: permanentUnknownOutcomeTraits,
   // These codes report a failure in the receiver.
   ACTOR_REMOTE: permanentUnknownOutcomeTraits,

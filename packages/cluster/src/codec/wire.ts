@@ -84,7 +84,15 @@ export const envelopeKind = {
 } as const;
 
 /** The bit flags for the optional fields of a tell, ask or stream. */
-export const headerFlag = { uid: 1, sender: 2, headers: 4, deadline: 8, causes: 16, key: 32 } as const;
+export const headerFlag = {
+  uid: 1,
+  sender: 2,
+  headers: 4,
+  deadline: 8,
+  causes: 16,
+  key: 32,
+  generatedKey: 64,
+} as const;
 
 export function badFrameError(why: string): ActorError {
   return new ActorError('ACTOR_BAD_FRAME', `A peer sent an invalid frame: ${why}.`, {

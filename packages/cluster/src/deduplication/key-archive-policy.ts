@@ -1,9 +1,12 @@
 // Decides whether the entities of one type may move older deduplication keys out of their states into
-// separate store items, and how long those items are retained. If moving is not allowed, each entity holds a
+// separate store items, and how long keys are retained. If moving is not allowed, each entity holds a
 // limited number of keys in its state.
 
 import type { Actor, Logger, Runtime } from '@actor/core';
+import type { GeneratedKey } from '@actor/core/internal';
+import type { KeyExpiryPolicy } from '../persistence/key-expiries.ts';
 import type { StoreAdapter } from '../persistence/store-adapter.ts';
+import type { RetentionClock } from './retention-clock.ts';
 
 /** What the application has configured for one entity type. */
 export interface KeyRetention {
@@ -17,6 +20,7 @@ export interface KeyRetention {
 
 export interface KeyArchivePolicyOptions extends KeyRetention {
   readonly store: StoreAdapter;
+  readonly clock: RetentionClock;
   readonly runtime: Runtime;
   readonly logger: Logger;
 }
@@ -34,14 +38,18 @@ export function keyRetentionOf({
   return {
     retentionMs: deduplicateForMs,
     isRetainedByCount,
-    isRetainedByTimeOnly: deduplicateBy === 'time' && !isRetainedByCount,
+    isRetainedByTimeOnly: deduplicateBy === 'time',
   };
 }
 
 const diskRetentionMs = 86_400_000;
 const memoryRetentionMs = 3_600_000;
+/** How long a generated key outlasts its call's timeout, for attempts that are still on their way. */
+const deliveryMarginMs = 240_000;
+/** The retention of a generated key is this time multiplied by a power of two, so that an entity has few windows. */
+const generatedRetentionMinMs = 300_000;
 /**
- * The fraction of `totalMaxBytes` above which no more deduplication keys are moved into a store. The
+ * The fraction of `totalMaxBytes` above which no more keys are added to windows. The
  * remaining space is reserved for states.
  */
 const storeUsageFractionMax = 0.5;
@@ -54,7 +62,7 @@ const windowToRetentionRatio = 0.5;
 const storeCheckIntervalMs = 10_000;
 const warningIntervalMs = 600_000;
 
-export class KeyArchivePolicy {
+export class KeyArchivePolicy implements KeyExpiryPolicy {
   readonly #options: KeyArchivePolicyOptions;
   #acceptsItems = false;
   #hasWarnedOfWrapper = false;
@@ -70,14 +78,24 @@ export class KeyArchivePolicy {
     return retentionMs ?? (store.isHeldInMemory ? memoryRetentionMs : diskRetentionMs);
   }
 
-  get isRetainedByTimeOnly(): boolean {
-    return this.#options.isRetainedByTimeOnly;
+  lifetimeMsOf(generated: GeneratedKey | undefined): number | undefined {
+    const { isRetainedByCount, isRetainedByTimeOnly } = this.#options;
+    if (isRetainedByCount) return undefined;
+    if (generated === undefined) return isRetainedByTimeOnly ? this.retentionMs : undefined;
+    const doublings = Math.ceil(
+      Math.log2((generated.timeoutMs + deliveryMarginMs) / generatedRetentionMinMs),
+    );
+    return Math.min(this.retentionMs, generatedRetentionMinMs * 2 ** doublings);
+  }
+
+  get clock(): RetentionClock {
+    return this.#options.clock;
   }
 
   /** Returns the expiry time of the window for keys that are stored now. */
-  currentWindowMs(): number {
-    const lengthMs = Math.ceil(this.retentionMs * windowToRetentionRatio);
-    return Math.ceil((this.#options.runtime.wallMs() + this.retentionMs) / lengthMs) * lengthMs;
+  currentWindowMs(retentionMs: number = this.retentionMs): number {
+    const lengthMs = Math.ceil(retentionMs * windowToRetentionRatio);
+    return Math.ceil((this.clock.latestMs() + retentionMs) / lengthMs) * lengthMs;
   }
 
   /**
@@ -94,7 +112,7 @@ export class KeyArchivePolicy {
     const { store, isRetainedByCount } = this.#options;
     if (isRetainedByCount || store.queueStore === undefined) return false;
     if (!this.#acceptsItems) void this.#checkStore();
-    return this.#acceptsItems && this.#hasStoreCapacity();
+    return this.#acceptsItems;
   }
 
   async #checkStore(): Promise<void> {
@@ -111,7 +129,8 @@ export class KeyArchivePolicy {
     );
   }
 
-  #hasStoreCapacity(): boolean {
+  /** Returns false if moved keys may only be stored in batches, whose number is limited. */
+  hasRoomForWindows(): boolean {
     const { store, runtime, logger } = this.#options;
     const usage = store.sizeUsage();
     if (usage === undefined || usage.used < usage.max * storeUsageFractionMax) return true;

@@ -5,15 +5,15 @@
 // Every unexpired key is either in the stored state or in a listed window. To ensure that, a window is added
 // to the list before any key is written to it, and stays listed even if that write fails.
 //
-// The newest moved keys must outlast their windows, so the same write also stores them as recent-keys.ts describes.
+// The same write also stores the keys as recent-keys.ts describes. In a store that is half full, it does only that.
 
 import type { ActorError, Runtime } from '@actor/core';
 import { isOfQueuedMessage, isOfReminder, newMessageId } from '@actor/core/internal';
-import type { ItemChange, StateItems, WriteChanges } from '@actor/core/plugin';
+import type { StateItems, WriteChanges } from '@actor/core/plugin';
 import { hashDeduplicationKey, hashedKey } from '../persistence/key-hashes.ts';
 import type { KeyArchivingWrite, KeyMove, MovedKeys } from '../persistence/key-move.ts';
 import { writeTokenPrefix } from '../persistence/stored-entry.ts';
-import { cleanupMessage } from '../collections/item-cleanup.ts';
+import type { KeyExpiries } from '../persistence/key-expiries.ts';
 import type { ItemNames } from '../collections/item-names.ts';
 import type { KeyArchivePolicy } from './key-archive-policy.ts';
 import { KeyLookups } from './key-lookups.ts';
@@ -22,7 +22,8 @@ import {
   encodeOutboxMarker,
   type KeyArchiveMetadata,
 } from '../persistence/outbox-marker.ts';
-import { RecentKeys } from './recent-keys.ts';
+import { type KeyWrite, RecentKeys } from './recent-keys.ts';
+import { WindowCleanups } from './window-cleanups.ts';
 
 export interface KeyArchiveOptions {
   readonly entityId: string;
@@ -72,12 +73,7 @@ export class KeyArchive implements MovedKeys {
   /** The times at which the windows expire, in ascending order. */
   #windowExpiryTimesMs: readonly number[];
   #lastMovedKey: string | undefined;
-  /**
-   * The expiry time of the last window (group of keys) for which this activation has stored a cleanup
-   * message. The list of windows can't show this, because a window stays listed even if the write with its
-   * cleanup message failed.
-   */
-  #lastScheduledCleanupMs: number | undefined;
+  readonly #cleanups = new WindowCleanups();
   #isMoving = false;
   #pausedUntilMs = -Infinity;
 
@@ -100,7 +96,10 @@ export class KeyArchive implements MovedKeys {
     return { windows: this.#pruneExpiredWindows(), last: this.#lastMovedKey };
   }
 
-  planMove({ state, changes, isInTransaction }: KeyArchivingWrite): KeyMove | undefined {
+  planMove(
+    { state, changes, isInTransaction }: KeyArchivingWrite,
+    expiries: KeyExpiries | undefined,
+  ): KeyMove | undefined {
     const { runtime, policy } = this.#options;
     if (this.#isMoving || runtime.monotonicMs() < this.#pausedUntilMs) return undefined;
     if (isInTransaction === true && !policy.allowsTransactions) return undefined;
@@ -118,12 +117,22 @@ export class KeyArchive implements MovedKeys {
     const last = hashes.at(-1);
     if (last === undefined) return undefined;
     this.#hasMoved = true;
-    const dueMs = this.#ensureCurrentWindow();
-    const batch = this.#recent.planWrite(hashes);
+    const times = moved.map((receipt) => expiries?.times.get(receipt));
+    const hasRoom = policy.hasRoomForWindows();
+    const windows = this.#planWindows(hasRoom ? hashes : [], times);
+    // Without room, the cleanup messages of a busy entity's batches must not pile up either.
+    const batchDueMs =
+      hasRoom || !this.#recent.isFull ? Math.max(...times.map((ms) => ms ?? Infinity)) : Infinity;
+    const batch = this.#recent.planWrite(hashes, batchDueMs, runtime);
+    const { send = [], consume = [], items = [] } = changes ?? {};
     const movedSet = new Set(moved);
     return {
       remaining: receipts.filter((receipt) => !movedSet.has(receipt)),
-      changes: this.#addToChanges(changes, dueMs, hashes, batch.items),
+      changes: {
+        send: [...send, ...windows.send, ...batch.send],
+        consume,
+        items: [...items, ...windows.items, ...batch.items],
+      },
       token: writeTokenPrefix + newMessageId(runtime),
       markEvent: (marker) =>
         encodeOutboxMarker({
@@ -132,11 +141,12 @@ export class KeyArchive implements MovedKeys {
         }),
       track: (write) =>
         this.#trackMoveWrite(write, () => {
-          this.#lastScheduledCleanupMs = dueMs;
+          windows.onStored();
           this.#lastMovedKey = last;
           batch.onStored();
           this.#lookups.invalidate(moved);
-          state.releaseReceipts?.(moved);
+          state.releaseReceipts?.(moved, !hasRoom);
+          for (const receipt of moved) expiries?.forget(receipt);
         }),
     };
   }
@@ -178,31 +188,21 @@ export class KeyArchive implements MovedKeys {
     return Math.max(0, Math.min(keysPerMoveMax - sizes.length, Math.floor(freeBytes / bytesPerItem)));
   }
 
-  /** Returns the expiry time for keys that are moved now, and adds it to the list of windows. */
-  #ensureCurrentWindow(): number {
-    const dueMs = this.#options.policy.currentWindowMs();
-    this.#windowExpiryTimesMs = [...new Set([...this.#pruneExpiredWindows(), dueMs])].sort((a, b) => a - b);
-    return dueMs;
-  }
-
-  #addToChanges(
-    changes: WriteChanges | undefined,
-    dueMs: number,
-    hashes: readonly string[],
-    batchItems: readonly ItemChange[],
-  ): WriteChanges {
-    const { runtime } = this.#options;
-    const { send = [], consume = [], items = [] } = changes ?? {};
-    const names = this.#options.names();
-    const keys = hashes.map((hash): ItemChange => ({
-      name: names.nameOfDeduplicationKey(dueMs, hash),
-      value: emptyItemValue,
-    }));
-    const needsCleanup = this.#lastScheduledCleanupMs !== dueMs;
+  /** Plans to add each hash to the window of its expiry time, or else the current one, and lists those windows. */
+  #planWindows(hashes: readonly string[], times: readonly (number | undefined)[]): KeyWrite {
+    const { runtime, policy } = this.#options;
+    const [names, currentMs] = [this.#options.names(), policy.currentWindowMs()];
+    const keys = hashes.map((hash, at) => ({ hash, dueMs: times[at] ?? currentMs }));
+    const windows = keys.map(({ dueMs }) => dueMs);
+    this.#windowExpiryTimesMs = [...new Set([...this.#pruneExpiredWindows(), ...windows])].sort(
+      (a, b) => a - b,
+    );
     return {
-      send: needsCleanup ? [...send, cleanupMessage(names.keyWindowRange(dueMs), runtime, dueMs)] : send,
-      consume,
-      items: [...items, ...keys, ...batchItems],
+      ...this.#cleanups.plan(windows, names, runtime),
+      items: keys.map(({ hash, dueMs }) => ({
+        name: names.nameOfDeduplicationKey(dueMs, hash),
+        value: emptyItemValue,
+      })),
     };
   }
 
@@ -251,7 +251,7 @@ export class KeyArchive implements MovedKeys {
   /** Drops the windows that have expired, and returns the others. */
   #pruneExpiredWindows(): readonly number[] {
     if (this.#windowExpiryTimesMs.length === 0) return this.#windowExpiryTimesMs;
-    const nowMs = this.#options.runtime.wallMs();
+    const nowMs = this.#options.policy.clock.earliestMs();
     return (this.#windowExpiryTimesMs = this.#windowExpiryTimesMs.filter((dueMs) => dueMs > nowMs));
   }
 

@@ -1,9 +1,13 @@
-// Retains the newest deduplication keys that an entity has moved out of its state, however old they are. Each move
+// Retains the newest deduplication keys that an entity has moved out of its state. Each move
 // stores the hashes of its keys as one item, called a batch, and deletes the batches that are no longer needed.
 // An activation reads the batches once, and then holds them in memory.
+//
+// If all keys of a batch expire, a cleanup message deletes it. Until then, a deletion of the entity needs it.
 
-import type { ItemChange, StateItems } from '@actor/core/plugin';
+import type { Runtime } from '@actor/core';
+import type { ItemChange, NewMessage, StateItems } from '@actor/core/plugin';
 import { keyHashLength } from '../persistence/key-hashes.ts';
+import { cleanupMessage } from '../collections/item-cleanup.ts';
 import type { ItemNames } from '../collections/item-names.ts';
 
 /** The number of keys to retain. It equals the default of the actor option `receiptsMax`. */
@@ -17,8 +21,9 @@ interface Batch {
   readonly hashes: string;
 }
 
-/** The part of a write that adds a batch. */
-export interface BatchWrite {
+/** The part of a write that stores moved keys. */
+export interface KeyWrite {
+  readonly send: readonly NewMessage[];
   readonly items: readonly ItemChange[];
   readonly onStored: () => void;
 }
@@ -38,6 +43,11 @@ export class RecentKeys {
   /** True once the batches are in memory. Until then, only `load` may be called. */
   get isLoaded(): boolean {
     return this.#batches !== undefined;
+  }
+
+  get isFull(): boolean {
+    const length = (this.#batches ?? []).reduce((sum, { hashes }) => sum + hashes.length, 0);
+    return length >= recentKeyCount * keyHashLength;
   }
 
   async load(items: StateItems): Promise<void> {
@@ -63,14 +73,18 @@ export class RecentKeys {
     return newest;
   }
 
-  /** Plans to add the hashes as a batch. Only one such write may be in flight. */
-  planWrite(moved: readonly string[]): BatchWrite {
+  /** Plans to add the hashes as a batch that expires at `dueMs`, which may be Infinity. Only one such write may be in flight. */
+  planWrite(moved: readonly string[], dueMs: number, runtime: Runtime): KeyWrite {
     // After a load, the state can hold keys that were moved before. They must not be counted twice.
     const added = moved.filter((hash) => !this.has(hash));
-    if (added.length === 0) return { items: [], onStored: () => {} };
+    if (added.length === 0) return { send: [], items: [], onStored: () => {} };
     const stored = this.#batches ?? [];
-    const batch = { number: (stored.at(-1)?.number ?? 0) + 1, hashes: added.join('') };
+    const [last, expires] = [stored.at(-1)?.number ?? 0, dueMs < Infinity];
+    // A cleanup may run twice, so later batches must not count up to the number of a batch that it has deleted.
+    const next = expires ? Math.max(last + recentKeyCount, Math.floor(runtime.wallMs())) : last + 1;
+    const batch = { number: next, hashes: added.join('') };
     const names = this.#names();
+    const range = { from: names.nameOfKeyBatch(next), to: names.nameOfKeyBatch(next + 1) };
     const deletions: ItemChange[] = [];
     let length = stored.reduce((sum, { hashes }) => sum + hashes.length, batch.hashes.length);
     for (const { number, hashes } of stored) {
@@ -79,7 +93,8 @@ export class RecentKeys {
       deletions.push({ name: names.nameOfKeyBatch(number), value: undefined });
     }
     return {
-      items: [...deletions, { name: names.nameOfKeyBatch(batch.number), value: Buffer.from(batch.hashes) }],
+      send: expires ? [cleanupMessage(range, runtime, dueMs)] : [],
+      items: [...deletions, { name: range.from, value: Buffer.from(batch.hashes) }],
       onStored: () => void (this.#batches = [...stored.slice(deletions.length), batch]),
     };
   }

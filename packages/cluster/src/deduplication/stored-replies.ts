@@ -11,11 +11,11 @@ import { type ReplyLookup, sortFields, type StoredReply, toTaggedJson } from '@a
 import type { ItemChange, NewMessage, StateItems } from '@actor/core/plugin';
 import { hashDeduplicationKey, keyHashLength } from '../persistence/key-hashes.ts';
 import type { StateFormat } from '../persistence/state-format.ts';
-import { cleanupMessage } from '../collections/item-cleanup.ts';
 import { ItemNames, replyGeneration } from '../collections/item-names.ts';
 import type { KeyArchivePolicy } from './key-archive-policy.ts';
 import { KeyLookups } from './key-lookups.ts';
 import { parseEntityKey } from '../persistence/entity-key.ts';
+import { WindowCleanups } from './window-cleanups.ts';
 
 export interface StoredRepliesOptions {
   readonly entityKey: string;
@@ -29,6 +29,8 @@ export interface StoredRepliesOptions {
 export interface EncodedReply {
   readonly receipt: string;
   readonly bytes: Uint8Array;
+  /** The lifetime of the ask's key, if that key expires. */
+  readonly lifetimeMs?: number | undefined;
 }
 
 /** The value of an item. This is a stored format. */
@@ -57,16 +59,11 @@ export class StoredReplies {
   #hasFoundWindows = false;
   /** The ask that was last found to be new. Its handler runs next. */
   #newAsk: { readonly receipt: string; readonly request: string } | undefined;
-  /** The expiry time of the last window for which this activation has stored a cleanup message. */
-  #lastScheduledCleanupMs: number | undefined;
+  readonly #cleanups = new WindowCleanups();
 
   constructor(options: StoredRepliesOptions) {
     this.#options = options;
     this.#names = new ItemNames(options.entityKey, replyGeneration);
-  }
-
-  get replacesKeys(): boolean {
-    return this.#options.policy.isRetainedByTimeOnly;
   }
 
   /** @throws if the payload is not plain data, or the stored reply can't be decoded. */
@@ -120,14 +117,18 @@ export class StoredReplies {
     readonly onStored: () => void;
   } {
     const { runtime, policy } = this.#options;
-    const dueMs = policy.currentWindowMs();
-    const range = this.#names.keyWindowRange(dueMs);
-    this.#windows.add(dueMs);
+    const placed = replies.map((reply) => ({ ...reply, dueMs: policy.currentWindowMs(reply.lifetimeMs) }));
+    const windows = placed.map(({ dueMs }) => dueMs);
+    for (const dueMs of windows) this.#windows.add(dueMs);
+    const cleanups = this.#cleanups.plan(windows, this.#names, runtime);
     return {
-      items: replies.map(({ receipt, bytes }) => ({ name: this.#nameOf(receipt, dueMs), value: bytes })),
-      send: this.#lastScheduledCleanupMs === dueMs ? [] : [cleanupMessage(range, runtime, dueMs)],
+      items: placed.map(({ receipt, bytes, dueMs }) => ({
+        name: this.#nameOf(receipt, dueMs),
+        value: bytes,
+      })),
+      send: cleanups.send,
       onStored: () => {
-        this.#lastScheduledCleanupMs = dueMs;
+        cleanups.onStored();
         const receipts = replies.map(({ receipt }) => receipt);
         this.#lookups.invalidate(receipts);
         for (const receipt of receipts) this.#unwritten.delete(receipt);
@@ -147,8 +148,8 @@ export class StoredReplies {
   }
 
   async #unexpiredWindows(): Promise<readonly number[]> {
-    const { runtime, items } = this.#options;
-    const nowMs = Math.floor(runtime.wallMs());
+    const { policy, items } = this.#options;
+    const nowMs = Math.floor(policy.clock.earliestMs());
     for (let afterMs = nowMs; !this.#hasFoundWindows;) {
       const page = await items.range(this.#names.keyWindowsRangeAfter(afterMs), { limit: 1, maxBytes: 1 });
       for (const { name } of page.items) {

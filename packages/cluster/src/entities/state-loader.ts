@@ -76,6 +76,10 @@ class ActivationStateHolder implements StateHolder {
     return this.#activation.mail?.changes;
   }
 
+  get keyPolicy(): StateHolder['keyPolicy'] {
+    return this.#outbox?.keyPolicy;
+  }
+
   keyDestination(): MovedKeys | undefined {
     return this.#outbox?.keyPolicy.allowsKeyArchiving() === true
       ? this.#activation.stager().movedKeys

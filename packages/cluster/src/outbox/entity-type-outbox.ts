@@ -14,6 +14,7 @@ import type { MessageCodec } from './message-codec.ts';
 import type { MessageVersions } from './message-versions.ts';
 import type { QueueSearch } from './queue-search.ts';
 import { parseSource, type SourceQueue } from './queue-source.ts';
+import type { RetentionClock } from '../deduplication/retention-clock.ts';
 
 /** The part of the outbox that all entity types of a node share. */
 export interface NodeOutbox {
@@ -40,6 +41,7 @@ interface EntityTypeOutboxOptions {
   readonly source: string;
   readonly payloads: StateFormat;
   readonly keys: KeyRetention;
+  readonly clock: RetentionClock;
   readonly runtime: Runtime;
   readonly logger: Logger;
   readonly requireEntityId: (id: string) => void;
@@ -73,7 +75,7 @@ export class EntityTypeOutbox implements EntityChangesContext, InboxContext {
     this.codec = node.codec;
     this.versions = node.versions;
     this.payloads = options.payloads;
-    this.keyPolicy = new KeyArchivePolicy({ ...options.keys, store, runtime, logger });
+    this.keyPolicy = new KeyArchivePolicy({ ...options.keys, clock: options.clock, store, runtime, logger });
     this.requireEntityId = options.requireEntityId;
   }
 

@@ -23,6 +23,7 @@ import { QueueScanner, type ScanShare, type ScanSummary } from './queue-scanner.
 import { type QueueSearch, searchQueue } from './queue-search.ts';
 import { isNonEntityKey, parseEntityKey } from '../persistence/entity-key.ts';
 import { formatSource, parseSource, type SourceQueue } from './queue-source.ts';
+import type { RetentionClock } from '../deduplication/retention-clock.ts';
 
 export interface OutboxServiceOptions extends RpcContext, Pick<MessageVersionsOptions, 'protocolOf'> {
   readonly nodeId: NodeId;
@@ -30,6 +31,7 @@ export interface OutboxServiceOptions extends RpcContext, Pick<MessageVersionsOp
   readonly logger: Logger;
   readonly ownerships: Pick<OwnershipSelector, 'of' | 'entityTypes'>;
   readonly gate: WorkGate;
+  readonly clock: RetentionClock;
   readonly peers: () => readonly NodeId[];
   readonly ref: BridgePort['ref'];
   readonly requireEntityId: (id: string) => void;
@@ -109,6 +111,7 @@ export class OutboxService implements NodeOutbox, OutboxChannelOwner {
       source: this.#queueSourceOf(kind, store),
       payloads,
       keys,
+      clock: this.#options.clock,
       runtime,
       logger: logger.child({ entities: kind }),
       requireEntityId,
@@ -135,6 +138,7 @@ export class OutboxService implements NodeOutbox, OutboxChannelOwner {
       logger,
       signal,
       gate: this.#options.gate,
+      clock: this.#options.clock,
       notify,
       share: () => this.#scanShareOf(adapter),
       removeProbe: (receiver) => removeProbe(adapter, receiver),

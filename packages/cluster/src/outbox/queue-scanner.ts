@@ -11,6 +11,7 @@ import { deadLetterReceiver } from './message-codec.ts';
 import { isProbe } from './probe-cleanup.ts';
 import { isNonEntityKey, parseEntityKey } from '../persistence/entity-key.ts';
 import { resendStrandedReplies } from './stranded-replies.ts';
+import type { RetentionClock } from '../deduplication/retention-clock.ts';
 
 /** The parts of a queue that this node scans. The queue is divided into `count` equal parts. */
 export interface ScanShare {
@@ -24,6 +25,7 @@ export interface QueueScannerOptions {
   readonly logger: Logger;
   readonly signal: AbortSignal;
   readonly gate: WorkGate;
+  readonly clock: RetentionClock;
   readonly share: () => ScanShare;
   /** Notifies a receiver. Returns false if no node owns it. */
   readonly notify: (receiver: string) => boolean;
@@ -191,7 +193,7 @@ export class QueueScanner {
   ): void {
     const { receiver, id, dueMs, sentMs } = head;
     if (receiver === deadLetterReceiver) [summary.deadLetters, summary.oldestDeadLetterId] = [count, id];
-    else if (isCleanupDue(receiver, this.#options.runtime.wallMs())) this.#startCleanup(receiver);
+    else if (isCleanupDue(receiver, this.#options.clock.earliestMs())) this.#startCleanup(receiver);
     else if (isProbe(receiver)) this.#visitProbe(receiver, sightings);
     if (isNonEntityKey(receiver)) return;
     const { runtime, gate } = this.#options;

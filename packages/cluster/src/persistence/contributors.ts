@@ -37,6 +37,8 @@ export interface ReminderContributor {
     options: KeepOptions | undefined,
     receipts: Iterable<string | undefined>,
   ): ReminderWriteWrapper | undefined;
+  /** Returns those of the keys that belong to occurrences of reminders which can't be delivered again. */
+  finishedKeysAmong(receipts: readonly string[]): readonly string[];
 }
 
 /** Decodes stored bytes for a {@link RowContributor}. */

@@ -3,13 +3,21 @@
 // that were acknowledged before it. Per-shard lists, such as the list of remembered entities, are stored in
 // the same way.
 
-import type { KeepOptions, KeptEvent, KeptState, StateComparer, StateKeeper } from '@actor/core/internal';
+import {
+  isOfReminder,
+  type KeepOptions,
+  type KeptEvent,
+  type KeptState,
+  type StateComparer,
+  type StateKeeper,
+} from '@actor/core/internal';
 import type { StateTimes, StoredState } from '@actor/core/plugin';
 import { type Commit, enqueueCommit, markersOf } from './commit.ts';
 import { CommittedCopy } from './committed-copy.ts';
 import type { ReminderWriteWrapper, RowOption } from './contributors.ts';
 import { writeCommittedEvent, writeEvent } from './event-write.ts';
 import { unknownStateError } from './fenced-writer.ts';
+import { KeyExpiries } from './key-expiries.ts';
 import { isKeyMoveDue, type KeyArchivingWrite, type KeyMove, type MovedKeys } from './key-move.ts';
 import { confirmEpoch, loadInEpoch, reloadUnlessLost } from './load-epoch.ts';
 import { createStateComparer } from './state-comparer.ts';
@@ -97,7 +105,13 @@ export class EntityState implements StateKeeper {
     const stored = format.replay(this.stored.snapshot, this.stored.events, initial, (snapshot) =>
       missingFields?.check(key, snapshot, initial),
     );
-    return { ...stored, receipts: this.#movedKeys?.withoutMoved(stored.receipts) ?? stored.receipts };
+    const policy = this.#options.holder?.keyPolicy;
+    if (policy !== undefined && stored.expiries.size > 0)
+      this.#record.keyExpiries = new KeyExpiries(policy, stored.expiries);
+    return {
+      state: stored.state,
+      receipts: this.#movedKeys?.withoutMoved(stored.receipts) ?? stored.receipts,
+    };
   }
 
   followCommits(initial: () => unknown, onCommit: () => void): CommittedCopy {
@@ -111,8 +125,27 @@ export class EntityState implements StateKeeper {
     return createStateComparer(this.#options.format, stored, this.#record.createInitialState);
   }
 
-  findReceipt(...lookup: Parameters<MovedKeys['find']>): ReturnType<MovedKeys['find']> {
-    return this.#movedKeys?.find(...lookup) ?? false;
+  findReceipt(
+    ...[receipt, upcoming, generated]: Parameters<MovedKeys['find']>
+  ): ReturnType<MovedKeys['find']> {
+    const found = this.#movedKeys?.find(receipt, upcoming) ?? false;
+    const policy = this.#options.holder?.keyPolicy;
+    if (found !== false || policy === undefined || isOfReminder(receipt)) return found;
+    return (this.#record.keyExpiries ??= new KeyExpiries(policy)).admit(receipt, generated) ?? false;
+  }
+
+  get keyExpiries(): KeyExpiries | undefined {
+    return this.#record.keyExpiries;
+  }
+
+  /** Removes the keys that are no longer needed from the actor, and returns the others. */
+  #dropExpiredKeys({ receipts, releaseReceipts }: KeptState): readonly string[] {
+    const all = [...receipts];
+    if (all.length === 0) return all;
+    const expired = new Set(this.keyExpiries?.takeExpired(all));
+    for (const receipt of this.#options.reminders?.finishedKeysAmong(all) ?? []) expired.add(receipt);
+    releaseReceipts?.(expired);
+    return all.filter((receipt) => !expired.has(receipt));
   }
 
   get #movedKeys(): MovedKeys | undefined {
@@ -121,7 +154,7 @@ export class EntityState implements StateKeeper {
 
   #planKeyMove(carrier: KeyArchivingWrite): KeyMove | undefined {
     return isKeyMoveDue(carrier.state)
-      ? this.#options.holder?.keyDestination?.()?.planMove(carrier)
+      ? this.#options.holder?.keyDestination?.()?.planMove(carrier, this.keyExpiries)
       : undefined;
   }
 
@@ -138,7 +171,8 @@ export class EntityState implements StateKeeper {
   }
 
   /** Encodes a snapshot now, because the actor may change its state while earlier writes finish. Returns the write. */
-  #prepareSave(state: KeptState, options: KeepOptions | undefined, commit?: Commit): () => Promise<unknown> {
+  #prepareSave(given: KeptState, options: KeepOptions | undefined, commit?: Commit): () => Promise<unknown> {
+    const state = { ...given, receipts: this.#dropExpiredKeys(given), expiries: this.keyExpiries?.times };
     const within = commit?.within ?? options?.within;
     const carrier =
       commit?.carrier ?? this.#options.reminders?.carrier(options ?? (within && { within }), state.receipts);
@@ -154,8 +188,7 @@ export class EntityState implements StateKeeper {
     const kept = move ? { ...state, receipts: move.remaining } : state;
     const value = this.#options.format.encode(kept, markers, this.stored.snapshot);
     const fields = this.#record.rows?.fieldsOf(state.state);
-    const isEmptyState =
-      state.state === undefined && markers === undefined && [...state.receipts].length === 0;
+    const isEmptyState = state.state === undefined && markers === undefined && state.receipts.length === 0;
     const ahead = [...this.#pendingEvents].filter(({ isApplied }) => !isApplied);
     const write = (): Promise<unknown> => {
       const since = ahead.flatMap(({ isApplied, bytes }) => (isApplied ? bytes : []));
@@ -204,11 +237,18 @@ export class EntityState implements StateKeeper {
   ): () => Promise<void> {
     const { format } = this.#options;
     const carrier = commit?.carrier ?? this.#options.reminders?.carrier(options, [event.receipt]);
+    if (event.receipt !== undefined) {
+      this.#dropExpiredKeys(state);
+      this.keyExpiries?.start(event.receipt);
+    }
     const move =
       event.receipt === undefined ? undefined : this.#planKeyMove({ state, changes: commit?.changes });
     const changes = (move ?? commit)?.changes;
     const marker = move === undefined ? this.#nextOutboxMarker : move.markEvent(this.#nextOutboxMarker);
-    const bytes = format.encodeEvent(event, markersOf(marker, commit ?? move));
+    const bytes = format.encodeEvent(
+      { ...event, expiries: this.keyExpiries?.times },
+      markersOf(marker, commit ?? move),
+    );
     const recording = { bytes, isApplied: false };
     const apply = (): void => {
       applyEvent(format.eventAsRestored(event, bytes));

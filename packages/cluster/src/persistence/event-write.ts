@@ -114,7 +114,7 @@ async function writeSnapshot(record: StateRecord, state: KeptState): Promise<voi
     const stored = isReplayed
       ? format.replay(parts.snapshot, parts.events, record.createInitialState)
       : state;
-    const kept = { state: stored.state, receipts: state.receipts };
+    const kept = { state: stored.state, receipts: state.receipts, expiries: record.keyExpiries?.times };
     value = format.encode(kept, markersOf(record.outboxMarker), parts.snapshot);
   } catch (error) {
     // If the state can't be encoded, skip the snapshot. A load can still rebuild the state from its events,
@@ -141,7 +141,11 @@ async function writeToFullStore(
   const before =
     state.hasUnfinishedChanges === true
       ? record.encodeReplayed()
-      : format.encode(state, undefined, record.parts.snapshot);
+      : format.encode(
+          { state: state.state, receipts: state.receipts, expiries: record.keyExpiries?.times },
+          undefined,
+          record.parts.snapshot,
+        );
   const value = record.encodeReplayed({ snapshot: before, events: [bytes] });
   const fits = value.length <= store.valueMaxBytes;
   if (!fits && value.length >= before.length) throw full;

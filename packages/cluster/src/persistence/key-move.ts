@@ -4,6 +4,7 @@
 
 import { isOfReminder, type KeptState, type StateKeeper } from '@actor/core/internal';
 import type { WriteChanges } from '@actor/core/plugin';
+import type { KeyExpiries } from './key-expiries.ts';
 
 /** The number of keys in a state at which a write moves the older ones. */
 const keyCountArchiveThreshold = 32;
@@ -39,7 +40,7 @@ export interface MovedKeys {
    * Selects the deduplication keys that this write moves out of the state. Returns undefined if it can't move
    * any. The call may change the entity's outbox marker.
    */
-  planMove(carrier: KeyArchivingWrite): KeyMove | undefined;
+  planMove(carrier: KeyArchivingWrite, expiries: KeyExpiries | undefined): KeyMove | undefined;
   readonly find: NonNullable<StateKeeper['findReceipt']>;
   /**
    * Filters the deduplication keys that were loaded from a snapshot and its events, and omits those already

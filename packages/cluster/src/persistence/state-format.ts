@@ -11,6 +11,7 @@ import { unpackOrdinary } from '../codec/ordinary-bytes.ts';
 import { type PayloadReader, createPayloadReader } from '../remoting/payload-codec.ts';
 import { asBuffer } from '../codec/wire.ts';
 import { EntryEncoder } from './entry-encoder.ts';
+import { type ExpiryTimes, readExpiryMarker, withExpiryMarker } from './expiry-marker.ts';
 import {
   decodeNewerFields,
   encodeNewerFields,
@@ -48,6 +49,10 @@ export interface StateFormatOptions extends StateRules {
   readonly ref: BridgePort['ref'];
   /** The store's limit. A snapshot that would exceed it omits the fields of a newer application version. */
   readonly valueMaxBytes?: number | undefined;
+}
+
+interface WithExpiries {
+  readonly expiries?: ExpiryTimes | undefined;
 }
 
 export class StateFormat {
@@ -134,12 +139,16 @@ export class StateFormat {
    * @throws {@link ActorError} ACTOR_NOT_SERIALIZABLE for a state that would lose data, or that is itself an
    * instance with methods.
    */
-  encode({ state, receipts }: KeptState, markers: Markers = noMarkers, previous?: Uint8Array): Uint8Array {
+  encode(
+    { state, receipts, expiries }: KeptState & WithExpiries,
+    markers: Markers = noMarkers,
+    previous?: Uint8Array,
+  ): Uint8Array {
     const { stored } = this.#options;
     const content = stored === undefined ? state : stored.encode(state);
     const before = previous && this.#newerFields.get(previous)?.();
     const newer = before && trackFields(before, content);
-    const entry = [content, ...receipts, ...markers] as const;
+    const entry = [content, ...withExpiryMarker(receipts, expiries), ...markers] as const;
     const preserving = newer && this.#encodeWithNewerFields(entry, newer);
     const bytes = preserving ?? this.#encoder.encode('state', entry);
     if (stored === undefined) this.#encoder.requireRoundTrip(state, bytes);
@@ -186,10 +195,15 @@ export class StateFormat {
     );
   }
 
-  encodeEvent({ event, receipt }: KeptEvent, markers: Markers = noMarkers): Uint8Array {
+  encodeEvent(
+    { event, receipt, expiries }: KeptEvent & WithExpiries,
+    markers: Markers = noMarkers,
+  ): Uint8Array {
     return this.#encoder.encode(
       'event',
-      receipt === undefined ? [event, ...markers] : [event, receipt, ...markers],
+      receipt === undefined
+        ? [event, ...markers]
+        : [event, ...withExpiryMarker([receipt], expiries), ...markers],
     );
   }
 
@@ -274,13 +288,14 @@ export class StateFormat {
     events: readonly Uint8Array[],
     initial: () => unknown,
     onSnapshot?: (state: unknown) => void,
-  ): KeptState {
+  ): KeptState & { readonly expiries: ExpiryTimes } {
+    const expiries = new Map<string, number>();
     const { apply, stored } = this.#options;
     const tombstone = value && this.decodeTombstone(value);
     const isNew = value === undefined || tombstone !== undefined;
     const [saved, ...receipts]: StoredEntry = isNew
       ? [undefined, ...(tombstone?.receipts ?? [])]
-      : this.#decode('state', value, initial);
+      : this.#decode('state', value, initial, expiries);
     let state = saved;
     // An entity that saved `undefined` and recorded nothing since restarts with its initial state.
     const isEmptyState = saved === undefined && stored === undefined && events.length === 0;
@@ -288,11 +303,11 @@ export class StateFormat {
     else if (stored !== undefined) state = stored.decode(saved as never);
     if (!isNew && !isEmptyState) onSnapshot?.(state);
     for (const bytes of events) {
-      const [event, ...receipt] = this.#decode('event', bytes);
+      const [event, ...receipt] = this.#decode('event', bytes, undefined, expiries);
       state = apply?.(state, event) ?? state;
       receipts.push(...receipt);
     }
-    return { state, receipts };
+    return { state, receipts, expiries };
   }
 
   /** Returns the oldest application version that can read the stored data. */
@@ -315,11 +330,15 @@ export class StateFormat {
     throw storageCorrupt('a stored state or event of an entity has an invalid format');
   }
 
-  /** @param initial - creates the initial state. Pass it for a snapshot that a later one may replace. */
+  /**
+   * @param initial - creates the initial state. Pass it for a snapshot that a later one may replace.
+   * @param expiries - receives the expiry times of the entry's keys
+   */
   #decode(
     kind: 'state' | 'event',
     stored: Uint8Array,
     initial?: () => unknown,
+    expiries?: Map<string, number>,
   ): [content: unknown, ...receipts: string[]] {
     const entry = this.#readWithMarkers(stored);
     const { version } = readVersion(stored);
@@ -331,6 +350,7 @@ export class StateFormat {
       !this.#newerFields.has(stored)
     )
       this.#newerFields.set(stored, () => this.#findNewerFields(stored, initial));
+    if (expiries !== undefined) readExpiryMarker(entry, expiries);
     const [content, ...receipts] = withoutMarkers(entry);
     return [this.#upgrade.apply(kind, content, version, newer), ...receipts];
   }

@@ -13,6 +13,7 @@ import type { MissingFieldCheck } from './missing-fields.ts';
 import type { StateFormat } from './state-format.ts';
 import type { Tombstone } from './stored-entry.ts';
 import type { StoreAdapter } from './store-adapter.ts';
+import type { KeyExpiryPolicy } from './key-expiries.ts';
 
 /** Deletes an entity together with everything that is stored outside its state. */
 export type DeleteEntity = (receipts: readonly string[], deletion: DeletionWrites) => Promise<void>;
@@ -21,6 +22,7 @@ export type DeleteEntity = (receipts: readonly string[], deletion: DeletionWrite
 export interface StateHolder {
   /** The entity's staged messages and items. Undefined as long as it doesn't use the outbox or collections. */
   readonly changes?: ChangeContributor | undefined;
+  readonly keyPolicy?: KeyExpiryPolicy | undefined;
   /** Returns the destination for older deduplication keys, or undefined if they must stay in the state for now. */
   keyDestination?(): MovedKeys | undefined;
   /** Called once, when a write has an unknown outcome or another node has written the state. The holder must then load it again. */

@@ -12,6 +12,7 @@ import type { EntityStateOptions } from './state-holder.ts';
 import { isSnapshotDue } from './state-sizes.ts';
 import { StoredParts } from './stored-parts.ts';
 import { prepareTransactionSave, type TransactionSave } from './transaction-save.ts';
+import type { KeyExpiries } from './key-expiries.ts';
 
 export class StateRecord {
   readonly options: EntityStateOptions;
@@ -29,6 +30,8 @@ export class StateRecord {
    */
   needsSnapshot = false;
   createInitialState: () => unknown = () => undefined;
+  /** Undefined until the entity has a deduplication key. */
+  keyExpiries: KeyExpiries | undefined;
 
   constructor(options: EntityStateOptions, epoch: number, loaded: StoredState) {
     const { store, key, runtime, format, holder } = options;

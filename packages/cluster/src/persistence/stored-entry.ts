@@ -56,7 +56,7 @@ export const writeTokenPrefix = '$write ';
 export type Markers = readonly string[];
 export const noMarkers: readonly string[] = [];
 
-const isMarker = (text: string): boolean =>
+export const isMarker = (text: string): boolean =>
   text.startsWith(outboxMarkerPrefix) ||
   text.startsWith(writeTokenPrefix) ||
   text === tombstoneMarker ||

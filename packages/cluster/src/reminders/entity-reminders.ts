@@ -21,7 +21,13 @@ import type {
 import { isOutcomeUnknown } from '../store-calls.ts';
 import type { EntityLocation } from '../shards/shard.ts';
 import { EntityExpiry, type EntityExpiryContext } from './entity-expiry.ts';
-import { type ReminderChange, expiryReminder, occurrenceKeyOf, type StoredReminder } from './reminder.ts';
+import {
+  type ReminderChange,
+  expiryReminder,
+  occurrenceKeyIn,
+  occurrenceKeyOf,
+  type StoredReminder,
+} from './reminder.ts';
 import { ReminderDeletionGuard } from './reminder-deletion-guard.ts';
 import type { ReminderStores } from './reminder-stores.ts';
 import type { ReminderFactory } from './reminder-factory.ts';
@@ -175,6 +181,15 @@ export class EntityReminders implements ReminderKeeper, ReminderContributor {
   lacks(name: string | undefined): boolean {
     const isIndexed = this.#context.stores.isKnownIndexed(this.#location.shard);
     return isIndexed && name !== undefined && this.#record?.lacks(name) === true;
+  }
+
+  finishedKeysAmong(receipts: readonly string[]): readonly string[] {
+    const keys = receipts.filter((receipt) => occurrenceKeyIn(receipt) !== undefined);
+    if (keys.length === 0 || !this.#context.stores.isKnownIndexed(this.#location.shard)) return [];
+    const stored = this.#record?.confirmedReminders;
+    if (stored === undefined) return [];
+    const pending = new Set<string | undefined>(Array.from(stored.values(), occurrenceKeyOf));
+    return keys.filter((receipt) => !pending.has(occurrenceKeyIn(receipt)));
   }
 
   /** Like `carrier`, for changes that `createChanges` has returned. */

@@ -214,7 +214,12 @@ export class ReminderRecord implements EntityLocation {
   }
 
   lacks(name: string): boolean {
-    return this.#areRemindersKnown && !this.#hasUnconfirmedWrite && !this.#storedSnapshot.reminders.has(name);
+    return this.confirmedReminders?.has(name) === false;
+  }
+
+  /** The stored reminders, or undefined if the store may hold others. */
+  get confirmedReminders(): RemindersByName | undefined {
+    return this.#areRemindersKnown && !this.#hasUnconfirmedWrite ? this.#storedSnapshot.reminders : undefined;
   }
 
   get #areRemindersKnown(): boolean {

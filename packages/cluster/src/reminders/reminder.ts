@@ -80,6 +80,10 @@ export interface ReminderCounts {
 export const occurrenceKeyOf = ({ token, course }: StoredReminder): string =>
   reminderKey(token, course.knownMs ?? course.dueMs);
 
+/** Returns the result of {@link occurrenceKeyOf} that a stored deduplication key contains, if any. */
+export const occurrenceKeyIn = (receipt: string): string | undefined =>
+  /^\S+ (\$reminder [\w-]{8} [\d.]+)$/.exec(receipt)?.[1];
+
 export const renewalTokenOf = ({ token, renewal = token }: StoredReminder): string => renewal;
 
 /**

@@ -22,6 +22,7 @@ import {
   envelopeKind,
   stringMaxBytes,
 } from '../codec/wire.ts';
+import { readGeneratedKey } from './generated-key.ts';
 
 const shapeKeysMax = 64;
 
@@ -146,6 +147,8 @@ export class BatchDispatcher {
     const deadlineMs =
       (this.#headerReader.flags & headerFlag.deadline) === 0 ? Infinity : this.#nowMs + reader.integer();
     const key = (this.#headerReader.flags & headerFlag.key) === 0 ? undefined : reader.text(stringMaxBytes);
+    const generated =
+      (this.#headerReader.flags & headerFlag.generatedKey) === 0 ? undefined : readGeneratedKey(reader);
     const cause =
       (this.#headerReader.flags & headerFlag.causes) === 0
         ? undefined
@@ -159,7 +162,9 @@ export class BatchDispatcher {
     if (serving.has(id)) throw badFrameError('it reuses the id of an open request');
     const head = { id, method: this.#headerReader.method, cause, deadlineMs };
     const request =
-      messageKind === 'ask' ? new ServedAsk(serving, head, key) : new ServedStream(serving, head, credit);
+      messageKind === 'ask'
+        ? new ServedAsk(serving, head, key, generated)
+        : new ServedStream(serving, head, credit);
     const deliveredKind = key === undefined ? messageKind : 'tell';
     if (serving.size >= this.#options.limits.requestsMax) {
       this.#reportDeadLetter(deliveredKind, 'queue-full');

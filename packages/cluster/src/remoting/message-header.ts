@@ -24,16 +24,24 @@ import {
   headersMax,
   stringMaxBytes,
 } from '../codec/wire.ts';
+import { writeGeneratedKey } from './generated-key.ts';
 
 export class MessageHeaderWriter {
   readonly #writer: BatchWriter;
   readonly #strings: OutboundStringTable;
   readonly #origin: string;
+  readonly #takesGeneratedKeys: () => boolean;
   #lastSender: ActorRef | undefined;
   #lastSenderName = '';
 
   /** @param origin - This node's origin, which is omitted from local addresses on the wire. */
-  constructor(writer: BatchWriter, strings: OutboundStringTable, origin: string) {
+  constructor(
+    writer: BatchWriter,
+    strings: OutboundStringTable,
+    origin: string,
+    takesGeneratedKeys: () => boolean,
+  ) {
+    this.#takesGeneratedKeys = takesGeneratedKeys;
     this.#writer = writer;
     this.#strings = strings;
     this.#origin = `${origin}/`;
@@ -71,7 +79,8 @@ export class MessageHeaderWriter {
         (headers === undefined ? 0 : headerFlag.headers) |
         (hasDeadline ? headerFlag.deadline : 0) |
         (request?.cause === undefined ? 0 : headerFlag.causes) |
-        (request?.kind !== 'ask' || request.key === undefined ? 0 : headerFlag.key),
+        (request?.kind !== 'ask' || request.key === undefined ? 0 : headerFlag.key) |
+        (this.#generatedKeyOf(request) === undefined ? 0 : headerFlag.generatedKey),
     );
     if (recipient.pathIdTable === this.#strings) writer.integer(recipient.pathId);
     else {
@@ -106,6 +115,8 @@ export class MessageHeaderWriter {
       writer.integer(Math.min(Math.max(0, leftMs), Number.MAX_SAFE_INTEGER));
     }
     if (sink.kind === 'ask' && sink.key !== undefined) writer.text(sink.key);
+    const generated = this.#generatedKeyOf(sink);
+    if (generated !== undefined) writeGeneratedKey(writer, generated);
     if (sink.cause === undefined) return;
     let length = 0;
     for (
@@ -121,6 +132,11 @@ export class MessageHeaderWriter {
       writer.integer(cause.run);
       length -= 1;
     }
+  }
+
+  #generatedKeyOf(request: ReplySink | StreamSink | undefined): ReplySink['generatedKey'] {
+    const generated = request?.kind === 'ask' ? request.generatedKey : undefined;
+    return generated !== undefined && this.#takesGeneratedKeys() ? generated : undefined;
   }
 
   #encodeSender(ref: ActorRef): string {

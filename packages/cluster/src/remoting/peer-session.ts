@@ -41,6 +41,8 @@ export interface PeerSessionOptions extends SessionLineOptions {
    * handshake.
    */
   readonly takesParts: () => boolean;
+  /** Returns true if the peer can read the description of a generated key. */
+  readonly takesGeneratedKeys: () => boolean;
   /**
    * The longest path or address that the peer accepts, in bytes.
    *

@@ -50,6 +50,7 @@ import {
   readHeader,
   stringMaxBytes,
 } from '../codec/wire.ts';
+import { generatedKeysFeature } from './generated-key.ts';
 
 export interface RemotingOptions extends SessionTableOptions {
   /** The part of `ActorSystem` that remoting needs. */
@@ -103,6 +104,7 @@ export class Remoting implements Bridge {
     this.origin = this.#sessions.origin;
     options.features?.offer(payloadPartsFeature);
     options.features?.offer(longAddressesFeature);
+    options.features?.offer(generatedKeysFeature);
     this.#rejectedFrames = new RejectedFrames(options.logger, options.metrics);
   }
 
@@ -419,6 +421,7 @@ export class Remoting implements Bridge {
       handshake,
       isLargeRead: () => this.#options.features?.isKnownBy(peer.nodeId, largeObjectsFeature) === true,
       deadlines: this.#deadlines,
+      takesGeneratedKeys: () => this.#options.features?.isKnownBy(peer.nodeId, generatedKeysFeature) === true,
       takesParts: () => this.#options.features?.isKnownBy(peer.nodeId, payloadPartsFeature) === true,
       onStalled: () => this.#onStalled(session),
       onBadFrame: (text) => this.#rejectedFrames.add(peer, text),

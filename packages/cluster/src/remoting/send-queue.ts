@@ -45,6 +45,8 @@ export interface SendQueueOptions {
    * returns false
    */
   readonly takesParts?: () => boolean;
+  /** Returns true if the peer can read the description of a generated key. */
+  readonly takesGeneratedKeys?: () => boolean;
   /**
    * The longest path or address that the peer accepts, in bytes.
    *
@@ -81,6 +83,7 @@ export class SendQueue {
     channelHeadBytes,
     isLargeRead,
     takesParts = () => false,
+    takesGeneratedKeys = () => false,
     addressMaxBytes = stringMaxBytes,
     onWritten = () => {},
   }: SendQueueOptions) {
@@ -97,7 +100,7 @@ export class SendQueue {
       this.#writer,
       Math.min(addressMaxBytes, this.#payloads.maxBytes / 2),
     );
-    this.#headerWriter = new MessageHeaderWriter(this.#writer, this.#stringTable, origin);
+    this.#headerWriter = new MessageHeaderWriter(this.#writer, this.#stringTable, origin, takesGeneratedKeys);
   }
 
   /** The size of the open batch, in bytes. */

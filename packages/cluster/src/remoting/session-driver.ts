@@ -27,6 +27,8 @@ export interface SessionDriverOptions extends Omit<SendQueueOptions, 'channelHea
    * handshake.
    */
   readonly takesParts: () => boolean;
+  /** Returns true if the peer can read the description of a generated key. */
+  readonly takesGeneratedKeys: () => boolean;
   /** Called when the backlog has exceeded its limit because the peer isn't acknowledging frames. */
   readonly onStalled: () => void;
 }
@@ -62,6 +64,7 @@ export class SessionDriver {
       // Don't split payloads before the handshake, because queued messages may still have to move to another
       // session.
       takesParts: () => this.isEstablished && options.takesParts(),
+      takesGeneratedKeys: () => this.isEstablished && options.takesGeneratedKeys(),
       onWritten: () => this.onWritten(),
     });
     this.scheduleFlush();

@@ -93,7 +93,9 @@ export class EntityTransactions implements TransactionStore {
     if (rejection !== undefined) throw rejection;
     const content = this.#running ?? new WriteContent();
     if (staged !== undefined) content.addStaged(staged);
-    const isKeyInReply = reply !== undefined && this.#target.stager().replies.replacesKeys;
+    // A key that expires with its reply needs no second copy, unless a wrapper's `saveWithin` may drop the reply.
+    const isKeyInReply =
+      reply?.lifetimeMs !== undefined && (within === undefined || !this.#target.store.isWrapped);
     if (receipt !== undefined && !isKeyInReply) this.#addReceipt(content, receipt, transaction, hasState);
     if (reply !== undefined) content.addReply(reply);
     const storesState = hasState && !deletes;
@@ -103,6 +105,7 @@ export class EntityTransactions implements TransactionStore {
       (storesState ? stateBytes : 0) + this.#overheadBytesWith(content) > this.#target.store.valueMaxBytes;
 
     changes?.detachStaged();
+    if (isKeyInReply) this.#target.state.keyExpiries?.forget(reply.receipt);
     if (reply !== undefined) this.#target.stager().replies.accept(reply);
     const write = this.#writeFor(content, open, isExclusive, transaction);
     this.#running = undefined;
@@ -135,7 +138,8 @@ export class EntityTransactions implements TransactionStore {
   #encodeReply({ receipt, reply, refusal }: FinishedTransaction): EncodedReply | undefined {
     if (receipt === undefined || receipt !== this.#newAskReceipt) return undefined;
     const { replies, freeItemBytes } = this.#target.stager();
-    return replies.encode(receipt, { value: reply, error: refusal }, freeItemBytes);
+    const lifetimeMs = this.#target.state.keyExpiries?.lifetimeMsOf(receipt);
+    return { ...replies.encode(receipt, { value: reply, error: refusal }, freeItemBytes), lifetimeMs };
   }
 
   #addReceipt(

@@ -187,8 +187,10 @@ export class Cell extends Receiver implements ContextOwner {
     if (receipt === undefined || reply === undefined) return false;
     const found =
       this.hasHandled(context, receipt) ||
-      this.ownership?.keeper?.findReceipt?.(receipt, (max) =>
-        mailbox.peekRequests(max).flatMap((next) => receiptOf(next.method, next.reply) ?? []),
+      this.ownership?.keeper?.findReceipt?.(
+        receipt,
+        (max) => mailbox.peekRequests(max).flatMap((next) => receiptOf(next.method, next.reply) ?? []),
+        reply.kind === 'ask' ? reply.generatedKey : undefined,
       );
     if (found === undefined || found === false) return false;
     if (found === true) {

@@ -78,16 +78,24 @@ export class DeduplicationKeys implements Iterable<string> {
     const [oldest] = unsaved !== undefined && unsaved.size > stateKeysMax / 2 ? unsaved : this.#messageKeys;
     if (oldest === undefined) return;
     this.#remove(oldest);
-    (this.#displacedKeys ??= new DisplacedKeys(this.#owner)).add(oldest);
+    this.#displace(oldest);
   }
 
-  /** Drops keys that the entity's store now holds outside the state. */
-  readonly release = (receipts: Iterable<string>): void => {
-    for (const receipt of receipts) this.#remove(receipt);
+  #displace(receipt: string): void {
+    (this.#displacedKeys ??= new DisplacedKeys(this.#owner)).add(receipt);
+  }
+
+  /** Drops keys that have expired, or that the entity's store now holds outside the state. */
+  readonly release = (receipts: Iterable<string>, staysInMemory = false): void => {
+    for (const receipt of receipts) {
+      this.#remove(receipt);
+      if (staysInMemory) this.#displace(receipt);
+    }
   };
 
   #remove(receipt: string): void {
     this.#messageKeys.delete(receipt);
+    this.#reminderKeys.delete(receipt);
     this.#unsavedKeys?.delete(receipt);
   }
 

@@ -37,7 +37,7 @@ export interface ReliableOptions {
    * The idempotency key, 1 to 256 characters long. The receiver processes each combination of key and message
    * name once, even if other senders or a restarted sender repeat it. It remembers a key only for a limited
    * time.
-   * @defaultValue a new key for each call
+   * @defaultValue a new key for each call, which expires soon after the call's timeout
    */
   readonly key?: string | undefined;
   /**

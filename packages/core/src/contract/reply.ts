@@ -87,6 +87,18 @@ export interface Request {
   reject(error: ActorError): void;
 }
 
+/**
+ * Describes a reliable call whose key the library has generated, so that only this call can repeat it. It travels
+ * beside the key. If a hop drops it, the receiver retains the key like one that the caller has passed.
+ * @experimental
+ */
+export interface GeneratedKey {
+  /** The timeout of the whole call, which is the same in each attempt. */
+  readonly timeoutMs: number;
+  /** The wall-clock time of the first earlier attempt that may have run. Undefined if there is none. */
+  readonly firstSentMs: number | undefined;
+}
+
 /** Receives the single reply to an ask. Only the first call of `resolve` or `reject` has an effect. */
 export interface ReplySink extends Request {
   readonly kind: 'ask';
@@ -95,6 +107,7 @@ export interface ReplySink extends Request {
    * an acknowledgement, unless the key is that of a reliable ask.
    */
   readonly key: string | undefined;
+  readonly generatedKey?: GeneratedKey | undefined;
   /**
    * True for a message from a store's queue. Its `key` is the message's id, and the entity's write removes the message
    * from the queue.

@@ -116,10 +116,12 @@ export abstract class ServedRequest implements Pending {
  */
 export class ServedAsk extends ServedRequest implements ReplySink {
   readonly key: string | undefined;
+  readonly generatedKey: ReplySink['generatedKey'];
 
-  constructor(answers: Answers, head: RequestHead, key?: string) {
+  constructor(answers: Answers, head: RequestHead, key?: string, generatedKey?: ReplySink['generatedKey']) {
     super(answers, head);
     this.key = key;
+    this.generatedKey = generatedKey;
   }
 
   get kind(): 'ask' {

@@ -32,6 +32,7 @@ export * from '../contract/recipient.ts';
 export {
   type Cause,
   causesMax,
+  type GeneratedKey,
   type ReplySink,
   type Request,
   type Stage,

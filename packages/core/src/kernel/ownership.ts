@@ -9,7 +9,7 @@ import type { MessageContent } from '../contract/message-content.ts';
 import type { Protocol } from '../contract/protocol.ts';
 import type { ActorRef } from '../contract/ref.ts';
 import type { Reminder, ReminderTime } from '../contract/reminder.ts';
-import type { ReplySink } from '../contract/reply.ts';
+import type { GeneratedKey, ReplySink } from '../contract/reply.ts';
 import type { TakenMessage } from '../contract/taken-message.ts';
 import type { TransactionOwner, TransactionStore } from './transaction-store.ts';
 
@@ -136,8 +136,11 @@ export interface ReminderKeeper {
 export interface KeptState {
   readonly state: unknown;
   readonly receipts: Iterable<string>;
-  /** Removes keys from the actor's `receipts`, once {@link StateKeeper.findReceipt} finds them. */
-  readonly releaseReceipts?: ((receipts: Iterable<string>) => void) | undefined;
+  /**
+   * Removes keys from the actor's `receipts`, once they have expired or {@link StateKeeper.findReceipt} finds them.
+   * With `staysInMemory`, the actor still recognizes them for some minutes.
+   */
+  readonly releaseReceipts?: ((receipts: Iterable<string>, staysInMemory?: boolean) => void) | undefined;
   /**
    * True while `state` may hold changes of a running handler that belong together with an outbox message. A snapshot
    * that the keeper writes on its own initiative must then be built from the stored data.
@@ -200,13 +203,14 @@ export interface StateKeeper {
    */
   retract?(event: KeptEvent, receipts: Iterable<string>): Promise<void>;
   /**
-   * Returns whether a deduplication key is stored outside the state, or the retryable error of a failed lookup. If the
+   * Returns whether a deduplication key is stored outside the state, or an error if that can't be determined. If the
    * store must be read first, it returns a promise that never rejects, after which the caller asks again.
    * @param upcoming - returns the keys of up to `max` waiting messages, which may be read in the same batch
    */
   findReceipt?(
     receipt: string,
     upcoming: (max: number) => readonly string[],
+    generated?: GeneratedKey,
   ): boolean | ActorError | Promise<void>;
   /**
    * Returns the state as the store has acknowledged it, for the entity's views. It is called once, before the first write.

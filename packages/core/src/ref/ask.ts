@@ -25,6 +25,7 @@ export class PendingAsk implements ReplySink, Pending, OpenRequest {
   copiesBytes = false;
   isLongPoll = false;
   ticket: ReplySink['ticket'] = undefined;
+  generatedKey: ReplySink['generatedKey'] = undefined;
   onAbort: ((reason: unknown) => void) | undefined = undefined;
   onClosed: (() => void) | undefined = undefined;
   onAnswer: ((answer: Answer) => void) | undefined = undefined;

@@ -37,12 +37,15 @@ export async function sendReliably(
   const cause = caller?.cause();
   const untilMs = runtime.monotonicMs() + timeoutMs;
   const remainingMs = (): number => Math.max(0, untilMs - runtime.monotonicMs());
+  const isGenerated = given !== options?.key;
+  let firstSentMs: number | undefined;
   // Each attempt may use all of the remaining time, because the handler may be slow. Attempts need no shorter
   // timeout of their own: if the message is lost, the attempt fails with an error and is retried.
   const send = (): Promise<unknown> =>
     new Promise((resolve, reject) => {
       signal?.throwIfAborted();
       const call = new PendingAsk(kernel, recipient, method, remainingMs(), cause, resolve, reject, key);
+      if (isGenerated) call.generatedKey = { timeoutMs, firstSentMs };
       cause?.startupAsks?.add(call);
       if (signal !== undefined) call.cancelOn(signal);
       kernel.send(new Envelope(method, payload, sender, call, headers), recipient, ownership);
@@ -50,6 +53,7 @@ export async function sendReliably(
   let outcome: Outcome = 'none';
   let rejections = 0;
   for (let tries = 1; ; tries += 1) {
+    const sentMs = runtime.wallMs();
     try {
       return await send();
     } catch (error) {
@@ -62,6 +66,7 @@ export async function sendReliably(
       )
         throw withOutcome(notDurableError(recipient.address, method, error), outcome);
       if (error.outcome === 'unknown') outcome = 'unknown';
+      if (outcome === 'unknown') firstSentMs ??= sentMs;
       if (remainingMs() === 0)
         throw unacknowledgedError(recipient.address, method, { timeoutMs, tries, outcome, cause: error });
       const maySend = !kernel.stopped && ownership?.isHeld !== false;

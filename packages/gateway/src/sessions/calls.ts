@@ -33,6 +33,7 @@ import { markCausedByLimit, type Limit } from '../limits.ts';
 import { defaultAskTimeoutMs } from '../options.ts';
 import { readView, toViewSource, type ViewRequest } from '../views/view-request.ts';
 import { ClientStream, readCredit } from './client-stream.ts';
+import { readGeneratedKey } from './frame.ts';
 import type { Reply } from './held-replies.ts';
 import type { Waiting } from './inbox.ts';
 import type { SendQueue } from './send-queue.ts';
@@ -283,7 +284,12 @@ export class SessionCalls implements ServingLine {
     const sink =
       kind === 'stream'
         ? new ClientStream(this.serving, head, readCredit(fields['credit']))
-        : new ServedAsk(this.serving, head, once);
+        : new ServedAsk(
+            this.serving,
+            head,
+            once,
+            once === undefined ? undefined : this.#generatedKeyOf(call),
+          );
     sink.stage = 'queued';
     const { subject } = this.#caller.sendQueue;
     // Don't count a stream's payload towards the user's memory budget while the stream is open. A stream may
@@ -308,6 +314,11 @@ export class SessionCalls implements ServingLine {
     if (isJoin) this.#presenceJoinCount += 1;
     this.serving.add(sink);
     return sink;
+  }
+
+  #generatedKeyOf({ frame, arrivedMs }: Waiting): ServedAsk['generatedKey'] {
+    const { runtime } = this.#context;
+    return readGeneratedKey(frame, runtime.wallMs() - (runtime.monotonicMs() - arrivedMs));
   }
 
   #readView(call: Waiting, request: ViewRequest): void {

@@ -1,6 +1,7 @@
 // Parses a client's frame. The result is known to be a JSON object, but its fields are untrusted.
 
 import { kindOf } from '@actor/client/wire';
+import type { GeneratedKey } from '@actor/core/internal';
 import { badFrameError } from '../access/failures.ts';
 
 export interface Frame {
@@ -30,6 +31,19 @@ export function readFrame(text: string): Frame {
 
 export const isNonNegativeInteger = (value: unknown): value is number =>
   Number.isSafeInteger(value) && (value as number) >= 0;
+
+/**
+ * Returns the description of a reliable call's key, if the client says that it has generated the key. False values
+ * affect only that user's keys, and the receiver limits their retention.
+ * @param arrivedMs - the wall-clock time at which the frame arrived
+ */
+export function readGeneratedKey(
+  { fields: { total, age } }: Frame,
+  arrivedMs: number,
+): GeneratedKey | undefined {
+  if (typeof total !== 'number' || total <= 0) return undefined;
+  return { timeoutMs: total, firstSentMs: isNonNegativeInteger(age) ? arrivedMs - age : undefined };
+}
 
 const callKinds: readonly string[] = ['ask', 'tell', 'stream', 'subscribe'];
 

@@ -1,0 +1,87 @@
+// Tracks which deduplication keys in one entity's state expire, and when. A key's lifetime starts with the first write
+// that stores it. A key that is not tracked is retained by count, so losing an entry never repeats an effect.
+
+import { ActorError } from '@actor/core';
+import type { GeneratedKey } from '@actor/core/internal';
+import type { ExpiryTimes } from './expiry-marker.ts';
+
+export interface KeyExpiryPolicy {
+  readonly clock: { earliestMs(): number; latestMs(): number };
+  /** Returns how long a new key is retained, or undefined if it is also retained by count. */
+  lifetimeMsOf(generated: GeneratedKey | undefined): number | undefined;
+  /** Returns the expiry time of a key that is stored now. */
+  currentWindowMs(lifetimeMs: number): number;
+}
+
+/** Limits the entries of keys that no write removes, such as those of failed handlers. */
+const trackedKeysMax = 10_000;
+
+export class KeyExpiries {
+  readonly #policy: KeyExpiryPolicy;
+  /** The lifetimes of the keys that no write has stored yet. */
+  readonly #lifetimesMs = new Map<string, number>();
+  readonly #times: Map<string, number>;
+
+  constructor(policy: KeyExpiryPolicy, stored?: ExpiryTimes) {
+    this.#policy = policy;
+    this.#times = new Map(stored);
+  }
+
+  get times(): ExpiryTimes {
+    return this.#times;
+  }
+
+  /**
+   * Registers a key that the entity doesn't know, before its handler runs. Returns an error instead if an earlier
+   * attempt may have run so long ago that its key has expired.
+   */
+  admit(receipt: string, generated: GeneratedKey | undefined): ActorError | undefined {
+    this.forget(receipt);
+    const lifetimeMs = this.#policy.lifetimeMsOf(generated);
+    if (lifetimeMs === undefined) return undefined;
+    const firstSentMs = generated?.firstSentMs;
+    if (firstSentMs !== undefined && this.#policy.clock.latestMs() >= firstSentMs + lifetimeMs)
+      return lateRetryError(lifetimeMs);
+    setEvictingOldest(this.#lifetimesMs, receipt, lifetimeMs);
+    return undefined;
+  }
+
+  /** Returns the lifetime of a key that has been admitted and not stored. */
+  lifetimeMsOf(receipt: string): number | undefined {
+    return this.#lifetimesMs.get(receipt);
+  }
+
+  /** Starts the lifetime of a key that is about to be stored, unless it has started. */
+  start(receipt: string): void {
+    const lifetimeMs = this.#lifetimesMs.get(receipt);
+    if (lifetimeMs === undefined) return;
+    this.#lifetimesMs.delete(receipt);
+    setEvictingOldest(this.#times, receipt, this.#policy.currentWindowMs(lifetimeMs));
+  }
+
+  /** Starts the lifetimes of the keys of a write. Returns those that have expired, and forgets them. */
+  takeExpired(receipts: readonly string[]): readonly string[] {
+    for (const receipt of receipts) this.start(receipt);
+    if (this.#times.size === 0) return [];
+    const nowMs = this.#policy.clock.earliestMs();
+    const expired = receipts.filter((receipt) => (this.#times.get(receipt) ?? Infinity) <= nowMs);
+    for (const receipt of expired) this.forget(receipt);
+    return expired;
+  }
+
+  forget(receipt: string): void {
+    this.#lifetimesMs.delete(receipt);
+    this.#times.delete(receipt);
+  }
+}
+
+function setEvictingOldest(entries: Map<string, number>, receipt: string, ms: number): void {
+  if (entries.set(receipt, ms).size <= trackedKeysMax) return;
+  const [oldest = receipt] = entries.keys();
+  entries.delete(oldest);
+}
+
+function lateRetryError(lifetimeMs: number): ActorError {
+  const why = `A retry was not handled, because an earlier attempt may have run more than ${lifetimeMs} ms ago, and its key may have expired. Read the entity's state. Check that the nodes' clocks agree, and that deduplicateForMs exceeds timeoutMs.`;
+  return new ActorError('ACTOR_KEY_EXPIRED', why);
+}
