@@ -3,7 +3,7 @@
 import { type ClientOptions, connect } from '@actor/client';
 import { ClusterManager } from '@actor/cluster';
 import { type Credentials, silentLogger, type User } from '@actor/core';
-import { FaultNetwork, Simulation } from '@actor/core/testkit';
+import { FaultNetwork, type SimulatedRuntime, Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import type { Access, GatewayOptions } from '../src/index.ts';
 import { Internet, SimulatedGateway, type SimulatedSocket } from './internet.ts';
@@ -16,6 +16,7 @@ export class World {
   readonly network: FaultNetwork;
   readonly internet: Internet;
   readonly nodes = new Map<string, ClusterManager>();
+  readonly runtimes = new Map<string, SimulatedRuntime>();
   readonly controls = createRoomControls(
     (ms) => new Promise((resolve) => this.simulation.after(ms, resolve)),
   );
@@ -52,6 +53,8 @@ export class World {
     const note = (_: object, text: string): void => void this.log.push(text);
     const logger = { ...silentLogger, warn: note, error: note, child: () => logger } as never;
     this.simulation.kill(name);
+    const runtime = this.simulation.runtime(name);
+    this.runtimes.set(name, runtime);
     const cluster = new ClusterManager({
       clusterName: 'test',
       nodeName: name,
@@ -60,7 +63,7 @@ export class World {
       joinAddresses: ['a.test:1'],
       logger,
       transport: this.network.wrap(memory({ fabric: this.#fabric })),
-      runtime: this.simulation.runtime(name),
+      runtime,
     });
     this.nodes.set(name, cluster);
     const web = new SimulatedGateway(name, {
