@@ -52,9 +52,9 @@ test.each([
     world.wire.send = () => {};
     const paid = ask.pay(1, { timeoutMs }).catch((error: unknown) => error);
     await world.pass(500);
+    world.crash('b');
     await skip(sleepMs);
     world.internet.only = 'c';
-    world.crash('b');
     expect(await world.settle(paid)).toMatchObject(expected);
     expect(await world.settle(ask.pay(1))).toMatchObject({ spent: 30_000 });
   },

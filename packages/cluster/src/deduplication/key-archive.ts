@@ -120,10 +120,8 @@ export class KeyArchive implements MovedKeys {
     const times = moved.map((receipt) => expiries?.times.get(receipt));
     const hasRoom = policy.hasRoomForWindows();
     const windows = this.#planWindows(hasRoom ? hashes : [], times);
-    // Without room, the cleanup messages of a busy entity's batches must not pile up either.
-    const batchDueMs =
-      hasRoom || !this.#recent.isFull ? Math.max(...times.map((ms) => ms ?? Infinity)) : Infinity;
-    const batch = this.#recent.planWrite(hashes, batchDueMs, runtime);
+    const dueMs = Math.max(...times.map((ms) => ms ?? Infinity));
+    const batch = this.#recent.planWrite(hashes, dueMs, hasRoom, runtime);
     const { send = [], consume = [], items = [] } = changes ?? {};
     const movedSet = new Set(moved);
     return {

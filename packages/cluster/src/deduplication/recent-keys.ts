@@ -14,6 +14,8 @@ import type { ItemNames } from '../collections/item-names.ts';
 const recentKeyCount = 1_000;
 /** The size limit for reading the batches, which is more than twice what they can hold. */
 const batchesMaxBytes = 100_000;
+/** The number of keys from which a batch is not merged with the next. */
+const mergedKeysMax = 64;
 
 interface Batch {
   readonly number: number;
@@ -45,7 +47,7 @@ export class RecentKeys {
     return this.#batches !== undefined;
   }
 
-  get isFull(): boolean {
+  get #isFull(): boolean {
     const length = (this.#batches ?? []).reduce((sum, { hashes }) => sum + hashes.length, 0);
     return length >= recentKeyCount * keyHashLength;
   }
@@ -73,30 +75,52 @@ export class RecentKeys {
     return newest;
   }
 
-  /** Plans to add the hashes as a batch that expires at `dueMs`, which may be Infinity. Only one such write may be in flight. */
-  planWrite(moved: readonly string[], dueMs: number, runtime: Runtime): KeyWrite {
+  /**
+   * Plans to add the hashes as a batch. Only one such write may be in flight.
+   * @param dueMs - the time by which all of the keys have expired, or Infinity
+   * @param hasRoom - false if the store is short of space. Small batches are then merged, and an entity that has
+   * all of its batches adds no cleanup messages, which would pile up.
+   */
+  planWrite(moved: readonly string[], dueMs: number, hasRoom: boolean, runtime: Runtime): KeyWrite {
     // After a load, the state can hold keys that were moved before. They must not be counted twice.
     const added = moved.filter((hash) => !this.has(hash));
     if (added.length === 0) return { send: [], items: [], onStored: () => {} };
     const stored = this.#batches ?? [];
-    const [last, expires] = [stored.at(-1)?.number ?? 0, dueMs < Infinity];
-    // A cleanup may run twice, so later batches must not count up to the number of a batch that it has deleted.
-    const next = expires ? Math.max(last + recentKeyCount, Math.floor(runtime.wallMs())) : last + 1;
-    const batch = { number: next, hashes: added.join('') };
-    const names = this.#names();
-    const range = { from: names.nameOfKeyBatch(next), to: names.nameOfKeyBatch(next + 1) };
-    const deletions: ItemChange[] = [];
-    let length = stored.reduce((sum, { hashes }) => sum + hashes.length, batch.hashes.length);
-    for (const { number, hashes } of stored) {
-      length -= hashes.length;
-      if (length < recentKeyCount * keyHashLength || deletions.length === added.length) break;
-      deletions.push({ name: names.nameOfKeyBatch(number), value: undefined });
+    const removed = this.#batchesDisplacedBy(added.length);
+    const expires = dueMs < Infinity && (hasRoom || !this.#isFull);
+    const last = stored.at(-1);
+    let hashes = added.join('');
+    if (!hasRoom && !expires && last && last.hashes.length < mergedKeysMax * keyHashLength) {
+      hashes = last.hashes + hashes;
+      removed.push(last);
     }
+    // A cleanup may run twice, so later batches must not count up to the number of a batch that it has deleted.
+    const next = (last?.number ?? 0) + 1;
+    const number = expires ? Math.max(next + recentKeyCount, Math.floor(runtime.wallMs())) : next;
+    const names = this.#names();
+    const range = { from: names.nameOfKeyBatch(number), to: names.nameOfKeyBatch(number + 1) };
     return {
       send: expires ? [cleanupMessage(range, runtime, dueMs)] : [],
-      items: [...deletions, { name: range.from, value: Buffer.from(batch.hashes) }],
-      onStored: () => void (this.#batches = [...stored.slice(deletions.length), batch]),
+      items: [
+        ...removed.map((batch) => ({ name: names.nameOfKeyBatch(batch.number), value: undefined })),
+        { name: range.from, value: Buffer.from(hashes) },
+      ],
+      onStored: () =>
+        void (this.#batches = [...stored.filter((batch) => !removed.includes(batch)), { number, hashes }]),
     };
+  }
+
+  /** Returns the oldest batches that aren't needed after `count` more keys, but at most one for each key. */
+  #batchesDisplacedBy(count: number): Batch[] {
+    const stored = this.#batches ?? [];
+    const displaced: Batch[] = [];
+    let length = stored.reduce((sum, { hashes }) => sum + hashes.length, count * keyHashLength);
+    for (const batch of stored) {
+      length -= batch.hashes.length;
+      if (length < recentKeyCount * keyHashLength || displaced.length === count) break;
+      displaced.push(batch);
+    }
+    return displaced;
   }
 
   async #read(items: StateItems): Promise<void> {
