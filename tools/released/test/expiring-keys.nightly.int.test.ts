@@ -21,6 +21,8 @@ const released = await releasedPackages('e2d6e482', folder);
 const protocolOf = ({ core: { protocol, ask, tell } }: Packages, name: string) =>
   protocol(name, { add: ask<number, void>(), note: tell<number>(), read: ask<void, number[]>() });
 
+const protocolAt = (at: number) => protocolOf(current, at % 2 === 0 ? 'durable' : 'events');
+
 function host(packages: Packages, node: ClusterManager, isByTime: boolean): void {
   const { durable, entity } = packages.core;
   const options = {
@@ -81,15 +83,14 @@ test.each([1, 2, 3])(
     const [caller] = await simulation.settle(
       Promise.all([start('a', current), start('b', released), start('c', released)]),
     );
-    const refOf = (at: number) =>
-      caller.entities(protocolOf(current, at % 2 === 0 ? 'durable' : 'events')).get(`${at}`);
+    const refOf = (at: number) => caller.entities(protocolAt(at)).get(`${at}`);
     const succeeded: number[] = [];
 
     async function send(call: number): Promise<void> {
       const at = below(6);
       const ref = refOf(at);
       let losesReply = below(2) === 0;
-      const lossy = withDelivery(ref, ref.protocol, (envelope) => {
+      const lossy = withDelivery(ref, protocolAt(at), (envelope) => {
         const { reply } = envelope;
         const lose = () => reply?.reject(new ActorError('ACTOR_LINK_LOST', 'The reply was lost.'));
         if (losesReply && reply?.kind === 'ask')
@@ -97,7 +98,7 @@ test.each([1, 2, 3])(
         losesReply = false;
         return sendEnvelope(ref, envelope);
       });
-      const { ask, tell } = reliable(lossy.as(ref.protocol));
+      const { ask, tell } = reliable(lossy.as(protocolAt(at)));
       const controller = new AbortController();
       if (below(10) === 0) simulation.after(below(5_000), () => controller.abort());
       const options = { key: below(20) === 0 ? `${call}` : undefined, signal: controller.signal };
