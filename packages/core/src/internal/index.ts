@@ -64,7 +64,7 @@ export {
   formatStoredName,
   parseStoredName,
 } from '../contract/stored-name.ts';
-export { canonicalAddressOf, sendEnvelope, withoutHeaders } from '../ref/ref-handle.ts';
+export { canonicalAddressOf, sendEnvelope, waitForTurn, withoutHeaders } from '../ref/ref-handle.ts';
 export { type ClientTarget, withDelivery } from '../ref/client-target.ts';
 export { mustNotParseAgain, withParsedHeader } from '../contract/parsed-method.ts';
 export { receiverProtocolOf, withParsedPayload } from '../ref/parsed-payload.ts';

@@ -197,6 +197,14 @@ export function sendEnvelope(to: ActorRef, envelope: Envelope): SendResult {
 }
 
 /**
+ * Resolves when the ref's system has time for more of the application's code, if necessary after timers and I/O.
+ * @experimental
+ */
+export function waitForTurn(ref: ActorRef): Promise<void> {
+  return RefHandle.kernelOf(ref).dispatcher.untilResumed();
+}
+
+/**
  * Returns the ref without the headers that `withHeaders` has added, for a request that several users share.
  * @experimental
  */

@@ -29,6 +29,8 @@ export interface StepOwner {
   readonly isInBatch?: boolean;
   /** Resolves when all changes made so far are stored. */
   flush(): Promise<void>;
+  /** Resolves when the node has time for a step, so that timers and I/O run between slow ones. */
+  waitForTurn?(): Promise<void>;
   /** Called when the step has started. */
   began?(priority: number): void;
 }
@@ -266,6 +268,7 @@ export class StepExecution {
     const delayMs = fromMs > 0 ? fromMs - runtime.monotonicMs() : 0;
     if (delayMs > 0) await this.#waitForSlot(pause(runtime, delayMs));
     if (this.#isNeeded && this.#recordStart()) await owner.flush();
+    if (owner.waitForTurn !== undefined) await owner.waitForTurn();
     // If the process was suspended, the node's lease may have expired without the run having been stopped
     // yet. Another node may own the run by now, so wait until the run stops or the lease is renewed.
     while ((!owner.isOwner || !node.gate.isOpen) && this.#isNeeded)

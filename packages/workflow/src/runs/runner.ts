@@ -4,6 +4,7 @@
 // only when it has work to do.
 
 import type { Headers, Logger, Unsubscribe } from '@actor/core';
+import { waitForTurn } from '@actor/core/internal';
 import type { Scheduler } from '../history/scheduler.ts';
 import type { Task } from '../history/scheduler-types.ts';
 import {
@@ -129,6 +130,10 @@ export class Runner implements StepOwner {
 
   get log(): Logger {
     return this.#ctx.log;
+  }
+
+  waitForTurn(): Promise<void> {
+    return waitForTurn(this.#ctx.self);
   }
 
   get isOwner(): boolean {
