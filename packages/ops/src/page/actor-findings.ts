@@ -117,6 +117,7 @@ function backlogFinding({ nodeId, actor, waiting, oldestMs }: Mailbox): Finding 
 
 const dropReasonDescriptions: Readonly<Record<string, string>> = {
   'mailbox-full': 'a mailbox is full',
+  overloaded: 'an entity or its node is overloaded',
   'queue-full': 'the send queue to a node is full',
   'no-such-actor': 'no actor exists at the address',
   terminated: 'the actor has stopped',
