@@ -113,7 +113,7 @@ describe('the dispatcher', () => {
     loop.runMicrotasks();
     expect(answers).toBeGreaterThan(1_900);
     expect(answers).toBeLessThan(2_200);
-    expect(clockReads).toBeLessThan(64 + answers / 8);
+    expect(clockReads).toBeLessThan(200);
   });
 
   test('the dispatcher yields to the event loop even if the clock does not advance', () => {

@@ -23,7 +23,7 @@ const turnItemsMax = 100_000;
  * therefore read only for every `floodStride`th item, unless it belongs to an entity.
  */
 const floodItems = 64;
-const floodStride = 8;
+const floodStride = 16;
 /** The most microtasks for which the next item waits, so that the code after an `await` is timed before it starts. */
 const continuationMicrotasksMax = 4;
 
@@ -46,6 +46,7 @@ export class Dispatcher {
   #turnUsedMs = 0;
   #turnItemCount = 0;
   #floodStartsAtItem = floodItems;
+  #nextTimedItem = 0;
   #lastClockMs = 0;
   #microtasksToWait = 0;
 
@@ -86,13 +87,16 @@ export class Dispatcher {
    * @param isAsync - true if the item continues in promise reactions
    */
   endItem(isAlwaysTimed: boolean, isAsync = false): boolean {
-    const count = (this.#turnItemCount += 1);
     if (isAsync) this.#hasUntimedReactions = true;
-    if (isAlwaysTimed || count % floodStride === 0 || count < this.#floodStartsAtItem) {
-      this.#readClock();
-      if (this.#hasUntimedReactions) this.#microtasksToWait = continuationMicrotasksMax;
-      this.#hasUntimedReactions = false;
-    }
+    return ((this.#turnItemCount += 1) < this.#nextTimedItem && !isAlwaysTimed) || this.#endTimedItem();
+  }
+
+  #endTimedItem(): boolean {
+    this.#readClock();
+    if (this.#hasUntimedReactions) this.#microtasksToWait = continuationMicrotasksMax;
+    this.#hasUntimedReactions = false;
+    const isFlood = this.#turnItemCount >= this.#floodStartsAtItem && !this.#isBudgetSpent;
+    this.#nextTimedItem = isFlood ? this.#turnItemCount + floodStride : 0;
     return !this.#isBudgetSpent;
   }
 
@@ -155,6 +159,7 @@ export class Dispatcher {
     if (this.#isTiming) return;
     this.#isTiming = true;
     this.#floodStartsAtItem = this.#turnItemCount + floodItems;
+    this.#nextTimedItem = 0;
     this.#lastClockMs = this.#runtime.monotonicMs();
     afterReactions(this.#runtime, this.#stopTiming);
   }
