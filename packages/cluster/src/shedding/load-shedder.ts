@@ -32,7 +32,7 @@ interface QueueLimit {
 }
 
 const entityLimit: QueueLimit = { waitFraction: 0.2, lengthMin: 2 };
-const nodeLimit: QueueLimit = { waitFraction: 0.25, lengthMin: 8 };
+const nodeLimit: QueueLimit = { waitFraction: 0.3, lengthMin: 8 };
 /** A workflow run passes the node's queue many times before its caller gets the result. */
 const nodeLimitForRuns: QueueLimit = { waitFraction: 0.04, lengthMin: 3 };
 /** The start of a run is shed last, because the asks that have prepared it would be wasted. */
