@@ -34,8 +34,7 @@ async function start(kind: 'durable' | 'entity' | 'local', actorCount: number) {
     slow.total += 1;
     slow.mostInOneTurn = Math.max(slow.mostInOneTurn, (slow.inThisTurn += 1));
   };
-  const real = systemRuntime();
-  const runtime = { ...real, monotonicMs: () => real.monotonicMs() + 3 * slow.total };
+  const runtime = { ...systemRuntime(), monotonicMs: () => 3 * slow.total };
   const cluster = new ClusterManager({
     clusterName: 'test',
     nodeName: 'a',

@@ -20,7 +20,7 @@ const batchSize = 64;
 const turnItemsMax = 100_000;
 /**
  * Reading the clock costs half as much as a local tell. Once a turn has had time for `floodItems` in a row, the clock is
- * therefore read only for every `floodStride`th item, unless it belongs to an entity.
+ * therefore read only for every `floodStride`th item, except for entities, views and continued handlers.
  */
 const floodItems = 64;
 const floodStride = 16;
@@ -139,7 +139,7 @@ export class Dispatcher {
     if (settle === undefined) this.readyQueue.shift()?.run(batchSize);
     else {
       settle();
-      this.endItem(false, true);
+      this.endItem(true, true);
     }
   }
 
