@@ -68,7 +68,7 @@ async function start(options: MemberOptions): Promise<() => MemberStatus> {
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/actors`,
     isServing:
       cluster.health().ready &&
-      cluster.inspect().shards.every(({ owned, total }) => owned >= Math.floor(total / 4)),
+      cluster.inspect().shards.every(({ owned, total = Infinity }) => owned >= Math.floor(total / 4)),
     lostLeases: Number(/^actor_leases_lost_total (\d+)/m.exec(metrics.text())?.[1]),
   });
 }
