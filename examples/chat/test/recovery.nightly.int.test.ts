@@ -10,6 +10,7 @@ import { openTab, startDemo, type Tab, until } from './demo.int.ts';
 
 const example = fileURLToPath(new URL('..', import.meta.url));
 const offlineMs = 60_000;
+const deploysMax = 5;
 
 /** The copy is below the example's `node_modules`, so that it finds the same packages. */
 function copyDemo(): string {
@@ -92,13 +93,18 @@ test.skipIf(!hasChromium)(
     await expectBothWork('after the kill');
     await screenshot('3-after-kill');
 
-    installVersion(folder, 'newField');
-    await ann.page.click('#deploy');
-    await until(() => expect(frames.join()).toContain('ACTOR_PAYLOAD_INVALID'));
-    await screenshot('4-deploying');
-    await ann.page.waitForSelector('#deploy:enabled');
-    await expectBothWork('after the deploy');
-    expect(frames.join()).toContain('"newField":1');
+    // A deploy may happen to move the room together with the tabs, so that no gateway meets the other version.
+    for (let deploy = 1; deploy <= deploysMax; deploy += 1) {
+      installVersion(folder, `field${deploy}`);
+      await ann.page.click('#deploy');
+      await ann.page.waitForSelector('.node:not([data-state="up"])');
+      await screenshot('4-deploying');
+      await ann.page.waitForSelector('#deploy:enabled');
+      await expectBothWork(`after deploy ${deploy}`);
+      expect(frames.join()).toContain(`"field${deploy}":1`);
+      if (frames.join().includes('ACTOR_PAYLOAD_INVALID')) break;
+    }
+    expect(frames.join()).toContain('ACTOR_PAYLOAD_INVALID');
     await screenshot('5-after-deploy');
 
     const restore = ben.proxy.down();

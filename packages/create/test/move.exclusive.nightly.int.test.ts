@@ -6,12 +6,11 @@ import { once } from 'node:events';
 import { createReadStream, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { setTimeout } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { freePorts } from '../../../tools/testing/free-port.ts';
 import { buildImage, type Image, type Variables } from './containers.int.ts';
 import { GeneratedApps, kill, type RunningApp } from './generated-apps.int.ts';
-import { get, patiently, post, untilReady } from './shopping.int.ts';
+import { checkOut, get, patiently, post, postUntilAnswered, untilReady } from './shopping.int.ts';
 
 const cartCount = Number(process.env['MOVED_CARTS'] ?? 100_000);
 const orderCount = cartCount / 20;
@@ -33,23 +32,6 @@ async function forEachNumber(
     while (next < to) await body((next += 1) - 1);
   };
   await Promise.all(Array.from({ length: 32 }, work));
-}
-
-/** Repeats a request that timed out or was rejected as unavailable, as a client of a busy server does. */
-async function postUntilAnswered(...request: Parameters<typeof post>): ReturnType<typeof post> {
-  for (let attempt = 1; ; attempt += 1) {
-    const response = await post(...request);
-    if (![503, 504].includes(response[0]) || attempt === 60) return response;
-    await setTimeout(1_000);
-  }
-}
-
-/** Checks out a cart, and returns the id of its order. A repeated checkout is refused with the first one's receipt. */
-async function checkOut(cart: string): Promise<string> {
-  const [status, body] = await postUntilAnswered(`${cart}/checkout`);
-  expect(status).toBeOneOf([200, 202, 422]);
-  const receipt = status === 422 ? (body as { details: { lastReceipt: unknown } }).details.lastReceipt : body;
-  return (receipt as { orderId: string }).orderId;
 }
 
 async function startNodes(
@@ -172,7 +154,7 @@ test(
     const [first] = await onLmdb({});
     await forEachNumber(0, cartCount, async (number) => {
       const item = { product: `product-${number % 10}` };
-      expect(await postUntilAnswered(`${first.url}/carts/customer-${number}`, item, 'first')).toMatchObject([
+      expect(await postUntilAnswered(`${first.url}/carts/customer-${number}`, item)).toMatchObject([
         200,
         [{}],
       ]);

@@ -7,7 +7,7 @@ import { beforeAll, expect, test } from 'vitest';
 import { run } from '../../../tools/release/packing.ts';
 import { GeneratedApps, kill } from './generated-apps.int.ts';
 import { Readme } from './readme.int.ts';
-import { checkOut, get, patiently, post, tea } from './shopping.int.ts';
+import { checkOut, get, patiently, postUntilAnswered, tea } from './shopping.int.ts';
 
 const variants = { raft: ['workflow'], postgres: ['workflow', 'postgres'] } as const;
 const apps = new GeneratedApps(variants);
@@ -26,9 +26,9 @@ test.for(Object.keys(variants))(
     const nodes = await readme.startNodes(0, 1, 2);
     const { url, env } = nodes[1] ?? expect.unreachable();
     const cart = `${url}/carts/ada`;
-    await post(cart, tea[0]);
+    expect(await postUntilAnswered(cart, tea[0])).toEqual([200, expect.any(Array)]);
     await readme.run('ops.js export');
-    expect(await post(cart, tea[0])).toEqual([200, [...tea, ...tea]]);
+    expect(await postUntilAnswered(cart, tea[0])).toEqual([200, [...tea, ...tea]]);
     await readme.run('ops.js import');
     expect(await get(cart)).toEqual(tea);
 
@@ -86,10 +86,10 @@ test("the README's commands restore a backup, and recover from the loss of two d
   const first = { DATA_DIR: 'data/one' };
   let nodes = await readme.startNodes(0, 1, 2);
   const cart = `${nodes[0]?.url}/carts/ada`;
-  await post(cart, tea[0]);
+  expect(await postUntilAnswered(cart, tea[0])).toEqual([200, expect.any(Array)]);
   await readme.run('ops.js backup');
   expect(await readme.run('restore.js --verify', first)).toContain('The backup is intact');
-  await post(cart, tea[0]);
+  expect(await postUntilAnswered(cart, tea[0])).toEqual([200, expect.any(Array)]);
   await kill(nodes);
 
   await expect(readme.run('restore.js shop', first)).rejects.toThrow('already holds a Raft log');
@@ -98,7 +98,7 @@ test("the README's commands restore a backup, and recover from the loss of two d
   nodes = await restart();
   await readme.run('ops.js resume');
   await expect.poll(() => get(cart), patiently).toEqual(tea);
-  await post(cart, { product: 'ink' });
+  expect(await postUntilAnswered(cart, { product: 'ink' })).toEqual([200, expect.any(Array)]);
   await readme.run('ops.js backup'); // waits until the first node's own log has the write
   await kill(nodes);
 

@@ -1,5 +1,6 @@
 // Uses a generated application over HTTP, as its README does.
 
+import { setTimeout } from 'node:timers/promises';
 import { expect } from 'vitest';
 import type { Feature } from '../src/arguments.ts';
 import type { RunningApp } from './generated-apps.int.ts';
@@ -19,6 +20,16 @@ export async function post(url: string, body?: unknown, key?: string): Promise<r
   return [response.status, text === '' ? undefined : JSON.parse(text)];
 }
 
+/** Repeats a request with one idempotency key after a 503 or a 504, as the manual tells clients to. */
+export async function postUntilAnswered(url: string, body?: unknown): Promise<readonly [number, unknown]> {
+  const key = crypto.randomUUID();
+  for (let attempt = 1; ; attempt += 1) {
+    const response = await post(url, body, key);
+    if (![503, 504].includes(response[0]) || attempt === 20) return response;
+    await setTimeout(1_000);
+  }
+}
+
 export async function untilReady({ env }: RunningApp): Promise<void> {
   const url = `http://127.0.0.1:${env['ADMIN_PORT']}/health/ready`;
   await expect.poll(() => get(url), patiently).toMatchObject({ ready: true });
@@ -26,7 +37,7 @@ export async function untilReady({ env }: RunningApp): Promise<void> {
 
 /** Checks out a cart, and returns the id of the order. */
 export async function checkOut(cart: string): Promise<string> {
-  const [status, receipt] = await post(`${cart}/checkout`);
+  const [status, receipt] = await postUntilAnswered(`${cart}/checkout`);
   // On a busy machine, the checkout may reply before the order is paid.
   expect(status).toBeOneOf([200, 202]);
   return (receipt as { orderId: string }).orderId;

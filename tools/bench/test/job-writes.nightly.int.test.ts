@@ -52,6 +52,7 @@ test.runIf(hasPostgres)('a single job changes 19 rows from its start to its dele
 
   await jobs.enqueue([1]);
   await pollUntil('the job to finish', () => jobs.areDone());
+  await pollUntil('the job to be unloaded', () => jobs.areUnloaded());
   await jobs.startDeletion?.(0);
   await pollUntil('the job to be deleted', () => jobs.areDeleted());
 

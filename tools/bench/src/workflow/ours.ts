@@ -19,7 +19,11 @@ async function host(
   const cluster = await startSingleNode(runtime);
   // One connection is reserved for the cluster.
   const { state: store } = postgres({ connectionString, connectionsMax: connectionsMax + 1 });
-  return { runs: workflows(cluster, workflow(Count, body), { store, keepMs }), stop: () => cluster.stop() };
+  return {
+    runs: workflows(cluster, workflow(Count, body), { store, keepMs }),
+    areUnloaded: () => cluster.inspect().entities.find(({ kind }) => kind === Count.name)?.count === 0,
+    stop: () => cluster.stop(),
+  };
 }
 
 export async function ourRuns(connectionString: string): Promise<Runs> {
@@ -31,14 +35,17 @@ export async function ourRuns(connectionString: string): Promise<Runs> {
   return { run: (from) => runs.get(crypto.randomUUID()).run(from), stop };
 }
 
-export async function ourJobs(database: Database, { isLimited, work }: JobOptions): Promise<Jobs> {
+export async function ourJobs(
+  database: Database,
+  { isLimited, work }: JobOptions,
+): Promise<Jobs & { areUnloaded(): boolean }> {
   const limit = isLimited ? { name: 'all', atOnce } : undefined;
   const { runtime, skip } = skippingRuntime();
   const job = async (run: Run, number: number): Promise<number> => {
     await run.step('work', () => work(number), { limit });
     return number;
   };
-  const { runs, stop } = await host(database.connectionString, job, runtime);
+  const { runs, areUnloaded, stop } = await host(database.connectionString, job, runtime);
   return {
     enqueue: ([first = 0, ...more]) =>
       more.length === 0 ? runs.get(crypto.randomUUID()).start(first) : runs.startAll([first, ...more]),
@@ -50,6 +57,7 @@ export async function ourJobs(database: Database, { isLimited, work }: JobOption
     areDeleted: async () =>
       (await runs.find({ limit: 1 })).items.length === 0 &&
       database.isEmpty(`actor.entity_index where kind = '${Count.name}'`),
+    areUnloaded,
     stop,
   };
 }
