@@ -70,10 +70,14 @@ export function createCollectionItems<T>(
 ): CollectionItems<T> {
   const { get, range } = createCollectionReader(context.forReading, declared);
   const { stage, unwrap } = context;
-  const { untilResumed } = context.cell.kernel.dispatcher;
+  const inTurn = async <R>(read: Promise<R>): Promise<R> => {
+    const value = await read;
+    await context.cell.kernel.dispatcher.untilResumed();
+    return value;
+  };
   return {
-    get: (key) => get(key).finally(untilResumed),
-    range: (options) => range(options).finally(untilResumed),
+    get: (key) => inTurn(get(key)),
+    range: (options) => inTurn(range(options)),
     append: (value) => stage((stager) => stager.appendItem(declared, unwrap?.(value) ?? value)),
     put: (key, value) => stage((stager) => stager.putItem(declared, key, unwrap?.(value) ?? value)),
     delete: (key) => stage((stager) => stager.deleteItem(declared, key)),

@@ -72,7 +72,9 @@ export class Dispatcher {
   }
 
   /** Resolves when a handler may continue. See {@link resume}. */
-  readonly untilResumed = (): Promise<void> => new Promise((resolve) => this.resume(resolve));
+  untilResumed(): Promise<void> {
+    return new Promise((resolve) => this.resume(resolve));
+  }
 
   /** Returns true if an item may run right now, outside the queue. The caller must call `endItem` after it. */
   tryBeginItem(): boolean {
