@@ -9,7 +9,7 @@ import { show as realShow } from '../src/show.ts';
 import { wallet } from '../src/wallet.ts';
 
 const buyer = { subject: 'ada' };
-const order = { showId: 'gala', holdId: 1 } as const;
+const order = { showId: 'gala', holdId: 1 };
 const noSuchHold = { code: 'WORKFLOW_CANCELLED', cause: { refusal: { name: 'noSuchHold' } } };
 
 /** The calls of `testWorkflow` have no subject, so this show gives each hold to the buyer. */
