@@ -4,6 +4,7 @@ export const programNames: readonly string[] = [
   'growth',
   'large',
   'rolling',
+  'space',
   'tickets',
   'trials',
   'wake',
