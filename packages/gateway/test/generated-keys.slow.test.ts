@@ -68,3 +68,18 @@ test('a gateway that wakes up late does not run a call that the client has repea
   await world.pass(12 * minuteMs);
   expect(await world.settle(ask.pay(1))).toMatchObject({ spent: 30_000 });
 });
+
+test.each([
+  [1, true],
+  [3, false],
+])(
+  'after a gateway has stood still for %d minutes, its sessions can be resumed: %s',
+  async (minutes, isResumed) => {
+    const world = await World.of('a');
+    const { session } = await world.raw();
+    world.simulation.pause('a', minutes * minuteMs);
+    await world.pass(minutes * minuteMs + 100);
+    const resumed = await world.raw({ hello: 1, token: 'eve', session, seen: 0 });
+    expect(resumed.session === session).toBe(isResumed);
+  },
+);

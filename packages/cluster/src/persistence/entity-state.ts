@@ -106,7 +106,7 @@ export class EntityState implements StateKeeper {
       missingFields?.check(key, snapshot, initial),
     );
     const policy = this.#options.holder?.keyPolicy;
-    if (policy !== undefined && stored.expiries.size > 0)
+    if (policy !== undefined && stored.expiries !== undefined)
       this.#record.keyExpiries = new KeyExpiries(policy, stored.expiries);
     return {
       state: stored.state,

@@ -288,7 +288,7 @@ export class StateFormat {
     events: readonly Uint8Array[],
     initial: () => unknown,
     onSnapshot?: (state: unknown) => void,
-  ): KeptState & { readonly expiries: ExpiryTimes } {
+  ): KeptState & WithExpiries {
     const expiries = new Map<string, number>();
     const { apply, stored } = this.#options;
     const tombstone = value && this.decodeTombstone(value);
@@ -307,7 +307,7 @@ export class StateFormat {
       state = apply?.(state, event) ?? state;
       receipts.push(...receipt);
     }
-    return { state, receipts, expiries };
+    return expiries.size === 0 ? { state, receipts } : { state, receipts, expiries };
   }
 
   /** Returns the oldest application version that can read the stored data. */
