@@ -88,6 +88,10 @@ export class KeyArchivePolicy implements KeyExpiryPolicy {
     return Math.min(this.retentionMs, generatedRetentionMinMs * 2 ** doublings);
   }
 
+  get isRetainedByTimeOnly(): boolean {
+    return this.#options.isRetainedByTimeOnly;
+  }
+
   get clock(): RetentionClock {
     return this.#options.clock;
   }

@@ -7,6 +7,7 @@ import type { ExpiryTimes } from './expiry-marker.ts';
 
 export interface KeyExpiryPolicy {
   readonly clock: { earliestMs(): number; latestMs(): number };
+  readonly isRetainedByTimeOnly: boolean;
   /** Returns how long a new key is retained, or undefined if it is also retained by count. */
   lifetimeMsOf(generated: GeneratedKey | undefined): number | undefined;
   /** Returns the expiry time of a key that is stored now. */
@@ -42,7 +43,9 @@ export class KeyExpiries {
     const firstSentMs = generated?.firstSentMs;
     if (firstSentMs !== undefined && this.#policy.clock.latestMs() >= firstSentMs + lifetimeMs)
       return lateRetryError(lifetimeMs);
-    setEvictingOldest(this.#lifetimesMs, receipt, lifetimeMs);
+    // A call that outlasts the lifetime still needs its key, and the check above misses a retry that has lost `generated`.
+    if (this.#policy.isRetainedByTimeOnly || (generated?.timeoutMs ?? 0) <= lifetimeMs)
+      setEvictingOldest(this.#lifetimesMs, receipt, lifetimeMs);
     return undefined;
   }
 

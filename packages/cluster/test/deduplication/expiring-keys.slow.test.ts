@@ -98,10 +98,14 @@ async function open(
       for (let at = 0; at < count; at += 1)
         await simulation.settle(send({ key: keyPrefix && `${keyPrefix}${at}` }));
     },
-    /** Sends a call whose first reply is lost. The returned function lets it retry, and resolves with its error code. */
-    sendInDoubt: async (given?: ReliableOptions): Promise<() => Promise<string>> => {
+    /**
+     * Sends a call whose first reply is lost. The returned function lets it retry, and resolves with its error code.
+     * @param isRetryBare - drops the retry's `generatedKey`, as an earlier release or a session before its handshake does
+     */
+    sendInDoubt: async (given?: ReliableOptions, isRetryBare = false): Promise<() => Promise<string>> => {
       let first: ReplySink | undefined;
       const lossy = withDelivery(till, Till, (envelope: Envelope) => {
+        if (first && isRetryBare) Object.assign(envelope.reply as ReplySink, { generatedKey: undefined });
         first ??= Object.assign(envelope.reply as ReplySink, { resolve() {} });
         return sendEnvelope(till, envelope);
       });
@@ -141,7 +145,7 @@ describe.each<Way>(['durable ask', 'durable tell', 'save', 'record'])('%s', (way
   });
 
   test('a retry within a long timeout succeeds, and one after its key has expired does not run', async () => {
-    const { sendInDoubt, sendAll, skip, total } = await open(way);
+    const { sendInDoubt, sendAll, skip, total } = await open(way, { deduplicateBy: 'time' });
     const [short, long, endless] = [
       await sendInDoubt(),
       await sendInDoubt({ timeoutMs: 30 * minuteMs }),
@@ -156,6 +160,25 @@ describe.each<Way>(['durable ask', 'durable tell', 'save', 'record'])('%s', (way
       'ACTOR_KEY_EXPIRED',
       'ACTOR_KEY_EXPIRED',
       44,
+    ]);
+  });
+
+  test('by default, the key of a call that outlasts deduplicateForMs is also retained by count', async () => {
+    const { sendInDoubt, sendAll, skip, total } = await open(way);
+    const options = { timeoutMs: 3 * hourMs };
+    const [retry, bare, short] = [
+      await sendInDoubt(options),
+      await sendInDoubt(options, true),
+      await sendInDoubt(),
+    ];
+    await skip(2 * hourMs);
+    await sendAll(1);
+    const known = way === 'durable ask' ? 'ACTOR_REPLY_EXPIRED' : 'ok';
+    expect([await retry(), await bare(), await short(), await total()]).toEqual([
+      known,
+      known,
+      'ACTOR_KEY_EXPIRED',
+      4,
     ]);
   });
 
