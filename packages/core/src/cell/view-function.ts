@@ -69,6 +69,7 @@ export class ViewFunction {
   readonly #compute: Compute;
   #calls = 0;
   #hasFailedCheck = false;
+  #isKnownToWrite = false;
 
   constructor(method: Method, compute: Compute, prepare?: PrepareView) {
     this.prepare = prepare;
@@ -83,7 +84,9 @@ export class ViewFunction {
   evaluate(input: ViewInput): unknown {
     const calls = (this.#calls += 1);
     const isChecked = this.#hasFailedCheck || calls <= checkedCallsMin || Number.isInteger(Math.log2(calls));
-    if (isChecked) this.#rejectMutation(input, checkedReadsMax);
+    // Only the check keeps a write from reaching a state that is not frozen.
+    const readsMax = this.#isKnownToWrite && input.frozen === undefined ? Infinity : checkedReadsMax;
+    if (isChecked) this.#rejectMutation(input, readsMax);
     let value: unknown;
     try {
       value = this.#call(input, (part) => part);
@@ -123,7 +126,7 @@ export class ViewFunction {
     const state = input.frozen === undefined ? input.state : input.frozen.readDraft();
     const mutation = findMutation((readOnly) => this.#call({ ...input, state }, readOnly), readsMax);
     if (mutation === undefined) return;
-    this.#hasFailedCheck = true;
+    this.#hasFailedCheck = this.#isKnownToWrite = true;
     throw this.#mistake(
       `The view "${this.method.name}" changes the actor's data: it ${mutation}. A view can't change the state or "local". Work on a copy, as with toSorted() or slice().`,
     );

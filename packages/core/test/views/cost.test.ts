@@ -47,3 +47,13 @@ test('a change is computed, validated, compared and encoded once for 100 watcher
   expect(spies.map((spy) => spy.mock.calls.length)).toEqual([1, 1, 1, 1]);
   for (const watch of watches) expect(watch.last()?.value).toHaveProperty('7', 1);
 });
+
+test('a view that is known to write is checked in full, so it never changes a large state', async () => {
+  let passes = 0;
+  const { t, hall } = spawn((seats) => {
+    for (let pass = 0; pass < passes; pass += 1) seats.includes(1);
+    return (seats as number[]).pop();
+  });
+  for (passes of [0, 5])
+    expect(await t.error(live(hall).seats().get())).toMatchObject({ code: 'ACTOR_REMOTE' });
+});
