@@ -41,7 +41,12 @@ export class Dispatcher {
   #isBudgetSpent = false;
   /** True while time counts against the budget: from an item until the last promise reaction. I/O doesn't count. */
   #isTiming = false;
-  #isContinuationNext = true;
+  /** The number of continuations that may run before the next runnable. */
+  #continuationsDue = 1;
+  /** The number of queued continuations up to and including the last reply. */
+  #continuationsToLastReply = 0;
+  /** The number of runnables that are left of those that were ready when the round began. */
+  #roundRunnablesLeft = 0;
   #hasUntimedReactions = false;
   #turnUsedMs = 0;
   #turnItemCount = 0;
@@ -69,6 +74,15 @@ export class Dispatcher {
   resume(settle: () => void): void {
     this.#continuations.push(settle);
     this.#scheduleDrain();
+  }
+
+  /**
+   * Like {@link resume}, and no runnable that is scheduled later runs first. A local reply is not copied, so the
+   * replier's next message could change it.
+   */
+  resumeWithReply(settle: () => void): void {
+    this.resume(settle);
+    this.#continuationsToLastReply = this.#continuations.length;
   }
 
   /** Resolves when a handler may continue. See {@link resume}. */
@@ -135,14 +149,22 @@ export class Dispatcher {
   };
 
   #runNext(): void {
-    const mayContinue = this.#isContinuationNext || this.readyQueue.length === 0;
-    const settle = mayContinue ? this.#continuations.shift() : undefined;
-    this.#isContinuationNext = settle === undefined;
-    if (settle === undefined) this.readyQueue.shift()?.run(batchSize);
-    else {
-      settle();
-      this.endItem(true, true);
+    if (this.#roundRunnablesLeft === 0) {
+      this.#roundRunnablesLeft = this.readyQueue.length;
+      this.#continuationsDue = Math.max(this.#continuationsDue, this.#continuationsToLastReply);
     }
+    const mayContinue = this.#continuationsDue > 0 || this.readyQueue.length === 0;
+    const settle = mayContinue ? this.#continuations.shift() : undefined;
+    if (settle === undefined) {
+      this.#continuationsDue = 1;
+      this.#roundRunnablesLeft -= 1;
+      this.readyQueue.shift()?.run(batchSize);
+      return;
+    }
+    if (this.#continuationsToLastReply > 0) this.#continuationsToLastReply -= 1;
+    this.#continuationsDue -= 1;
+    settle();
+    this.endItem(true, true);
   }
 
   #readClock(): void {

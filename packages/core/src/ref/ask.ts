@@ -98,7 +98,7 @@ export class PendingAsk implements ReplySink, Pending, OpenRequest {
   }
 
   private resumeHandler(settle: (result: unknown) => void, result: unknown): void {
-    this.kernel.dispatcher.resume(() => settle(result));
+    this.kernel.dispatcher.resumeWithReply(() => settle(result));
   }
 
   /** Called by the timing wheel when the deadline has passed. */

@@ -3,6 +3,7 @@
 
 import { randomFillSync } from 'node:crypto';
 import { lookup } from 'node:dns/promises';
+import { scheduler } from 'node:timers/promises';
 
 import type { Runtime, Timer } from './runtime.ts';
 import { SystemContext } from './system-context.ts';
@@ -18,9 +19,15 @@ const randomPoolBytes = 1_024;
 // The global `performance` is cached, because reading it calls a getter that takes about 10 % of the time of
 // an ask. `setTimeout` is cached to detect fake timers in tests, which replace both globals. If
 // `setTimeout` has changed, the cached `performance` is not used.
-const originalGlobals = { performance, setTimeout };
+const originalGlobals = { performance, setTimeout, setImmediate };
 const monotonicMs = (): number =>
   (setTimeout === originalGlobals.setTimeout ? originalGlobals.performance : performance).now();
+
+/** Bypasses a fake `setImmediate`, with which no actor would run again after the dispatcher's first turn. */
+function queueMacrotask(body: () => void): void {
+  if (setImmediate === originalGlobals.setImmediate) setImmediate(body);
+  else void scheduler.yield().then(body);
+}
 
 /**
  * Returns a runtime that uses the real clock, timers and randomness of this process.
@@ -42,7 +49,7 @@ export function systemRuntime(): Runtime {
     after: (ms, body) => new SystemTimer(ms, body),
     microtask: (body) => runInEmptyContext(queueReaction, body),
     afterReactions: (body) => runInEmptyContext(queueAfterReactions, body),
-    macrotask: (body) => void runInEmptyContext(setImmediate, body),
+    macrotask: (body) => runInEmptyContext(queueMacrotask, body),
     random: () => Math.random(),
     randomBytes: (length) => randomPool.take(length),
     loopDelay: () => {
