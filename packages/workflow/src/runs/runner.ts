@@ -83,6 +83,7 @@ export class Runner implements StepOwner {
   readonly #endNotifier: EndNotifier;
   readonly #timer: RunTimer;
   #scheduler: Scheduler | undefined;
+  #nextTurn: Promise<void> | undefined;
   #flushWaiters: FlushWaiter[] = [];
   /** The attempt to stop the children, which is the first phase of the current cancellation. */
   #stopChildrenAttempt: Attempt | undefined;
@@ -132,8 +133,13 @@ export class Runner implements StepOwner {
     return this.#ctx.log;
   }
 
+  /** Parallel steps share a turn. Otherwise the first one could fail and stop the run before the others start. */
   waitForTurn(): Promise<void> {
-    return waitForTurn(this.#ctx.self);
+    if (this.#nextTurn === undefined) {
+      this.#nextTurn = waitForTurn(this.#ctx.self);
+      void this.#nextTurn.then(() => (this.#nextTurn = undefined));
+    }
+    return this.#nextTurn;
   }
 
   get isOwner(): boolean {
