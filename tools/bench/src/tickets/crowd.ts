@@ -5,7 +5,7 @@ import { live } from '@actor/client/live';
 import type { Show } from 'example-tickets/dist/protocol.js';
 import { WebSocket } from 'ws';
 import { pollUntil } from '../poll.ts';
-import { type Counts, Customer, type Shop } from './customer.ts';
+import { type Counts, Customer, patiently, type Shop } from './customer.ts';
 import { Halls, type Sale } from './halls.ts';
 
 interface Page {
@@ -16,21 +16,21 @@ interface Page {
 
 const pageCount = 100;
 /** The number of customers at a time that keeps the nodes busy without overloading them. */
-const concurrency = 64;
+const concurrency = 128;
 
 const seatMapOf = (client: Client, { showId }: Sale) => live(client.ref<typeof Show>('show', showId)).seats();
 const matches = (seats: readonly string[] | undefined, { soldSeats }: Sale): boolean =>
   seats?.every((status, seat) => (status === 'sold') === soldSeats.has(seat)) === true;
 
 export class Crowd {
-  readonly counts: Counts = { holds: 0, purchases: 0, rejected: 0, unknown: 0 };
+  readonly counts: Counts = { purchases: 0, rejected: 0, unknown: 0 };
   readonly #urls: readonly string[];
   readonly #clients: Client[] = [];
   readonly #pages: readonly Page[];
   readonly #shop: Shop;
   readonly #idleCustomers: Customer[] = [];
 
-  constructor(urls: readonly string[], { shows, timeoutMs }: { shows: number; timeoutMs: number }) {
+  constructor(urls: readonly string[], shows: number) {
     this.#urls = urls;
     this.#pages = Array.from({ length: pageCount }, () => ({ client: this.#connect() }));
     const halls = new Halls(shows, (hall, sale) => {
@@ -41,7 +41,7 @@ export class Crowd {
         page.isUpToDate = () => matches(seatMap.current.value, sale);
       }
     });
-    this.#shop = { halls, counts: this.counts, timeoutMs };
+    this.#shop = { halls, counts: this.counts };
   }
 
   /** Connects customers and fills their wallets, until there are at least `count`. */
@@ -57,19 +57,19 @@ export class Crowd {
   async runClosedLoop(durationMs: number): Promise<void> {
     const endMs = performance.now() + durationMs;
     const visitRepeatedly = async (): Promise<void> => {
-      while (performance.now() < endMs) await this.#visit();
+      while (performance.now() < endMs) await this.#visit(patiently.timeoutMs);
     };
     await Promise.all(Array.from({ length: concurrency }, visitRepeatedly));
   }
 
   /** Starts visits at a fixed rate, whatever the replies. Resolves when the last one has ended. */
-  async runOpenLoop(perSecond: number, durationMs: number): Promise<void> {
+  async runOpenLoop(perSecond: number, durationMs: number, timeoutMs: number): Promise<void> {
     const visits: Promise<unknown>[] = [];
     const errors: unknown[] = [];
     const startMs = performance.now();
     for (let elapsedMs = 0; elapsedMs < durationMs; elapsedMs = performance.now() - startMs) {
       while (visits.length < (elapsedMs * perSecond) / 1_000)
-        visits.push(this.#visit().catch((error: unknown) => errors.push(error)));
+        visits.push(this.#visit(timeoutMs).catch((error: unknown) => errors.push(error)));
       await pause(5);
     }
     await Promise.all(visits);
@@ -82,7 +82,7 @@ export class Crowd {
     for (let from = 0; from < customers.length; from += concurrency)
       await Promise.all(customers.slice(from, from + concurrency).map((customer) => customer.checkWallet()));
     for (const sale of this.#shop.halls.sales) {
-      if (!matches(await seatMapOf(this.#connect(), sale).get({ timeoutMs: 120_000 }), sale))
+      if (!matches(await seatMapOf(this.#connect(), sale).get(patiently), sale))
         throw new Error(`The sold seats of ${sale.showId} are not those that the customers bought.`);
     }
     await pollUntil('every page to show the sold seats', () =>
@@ -95,9 +95,9 @@ export class Crowd {
   }
 
   /** A new customer arrives if all others are busy, so that slow replies never reduce the load. */
-  async #visit(): Promise<void> {
+  async #visit(timeoutMs: number): Promise<void> {
     const customer = this.#idleCustomers.shift() ?? new Customer(this.#connect(), this.#shop);
-    await customer.visit();
+    await customer.visit(timeoutMs);
     this.#idleCustomers.push(customer);
   }
 

@@ -6,14 +6,15 @@ import { type PurchaseRun, seatCents, type Show, type Wallet } from 'example-tic
 import type { Halls } from './halls.ts';
 
 /** What the customers have seen so far. A call is rejected if it is certain not to have run. */
-export type Counts = Record<'holds' | 'purchases' | 'rejected' | 'unknown', number>;
+export type Counts = Record<'purchases' | 'rejected' | 'unknown', number>;
 
 export interface Shop {
   readonly halls: Halls;
   readonly counts: Counts;
-  readonly timeoutMs: number;
 }
 
+/** The options of the calls that are not part of a rush. */
+export const patiently = { timeoutMs: 120_000 };
 const topUpCents = 100_000;
 const clicksMax = 100;
 const clickIntervalMs = 1_000;
@@ -29,14 +30,14 @@ export class Customer {
   }
 
   async topUp(): Promise<void> {
-    await reliable(this.#client.ref<typeof Wallet>('wallet')).ask.topUp(topUpCents, { timeoutMs: 120_000 });
+    await reliable(this.#client.ref<typeof Wallet>('wallet')).ask.topUp(topUpCents, patiently);
     this.#cents += topUpCents;
   }
 
   /** Asks for a seat, and leaves if that fails. A customer who has a hold clicks Buy until the seat is sold. */
-  async visit(): Promise<void> {
+  async visit(timeoutMs: number): Promise<void> {
     if (this.#cents < seatCents) await this.topUp();
-    const { halls, counts, timeoutMs } = this.#shop;
+    const { halls, counts } = this.#shop;
     const { sale, seat } = halls.takeSeat();
     const show = reliable(this.#client.ref<typeof Show>('show', sale.showId));
     const holdId = await show.ask.hold([seat], { timeoutMs }).catch((error: ActorError) => {
@@ -44,8 +45,7 @@ export class Customer {
       if (error.outcome === 'none') sale.freeSeats.push(seat);
     });
     if (holdId === undefined) return;
-    counts.holds += 1;
-    await this.#buy({ showId: sale.showId, holdId });
+    await this.#buy({ showId: sale.showId, holdId }, timeoutMs);
     counts.purchases += 1;
     sale.soldSeats.add(seat);
     this.#cents -= seatCents;
@@ -53,17 +53,15 @@ export class Customer {
 
   /** Throws unless the wallet holds exactly what the replies to this customer imply. */
   async checkWallet(): Promise<void> {
-    const cents = await this.#client
-      .ref<typeof Wallet>('wallet')
-      .ask.balance(undefined, { timeoutMs: 120_000 });
+    const cents = await this.#client.ref<typeof Wallet>('wallet').ask.balance(undefined, patiently);
     if (cents !== this.#cents) throw new Error(`A wallet holds ${cents} cents instead of ${this.#cents}.`);
   }
 
-  async #buy(order: { showId: string; holdId: number }): Promise<void> {
+  async #buy(order: { showId: string; holdId: number }, timeoutMs: number): Promise<void> {
     const purchase = reliable(this.#client.ref<typeof PurchaseRun>('purchase'));
     for (let click = 0; click < clicksMax; click += 1) {
       const reply = await purchase.ask
-        .run(order, { timeoutMs: this.#shop.timeoutMs })
+        .run(order, { timeoutMs })
         .catch((error: ActorError) => this.#countFailure(error));
       if (reply === 'sold') return;
       if (reply !== undefined) throw new Error(`A customer with ${this.#cents} cents was told "${reply}".`);

@@ -52,13 +52,14 @@ async function measure(
   { counts }: Crowd,
   { warmUpMs, windowMs }: { warmUpMs: number; windowMs: number },
   run: (totalMs: number) => Promise<void>,
-): Promise<Counts> {
+): Promise<Counts & { readonly warmUpPurchases: number }> {
   const sampleAfter = (ms: number) => pause(ms).then(() => ({ ...counts, atMs: performance.now() }));
+  const purchasesBefore = counts.purchases;
   const totalMs = warmUpMs + windowMs;
   const [from, to] = await Promise.all([sampleAfter(warmUpMs), sampleAfter(totalMs), run(totalMs)]);
   const rate = (key: keyof Counts): number => ((to[key] - from[key]) * 1_000) / (to.atMs - from.atMs);
   return {
-    holds: rate('holds'),
+    warmUpPurchases: ((from.purchases - purchasesBefore) * 1_000) / warmUpMs,
     purchases: rate('purchases'),
     rejected: rate('rejected'),
     unknown: rate('unknown'),
@@ -66,20 +67,20 @@ async function measure(
 }
 
 async function runRush(nodes: Nodes, shows: number): Promise<readonly string[]> {
-  await using crowd = new Crowd(nodes.urls, { shows, timeoutMs });
+  await using crowd = new Crowd(nodes.urls, shows);
   await crowd.growTo(500);
   const steady = { warmUpMs: durationMs, windowMs: durationMs / 2 };
   const { purchases: capacity } = await measure(crowd, steady, (ms) => crowd.runClosedLoop(ms));
   const offered = overloadFactor * capacity;
   await crowd.growTo((offered * 2 * timeoutMs) / 1_000);
-  // Until the first calls time out, even a shop without any protection answers at its capacity.
-  const overloaded = { warmUpMs: 2 * timeoutMs, windowMs: durationMs };
-  const rush = await measure(crowd, overloaded, (ms) => crowd.runOpenLoop(offered, ms));
+  // The nodes accept every call until one has timed out, and then finish that backlog. This onset is shown separately.
+  const overloaded = { warmUpMs: 5 * timeoutMs, windowMs: durationMs };
+  const rush = await measure(crowd, overloaded, (ms) => crowd.runOpenLoop(offered, ms, timeoutMs));
   await crowd.checkBooks();
   const [ratio, lostLeases] = [rush.purchases / capacity, await nodes.lostLeases()];
   const isMet = ratio >= goodputRatioMin && lostLeases === 0;
   if (!isMet) process.exitCode = 1;
-  const rates = [capacity, offered, rush.holds, rush.purchases, rush.rejected, rush.unknown];
+  const rates = [capacity, offered, rush.warmUpPurchases, rush.purchases, rush.rejected, rush.unknown];
   return [
     ...rates.map((rate) => rate.toFixed(1)),
     ratio.toFixed(2),
@@ -103,7 +104,7 @@ for (const store of chosenStores) {
     }
   }
 }
-const rateTitles = ['capacity', 'offered', 'held', 'sold', 'rejected', 'unknown'];
+const rateTitles = ['capacity', 'offered', 'sold at onset', 'sold', 'rejected', 'unknown'];
 console.log(
   `\n${formatTable(['per second', ...rateTitles, 'sold ÷ capacity', 'lost leases', 'books', 'met'], rows)}`,
 );
