@@ -248,8 +248,10 @@ function hostWorkflow(cluster: ClusterManager, workflow: Workflow, options: Host
       // An input that the schema rejects fails its message at once, as it fails `start()`.
       isFinalFailure: ({ code, details }) => code === 'ACTOR_PAYLOAD_INVALID' && details['method'] === 'run',
       redactConsoleReply: hideQuotedErrors,
-      isNewWork,
+      // A caller that has timed out repeats its start, which only joins the run.
+      isNewWork: (message, payload, id) => isNewWork(message, payload) && !hosted.busyRuns.has(id),
       resultWaitMs,
+      runQueue: hosted.busyRuns.queue,
     },
     // Pass only the indexed fields, because the history is an internal format that applications must not
     // depend on.

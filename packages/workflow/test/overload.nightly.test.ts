@@ -1,5 +1,6 @@
 import { ask, durable, isActorError, protocol, reliable } from '@actor/core';
 import { pause } from '@actor/core/plugin';
+import type { SimulatedRuntime } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
 import { strict } from './wallet-world.ts';
 import { World } from './world.ts';
@@ -43,4 +44,41 @@ test('an entity that is behind with the calls of runs sheds the asks that lead t
   expect(new Set(lastTwentySeconds)).toEqual(new Set(['ok', 'ACTOR_MAILBOX_FULL none']));
   expect(lastTwentySeconds.filter((one) => one === 'ok').length).toBeGreaterThan(80);
   expect(await world.settle(gala.ask.sold())).toBe(heldCount);
+});
+
+/** Starts a node whose runs compute for `computeMs` in all, and wait for a service for `waitMs`. */
+async function startJobs({ computeMs = 0, waitMs = 0 }) {
+  const world = new World();
+  const sleep = (ms: number): Promise<void> => pause(runtime, ms);
+  const job = strict(async (run) => {
+    for (const name of ['one', 'two']) await run.step(name, () => runtime.work(computeMs / 2));
+    await run.step('wait', () => sleep(waitMs));
+  });
+  const runs = await world.start('a', () => world.host('a', job));
+  const runtime = world.cluster('a').system.runtime as SimulatedRuntime;
+  const clock = runtime.monotonicMs.bind(runtime);
+  runtime.monotonicMs = () => clock() + Math.max(0, runtime.heldUntilUs / 1_000 - world.simulation.nowMs);
+  /** Calls `run()` at a time. Resolves with `ok`, or the code of the error. */
+  const runAt = (atMs: number, id: string): Promise<string> =>
+    new Promise((resolve) =>
+      runtime.input(atMs, () => resolve(runs.get(id).run('', { timeoutMs: 5_000 }))),
+    ).then(
+      () => 'ok',
+      (error: unknown) => (isActorError(error) ? error.code : String(error)),
+    );
+  return { world, runAt };
+}
+
+test('a node that gets three times the runs that it can compute finishes them at its capacity', async () => {
+  const { world, runAt } = await startJobs({ computeMs: 200 });
+  const calls = Array.from({ length: 600 }, (_, at) => runAt((1_000 * at) / 15, `${at}`));
+  const lastTwentySeconds = (await world.settle(Promise.all(calls))).slice(-300);
+  expect(lastTwentySeconds).toContain('ACTOR_MAILBOX_FULL');
+  expect(lastTwentySeconds.filter((one) => one === 'ok').length).toBeGreaterThan(80);
+});
+
+test('an idle node sheds no run, even if the runs take longer than their callers wait', async () => {
+  const { world, runAt } = await startJobs({ waitMs: 6_000 });
+  const calls = Array.from({ length: 100 }, (_, at) => runAt(200 * at, `${at}`));
+  expect(new Set(await world.settle(Promise.all(calls)))).toEqual(new Set(['ACTOR_ASK_TIMEOUT']));
 });

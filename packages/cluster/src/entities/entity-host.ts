@@ -281,7 +281,7 @@ export class EntityHost implements LocalEntities, ActivationHost {
     }
     const known = this.find(id, shard);
     const backlog = known?.backlog ?? shedder.createBacklog();
-    if (!shedder.admit(envelope, known ?? { backlog }, hooks, nowMs)) this.#shed(id, envelope);
+    if (!shedder.admit(envelope, known ?? { entityId: id, backlog }, hooks, nowMs)) this.#shed(id, envelope);
     else if (known === undefined)
       void this.#activate(
         id,

@@ -1,6 +1,7 @@
 // Lets a package that builds on entities, such as `@actor/workflow`, tell the node how to treat its entity types.
 
 import type { ActorError } from '@actor/core';
+import type { QueueEstimate } from '@actor/core/internal';
 
 /** The entity option `hooks`. @experimental */
 export interface EntityTypeHooks {
@@ -9,9 +10,11 @@ export interface EntityTypeHooks {
   /** Returns true if an outbox message that has failed with this error must not be retried. */
   readonly isFinalFailure?: ((error: ActorError) => boolean) | undefined;
   /** Returns false for an ask that belongs to accepted work, which an overloaded node must not reject. */
-  readonly isNewWork?: ((message: string, payload: unknown) => boolean) | undefined;
+  readonly isNewWork?: ((message: string, payload: unknown, id: string) => boolean) | undefined;
   /** Returns the time until the caller gives up, if the ask waits for the result of work that calls other entities. */
   readonly resultWaitMs?: ((message: string, payload: unknown) => number | undefined) | undefined;
+  /** The work that the new asks of this type have started on this node, and that continues after their replies. */
+  readonly runQueue?: QueueEstimate | undefined;
   /** Returns what the console may show of a reply about an entity that stores data of other entity types. */
   readonly redactConsoleReply?: ((reply: unknown, context: RedactionContext) => unknown) | undefined;
 }

@@ -3,8 +3,8 @@
 // busy entity doesn't make its node look overloaded.
 
 import type { Runtime } from '@actor/core';
+import { QueueEstimate } from '@actor/core/internal';
 import type { Overload } from './overload.ts';
-import { QueueEstimate } from './queue-estimate.ts';
 
 /** Replies within this time, such as those of one write, are one step of the node's queue. */
 const sameStepMs = 1;
@@ -13,6 +13,10 @@ export class Backlog {
   readonly asks: QueueEstimate = new QueueEstimate();
   /** Undefined until an ask has timed out. */
   overload: Overload | undefined = undefined;
+  /** The reads of the entity's views, which bypass its mailbox. */
+  viewReads: Backlog | undefined = undefined;
+  /** The timeout of the last new ask. For a run, that is its caller's whole wait, of which a poll knows only the rest. */
+  startTimeoutMs = 0;
   readonly #nodeQueue: QueueEstimate;
   readonly #runtime: Runtime;
   #inNodeQueueSinceMs: number | undefined = undefined;
@@ -32,8 +36,9 @@ export class Backlog {
     const { asks } = this;
     asks.remove(arrivalMs);
     if (isServed) {
-      if (nowMs - asks.lastServedMs >= sameStepMs) this.#nodeQueue.noteServed(nowMs);
-      asks.noteServed(nowMs);
+      if (nowMs - asks.lastServedMs >= sameStepMs)
+        this.#nodeQueue.noteServed(Math.max(arrivalMs, asks.lastServedMs), nowMs);
+      asks.noteServed(arrivalMs, nowMs);
     }
     if (isServed || asks.length === 0) this.#leaveNodeQueue();
     this.#joinNodeQueue(nowMs);

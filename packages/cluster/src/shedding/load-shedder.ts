@@ -1,24 +1,26 @@
-// Decides which asks the entities of a node reject as overload. There are three queues: an entity's asks, the entities
-// that wait for the node, and the calls of workflow runs in an entity's inbox. Once a caller has timed out because of
-// one, new asks are admitted only while that queue is short. They are rejected on arrival, before any load or read.
+// Decides which asks the entities of a node reject as overload. There are four queues: an entity's asks, the entities
+// that wait for the node, a workflow's busy runs, and the calls of runs in an entity's inbox. Once a caller has timed
+// out because of one, new asks are admitted only while it is short. They are rejected before any load or read.
 //
 // Tells, streams, outbox messages and reminders are never shed, so they get the capacity first.
 
 import type { Runtime } from '@actor/core';
-import type { Envelope } from '@actor/core/internal';
+import { type Envelope, QueueEstimate } from '@actor/core/internal';
 import { Backlog } from './backlog.ts';
+import { LoopSaturation } from './loop-saturation.ts';
 import { Overload } from './overload.ts';
-import { QueueEstimate } from './queue-estimate.ts';
-import { type AskKind, Ticket, type TicketIssuer } from './ticket.ts';
+import { type Ask, type AskKind, Ticket, type TicketIssuer } from './ticket.ts';
 
 /** See `EntityTypeHooks`. */
 export interface SheddingHooks {
-  readonly isNewWork?: ((message: string, payload: unknown) => boolean) | undefined;
+  readonly isNewWork?: ((message: string, payload: unknown, id: string) => boolean) | undefined;
   readonly resultWaitMs?: ((message: string, payload: unknown) => number | undefined) | undefined;
+  readonly runQueue?: QueueEstimate | undefined;
 }
 
 /** The entity that an ask is for. */
 interface Receiver {
+  readonly entityId: string;
   readonly backlog: Backlog;
   /** The time since which calls of workflow runs have been waiting in its inbox, if there are any. */
   readonly callsWaitSinceMs?: number | undefined;
@@ -33,10 +35,11 @@ interface QueueLimit {
 
 const entityLimit: QueueLimit = { waitFraction: 0.2, lengthMin: 2 };
 const nodeLimit: QueueLimit = { waitFraction: 0.3, lengthMin: 8 };
-/** A workflow run passes the node's queue many times before its caller gets the result. */
+/** A run passes the node's queue many times, so a far shorter one delays it. */
 const nodeLimitForRuns: QueueLimit = { waitFraction: 0.04, lengthMin: 3 };
+const runLimit: QueueLimit = { waitFraction: 0.35, lengthMin: 8 };
 /** The start of a run is shed last, because the asks that have prepared it would be wasted. */
-const nodeLimitForStarts: QueueLimit = { waitFraction: 0.08, lengthMin: 8 };
+const runLimitForStarts: QueueLimit = { waitFraction: 0.6, lengthMin: 16 };
 const inboxWaitFraction = 0.1;
 /** The part of its timeout after which an admitted ask is not started, which clears the queue that has caused an overload. */
 const lateFractions: Record<AskKind, number> = {
@@ -50,11 +53,13 @@ export class LoadShedder implements TicketIssuer {
   readonly runtime: Runtime;
   readonly #nodeQueue = new QueueEstimate();
   readonly #nodeOverload = new Overload();
-  readonly #nodeOverloadForRuns = new Overload();
+  readonly #runOverloads = new Map<QueueEstimate, Overload>();
+  readonly #loop: LoopSaturation;
   readonly #inboxOverload = new Overload();
 
   constructor(runtime: Runtime) {
     this.runtime = runtime;
+    this.#loop = new LoopSaturation(runtime);
   }
 
   createBacklog(): Backlog {
@@ -71,18 +76,23 @@ export class LoadShedder implements TicketIssuer {
     // A delivery from a store takes no ticket, and an ask that is routed again already has one.
     if (reply?.kind !== 'ask' || !('ticket' in reply) || reply.ticket !== undefined || reply.closed)
       return true;
-    // The library's own requests have a "$". The read of a view bypasses the mailbox, and waits only for the node.
+    // The library's own requests have a "$".
     const isViewRead = name.endsWith('$get');
     if (!isViewRead && name.includes('$')) return true;
-    const receiver = isViewRead ? { backlog: this.createBacklog() } : entity;
+    const backlog = isViewRead ? (entity.backlog.viewReads ??= this.createBacklog()) : entity.backlog;
+    const runQueue = isViewRead ? undefined : hooks?.runQueue;
     const resultWaitMs = hooks?.resultWaitMs?.(name, payload);
     const timeoutMs = resultWaitMs ?? reply.deadlineMs - nowMs;
     let kind: AskKind = reply.cause === undefined ? 'new' : 'nested';
-    if (hooks?.isNewWork?.(name, payload) === false)
+    if (hooks?.isNewWork?.(name, payload, entity.entityId) === false)
       kind = resultWaitMs === undefined ? 'accepted' : 'result';
-    const runLimit = hooks?.resultWaitMs === undefined ? nodeLimitForRuns : nodeLimitForStarts;
-    if (kind === 'new' && this.#sheds(receiver, runLimit, timeoutMs, nowMs)) return false;
-    reply.ticket = new Ticket(this, reply, { backlog: receiver.backlog, kind, arrivalMs: nowMs, timeoutMs });
+    const ask = { backlog, kind, arrivalMs: nowMs, timeoutMs, runQueue };
+    this.#loop.sample(nowMs);
+    if (kind === 'new') {
+      if (this.#sheds(ask, isViewRead ? undefined : entity.callsWaitSinceMs)) return false;
+      backlog.startTimeoutMs = timeoutMs;
+    }
+    reply.ticket = new Ticket(this, reply, ask);
     return true;
   }
 
@@ -97,14 +107,17 @@ export class LoadShedder implements TicketIssuer {
     return isLate;
   }
 
-  noteTimeout({ backlog, kind, arrivalMs, timeoutMs, isInBacklog }: Ticket, nowMs: number): void {
+  noteTimeout({ backlog, kind, arrivalMs, timeoutMs, runQueue, isInBacklog }: Ticket, nowMs: number): void {
     // A queue that has stopped moving has a handler that hangs or a store that is down. Shedding would hide that cause.
     const isCause = (queue: QueueEstimate, limit: QueueLimit, passes = 1): boolean =>
       queue.lastServedMs > (arrivalMs + nowMs) / 2 && isFull(queue, limit, timeoutMs / passes, nowMs);
-    if (kind === 'result') {
-      this.#inboxOverload.noteTimeout(timeoutMs, nowMs);
-      if (isCause(this.#nodeQueue, nodeLimitForRuns)) this.#nodeOverloadForRuns.noteTimeout(timeoutMs, nowMs);
-    } else if (isInBacklog) {
+    if (runQueue !== undefined && kind !== 'accepted') {
+      const waitedMs = Math.max(timeoutMs, backlog.startTimeoutMs);
+      const overload = this.#runOverloads.get(runQueue) ?? new Overload();
+      this.#runOverloads.set(runQueue, overload);
+      for (const one of [overload, this.#inboxOverload]) one.noteTimeout(waitedMs, nowMs);
+    }
+    if (isInBacklog && kind !== 'result') {
       if (isCause(backlog.asks, entityLimit))
         (backlog.overload ??= new Overload()).noteTimeout(timeoutMs, nowMs);
       if (isCause(this.#nodeQueue, nodeLimit, passesOf(backlog)))
@@ -113,8 +126,7 @@ export class LoadShedder implements TicketIssuer {
   }
 
   /** Returns true if a queue has no room for a new ask. It checks all of them, because each prolongs its own overload. */
-  #sheds(receiver: Receiver, runLimit: QueueLimit, timeoutMs: number, nowMs: number): boolean {
-    const { backlog } = receiver;
+  #sheds({ backlog, arrivalMs: nowMs, timeoutMs, runQueue }: Ask, callsWaitSinceMs = nowMs): boolean {
     const node = this.#nodeQueue;
     const full: Overload[] = [];
     if (
@@ -127,13 +139,18 @@ export class LoadShedder implements TicketIssuer {
       isFull(node, nodeLimit, timeoutMs / passesOf(backlog), nowMs)
     )
       full.push(this.#nodeOverload);
-    if (this.#nodeOverloadForRuns.affects(timeoutMs, nowMs) && isFull(node, runLimit, timeoutMs, nowMs))
-      full.push(this.#nodeOverloadForRuns);
     if (
       this.#inboxOverload.affects(timeoutMs, nowMs) &&
-      nowMs - (receiver.callsWaitSinceMs ?? nowMs) > timeoutMs * inboxWaitFraction
+      nowMs - callsWaitSinceMs > timeoutMs * inboxWaitFraction
     )
       full.push(this.#inboxOverload);
+    for (const [runs, overload] of this.#runOverloads) {
+      if (!overload.affects(timeoutMs, nowMs)) continue;
+      // On a node with capacity to spare, runs are slow because of their own steps.
+      if (!this.#loop.isSaturated && !isFull(node, nodeLimitForRuns, timeoutMs, nowMs)) break;
+      if (isFull(runs, runs === runQueue ? runLimitForStarts : runLimit, timeoutMs, nowMs))
+        full.push(overload);
+    }
     for (const overload of full) overload.prolong(nowMs);
     return full.length > 0;
   }

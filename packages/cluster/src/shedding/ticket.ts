@@ -1,7 +1,7 @@
 // Follows one ask from its arrival at the entity's owner until it is closed.
 
 import type { Runtime } from '@actor/core';
-import type { ReplySink } from '@actor/core/internal';
+import type { QueueEstimate, ReplySink } from '@actor/core/internal';
 import type { Backlog } from './backlog.ts';
 
 /**
@@ -11,6 +11,8 @@ import type { Backlog } from './backlog.ts';
  * - `result`: like `accepted`, and its caller waits for the result of a workflow run.
  */
 export type AskKind = 'new' | 'nested' | 'accepted' | 'result';
+
+export type Ask = Pick<Ticket, 'backlog' | 'kind' | 'arrivalMs' | 'timeoutMs' | 'runQueue'>;
 
 export interface TicketIssuer {
   readonly runtime: Runtime;
@@ -27,22 +29,22 @@ export class Ticket {
   readonly arrivalMs: number;
   /** The time for which the caller waits from the arrival. */
   readonly timeoutMs: number;
+  /** The queue of runs, if the ask is for one. A start has a place in it before its run is loaded. */
+  readonly runQueue: QueueEstimate | undefined;
   isInBacklog = true;
   readonly #issuer: TicketIssuer;
   readonly #reply: ReplySink;
 
-  constructor(
-    issuer: TicketIssuer,
-    reply: ReplySink,
-    ask: Pick<Ticket, 'backlog' | 'kind' | 'arrivalMs' | 'timeoutMs'>,
-  ) {
+  constructor(issuer: TicketIssuer, reply: ReplySink, ask: Ask) {
     this.#issuer = issuer;
     this.#reply = reply;
     this.backlog = ask.backlog;
     this.kind = ask.kind;
     this.arrivalMs = ask.arrivalMs;
     this.timeoutMs = ask.timeoutMs;
+    this.runQueue = ask.runQueue;
     this.backlog.add(this.arrivalMs);
+    if (this.kind === 'new') this.runQueue?.add(this.arrivalMs);
   }
 
   isTooLate(): boolean {
@@ -63,7 +65,9 @@ export class Ticket {
   }
 
   #leaveBacklog(nowMs: number): void {
-    if (this.isInBacklog) this.backlog.remove(this.arrivalMs, this.#reply.stage === 'started', nowMs);
+    if (!this.isInBacklog) return;
+    if (this.kind === 'new') this.runQueue?.remove(this.arrivalMs);
+    this.backlog.remove(this.arrivalMs, this.#reply.stage === 'started', nowMs);
     this.isInBacklog = false;
   }
 }

@@ -3,18 +3,27 @@ import {
   ask,
   durable,
   isActorError,
+  live,
   memoryStateStore,
   message,
   protocol,
   reliable,
+  type StateStoreFactory,
   tell,
+  view,
 } from '@actor/core';
 import { overloadedError } from '@actor/core/internal';
 import { expect, test } from 'vitest';
 import { countsAsAttempt } from '../../src/outbox/retry-policy.ts';
 import { World } from '../world.ts';
 
-const Worker = protocol('worker', { compute: ask<number>(), wait: ask<number>(), post: ask(), note: tell() });
+const Worker = protocol('worker', {
+  compute: ask<number>(),
+  wait: ask<number>(),
+  post: ask(),
+  note: tell(),
+  cost: view<number, number>(),
+});
 const handlerMs = 200;
 const capacityPerSecond = 1_000 / handlerMs;
 const options = { timeoutMs: 5_000 };
@@ -32,6 +41,7 @@ async function start() {
   const notes = { count: 0 };
   const worker = durable(Worker, {
     state: () => ({}),
+    views: { cost: (_, ms) => (runtime.work(ms), ms) },
     on: {
       compute(_, call) {
         handled.add(call);
@@ -48,7 +58,13 @@ async function start() {
       note: () => void (notes.count += 1),
     },
   });
-  const workers = cluster.entities(worker, { store: memoryStateStore(), stateLoss: 'accepted', shards: 1 });
+  const withStuckLoads: StateStoreFactory = (context) => {
+    const store = memoryStateStore()(context);
+    const load = store.load.bind(store);
+    store.load = (key, ...rest) => (key.includes('stuck') ? new Promise(() => {}) : load(key, ...rest));
+    return store;
+  };
+  const workers = cluster.entities(worker, { store: withStuckLoads, stateLoss: 'accepted', shards: 1 });
   await simulation.settle(cluster.start());
 
   /** Starts calls at a multiple of the capacity. Returns `ok`, or the code and outcome, for each. */
@@ -112,6 +128,25 @@ test('an overloaded entity gets its outbox messages, and its neighbours answer',
   expect(results).toContain('ACTOR_MAILBOX_FULL none');
   expect(new Set(results.filter((_, at) => at % 21 === 0))).toEqual(new Set(['ok']));
   expect(notes.count).toBe(20);
+});
+
+test.each([
+  'asks of entities that never load',
+  'reads of an entity that never loads',
+  'a flood of reads of one entity',
+])('the other entities of a node answer beside %s', async (kind) => {
+  const { workers, load } = await start();
+  const disturb = (at: number): Promise<unknown> =>
+    kind.startsWith('asks')
+      ? workers.get(`stuck-${at}`).ask.wait(at)
+      : live(workers.get(kind.startsWith('reads') ? 'stuck' : 'hot'))
+          .cost(100)
+          .get();
+  const results = await load(5, 15, (at) =>
+    at % 5 === 0 ? workers.get(`${at % 50}`).ask.post() : disturb(at),
+  );
+  expect(results).not.toEqual(results.map(() => 'ok'));
+  expect(new Set(results.filter((_, at) => at % 5 === 0))).toEqual(new Set(['ok']));
 });
 
 test('an outbox message loses no attempt if an ask of its handler is shed', () => {

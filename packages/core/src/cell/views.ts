@@ -6,6 +6,7 @@ import {
   leaseLostError,
   streamEndedError,
   toCallerError,
+  overloadedError,
   viewStreamsFullError,
 } from '../contract/caller-errors.ts';
 import { Envelope } from '../contract/envelope.ts';
@@ -27,6 +28,8 @@ import type { Blueprint } from './blueprint.ts';
 import { type StreamOwner, Streams } from './streams.ts';
 import type { ViewRequestType } from './view-function.ts';
 import { type ViewedActor, type ViewQuery, ViewValues } from './view-values.ts';
+
+const deferredRequestsMax = 100_000;
 
 export class Views {
   readonly #owner: StreamOwner;
@@ -113,8 +116,16 @@ export class Views {
       return result;
     }
     if (this.#deferred === undefined) dispatcher.schedule(this);
+    else if (this.#deferred.length >= deferredRequestsMax) return this.#rejectAsOverload(envelope);
     (this.#deferred ??= new RingBuffer()).push(envelope);
     return 'accepted';
+  }
+
+  #rejectAsOverload(envelope: Envelope): SendResult {
+    const { kernel, address } = this.#owner;
+    kernel.discard(envelope, address, 'overloaded');
+    envelope.reply?.reject(overloadedError(address));
+    return 'rejected';
   }
 
   /** Serves the deferred requests. */

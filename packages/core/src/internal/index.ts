@@ -2,6 +2,7 @@
 // must not import it.
 export type { Resolver } from '../addresses/address-registry.ts';
 export * from '../addresses/unresolved-recipient.ts';
+export { QueueEstimate } from '../async/queue-estimate.ts';
 export { isThenable } from '../async/thenable.ts';
 export { askOptions } from '../contract/call-options.ts';
 export type { Discard } from '../contract/dead-letter.ts';

@@ -390,6 +390,10 @@ export class Scheduler {
     return recheckMs === undefined ? summary : { ...summary, recheckMs };
   }
 
+  get hasCallInFlight(): boolean {
+    return this.#stepsWithCallInFlight.length > 0;
+  }
+
   /**
    * Returns the time at which to replay the workflow function as a precaution against a crash, or undefined
    * if that is unnecessary.

@@ -480,6 +480,7 @@ export class Runner implements StepOwner {
   }
 
   #stopScheduler(why: string): void {
+    if (this.#scheduler !== undefined) this.host.busyRuns.update(this.id, false);
     this.#scheduler = undefined;
     this.#stopChildrenAttempt?.abandon(new WorkflowError('WORKFLOW_ENDED', why));
     this.#stopChildrenAttempt = undefined;
@@ -528,6 +529,7 @@ export class Runner implements StepOwner {
     }
     if (summary.state === 'done' && this.journal.history.parent !== undefined)
       detachUnfinishedChildren(this, scheduler);
+    this.host.busyRuns.update(this.id, summary.state === 'running' || scheduler.hasCallInFlight);
     this.setSummary(summary);
     this.#isStartingSteps = true;
     for (const task of tasks) {

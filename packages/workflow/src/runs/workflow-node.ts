@@ -17,6 +17,7 @@ import type { RunStatus, StuckRun } from '../status.ts';
 import { newToken } from '../token.ts';
 import { WorkflowError } from '../workflow-error.ts';
 import type { Workflow } from '../workflow.ts';
+import { BusyRuns } from './busy-runs.ts';
 import { ErrorStacks } from './error-stacks.ts';
 import { PrioritySemaphore } from './priority-semaphore.ts';
 import { StepTracing } from './step-tracing.ts';
@@ -28,6 +29,7 @@ export interface WorkflowHost {
   readonly workflow: Workflow;
   /** The semaphore that enforces the workflow's `stepsMax`. */
   readonly stepPermits: PrioritySemaphore;
+  readonly busyRuns: BusyRuns;
   /** The batches that still have runs to attempt or to hand over. */
   readonly batches: Set<object>;
   /**
@@ -116,6 +118,7 @@ export class WorkflowNode implements RunServices {
       node: this,
       workflow,
       stepPermits: new PrioritySemaphore(stepsMax),
+      busyRuns: new BusyRuns(this.runtime),
       batches: new Set(),
       batchPermits: new PrioritySemaphore(activeBatchesMax),
       callPermits: new PrioritySemaphore(callingBatchesMax),
