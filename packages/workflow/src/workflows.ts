@@ -35,8 +35,6 @@ export interface WorkflowsOptions extends Pick<
 > {
   /** The store for the runs: `db.state`, `replicatedState()` or any other store that supports queries. */
   readonly store: StateStoreFactory;
-  /** Has no effect, because a run's keys are deleted with the run. Entities and workflows can thus share their options. */
-  readonly deduplicateBy?: EntityOptions<void>['deduplicateBy'];
   /**
    * How long a run is retained after it ends, in milliseconds, or `Infinity` to retain it forever. After
    * that, its id can be reused. Even with 0, waiting callers get the result, and a retried call starts no
@@ -103,7 +101,6 @@ type HostOptions = WorkflowsOptions & {
 const workflowsOptions: OptionTable<
   HostOptions,
   | 'args'
-  | 'deduplicateBy'
   | 'stateLoss'
   | 'ignoreUnnamedStates'
   | 'shards'
@@ -134,7 +131,6 @@ const workflowsOptions: OptionTable<
   inspect: {
     rule: rules.that((value) => value === false || typeof value === 'function', 'a function, or false'),
   },
-  deduplicateBy: { rule: rules.oneOf('time', 'time-and-count') },
   stateLoss: { rule: rules.oneOf('accepted') },
   ignoreUnnamedStates: { rule: rules.flag },
   shards: { rule: rules.whole(1, 65_536) },
