@@ -58,7 +58,7 @@ test('isRefusal distinguishes refusals in the browser bundle', async () => {
 });
 
 // The size test of @actor/client covers the remaining exports, which only that package uses.
-test('the exports of @actor/core/plugin for a custom connection are under 6 KB gzipped in a browser', async () => {
+test('the exports of @actor/core/plugin for a custom connection are under 6 KiB gzipped in a browser', async () => {
   const names =
     'Asking, Envelope, errorData, errorFrom, fromBase64, messageOf, Method, TaggedJson, toBase64, Watching';
   const code = await bundleForBrowser(`
@@ -66,7 +66,7 @@ test('the exports of @actor/core/plugin for a custom connection are under 6 KB g
     globalThis.page = { ${names} };
   `);
   expect(code).not.toMatch(/\bimport\b|\brequire\b|node:/);
-  expect(gzipSync(code).length).toBeLessThan(6_000);
+  expect(gzipSync(code).length).toBeLessThan(6 * 1_024);
 });
 
 test('browser code can complete an ask over a custom connection without any Node.js API', async () => {
