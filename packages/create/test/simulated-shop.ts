@@ -147,7 +147,7 @@ export class SimulatedShop {
 
   #hostApp(cluster: ClusterManager): App {
     const store = replicatedState({ storage: simulatedReplica({ dir: '/states' }) });
-    const host = cluster.entities.bind(cluster) as (type: object, options: object) => never;
+    const host = cluster.entities.bind(cluster) as (type: object, options: object) => unknown;
     const intercept = (type: { protocol?: { name: string } }, options: object) => {
       const name = type.protocol?.name;
       if (name !== 'show' && name !== 'wallet') return host(type, options);
