@@ -66,7 +66,7 @@ function simulateDays(days: number, options: object): Promise<number[]> {
 
 /** Returns the largest size relative to that of the second day. */
 const growthOf = (sizes: readonly number[]): number => Math.max(...sizes) / (sizes[1] ?? NaN);
-/** Leaves room for longer counters, and for the tombstone of a refused gift whose cleanup a crash interrupts. */
+/** Leaves room for longer counters, and for the tombstone of a refused gift whose cleanup is interrupted. */
 const growthMax = 1.02;
 
 test(
