@@ -108,7 +108,7 @@ describe('the lease holder', () => {
 
   test('an expired lease is counted once, and a lease that ends with its node is not', async () => {
     let count = 0;
-    const host = new HostHarness({ lostLeases: { add: (amount) => void (count += amount) } });
+    const host = new HostHarness({ lostLeases: { add: (amount = 1) => void (count += amount) } });
     await host.leaseHolder.addEntityType(kind('cart'));
     host.grant();
     await host.simulation.advance(3 * leaseMs);

@@ -75,6 +75,7 @@ const channel = {
 
 function sessionOf(onBadFrame: (why: string) => void): PeerSession {
   return new PeerSession({
+    takesGeneratedKeys: () => true,
     peer,
     peerOrigin,
     self,
