@@ -37,7 +37,7 @@ export const show = durable(Show, {
       const hold = claim(ctx.state, request, ctx.now());
       for (const seat of hold.seats) ctx.state.seats[seat] = 'sold';
       ctx.collection(Sales).put(`${hold.id}`, hold);
-      ctx.state.holds = ctx.state.holds.filter(({ id }) => id !== hold.id);
+      ctx.state.holds.splice(ctx.state.holds.indexOf(hold), 1);
     },
     isSold: async (ctx, { holdId, buyer }) => (await ctx.collection(Sales).get(`${holdId}`))?.user === buyer,
     async release(ctx, holdId) {
