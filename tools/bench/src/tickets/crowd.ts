@@ -28,6 +28,7 @@ export class Crowd {
   readonly #clients: Client[] = [];
   readonly #pages: readonly Page[];
   readonly #shop: Shop;
+  readonly #rushVisits: Promise<unknown>[] = [];
   readonly #idleCustomers: Customer[] = [];
 
   constructor(urls: readonly string[], shows: number) {
@@ -53,27 +54,31 @@ export class Crowd {
     }
   }
 
-  /** Starts a visit whenever one ends. */
-  async runClosedLoop(durationMs: number): Promise<void> {
-    const endMs = performance.now() + durationMs;
+  /** Starts a visit whenever one ends, until the signal aborts. */
+  async runClosedLoop(signal: AbortSignal): Promise<void> {
     const visitRepeatedly = async (): Promise<void> => {
-      while (performance.now() < endMs) await this.#visit(patiently.timeoutMs);
+      while (!signal.aborted) await this.#visit(patiently.timeoutMs);
     };
     await Promise.all(Array.from({ length: concurrency }, visitRepeatedly));
   }
 
-  /** Starts visits at a fixed rate, whatever the replies. Resolves when the last one has ended. */
-  async runOpenLoop(perSecond: number, durationMs: number, timeoutMs: number): Promise<void> {
-    const visits: Promise<unknown>[] = [];
+  /** Starts visits at a fixed rate, whatever the replies, until the signal aborts. */
+  async runOpenLoop(perSecond: number, timeoutMs: number, signal: AbortSignal): Promise<void> {
     const errors: unknown[] = [];
     const startMs = performance.now();
-    for (let elapsedMs = 0; elapsedMs < durationMs; elapsedMs = performance.now() - startMs) {
-      while (visits.length < (elapsedMs * perSecond) / 1_000)
-        visits.push(this.#visit(timeoutMs).catch((error: unknown) => errors.push(error)));
+    while (!signal.aborted) {
+      const dueCount = ((performance.now() - startMs) * perSecond) / 1_000;
+      while (this.#rushVisits.length < dueCount)
+        this.#rushVisits.push(this.#visit(timeoutMs).catch((error: unknown) => errors.push(error)));
       await pause(5);
     }
-    await Promise.all(visits);
+    await this.untilPresentCustomersLeave();
     if (errors.length > 0) throw new Error(`${errors.length} visits failed.`, { cause: errors[0] });
+  }
+
+  /** Resolves when the visits that the open loop has started so far have ended. */
+  async untilPresentCustomersLeave(): Promise<void> {
+    await Promise.all(this.#rushVisits);
   }
 
   /** Throws unless every wallet, show and open page agrees with what the customers were told. */

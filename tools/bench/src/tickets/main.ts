@@ -47,40 +47,55 @@ function readInteger(flag: string, text: string, max: number): number {
 
 const { chosenStores, showCounts, durationMs, timeoutMs } = parseCommandLine();
 
-/** Runs a load, and returns the rates per second that the customers see after `warmUpMs`. */
+/** Returns how long `phase` takes, and the rates per second that the customers see meanwhile. */
 async function measure(
   { counts }: Crowd,
-  { warmUpMs, windowMs }: { warmUpMs: number; windowMs: number },
-  run: (totalMs: number) => Promise<void>,
-): Promise<Counts & { readonly warmUpPurchases: number }> {
-  const sampleAfter = (ms: number) => pause(ms).then(() => ({ ...counts, atMs: performance.now() }));
-  const purchasesBefore = counts.purchases;
-  const totalMs = warmUpMs + windowMs;
-  const [from, to] = await Promise.all([sampleAfter(warmUpMs), sampleAfter(totalMs), run(totalMs)]);
-  const rate = (key: keyof Counts): number => ((to[key] - from[key]) * 1_000) / (to.atMs - from.atMs);
-  return {
-    warmUpPurchases: ((from.purchases - purchasesBefore) * 1_000) / warmUpMs,
-    purchases: rate('purchases'),
-    rejected: rate('rejected'),
-    unknown: rate('unknown'),
-  };
+  phase: Promise<void>,
+): Promise<Counts & { readonly seconds: number }> {
+  const [before, startMs] = [{ ...counts }, performance.now()];
+  await phase;
+  const seconds = (performance.now() - startMs) / 1_000;
+  const rate = (key: keyof Counts): number => (counts[key] - before[key]) / seconds;
+  return { seconds, purchases: rate('purchases'), rejected: rate('rejected'), unknown: rate('unknown') };
+}
+
+/** Runs a load for as long as `body` takes, and waits for its last visits. */
+async function during<T>(run: (signal: AbortSignal) => Promise<void>, body: () => Promise<T>): Promise<T> {
+  const end = new AbortController();
+  const [, result] = await Promise.all([run(end.signal), body().finally(() => end.abort())]);
+  return result;
 }
 
 async function runRush(nodes: Nodes, shows: number): Promise<readonly string[]> {
   await using crowd = new Crowd(nodes.urls, shows);
   await crowd.growTo(500);
-  const steady = { warmUpMs: durationMs, windowMs: durationMs / 2 };
-  const { purchases: capacity } = await measure(crowd, steady, (ms) => crowd.runClosedLoop(ms));
+  const { purchases: capacity } = await during(
+    (signal) => crowd.runClosedLoop(signal),
+    () => pause(durationMs).then(() => measure(crowd, pause(durationMs / 2))),
+  );
   const offered = overloadFactor * capacity;
   await crowd.growTo((offered * 2 * timeoutMs) / 1_000);
-  // The nodes accept every call until one has timed out, and then finish that backlog. This onset is shown separately.
-  const overloaded = { warmUpMs: 5 * timeoutMs, windowMs: durationMs };
-  const rush = await measure(crowd, overloaded, (ms) => crowd.runOpenLoop(offered, ms, timeoutMs));
+  const [onset, rush] = await during(
+    (signal) => crowd.runOpenLoop(offered, timeoutMs, signal),
+    async () => {
+      // The nodes accept every call until one has timed out. The onset lasts until those customers have been served.
+      const served = pause(timeoutMs).then(() => crowd.untilPresentCustomersLeave());
+      return [await measure(crowd, served), await measure(crowd, pause(durationMs))] as const;
+    },
+  );
   await crowd.checkBooks();
   const [ratio, lostLeases] = [rush.purchases / capacity, await nodes.lostLeases()];
   const isMet = ratio >= goodputRatioMin && lostLeases === 0;
   if (!isMet) process.exitCode = 1;
-  const rates = [capacity, offered, rush.warmUpPurchases, rush.purchases, rush.rejected, rush.unknown];
+  const rates = [
+    capacity,
+    offered,
+    onset.seconds,
+    onset.purchases,
+    rush.purchases,
+    rush.rejected,
+    rush.unknown,
+  ];
   return [
     ...rates.map((rate) => rate.toFixed(1)),
     ratio.toFixed(2),
@@ -104,7 +119,7 @@ for (const store of chosenStores) {
     }
   }
 }
-const rateTitles = ['capacity', 'offered', 'sold at onset', 'sold', 'rejected', 'unknown'];
+const rateTitles = ['capacity', 'offered', 'onset, s', 'sold in it', 'sold after it', 'rejected', 'unknown'];
 console.log(
   `\n${formatTable(['per second', ...rateTitles, 'sold ÷ capacity', 'lost leases', 'books', 'met'], rows)}`,
 );
