@@ -46,6 +46,23 @@ test('an entity that is behind with the calls of runs sheds the asks that lead t
   expect(await world.settle(gala.ask.sold())).toBe(heldCount);
 });
 
+test('one slow call of a run sheds no ask of its entity, even after the caller of the run has timed out', async () => {
+  const world = new World({ hasOutbox: true });
+  const sell = (): Promise<void> => pause(world.cluster('a').system.runtime, 6_000);
+  const show = durable(Show, { state: () => ({}), on: { hold() {}, sell, sold: () => 1 } });
+  const runs = await world.start('a', () => {
+    world.cluster('a').entities(show, { store: world.store('a'), shards: 1 });
+    return world.host(
+      'a',
+      strict((run) => run.entities(Show).get('gala').ask.sell()),
+    );
+  });
+  const run = runs.get('slow').run('', { timeoutMs: 5_000 });
+  await expect(world.settle(run)).rejects.toMatchObject({ code: 'ACTOR_ASK_TIMEOUT' });
+  await world.simulation.advance(500);
+  expect(await world.settle(world.cluster('a').entities(Show).get('gala').ask.sold())).toBe(1);
+});
+
 /** Starts a node whose runs compute for `computeMs` in all, and wait for a service for `waitMs`. */
 async function startJobs({ computeMs = 0, waitMs = 0 }) {
   const world = new World();

@@ -62,6 +62,8 @@ export interface InboxOwner {
 }
 
 const pageMessagesMax = 100;
+/** Fewer waiting messages mean a slow handler, and not an overload. */
+const backlogMin = 4;
 /**
  * The inbox stops reading once this many senders are waiting for a retry, or this many messages are stashed.
  */
@@ -83,6 +85,8 @@ export class Inbox {
   #deliveringSinceMs: number | undefined;
   #unreadSinceMs: number | undefined;
   #isDeliveringAsks = false;
+  /** The length of the current page, plus the notifications since it was read. */
+  #waitingCount = 0;
   #onDeliveryOrIdle: (() => void) | undefined;
   #scheduledRetry: { readonly timer: Timer; readonly atMs: number } | undefined;
   readonly #sourcesToRetry = new Set<string>();
@@ -100,9 +104,9 @@ export class Inbox {
     return this.#isRunning;
   }
 
-  /** The time since which messages have been waiting, if calls of workflow runs are among them. */
+  /** The time since which many messages have been waiting, if calls of workflow runs are among them. */
   get callsWaitSinceMs(): number | undefined {
-    return this.#isDeliveringAsks ? this.#deliveringSinceMs : undefined;
+    return this.#isDeliveringAsks && this.#waitingCount >= backlogMin ? this.#deliveringSinceMs : undefined;
   }
 
   /** The ids of the stashed messages, or `full` if the inbox delivers nothing until one of them is handled. */
@@ -113,6 +117,7 @@ export class Inbox {
 
   notify(source: string): void {
     for (const one of this.#context.sourcesToRead(source)) this.#sourcesToRead.add(one);
+    this.#waitingCount += 1;
     this.#unreadSinceMs ??= this.#context.runtime.monotonicMs();
     if (!this.#isRunning) void this.#run();
   }
@@ -206,6 +211,7 @@ export class Inbox {
         exceptSenders: [...blockedSenders],
         exceptSequences: stashed.filter((one) => one.source === source).map((one) => one.message.sequence),
       });
+      this.#waitingCount = page.length;
       const blockedBefore = blockedSenders.size;
       let deliveredCount = 0;
       for (const message of page) {

@@ -37,10 +37,13 @@ const entityLimit: QueueLimit = { waitFraction: 0.2, lengthMin: 2 };
 const nodeLimit: QueueLimit = { waitFraction: 0.3, lengthMin: 8 };
 /** A run passes the node's queue many times, so a far shorter one delays it. */
 const nodeLimitForRuns: QueueLimit = { waitFraction: 0.04, lengthMin: 3 };
-const runLimit: QueueLimit = { waitFraction: 0.35, lengthMin: 8 };
+/** After a wave of runs has ended, their rate is overestimated by up to a factor of two. */
+const runLimit: QueueLimit = { waitFraction: 0.3, lengthMin: 6 };
 /** The start of a run is shed last, because the asks that have prepared it would be wasted. */
-const runLimitForStarts: QueueLimit = { waitFraction: 0.6, lengthMin: 16 };
-const inboxWaitFraction = 0.1;
+const runLimitForStarts: QueueLimit = { waitFraction: 0.4, lengthMin: 8 };
+const inboxWaitFraction = 0.05;
+/** Runs arrive and end in waves, and their overload must outlast the gaps. */
+const runQuietMs = 10_000;
 /** The part of its timeout after which an admitted ask is not started, which clears the queue that has caused an overload. */
 const lateFractions: Record<AskKind, number> = {
   new: 0.5,
@@ -55,7 +58,6 @@ export class LoadShedder implements TicketIssuer {
   readonly #nodeOverload = new Overload();
   readonly #runOverloads = new Map<QueueEstimate, Overload>();
   readonly #loop: LoopSaturation;
-  readonly #inboxOverload = new Overload();
 
   constructor(runtime: Runtime) {
     this.runtime = runtime;
@@ -113,9 +115,9 @@ export class LoadShedder implements TicketIssuer {
       queue.lastServedMs > (arrivalMs + nowMs) / 2 && isFull(queue, limit, timeoutMs / passes, nowMs);
     if (runQueue !== undefined && kind !== 'accepted') {
       const waitedMs = Math.max(timeoutMs, backlog.startTimeoutMs);
-      const overload = this.#runOverloads.get(runQueue) ?? new Overload();
+      const overload = this.#runOverloads.get(runQueue) ?? new Overload(runQuietMs);
       this.#runOverloads.set(runQueue, overload);
-      for (const one of [overload, this.#inboxOverload]) one.noteTimeout(waitedMs, nowMs);
+      overload.noteTimeout(waitedMs, nowMs);
     }
     if (isInBacklog && kind !== 'result') {
       if (isCause(backlog.asks, entityLimit))
@@ -139,16 +141,16 @@ export class LoadShedder implements TicketIssuer {
       isFull(node, nodeLimit, timeoutMs / passesOf(backlog), nowMs)
     )
       full.push(this.#nodeOverload);
-    if (
-      this.#inboxOverload.affects(timeoutMs, nowMs) &&
-      nowMs - callsWaitSinceMs > timeoutMs * inboxWaitFraction
-    )
-      full.push(this.#inboxOverload);
     for (const [runs, overload] of this.#runOverloads) {
       if (!overload.affects(timeoutMs, nowMs)) continue;
       // On a node with capacity to spare, runs are slow because of their own steps.
-      if (!this.#loop.isSaturated && !isFull(node, nodeLimitForRuns, timeoutMs, nowMs)) break;
-      if (isFull(runs, runs === runQueue ? runLimitForStarts : runLimit, timeoutMs, nowMs))
+      const isBusy = this.#loop.isSaturated || isFull(node, nodeLimitForRuns, timeoutMs, nowMs);
+      // Another node may be the one that sheds, until the busiest entity is on this one.
+      if (runs.length >= runLimit.lengthMin) overload.prolong(nowMs);
+      if (
+        nowMs - callsWaitSinceMs > timeoutMs * inboxWaitFraction ||
+        (isBusy && isFull(runs, runs === runQueue ? runLimitForStarts : runLimit, timeoutMs, nowMs))
+      )
         full.push(overload);
     }
     for (const overload of full) overload.prolong(nowMs);
