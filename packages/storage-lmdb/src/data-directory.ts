@@ -37,7 +37,7 @@ export const trimTrailingSlashes = (dir: string): string => dir.replace(/(?<=.)\
 /**
  * The key of the identity record, which names the file's cluster and format. It sorts before all other keys.
  */
-const identityKey = Buffer.of(0);
+export const identityKey: Buffer = Buffer.of(0);
 
 export interface Identity {
   readonly format: number;
@@ -107,7 +107,7 @@ function assertUnused(names: readonly string[], { fileName, subdirectory }: Data
 
 /** Checks and returns the file's identity record. Returns undefined for a new file. */
 function checkIdentity(file: LmdbFile, { clusterName, format }: DataDirectory): Identity | undefined {
-  const record = file.get(identityKey);
+  const record = file.getUnchecked(identityKey);
   if (record === undefined) {
     if (file.count > 0) throw storageForeign('its LMDB file has no identity record');
     return undefined;

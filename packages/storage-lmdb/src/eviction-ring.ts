@@ -1,7 +1,8 @@
 // The eviction ring: a fixed-size circular list of the entities that have no state, events or reminders. Their epoch
 // and version are remembered until their position is reused, so that late writes from former owners can be rejected.
 
-import { encodeDataRecord, readRequiredRecordData } from './record.ts';
+import type { KeyedRecord } from './record-file.ts';
+import { encodeDataRecord, readRequiredRecordData, undefinedIfCorrupt } from './record.ts';
 import { tableKey, tablePrefixes } from './state-keys.ts';
 import type { WriteBatch } from './write-batch.ts';
 
@@ -21,11 +22,15 @@ export function localEvictionRing(slots: number = slotCount): EvictionRing {
   return (batch, digest) => {
     const [slot, key] = [next, slotKey(next)];
     next = (slot + 1) % slots;
-    const previous = batch.get(key);
+    const previous = undefinedIfCorrupt(() => batch.get(key));
     batch.put(key, digest);
     return { slot, previous };
   };
 }
+
+/** Returns whether a record is a slot of a node-local ring. These are the only records without a checksum. */
+export const isLocalSlot = ({ key, value }: KeyedRecord): boolean =>
+  key[0] === tablePrefixes.slots && key.length === 5 && value.length === 32;
 
 /** The ring of a replica. Its position is stored and its records have checksums, so that replicas can't diverge. */
 export const storedEvictionRing: EvictionRing = (batch, digest) => {

@@ -142,7 +142,7 @@ export class LmdbStorage implements LogStorage {
     if (index === base.index) return base.term;
     if (!(index > base.index && index <= last)) return undefined;
     const key = entryKey(group, index);
-    const record = this.#lifecycle.store.file.get(key);
+    const record = this.#lifecycle.store.file.getUnchecked(key);
     return record && readHeader(key, record)?.term;
   }
 
@@ -153,7 +153,7 @@ export class LmdbStorage implements LogStorage {
     let bytes = 0;
     for (let index = from; index <= to; index += 1) {
       const key = entryKey(group, index);
-      const entry = readEntry(key, file.get(key));
+      const entry = readEntry(key, file.getUnchecked(key));
       if ('why' in entry) throw this.#reportDamage(entry);
       bytes += entry.data.length;
       if (index > from && bytes > maxBytes) break;

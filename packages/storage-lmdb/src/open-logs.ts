@@ -11,7 +11,7 @@ import {
 } from './data-directory.ts';
 import type { LmdbFile } from './lmdb-file.ts';
 import { type GroupMetadata, metadataKey, emptyMetadata, decodeMetadata } from './group-metadata.ts';
-import { entryKey, parseEntryKey, readEntry } from './record.ts';
+import { entryKey, parseEntryKey, readEntry, undefinedIfCorrupt } from './record.ts';
 
 export interface VerifiedLogs {
   readonly groups: Map<number, GroupMetadata>;
@@ -43,21 +43,23 @@ async function verifyLogs(file: LmdbFile, runtime: Runtime): Promise<VerifiedLog
   // Count the records that the file should contain, starting with the identity record. The total is compared
   // with the real count below.
   let count = 1;
-  for (let key = file.firstKeyFrom(metadataKey(0)); key !== undefined;) {
+  const firstKeyFrom = (start: Buffer): Buffer | undefined =>
+    undefinedIfCorrupt(() => file.firstKeyFrom(start));
+  for (let key = firstKeyFrom(metadataKey(0)); key !== undefined;) {
     const { group } = parseEntryKey(key);
-    const metadata = decodeMetadata(metadataKey(group), file.get(metadataKey(group)));
+    const metadata = decodeMetadata(metadataKey(group), file.getUnchecked(metadataKey(group)));
     if (metadata === undefined)
       damage.push({ group, why: "a group's metadata record is missing or corrupt" });
     const { base, last } = metadata ?? emptyMetadata;
     for (let index = base.index + 1; index <= last && damage.length < damageReportsMax; index += 1) {
-      const found = readEntry(entryKey(group, index), file.get(entryKey(group, index)));
+      const found = readEntry(entryKey(group, index), file.getUnchecked(entryKey(group, index)));
       if ('why' in found) damage.push(found);
       if (index % recordsPerEventLoopTurn === 0)
         await new Promise<void>((resolve) => runtime.macrotask(resolve));
     }
     groups.set(group, metadata ?? emptyMetadata);
     count += 1 + last - base.index;
-    key = file.firstKeyFrom(entryKey(group, Infinity));
+    key = firstKeyFrom(entryKey(group, Infinity));
   }
   if (damage.length === 0 && file.count > 0 && file.count !== count)
     damage.push({ why: `the file has ${file.count} records, but ${count} belong to its groups` });

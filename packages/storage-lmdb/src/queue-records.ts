@@ -20,6 +20,7 @@ import {
   storageCorrupt,
 } from '@actor/core/plugin';
 
+import { withIntactKeys } from './checked-scan.ts';
 import type { KeyRange, RecordReader } from './record-file.ts';
 import { copyMessage, QueueCache } from './queue-cache.ts';
 import {
@@ -116,8 +117,11 @@ export class QueueRecords {
     }
   }
 
-  /** Lists receivers. It doesn't fail on a corrupt message, which would stop delivery to all other receivers. */
-  heads(after: string, limit: number, options?: QueueHeadsOptions): QueueHead[] {
+  /**
+   * Lists receivers. Unless `isStrict` is set, it skips those whose messages can't be read, because an error would stop
+   * delivery to all others.
+   */
+  heads(after: string, limit: number, options?: QueueHeadsOptions, isStrict = false): QueueHead[] {
     const digits = after.slice(0, queuePositionHexLength).padEnd(queuePositionHexLength, '0');
     const start = tableKey(tablePrefixes.messageEntries, Buffer.from(digits, 'hex'));
     // Receivers are listed in the order of their hashes, starting after the cursor `after`. If the cursor is
@@ -126,11 +130,12 @@ export class QueueRecords {
     let from = after.length < queuePositionHexLength ? start : prefixRange(start).before;
     const heads: QueueHead[] = [];
     while (heads.length < limit) {
-      const key = this.#file.firstKeyFrom(from);
+      const key = isStrict ? this.#firstIntactKeyFrom(from) : this.#file.firstKeyFrom(from);
       if (key?.[0] !== tablePrefixes.messageEntries) break;
       const range = prefixRange(key.subarray(0, sequenceOffset));
-      const head = this.#headOf(range, options);
+      const head = undefinedIfCorrupt(() => this.#headOf(range, options));
       if (head !== undefined) heads.push(head);
+      else if (isStrict) throw storageCorrupt("a receiver's messages can't be read");
       from = range.before;
     }
     return heads;
@@ -176,6 +181,11 @@ export class QueueRecords {
       batch.afterCommit(() => this.#cache.delete(receiver, update));
       if (update.kind === 'replace') this.insert(batch, update.message);
     }
+  }
+
+  #firstIntactKeyFrom(from: Buffer): Buffer | undefined {
+    const [first] = withIntactKeys(this.#file.range({ ...allMessageEntriesRange, from }));
+    return first?.key;
   }
 
   /** Summarizes one receiver's messages. Returns undefined if all of their records are corrupt. */

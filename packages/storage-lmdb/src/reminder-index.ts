@@ -12,6 +12,7 @@ import {
 } from '@actor/core/plugin';
 
 import { requireJson, type WriteBatch } from './write-batch.ts';
+import { withIntactKeys } from './checked-scan.ts';
 import type { RecordReader } from './record-file.ts';
 import { readRequiredRecordData, encodeDataRecord } from './record.ts';
 import type { EntityKey } from './state-indexes.ts';
@@ -73,7 +74,7 @@ export function findDueReminders(
   );
   // Read one extra record to find out whether there is a next page.
   const first = firstOf(
-    sources,
+    sources.map(withIntactKeys),
     (a, b) => a.key.compare(b.key, dueTimeOffset, undefined, dueTimeOffset),
     limit + 1,
   );

@@ -28,7 +28,7 @@ const reminderShardPrefixBytes = 15;
  */
 export function removeRecords(file: RecordReader, batch: WriteBatch, digest: Buffer): number {
   let version = 0;
-  for (const { key } of file.range(prefixRange(tableKey(tablePrefixes.states, digest)))) {
+  for (const key of file.keys(prefixRange(tableKey(tablePrefixes.states, digest)))) {
     version = Math.max(version, key.readDoubleBE(33));
     batch.remove(Buffer.from(key));
   }

@@ -21,6 +21,7 @@ import {
 } from '@actor/core/plugin';
 
 import { requireJson, type WriteBatch } from './write-batch.ts';
+import { withIntactKeys } from './checked-scan.ts';
 import type { KeyRange, RecordReader } from './record-file.ts';
 import { readRequiredRecordData, encodeDataRecord } from './record.ts';
 import {
@@ -164,7 +165,9 @@ export class EntityTypeIndexes {
   }
 
   find(range: IndexRange, { limit, descending = false }: IndexPage): IndexHit[] {
-    const sources = this.#toKeyRanges(range).map((keys) => this.#file.range(keys, descending));
+    const sources = this.#toKeyRanges(range).map((keys) =>
+      withIntactKeys(this.#file.range(keys, descending)),
+    );
     const order = descending ? -1 : 1;
     const first = firstOf(
       sources,

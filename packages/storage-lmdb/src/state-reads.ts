@@ -14,6 +14,7 @@ export interface ReadableFile {
   readonly file: RecordReader;
   readonly records: StateRecords;
   readonly hasIndex: boolean;
+  readonly isSnapshot?: boolean;
 }
 
 export interface StateReads extends Pick<StateSnapshot, 'read'> {
@@ -46,7 +47,8 @@ export function createStateReads(open: () => ReadableFile): StateReads {
     },
     queue: {
       read: async (receiver, options) => open().records.queue.read(receiver, options),
-      heads: async (...all) => open().records.queue.heads(...all),
+      heads: async (after, limit, options) =>
+        open().records.queue.heads(after, limit, options, open().isSnapshot),
     },
     items: { range: async (range, options) => readItemPage(open().file, range, options) },
   };

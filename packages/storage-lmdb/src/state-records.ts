@@ -160,7 +160,7 @@ export class StateRecords {
   }
 
   isTombstone(digest: Buffer): boolean {
-    return this.#hasMetadata(digest, isTombstone);
+    return isTombstone(this.#readMetadata(this.#committedView, digest));
   }
 
   /**

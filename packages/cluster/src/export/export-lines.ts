@@ -6,7 +6,7 @@ import { EntityReader, type LineChunks } from './entity-reader.ts';
 import type { ExportSource } from './export-source.ts';
 import { readMessages } from './message-reader.ts';
 import { readRepliesOfEntity, readRepliesOfTypes } from './reply-reader.ts';
-import { type ExportedType, transferRefused } from './stored-type.ts';
+import { type ExportedType, type ListedType, transferRefused } from './stored-type.ts';
 import { readType } from './type-reader.ts';
 import { describeUnreadType, onePerStore } from './unhosted-types.ts';
 import { warnOfUnnamedTombstones } from './unnamed-tombstones.ts';
@@ -29,6 +29,7 @@ async function* readTypes(source: ExportSource): LineChunks {
       warnings.push(describeUnreadType(type.name, "this node can't decode them."));
     }
   for (const type of onePerStore(listed)) {
+    yield* verifyStore(type);
     yield* warnOfUnnamedTombstones(type, warnings);
     const neighbors = listed.filter(({ typeStore }) => typeStore.store === type.typeStore.store);
     yield* readRepliesOfTypes(type, new Set(neighbors.map(({ name }) => name)), warnings);
@@ -37,6 +38,15 @@ async function* readTypes(source: ExportSource): LineChunks {
     source,
     (type) => request.type === undefined || listed.some(({ name }) => name === type),
   );
+}
+
+/** Scans the whole store of the type. It yields no lines, but lets a page end between two parts of the scan. */
+async function* verifyStore({ index, runtime }: ListedType): LineChunks {
+  let after: string | undefined;
+  while ((after = await index.verify?.(after)) !== undefined) {
+    await new Promise<void>((resolve) => runtime.macrotask(resolve));
+    yield [];
+  }
 }
 
 async function* readEntityWithParts(source: ExportSource, root: EntityKey): LineChunks {

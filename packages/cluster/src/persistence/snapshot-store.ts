@@ -44,6 +44,7 @@ function toStore(snapshot: StateSnapshot, live: Pick<StateStore, 'index' | 'even
         due: index.due.bind(index),
         tombstones: index.tombstones?.bind(index),
         otherKinds: index.otherKinds?.bind(index),
+        verify: index.verify?.bind(index),
       },
     queue: queue && {
       ...{ count: unsupported, update: unsupported, isEnabled: unsupported, enable: unsupported },

@@ -367,7 +367,9 @@ export class StoreAdapter implements StateStore {
     const tombstones = index.tombstones?.bind(index);
     const countTombstones = index.countUnnamedTombstones?.bind(index);
     const otherKinds = index.otherKinds?.bind(index);
+    const verify = index.verify?.bind(index);
     return {
+      verify: verify && ((after) => this.#startAndCall('verify', 'none', () => verify(after))),
       otherKinds:
         otherKinds && ((known) => this.#startAndCall('otherKinds', 'none', () => otherKinds(known))),
       countUnnamedTombstones:

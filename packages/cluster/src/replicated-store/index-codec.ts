@@ -37,6 +37,7 @@ export type QueueQuery =
 /** Opens, reads or closes a view of the local replica. `query` is any other encoded query. */
 type ViewQuery =
   | { readonly call: 'openView' | 'closeView'; readonly id: string }
+  | { readonly call: 'verify'; readonly after: string | undefined }
   | { readonly call: 'readView'; readonly id: string; readonly query: Uint8Array };
 
 export type IndexQuery = CatalogQuestion | QueueQuery | ViewQuery | { readonly call: 'status' };

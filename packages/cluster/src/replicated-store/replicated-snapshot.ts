@@ -26,7 +26,7 @@ export async function openReplicaView(
     decodeIndexResult(await read(encodeIndexQuery(query))) as T;
   return {
     readOwned: async (key) => decodeState(await read(encodeQuery({ kind: 'state', key: hashKey(key) }))),
-    index: catalogReads(ask),
+    index: { ...catalogReads(ask), verify: (after) => ask({ call: 'verify', after }) },
     queue: {
       read: async (receiver, options) => decodeReadResult(await read(encodeReadQuery(receiver, options))),
       heads: (after, limit) => ask({ call: 'heads', after, limit }),

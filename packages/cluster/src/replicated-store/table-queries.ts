@@ -40,7 +40,7 @@ export class TableQueries {
   }
 
   #answerIndexQuery(
-    { queue, items, catalog }: ReplicaReader,
+    { queue, items, catalog, verify }: ReplicaReader,
     request: Exclude<IndexQuery, { call: 'readView' | 'status' }>,
   ): unknown {
     switch (request.call) {
@@ -50,6 +50,8 @@ export class TableQueries {
       case 'closeView':
         this.#views.get(request.id)?.release();
         return this.#views.delete(request.id);
+      case 'verify':
+        return verify?.(request.after);
       case 'heads':
         return queue.heads(request.after, request.limit, request.options);
       case 'messageCount':

@@ -261,6 +261,13 @@ export interface StateIndex {
    */
   readonly countUnnamedTombstones?: ((after: string | undefined) => Promise<TombstoneCount>) | undefined;
   /**
+   * Looks for damage that can hide records from other reads, and rejects if it finds any. An export calls it on the
+   * index of a snapshot. Each call scans a bounded part of the store, and resolves with the `after` of the next call,
+   * or with undefined at the end.
+   * @defaultValue reads detect all damage themselves
+   */
+  readonly verify?: ((after: string | undefined) => Promise<string | undefined>) | undefined;
+  /**
    * Finds the entity types besides the `known` ones for which `keys` lists anything. Its cost may grow with the number
    * of entity types, but not with the number of states.
    * @defaultValue an export can't tell that it lacks the entity types that no node hosts

@@ -182,7 +182,7 @@ export interface StateSnapshot {
    */
   readonly store: StateStore;
   read(key: string): Promise<StoredState>;
-  readonly index?: Pick<StateIndex, 'keys' | 'due' | 'tombstones' | 'otherKinds'> | undefined;
+  readonly index?: Pick<StateIndex, 'keys' | 'due' | 'tombstones' | 'otherKinds' | 'verify'> | undefined;
   readonly queue?: Pick<StateQueue, 'read' | 'heads'> | undefined;
   readonly items?: Pick<StateItems, 'range'> | undefined;
   readonly eventsOf?: StateStore['eventsOf'] | undefined;

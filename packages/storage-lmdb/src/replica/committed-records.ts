@@ -15,6 +15,8 @@ export interface RecordChange {
 /** The records of one commit. */
 export interface CommitView {
   readonly file: RecordReader & { lengthOf(key: Buffer): number | undefined };
+  /** The number of records, which is stored with the commit. */
+  readonly recordCount: number;
   release(): void;
 }
 

@@ -14,6 +14,7 @@ import {
   storageError,
 } from '@actor/core/plugin';
 
+import { identityKey } from '../data-directory.ts';
 import type { KeyRange } from '../record-file.ts';
 import { encodeDataRecord, readRequiredRecordData } from '../record.ts';
 import { tableKey, tablePrefixes } from '../state-keys.ts';
@@ -96,7 +97,9 @@ export class DiskReplica implements StateReplica {
     };
     return {
       chunks: (async function* () {
-        yield* encodeRecords(open, replicatedKeys);
+        yield* encodeRecords(open, replicatedKeys, (count) =>
+          open().assertRecordCount(count, [identityKey, checkpointKey]),
+        );
       })(),
       release() {
         if (!isReleased) base.release();
@@ -155,7 +158,7 @@ export class DiskReplica implements StateReplica {
       if (!isReleased) base.release();
       isReleased = true;
     };
-    return { ...reads, release };
+    return { ...reads, verify: (after) => base.verifyPart(after), release };
   }
 
   /** Checks for a failure afterwards too, because the state records work around some corrupt records. */

@@ -1,12 +1,10 @@
 // Reads the records of one commit together with the layers of changes on top of it. Results never depend on which
 // changes have been committed. A range covers only the table of its first key, which is all that the state records need.
 
-import { type KeyRange, keyMaxBytes, type RecordReader } from '../record-file.ts';
+import { type KeyedRecord, type KeyRange, keyMaxBytes, type RecordReader } from '../record-file.ts';
 import { prefixRange } from '../state-keys.ts';
 import type { ChangeLayer, LayerEntry } from './change-layer.ts';
 import type { CommitView } from './committed-records.ts';
-
-type KeyedRecord = { key: Buffer; value: Buffer };
 
 export class LayeredReader implements RecordReader {
   readonly #base: CommitView['file'];

@@ -15,8 +15,16 @@ const chunkBytes = 262_144;
 /** Counting this much for each record also bounds the number of records in a chunk or a batch. */
 const recordOverheadBytes = 128;
 
-/** @param open - returns the records, and throws if they can't be read any more */
-export function* encodeRecords(open: () => RecordReader, { from, before }: KeyRange): Iterable<Uint8Array> {
+/**
+ * @param open - returns the records, and throws if they can't be read any more
+ * @param checkCount - gets the number of records before the stream is marked as complete, and may throw
+ */
+export function* encodeRecords(
+  open: () => RecordReader,
+  { from, before }: KeyRange,
+  checkCount?: (count: number) => void,
+): Iterable<Uint8Array> {
+  let count = 0;
   yield Buffer.of(format);
   for (let start: Buffer | undefined = from; start !== undefined;) {
     const parts: Buffer[] = [];
@@ -27,6 +35,7 @@ export function* encodeRecords(open: () => RecordReader, { from, before }: KeyRa
       const header = Buffer.allocUnsafe(headerBytes);
       header.writeUInt32BE(value.length, header.writeUInt16BE(key.length));
       parts.push(header, key, value);
+      count += 1;
       bytes += key.length + value.length + recordOverheadBytes;
       if (bytes < chunkBytes) continue;
       start = keyAfter(key);
@@ -34,6 +43,7 @@ export function* encodeRecords(open: () => RecordReader, { from, before }: KeyRa
     }
     yield Buffer.concat(parts);
   }
+  checkCount?.(count);
   yield Buffer.alloc(headerBytes);
 }
 

@@ -57,7 +57,11 @@ export async function openSimulatedRecords(
     throw error;
   }
   return {
-    openView: () => ({ file: readerOf(records), release() {} }),
+    openView: () => ({
+      file: readerOf(records),
+      recordCount: records.count(nameOf(allKeys.from), nameOf(allKeys.before)),
+      release() {},
+    }),
     commit: (changes) => store(applyTo(records.copy(), changes)),
     async replace(batches) {
       const next: RecordMap = new SnapshotMap();

@@ -2,6 +2,7 @@
 
 import { snapshotReleased } from '@actor/core/plugin';
 
+import { assertRecordCount, verifyPart } from '../record-count.ts';
 import type { KeyRange } from '../record-file.ts';
 import { readRequiredRecordData } from '../record.ts';
 import type { CommitView } from './committed-records.ts';
@@ -78,6 +79,16 @@ export class VerifiedView implements CommitReader {
     } catch (error) {
       this.#fail(error);
     }
+  }
+
+  verifyPart(cursor: string | undefined): string | undefined {
+    return this.#read((file) => verifyPart(file, this.#view.recordCount, cursor));
+  }
+
+  /** Fails unless the commit consists of `count` records and those of `otherKeys` that exist. */
+  assertRecordCount(count: number, otherKeys: readonly Buffer[]): void {
+    const otherCount = otherKeys.filter((key) => this.lengthOf(key) !== undefined).length;
+    this.#read(() => assertRecordCount(count + otherCount, this.#view.recordCount));
   }
 
   #read<T>(read: (file: CommitReader) => T): T {

@@ -17,6 +17,8 @@ export interface ReplicaReader extends Pick<StateTable, 'read' | 'ownerOf' | 'un
     heads(after: string, limit: number, options?: QueueHeadsOptions): readonly QueueHead[];
   };
   readonly items: Pick<ItemTable, 'get' | 'range'>;
+  /** Implements `StateIndex.verify`. Only a view needs it. */
+  readonly verify?: ((after: string | undefined) => string | undefined) | undefined;
 }
 
 /** The reads and changes of a {@link StateTable} that a replicated store needs. @experimental */

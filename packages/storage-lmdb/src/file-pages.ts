@@ -1,5 +1,5 @@
-// Decides whether an LMDB file that is shorter than its header says has been cut off. The length alone doesn't
-// tell, because LMDB never writes a page that one commit both allocates and frees, so a whole file may lack its
+// Checks the pages of an LMDB file when it is opened. A file that is shorter than its header says may not be cut
+// off, because LMDB never writes a page that one commit both allocates and frees, so a whole file may lack its
 // last pages. A file is whole if it contains every page that its two trees, the records and the list of free
 // pages, refer to. The library can't check that, because it reads through a memory map, where a missing page
 // ends the process with SIGBUS.
@@ -23,15 +23,23 @@ const overflowNodeFlag = 1;
 /** The root of an empty tree. */
 const noPage = 2n ** 64n - 1n;
 
+/**
+ * Returns whether the two header pages describe consecutive commits. LMDB uses the page with the higher transaction id,
+ * so it would silently revert the last commit if that page is damaged. A file with another layout passes.
+ */
+export async function hasConsistentHeaders(file: FileHandle, pageBytes: number): Promise<boolean> {
+  const [first, second] = [await readPage(file, pageBytes, 0), await readPage(file, pageBytes, 1)];
+  if (first.readUInt32LE(metaLayout.magic) !== magic) return true;
+  if (second.readUInt32LE(metaLayout.magic) !== magic) return false;
+  // A new file and a compacted copy haven't used their first page yet.
+  if (rootsOf(first).length === 0 && transactionIdOf(first) === 0n) return true;
+  return Math.abs(Number(transactionIdOf(first) - transactionIdOf(second))) === 1;
+}
+
 /** Returns whether the file contains every page that is in use. It may read all pages of both trees. */
 export async function hasAllUsedPages(file: FileHandle, pageBytes: number): Promise<boolean> {
   const pageCount = Math.floor((await file.size()) / pageBytes);
-  const readPage = async (number: number): Promise<Buffer> => {
-    const page = Buffer.alloc(pageBytes);
-    await file.read(page, number * pageBytes);
-    return page;
-  };
-  const [first, second] = [await readPage(0), await readPage(1)];
+  const [first, second] = [await readPage(file, pageBytes, 0), await readPage(file, pageBytes, 1)];
   if (pageCount < 2 || first.readUInt32LE(metaLayout.magic) !== magic) return false;
   const pending = rootsOf(transactionIdOf(first) > transactionIdOf(second) ? first : second);
   let visitedCount = 0;
@@ -39,13 +47,19 @@ export async function hasAllUsedPages(file: FileHandle, pageBytes: number): Prom
     visitedCount += 1;
     // A tree refers to each page once, so more visits than pages mean that a damaged page forms a cycle.
     if (number >= pageCount || visitedCount > pageCount) return false;
-    const page = await readPage(number);
+    const page = await readPage(file, pageBytes, number);
     const nodes = nodesOf(page);
     if ((page.readUInt16LE(pageLayout.flags) & branchPageFlag) !== 0)
       pending.push(...nodes.map((node) => node.readUIntLE(0, 6)));
     else if (nodes.some((node) => overflowEndOf(node) > pageCount)) return false;
   }
   return true;
+}
+
+async function readPage(file: FileHandle, pageBytes: number, number: number): Promise<Buffer> {
+  const page = Buffer.alloc(pageBytes);
+  await file.read(page, number * pageBytes);
+  return page;
 }
 
 const transactionIdOf = (meta: Buffer): bigint => meta.readBigUInt64LE(metaLayout.transactionId);

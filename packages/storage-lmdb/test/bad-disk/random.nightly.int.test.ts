@@ -1,0 +1,3 @@
+import { testRandomDamage } from './trials.int.ts';
+
+testRandomDamage(300);
