@@ -69,10 +69,12 @@ async function during<T>(run: (signal: AbortSignal) => Promise<void>, body: () =
 async function runRush(nodes: Nodes, shows: number): Promise<readonly string[]> {
   await using crowd = new Crowd(nodes.urls, shows);
   await crowd.growTo(500);
-  const { purchases: capacity } = await during(
-    (signal) => crowd.runClosedLoop(signal),
-    () => pause(durationMs).then(() => measure(crowd, pause(durationMs / 2))),
-  );
+  const measureCapacity = (warmUpMs: number) =>
+    during(
+      (signal) => crowd.runClosedLoop(signal),
+      () => pause(warmUpMs).then(() => measure(crowd, pause(durationMs / 2))),
+    );
+  const { purchases: capacity } = await measureCapacity(durationMs);
   const offered = overloadFactor * capacity;
   await crowd.growTo((offered * 2 * timeoutMs) / 1_000);
   const [onset, rush] = await during(
@@ -83,6 +85,8 @@ async function runRush(nodes: Nodes, shows: number): Promise<readonly string[]> 
       return [await measure(crowd, served), await measure(crowd, pause(durationMs))] as const;
     },
   );
+  // This shows whether the shop has recovered, and whether the machine's speed has changed meanwhile.
+  const { purchases: capacityAfter } = await measureCapacity(durationMs / 10);
   await crowd.checkBooks();
   const [ratio, lostLeases] = [rush.purchases / capacity, await nodes.lostLeases()];
   const isMet = ratio >= goodputRatioMin && lostLeases === 0;
@@ -95,6 +99,7 @@ async function runRush(nodes: Nodes, shows: number): Promise<readonly string[]> 
     rush.purchases,
     rush.rejected,
     rush.unknown,
+    capacityAfter,
   ];
   return [
     ...rates.map((rate) => rate.toFixed(1)),
@@ -119,7 +124,16 @@ for (const store of chosenStores) {
     }
   }
 }
-const rateTitles = ['capacity', 'offered', 'onset, s', 'sold in it', 'sold after it', 'rejected', 'unknown'];
+const rateTitles = [
+  'capacity',
+  'offered',
+  'onset, s',
+  'sold in it',
+  'sold after it',
+  'rejected',
+  'unknown',
+  'capacity after',
+];
 console.log(
   `\n${formatTable(['per second', ...rateTitles, 'sold ÷ capacity', 'lost leases', 'books', 'met'], rows)}`,
 );
