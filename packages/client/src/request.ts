@@ -58,6 +58,7 @@ export type RetryBackoff = (error: unknown) => Promise<void>;
 
 /** The maximum retry delay. The delay doubles with each attempt. */
 const backoffMaxMs = 2_000;
+const overloadBackoffMinMs = 5_000;
 
 /** Creates a retry function with exponential backoff, which gives up at `deadlineMs`. */
 export function createRetryBackoff(
@@ -73,7 +74,7 @@ export function createRetryBackoff(
     // Quick retries would multiply an overload, and a late one might end with an unknown outcome.
     const isShed = error.details['isOverloaded'] === true;
     const fullMs = isShed
-      ? backoffMaxMs * Math.min(8, 2 ** rejections++)
+      ? overloadBackoffMinMs * Math.min(4, 2 ** rejections++)
       : Math.min(backoffMaxMs, 50 * 2 ** attempts++);
     const waitMs = fullMs * (1 - runtime.random() / 2);
     if (runtime.monotonicMs() + waitMs >= (isShed ? halfTimeMs : deadlineMs)) throw error;

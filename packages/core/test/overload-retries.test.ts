@@ -18,7 +18,7 @@ test.each(['none', 'unknown'] as const)(
       );
       return 'rejected';
     }).as(Sink);
-    const sent = reliable(ref).tell.put(undefined, { timeoutMs: 5_000 });
+    const sent = reliable(ref).tell.put(undefined, { timeoutMs: 12_000 });
     await expect(simulation.settle(sent)).rejects.toMatchObject({
       code: 'ACTOR_MAILBOX_FULL',
       retryable: true,

@@ -20,7 +20,7 @@ test("a client's reliable ask that is shed retries rarely, and ends unhandled", 
   });
   world.internet.gateways.get('a')?.exposures.add(Wallet, { messages: ['pay'], to: () => overloaded });
   const wallet = reliable(world.client({ token: 'ada' }).client.ref<typeof Wallet>('wallet', 'ada'));
-  expect(await world.failure(wallet.ask.pay(1, { timeoutMs: 5_000 }))).toMatchObject({
+  expect(await world.failure(wallet.ask.pay(1, { timeoutMs: 12_000 }))).toMatchObject({
     code: 'ACTOR_MAILBOX_FULL',
     outcome: 'none',
     retryable: true,

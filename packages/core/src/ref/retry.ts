@@ -37,7 +37,7 @@ export function overloadBackoffMs(
   remainingMs: number,
   random: number,
 ): number | undefined {
-  const waitMs = withJitter(backoffMs({ minMs: 2_000, maxMs: 16_000 }, rejections), random);
+  const waitMs = withJitter(backoffMs({ minMs: 5_000, maxMs: 20_000 }, rejections), random);
   return remainingMs - waitMs >= timeoutMs / 2 ? waitMs : undefined;
 }
 
