@@ -403,6 +403,8 @@ export class Inbox {
     // The sender of an ask decides whether to send it again.
     const isFinal =
       isRefused || delivery.isAsk || this.#owner.isFinalFailure(error) || attempts >= attemptsMax;
+    // The restart after a failure can interrupt the write of its outcome, and the handler must not run again then.
+    if (attempts >= attemptsMax) this.#cacheFinalError(message.id, error);
     if (isFinal && write === undefined && this.#owner.acceptsMessages())
       return this.#storeOutcome(delivery, error);
     if (isFinal) this.#cacheFinalError(message.id, error);
