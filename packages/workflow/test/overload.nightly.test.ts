@@ -48,7 +48,7 @@ test('an entity that is behind with the calls of runs sheds the asks that lead t
 
 test('one slow call of a run sheds no ask of its entity, even after the caller of the run has timed out', async () => {
   const world = new World({ hasOutbox: true });
-  const sell = (): Promise<void> => pause(world.cluster('a').system.runtime, 6_000);
+  const sell = async (): Promise<void> => pause(world.cluster('a').system.runtime, 6_000);
   const show = durable(Show, { state: () => ({}), on: { hold() {}, sell, sold: () => 1 } });
   const runs = await world.start('a', () => {
     world.cluster('a').entities(show, { store: world.store('a'), shards: 1 });
@@ -83,7 +83,7 @@ async function startJobs({ computeMs = 0, waitMs = 0 }) {
       () => 'ok',
       (error: unknown) => (isActorError(error) ? error.code : String(error)),
     );
-  return { world, runAt };
+  return { world, runtime, runAt };
 }
 
 test('a node that gets three times the runs that it can compute finishes them at its capacity', async () => {
@@ -97,5 +97,12 @@ test('a node that gets three times the runs that it can compute finishes them at
 test('an idle node sheds no run, even if the runs take longer than their callers wait', async () => {
   const { world, runAt } = await startJobs({ waitMs: 6_000 });
   const calls = Array.from({ length: 100 }, (_, at) => runAt(200 * at, `${at}`));
+  expect(new Set(await world.settle(Promise.all(calls)))).toEqual(new Set(['ACTOR_ASK_TIMEOUT']));
+});
+
+test('a busy node that keeps up sheds nothing because of runs that await their own steps', async () => {
+  const { world, runtime, runAt } = await startJobs({ waitMs: 10_000 });
+  for (let atMs = 0; atMs < 30_000; atMs += 100) runtime.input(atMs, () => runtime.work(80));
+  const calls = Array.from({ length: 60 }, (_, at) => runAt(500 * at, `${at}`));
   expect(new Set(await world.settle(Promise.all(calls)))).toEqual(new Set(['ACTOR_ASK_TIMEOUT']));
 });

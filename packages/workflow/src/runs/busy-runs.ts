@@ -10,26 +10,41 @@ const rateWindowMs = 3_000;
 export class BusyRuns {
   readonly queue: QueueEstimate = new QueueEstimate(rateWindowMs);
   readonly #runtime: Runtime;
-  readonly #sinceMsById = new Map<string, number>();
+  readonly #runsById = new Map<string, { readonly sinceMs: number; runningSteps: number }>();
 
   constructor(runtime: Runtime) {
     this.#runtime = runtime;
   }
 
   has(id: string): boolean {
-    return this.#sinceMsById.has(id);
+    return this.#runsById.has(id);
   }
 
   update(id: string, isBusy: boolean): void {
     if (isBusy === this.has(id)) return;
-    const [sinceMs, nowMs] = [this.#sinceMsById.get(id), this.#runtime.monotonicMs()];
-    if (sinceMs === undefined) {
-      this.#sinceMsById.set(id, nowMs);
+    const [run, nowMs] = [this.#runsById.get(id), this.#runtime.monotonicMs()];
+    if (run === undefined) {
+      this.#runsById.set(id, { sinceMs: nowMs, runningSteps: 0 });
       this.queue.add(nowMs);
     } else {
-      this.#sinceMsById.delete(id);
-      this.queue.remove(sinceMs);
-      this.queue.noteServed(sinceMs, nowMs);
+      this.#runsById.delete(id);
+      if (run.runningSteps === 0) this.queue.remove(run.sinceMs);
+      this.queue.noteServed(run.sinceMs, nowMs);
     }
+  }
+
+  /**
+   * Takes a run out of the queue until the returned function is called. A run that awaits its own step doesn't wait
+   * for the node, so rejecting other work would not make it faster.
+   */
+  beginStep(id: string): (() => void) | undefined {
+    const run = this.#runsById.get(id);
+    if (run === undefined) return undefined;
+    if (run.runningSteps === 0) this.queue.remove(run.sinceMs);
+    run.runningSteps += 1;
+    return () => {
+      run.runningSteps -= 1;
+      if (run.runningSteps === 0 && this.#runsById.get(id) === run) this.queue.add(run.sinceMs);
+    };
   }
 }

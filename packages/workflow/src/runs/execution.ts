@@ -356,7 +356,9 @@ export class StepExecution {
     this.#ticket?.markStarted();
     this.#owner.began?.(work.priority);
     if (work.isInternal !== true) runningSteps.add(this);
+    const endStep = work.isInternal === true ? undefined : host.busyRuns.beginStep(this.#owner.id);
     const outcome = await this.#attempt.outcome;
+    endStep?.();
     runningSteps.delete(this);
     if (this.#isDropped) return;
     if ('error' in outcome) errorStacks.cacheStack({ token, step: name }, outcome.error);
