@@ -68,6 +68,16 @@ test('adding the option to a store with data is an error, and loses nothing', as
   expect(await settle(noteOn('a').read())).toBe('kept');
 });
 
+test('a node is not ready until it has read its replica', async () => {
+  await start({ a: inMemory });
+  await settle(noteOn('a').write('kept'));
+  await start({ a: onDisk });
+  for (let ms = 0; ms < 3_000; ms += 1) {
+    expect(world.node('a').health().ready).toBe(false);
+    await world.simulation.advance(1);
+  }
+});
+
 test('removing the option is an error, and loses nothing', async () => {
   await start({ a: onDisk });
   await settle(noteOn('a').write('kept'));
