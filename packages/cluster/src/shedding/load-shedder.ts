@@ -41,7 +41,7 @@ const nodeLimitForRuns: QueueLimit = { waitFraction: 0.04, lengthMin: 3 };
 const runLimit: QueueLimit = { waitFraction: 0.3, lengthMin: 6 };
 /** The start of a run is shed last, because the asks that have prepared it would be wasted. */
 const runLimitForStarts: QueueLimit = { waitFraction: 0.4, lengthMin: 8 };
-const inboxWaitFraction = 0.05;
+const inboxWaitFraction = 0.15;
 /** Runs arrive and end in waves, and their overload must outlast the gaps. */
 const runQuietMs = 10_000;
 /** The part of its timeout after which an admitted ask is not started, which clears the queue that has caused an overload. */
