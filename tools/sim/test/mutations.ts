@@ -128,7 +128,7 @@ export const mutations: readonly Mutation[] = [
     guarantee: 'Reliable messages',
     bug: 'a reliable message loses its key when it is sent to another node',
     file: 'cluster/dist/remoting/batch-dispatcher.js',
-    text: 'new ServedAsk(serving, head, key)',
+    text: 'new ServedAsk(serving, head, key, generated)',
     replacement: 'new ServedAsk(serving, head)',
     run: withoutConsensus,
     seed: 2,
