@@ -65,7 +65,7 @@ export class EntityHostFactory {
 
   constructor(options: EntityHostFactoryOptions) {
     this.#options = options;
-    this.#shedder = new LoadShedder(options.runtime);
+    this.#shedder = new LoadShedder(options.runtime, options.load);
   }
 
   /** @param typeStore - undefined if the entity type has no store */
@@ -116,7 +116,6 @@ export class EntityHostFactory {
       deletions,
       shedder: this.#shedder,
       hooks: kind.hooks,
-      isFinalFailure: kind.hooks?.isFinalFailure,
       outbox:
         typeStore &&
         outbox.registerEntityType(name, typeStore.store, typeStore.payloadFormat, keyRetentionOf(kind)),

@@ -40,7 +40,7 @@ import type { Reminders } from '../reminders/reminders.ts';
 import type { Shard } from '../shards/shard.ts';
 import type { ShardSet } from '../shards/shard-set.ts';
 import type { Backlog } from '../shedding/backlog.ts';
-import type { LoadShedder, SheddingHooks } from '../shedding/load-shedder.ts';
+import type { LoadShedder } from '../shedding/load-shedder.ts';
 import { entityAddress } from './entity-address.ts';
 import { IdleScan } from './idle-scan.ts';
 import { ShardDrains } from './shard-drains.ts';
@@ -57,7 +57,6 @@ export interface EntityHostOptions extends EntityMailOptions {
   readonly singletonId: string | undefined;
   readonly ownership: Ownership;
   readonly shedder: LoadShedder;
-  readonly hooks?: SheddingHooks | undefined;
   /** True if the host must reject every message and activate no entity. */
   readonly isInMaintenance?: boolean | undefined;
   readonly shards: ShardSet<Activation>;

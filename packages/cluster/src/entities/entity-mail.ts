@@ -13,14 +13,14 @@ import { dequeueHandledMessages } from '../outbox/settle.ts';
 import { isNonEntityKey } from '../persistence/entity-key.ts';
 import type { EntityState } from '../persistence/entity-state.ts';
 import type { WorkGate } from '../work-gate.ts';
+import type { EntityTypeHooks } from './entity-type-hooks.ts';
 
 /** The settings that all entities of one type share. */
 export interface EntityMailOptions {
   readonly kind: string;
   readonly actor: Actor;
   readonly args: (id: string) => unknown;
-  /** See `EntityTypeHooks.isFinalFailure`. */
-  readonly isFinalFailure?: ((error: ActorError) => boolean) | undefined;
+  readonly hooks?: EntityTypeHooks | undefined;
   readonly gate: WorkGate;
   readonly localSystem: Pick<BridgePort, 'ref' | 'sent' | 'deliver' | 'discard'>;
 }
@@ -66,7 +66,7 @@ export class EntityMail implements InboxOwner {
   }
 
   isFinalFailure(error: ActorError): boolean {
-    return this.#options.isFinalFailure?.(error) === true;
+    return this.#options.hooks?.isFinalFailure?.(error) === true;
   }
 
   initialState(): unknown {

@@ -1,18 +1,19 @@
-// Decides which asks the entities of a node reject as overload. There are four queues: an entity's asks, the entities
-// that wait for the node, a workflow's busy runs, and the calls of runs in an entity's inbox. Once a caller has timed
-// out because of one, new asks are admitted only while it is short. They are rejected before any load or read.
+// Decides which asks the entities of a node reject as overload. An ask waits in two queues: behind the other asks
+// of its entity, and behind the other entities of the node. Once a caller has timed out because of one, new asks are
+// admitted only while it is short. They are rejected before any load or read. `RunOverloads` does the same for workflows.
 //
 // Tells, streams, outbox messages and reminders are never shed, so they get the capacity first.
 
 import type { Runtime } from '@actor/core';
 import { type Envelope, QueueEstimate } from '@actor/core/internal';
 import { Backlog } from './backlog.ts';
-import { LoopSaturation } from './loop-saturation.ts';
 import { Overload } from './overload.ts';
+import { isFull, type QueueLimit } from './queue-limit.ts';
+import { type LoopLoad, RunOverloads } from './run-overloads.ts';
 import { type Ask, type AskKind, Ticket, type TicketIssuer } from './ticket.ts';
 
 /** See `EntityTypeHooks`. */
-export interface SheddingHooks {
+interface SheddingHooks {
   readonly isNewWork?: ((message: string, payload: unknown, id: string) => boolean) | undefined;
   readonly resultWaitMs?: ((message: string, payload: unknown) => number | undefined) | undefined;
   readonly runQueue?: QueueEstimate | undefined;
@@ -26,24 +27,8 @@ interface Receiver {
   readonly callsWaitSinceMs?: number | undefined;
 }
 
-interface QueueLimit {
-  /** The longest wait, as a part of the ask's timeout. */
-  readonly waitFraction: number;
-  /** A shorter queue always has room, so that there is work to do while the store is being read or written. */
-  readonly lengthMin: number;
-}
-
 const entityLimit: QueueLimit = { waitFraction: 0.2, lengthMin: 2 };
 const nodeLimit: QueueLimit = { waitFraction: 0.3, lengthMin: 8 };
-/** A run passes the node's queue many times, so a far shorter one delays it. */
-const nodeLimitForRuns: QueueLimit = { waitFraction: 0.04, lengthMin: 3 };
-/** After a wave of runs has ended, their rate is overestimated by up to a factor of two. */
-const runLimit: QueueLimit = { waitFraction: 0.3, lengthMin: 6 };
-/** The start of a run is shed last, because the asks that have prepared it would be wasted. */
-const runLimitForStarts: QueueLimit = { waitFraction: 0.4, lengthMin: 8 };
-const inboxWaitFraction = 0.15;
-/** Runs arrive and end in waves, and their overload must outlast the gaps. */
-const runQuietMs = 10_000;
 /** The part of its timeout after which an admitted ask is not started, which clears the queue that has caused an overload. */
 const lateFractions: Record<AskKind, number> = {
   new: 0.5,
@@ -56,12 +41,11 @@ export class LoadShedder implements TicketIssuer {
   readonly runtime: Runtime;
   readonly #nodeQueue = new QueueEstimate();
   readonly #nodeOverload = new Overload();
-  readonly #runOverloads = new Map<QueueEstimate, Overload>();
-  readonly #loop: LoopSaturation;
+  readonly #runOverloads: RunOverloads;
 
-  constructor(runtime: Runtime) {
+  constructor(runtime: Runtime, loop: LoopLoad | undefined) {
     this.runtime = runtime;
-    this.#loop = new LoopSaturation(runtime);
+    this.#runOverloads = new RunOverloads(this.#nodeQueue, loop);
   }
 
   createBacklog(): Backlog {
@@ -89,7 +73,6 @@ export class LoadShedder implements TicketIssuer {
     if (hooks?.isNewWork?.(name, payload, entity.entityId) === false)
       kind = resultWaitMs === undefined ? 'accepted' : 'result';
     const ask = { backlog, kind, arrivalMs: nowMs, timeoutMs, runQueue };
-    this.#loop.sample(nowMs);
     if (kind === 'new') {
       if (this.#sheds(ask, isViewRead ? undefined : entity.callsWaitSinceMs)) return false;
       backlog.startTimeoutMs = timeoutMs;
@@ -113,12 +96,8 @@ export class LoadShedder implements TicketIssuer {
     // A queue that has stopped moving has a handler that hangs or a store that is down. Shedding would hide that cause.
     const isCause = (queue: QueueEstimate, limit: QueueLimit, passes = 1): boolean =>
       queue.lastServedMs > (arrivalMs + nowMs) / 2 && isFull(queue, limit, timeoutMs / passes, nowMs);
-    if (runQueue !== undefined && kind !== 'accepted') {
-      const waitedMs = Math.max(timeoutMs, backlog.startTimeoutMs);
-      const overload = this.#runOverloads.get(runQueue) ?? new Overload(runQuietMs);
-      this.#runOverloads.set(runQueue, overload);
-      overload.noteTimeout(waitedMs, nowMs);
-    }
+    if (runQueue !== undefined && kind !== 'accepted')
+      this.#runOverloads.noteTimeout(runQueue, Math.max(timeoutMs, backlog.startTimeoutMs), nowMs);
     if (isInBacklog && kind !== 'result') {
       if (isCause(backlog.asks, entityLimit))
         (backlog.overload ??= new Overload()).noteTimeout(timeoutMs, nowMs);
@@ -128,38 +107,19 @@ export class LoadShedder implements TicketIssuer {
   }
 
   /** Returns true if a queue has no room for a new ask. It checks all of them, because each prolongs its own overload. */
-  #sheds({ backlog, arrivalMs: nowMs, timeoutMs, runQueue }: Ask, callsWaitSinceMs = nowMs): boolean {
-    const node = this.#nodeQueue;
-    const full: Overload[] = [];
-    if (
+  #sheds(ask: Ask, callsWaitSinceMs: number | undefined): boolean {
+    const { backlog, arrivalMs: nowMs, timeoutMs } = ask;
+    const isEntityFull =
       backlog.overload?.affects(timeoutMs, nowMs) === true &&
-      isFull(backlog.asks, entityLimit, timeoutMs, nowMs)
-    )
-      full.push(backlog.overload);
-    if (
+      isFull(backlog.asks, entityLimit, timeoutMs, nowMs);
+    if (isEntityFull) backlog.overload?.prolong(nowMs);
+    const isNodeFull =
       this.#nodeOverload.affects(timeoutMs, nowMs) &&
-      isFull(node, nodeLimit, timeoutMs / passesOf(backlog), nowMs)
-    )
-      full.push(this.#nodeOverload);
-    for (const [runs, overload] of this.#runOverloads) {
-      if (!overload.affects(timeoutMs, nowMs)) continue;
-      // On a node with capacity to spare, runs are slow because of their own steps.
-      const isBusy = this.#loop.isSaturated || isFull(node, nodeLimitForRuns, timeoutMs, nowMs);
-      // Another node may be the one that sheds, until the busiest entity is on this one.
-      if (runs.length >= runLimit.lengthMin) overload.prolong(nowMs);
-      if (
-        nowMs - callsWaitSinceMs > timeoutMs * inboxWaitFraction ||
-        (isBusy && isFull(runs, runs === runQueue ? runLimitForStarts : runLimit, timeoutMs, nowMs))
-      )
-        full.push(overload);
-    }
-    for (const overload of full) overload.prolong(nowMs);
-    return full.length > 0;
+      isFull(this.#nodeQueue, nodeLimit, timeoutMs / passesOf(backlog), nowMs);
+    if (isNodeFull) this.#nodeOverload.prolong(nowMs);
+    return this.#runOverloads.sheds(ask, callsWaitSinceMs) || isEntityFull || isNodeFull;
   }
 }
 
 /** An ask behind others of its entity passes the node's queue at least twice. */
 const passesOf = ({ asks }: Backlog): number => (asks.length > 0 ? 2 : 1);
-
-const isFull = (queue: QueueEstimate, limit: QueueLimit, timeoutMs: number, nowMs: number): boolean =>
-  queue.length >= limit.lengthMin && queue.isLongerThan(timeoutMs * limit.waitFraction, nowMs);

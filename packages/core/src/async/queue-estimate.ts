@@ -36,13 +36,18 @@ export class QueueEstimate {
     this.lastServedMs = nowMs;
   }
 
+  /** Returns the mean time for which the items have been in the queue, which must not be empty. */
+  meanAgeMs(nowMs: number): number {
+    return nowMs - this.#arrivalSumMs / this.length;
+  }
+
   /** Returns true if a new item would wait for longer than `waitMs`. */
   isLongerThan(waitMs: number, nowMs: number): boolean {
     const weight = this.#weightAt(nowMs);
     const servedCount = this.#servedCount * weight;
     const waitedMs = Math.min(
       // The rate of a queue that was short a moment ago is its load, and not its capacity.
-      nowMs - this.#arrivalSumMs / this.length,
+      this.meanAgeMs(nowMs),
       // Items that are stuck delay nothing if the others pass them quickly.
       (this.#servedWaitMs * weight) / Math.max(1, servedCount),
     );
