@@ -2,7 +2,8 @@
 // the state, and yields regularly so that the node stays responsive. The history is complete if the store retains events, and otherwise
 // starts at the last snapshot.
 
-import { ActorError, type Runtime } from '@actor/core';
+import { ActorError } from '@actor/core';
+import { yieldIfDue } from '@actor/core/internal';
 import { diffValues, isSameJson } from './state-diff.ts';
 import { readStoredEntity, rebuildState, type StoredEntity } from './describe-entity.ts';
 import type { HostedEntityType } from './hosted-entity-type.ts';
@@ -15,8 +16,6 @@ const changeMaxChars = 400;
 /** The maximum number of events to replay. A longer history is shown from the last snapshot. */
 const replayedEventsMax = 100_000;
 const eventsMaxBytes = 32 * 1024 * 1024;
-/** How long the replay may block the event loop before it yields. The check runs after each event. */
-const eventLoopBlockMaxMs = 4;
 
 interface RecordedEvent {
   readonly event: Uint8Array;
@@ -91,7 +90,6 @@ async function replayEvents(
 ): Promise<Pick<EntityHistory, 'steps' | 'after'> & { readonly fault?: string }> {
   const { filter, runtime } = hosted;
   const { format } = origin;
-  const yieldIfDue = createEventLoopYielder(runtime);
   const steps: HistoryStep[] = [];
   let state: unknown;
   let last: ShownState | undefined;
@@ -115,7 +113,7 @@ async function replayEvents(
           ...diffStates(previous, last),
         });
       }
-      await yieldIfDue();
+      await yieldIfDue(runtime);
     }
   } catch (error) {
     const fault = `The application failed to ${number === 0 ? 'load the initial state' : `apply event ${number}`}: ${filter.showError(error)}`;
@@ -153,18 +151,4 @@ function diffStates(before: ShownState, after: ShownState): Pick<HistoryStep, 'c
 function eventName(event: unknown): string | undefined {
   const name = isPlainObject(event) ? (event['type'] ?? event['kind']) : undefined;
   return typeof name === 'string' && /^[A-Za-z$][\w.:-]{0,63}$/.test(name) ? name : undefined;
-}
-
-/** Returns a function that yields to the event loop once the current time slice is used up. */
-function createEventLoopYielder(runtime: Runtime): () => Promise<void> | undefined {
-  let sinceMs = runtime.monotonicMs();
-  return () => {
-    if (runtime.monotonicMs() - sinceMs < eventLoopBlockMaxMs) return undefined;
-    return new Promise((resolve) =>
-      runtime.macrotask(() => {
-        sinceMs = runtime.monotonicMs();
-        resolve();
-      }),
-    );
-  };
 }

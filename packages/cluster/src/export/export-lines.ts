@@ -41,12 +41,9 @@ async function* readTypes(source: ExportSource): LineChunks {
 }
 
 /** Scans the whole store of the type. It yields no lines, but lets a page end between two parts of the scan. */
-async function* verifyStore({ index, runtime }: ListedType): LineChunks {
+async function* verifyStore({ index }: ListedType): LineChunks {
   let after: string | undefined;
-  while ((after = await index.verify?.(after)) !== undefined) {
-    await new Promise<void>((resolve) => runtime.macrotask(resolve));
-    yield [];
-  }
+  while ((after = await index.verify?.(after)) !== undefined) yield [];
 }
 
 async function* readEntityWithParts(source: ExportSource, root: EntityKey): LineChunks {

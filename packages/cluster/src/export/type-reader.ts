@@ -55,7 +55,7 @@ async function* readStatelessReminders(type: ListedType): LineChunks {
   let after: string | undefined;
   do {
     const { hits, next } = await index.due({ ...query, after, limit: keysPerPage });
-    yield await readStateless(
+    yield* readStateless(
       reader,
       hits.map(({ key }) => idOf(type, key)),
     );
@@ -70,7 +70,7 @@ async function* readTombstones(type: ListedType): LineChunks {
   let after: string | undefined;
   do {
     const { keys, next } = await type.index.tombstones(type.name, after);
-    yield await readEach(keys, (key) => reader.readDeletedKeys(idOf(type, key)));
+    yield* readEach(keys, (key) => reader.readDeletedKeys(idOf(type, key)));
     after = next;
   } while (after !== undefined);
 }
@@ -78,7 +78,8 @@ async function* readTombstones(type: ListedType): LineChunks {
 async function* readShardLists(type: ListedType): LineChunks {
   for (let first = 0; first < type.shards; first += concurrentReadsMax) {
     const count = Math.min(concurrentReadsMax, type.shards - first);
-    yield* await Promise.all(Array.from({ length: count }, (_, at) => readListsOfShard(type, first + at)));
+    const reads = Array.from({ length: count }, (_, at) => readListsOfShard(type, first + at));
+    for (const chunks of await Promise.all(reads)) yield* chunks;
   }
 }
 
@@ -88,20 +89,17 @@ function nextReadCount(count: number, entities: readonly EntityLines[]): number 
   return Math.min(2 * count, concurrentReadsMax, Math.ceil(readAheadChars / Math.max(...sizes)));
 }
 
-const readStateless = (reader: EntityReader, ids: readonly string[]): Promise<string[]> =>
+const readStateless = (reader: EntityReader, ids: readonly string[]): LineChunks =>
   readEach(ids, async (id) => (await reader.read(id, 'stateless')).lines);
 
-async function readEach(
-  ids: readonly string[],
-  read: (id: string) => Promise<readonly string[]>,
-): Promise<string[]> {
-  const lines: string[] = [];
-  for (let at = 0; at < ids.length; at += concurrentReadsMax)
-    lines.push(...(await Promise.all(ids.slice(at, at + concurrentReadsMax).map(read))).flat());
-  return lines;
+async function* readEach(ids: readonly string[], read: (id: string) => Promise<readonly string[]>): LineChunks {
+  // An empty list also yields a chunk, so that a page can end during a scan that finds nothing.
+  for (let at = 0; at === 0 || at < ids.length; at += concurrentReadsMax)
+    yield (await Promise.all(ids.slice(at, at + concurrentReadsMax).map(read))).flat();
 }
 
-async function readListsOfShard(stored: ListedType, shard: number): Promise<readonly string[]> {
+/** Reads the lists of a shard. Their entities are read only when the result is iterated. */
+async function readListsOfShard(stored: ListedType, shard: number): Promise<LineChunks> {
   const { name: type, shards } = stored;
   const reader = new EntityReader(stored);
   const [reminders, remembered, deletions] = await Promise.all([
@@ -109,16 +107,16 @@ async function readListsOfShard(stored: ListedType, shard: number): Promise<read
     reader.readShardList('remembered', shard, new Set<string>()),
     reader.readShardList<{ atMs: number; hashes: readonly string[] }[]>('deleted', shard, []),
   ]);
-  return [
-    ...(await readStateless(reader, [...reminders.keys()])),
+  return (async function* () {
+    yield* readStateless(reader, [...reminders.keys()]);
     // An entity whose deletion was interrupted is still in the list. Without its tombstone, it would start again.
-    ...(await readEach([...remembered], async (id) =>
+    yield* readEach([...remembered], async (id) =>
       (await reader.readTombstone(id)) === undefined ? [formatLine({ record: 'remembered', type, id })] : [],
-    )),
-    ...deletions.map(({ atMs, hashes }) =>
+    );
+    yield deletions.map(({ atMs, hashes }) =>
       formatLine({ record: 'deleted-keys', type, shard, shards, atMs, hashes }),
-    ),
-  ];
+    );
+  })();
 }
 
 const idOf = ({ name }: ListedType, key: string): string => key.slice(name.length + 1);

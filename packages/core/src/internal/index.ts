@@ -4,6 +4,7 @@ export type { Resolver } from '../addresses/address-registry.ts';
 export * from '../addresses/unresolved-recipient.ts';
 export { QueueEstimate } from '../async/queue-estimate.ts';
 export { isThenable } from '../async/thenable.ts';
+export { yieldIfDue } from '../async/time-slice.ts';
 export { askOptions } from '../contract/call-options.ts';
 export type { Discard } from '../contract/dead-letter.ts';
 export { fromBase64, toBase64 } from '../contract/base64.ts';
