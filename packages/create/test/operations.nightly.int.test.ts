@@ -103,7 +103,9 @@ test("the README's commands restore a backup, and recover from the loss of two d
   await kill(nodes);
 
   loseDisks('two', 'three');
-  expect(await readme.run('recover.js', first)).toMatch(/^group 3: term \d+[^]*Nothing was changed/m);
+  expect(await readme.run('recover.js', first)).toMatch(
+    /^ +entity-state:disk: term \d+[^]*Nothing was changed/m,
+  );
   await readme.run('recover.js --accept-loss', first);
   nodes = await restart();
   await expect.poll(() => get(`${nodes[2]?.url}/carts/ada`), patiently).toEqual([...tea, { product: 'ink' }]);

@@ -14,7 +14,13 @@ import { type Configuration, configuration } from './core/configuration.ts';
 import type { Entry } from './core/entry.ts';
 import { requireUndamagedLog, createSnapshotStore } from './driver/disk.ts';
 import { type IdentityRecord, readIdentity, writeIdentity } from './driver/identity.ts';
-import { readGroups } from './driver/stored-groups.ts';
+import { controlGroup } from './driver/replica.ts';
+import {
+  readGroups,
+  readRegisteredGroups,
+  type RegisteredGroup,
+  type StoredLogs,
+} from './driver/stored-groups.ts';
 import { bootstrapTimeAfterRecovery } from './members/bootstrap-time.ts';
 import { formatMemberAddress, parseMemberAddress } from './members/member-address.ts';
 import { storage } from './options.ts';
@@ -50,6 +56,8 @@ const recoverOptions = new OptionTable<RecoverOptions, 'runtime' | 'files'>({
 export interface RecoveredGroup {
   /** The group number. Group 1 is the cluster's control group. */
   readonly number: number;
+  /** The name that was passed to `replicate()`, or `cluster` for the control group. */
+  readonly name: string;
   /**
    * The position of the last entry. The most up-to-date node is the one with the highest term, and then the
    * highest index.
@@ -60,6 +68,7 @@ export interface RecoveredGroup {
 }
 
 export interface Recovery {
+  /** All groups that the node knows of, sorted by number. */
   readonly groups: readonly RecoveredGroup[];
   readonly isDone: boolean;
   /** Warnings for the operator about what the recovery may lose. */
@@ -104,16 +113,22 @@ export async function recover(options: RecoverOptions): Promise<Recovery> {
     const { founding } = found;
     const { charter } = found.founding;
     const snapshots = createSnapshotStore(log, { runtime, files, logger: silentLogger });
-    const stored = await readGroups({ log, snapshots }, charter.configuration);
+    const stored = await readAllGroups({ log, snapshots }, charter.configuration);
     const place = findOwnAddress(found, stored[0]?.configuration ?? charter.configuration);
     if (place === undefined) throw notMemberError();
     const groups: RecoveredGroup[] = [];
     const writes: LogWrite[] = [];
     for (const {
       number,
+      name,
       configuration: { voters, places },
     } of stored) {
-      groups.push({ number, last: log.state(number).last, voters: voters.map((id) => toNodeId(places[id])) });
+      groups.push({
+        number,
+        name,
+        last: log.state(number).last,
+        voters: voters.map((id) => toNodeId(places[id])),
+      });
       writes.push(
         forceConfiguration(log, number, configuration([identity.id], [], { [identity.id]: place })),
       );
@@ -133,6 +148,23 @@ export async function recover(options: RecoverOptions): Promise<Recovery> {
   } finally {
     await log.stop();
   }
+}
+
+/** Includes the groups that this node never opened, which would otherwise wait for their lost voters forever. */
+async function readAllGroups(
+  disk: StoredLogs,
+  initialConfiguration: Configuration,
+): Promise<readonly (RegisteredGroup & { readonly number: number })[]> {
+  const { index = 0, term = 0 } = disk.log.state(controlGroup).snapshot ?? {};
+  // A control group whose machine has its own storage has neither a snapshot file nor named groups.
+  const isReadable =
+    index === 0 || (await disk.snapshots.find({ group: controlGroup, index, term })) !== undefined;
+  const groups = new Map(isReadable ? await readRegisteredGroups(disk) : []);
+  for (const { number, configuration } of await readGroups(disk, initialConfiguration)) {
+    const name = number === controlGroup ? 'cluster' : (groups.get(number)?.name ?? `group ${number}`);
+    groups.set(number, { name, configuration });
+  }
+  return Array.from(groups, ([number, group]) => ({ number, ...group })).sort((a, b) => a.number - b.number);
 }
 
 /**

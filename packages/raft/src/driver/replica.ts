@@ -8,6 +8,7 @@ import { isSessionRecord, Sessions, type SessionRecord } from './sessions.ts';
 /** A named group, as registered in the control group. */
 export interface NamedGroup {
   readonly number: number;
+  readonly name: string;
   /** The group's encoded initial configuration. */
   readonly configuration: Uint8Array;
 }
@@ -160,6 +161,7 @@ export class Replica {
   #addGroup(name: string, configuration: Uint8Array): void {
     this.#namedGroups.set(name, {
       number: firstNamedGroup + this.#namedGroups.size,
+      name,
       configuration: ownedBytes(configuration),
     });
   }

@@ -17,6 +17,12 @@ export interface StoredGroup {
   readonly committed: Configuration;
 }
 
+export interface RegisteredGroup {
+  readonly name: string;
+  /** The group's initial configuration. */
+  readonly configuration: Configuration;
+}
+
 export interface StoredLogs {
   readonly log: LogStorage;
   readonly snapshots: SnapshotStore;
@@ -34,7 +40,7 @@ export async function readGroups(
   const { log } = disk;
   const numbers = [controlGroup, ...log.groups().filter((number) => number > controlGroup)];
   const groups: StoredGroup[] = [];
-  let named: ReadonlyMap<number, Configuration> | undefined;
+  let named: ReadonlyMap<number, RegisteredGroup> | undefined;
   for (const number of numbers.sort((a, b) => a - b)) {
     const { snapshot, last, hardState } = log.state(number);
     const commit = Math.max(hardState.commit, snapshot?.index ?? 0);
@@ -42,7 +48,7 @@ export async function readGroups(
     first ??=
       number === controlGroup
         ? initialConfiguration
-        : (named ??= await readInitialConfigurations(disk)).get(number);
+        : (named ??= await readRegisteredGroups(disk)).get(number)?.configuration;
     first ??= configuration([]);
     let [latest, committed] = [first, first];
     for await (const entries of readGroupEntries(log, number, snapshot?.index))
@@ -65,18 +71,20 @@ const noopStateMachine: StateMachine = {
   async restore() {},
 };
 
-/**
- * Reads the initial configuration of each named group, which is stored only in the state of the control
- * group.
- */
-async function readInitialConfigurations({
+/** Reads the named groups from the state of the control group, by number. This disk may have no log of some. */
+export async function readRegisteredGroups({
   log,
   snapshots,
-}: StoredLogs): Promise<ReadonlyMap<number, Configuration>> {
+}: StoredLogs): Promise<ReadonlyMap<number, RegisteredGroup>> {
   const replica = new Replica(noopStateMachine);
   const { index = 0, term = 0 } = log.state(controlGroup).snapshot ?? {};
   if (index > 0) await replica.restore(snapshots.read({ group: controlGroup, index, term }));
   for await (const entries of readGroupEntries(log, controlGroup, index))
     for (const entry of entries) if (entry.kind === 'command') replica.apply(entry.data, entry);
-  return new Map(replica.groups.map((group) => [group.number, decodeConfiguration(group.configuration)]));
+  return new Map(
+    replica.groups.map(({ number, name, configuration }) => [
+      number,
+      { name, configuration: decodeConfiguration(configuration) },
+    ]),
+  );
 }

@@ -137,3 +137,15 @@ test('recover() reports the voters of each group separately', async () => {
   const { groups } = await world.settle(runRecover(world, 'a'));
   expect(groups.map(({ voters }) => voters.toSorted().join(''))).toEqual(['abc', 'a']);
 });
+
+test('recover() reports and recovers a group that the surviving node never opened', async () => {
+  const world = await World.running('abc');
+  await world.settle(world.node('b').raft.replicate('orders', new Chronicle()));
+  await world.simulation.advance(200);
+  for (const name of 'abc') world.crash(name);
+  const { groups } = await world.settle(runRecover(world, 'a', true));
+  await world.start('a');
+  const orders = await world.settle(world.node('a').raft.replicate('orders', new Chronicle()));
+  await world.settle(orders.propose(bytes('first')));
+  expect(groups).toMatchObject([{ name: 'cluster' }, { name: 'orders', last: { index: 0 } }]);
+});
