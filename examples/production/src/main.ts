@@ -38,7 +38,7 @@ const cluster = new ClusterManager({
   port: 8081,
   transport: tcp({ secret: CLUSTER_SECRET }),
   ...(NODES_NAME === undefined
-    ? { discovery: staticDiscovery(NODES.split(',')) }
+    ? { discovery: staticDiscovery(NODES.split(',')), bootstrapExpect: NODES.split(',').length }
     : { discovery: dns({ type: 'address', name: NODES_NAME, port: 8081 }), bootstrapExpect: 3 }),
   consensus: raft({ storage: DATA_DIR === undefined ? undefined : fileStorage({ dir: `${DATA_DIR}/raft` }) }),
   askTimeoutMs: Number(REQUEST_TIMEOUT_MS),

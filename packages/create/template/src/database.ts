@@ -9,9 +9,19 @@ import { settings } from './settings.ts';
 export const pool = new pg.Pool({
   connectionString: settings.databaseUrl,
   connectionTimeoutMillis: 5_000,
-  statement_timeout: 7_000,
+  query_timeout: 10_000, // the client stops waiting
+  onConnect: setStatementTimeout,
 });
 export const db = postgres({ pool });
+
+/**
+ * Makes the server cancel slow statements. It skips a pooler such as PgBouncer, which reports a made-up process id
+ * and shares its sessions with other clients. There, run `alter role … set statement_timeout = '7s'` once.
+ */
+function setStatementTimeout(client: pg.ClientBase & { processID?: number }) {
+  const sql = "select set_config('statement_timeout', '7s', false) where pg_backend_pid() = $1";
+  return client.query(sql, [client.processID]);
+}
 
 export async function createTables(): Promise<void> {
   const client = await pool.connect().catch((cause) => {

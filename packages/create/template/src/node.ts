@@ -59,7 +59,9 @@ function clustered() {
     host,
     port,
     transport: tcp({ secret }),
-    discovery: staticDiscovery(nodes.split(/\s*,\s*/)),
+    discovery: staticDiscovery(nodes),
+    // A new cluster needs all nodes, because an absent one may already have the data.
+    bootstrapExpect: nodes.length,
     consensus: raft({ storage: fileStorage({ dir: `${settings.dataDir}/raft` }) }),
   });
   const storage = settings.hasStatesOnDisk ? lmdbReplica({ dir: `${settings.dataDir}/states` }) : undefined;

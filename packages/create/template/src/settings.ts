@@ -15,6 +15,7 @@ const port = z.coerce.number().int().min(1).max(65_535);
 export const readPort = (name: string, usual: number) => read(name, port.default(usual), 'a port number');
 const readSecret = (name: string) => read(name, z.string().min(32), 'at least 32 random characters');
 const host = z.union([z.hostname(), z.ipv6()]);
+const addresses = z.string().regex(/^\S+:\d+(\s*,\s*\S+:\d+)*$/); // #if !postgres
 
 export const isDevelopment = process.env.NODE_ENV === 'development'; // `__npm__ run dev` sets it
 
@@ -47,7 +48,7 @@ export function readClusterSettings() {
   return {
     // #if !postgres
     name: read('NODE_NAME', z.string(), 'a unique name, or set STANDALONE=true to run only one process'),
-    nodes: read('NODES', z.string().regex(/^\S+:\d+(\s*,\s*\S+:\d+)*$/), 'a list such as one:8081,two:8081'),
+    nodes: read('NODES', addresses, 'a list such as one:8081,two:8081').split(/\s*,\s*/),
     // #end
     host: read('NODE_HOST', defaultHost ? host.default(defaultHost) : host, 'the address of this machine'),
     port: readPort('NODE_PORT', 8081),

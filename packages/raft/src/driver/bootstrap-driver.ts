@@ -99,6 +99,7 @@ export class BootstrapDriver {
     this.#dialer.dialDueAddresses(this.#options.isLeaderless());
     if (!this.#isBootstrapped) {
       this.#elapsedMs += tickMs;
+      this.#logLongWait();
       if (this.#bootstrap !== undefined) this.#bootstrap.tick(tickMs);
       else if (this.#dialer.haveAllResponded || this.#elapsedMs >= peerResponseWaitMs)
         this.#startIfQuorumSizeKnown();
@@ -112,6 +113,13 @@ export class BootstrapDriver {
     }
     const delayMs = this.#isBootstrapped ? idleTickMs : tickMs;
     this.#timer = this.#options.context.runtime.after(delayMs, () => this.#tick());
+  }
+
+  #logLongWait(): void {
+    const { logger, timing } = this.#options.context;
+    const overdueMs = this.#elapsedMs - timing.leaderTimeoutMs;
+    if (overdueMs >= 0 && overdueMs < tickMs)
+      logger.info('this node has no data, and is waiting for an existing cluster, or for bootstrapExpect nodes to form a new one');
   }
 
   #startIfQuorumSizeKnown(): void {
