@@ -14,10 +14,12 @@ for (const backend of ['raft', 'raft-cluster', 'raft-disk'] as const)
     async (release) => {
       const dir = mkdtempSync(join(tmpdir(), 'released-recovery-'));
       onTestFinished(() => rmSync(dir, { recursive: true }));
-      restoreFiles(readFixture(release, backend), dir);
+      const fixture = readFixture(release, backend);
+      restoreFiles(fixture, dir);
       const storage = fileStorage({ dir: join(dir, 'a'), segmentBytes: 3_145_728 });
       const report = describeRecovery(await recover({ storage, clusterName: 'bank' }));
       const store = backend === 'raft-disk' ? 'entity-state:disk' : 'entity-state';
-      expect(report.match(/\S+(?=: term )/g)?.toSorted()).toEqual([store, 'journal']);
+      const shopStores = fixture.observed.shop === undefined ? [] : ['branches'];
+      expect(report.match(/\S+(?=: term )/g)?.toSorted()).toEqual([...shopStores, store, 'journal']);
     },
   );

@@ -119,7 +119,9 @@ export class BootstrapDriver {
     const { logger, timing } = this.#options.context;
     const overdueMs = this.#elapsedMs - timing.leaderTimeoutMs;
     if (overdueMs >= 0 && overdueMs < tickMs)
-      logger.info('this node has no data, and is waiting for an existing cluster, or for bootstrapExpect nodes to form a new one');
+      logger.info(
+        'this node has no data, and is waiting for an existing cluster, or for bootstrapExpect nodes to form a new one',
+      );
   }
 
   #startIfQuorumSizeKnown(): void {
