@@ -49,6 +49,8 @@ export interface EntityRouterOptions {
   readonly ownerships: Pick<OwnershipSelector, 'of'>;
   readonly runtime: Runtime;
   readonly local: (kind: string) => LocalEntities | undefined;
+  /** Returns why this node can't read the store of an entity type, which may be why a shard has no owner. */
+  readonly storeOutageOf?: (kind: string) => ActorError | undefined;
   readonly resolve: (address: string) => Recipient;
   /** Returns whether the node at this origin, such as `tcp://host:port`, is reachable. */
   readonly isReached: (origin: string) => boolean;
@@ -346,7 +348,11 @@ export class EntityRouter {
       deadlineMs: nowMs + Math.min(bufferTimeoutMs, leftMs * callerTimeoutFractionMax),
       expire: () => {
         this.#bufferedMessages.delete(buffered);
-        this.#rejectMessage(name, envelope, 'no-route', ownerships.of(name.kind).outage);
+        const why = ownerships.of(name.kind).outage;
+        const storeOutage = this.#options.storeOutageOf?.(name.kind);
+        if (why === undefined && storeOutage !== undefined && this.locate(name) === undefined)
+          this.refuse(name, envelope, storeOutage);
+        else this.#rejectMessage(name, envelope, 'no-route', why);
       },
     };
     this.#bufferedMessages.add(buffered);
@@ -413,6 +419,6 @@ export class EntityRouter {
 }
 
 function noOwnerError(actor: string, kind: string): ActorError {
-  const why = `No node hosts ${actor} yet. If this persists, check that a node whose metadata matches "where" calls entities() with the actor of "${kind}".`;
+  const why = `No node hosts ${actor} yet. If this persists, check that a node whose metadata matches "where" calls entities() with the actor of "${kind}". That node must be ready.`;
   return new ActorError('ACTOR_SHARD_MOVING', why, { details: { actor } });
 }

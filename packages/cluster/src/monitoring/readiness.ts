@@ -6,7 +6,9 @@ import type { ActorError } from '@actor/core';
 export interface ReadinessSources {
   readonly hostingErrors: Iterable<string>;
   readonly components: {
-    readonly entities: { readonly outages: readonly ActorError[] } | undefined;
+    readonly entities:
+      | { readonly outages: readonly ActorError[]; readonly startingTypes: readonly string[] }
+      | undefined;
     readonly coordination: CoordinationStatus | undefined;
   };
 }
@@ -26,7 +28,7 @@ export function readinessProblems({ components, hostingErrors }: ReadinessSource
   const { coordination, entities } = components;
   const outages = [coordination?.outage, coordination?.ownership.outage, ...(entities?.outages ?? [])];
   const startupDelayReason = coordination?.ownership.startupDelayReason;
-  return [
+  const problems = [
     ...new Set(outages.flatMap((outage) => (outage ? `${outage.code}: ${outage.message}` : []))),
     ...(startupDelayReason === undefined ? [] : [startupDelayReason]),
     ...(coordination?.leaderWatch.notReadyReasons ?? []),
@@ -35,4 +37,7 @@ export function readinessProblems({ components, hostingErrors }: ReadinessSource
       ? ['The consensus is still assigning voters. Wait before you stop another node.']
       : []),
   ];
+  // A store usually waits for one of those problems to end, so it is named only if there is none.
+  if (problems.length > 0) return problems;
+  return entities?.startingTypes.map((kind) => `The store of "${kind}" is starting.`) ?? [];
 }

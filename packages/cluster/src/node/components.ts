@@ -169,6 +169,7 @@ export class Components {
       isInMaintenance: config.maintenance,
       load: this.load,
       gate: this.#options.pause,
+      inspectGroups: () => this.coordination?.inspectGroups() ?? [],
       isReached: (origin) => remoting.reaches(origin),
       protocolOf: this.#options.protocolOf,
     });

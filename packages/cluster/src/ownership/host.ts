@@ -48,6 +48,12 @@ export interface Host {
   readonly supersedes?: number | undefined;
 }
 
+/**
+ * The state version of a node that can't read the type's store at all. Earlier releases never announce it, but those
+ * that compare state versions give such a node no shards either.
+ */
+export const noStateVersion = 0;
+
 export function stateVersionOf({ stateVersions }: Pick<Host, 'stateVersions'>, kind: string): number {
   return stateVersions?.[kind] ?? 1;
 }

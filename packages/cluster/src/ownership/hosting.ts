@@ -2,7 +2,8 @@
 // type:
 //
 // - `cart/256` is the type's name and its number of shards.
-// - `cart/256/2` adds the highest state version that the application can read, if it has migrations.
+// - `cart/256/2` adds the highest state version that the application can read, if it has migrations. The version
+//   is 0 while the node can't read the type's store.
 // - `cart/256/1/2/4001` is written by a node that has found states which are too new for it. It adds the
 //   state version that they need, and a bitmask of the affected shards.
 //
@@ -67,7 +68,7 @@ export function encodeHostedTypes(
 ): Metadata {
   const kinds = hostings.map(([name, { shards, stateVersion, neededVersion, outgrown }]) => {
     if (stateVersion === 1 && outgrown === 0n && isImpliedType(name, shards)) return impliedTypesMarker;
-    const version = stateVersion > 1 || outgrown > 0n ? `/${stateVersion}` : '';
+    const version = stateVersion !== 1 || outgrown > 0n ? `/${stateVersion}` : '';
     const needed = outgrown > 0n ? `/${neededVersion}/${outgrown.toString(16)}` : '';
     return `${name}/${shards}${version}${needed}`;
   });

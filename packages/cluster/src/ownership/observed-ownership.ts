@@ -22,6 +22,7 @@ import {
   HostingParser,
   encodeHostedTypes,
 } from './hosting.ts';
+import { noStateVersion } from './host.ts';
 import { KeepMajority } from './keep-majority.ts';
 import type { Owner, Ownership } from './ownership.ts';
 import { hasMetadata } from './placement.ts';
@@ -67,6 +68,8 @@ export class ObservedOwnership implements Ownership {
   readonly #options: ObservedOwnershipOptions;
   readonly #majorityRule = new KeepMajority(membershipStableAfterMs);
   readonly #localEntityTypes = new Map<string, LocalHosting>();
+  /** The entity types whose store this node can't read. */
+  readonly #unreadableTypes = new Set<string>();
   readonly #listeners = new Set<(kinds: ChangedKinds) => void>();
   /**
    * The owners of each entity type's shards. They are computed on first use and cached until the type's hosts
@@ -120,10 +123,25 @@ export class ObservedOwnership implements Ownership {
     } catch (error) {
       return Promise.reject(error);
     }
+    if (this.#unreadableTypes.has(kind.name)) this.setStoreReadable(kind.name, false);
     // An earlier `admit` call may have added the entity type before the listener for that type was
     // subscribed, so notify the listeners again.
     this.#notifyListeners(this.#changedEntityTypes.add(kind.name));
     return Promise.resolve();
+  }
+
+  setStoreReadable(kind: string, isReadable: boolean): void {
+    if (isReadable) this.#unreadableTypes.delete(kind);
+    else this.#unreadableTypes.add(kind);
+    if (!this.#localEntityTypes.has(kind)) return;
+    try {
+      this.#publishEntityTypes();
+    } catch (error) {
+      // The announcement doesn't fit in the metadata, so the shards stay on this node.
+      if (!isActorError(error, 'ACTOR_CONFIG_INVALID')) throw error;
+      this.#unreadableTypes.delete(kind);
+      this.#publishEntityTypes();
+    }
   }
 
   /**
@@ -145,7 +163,10 @@ export class ObservedOwnership implements Ownership {
     } catch (error) {
       this.#localEntityTypes.delete(name);
       this.#encodedEntityTypes = undefined;
-      throw error;
+      if (this.#unreadableTypes.size === 0) throw error;
+      // The announcements of unreadable stores must not take the space of an entity type.
+      this.#unreadableTypes.clear();
+      this.admit(kind, stateVersion);
     }
   }
 
@@ -157,7 +178,12 @@ export class ObservedOwnership implements Ownership {
     const metadata = this.#options.metadata();
     if (this.#encodedEntityTypes?.metadata === metadata) return this.#encodedEntityTypes.kinds;
     const kinds = encodeHostedTypes(
-      [...this.#localEntityTypes].filter(([, { where }]) => hasMetadata(metadata, where)),
+      [...this.#localEntityTypes]
+        .filter(([, { where }]) => hasMetadata(metadata, where))
+        .map(([name, hosting]) => [
+          name,
+          this.#unreadableTypes.has(name) ? { ...hosting, stateVersion: noStateVersion } : hosting,
+        ]),
     );
     this.#encodedEntityTypes = { metadata, kinds };
     return kinds;

@@ -43,6 +43,13 @@ export interface Ownership {
    * @defaultValue problems are reported only by `host`
    */
   admit?(kind: EntityTypeSpec, stateVersion: number): void;
+  /**
+   * Announces whether this node can read the store of an entity type. While it can't, the type's shards go to nodes
+   * that can. It may be called before `host`.
+   */
+  setStoreReadable(kind: string, isReadable: boolean): void;
+  /** Subscribes to the evictions of this node. The listener is called before the node registers again. */
+  onEvicted?(listener: () => void): Unsubscribe;
   /** Returns the names of the entity types that any node is known to host. A name may occur more than once. */
   entityTypes?(): readonly string[];
   /** Returns the entity type's shard count, or undefined if this node knows no host of that type. */

@@ -6,7 +6,7 @@ import type { Metadata } from '@actor/core';
 import { homeOf } from '@actor/core/internal';
 import type { Shard } from './shard-table.ts';
 import type { EntityTypeSpec } from './entity-type-spec.ts';
-import { hostsEntityType, type Host, stateVersionOf } from './host.ts';
+import { hostsEntityType, type Host, noStateVersion, stateVersionOf } from './host.ts';
 import type { Move } from './table-command.ts';
 
 /** The maximum number of concurrent moves for one entity type. */
@@ -123,7 +123,13 @@ export function targetHosts(kind: EntityTypeSpec, hosts: readonly Host[]): reado
 }
 
 function eligibleHosts(kind: EntityTypeSpec, hosts: readonly Host[]): readonly Host[] {
-  return hosts.filter((host) => hostsEntityType(host, kind.name) && hasMetadata(host.metadata, kind.where));
+  const willing = hosts.filter(
+    (host) => hostsEntityType(host, kind.name) && hasMetadata(host.metadata, kind.where),
+  );
+  const able = willing.filter((host) => stateVersionOf(host, kind.name) !== noStateVersion);
+  // If a database fails for every host, an owner can at least give its error to the callers. Replicas are different:
+  // each host registers before its first read, and one of them may need minutes longer than the others.
+  return able.length === 0 && kind.group === undefined ? willing : able;
 }
 
 /**
@@ -132,7 +138,7 @@ function eligibleHosts(kind: EntityTypeSpec, hosts: readonly Host[]): readonly H
  * load what a newer one has stored.
  */
 function newestHosts(hosts: readonly Host[], kind: string): readonly Host[] {
-  const readable = hosts.reduce((limit, host) => Math.max(limit, stateVersionOf(host, kind)), 1);
+  const readable = hosts.reduce((limit, host) => Math.max(limit, stateVersionOf(host, kind)), noStateVersion);
   const eligible = hosts.filter((host) => stateVersionOf(host, kind) === readable);
   const version = eligible
     .map(({ appVersion }) => appVersion)

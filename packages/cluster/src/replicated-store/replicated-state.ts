@@ -194,6 +194,15 @@ export class ReplicatedState implements StateStore {
     return { group: this.group, isOnDisk: this.isOnDisk };
   }
 
+  /**
+   * True if another node has put the store on disk, while this one has no `storage`.
+   * @internal
+   */
+  get lacksStorage(): boolean {
+    const machine = this.#context.machineOf?.(this.group);
+    return !this.isOnDisk && machine instanceof EntityStateMachine && machine.isOnDisk;
+  }
+
   capacity(): readonly CapacityUsage[] {
     const { group, totalMaxBytes } = this;
     const machine = this.#context.machineOf?.(this.isOnDisk ? diskGroupOf(group) : group);

@@ -7,6 +7,7 @@ import type { ConsensusGroup, ReadLevel } from '@actor/core';
 import { notUpgraded, type StateStoreContext } from '@actor/core/plugin';
 import { decodeIndexResult, encodeIndexQuery, encodeUpgrade, type IndexStatus } from './index-codec.ts';
 import { encodeQueueCommand } from './queue-codec.ts';
+import { storedOnDiskError } from './state-machine.ts';
 import { propose, unsupportedCommandError } from './state-proposal.ts';
 
 type GateContext = Pick<
@@ -111,6 +112,7 @@ export class UpgradeGate {
 
   async #commitEnableQueue(): Promise<void> {
     const [result] = await propose(this.#context, this.#getGroup(), encodeQueueCommand({ kind: 'enable' }));
+    if (result === 'other-storage') throw storedOnDiskError();
     if (result !== 'taken') throw unsupportedCommandError();
     this.#isOpen = this.#isQueueOpen = true;
   }

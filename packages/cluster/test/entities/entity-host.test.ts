@@ -26,6 +26,7 @@ function hostOf(
   options: Pick<EntityHostOptions, 'runtime'> & Partial<EntityHostOptions>,
 ): EntityHost {
   const complete: Ownership = {
+    setStoreReadable() {},
     shardsOf: () => 1,
     ownerOf: () => owner,
     isHeld: true,

@@ -5,6 +5,7 @@ import { EntityRouter } from '../../src/entities/entity-router.ts';
 import type { Ownership } from '../../src/ownership/ownership.ts';
 
 const ownership: Ownership = {
+  setStoreReadable() {},
   isHeld: true,
   outage: undefined,
   shardsOf: () => 1,

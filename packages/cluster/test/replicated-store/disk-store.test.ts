@@ -103,3 +103,12 @@ test('the store does not start while a node runs an earlier release', async () =
   await start({ a: onDisk, b: onDisk, c: undefined });
   await waitForProblem('a', 'run an earlier release of @actor/cluster: c');
 });
+
+test('nodes without the option stop being ready when another node puts their empty store on disk', async () => {
+  await start({ a: inMemory, b: inMemory, c: undefined });
+  await world.simulation.runUntil(() => world.node('a').health().ready && world.node('b').health().ready);
+  world.node('c').entities(note, { shards: 1, store: onDisk });
+  await world.simulation.advance(1_000);
+  for (const name of 'ab')
+    expect(world.node(name).health().reasons.join()).toContain('The replicas of this store are on disk');
+});

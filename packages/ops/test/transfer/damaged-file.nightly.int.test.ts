@@ -1,8 +1,8 @@
 // Tests the damage that no single read can detect: a page of an LMDB file has lost a record, and the others are intact.
 
 import { readFile, writeFile } from 'node:fs/promises';
-import { ClusterManager, replicatedState } from '@actor/cluster';
-import { ask, entity, protocol, silentLogger, type StateStoreFactory } from '@actor/core';
+import { type ClusterConfig, ClusterManager, replicatedState } from '@actor/cluster';
+import { ask, entity, type Logger, protocol, silentLogger, type StateStoreFactory } from '@actor/core';
 import { fileStorage, raft } from '@actor/raft';
 import { lmdbReplica, lmdbStateStore } from '@actor/storage-lmdb';
 import { memory, memoryFabric } from '@actor/transport-memory';
@@ -17,18 +17,28 @@ const ids = Array.from({ length: 1_000 }, (_, number) => `customer-${number}`);
 const pageLayout = { bytes: 4_096, flags: 18, nodeOffsetsBytes: 20 };
 const leafFlag = 2;
 
-async function start(dir: string, store: StateStoreFactory) {
+function create(dir: string, store: StateStoreFactory, config: Partial<ClusterConfig> = {}) {
   const transport = memory({ fabric: memoryFabric() });
-  const consensus = raft({ storage: fileStorage({ dir: `${dir}/raft`, segmentBytes: 1_048_576 }) });
+  const consensus = raft({
+    storage: fileStorage({ dir: `${dir}/raft`, segmentBytes: 1_048_576 }),
+    snapshotAfterBytes: 16_384,
+    keepEntries: 5,
+  });
   const cluster = new ClusterManager({
     clusterName: 'bank',
     nodeName: 'a',
     transport,
     consensus,
     logger: silentLogger,
+    ...config,
   });
   onTestFinished(() => cluster.stop());
   const accounts = cluster.entities(account, { store, shards: 1, stateLoss: 'accepted' });
+  return { cluster, accounts };
+}
+
+async function start(...options: Parameters<typeof create>) {
+  const { cluster, accounts } = create(...options);
   await cluster.start();
   await expect.poll(() => accounts.count(), { timeout: 30_000 }).toBeDefined();
   return { cluster, accounts };
@@ -55,15 +65,8 @@ const replicated = {
   storeIn: (dir: string) => replicatedState({ storage: lmdbReplica({ dir }) }),
 };
 
-test.each([
-  ['an export of a state file', standalone, exportAll],
-  ['an export of a replica', replicated, exportAll],
-  [
-    'a backup of a replica',
-    replicated,
-    (cluster: ClusterManager, dir: string) => cluster.backup(`${dir}/second`),
-  ],
-])('%s fails if a page has lost a record', async (_, { file, storeIn }, copy) => {
+/** Returns the directory of a stopped node whose file has lost a record. */
+async function createDamagedNode({ file, storeIn }: typeof standalone | typeof replicated): Promise<string> {
   const dir = createFolder();
   const intact = await start(dir, storeIn(`${dir}/states`));
   for (let at = 0; at < ids.length; at += 50)
@@ -73,6 +76,37 @@ test.each([
   await exportAll(intact.cluster);
   await intact.cluster.stop();
   await hideOneId(`${dir}/states/${file}`);
+  return dir;
+}
+
+test.each([
+  ['an export of a state file', standalone, exportAll],
+  ['an export of a replica', replicated, exportAll],
+  [
+    'a backup of a replica',
+    replicated,
+    (cluster: ClusterManager, dir: string) => cluster.backup(`${dir}/second`),
+  ],
+])('%s fails if a page has lost a record', async (_, { file, storeIn }, copy) => {
+  const dir = await createDamagedNode({ file, storeIn });
   const { cluster } = await start(dir, storeIn(`${dir}/states`));
   await expect(copy(cluster, dir)).rejects.toThrow('but the file should have');
+});
+
+test('a new member installs nothing from a leader whose replica has lost a record', async () => {
+  const [dir, emptyDir] = [await createDamagedNode(replicated), createFolder()];
+  const warnings: string[] = [];
+  const warn = (fields: { err?: Error } | string, message = '') =>
+    void warnings.push(typeof fields === 'string' ? fields : `${message}: ${fields.err?.message}`);
+  const logger: Logger = { ...silentLogger, warn, child: () => logger };
+  const shared = { transport: memory({ fabric: memoryFabric() }), port: 1, logger };
+  await start(dir, replicated.storeIn(`${dir}/states`), { ...shared, host: 'a' });
+  const config = { ...shared, nodeName: 'b', host: 'b', joinAddresses: ['a:1'] };
+  const { cluster } = create(emptyDir, replicated.storeIn(`${emptyDir}/states`), config);
+  await cluster.start();
+  const hasEnded = () => cluster.health().ready || warnings.join().includes('failed to download');
+  await expect.poll(hasEnded, { timeout: 60_000 }).toBe(true);
+  expect(warnings.join('\n')).toMatch(/failed to read a Raft snapshot: .*but the file should have/);
+  expect(cluster.health().ready).toBe(false);
+  expect(cluster.inspect().groups?.at(-1)).toMatchObject({ name: 'entity-state:disk', applied: 0 });
 });

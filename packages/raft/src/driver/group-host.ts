@@ -280,7 +280,13 @@ export class GroupHost {
   inspect(): readonly GroupInspection[] {
     const names = this.#groups.get(controlGroup)?.group.replica.groupNames;
     const hostedGroups = [...this.#groups.values()].sort((a, b) => a.group.number - b.group.number);
-    return hostedGroups.map((hosted) => inspectGroup(hosted, names?.get(hosted.group.number) ?? 'cluster'));
+    return hostedGroups.map((hosted) =>
+      inspectGroup(
+        hosted,
+        names?.get(hosted.group.number) ?? 'cluster',
+        this.#snapshotInstaller.receivedBytesOf(hosted.group.number),
+      ),
+    );
   }
 
   buildGroupReports(): readonly GroupReport[] {

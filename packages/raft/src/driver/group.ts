@@ -84,6 +84,7 @@ export class Group {
   /** The ticks since this node was last the leader. */
   #ticksSinceLeading = 0;
   #nextStateRequestMs = 0;
+  #leaderCommitIndex = 0;
   #isBroadcastScheduled = false;
   #isStopped = false;
 
@@ -132,7 +133,17 @@ export class Group {
     return this.#applier.isReadable && !this.core.isRestoring;
   }
 
+  /** The number of committed entries that this follower has yet to apply, or 0 if it keeps up with its leader. */
+  get entriesBehind(): number {
+    const { lastIndex, appliedIndex, role } = this.core;
+    const count = this.#leaderCommitIndex - appliedIndex;
+    return role === 'follower' && (this.#leaderCommitIndex > lastIndex || count > entriesAppliedPerTurn)
+      ? count
+      : 0;
+  }
+
   step(message: Message): void {
+    if (message.kind === 'append-entries') this.#leaderCommitIndex = message.commit;
     // The leader sends the entries again later.
     if (message.kind === 'append-entries' && this.#mustPostpone(message.entries)) return;
     this.core.step(message);

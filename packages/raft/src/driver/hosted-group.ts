@@ -18,9 +18,13 @@ export interface HostedGroup {
 }
 
 export function inspectGroup(
-  { group: { core }, leaderTracker, client, members }: HostedGroup,
+  { group, leaderTracker, client, members }: HostedGroup,
   name: string,
+  receivedBytes: number | undefined,
 ): GroupInspection {
+  const { core } = group;
+  // Without a leader, nothing arrives.
+  const copying = client.leader() === undefined ? undefined : inspectCopy(group, receivedBytes);
   const isObserver = leaderTracker.status === 'follower' && !isVoter(core.committedConfiguration, core.id);
   return {
     name,
@@ -30,7 +34,18 @@ export function inspectGroup(
     voters: members.list().flatMap((node) => (node.isVoter ? [node.nodeId] : [])),
     committed: core.commitIndex,
     applied: core.appliedIndex,
+    ...(copying && { copying }),
   };
+}
+
+function inspectCopy(
+  { core, replica, entriesBehind }: Group,
+  receivedBytes: number | undefined,
+): GroupInspection['copying'] {
+  if (receivedBytes !== undefined || core.needsSnapshot)
+    return { step: 'download', bytes: receivedBytes ?? 0 };
+  if (core.isRestoring) return { step: 'install', bytes: replica.restoringBytes };
+  return entriesBehind > 0 ? { step: 'replay', entriesLeft: entriesBehind } : undefined;
 }
 
 /** Returns the group's part of the status report that this node sends to its peers. */

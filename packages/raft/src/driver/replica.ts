@@ -34,6 +34,7 @@ export class Replica {
   readonly #namedGroups = new Map<string, NamedGroup>();
   readonly #bannedNodes = new Set<NodeId>();
   #restoredBytes = 0;
+  #snapshotReader: ChunkReader | undefined;
 
   constructor(machine: StateMachine) {
     this.#machine = machine;
@@ -42,6 +43,11 @@ export class Replica {
   /** The size of the last snapshot that the replica was restored from, or 0. */
   get restoredBytes(): number {
     return this.#restoredBytes;
+  }
+
+  /** How much of the snapshot that is being restored has been read. */
+  get restoringBytes(): number {
+    return this.#snapshotReader?.readBytes ?? 0;
   }
 
   group(name: string): NamedGroup | undefined {
@@ -137,12 +143,13 @@ export class Replica {
     restoreMachine: (rest: AsyncIterable<Uint8Array>, driverState: Uint8Array) => Promise<void> = (rest) =>
       this.#machine.restore(rest),
   ): Promise<void> {
-    const reader = new ChunkReader(chunks);
+    const reader = (this.#snapshotReader = new ChunkReader(chunks));
     const length = Buffer.from(await reader.take(lengthBytes));
     const driverState = Buffer.concat([length, await reader.take(length.readUInt32BE())]);
     this.restoreDriverState(driverState);
     await restoreMachine(reader.remainingChunks(), driverState);
     this.#restoredBytes = reader.readBytes;
+    this.#snapshotReader = undefined;
   }
 
   /**

@@ -30,6 +30,7 @@ interface SnapshotDownload {
   message: InstallSnapshot;
   /** The time of the last response from the node that serves the snapshot. */
   lastResponseMs: number;
+  receivedBytes: number;
   ended: Promise<void>;
 }
 
@@ -66,10 +67,16 @@ export class SnapshotInstaller {
       mark: message.snapshot,
       message,
       lastResponseMs,
+      receivedBytes: 0,
       ended: Promise.resolve(),
     };
     this.#downloadsByGroup.set(group.number, install);
     install.ended = this.#download(group, install);
+  }
+
+  /** Returns how much of a group's snapshot has arrived, or undefined if none is being downloaded. */
+  receivedBytesOf(group: number): number | undefined {
+    return this.#downloadsByGroup.get(group)?.receivedBytes;
   }
 
   /** Cancels all downloads, and resolves once they no longer use the disk. */
@@ -97,6 +104,7 @@ export class SnapshotInstaller {
         async (request, options) => {
           const response = await rpc.call(from, 'snapshot', request, options);
           install.lastResponseMs = runtime.monotonicMs();
+          install.receivedBytes += response.length;
           return response;
         },
         { signal },
