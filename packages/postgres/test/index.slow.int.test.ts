@@ -31,6 +31,22 @@ describe.skipIf(!hasPostgres)('state conformance', () => {
     await server.remove();
   });
 
+  test('a snapshot outlasts the transaction_timeout of its connection', async ({ skip }) => {
+    const { rowCount } = await pool.query("select from pg_settings where name = 'transaction_timeout'");
+    if (rowCount === 0) skip();
+    const context = { runtime, clusterName: 'timeouts', logger: silentLogger } as never;
+    const limited = new Pool({ connectionString: server.connectionString });
+    await using store = postgres({ pool: limited }).state(context);
+    await store.start();
+    limited.once('acquire', (client) => void client.query('set transaction_timeout = 2000'));
+    const snapshot = await store.snapshot?.();
+    await pool.query('select pg_sleep(2.1)');
+    expect((await snapshot?.read('k/1'))?.fence.version).toBe(0);
+    await snapshot?.release();
+    await store.stop();
+    await limited.end();
+  });
+
   test('snapshots leave half of a pool to the entities, and a small pool has none', async () => {
     const context = { runtime, clusterName: 'snapshots', logger: silentLogger } as never;
     const { connectionString } = server;

@@ -24,10 +24,11 @@ export class ReadTransaction {
       'begin isolation level repeatable read read only',
       `set local idle_in_transaction_session_timeout = ${idleTimeoutMs}`,
       `set local statement_timeout = ${statementTimeoutMs(database.timeoutMs)}`,
+      // The setting exists only in PostgreSQL 17 and later.
+      "select set_config(name, '0', true) from pg_settings where name = 'transaction_timeout'",
     ];
     try {
       await transaction.#run({ text: begin.join('; ') });
-      // The first query fixes the moment.
       await transaction.#ping();
       return transaction;
     } catch (error) {
