@@ -28,6 +28,8 @@ export interface Rejection {
  */
 const rejectionLinesMax = 10;
 const rejectionWindowMs = 60_000;
+/** How long the further requests of an export or import are not logged, unless they fail. */
+const repeatWindowMs = 60_000;
 const fieldMaxChars = 1_024;
 
 export class AuditLog {
@@ -37,6 +39,7 @@ export class AuditLog {
   readonly #rejectionCounts = new Map<Rejection['reason'], number>();
   #windowTimer: Timer | undefined;
   #isClosed = false;
+  #lastLogged = { key: '', untilMs: 0 };
 
   constructor({ logger, runtime }: Pick<PartContext, 'logger' | 'runtime'>) {
     this.#logger = logger.child({ audit: true });
@@ -45,7 +48,14 @@ export class AuditLog {
 
   /** Returns the audit trail for one authorized request of this user. */
   forRequest(subject: string): RequestAudit {
-    return new RequestAudit(this.#logger, subject);
+    return new RequestAudit(this.#logger, subject, (key) => this.#isRepeat(key));
+  }
+
+  #isRepeat(key: string): boolean {
+    const nowMs = this.#runtime.monotonicMs();
+    if (key === this.#lastLogged.key && nowMs < this.#lastLogged.untilMs) return true;
+    this.#lastLogged = { key, untilMs: nowMs + repeatWindowMs };
+    return false;
   }
 
   reject(rejection: Rejection): void {
@@ -79,9 +89,11 @@ export class AuditLog {
 /** The audit trail of one request. Each of its lines has the user's `subject` and all fields added so far. */
 export class RequestAudit {
   readonly #logger: Logger;
+  readonly #isRepeat: (key: string) => boolean;
   #fields: AuditFields;
 
-  constructor(logger: Logger, subject: string) {
+  constructor(logger: Logger, subject: string, isRepeat: (key: string) => boolean) {
+    this.#isRepeat = isRepeat;
     this.#logger = logger;
     this.#fields = { subject };
   }
@@ -103,12 +115,15 @@ export class RequestAudit {
    * Runs `action`, and writes a line before it as well as after it, because the process may exit before a slow
    * action finishes. The second line has the response's `status`. It reports a failure if that is an error
    * status, or if `action` has added an error `code`.
+   * @param isInSeries - if true, and a request with the same fields has just been logged, only a failure is logged
    */
   async track<R extends { readonly status: number }>(
     message: string,
     action: () => R | Promise<R>,
+    isInSeries = false,
   ): Promise<R> {
-    this.record(message);
+    const isRepeat = isInSeries && this.#isRepeat(JSON.stringify(this.#fields));
+    if (!isRepeat) this.record(message);
     let status = 500;
     try {
       const response = await action();
@@ -117,7 +132,8 @@ export class RequestAudit {
     } finally {
       this.add({ status });
       const hasSucceeded = status < 300 && this.#fields['code'] === undefined;
-      this.record(`the operator's request ${hasSucceeded ? 'succeeded' : 'failed'}`);
+      if (!isRepeat || !hasSucceeded)
+        this.record(`the operator's request ${hasSucceeded ? 'succeeded' : 'failed'}`);
     }
   }
 }

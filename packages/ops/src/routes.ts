@@ -52,8 +52,8 @@ export const routes: Readonly<Record<string, Route>> = {
   'POST /cluster/upgrade': { permission: 'change', handle: ({ node, query }) => handleUpgrade(node, query) },
   'POST /cluster/resume': { permission: 'change', handle: ({ node, query }) => handleResume(node, query) },
   'POST /backup': { permission: 'backup', handle: handleBackup },
-  'POST /export': { permission: 'export', handle: handleExport },
-  'POST /import': { permission: 'import', handle: handleImport },
+  'POST /export': { permission: 'export', hasOwnAudit: true, handle: handleExport },
+  'POST /import': { permission: 'import', hasOwnAudit: true, handle: handleImport },
   ...Object.fromEntries(
     Object.entries(consolePermissions).map(([name, permission]): [string, Route] => [
       `POST /console/${name}`,

@@ -20,23 +20,44 @@ interface TransferCall {
 /** A batch holds at least one entity, whose JSON can be several times as large as its stored form. */
 const batchMaxBytes = 128 * 1024 * 1024;
 
-export const handleExport = (call: TransferCall): Promise<AdminResponse> =>
-  serve(call, undefined, async (body: ExportRequest) => {
-    call.audit.add(describeSelection(body));
-    const page = await call.node.exportPage?.(body);
-    call.audit.add({ records: page?.lines.length });
-    return page;
-  });
+const auditMessage = 'an operator requested a change';
 
-export const handleImport = (call: TransferCall): Promise<AdminResponse> =>
-  serve(call, batchMaxBytes, async (body: ImportRequest) => {
-    call.audit.add(describeSelection(body.entity ?? body.selection ?? {}));
-    const result = await call.node.importBatch?.(body);
-    const { exportId, replace, isCheck, phase, lines } = body;
-    if (result !== undefined) call.audit.add({ exportId, replace, isCheck, phase, records: lines.length });
-    if (result?.problem !== undefined) call.audit.add({ code: 'ACTOR_PAYLOAD_INVALID' });
+export async function handleExport({ node, request, audit }: TransferCall): Promise<AdminResponse> {
+  audit.add({ route: 'POST /export' });
+  const read = await readBody<ExportRequest>(request, undefined);
+  if ('status' in read) return audit.track(auditMessage, () => read);
+  const { body } = read;
+  audit.add(describeSelection(body));
+  const readPage = async (): Promise<object | undefined> => {
+    const page = await node.exportPage?.(body);
+    audit.add({ records: page?.lines.length });
+    return page;
+  };
+  return audit.track(auditMessage, () => respond(readPage), body.cursor !== undefined);
+}
+
+export async function handleImport({ node, request, audit }: TransferCall): Promise<AdminResponse> {
+  audit.add({ route: 'POST /import' });
+  const read = await readBody<ImportRequest>(request, batchMaxBytes);
+  if ('status' in read) return audit.track(auditMessage, () => read);
+  const { body } = read;
+  const { exportId, replace, isCheck, phase } = body;
+  audit.add(describeSelection(body.entity ?? body.selection ?? {}));
+  // The node has not validated these fields yet.
+  for (const [name, value] of Object.entries({ exportId, replace, isCheck, phase }))
+    if (typeof value !== 'object') audit.add({ [name]: value });
+  const writeBatch = async (): Promise<object | undefined> => {
+    const result = await node.importBatch?.(body);
+    if (result !== undefined) audit.add({ records: body.lines.length });
+    if (result?.problem !== undefined) audit.add({ code: 'ACTOR_PAYLOAD_INVALID' });
     return result;
-  });
+  };
+  return audit.track(
+    auditMessage,
+    () => respond(writeBatch),
+    body.entity === undefined && (phase === 'write' || phase === 'sweep'),
+  );
+}
 
 function describeSelection({ type, id }: ExportRequest): Parameters<RequestAudit['add']>[0] {
   return {
@@ -45,19 +66,22 @@ function describeSelection({ type, id }: ExportRequest): Parameters<RequestAudit
   };
 }
 
-async function serve(
-  { request }: TransferCall,
+async function readBody<T>(
+  request: IncomingMessage,
   maxBytes: number | undefined,
-  answer: (body: never) => Promise<object | undefined>,
-): Promise<AdminResponse> {
+): Promise<{ readonly body: T } | AdminResponse> {
   // Browsers send this content type cross-site only after a CORS preflight, which this endpoint never approves.
   if (request.headers['content-type']?.split(';')[0]?.trim().toLowerCase() !== 'application/json')
     return textResponse(415, 'Send the request with the header "Content-Type: application/json".\n');
   const body = await readJsonBody(request, undefined, maxBytes);
   if (body === 'too-large') return textResponse(413, 'The request body is too large.\n');
   if (body === 'no-object') return textResponse(400, 'The request body must be a JSON object.\n');
+  return { body: body as T };
+}
+
+async function respond(answer: () => Promise<object | undefined>): Promise<AdminResponse> {
   try {
-    const result = await answer(body as never);
+    const result = await answer();
     if (result !== undefined) return jsonResponse(200, result);
     return textResponse(501, 'This node does not support export and import. Upgrade its @actor/cluster.\n');
   } catch (error) {
