@@ -113,28 +113,35 @@ function bisect<T>(items: readonly T[], isBefore: IsBefore<T>): number {
 }
 
 /**
- * Merges sorted sources and returns the first `limit` items. It stops reading a source as soon as that source
- * can't contribute.
+ * Merges sorted sources and returns the first `limit` items. It reads one item ahead in each source, and closes all
+ * sources at the end.
  */
 export function firstOf<T>(
   sources: Iterable<Iterable<T>>,
   compare: (a: T, b: T) => number,
   limit: number,
 ): T[] {
-  let first: T[] = [];
-  let last: T | undefined;
-  for (const source of sources) {
-    let taken = 0;
-    for (const item of source) {
-      if (taken === limit || (last !== undefined && compare(item, last) > 0)) break;
-      first.push(item);
-      taken += 1;
+  const first: T[] = [];
+  const opened: Iterator<T>[] = [];
+  // The next item of each source, with the smallest one last.
+  const heads: { readonly item: T; readonly rest: Iterator<T> }[] = [];
+  const advance = (rest: Iterator<T>): void => {
+    const next = rest.next();
+    if (next.done === true) return;
+    const at = bisect(heads, ({ item }) => compare(item, next.value) > 0);
+    heads.splice(at, 0, { item: next.value, rest });
+  };
+  try {
+    for (const source of sources) opened.push(source[Symbol.iterator]());
+    for (const rest of opened) advance(rest);
+    for (let head = heads.pop(); head !== undefined && first.length < limit; head = heads.pop()) {
+      first.push(head.item);
+      advance(head.rest);
     }
-    if (first.length < 2 * limit) continue;
-    first = first.toSorted(compare).slice(0, limit);
-    last = first.at(-1);
+    return first;
+  } finally {
+    for (const rest of opened) rest.return?.();
   }
-  return first.toSorted(compare).slice(0, limit);
 }
 
 /**

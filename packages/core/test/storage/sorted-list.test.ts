@@ -25,6 +25,23 @@ test('a sorted list agrees with a sorted array while it grows and shrinks', () =
   }
 });
 
+test('firstOf reads one item ahead in each source, and closes them all', () => {
+  const counts = { read: 0, closed: 0 };
+  function* source(start: number): Iterable<number> {
+    try {
+      for (let item = start; ; item += 100) {
+        counts.read += 1;
+        yield item;
+      }
+    } finally {
+      counts.closed += 1;
+    }
+  }
+  const sources = Array.from({ length: 100 }, (_, start) => source(start));
+  expect(firstOf(sources, ascending, 250)).toEqual(Array.from({ length: 250 }, (_, item) => item));
+  expect(counts).toEqual({ read: 350, closed: 100 });
+});
+
 test('firstOf merges sorted sources without reading them to the end', () => {
   function* endless(start: number): Iterable<number> {
     for (let item = start; ; item += 10) yield item;
