@@ -7,7 +7,7 @@
 // wait there until that time. Only the node whose scan covers such a receiver runs its cleanups.
 
 import type { Runtime } from '@actor/core';
-import { newMessageId } from '@actor/core/internal';
+import { newMessageId, yieldIfDue } from '@actor/core/internal';
 import { type ItemRange, type NewMessage, pause } from '@actor/core/plugin';
 import type { QueueStore } from '../persistence/store-adapter.ts';
 
@@ -51,6 +51,7 @@ export async function runCleanupPage(
 ): Promise<boolean> {
   async function clearEach(requests: Iterable<NewMessage>): Promise<void> {
     for (const { content } of requests) {
+      await yieldIfDue(runtime);
       const { from, to } = JSON.parse(Buffer.from(content).toString()) as Record<keyof ItemRange, string>;
       const range = { from: Buffer.from(from, 'hex'), to: Buffer.from(to, 'hex') };
       while (!(await items.clear(range, deletedItemsPerBatch))) await pause(runtime, batchPauseMs, signal);

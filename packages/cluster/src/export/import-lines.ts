@@ -1,6 +1,7 @@
 // Tracks the lines of an import batch: which of them failed and why, and which were left out.
 
-import { isActorError } from '@actor/core';
+import { isActorError, type Runtime } from '@actor/core';
+import { yieldIfDue } from '@actor/core/internal';
 import { messageOf } from '@actor/core/plugin';
 import type { EntityKey } from '../entities/entity-parts.ts';
 import type { Progress } from './import-ledger.ts';
@@ -40,12 +41,16 @@ export async function atLine<T>(
 const concurrentTasksMax = 100;
 
 /** Runs tasks concurrently. After a failure it starts no further task, and rejects when the others have ended. */
-export async function runConcurrently(tasks: readonly (() => Promise<void>)[]): Promise<void> {
+export async function runConcurrently(
+  runtime: Runtime,
+  tasks: readonly (() => Promise<void>)[],
+): Promise<void> {
   const left = tasks.entries();
   const errors = new Map<number, unknown>();
   const work = async (): Promise<void> => {
     for (const [at, task] of left) {
       if (errors.size > 0) return;
+      await yieldIfDue(runtime);
       await task().catch((error: unknown) => errors.set(at, error));
     }
   };

@@ -1,7 +1,8 @@
 // Removes the waiting messages that an import replaces. The sweep runs after all entities have been replaced, and before
 // the file's messages are inserted. It recognizes a replaced entity by its write token, so it needs no list of them.
 
-import { isActorError } from '@actor/core';
+import { isActorError, type Runtime } from '@actor/core';
+import { yieldIfDue } from '@actor/core/internal';
 import type { QueuedMessage, StoredState } from '@actor/core/plugin';
 import { deadLetterReceiver } from '../outbox/message-codec.ts';
 import { isNonEntityKey, parseEntityKey } from '../persistence/entity-key.ts';
@@ -31,13 +32,15 @@ const messagePage = { limit: 1_000, maxBytes: 250_000 };
 /** Serves one request. */
 export class MessageSweep {
   readonly #types: TransferScope['types'];
+  readonly #runtime: Runtime;
   readonly #request: ImportRequest;
   readonly #tally: ImportTally;
   readonly #owners: MessageOwners;
   readonly #statusByKey = new Map<string, Promise<EntityStatus>>();
 
-  constructor({ types }: TransferScope, request: ImportRequest, tally: ImportTally) {
+  constructor({ types, runtime }: TransferScope, request: ImportRequest, tally: ImportTally) {
     this.#types = types;
+    this.#runtime = runtime;
     this.#request = request;
     this.#tally = tally;
     this.#owners = new MessageOwners(types);
@@ -54,6 +57,7 @@ export class MessageSweep {
   async requireNoKeptReceiver(): Promise<void> {
     const { absentReceivers = [] } = this.#request;
     await runConcurrently(
+      this.#runtime,
       absentReceivers.map((key) => async () => {
         const isCovered = this.#isSelected(key) && this.#types.has(parseEntityKey(key).kind);
         if (isCovered && (await this.#statusOf(key)) !== 'stateless')
@@ -69,6 +73,7 @@ export class MessageSweep {
     const ids = new Set<string>();
     const receivers = new Set<string>();
     await runConcurrently(
+      this.#runtime,
       records.map(({ type, id, sender, receiver, messageId }) => async () => {
         if (sender === `${type}/${id}` && (await this.#statusOf(sender)) === 'replaced') return;
         ids.add(messageId);
@@ -77,6 +82,7 @@ export class MessageSweep {
     );
     for (const holder of this.#owners.queueHolders)
       await runConcurrently(
+        this.#runtime,
         Array.from(receivers, (receiver) => async () => {
           for await (const page of readPages(holder, receiver, undefined))
             await this.#remove(
@@ -120,6 +126,7 @@ export class MessageSweep {
     const { replacesMessages, isCheck } = this.#request;
     const replaced: QueuedMessage[] = [];
     await runConcurrently(
+      this.#runtime,
       page.map((message) => async () => {
         const { kind, id } = ownerOf(message);
         const isReplaced =
@@ -188,6 +195,7 @@ async function* readPages(
   after: number | undefined,
 ): AsyncIterable<readonly QueuedMessage[]> {
   for (;;) {
+    await yieldIfDue(holder.runtime);
     const page = await queueOf(holder).read(receiver, { ...messagePage, after });
     after = page.at(-1)?.sequence;
     if (after === undefined) return;

@@ -1,5 +1,6 @@
 // Writes the stored replies of a file, together with the messages that remove them when they expire.
 
+import { yieldIfDue } from '@actor/core/internal';
 import type { ItemChange, NewMessage } from '@actor/core/plugin';
 import { cleanupMessage } from '../collections/item-cleanup.ts';
 import { ItemNames, replyGeneration } from '../collections/item-names.ts';
@@ -56,9 +57,12 @@ export class ReplyImport {
  * Removes the replies of an entity that has been replaced and is not active. A repeated ask would otherwise get the reply
  * to a change that the entity no longer has.
  */
-export async function clearReplies({ typeStore: { store } }: StoredType, entityKey: string): Promise<void> {
+export async function clearReplies(
+  { typeStore: { store }, runtime }: StoredType,
+  entityKey: string,
+): Promise<void> {
   const items = store.queueStore?.items;
   const range = new ItemNames(entityKey, replyGeneration).allItemsRange;
   if (items === undefined || (await items.range(range, { limit: 1, maxBytes: 1 })).items.length === 0) return;
-  while (!(await items.clear(range, clearedItemsPerCall)));
+  while (!(await items.clear(range, clearedItemsPerCall))) await yieldIfDue(runtime);
 }

@@ -1,6 +1,7 @@
 // Imports the records of one entity type in one batch. It writes the items first, then the entities and the lists of
 // the shards, and the ledger last. A check takes the same path, but writes nothing.
 
+import { yieldIfDue } from '@actor/core/internal';
 import { type ItemChange, notUpgraded, type StateTimes } from '@actor/core/plugin';
 import { deadlineOf } from '../reminders/expiry-rule.ts';
 import { EntityCopy } from './entity-copy.ts';
@@ -53,11 +54,17 @@ export class TypeImport {
       `${type.name}:import${this.#isRestore ? '' : `:${exportId}`}`,
     );
     const lines = tally.skipImported(all, ledger.progress, 'records', digest);
-    for (const line of lines) await atLine(line, () => this.#collect(line));
-    for (const { record, ...line } of all)
+    for (const line of lines) {
+      await yieldIfDue(type.runtime);
+      await atLine(line, () => this.#collect(line));
+    }
+    for (const { record, ...line } of all) {
+      await yieldIfDue(type.runtime);
       if (record.record === 'entity') await atLine(line, () => this.#count(record));
+    }
     if (!isCheck) await ledger.putItems(this.#items);
     await runConcurrently(
+      type.runtime,
       Array.from(
         this.#statesById,
         ([id, states]) =>
@@ -68,7 +75,7 @@ export class TypeImport {
     const last = lines.at(-1);
     if (isCheck || last === undefined) return;
     await this.#writeReplies(ledger);
-    await runConcurrently(this.#lists.writes);
+    await runConcurrently(type.runtime, this.#lists.writes);
     if (!this.#isRestore) await ledger.markImported(digest, last.position);
   }
 

@@ -92,7 +92,10 @@ function nextReadCount(count: number, entities: readonly EntityLines[]): number 
 const readStateless = (reader: EntityReader, ids: readonly string[]): LineChunks =>
   readEach(ids, async (id) => (await reader.read(id, 'stateless')).lines);
 
-async function* readEach(ids: readonly string[], read: (id: string) => Promise<readonly string[]>): LineChunks {
+async function* readEach(
+  ids: readonly string[],
+  read: (id: string) => Promise<readonly string[]>,
+): LineChunks {
   // An empty list also yields a chunk, so that a page can end during a scan that finds nothing.
   for (let at = 0; at === 0 || at < ids.length; at += concurrentReadsMax)
     yield (await Promise.all(ids.slice(at, at + concurrentReadsMax).map(read))).flat();

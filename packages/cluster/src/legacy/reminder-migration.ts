@@ -5,6 +5,7 @@
 // can repeat the migration.
 
 import { ActorError, isActorError, type Logger } from '@actor/core';
+import { yieldIfDue } from '@actor/core/internal';
 import type { ReminderIndex } from '../reminders/reminder-index.ts';
 import type { ReminderStore } from '../reminders/reminder-store.ts';
 import type { ReminderRecord } from '../reminders/reminder-record.ts';
@@ -59,6 +60,7 @@ async function forEachEntity(
     return write(record).finally(() => record.release());
   };
   for (let at = 0; at < ids.length; at += concurrentEntitiesMax) {
+    await yieldIfDue(index.runtime);
     // Stop if the shard has moved. Without a consensus the store would still accept these writes, and they
     // could restore reminders that the next owner has removed.
     if (index.isStopped || !shard.isOwned)

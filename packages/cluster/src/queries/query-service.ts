@@ -79,7 +79,7 @@ export class QueryService {
     this.#planner = new Planner(kind, index?.allCompositeIndexes);
     if (options.store?.indexed === undefined) return;
     const { index: store, read } = options.store.indexed;
-    const rows = index && new StoredRows({ kind, index, store, read, stateOf });
+    const rows = index && new StoredRows({ kind, index, store, read, stateOf, runtime });
     // Tell the entity's owner before its index row is rewritten, so that the owner sends a complete row with
     // its next write. An owner whose library release has no queries needs no notice, because each of its
     // writes removes the row anyway.

@@ -9,6 +9,7 @@
 // differs from them, or if the `fields` function was edited without adding or removing a field.
 
 import { ActorError, isActorError, type Runtime } from '@actor/core';
+import { yieldIfDue } from '@actor/core/internal';
 import {
   type IndexHit,
   type IndexRange,
@@ -27,7 +28,7 @@ export interface StoreReaderOptions {
   readonly store: StateIndex;
   /** The index rows of the entity type, and their background builder. Undefined if the type has no index. */
   readonly indexed: { readonly rows: StoredRows; readonly builder: IndexBuilder } | undefined;
-  readonly runtime: Pick<Runtime, 'monotonicMs'>;
+  readonly runtime: Runtime;
 }
 
 /** Which entities an answer has to cover. */
@@ -86,6 +87,7 @@ export class StoreReader {
     const seen = new Set<string>();
     const isNew = (key: string): boolean => seen.size < seen.add(key).size;
     for (let [plan, limit] = [whole, first]; ; limit = Math.min(limit * 2, scanPageSize)) {
+      await yieldIfDue(this.#options.runtime);
       const hits = await this.#readPage(plan, limit, coverage);
       yield isWanted === undefined ? hits : hits.filter(({ key }) => isWanted(idOf(key)) && isNew(key));
       const last = hits[limit - 1];

@@ -2,7 +2,8 @@
 // an index list if it has no sort key for that list, or was not computed by the current index definition. A
 // stale row is computed from the entity's state, so that a query is either complete or rejected.
 
-import { ActorError, isActorError } from '@actor/core';
+import { ActorError, isActorError, type Runtime } from '@actor/core';
+import { yieldIfDue } from '@actor/core/internal';
 import {
   type IndexRange,
   type IndexRow,
@@ -21,6 +22,7 @@ export interface StoredRowsOptions {
   readonly kind: string;
   readonly index: IndexDefinition;
   readonly store: StateIndex;
+  readonly runtime: Runtime;
   readonly read: (key: string) => Promise<StoredState>;
   /** Returns the state that a load would produce, or undefined if the entity has none. */
   readonly stateOf: (id: string, stored: StoredState) => { readonly state: unknown } | undefined;
@@ -140,6 +142,7 @@ export class StoredRows {
   async computeRow(key: string, readRemote?: StoredRowsOptions['read']): Promise<ComputedRow | undefined> {
     const isLocal = readRemote === undefined;
     const done = await this.#readPermits.acquire();
+    await yieldIfDue(this.#options.runtime);
     const stored = await (readRemote ?? this.#options.read)(key)
       .catch((error: unknown) => {
         throw isActorError(error, 'ACTOR_STORAGE_CORRUPT') ? this.#recordFailure(key, error, isLocal) : error;

@@ -2,6 +2,7 @@
 // soon into memory. It also detects when the store has been upgraded.
 
 import type { Logger, Runtime, Timer } from '@actor/core';
+import { yieldIfDue } from '@actor/core/internal';
 import { backoffMs, type DueQuery, type ShardTally } from '@actor/core/plugin';
 import { outsideAsyncContext } from '../async-context.ts';
 import { type EntityLocation, type Shard, ShardKey } from '../shards/shard.ts';
@@ -37,11 +38,10 @@ export interface ReminderIndexOptions {
  */
 const lookaheadMs = 25_000;
 const dueSoonEntitiesMaxDefault = 20_000;
-/**
- * The number of pages in which the due reminders are fetched when there are enough to reach the memory limit.
- * The page size is that limit divided by this number.
- */
-const pagesPerFullFetch = 20;
+/** The minimum number of pages in which the due reminders are fetched when there are enough to reach the memory limit. */
+const pagesPerFullFetchMin = 20;
+/** An embedded store reads a page in one turn of the event loop. */
+const entitiesPerPageMax = 250;
 /**
  * The interval at which the store is polled even if no reminder is pending. A previous owner's write may
  * still add a reminder, and the store may be upgraded at any time.
@@ -262,7 +262,7 @@ export class ReminderIndex implements ReminderRecordHost, SharedReminderIndex {
 
   async #fetchPages(): Promise<void> {
     const { kind, index } = this.store;
-    const limit = this.#dueSoonEntitiesMax / pagesPerFullFetch;
+    const limit = Math.min(entitiesPerPageMax, this.#dueSoonEntitiesMax / pagesPerFullFetchMin);
     this.#earliestUnloadedDueMs = undefined;
     const shards = Array.from(this.#attachedStores, ({ shard }) => shard.number);
     let query = this.#unfinishedDueQuery ?? { kind, shards, untilMs: this.lookaheadEndMs, limit };
@@ -275,6 +275,7 @@ export class ReminderIndex implements ReminderRecordHost, SharedReminderIndex {
       if (this.#earliestUnloadedDueMs !== undefined) break;
       if (next === undefined) return;
       query = { ...query, after: next };
+      await yieldIfDue(this.runtime);
     }
     if (this.#earliestUnloadedDueMs <= this.runtime.wallMs()) this.#unfinishedDueQuery = query;
     for (const store of this.#attachedStores) store.evictNotDueSoon();

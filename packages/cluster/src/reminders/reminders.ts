@@ -2,6 +2,7 @@
 // dispatcher. It serves both the calls of active entities and the calls on an entity handle.
 
 import type { Headers, Reminder } from '@actor/core';
+import { yieldIfDue } from '@actor/core/internal';
 import type { ReminderPage, ReminderRequest } from '@actor/core/internal';
 import { requireText } from '@actor/core/plugin';
 import type { EntityLocation, Shard } from '../shards/shard.ts';
@@ -192,6 +193,7 @@ export class Reminders {
 
   /** Resolves with a page of the reminders of all entities in the shard. */
   async page(shard: Shard, { after }: PageRequest): Promise<ReminderPage> {
+    await yieldIfDue(this.#options.runtime);
     const { entities, last } = await (await this.#stores.open(shard)).page(after);
     const reminders = entities.flatMap(([id, stored]) =>
       this.#toPublicReminders(stored).map((one) => ({ id, ...one })),

@@ -3,6 +3,7 @@
 // future.
 
 import type { ActorError, Logger, Runtime, Timer } from '@actor/core';
+import { yieldIfDue } from '@actor/core/internal';
 import type { Alarm } from './alarm.ts';
 import type { Calendar } from './calendar.ts';
 import { correctScheduleForClockJump, type ScheduleState, nextSendMs } from './schedule-state.ts';
@@ -232,6 +233,7 @@ export class ReminderScheduler {
       for await (const page of store.remindersSetAfter(runtime.wallMs())) {
         if (this.#isStopped || stores.get(shard) !== store) return;
         await this.#correctEachSchedule(shard, store, page, jumpMs);
+        await yieldIfDue(runtime);
       }
     } catch (error) {
       this.#uncorrectedShards.add(shard);

@@ -1,6 +1,6 @@
 // Tests an owner with a node-local store, which reads several pages for one result.
 
-import { memoryStateStore } from '@actor/core';
+import { memoryStateStore, systemRuntime } from '@actor/core';
 import { expect, test } from 'vitest';
 import { IndexDefinition } from '../../src/queries/index-definition.ts';
 import { sortKeyRange } from '../../src/queries/sort-keys.ts';
@@ -24,12 +24,20 @@ test('an entity whose sort key changes between two page reads is counted once', 
     return page;
   };
   const read = store.read.bind(store);
-  const rows = new StoredRows({ kind: 'k', index, store: store.index, read, stateOf: () => undefined });
+  const runtime = systemRuntime();
+  const rows = new StoredRows({
+    runtime,
+    kind: 'k',
+    index,
+    store: store.index,
+    read,
+    stateOf: () => undefined,
+  });
   const reader = new StoreReader({
     kind: 'k',
     store: store.index,
     indexed: { rows, builder: {} as never },
-    runtime: { monotonicMs: () => 0 },
+    runtime,
   });
   expect(
     await reader.count({ list: 'at', ...sortKeyRange([]), descending: false }, { isWanted: () => true }),
