@@ -2,9 +2,10 @@
 // rule, and 2 if the test itself failed or was interrupted.
 import { History } from './history.ts';
 import { type Options, parseOptions, usage } from './options.ts';
+import { PlannedRun } from './planned/planned-run.ts';
 import { Run } from './run.ts';
 import { Schedule } from './schedule.ts';
-import { summaryOf } from './summary.ts';
+import { summaryOf, violationsOf } from './summary.ts';
 
 function parseOrExit(): readonly [Options, Schedule] {
   try {
@@ -19,7 +20,9 @@ function parseOrExit(): readonly [Options, Schedule] {
 
 const [options, schedule] = parseOrExit();
 const history = new History();
-const run = new Run(options, schedule, history);
+const run = options.plan
+  ? new PlannedRun(options, options.plan, history)
+  : new Run(options, schedule, history);
 console.log(`Running on ${options.consensus} with --seed ${options.seed}. Logs and history: ${history.dir}`);
 
 const ending = await new Promise<'finished' | 'interrupted' | 'broken'>((resolve) => {
@@ -33,7 +36,8 @@ const ending = await new Promise<'finished' | 'interrupted' | 'broken'>((resolve
 });
 // Ending the processes may add violations that mean nothing, so the result is taken first.
 const { hasFailed } = history;
-console.log(summaryOf(history));
+if (!options.plan) console.log(summaryOf(history));
+if (hasFailed) console.log(violationsOf(history));
 await run.close();
 
 const hasPassed = ending === 'finished' && !hasFailed;

@@ -2,6 +2,7 @@
 import { randomInt } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { parseArgs } from 'node:util';
+import { operationsOf, type Plan } from './planned/plan.ts';
 import { isOldestRelease } from './release-features.ts';
 
 export const usage = `Usage: pnpm nemesis raft|postgres [options]
@@ -16,7 +17,14 @@ export const usage = `Usage: pnpm nemesis raft|postgres [options]
   --disk                    with raft, keeps the replicas of the store in LMDB
   --check-growth            fails a run of at least 10 minutes if memory or disk usage keeps growing
   --sabotage                skips saves, to show that the run then fails
-  --keep                    keeps the logs and the history of a run that passes`;
+  --keep                    keeps the logs and the history of a run that passes
+
+Usage: pnpm nemesis raft|postgres --planned [--disk] [--seed N] [--keep] [options]
+  --operations A,B          runs only these operations, in this order
+  --entities N              the number of entities (default: 50000)
+  --state-bytes N           the size of each state (default: 100, or 10000 with --disk, which makes 500 MB)
+  --rate N                  calls per second (default: a third of the measured capacity)
+  --sabotage                freezes a node in the operation "baseline", to show that the run then fails`;
 
 export interface Options {
   readonly consensus: 'raft' | 'postgres';
@@ -33,22 +41,29 @@ export interface Options {
   readonly checksGrowth: boolean;
   readonly isSabotaged: boolean;
   readonly keepsFiles: boolean;
+  /** Undefined for a run with faults. */
+  readonly plan: Plan | undefined;
 }
 
 const string = { type: 'string' } as const;
 const flag = { type: 'boolean', default: false } as const;
-const flags = {
+const faultFlags = {
   minutes: string,
   seconds: string,
-  seed: string,
   release: string,
   'lease-ms': string,
   faults: string,
   'gap-seconds': string,
-  rate: string,
   'external-store': flag,
-  disk: flag,
   'check-growth': flag,
+};
+const plannedFlags = { planned: flag, operations: string, entities: string, 'state-bytes': string };
+const flags = {
+  ...faultFlags,
+  ...plannedFlags,
+  seed: string,
+  rate: string,
+  disk: flag,
   sabotage: flag,
   keep: flag,
 };
@@ -56,8 +71,11 @@ const flags = {
 /** @throws TypeError if the arguments are invalid. */
 export function parseOptions(args: string[]): Options {
   const { values, positionals } = parseArgs({ args, options: flags, allowPositionals: true });
+  for (const [name, value] of Object.entries(values))
+    if (value !== false && name in (values.planned ? faultFlags : plannedFlags))
+      throw new TypeError(`--${name} can't be used ${values.planned ? 'with' : 'without'} --planned.`);
   const numberOf = (
-    name: 'minutes' | 'seconds' | 'seed' | 'lease-ms' | 'gap-seconds' | 'rate',
+    name: 'minutes' | 'seconds' | 'seed' | 'lease-ms' | 'gap-seconds' | 'rate' | 'entities' | 'state-bytes',
   ): number | undefined => {
     const text = values[name];
     if (text === undefined) return undefined;
@@ -76,6 +94,12 @@ export function parseOptions(args: string[]): Options {
   if (release !== undefined && !existsSync(bundle))
     throw new TypeError(`The release "${release}" has no packages.mjs.br in tools/released/releases.`);
   const durationMs = (numberOf('seconds') ?? (numberOf('minutes') ?? 3) * 60) * 1_000;
+  const plan = (): Plan => ({
+    entities: numberOf('entities') ?? 50_000,
+    noteBytes: numberOf('state-bytes') ?? (values.disk ? 10_000 : 100),
+    callsPerSecond: numberOf('rate'),
+    operations: operationsOf(values.operations?.split(','), consensus === 'raft'),
+  });
   return {
     consensus,
     hasDatabase: consensus === 'postgres' || values['external-store'],
@@ -90,5 +114,6 @@ export function parseOptions(args: string[]): Options {
     checksGrowth: values['check-growth'],
     isSabotaged: values.sabotage,
     keepsFiles: values.keep,
+    plan: values.planned ? plan() : undefined,
   };
 }

@@ -5,6 +5,7 @@ type Rule =
   | ('unbalanced' | 'reordered' | 'unequal-replies')
   | ('two-holders' | 'token-order')
   | ('unfinished' | 'wrong-result' | 'step-repeated' | 'step-key')
+  | ('failed-call' | 'lost-lease' | 'incomplete')
   | ('crash' | 'progress' | 'too-few' | 'growth');
 
 export interface Violation {

@@ -6,11 +6,15 @@ import { build } from 'rolldown';
 const lmdbUrl = new URL('../node_modules/lmdb/node-index.js', import.meta.resolve('@actor/storage-lmdb'))
   .href;
 
-export async function bundleCurrentPackages(file: string): Promise<void> {
+export const bundleCurrentPackages = (file: string): Promise<void> =>
+  bundle(fileURLToPath(new URL('../node/current-packages.js', import.meta.url)), file);
+
+export async function bundle(input: string, file: string): Promise<void> {
   await build({
-    input: fileURLToPath(new URL('../node/current-packages.js', import.meta.url)),
+    input,
     platform: 'node',
     external: ['pg-native'],
+    resolve: { modules: ['node_modules', fileURLToPath(new URL('../../node_modules', import.meta.url))] },
     // The bundle is outside the repository, where the name of this native module would not resolve.
     plugins: [{ name: 'lmdb', resolveId: (id) => (id === 'lmdb' ? { id: lmdbUrl, external: true } : null) }],
     treeshake: false,

@@ -28,6 +28,7 @@ const settings = [
   ...['wal_keep_size=32MB', 'max_wal_size=64MB', 'wal_retrieve_retry_interval=200ms'],
 ];
 const startTimeoutMs = 120_000;
+const clientTimeoutMs = 600_000;
 
 /** Finds PostgreSQL, and gives `dir` to the user that runs it. */
 export async function serverEnvironment(dir: string, logFile: string): Promise<ServerEnvironment> {
@@ -63,6 +64,10 @@ export class PostgresProcess {
 
   get #dataDir(): string {
     return join(this.#dir, `data-${this.#port}`);
+  }
+
+  urlOf(database: string): string {
+    return `postgres:///${database}?host=${encodeURIComponent(this.#dir)}&port=${this.#port}&user=nemesis`;
   }
 
   async create(): Promise<void> {
@@ -116,13 +121,8 @@ export class PostgresProcess {
     if (!(await pollUntil(isOk, startTimeoutMs, 100))) throw failure(`did not confirm "${sql}"`);
   }
 
-  async query(sql: string): Promise<readonly pg.QueryResultRow[]> {
-    const client = new pg.Client({
-      host: this.#dir,
-      port: this.#port,
-      user: 'nemesis',
-      database: 'postgres',
-    });
+  async query(sql: string, database = 'postgres'): Promise<readonly pg.QueryResultRow[]> {
+    const client = new pg.Client(this.urlOf(database));
     client.on('error', () => {});
     await client.connect();
     try {
@@ -130,6 +130,13 @@ export class PostgresProcess {
     } finally {
       await client.end();
     }
+  }
+
+  /** Runs a client program, such as `pg_dump`. */
+  async runClient(program: string, database: string, args: readonly string[]): Promise<void> {
+    const { binDir, options } = this.#environment;
+    const all = [`--dbname=${this.urlOf(database)}`, ...args];
+    await promisify(execFile)(join(binDir, program), all, { ...options, timeout: clientTimeoutMs });
   }
 
   async #run(program: string, args: readonly string[]): Promise<void> {

@@ -1,0 +1,163 @@
+// The machines and the database of a planned run. Each operation follows its steps in the manual.
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { pollUntil } from '../clock.ts';
+import { reservePorts } from '../cluster/ports.ts';
+import { PostgresProcess, serverEnvironment } from '../cluster/postgres-process.ts';
+import { Scratch } from '../cluster/scratch.ts';
+import type { History } from '../history.ts';
+import type { Options } from '../options.ts';
+import type { Balancer } from './balancer.ts';
+import { type Build, callTimeoutMs } from './bank.ts';
+import { Machine, type MachineContext, stepTimeoutMs } from './machine.ts';
+import type { Meter } from './meter.ts';
+import { generateProject } from './project.ts';
+
+const postgresDefaults = ['fsync=on', 'shared_buffers=128MB', 'wal_writer_delay=200ms', 'max_wal_size=1GB'];
+
+export class Deployment {
+  readonly #options: Options;
+  readonly #balancer: Balancer;
+  readonly #scratch = new Scratch();
+  readonly #closing = new AbortController();
+  readonly #context: MachineContext;
+  readonly #machines: Machine[] = [];
+  #machineCount = 0;
+  #database: PostgresProcess | undefined;
+  #appVersion = 1;
+  #build: Build = 'original';
+
+  constructor(options: Options, balancer: Balancer, history: History, meter: Meter) {
+    this.#options = options;
+    this.#balancer = balancer;
+    const projectDir = join(this.#scratch.nodesDir, 'bank');
+    this.#context = { projectDir, history, meter, signal: this.#closing.signal };
+  }
+
+  get build(): Build {
+    return this.#build;
+  }
+
+  get exportFile(): string {
+    return join(this.#context.projectDir, 'bank.jsonl');
+  }
+
+  get #oldest(): Machine {
+    if (this.#machines[0] === undefined) throw new Error('All nodes have been removed.');
+    return this.#machines[0];
+  }
+
+  async prepare(): Promise<void> {
+    const { projectDir, history } = this.#context;
+    await generateProject(projectDir, this.#options.hasDatabase);
+    while (this.#machines.length < 3) await this.#addMachine();
+    if (!this.#options.hasDatabase) return;
+    const environment = await serverEnvironment(this.#scratch.databaseDir, history.fileOf('postgres.log'));
+    this.#database = new PostgresProcess(environment, 1);
+    await this.#database.create();
+    await this.#database.start(postgresDefaults);
+  }
+
+  async startAll(): Promise<void> {
+    await Promise.all(this.#machines.map((machine) => machine.start(this.#sharedEnv())));
+  }
+
+  /** Waits until every node owns shards and none have moved for two seconds. */
+  async settle(): Promise<void> {
+    let last = '';
+    const isSettled = (): boolean => {
+      const [shards, before] = [this.#machines.map((machine) => machine.shards), last];
+      last = shards.join(', ');
+      return last === before && !shards.includes(0);
+    };
+    if (!(await pollUntil(isSettled, stepTimeoutMs, 2_000)))
+      throw new Error(`the shards did not settle: ${last}`);
+  }
+
+  async deploy(build: Build): Promise<void> {
+    this.#build = build;
+    this.#appVersion += 1;
+    for (const machine of this.#machines) {
+      await machine.stop();
+      await machine.start(this.#sharedEnv());
+    }
+  }
+
+  async addNode(): Promise<void> {
+    const env = this.#sharedEnv();
+    await (await this.#addMachine()).start(env);
+  }
+
+  /** Removes the oldest node, because Raft must then replace a voter. */
+  async removeNode(): Promise<void> {
+    const machine = this.#oldest;
+    if (this.#database === undefined) await machine.run('ops.js', 'leave', machine.name);
+    await this.#stopAndWipe(machine);
+    this.#machines.shift();
+  }
+
+  async replaceDisk(): Promise<void> {
+    await this.#stopAndWipe(this.#oldest);
+    await this.#oldest.start(this.#sharedEnv());
+  }
+
+  async backUp(): Promise<void> {
+    if (this.#database)
+      return this.#database.runClient('pg_dump', 'postgres', ['--format=custom', '--file=bank.dump']);
+    await this.#oldest.run('ops.js', 'backup', 'bank.backup');
+    await this.#oldest.run('dist/scripts/restore.js', '--verify', 'bank.backup');
+  }
+
+  async export(): Promise<void> {
+    await rm(this.exportFile, { force: true });
+    await this.#oldest.run('ops.js', 'export', this.exportFile);
+  }
+
+  /** Freezes a node for longer than a call's timeout and a lease on Raft. */
+  sabotage(): Promise<void> {
+    return this.#oldest.pause(callTimeoutMs + 2_000);
+  }
+
+  /** Replaces the cluster with one paused node that has the data of the backup. */
+  async restore(): Promise<void> {
+    await Promise.all(this.#machines.splice(0).map((machine) => machine.stop('SIGKILL')));
+    const machine = await this.#addMachine();
+    // A backup from before the index would otherwise be indexed again.
+    this.#build = 'migrated';
+    if (this.#database) {
+      await this.#database.query(`create database restored template template0 encoding 'UTF8'`);
+      await this.#database.runClient('pg_restore', 'restored', ['--exit-on-error', 'bank.dump']);
+      await this.#database.query('select actor.restored()', 'restored');
+    } else await machine.run('dist/scripts/restore.js', 'bank.backup');
+    await machine.start({ ...this.#sharedEnv('restored'), ACTOR_START_PAUSED: '1' });
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort();
+    await this.#database?.stop('SIGQUIT');
+    await this.#scratch.remove();
+  }
+
+  async #stopAndWipe(machine: Machine): Promise<void> {
+    await machine.stop();
+    await rm(machine.env.DATA_DIR, { recursive: true, force: true });
+  }
+
+  async #addMachine(): Promise<Machine> {
+    const machine = new Machine(`node-${++this.#machineCount}`, await reservePorts(3), this.#context);
+    this.#machines.push(machine);
+    void this.#balancer.watch(machine, this.#closing.signal);
+    return machine;
+  }
+
+  #sharedEnv(databaseName = 'postgres'): NodeJS.ProcessEnv {
+    return {
+      NODE_OPTIONS: process.env['NODE_OPTIONS'],
+      APP_VERSION: `${this.#appVersion}`,
+      BUILD: this.#build,
+      NODES: this.#machines.map(({ env }) => `${env.NODE_HOST}:${env.NODE_PORT}`).join(','),
+      STATES_ON_DISK: `${this.#options.isOnDisk}`,
+      DATABASE_URL: this.#database?.urlOf(databaseName),
+    };
+  }
+}
