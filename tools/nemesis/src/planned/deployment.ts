@@ -84,8 +84,8 @@ export class Deployment {
   }
 
   async addNode(): Promise<void> {
-    const env = this.#sharedEnv();
-    await (await this.#addMachine()).start(env);
+    const machine = await this.#addMachine();
+    await machine.start(this.#sharedEnv());
   }
 
   /** Removes the oldest node, because Raft must then replace a voter. */
