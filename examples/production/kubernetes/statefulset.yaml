@@ -37,9 +37,16 @@ spec:
       securityContext: { runAsNonRoot: true, runAsUser: 1000, fsGroup: 1000 }
       topologySpreadConstraints:
         - maxSkew: 1
-          topologyKey: kubernetes.io/hostname
+          topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
           labelSelector: { matchLabels: { app: shop } }
+      affinity: # not a second spread constraint, which would have no effect on machines without a zone
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector: { matchLabels: { app: shop } }
       containers:
         - name: shop
           image: example/shop
@@ -47,6 +54,8 @@ spec:
             - { name: NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
             - { name: NODE_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
             - { name: NODE_HOST, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
+            - name: NODE_ZONE # Kubernetes 1.35 and later copy this label from the machine to the pod
+              valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
             - { name: NODES_NAME, value: shop-nodes.$(NAMESPACE).svc.cluster.local }
             - { name: DATA_DIR, value: /data }
             - { name: DRAIN_MS, value: '5000' }

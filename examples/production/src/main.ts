@@ -18,6 +18,7 @@ const { cart } = await import('./cart.ts');
 const {
   NODE_NAME = 'one', // unique per machine, and stable across restarts
   NODE_HOST = '127.0.0.1', // the address at which the other machines reach this one
+  NODE_ZONE, // the availability zone; Raft spreads its voters over the zones
   HTTP_HOST, // the address of the HTTP and admin ports; if unset, all interfaces, IPv4 and IPv6
   NODES = '127.0.0.1:8081', // the addresses of all nodes, identical on every machine
   NODES_NAME, // instead of NODES: a DNS name that resolves to all nodes
@@ -36,6 +37,7 @@ const cluster = new ClusterManager({
   nodeName: NODE_NAME,
   host: NODE_HOST,
   port: 8081,
+  metadata: NODE_ZONE ? { zone: NODE_ZONE } : {},
   transport: tcp({ secret: CLUSTER_SECRET }),
   ...(NODES_NAME === undefined
     ? { discovery: staticDiscovery(NODES.split(',')), bootstrapExpect: NODES.split(',').length }

@@ -34,6 +34,7 @@ export interface Workload {
       readonly metadata: { readonly labels: Readonly<Record<string, string>> };
       readonly spec: {
         readonly terminationGracePeriodSeconds: number;
+        readonly topologySpreadConstraints: readonly { readonly topologyKey: string }[];
         readonly containers: readonly [Container];
       };
     };

@@ -79,6 +79,13 @@ describe.each(['statefulset', 'deployment'])('kubernetes/%s.yaml', (name) => {
     for (const { spec } of services) expect(spec.selector).toEqual(template.metadata.labels);
   });
 
+  test('the pods are spread over zones, and each is told its zone', () => {
+    const label = 'topology.kubernetes.io/zone';
+    expect(template.spec.topologySpreadConstraints).toMatchObject([{ topologyKey: label }]);
+    const zone = container.env.find((one) => one.name === 'NODE_ZONE');
+    expect(zone?.valueFrom?.fieldRef?.fieldPath).toBe(`metadata.labels['${label}']`);
+  });
+
   test('the manifest allows only one node to be down at a time', () => {
     expect(all).toContainEqual(
       expect.objectContaining({

@@ -23,6 +23,8 @@ interface Cluster {
   readonly marks: ReadonlyMap<number, string>;
   readonly leader: number;
   readonly votersMax: number;
+  /** One letter for the zone of each member, or `-` if it names none. */
+  readonly zones?: string;
 }
 
 function parse(text: string, votersMax = 5): Cluster {
@@ -46,10 +48,12 @@ function* changeSequence({
   marks,
   leader: self,
   votersMax,
+  zones = '',
 }: Cluster): Iterable<readonly [Configuration, Configuration]> {
+  const zoneOf = (id: number): string | undefined => (zones[id - 1] === '-' ? undefined : zones[id - 1]);
   const healthOf = (id: number): MemberHealth => healthByMark[marks.get(id) ?? ''] ?? { isCaughtUp: false };
   for (let configuration = members; ;) {
-    const change = nextMembershipChange({ configuration, self, healthOf, votersMax, replaceAfterMs });
+    const change = nextMembershipChange({ configuration, self, healthOf, zoneOf, votersMax, replaceAfterMs });
     if (change === undefined) return;
     const joint = changed(configuration, change);
     configuration = leaveJoint(joint);
@@ -249,3 +253,15 @@ test.each([
     });
   },
 );
+
+test.each([
+  ['move one at a time, except the leader’s', '1 2 3 (4 5)', 'aaabc', 3, ['1 3 4 (2 5)', '1 4 5 (2 3)']],
+  ['go to the zone with the fewest', '1 2 3 4 5 (6 7)', 'aaabbbc', 5, ['1 3 4 5 7 (2 6)']],
+  ['stay if they are as even as possible', '1 2 3 4 5 (6)', 'aabbcc', 5, []],
+  ['stay while a voter is unresponsive', '1 2 3~ (4)', 'aabc', 3, []],
+  ['don’t go to a lagging observer', '1 2 3 (4?)', 'aabc', 3, []],
+  ['don’t go to a member without a zone', '1 2 3 (4)', 'aaa-', 3, []],
+  ['stay with members without a zone', '1 2 3 (4)', '---a', 3, []],
+])('across zones, votes %s', (_, members, zones, votersMax, expected) => {
+  expect(steps({ ...parse(members, votersMax), zones })).toEqual(expected);
+});

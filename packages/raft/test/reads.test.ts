@@ -34,6 +34,23 @@ describe('ReadIndex reads', () => {
     expect(heartbeats).toBe(2);
   });
 
+  test('only voters confirm a read, and observers get their periodic heartbeats between reads', () => {
+    const cluster = new Cluster({ ...three, learners: [4] }, { heartbeatTicks: 2 });
+    cluster.elect(1);
+    let heartbeats = 0;
+    cluster.passes = ({ kind, to }) => {
+      if (kind === 'heartbeat' && to === 4) heartbeats++;
+      return true;
+    };
+    for (let id = 1; id <= 10; id++) {
+      cluster.raft(4).readIndex(id);
+      cluster.settle();
+      cluster.run(1);
+    }
+    expect(cluster.node(4).reads.filter(({ isServed }) => isServed)).toHaveLength(10);
+    expect(heartbeats).toBe(5);
+  });
+
   test('a deposed leader serves no read while a new leader commits entries', () => {
     const cluster = new Cluster(three);
     cluster.elect(1);

@@ -45,6 +45,8 @@ export interface CoordinationOptions {
   readonly isComplete: () => boolean;
   /** Returns true if the node has left the cluster gracefully and has not rejoined. */
   readonly hasLeft: (nodeId: NodeId) => boolean;
+  /** Returns the `metadata.zone` of a member, unless it is missing or empty. */
+  readonly zoneOf: (nodeId: NodeId) => string | undefined;
   readonly pause: Pause;
   readonly report: (event: ClusterEvent) => void;
   /** Called when this node should join a consensus group that stores entity states. */
@@ -69,7 +71,7 @@ export class Coordination {
   #startPromise: Promise<void> | undefined;
 
   constructor(firstContext: PluginContext, options: CoordinationOptions) {
-    const { config, candidates, areCandidatesKnown, isComplete, hasLeft } = options;
+    const { config, candidates, areCandidatesKnown, isComplete, hasLeft, zoneOf } = options;
     const { consensus: factory, bootstrapExpect, leaseMs, stallTimeoutMs } = config();
     if (factory === undefined)
       throw new ActorError(
@@ -99,6 +101,7 @@ export class Coordination {
       areCandidatesKnown,
       isComplete,
       hasLeft,
+      zoneOf,
       longestLeaseMs: () => this.ownership.leaseLengths.longestMs,
     });
     if (this.#consensus.guarantees.order !== 'total')

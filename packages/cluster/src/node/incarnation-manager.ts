@@ -325,6 +325,10 @@ export class IncarnationManager {
         config().discovery === undefined ||
         (this.#hasTriedSeeds && this.#newestIncarnation?.components.discovery?.hasResult === true),
       hasLeft: (nodeId) => this.#departedNodes.has(nodeId),
+      zoneOf: (nodeId) => {
+        const members = this.#newestIncarnation?.components.membership?.members();
+        return String(members?.find((one) => one.nodeId === nodeId)?.metadata['zone'] ?? '') || undefined;
+      },
       isComplete: () => this.#newestIncarnation?.components.discovery?.isComplete ?? true,
     });
     this.#coordination.attach(context);

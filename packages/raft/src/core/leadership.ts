@@ -109,7 +109,7 @@ export class Leadership {
     this.#nowTicks++;
     if (this.#transferTarget !== nobody && ++this.#ticksSinceTransferStart >= electionTicks)
       this.#transferTarget = nobody;
-    if (++this.#ticksSinceHeartbeat >= heartbeatTicks) this.#broadcastHeartbeat();
+    if (++this.#ticksSinceHeartbeat >= heartbeatTicks) this.#broadcastHeartbeat('all');
   }
 
   /** Appends an entry to the log. A configuration entry takes effect immediately. */
@@ -225,7 +225,7 @@ export class Leadership {
    */
   flush(): void {
     if (this.#readQueue.hasPending && this.hasCommittedInTerm) {
-      this.#broadcastHeartbeat();
+      this.#broadcastHeartbeat('voters');
       this.#readQueue.assignToRound(this.#heartbeatRounds.lastRound, this.#context.log.commit);
       this.#confirmReads();
     }
@@ -233,11 +233,12 @@ export class Leadership {
       while (!peer.isPaused && this.#sendAppend(id, peer, false));
   }
 
-  #broadcastHeartbeat(): void {
+  #broadcastHeartbeat(audience: 'all' | 'voters'): void {
     const { settings, log, sendQueue, term } = this.#context;
-    this.#ticksSinceHeartbeat = 0;
+    if (audience === 'all') this.#ticksSinceHeartbeat = 0;
     const round = this.#heartbeatRounds.start(this.#nowTicks, settings.electionTicks);
     for (const [to, { session, match }] of this.#followerProgress) {
+      if (audience === 'voters' && !isVoter(this.#configuration, to)) continue;
       // Send no commit index above the follower's match index, because its log may differ from the leader's
       // beyond that point.
       const commit = Math.min(match, log.commit);

@@ -377,6 +377,7 @@ export class GroupHost {
         formerId: () => disk.identity.former?.id,
         isBanned: (nodeId) => this.#groups.get(controlGroup)?.group.replica.isBanned(nodeId) === true,
         hasLeft: (nodeId) => context.hasLeft?.(nodeId) === true,
+        zoneOf: (nodeId) => context.zoneOf?.(nodeId),
         registerMember: (id, nodeId) => this.#transport.registerMember(id, nodeId),
       }),
     );

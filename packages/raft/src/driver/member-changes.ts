@@ -26,6 +26,7 @@ export interface MemberChangesOptions {
   readonly isBanned: (nodeId: NodeId) => boolean;
   /** Returns whether the node has left deliberately and has not rejoined. */
   readonly hasLeft: (nodeId: NodeId) => boolean;
+  readonly zoneOf: (nodeId: NodeId) => string | undefined;
   /**
    * Records the node on which a member runs. Returns false if a different, connected node has that member id.
    */
@@ -50,6 +51,7 @@ export class MemberChanges {
   readonly #leavingNodes = new Map<NodeId, boolean>();
   /** The nodes that are about to stop and may restart. */
   readonly #stoppingNodes = new Set<NodeId>();
+  readonly #zoneOf = (id: PeerId): string | undefined => this.#options.zoneOf(this.#nodeOf(id) ?? '');
 
   constructor(options: MemberChangesOptions) {
     this.#options = options;
@@ -139,7 +141,8 @@ export class MemberChanges {
       const health = this.#getHealthWithoutGracePeriod(other);
       return { ...health, isCaughtUp: health.isCaughtUp || isStopping };
     };
-    return needsVoterChange({ configuration, self, healthOf, votersMax }) ? 'member' : 'settled';
+    const zoneOf = this.#zoneOf;
+    return needsVoterChange({ configuration, self, healthOf, zoneOf, votersMax }) ? 'member' : 'settled';
   }
 
   /**
@@ -182,7 +185,8 @@ export class MemberChanges {
       return;
     }
     const healthOf = (id: PeerId): MemberHealth => this.#healthOf(id);
-    const change = nextMembershipChange({ configuration, self, healthOf, votersMax, replaceAfterMs });
+    const zoneOf = this.#zoneOf;
+    const change = nextMembershipChange({ configuration, self, healthOf, zoneOf, votersMax, replaceAfterMs });
     if (change !== undefined) group.proposeMembershipChange(change);
   }
 

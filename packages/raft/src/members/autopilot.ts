@@ -1,6 +1,6 @@
 // Chooses the leader's next membership change from the health of the members. A change must either improve
-// fault tolerance or remove a lost member, so the changes converge and no member is promoted and demoted
-// repeatedly.
+// fault tolerance, spread the voters more evenly over the zones, or remove a lost member, so the changes
+// converge and no member is promoted and demoted repeatedly.
 import { changed, type ConfigChange, type MembersProposal } from '../core/confchange.ts';
 import { isJoint, type Configuration } from '../core/configuration.ts';
 import type { PeerId } from '../core/peer.ts';
@@ -30,6 +30,8 @@ export interface GroupView {
   /** The leader's member id. */
   readonly self: PeerId;
   readonly healthOf: (id: PeerId) => MemberHealth;
+  /** Returns the zone of a member's node, if it names one. */
+  readonly zoneOf?: (id: PeerId) => string | undefined;
   /** The maximum number of voters: 1, 3, 5 or 7. */
   readonly votersMax: number;
   /** How long a member may be unresponsive before it counts as lost. */
@@ -52,8 +54,8 @@ export function nextMembershipChange(view: GroupView): MembersProposal | undefin
 
 /**
  * Returns whether a change of voters would improve fault tolerance, assuming that every unresponsive member
- * is permanently lost. That is the case if a learner could be promoted, or if lost voters make the quorum
- * larger than necessary.
+ * is permanently lost. That is the case if a learner could be promoted, if a zone has too many voters, or if
+ * lost voters make the quorum larger than necessary.
  */
 export const needsVoterChange = (view: Omit<GroupView, 'replaceAfterMs'>): boolean =>
   computeDueChanges({ ...view, replaceAfterMs: 0 }).some(
@@ -64,6 +66,7 @@ function computeDueChanges({
   configuration,
   self,
   healthOf,
+  zoneOf = () => undefined,
   votersMax,
   replaceAfterMs,
 }: GroupView): readonly ConfigChange[] {
@@ -84,8 +87,11 @@ function computeDueChanges({
   const promotable = learners.filter((id) => isStaying(id) && healthOf(id).isCaughtUp && silentMs(id) < 0);
   const lost = currentVoters.filter((id) => !isAlive(id));
   const ranked = [...currentVoters.filter(isAlive), ...promotable, ...lost];
-  const next = chooseVoters(currentVoters, ranked, votersMax, isAlive);
-  if (next.length === 0) return [];
+  const chosen = chooseVoters(currentVoters, ranked, votersMax, isAlive);
+  if (chosen.length === 0) return [];
+  // The zone of an unresponsive voter may be unknown, so the voters can be counted only while all respond.
+  const isStable = chosen.length === voters.length && voters.every((id) => chosen.includes(id) && silentMs(id) < 0);
+  const next = isStable ? spreadOverZones(chosen, promotable, self, zoneOf) : chosen;
 
   const joining = next.filter((id) => !currentVoters.includes(id));
   const leaving = currentVoters.filter((id) => !next.includes(id)).reverse();
@@ -126,4 +132,27 @@ function chooseVoters(
     if (faultTolerance(next) > faultTolerance(best)) best = next;
   }
   return best.length > 0 ? best : currentVoters;
+}
+
+/**
+ * Returns the voters after one vote has moved from the zone with the most voters to the zone with the fewest,
+ * if that makes the zones more even. The leader and the members without a zone keep their roles.
+ */
+function spreadOverZones(
+  voters: readonly PeerId[],
+  promotable: readonly PeerId[],
+  self: PeerId,
+  zoneOf: (id: PeerId) => string | undefined,
+): readonly PeerId[] {
+  if (promotable.length === 0) return voters;
+  const zones = voters.map(zoneOf);
+  const withVotesOfZone = (id: PeerId): readonly { id: PeerId; votes: number }[] => {
+    const zone = zoneOf(id);
+    return zone === undefined || id === self ? [] : [{ id, votes: zones.filter((one) => one === zone).length }];
+  };
+  const [from] = voters.flatMap(withVotesOfZone).sort((a, b) => b.votes - a.votes);
+  if (from === undefined) return voters;
+  const [to] = promotable.flatMap(withVotesOfZone).sort((a, b) => a.votes - b.votes);
+  if (to === undefined || from.votes - to.votes < 2) return voters;
+  return voters.map((id) => (id === from.id ? to.id : id));
 }
