@@ -215,7 +215,7 @@ export class EntityRouter {
       // stopping until it has the reply.
       if (kinds?.has(name.kind) === false && envelope.reply?.cause === undefined) continue;
       const isDelivered = this.#tryDeliver(name, envelope, epoch);
-      const outage = isDelivered ? undefined : this.#options.ownerships.of(name.kind).outage;
+      const outage = isDelivered ? undefined : this.#reasonNotToBuffer(name, envelope);
       if (isDelivered || outage !== undefined) this.#removeFromBuffer(buffered);
       if (outage !== undefined) this.#rejectMessage(name, envelope, 'no-route', outage);
     }
@@ -331,7 +331,7 @@ export class EntityRouter {
       const moves = new ActorError('ACTOR_SHARD_MOVING', `${entityAddress(name)} is moving to another node.`);
       return this.#rejectMessage(name, envelope, 'no-route', moves);
     }
-    const { outage } = ownerships.of(name.kind);
+    const outage = this.#reasonNotToBuffer(name, envelope);
     if (outage !== undefined) return this.#rejectMessage(name, envelope, 'no-route', outage);
     if (this.#bufferedMessages.size >= bufferedMessagesMax)
       return this.#rejectMessage(name, envelope, 'queue-full');
@@ -348,7 +348,8 @@ export class EntityRouter {
       deadlineMs: nowMs + Math.min(bufferTimeoutMs, leftMs * callerTimeoutFractionMax),
       expire: () => {
         this.#bufferedMessages.delete(buffered);
-        const why = ownerships.of(name.kind).outage;
+        const ownership = ownerships.of(name.kind);
+        const why = ownership.outage ?? ownership.withdrawal;
         const storeOutage = this.#options.storeOutageOf?.(name.kind);
         if (why === undefined && storeOutage !== undefined && this.locate(name) === undefined)
           this.refuse(name, envelope, storeOutage);
@@ -365,6 +366,12 @@ export class EntityRouter {
     };
     if (reply !== undefined) reply.onAbort = withdraw;
     return 'accepted';
+  }
+
+  #reasonNotToBuffer({ kind }: EntityName, { reply }: Envelope): ActorError | undefined {
+    const { outage, withdrawal } = this.#options.ownerships.of(kind);
+    // The sender of a keyed message retries, and finds the new owner sooner than a node that has withdrawn.
+    return outage ?? (reply?.kind === 'ask' && reply.key !== undefined ? withdrawal : undefined);
   }
 
   #removeFromBuffer(buffered: BufferedMessage): void {

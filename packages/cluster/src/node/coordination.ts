@@ -102,6 +102,7 @@ export class Coordination {
       isComplete,
       hasLeft,
       zoneOf,
+      onStallChanged: (isStalled) => this.ownership.setStalled(isStalled),
       longestLeaseMs: () => this.ownership.leaseLengths.longestMs,
     });
     if (this.#consensus.guarantees.order !== 'total')
@@ -131,7 +132,7 @@ export class Coordination {
 
   /** The error that temporarily keeps this node out of the consensus, such as a full disk. */
   get outage(): ActorError | undefined {
-    return this.#consensus.trouble;
+    return this.#consensus.trouble ?? this.ownership.withdrawal;
   }
 
   /**

@@ -65,6 +65,8 @@ export interface Ownership {
   hasHostOtherThan?(nodeId: NodeId): boolean;
   /** The reason why no shard can get an owner right now, or undefined if shards can be assigned. */
   readonly outage: ActorError | undefined;
+  /** The reason why this node has left its shards to other nodes. It may learn their new owners late, or never. */
+  readonly withdrawal?: ActorError | undefined;
   /**
    * Delays a move of a shard until its running handlers finish. It applies only while this node stays in the
    * cluster. The shard keeps its current epoch until it is released.

@@ -34,6 +34,7 @@ class HostHarness {
   constructor(more: Partial<LeaseHolderOptions> = {}) {
     const consensus = {
       leader: () => 'b',
+      nodes: () => [{ isVoter: true }, { isVoter: true }, { isVoter: true }],
       propose: async (bytes: Uint8Array) => {
         const command = decode<TableCommand>(bytes);
         this.commands.push(command);
@@ -282,5 +283,32 @@ describe('a lease holder with a lease table', () => {
       await finish('renewed');
     }
     expect(renewals.map((renewal) => renewal.leaseMs)).toEqual([leaseMs, leaseMs - 1, 100]);
+  });
+});
+
+describe('a lease holder whose disk has stalled', () => {
+  async function stallBeside(names: string): Promise<void> {
+    const host = { incarnation: 1, origin: '', metadata: {}, appVersion: '', knows: 1, kinds: ['cart'] };
+    harness = new HostHarness({ hosts: () => [...names].map((nodeId, id) => ({ ...host, nodeId, id })) });
+    await harness.leaseHolder.addEntityType(kind('cart'));
+    harness.grant();
+    harness.leaseHolder.updateWithdrawal(true);
+  }
+
+  test('keeps its lease if another of three nodes is already missing', async () => {
+    await stallBeside('b');
+    expect(harness.leaseHolder.isHeld).toBe(true);
+  });
+
+  test('gives up its lease before its shards, and never uses that host again', async () => {
+    await stallBeside('bc');
+    expect([harness.leaseHolder.isHeld, harness.commands.length]).toEqual([false, 1]);
+    harness.leaseHolder.updateWithdrawal(false);
+    await harness.simulation.advance(leaseMs);
+    expect(harness.commands).toContainEqual({ do: 'leave', host: 7 });
+    expect(harness.leaseHolder.id).toBeUndefined();
+    harness.enterResult = () => ({ host: 8 });
+    await harness.simulation.advance(leaseMs);
+    expect(harness.leaseHolder.id).toBe(8);
   });
 });

@@ -210,6 +210,7 @@ export class Cell extends Receiver implements ContextOwner {
   protected handleAgainAfter(read: Promise<void>, mailbox: Mailbox): void {
     mailbox.unshift(mailbox.releaseCurrent());
     this.beginInvocation();
+    this.ensureLazyFields().readRunId = this.runId;
     this.awaitInvocation(read, () => this.endInvocation(), false);
   }
 

@@ -51,6 +51,8 @@ export class LazyFields<C extends Child<C>> {
   stoppingController: AbortController | true | undefined = undefined;
   /** The callbacks to run when `ctx.stopping` aborts. */
   stopCallbacks: Set<() => void> | undefined = undefined;
+  /** The id of the last invocation that only waited for a read from the store, and ran none of the actor's code. */
+  readRunId: number | undefined = undefined;
   /** The reason why the actor is stopping or restarting, or has stopped. */
   stopReason: StopReason | undefined = undefined;
 }

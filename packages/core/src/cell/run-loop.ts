@@ -133,6 +133,9 @@ export abstract class RunLoop extends TreeNode implements Runnable {
   enqueueCommand(order: SystemCommand): void {
     if (this.phase === 'stopped') return;
     (this.ensureLazyFields().commands ??= new RingBuffer()).push(order);
+    // Without a lease, the read is useless, and would only keep the mailbox from the entity's next owner.
+    const isLost = order.kind === 'stop' && order.reason.kind === 'lease-lost';
+    if (isLost && this.lazyFields?.readRunId === this.runId) this.abandonInvocation();
     if (!this.isScheduled && !this.isAwaitingHandler) this.schedule();
     if (order.kind === 'stop' || order.kind === 'retire') this.signalStopping();
     const setsDeadline = order.kind === 'stop' ? order.hasDeadline !== false : order.kind === 'verdict';

@@ -124,6 +124,13 @@ export class Raft {
   get lastIndex(): number {
     return this.#log.last;
   }
+  /**
+   * An index in this node's log that the group has committed. A leader stops sending the commit index to a
+   * follower that acknowledges nothing, but still reveals it when it confirms a read.
+   */
+  get knownCommitIndex(): number {
+    return Math.max(this.#log.commit, Math.min(this.#localReads.awaitedIndex, this.#log.last));
+  }
   /** The highest log index that is durable on this node. */
   get durableIndex(): number {
     return this.#writeTracker.durable;
@@ -378,8 +385,9 @@ export class Raft {
     if (leadership !== undefined) {
       leadership.tick();
       // Step down if the disk is stalled or the quorum is lost. Such a leader can't commit anything, and its
-      // heartbeats would prevent the election of a new one.
-      if (this.#isDiskStalled() || !leadership.hasQuorum) this.#becomeFollower(this.#term, nobody);
+      // heartbeats would prevent the election of a new one. Followers that are ahead of its disk take over at once.
+      if (this.#isDiskStalled() && this.#log.commit > this.durableIndex) this.#stepDownAndTransfer(leadership);
+      else if (this.#isDiskStalled() || !leadership.hasQuorum) this.#becomeFollower(this.#term, nobody);
     } else if (this.#electionTimer.hasExpired) {
       if (this.#canCampaign() && !this.#isDiskStalled()) this.#startPreVote();
       else this.#setLeader(nobody);
@@ -641,10 +649,7 @@ export class Raft {
     return { isAccepted: true, term: this.#term, firstIndex: index, lastIndex: index };
   }
 
-  /**
-   * Steps down and hands over to the best successor, once a configuration without this leader is committed
-   * (Raft §6).
-   */
+  /** Steps down and hands over to the best successor. */
   #stepDownAndTransfer(leadership: Leadership): void {
     leadership.flush();
     const successor = leadership.bestSuccessor();

@@ -79,6 +79,11 @@ export class LocalReads {
     return this.#pendingReads.size + this.#confirmedReads.size >= this.#readsMax;
   }
 
+  /** The lowest index that a confirmed read waits for, or 0 if none waits. */
+  get awaitedIndex(): number {
+    return this.#confirmedReads.size === 0 ? 0 : this.#lowestConfirmedIndex;
+  }
+
   has(id: number): boolean {
     return this.#pendingReads.has(id) || this.#confirmedReads.has(id);
   }

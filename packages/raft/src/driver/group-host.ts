@@ -25,6 +25,7 @@ import type { PeerReport, PeerReports } from './peer-reports.ts';
 import { serveGroupRequests, serveSnapshotRequests } from './peer-requests.ts';
 import { controlGroup, Replica } from './replica.ts';
 import { StaleDiskDetector } from './stale-disk.ts';
+import { StallDetector } from './stall-detector.ts';
 import { StoredState } from './stored-state.ts';
 import { type Tunables, LiveOptions } from './live-options.ts';
 import type { GroupMessage } from './wire.ts';
@@ -75,6 +76,7 @@ export class GroupHost {
   readonly #snapshotRpc: RaftRpc;
   readonly #ticker: Ticker;
   readonly #staleDiskDetector: StaleDiskDetector;
+  readonly #stallDetector: StallDetector;
   readonly #groups = new Map<number, HostedGroup>();
   readonly #scheduledGroups = new Set<Group>();
   readonly #snapshotInstaller: SnapshotInstaller;
@@ -109,6 +111,7 @@ export class GroupHost {
       schedule: (group) => this.#schedule(group),
       onFailure: options.onFailure,
     });
+    this.#stallDetector = new StallDetector({ context, groups: this.#groups, electionTicks: tickTiming.electionTicks, write: () => disk.identity.rewrite() });
     this.#rpc = new RaftRpc(openChannel(context, 'raft-calls'), this.#pendingRequests, runtime);
     this.#snapshotRpc = new RaftRpc(openChannel(context, 'raft-snapshots'), this.#pendingRequests, runtime);
     const snapshotTransfer = new SnapshotTransfer(runtime, disk.snapshots);
@@ -417,6 +420,7 @@ export class GroupHost {
 
   #tick(ticks: number): void {
     this.#staleDiskDetector.tick();
+    this.#stallDetector.tick(ticks);
     for (const { group, members } of this.#groups.values()) {
       group.tick(ticks);
       members.tick();

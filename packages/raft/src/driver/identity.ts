@@ -145,6 +145,11 @@ export class Identity {
     return this.#updateRecord({ isPaused: isPaused || undefined });
   }
 
+  /** Stores the record again, and resolves once it is durable. */
+  rewrite(): Promise<void> {
+    return this.#updateRecord({});
+  }
+
   get watermarks(): readonly Watermark[] {
     return this.#watermarks.list;
   }

@@ -1,0 +1,97 @@
+// Tests that a node whose disk has stalled leaves its shards to the other nodes, but only if they can do better.
+
+import { actor, ask, protocol } from '@actor/core';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { World } from '../world.ts';
+import { failuresOfCalls, startCounters } from './counters.ts';
+
+let world: World;
+beforeEach(() => (world = new World(Number(process.env.S??1))));
+afterEach(() => world.stop());
+
+function setSyncMs(names: string, ms: number): void {
+  for (const name of names) world.disks.get(name)?.faults.slow(ms);
+}
+const hostsSeenBy = (name: string): string =>
+  (world.node(name).inspect().ownership?.hosts ?? []).map(({ nodeId }) => nodeId).sort().join('');
+
+/** Starts three nodes. Returns the name of one with the role, and the names of the others. */
+async function startWith(role: 'leader' | 'follower'): Promise<readonly [string, string]> {
+  await startCounters(world, 'abc', () => ({ bootstrapExpect: 3 }));
+  await failuresOfCalls(world, 'abc', 1_000);
+  const leaders = world.node('a').inspect().groups.map(({ leader }) => leader);
+  const name = (role === 'leader' ? leaders[0] : [...'abc'].find((one) => !leaders.includes(one))) ?? '';
+  return [name, 'abc'.replace(name, '')];
+}
+
+test.each([
+  ['follower', 1_500],
+  ['follower', 3_000],
+  ['follower', 20_000],
+  ['leader', 1_500],
+  ['leader', 3_000],
+  ['leader', 20_000],
+] as const)('no keyed call fails when the syncs of a %s take %i ms, or when it returns', async (role, ms) => {
+  const [slow, others] = await startWith(role);
+  setSyncMs(slow, ms);
+  expect(await failuresOfCalls(world, others, 8_000)).toEqual([]);
+  expect(world.node(slow).health().reasons).toEqual([expect.stringContaining('disk has stalled')]);
+  setSyncMs(slow, 0);
+  while (hostsSeenBy(others.charAt(0)) !== 'abc' && world.simulation.nowMs < 60_000)
+    expect(await failuresOfCalls(world, others, 2_000)).toEqual([]);
+  expect(await failuresOfCalls(world, 'abc', 2_000)).toEqual([]);
+  expect(world.node(slow).health().ready).toBe(true);
+  expect(world.node(slow).inspect().shards[0]?.owned).toBe(2);
+});
+
+test('a node whose disk is still slow takes no shards back when the cluster is idle', async () => {
+  const [slow, others] = await startWith('follower');
+  setSyncMs(slow, 3_000);
+  await failuresOfCalls(world, others, 4_000);
+  for (let second = 0; second < 30; second += 1) {
+    expect(hostsSeenBy(others.charAt(0))).toBe(others);
+    await world.simulation.advance(1_000);
+  }
+});
+
+test('a node whose disk stalls again stays away for longer', async () => {
+  const [slow, others] = await startWith('follower');
+  const measureAbsenceMs = async (): Promise<number> => {
+    setSyncMs(slow, 3_000);
+    await failuresOfCalls(world, others, 4_000);
+    setSyncMs(slow, 0);
+    const fromMs = world.simulation.nowMs;
+    while (!world.node(slow).health().ready) await world.simulation.advance(500);
+    return world.simulation.nowMs - fromMs;
+  };
+  const firstMs = await measureAbsenceMs();
+  expect(await measureAbsenceMs()).toBeGreaterThan(firstMs + 5_000);
+});
+
+test.each([
+  ['abc', 900],
+  ['abc', 3_000],
+  ['a', 3_000],
+])('the nodes %s stay ready and keep their shards if all their syncs take %i ms', async (names, ms) => {
+  await startCounters(world, names, () => ({
+    joinAddresses: [...names].map((name) => `${name}.test:1`),
+    bootstrapExpect: names.length,
+  }));
+  await failuresOfCalls(world, names, 1_000);
+  setSyncMs(names, ms);
+  await failuresOfCalls(world, names, 6_000);
+  setSyncMs(names, 0);
+  await world.simulation.advance(6_000);
+  expect(await failuresOfCalls(world, names, 1_000)).toEqual([]);
+  expect(hostsSeenBy('a')).toBe(names);
+});
+
+test('a stalled node keeps serving an entity type that no other node hosts', async () => {
+  const [slow, others] = await startWith('follower');
+  const Printer = protocol('printer', { ping: ask<void, string>() });
+  const printers = world.node(slow).entities(actor(Printer, { on: { ping: () => 'pong' } }), { shards: 1 });
+  await world.simulation.advance(500);
+  setSyncMs(slow, 3_000);
+  await failuresOfCalls(world, others, 4_000);
+  expect(await world.simulation.settle(printers.get('1').ask.ping())).toBe('pong');
+});
