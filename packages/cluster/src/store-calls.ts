@@ -32,6 +32,8 @@ export const isOutcomeUnknown = (error: unknown): boolean =>
   !isActorError(error) || error.outcome === 'unknown';
 
 const defaultRetryPolicy: RetryPolicy = (error, attempts) => {
+  // A call that has timed out may still be running, and its caller has waited long enough.
+  if (isActorError(error, 'ACTOR_STORAGE_IO') && 'timeoutMs' in error.details) return false;
   const isTransient = isOutcomeUnknown(error) && (!isActorError(error) || error.retryable);
   return attempts < attemptsMax && (isTransient || isActorError(error, 'ACTOR_STORAGE_UNAVAILABLE'));
 };

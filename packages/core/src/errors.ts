@@ -196,7 +196,9 @@ export class ActorError extends Error {
     this.code = code;
     // A newer server may send a code that this version doesn't know.
     const traits = isActorErrorCode(code) ? traitsByCode[code] : permanentUnknownOutcomeTraits;
-    this.retryable = options.retryable ?? traits.retryable;
+    // Only the code and the details travel between nodes. The details of a refusal belong to the application.
+    const isStoreOutage = code !== 'ACTOR_REFUSED' && options.details?.['isStoreOutage'] === true;
+    this.retryable = isStoreOutage || (options.retryable ?? traits.retryable);
     this.outcome = options.outcome ?? traits.outcome;
     this.details = options.details ?? {};
     if (options.refusal !== undefined) this.refusal = options.refusal;

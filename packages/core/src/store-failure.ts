@@ -3,6 +3,7 @@
 // wraps it therefore records the kind of store failure in `details.store`.
 
 import { isActorError } from './errors.ts';
+import { isError } from './thrown.ts';
 
 /**
  * How a store failed: `full` if it has no space for the write, or `unavailable` if it failed or didn't
@@ -14,6 +15,8 @@ interface StoreDetails {
   readonly store?: StoreFailure | undefined;
   /** True if one value has exceeded a size limit. Unlike a full store, that doesn't pass with time. */
   readonly isValueTooLarge?: true | undefined;
+  /** True if the store is expected to recover by itself. This makes the error retryable, whatever its code. */
+  readonly isStoreOutage?: true | undefined;
 }
 
 const causesMax = 8;
@@ -43,12 +46,17 @@ export function markStoreOutage(error: unknown): void {
 export function storeDetails(cause: unknown): StoreDetails {
   const store = storeFailureOf(cause);
   if (store === undefined) return {};
+  if (store === 'unavailable' && findInCauses(cause, (error) => isOutage(error) || undefined))
+    return { store, isStoreOutage: true };
   const isValueTooLarge = findInCauses(
     cause,
     (error) => (isActorError(error) && error.details['isValueTooLarge'] === true) || undefined,
   );
   return isValueTooLarge ? { store, isValueTooLarge } : { store };
 }
+
+const isOutage = (error: object): boolean =>
+  classifyErrorIgnoringCauses(error) === 'unavailable' && (isActorError(error) ? error.retryable : isError(error));
 
 /** Returns the first result of `read` that is not undefined, for the error and then for each of its causes. */
 function findInCauses<T>(error: unknown, read: (error: object) => T | undefined): T | undefined {

@@ -64,7 +64,7 @@ const loadWaitFraction = 0.95;
 
 /** Returns a retryable error for an entity state that could not be loaded. */
 export function notLoadedError(cause: unknown): ActorError {
-  if (isActorError(cause) && cause.retryable) return cause;
+  if (isActorError(cause) && cause.retryable && cause.code !== 'ACTOR_STORAGE_IO') return cause;
   const why = isError(cause) ? messageOf(cause) : 'its state has not been loaded yet';
   return new ActorError('ACTOR_STORAGE_UNAVAILABLE', why, { cause, outcome: 'none' });
 }

@@ -451,5 +451,5 @@ const isOutage = (error: unknown): boolean =>
 
 function timeoutError(call: string, outcome: Outcome): ActorError {
   const why = `The store did not respond to "${call}" within ${callTimeoutMs} ms.`;
-  return new ActorError('ACTOR_STORAGE_IO', why, { details: { call, timeoutMs: callTimeoutMs }, outcome });
+  return new ActorError('ACTOR_STORAGE_IO', why, { details: { call, timeoutMs: callTimeoutMs, isStoreOutage: true }, outcome });
 }

@@ -310,5 +310,5 @@ function isUndelivered({ code, details, retryable, outcome }: ActorError): boole
   // Count it as a failed attempt if the entity stopped itself while starting, because it would do the same on
   // every retry.
   if (isInStart === true) return false;
-  return retryable || code === 'ACTOR_TERMINATED' || (code === 'ACTOR_REMOTE' && outcome === 'none');
+  return code === 'ACTOR_REMOTE' ? outcome === 'none' : retryable || code === 'ACTOR_TERMINATED';
 }

@@ -6,7 +6,7 @@ import { World } from '../world.ts';
 import { failuresOfCalls, startCounters } from './counters.ts';
 
 let world: World;
-beforeEach(() => (world = new World(Number(process.env.S??1))));
+beforeEach(() => (world = new World()));
 afterEach(() => world.stop());
 
 function setSyncMs(names: string, ms: number): void {
@@ -72,7 +72,7 @@ test.each([
   ['abc', 900],
   ['abc', 3_000],
   ['a', 3_000],
-])('the nodes %s stay ready and keep their shards if all their syncs take %i ms', async (names, ms) => {
+])('the nodes %s all serve soon after all their syncs took %i ms', async (names, ms) => {
   await startCounters(world, names, () => ({
     joinAddresses: [...names].map((name) => `${name}.test:1`),
     bootstrapExpect: names.length,

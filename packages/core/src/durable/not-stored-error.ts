@@ -15,15 +15,23 @@ export function notStoredError(
 ): ActorError {
   if (notStored.kind === 'skipped') return skippedError(address);
   const { error } = notStored;
-  const { store, isValueTooLarge } = storeDetails(error);
+  const ofStore = storeDetails(error);
+  const { store, isValueTooLarge } = ofStore;
   const isOfStore = store !== undefined || isActorError(error, 'ACTOR_LEASE_LOST');
   // The application's own statements and an oversized state fail the call, as an error of its handler would.
   if (isValueTooLarge === true || (hasStatements && !isOfStore)) return toCallerError(address, method, error);
   const why = `${address} failed to store "${method}": ${messageOf(error)}`;
-  if (!isActorError(error)) return new ActorError('ACTOR_STORAGE_IO', why, { cause: error });
+  if (!isActorError(error)) return new ActorError('ACTOR_STORAGE_IO', why, { details: { ...ofStore }, cause: error });
   const { code, outcome, retryable } = error;
-  const details = { ...error.details, ...(store && { store }) };
+  const details = { ...error.details, ...ofStore };
   return new ActorError(code, why, { details, outcome, retryable, cause: error });
+}
+
+/** Returns the error for a handler that has thrown. It was rolled back, so a reliable call may repeat it after an outage. */
+export function rolledBackError(address: string, method: string, cause: unknown): ActorError {
+  const error = toCallerError(address, method, cause);
+  const { code, retryable, message, details } = error;
+  return code === 'ACTOR_REMOTE' && retryable ? new ActorError('ACTOR_STORAGE_UNAVAILABLE', message, { details, cause }) : error;
 }
 
 export function skippedError(actor: string): ActorError {

@@ -19,7 +19,6 @@ import {
   handlerCancelledError,
   leaseLostError,
   terminatedError,
-  toCallerError,
 } from '../contract/caller-errors.ts';
 import { type Envelope, isReliableAsk } from '../contract/envelope.ts';
 import type { ReplySink } from '../contract/reply.ts';
@@ -35,7 +34,7 @@ import type {
   TransactionStore,
 } from '../kernel/transaction-store.ts';
 import { GroupCommit, type GroupCommitOwner, type NotStored, type WaitingCall } from './group-commit.ts';
-import { notStoredError, skippedError } from './not-stored-error.ts';
+import { notStoredError, skippedError, rolledBackError } from './not-stored-error.ts';
 import { ReadContext } from './read-context.ts';
 import { TransactionContext, type TransactionHost } from './transaction-context.ts';
 import { type Apply, notAsyncError, Transaction } from './transaction.ts';
@@ -235,7 +234,7 @@ export class TransactionRunner implements GroupCommitOwner {
     if (cell.isAbortReason(error))
       return { outcome: 'cancelled', error: handlerCancelledError(cell.address) };
     cell.fail(error, { message });
-    return { outcome: outcomeOf(error), error: toCallerError(cell.address, message, error) };
+    return { outcome: outcomeOf(error), error: rolledBackError(cell.address, message, error) };
   }
 
   // Step 3: the write. Group commit calls these methods in order, and releases the write's calls between the last two.

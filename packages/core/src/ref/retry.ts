@@ -23,7 +23,8 @@ export function mayFareBetter(
   // spawned at the same path and receive the retry. If the outcome is unknown, the handler was interrupted,
   // and the actor may be restarting rather than gone.
   if (code === 'ACTOR_TERMINATED') return uid === undefined || outcome === 'unknown';
-  return retryable || (code === 'ACTOR_REMOTE' && outcome === 'none');
+  // A plain actor's handler that met an outage was not rolled back, so only the application may repeat it.
+  return code === 'ACTOR_REMOTE' ? outcome === 'none' : retryable;
 }
 
 /**

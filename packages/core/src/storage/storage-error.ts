@@ -1,6 +1,7 @@
 // Creates the errors of storage plugins, and converts file system errors to `ActorError`s.
 
 import { ActorError, type ActorErrorCode, systemCode, isActorError } from '../errors.ts';
+import { storeDetails } from '../store-failure.ts';
 import type { DirectoryLock } from '../runtime/file-system.ts';
 import { messageOf } from '../thrown.ts';
 
@@ -18,7 +19,7 @@ export function storageError(error: unknown, doing: string, code?: ActorErrorCod
   const cause = messageOf(error);
   const errorCode = code ?? toStorageCode(error);
   const summary = messagesByErrorCode[errorCode] ?? 'Storage failed';
-  return new ActorError(errorCode, `${summary} while ${doing}: ${cause}`, { cause: error });
+  return new ActorError(errorCode, `${summary} while ${doing}: ${cause}`, { cause: error, details: { ...storeDetails(error) } });
 }
 
 function toStorageCode(error: unknown): ActorErrorCode {

@@ -1,0 +1,124 @@
+// Tests that an outage of the store reaches the caller as a retryable error, whichever step of a call has met it.
+
+import { actor, ActorError, ask, collection, durable, live, memoryStateStore, message, protocol, reliable, type StateStoreFactory, tell, view } from '@actor/core';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+import { World } from '../world.ts';
+
+let world: World;
+let outage: (() => Promise<never>) | undefined;
+let plainRuns: number;
+
+/** Returns the object with methods that fail during the outage. */
+const failing = <T extends object>(object: T): T =>
+  new Proxy(object, {
+    get(target, name) {
+      const value: unknown = Reflect.get(target, name);
+      if (['index', 'items', 'queue'].includes(String(name))) return failing(value as object);
+      if (typeof value !== 'function') return value;
+      return (...all: unknown[]): unknown => (outage && name !== 'capacity' ? outage() : value.apply(target, all));
+    },
+  });
+const store: StateStoreFactory = (context) => failing(memoryStateStore()(context));
+
+const Items = collection<number>('items');
+const Cart = protocol('cart', { add: ask<void, number>(), has: ask<void, boolean>(), ring: tell<void>(), size: view<void, number>() });
+const cart = durable(Cart, {
+  state: () => ({ size: 0 }),
+  views: { size: ({ state }) => state.size },
+  on: {
+    add(ctx) {
+      ctx.collection(Items).put('book', 1);
+      return (ctx.state.size += 1);
+    },
+    has: async (ctx) => (await ctx.collection(Items).get('pen')) !== undefined,
+    ring() {},
+  },
+});
+const Note = protocol('note', { save: ask<void, void>(), store: tell<void>() });
+const note = actor(Note, {
+  state: () => ({}),
+  on: {
+    save: (ctx) => ctx.save(),
+    async store(ctx) {
+      plainRuns += 1;
+      outage = () => Promise.reject(new ActorError('ACTOR_PROPOSAL_DROPPED', 'dropped'));
+      await ctx.save().finally(() => (outage = undefined));
+    },
+  },
+});
+
+beforeEach(async () => {
+  world = new World();
+  plainRuns = 0;
+  await world.of('ab');
+  world.node('a').entities(cart, { store, stateLoss: 'accepted', shards: 1 });
+  world.node('a').entities(note, { store, stateLoss: 'accepted', shards: 1 });
+  await world.simulation.advance(1_000);
+});
+afterEach(() => {
+  outage = undefined;
+  return world.stop();
+});
+
+const options = { timeoutMs: 15_000 };
+
+function callsFrom(node: string): (readonly [string, () => Promise<unknown>])[] {
+  const carts = world.node(node).entities(Cart);
+  const calls: Record<string, (id: string) => Promise<unknown>> = {
+    load: (id) => carts.get(`new ${id}`).ask.add(undefined, options),
+    view: (id) => live(carts.get(`new ${id}`)).size().get(options),
+    save: (id) => carts.get(id).ask.add(undefined, options),
+    'key lookup': (id) => reliable(carts.get(id)).ask.add(undefined, options),
+    'collection read': (id) => carts.get(id).ask.has(undefined, options),
+    'ctx.save()': (id) => world.node(node).entities(Note).get(id).ask.save(undefined, options),
+    query: () => carts.count({}, options),
+    delete: (id) => carts.delete(id, options),
+    'delete unloaded': (id) => carts.delete(`new ${id}`, options),
+    remind: (id) => carts.remind(id, 'ring', { afterMs: 3_600_000 }, message('ring'), options),
+    reminders: (id) => carts.reminders(`new ${id}`, options),
+  };
+  return Object.entries(calls).map(([step, call]) => [`${step} from ${node}`, () => call(`${step} from ${node}`)]);
+}
+
+async function activate(id: string): Promise<void> {
+  await reliable(world.node('a').entities(Cart).get(id)).ask.add();
+  await world.node('a').entities(Note).get(id).ask.save();
+}
+
+test.each<[string, () => Promise<never>]>([
+  ['is down', () => Promise.reject(new ActorError('ACTOR_STORAGE_UNAVAILABLE', 'down'))],
+  ['has no quorum', () => Promise.reject(new ActorError('ACTOR_NO_QUORUM', 'no quorum'))],
+  ['drops proposals', () => Promise.reject(new ActorError('ACTOR_PROPOSAL_DROPPED', 'dropped'))],
+  ['throws the error of its driver', () => Promise.reject(new Error('ECONNREFUSED'))],
+  ['hangs', () => new Promise(() => {})],
+])('while the store %s, every error is retryable, and the retry succeeds afterwards', async (_, fail) => {
+  const calls = [...callsFrom('a'), ...callsFrom('b')];
+  const failures = async (): Promise<(readonly [string, string, boolean])[]> => {
+    const results = calls.map(([name, call]) =>
+      call().then(() => [], ({ code, retryable }: ActorError) => [[name, code, retryable] as const]),
+    );
+    return (await world.simulation.settle(Promise.all(results))).flat();
+  };
+  await world.simulation.settle(Promise.all(calls.map(([id]) => activate(id))));
+  outage = fail;
+  const failed = await failures();
+  expect(failed.filter(([, , retryable]) => !retryable).map(String)).toEqual([]);
+  expect(failed.map(([name]) => name)).toEqual(calls.map(([name]) => name));
+  outage = undefined;
+  await world.simulation.advance(10_000);
+  expect(await failures()).toEqual([]);
+});
+
+test('an error that the store calls permanent is not retryable', async () => {
+  await world.simulation.settle(activate('1'));
+  outage = () => Promise.reject(new ActorError('ACTOR_STORAGE_IO', 'permission denied'));
+  const call = world.node('b').entities(Cart).get('1').ask.add();
+  await expect(world.simulation.settle(call)).rejects.toMatchObject({ retryable: false });
+});
+
+test('a reliable call doesn’t repeat a plain actor’s handler that met an outage, because nothing rolled it back', async () => {
+  await world.simulation.settle(activate('1'));
+  const call = reliable(world.node('b').entities(Note).get('1')).tell.store();
+  await expect(world.simulation.settle(call)).rejects.toMatchObject({ code: 'ACTOR_REMOTE' });
+  expect(plainRuns).toBe(1);
+});
