@@ -56,7 +56,8 @@ export function storeDetails(cause: unknown): StoreDetails {
 }
 
 const isOutage = (error: object): boolean =>
-  classifyErrorIgnoringCauses(error) === 'unavailable' && (isActorError(error) ? error.retryable : isError(error));
+  classifyErrorIgnoringCauses(error) === 'unavailable' &&
+  (isActorError(error) ? error.retryable : isError(error));
 
 /** Returns the first result of `read` that is not undefined, for the error and then for each of its causes. */
 function findInCauses<T>(error: unknown, read: (error: object) => T | undefined): T | undefined {

@@ -9,7 +9,10 @@ test.each([
   ['save append', new Error('ECONNREFUSED')],
 ])('a start is retryable while "%s" fails with %s, and succeeds afterwards', async (calls, error) => {
   const world = new World();
-  const runs = await world.node('a', workflow(Job, async (_, input) => input));
+  const runs = await world.node(
+    'a',
+    workflow(Job, async (_, input) => input),
+  );
   world.failsCall = (name) => {
     if (calls.split(' ').includes(name)) throw error;
     return false;

@@ -451,5 +451,8 @@ const isOutage = (error: unknown): boolean =>
 
 function timeoutError(call: string, outcome: Outcome): ActorError {
   const why = `The store did not respond to "${call}" within ${callTimeoutMs} ms.`;
-  return new ActorError('ACTOR_STORAGE_IO', why, { details: { call, timeoutMs: callTimeoutMs, isStoreOutage: true }, outcome });
+  return new ActorError('ACTOR_STORAGE_IO', why, {
+    details: { call, timeoutMs: callTimeoutMs, isStoreOutage: true },
+    outcome,
+  });
 }

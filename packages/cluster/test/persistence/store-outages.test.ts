@@ -1,6 +1,20 @@
 // Tests that an outage of the store reaches the caller as a retryable error, whichever step of a call has met it.
 
-import { actor, ActorError, ask, collection, durable, live, memoryStateStore, message, protocol, reliable, type StateStoreFactory, tell, view } from '@actor/core';
+import {
+  actor,
+  ActorError,
+  ask,
+  collection,
+  durable,
+  live,
+  memoryStateStore,
+  message,
+  protocol,
+  reliable,
+  type StateStoreFactory,
+  tell,
+  view,
+} from '@actor/core';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { World } from '../world.ts';
 
@@ -15,13 +29,19 @@ const failing = <T extends object>(object: T): T =>
       const value: unknown = Reflect.get(target, name);
       if (['index', 'items', 'queue'].includes(String(name))) return failing(value as object);
       if (typeof value !== 'function') return value;
-      return (...all: unknown[]): unknown => (outage && name !== 'capacity' ? outage() : value.apply(target, all));
+      return (...all: unknown[]): unknown =>
+        outage && name !== 'capacity' ? outage() : value.apply(target, all);
     },
   });
 const store: StateStoreFactory = (context) => failing(memoryStateStore()(context));
 
 const Items = collection<number>('items');
-const Cart = protocol('cart', { add: ask<void, number>(), has: ask<void, boolean>(), ring: tell<void>(), size: view<void, number>() });
+const Cart = protocol('cart', {
+  add: ask<void, number>(),
+  has: ask<void, boolean>(),
+  ring: tell<void>(),
+  size: view<void, number>(),
+});
 const cart = durable(Cart, {
   state: () => ({ size: 0 }),
   views: { size: ({ state }) => state.size },
@@ -66,7 +86,10 @@ function callsFrom(node: string): (readonly [string, () => Promise<unknown>])[] 
   const carts = world.node(node).entities(Cart);
   const calls: Record<string, (id: string) => Promise<unknown>> = {
     load: (id) => carts.get(`new ${id}`).ask.add(undefined, options),
-    view: (id) => live(carts.get(`new ${id}`)).size().get(options),
+    view: (id) =>
+      live(carts.get(`new ${id}`))
+        .size()
+        .get(options),
     save: (id) => carts.get(id).ask.add(undefined, options),
     'key lookup': (id) => reliable(carts.get(id)).ask.add(undefined, options),
     'collection read': (id) => carts.get(id).ask.has(undefined, options),
@@ -77,7 +100,10 @@ function callsFrom(node: string): (readonly [string, () => Promise<unknown>])[] 
     remind: (id) => carts.remind(id, 'ring', { afterMs: 3_600_000 }, message('ring'), options),
     reminders: (id) => carts.reminders(`new ${id}`, options),
   };
-  return Object.entries(calls).map(([step, call]) => [`${step} from ${node}`, () => call(`${step} from ${node}`)]);
+  return Object.entries(calls).map(([step, call]) => [
+    `${step} from ${node}`,
+    () => call(`${step} from ${node}`),
+  ]);
 }
 
 async function activate(id: string): Promise<void> {
@@ -95,7 +121,10 @@ test.each<[string, () => Promise<never>]>([
   const calls = [...callsFrom('a'), ...callsFrom('b')];
   const failures = async (): Promise<(readonly [string, string, boolean])[]> => {
     const results = calls.map(([name, call]) =>
-      call().then(() => [], ({ code, retryable }: ActorError) => [[name, code, retryable] as const]),
+      call().then(
+        () => [],
+        ({ code, retryable }: ActorError) => [[name, code, retryable] as const],
+      ),
     );
     return (await world.simulation.settle(Promise.all(results))).flat();
   };

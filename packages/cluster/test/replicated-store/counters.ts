@@ -28,7 +28,12 @@ export async function failuresOfCalls(world: World, names: string, forMs: number
   for (let at = 0; at < forMs / 200; at += 1) {
     const counters = world.node(names.charAt(at % names.length)).entities(Counter);
     const call = reliable(counters.get(`${at % 13}`)).ask.add(1, { timeoutMs: 5_000 });
-    calls.push(call.then(() => [], ({ code }: ActorError) => [code]));
+    calls.push(
+      call.then(
+        () => [],
+        ({ code }: ActorError) => [code],
+      ),
+    );
     await world.simulation.advance(200);
   }
   return (await world.simulation.settle(Promise.all(calls))).flat();

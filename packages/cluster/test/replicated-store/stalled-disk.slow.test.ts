@@ -13,13 +13,19 @@ function setSyncMs(names: string, ms: number): void {
   for (const name of names) world.disks.get(name)?.faults.slow(ms);
 }
 const hostsSeenBy = (name: string): string =>
-  (world.node(name).inspect().ownership?.hosts ?? []).map(({ nodeId }) => nodeId).sort().join('');
+  (world.node(name).inspect().ownership?.hosts ?? [])
+    .map(({ nodeId }) => nodeId)
+    .sort()
+    .join('');
 
 /** Starts three nodes. Returns the name of one with the role, and the names of the others. */
 async function startWith(role: 'leader' | 'follower'): Promise<readonly [string, string]> {
   await startCounters(world, 'abc', () => ({ bootstrapExpect: 3 }));
   await failuresOfCalls(world, 'abc', 1_000);
-  const leaders = world.node('a').inspect().groups.map(({ leader }) => leader);
+  const leaders = world
+    .node('a')
+    .inspect()
+    .groups.map(({ leader }) => leader);
   const name = (role === 'leader' ? leaders[0] : [...'abc'].find((one) => !leaders.includes(one))) ?? '';
   return [name, 'abc'.replace(name, '')];
 }

@@ -21,7 +21,8 @@ export function notStoredError(
   // The application's own statements and an oversized state fail the call, as an error of its handler would.
   if (isValueTooLarge === true || (hasStatements && !isOfStore)) return toCallerError(address, method, error);
   const why = `${address} failed to store "${method}": ${messageOf(error)}`;
-  if (!isActorError(error)) return new ActorError('ACTOR_STORAGE_IO', why, { details: { ...ofStore }, cause: error });
+  if (!isActorError(error))
+    return new ActorError('ACTOR_STORAGE_IO', why, { details: { ...ofStore }, cause: error });
   const { code, outcome, retryable } = error;
   const details = { ...error.details, ...ofStore };
   return new ActorError(code, why, { details, outcome, retryable, cause: error });
@@ -31,7 +32,9 @@ export function notStoredError(
 export function rolledBackError(address: string, method: string, cause: unknown): ActorError {
   const error = toCallerError(address, method, cause);
   const { code, retryable, message, details } = error;
-  return code === 'ACTOR_REMOTE' && retryable ? new ActorError('ACTOR_STORAGE_UNAVAILABLE', message, { details, cause }) : error;
+  return code === 'ACTOR_REMOTE' && retryable
+    ? new ActorError('ACTOR_STORAGE_UNAVAILABLE', message, { details, cause })
+    : error;
 }
 
 export function skippedError(actor: string): ActorError {

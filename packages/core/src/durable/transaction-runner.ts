@@ -15,11 +15,7 @@ import type { Cell } from '../cell/cell.ts';
 import type { Hook } from '../cell/lifecycle.ts';
 import type { Mailbox } from '../cell/mailbox.ts';
 import { MessageScope } from '../cell/message-scope.ts';
-import {
-  handlerCancelledError,
-  leaseLostError,
-  terminatedError,
-} from '../contract/caller-errors.ts';
+import { handlerCancelledError, leaseLostError, terminatedError } from '../contract/caller-errors.ts';
 import { type Envelope, isReliableAsk } from '../contract/envelope.ts';
 import type { ReplySink } from '../contract/reply.ts';
 import { endedError } from '../draft/draft.ts';

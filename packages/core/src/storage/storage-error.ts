@@ -19,7 +19,10 @@ export function storageError(error: unknown, doing: string, code?: ActorErrorCod
   const cause = messageOf(error);
   const errorCode = code ?? toStorageCode(error);
   const summary = messagesByErrorCode[errorCode] ?? 'Storage failed';
-  return new ActorError(errorCode, `${summary} while ${doing}: ${cause}`, { cause: error, details: { ...storeDetails(error) } });
+  return new ActorError(errorCode, `${summary} while ${doing}: ${cause}`, {
+    cause: error,
+    details: { ...storeDetails(error) },
+  });
 }
 
 function toStorageCode(error: unknown): ActorErrorCode {

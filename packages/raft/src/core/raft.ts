@@ -386,7 +386,8 @@ export class Raft {
       leadership.tick();
       // Step down if the disk is stalled or the quorum is lost. Such a leader can't commit anything, and its
       // heartbeats would prevent the election of a new one. Followers that are ahead of its disk take over at once.
-      if (this.#isDiskStalled() && this.#log.commit > this.durableIndex) this.#stepDownAndTransfer(leadership);
+      if (this.#isDiskStalled() && this.#log.commit > this.durableIndex)
+        this.#stepDownAndTransfer(leadership);
       else if (this.#isDiskStalled() || !leadership.hasQuorum) this.#becomeFollower(this.#term, nobody);
     } else if (this.#electionTimer.hasExpired) {
       if (this.#canCampaign() && !this.#isDiskStalled()) this.#startPreVote();

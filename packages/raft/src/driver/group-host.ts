@@ -111,7 +111,12 @@ export class GroupHost {
       schedule: (group) => this.#schedule(group),
       onFailure: options.onFailure,
     });
-    this.#stallDetector = new StallDetector({ context, groups: this.#groups, electionTicks: tickTiming.electionTicks, write: () => disk.identity.rewrite() });
+    this.#stallDetector = new StallDetector({
+      context,
+      groups: this.#groups,
+      electionTicks: tickTiming.electionTicks,
+      write: () => disk.identity.rewrite(),
+    });
     this.#rpc = new RaftRpc(openChannel(context, 'raft-calls'), this.#pendingRequests, runtime);
     this.#snapshotRpc = new RaftRpc(openChannel(context, 'raft-snapshots'), this.#pendingRequests, runtime);
     const snapshotTransfer = new SnapshotTransfer(runtime, disk.snapshots);

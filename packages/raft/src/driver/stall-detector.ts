@@ -49,7 +49,8 @@ export class StallDetector {
       return 0;
     }
     const marks = (this.#unwritten.get(number) ?? []).filter((mark) => mark.index > core.durableIndex);
-    if (marks.length < lagMaxTimeouts * this.#options.electionTicks) marks.push({ index, tick: this.#nowTicks });
+    if (marks.length < lagMaxTimeouts * this.#options.electionTicks)
+      marks.push({ index, tick: this.#nowTicks });
     this.#unwritten.set(number, marks);
     return this.#nowTicks - (marks[0]?.tick ?? this.#nowTicks);
   }
@@ -87,7 +88,8 @@ export class StallDetector {
   }
 
   #postponeRecovery(): void {
-    this.#recoveryAtMs = this.#options.context.runtime.monotonicMs() + backoffMs(recoveryBackoff, this.#recentStalls);
+    this.#recoveryAtMs =
+      this.#options.context.runtime.monotonicMs() + backoffMs(recoveryBackoff, this.#recentStalls);
   }
 
   #setStalled(isStalled: boolean): void {

@@ -90,7 +90,8 @@ function computeDueChanges({
   const chosen = chooseVoters(currentVoters, ranked, votersMax, isAlive);
   if (chosen.length === 0) return [];
   // The zone of an unresponsive voter may be unknown, so the voters can be counted only while all respond.
-  const isStable = chosen.length === voters.length && voters.every((id) => chosen.includes(id) && silentMs(id) < 0);
+  const isStable =
+    chosen.length === voters.length && voters.every((id) => chosen.includes(id) && silentMs(id) < 0);
   const next = isStable ? spreadOverZones(chosen, promotable, self, zoneOf) : chosen;
 
   const joining = next.filter((id) => !currentVoters.includes(id));
@@ -148,7 +149,9 @@ function spreadOverZones(
   const zones = voters.map(zoneOf);
   const withVotesOfZone = (id: PeerId): readonly { id: PeerId; votes: number }[] => {
     const zone = zoneOf(id);
-    return zone === undefined || id === self ? [] : [{ id, votes: zones.filter((one) => one === zone).length }];
+    return zone === undefined || id === self
+      ? []
+      : [{ id, votes: zones.filter((one) => one === zone).length }];
   };
   const [from] = voters.flatMap(withVotesOfZone).sort((a, b) => b.votes - a.votes);
   if (from === undefined) return voters;
