@@ -191,4 +191,13 @@ export const mutations: readonly Mutation[] = [
     run: { vitest: '--mode quick cluster/test/node/pause -t earlier' },
     report: /FAIL .* a member of an earlier release is named in a health warning/,
   },
+  {
+    guarantee: 'Rolling upgrades',
+    bug: 'a node takes shards before it has read its store',
+    file: 'cluster/dist/entities/store-starter.js',
+    text: 'setStoreReadable(type.name, isReadable)',
+    replacement: 'setStoreReadable(type.name, true)',
+    run: { vitest: '--mode slow planned.sim' },
+    report: /"call \d+: /,
+  },
 ];
