@@ -2,6 +2,7 @@
 
 /**
  * Returns true for the oldest release that a run supports. It has no reliable asks and no replicas on disk, and its
- * entities and locks may learn late that they have lost their ownership.
+ * entities and locks may learn late that they have lost their ownership. It also acknowledges a retried write that
+ * the synchronous standby doesn't have.
  */
 export const isOldestRelease = (release: string | undefined): boolean => release === 'da64e3d6';
