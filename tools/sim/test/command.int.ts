@@ -4,6 +4,9 @@ import { fileURLToPath } from 'node:url';
 
 const main = fileURLToPath(new URL('../dist/main.js', import.meta.url));
 
+/** Ends a command that hangs. Vitest can't interrupt a synchronous test, so its own timeout must not be shorter. */
+export const timeoutMs = 20 * 60_000;
+
 interface CommandResult {
   readonly status: number | null;
   readonly stdout: string;
@@ -11,6 +14,9 @@ interface CommandResult {
 }
 
 export function sim(...args: readonly string[]): CommandResult {
-  const { status, stdout, stderr } = spawnSync(process.execPath, [main, ...args], { encoding: 'utf8' });
+  const { status, stdout, stderr } = spawnSync(process.execPath, [main, ...args], {
+    encoding: 'utf8',
+    timeout: timeoutMs,
+  });
   return { status, stdout, stderr };
 }

@@ -5,14 +5,14 @@ import { type Execution, Ledger, type RunRecord } from '../src/ledger/ledger.ts'
 import { completionsOf } from '../src/ledger/model.ts';
 import type { Block, Release, Step } from '../src/ledger/program.ts';
 import { checkRun } from '../src/ledger/verdict.ts';
-import { sim } from './command.int.ts';
+import { sim, timeoutMs } from './command.int.ts';
 
 const ledgerSim = (...args: readonly string[]): ReturnType<typeof sim> =>
   sim('ledger', '--workers', '1', ...args);
 
 const release: Release = { version: 1, isStrict: false, hasRenames: false, hasReorders: false };
 
-describe('pnpm sim ledger', { timeout: 300_000 }, () => {
+describe('pnpm sim ledger', { timeout: timeoutMs }, () => {
   test('the ledger simulation passes and prints a count for each kind of event', () => {
     const { status, stdout } = ledgerSim('--seeds', '6');
     expect(stdout).toMatch(/^6 seeds, 0 failed\./m);

@@ -1,7 +1,7 @@
 // Runs the PostgreSQL simulation through its command, against a real server with faults.
 import { expect, test } from 'vitest';
 import { hasPostgres } from '../../../packages/postgres/test/server.int.ts';
-import { sim } from './command.int.ts';
+import { sim, timeoutMs } from './command.int.ts';
 
 test.skipIf(!hasPostgres)(
   'the guarantees of a cluster on PostgreSQL hold despite server faults',
@@ -10,5 +10,5 @@ test.skipIf(!hasPostgres)(
     expect(stdout).toMatch(/^2 seeds, 0 failed\./m);
     expect(status).toBe(0);
   },
-  300_000,
+  timeoutMs,
 );

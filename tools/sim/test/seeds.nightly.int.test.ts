@@ -1,7 +1,7 @@
 // Simulation tests that need many runs or long ones.
 import { describe, expect, test } from 'vitest';
 import type { Outcome } from '../src/job.ts';
-import { sim } from './command.int.ts';
+import { sim, timeoutMs } from './command.int.ts';
 
 const outcomes = (stdout: string): readonly Outcome[] =>
   stdout
@@ -10,21 +10,29 @@ const outcomes = (stdout: string): readonly Outcome[] =>
     .map((line) => JSON.parse(line) as Outcome)
     .toSorted((a, b) => a.job.seed - b.job.seed);
 
-test('a cluster seed produces the same trace with one worker and with two', () => {
-  const range = ['cluster', '--seeds', '2', '--first-seed', '3', '--nodes', '3', '--json'];
-  const [one, two] = ['1', '2'].map((workers) => outcomes(sim(...range, '--workers', workers).stdout));
-  expect(one).toHaveLength(2);
-  expect(two).toEqual(one);
-  expect(one?.[0]?.traceHash).not.toBe(one?.[1]?.traceHash);
-}, 300_000);
+test(
+  'a cluster seed produces the same trace with one worker and with two',
+  () => {
+    const range = ['cluster', '--seeds', '2', '--first-seed', '3', '--nodes', '3', '--json'];
+    const [one, two] = ['1', '2'].map((workers) => outcomes(sim(...range, '--workers', workers).stdout));
+    expect(one).toHaveLength(2);
+    expect(two).toEqual(one);
+    expect(one?.[0]?.traceHash).not.toBe(one?.[1]?.traceHash);
+  },
+  timeoutMs,
+);
 
-test('the gossip guarantees hold in small groups under faults for 29 more seeds', () => {
-  const { status, stdout } = sim('gossip', '--seeds', '29', '--first-seed', '101');
-  expect(stdout).toMatch(/^29 seeds, 0 failed\./m);
-  expect(status).toBe(0);
-}, 300_000);
+test(
+  'the gossip guarantees hold in small groups under faults for 29 more seeds',
+  () => {
+    const { status, stdout } = sim('gossip', '--seeds', '29', '--first-seed', '101');
+    expect(stdout).toMatch(/^29 seeds, 0 failed\./m);
+    expect(status).toBe(0);
+  },
+  timeoutMs,
+);
 
-describe('pnpm sim ledger', { timeout: 300_000 }, () => {
+describe('pnpm sim ledger', { timeout: timeoutMs }, () => {
   const ledgerSim = (...args: readonly string[]): ReturnType<typeof sim> =>
     sim('ledger', '--workers', '1', ...args);
 
@@ -50,21 +58,29 @@ describe('pnpm sim ledger', { timeout: 300_000 }, () => {
   });
 });
 
-test('--fresh picks new seeds and prints how to repeat them', () => {
-  const fresh = (...args: readonly string[]): string =>
-    sim('cluster', '--seeds', '1', '--nodes', '1', ...args).stdout;
-  const [, first = ''] = /^Fresh seeds: .* --first-seed (\d+)$/m.exec(fresh('--fresh')) ?? [];
-  expect(Number(first)).toBeGreaterThanOrEqual(1_000_000);
-  expect(fresh('--first-seed', first)).toMatch(/^1 seeds, 0 failed\./m);
-}, 300_000);
+test(
+  '--fresh picks new seeds and prints how to repeat them',
+  () => {
+    const fresh = (...args: readonly string[]): string =>
+      sim('cluster', '--seeds', '1', '--nodes', '1', ...args).stdout;
+    const [, first = ''] = /^Fresh seeds: .* --first-seed (\d+)$/m.exec(fresh('--fresh')) ?? [];
+    expect(Number(first)).toBeGreaterThanOrEqual(1_000_000);
+    expect(fresh('--first-seed', first)).toMatch(/^1 seeds, 0 failed\./m);
+  },
+  timeoutMs,
+);
 
-test('a thousand gossip nodes converge, and each then sends as little per minute as in a cluster of ten', () => {
-  const { status, stdout } = sim('gossip', '--nodes', '1000', '--row', 'load');
-  expect(stdout).toMatch(/^4 of 4 figures met\.$/m);
-  expect(status).toBe(0);
-}, 300_000);
+test(
+  'a thousand gossip nodes converge, and each then sends as little per minute as in a cluster of ten',
+  () => {
+    const { status, stdout } = sim('gossip', '--nodes', '1000', '--row', 'load');
+    expect(stdout).toMatch(/^4 of 4 figures met\.$/m);
+    expect(status).toBe(0);
+  },
+  timeoutMs,
+);
 
-describe('pnpm sim cluster', { timeout: 300_000 }, () => {
+describe('pnpm sim cluster', { timeout: timeoutMs }, () => {
   test('--workflows checks workflow results against the effects of their steps', () => {
     const { status, stdout } = sim('cluster', '--workflows', '--seeds', '1', '--nodes', '2');
     expect(stdout).toMatch(/^1 seeds, 0 failed\./m);
