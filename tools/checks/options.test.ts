@@ -30,10 +30,10 @@ function* optionsIn(report: string): Iterable<Option> {
     owner = /^(?:export )?(?:interface|class|type|function) ([\w$]+)/.exec(line)?.[1] ?? owner;
     const [, indent, name] = /^( +)(?:readonly )?([\w$]+)\?: /.exec(line) ?? [];
     if (indent === undefined || name === undefined) continue;
-    // A property's type ends on its own line, or at the closing brace with the same indentation.
+    // A property's type ends on its own line, or at the last closing brace with the same indentation.
     const isWhole = line.endsWith(';');
     const rest = lines.slice(at + 1);
-    const last = isWhole ? -1 : rest.findIndex((next) => next.startsWith(`${indent}}`));
+    const last = isWhole ? -1 : rest.findIndex((next) => next.startsWith(`${indent}}`) && next.endsWith(';'));
     yield { owner, name, type: [line, ...rest.slice(0, last + 1)].join('\n') };
   }
 }

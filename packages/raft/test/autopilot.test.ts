@@ -162,7 +162,7 @@ test.for([
 
 describe('the membership autopilot, for any member health', () => {
   const member = fc.tuple(fc.boolean(), fc.constantFrom('', '', '', 'x', '~', '?', '!', '>'));
-  const clusters = fc
+  const clusters: fc.Arbitrary<Cluster> = fc
     .tuple(fc.array(member, { maxLength: 8 }), fc.constantFrom(1, 3, 5, 7))
     .map(([others, votersMax]) => {
       const ids = others.map(([isVoter, mark], at) => ({ id: at + 2, isVoter, mark }));

@@ -3,6 +3,7 @@
 
 import {
   ActorError,
+  type ActorErrorCode,
   type CapacityUsage,
   type NodeId,
   type Protocol,
@@ -81,6 +82,13 @@ const forwardedStreamWaitMs = 1_000;
  * time, this node still tells the shard's new owner that it holds messages for the shard.
  */
 const forwardedInFlightMaxMs = 1_000;
+/** The error codes of activation failures that may succeed on a retry. */
+const transientErrorCodes: ReadonlySet<ActorErrorCode> = new Set([
+  'ACTOR_SHARD_MOVING',
+  'ACTOR_STORAGE_UNAVAILABLE',
+  'ACTOR_STORAGE_FULL',
+  'ACTOR_MAILBOX_FULL',
+]);
 
 /**
  * The target entity of a message, with its cached route. The route is valid until any shard changes owner, or
@@ -388,7 +396,7 @@ export class EntityRouter {
     const text = messageOf(cause);
     // Keep the code of a transient error, because a retry may succeed on another node, after a deployment, or
     // once the database is available again.
-    const isTransient = isActorError(cause) && cause.retryable;
+    const isTransient = isActorError(cause) && transientErrorCodes.has(cause.code);
     const { isInStart } = isActorError(cause, 'ACTOR_TERMINATED') ? cause.details : {};
     const code = isTransient ? cause.code : isInStart === true ? 'ACTOR_TERMINATED' : 'ACTOR_REMOTE';
     const why = new ActorError(code, `${address} failed to start: ${text}`, {

@@ -43,7 +43,7 @@ function hostOf(
   };
   return new EntityHost({
     gate: openGate,
-    shedder: new LoadShedder(options.runtime),
+    shedder: new LoadShedder(options.runtime, undefined),
     ownership: complete,
     shards: new ShardSet('clerk', complete),
     requests: new Map(),

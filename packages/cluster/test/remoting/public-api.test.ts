@@ -204,6 +204,7 @@ describe('public names', () => {
       'ReplicatedState',
       'defaultConfig',
       'defaultRemotingLimits',
+      'describeRecovery',
       'heartbeats',
       'msgpack',
       'replicatedState',

@@ -4,7 +4,7 @@ import { type ActorError, ask, durable, protocol, reliable } from '@actor/core';
 import { type ClusterConfig, replicatedState } from '../../src/index.ts';
 import type { World } from '../world.ts';
 
-export const Counter = protocol('counter', { add: ask<number, number>() });
+const Counter = protocol('counter', { add: ask<number, number>() });
 const counter = durable(Counter, {
   state: () => ({ total: 0 }),
   on: { add: (ctx, amount) => (ctx.state.total += amount) },

@@ -87,9 +87,9 @@ test.each([
     replicated,
     (cluster: ClusterManager, dir: string) => cluster.backup(`${dir}/second`),
   ],
-])('%s fails if a page has lost a record', async (_, { file, storeIn }, copy) => {
-  const dir = await createDamagedNode({ file, storeIn });
-  const { cluster } = await start(dir, storeIn(`${dir}/states`));
+])('%s fails if a page has lost a record', async (_, kind, copy) => {
+  const dir = await createDamagedNode(kind);
+  const { cluster } = await start(dir, kind.storeIn(`${dir}/states`));
   await expect(copy(cluster, dir)).rejects.toThrow('but the file should have');
 });
 

@@ -2,10 +2,10 @@
 // so health checks can call it.
 
 import { ActorError, type GroupInspection } from '@actor/core';
-import type { StoreAdapter } from '../persistence/store-adapter.ts';
 import { diskGroupOf } from '../replicated-store/disk-group.ts';
 import { ReplicatedState } from '../replicated-store/replicated-state.ts';
 import { storedOnDiskError } from '../replicated-store/state-machine.ts';
+import type { StoreAdapter } from './store-adapter.ts';
 
 export function findReplicaProblem(
   store: StoreAdapter,
