@@ -51,6 +51,24 @@ describe('ReadIndex reads', () => {
     expect(heartbeats).toBe(5);
   });
 
+  test('the heartbeats of reads don’t each resend the entries that a follower lacks', () => {
+    const cluster = new Cluster(three);
+    let appends = 0;
+    cluster.passes = ({ kind, to }) => {
+      if (kind !== 'append-entries' || to !== 3) return true;
+      appends++;
+      return false;
+    };
+    cluster.elect(1);
+    appends = 0;
+    for (let id = 1; id <= 50; id++) {
+      cluster.raft(1).readIndex(id);
+      cluster.settle();
+    }
+    expect(cluster.node(1).reads).toHaveLength(50);
+    expect(appends).toBe(1);
+  });
+
   test('a deposed leader serves no read while a new leader commits entries', () => {
     const cluster = new Cluster(three);
     cluster.elect(1);

@@ -163,9 +163,13 @@ export class Leadership {
     if (reply.round <= peer.round) return;
     peer.round = reply.round;
     if (!reply.isStalled) peer.lastReplyTick = this.#nowTicks;
-    peer.resume();
-    const isBehind = peer.match < this.#context.log.last || reply.isDamaged;
-    if (isBehind && !peer.isPaused) this.#sendAppend(reply.from, peer, true);
+    // Every batch of reads has a heartbeat, so a follower that was busy answers hundreds of them at once.
+    if (peer.lastResumeTick !== this.#nowTicks) {
+      peer.lastResumeTick = this.#nowTicks;
+      peer.resume();
+      const isBehind = peer.match < this.#context.log.last || reply.isDamaged;
+      if (isBehind && !peer.isPaused) this.#sendAppend(reply.from, peer, true);
+    }
     this.#confirmReads();
   }
 

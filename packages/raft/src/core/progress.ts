@@ -31,6 +31,8 @@ export class Progress {
    * network may repeat old messages from a dead follower.
    */
   lastReplyTick: number;
+  /** The leader's tick count when a heartbeat reply last allowed a repeated append. */
+  lastResumeTick = -1;
 
   constructor(session: number, next: number, now: number, limits: InflightLimits) {
     this.session = session;
