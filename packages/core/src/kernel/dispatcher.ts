@@ -16,6 +16,8 @@ export interface Runnable {
 }
 
 const batchSize = 64;
+/** The longest turn, as a multiple of `turnMs`. */
+const turnStretchMax = 8;
 /** The number of items that end a turn even if the clock doesn't advance, as in a simulation. */
 const turnItemsMax = 100_000;
 /**
@@ -29,7 +31,8 @@ const continuationMicrotasksMax = 4;
 
 export class Dispatcher {
   readonly #runtime: Runtime;
-  readonly #turnBudgetMs: number;
+  readonly #turnMs: number;
+  #turnBudgetMs: number;
   /** The queue of runnables. Only the dispatcher may change it. */
   readonly readyQueue: RingBuffer<Runnable> = new RingBuffer();
   /** The handlers that can continue. They alternate with the runnables, instead of waiting behind all of them. */
@@ -59,7 +62,7 @@ export class Dispatcher {
   constructor(runtime: Runtime, turnMs: number, wrap: (work: () => void) => void = (work) => work()) {
     this.#runtime = runtime;
     this.#wrapTurn = wrap;
-    this.#turnBudgetMs = turnMs;
+    this.#turnMs = this.#turnBudgetMs = turnMs;
   }
 
   schedule(runnable: Runnable): void {
@@ -198,6 +201,10 @@ export class Dispatcher {
   readonly #nextTurn = (): void => {
     this.#isBudgetSpent = this.#isTiming = false;
     this.#turnUsedMs = this.#turnItemCount = this.#microtasksToWait = 0;
+    // Actors that had to wait get as much time as timers and I/O took. With a fixed budget, their writes would stay in
+    // small batches, and a busy node would accept calls faster than it handles them.
+    const waitedMs = this.#hasWork ? this.#runtime.monotonicMs() - this.#lastClockMs : 0;
+    this.#turnBudgetMs = Math.min(Math.max(this.#turnMs, waitedMs), this.#turnMs * turnStretchMax);
     if (this.#hasWork) this.#drain();
   };
 }

@@ -50,7 +50,8 @@ export interface ActorSystemOptions {
   readonly askTimeoutMs?: number | undefined;
   /**
    * How long actors may run before they yield to timers and I/O, in milliseconds. A lower value reduces
-   * socket latency, and a higher one increases message throughput.
+   * socket latency, and a higher one increases message throughput. While I/O takes longer than this, waiting actors
+   * get equal time, up to eight times this value.
    * @defaultValue 2
    */
   readonly turnMs?: number | undefined;
