@@ -43,6 +43,8 @@ interface RetainedEntityType {
 const ownerPropagationDelayMs = 200;
 /** The fraction of the remaining handover time that lock holders get to release their locks. */
 const lockReleaseTimeFraction = 0.5;
+/** The number of active entities of one type that can stop together without a noticeable delay of their calls. */
+const entitiesStoppedTogetherMax = 1_000;
 
 const isRunningBackgroundWork = ({ present, isEnding }: Activation): boolean =>
   !isEnding && present?.hasBackgroundWork === true;
@@ -66,6 +68,17 @@ export class Departure {
 
   retains(kind: string): boolean {
     return this.#retainedTypes.has(kind);
+  }
+
+  /**
+   * Lets the leader move the shards of large entity types, a few at a time, while this node still serves. `finishWork`
+   * moves all shards at once, and their calls wait for a time that grows with the number of entities.
+   */
+  drain(): void {
+    const { hosts, ownerships } = this.#options;
+    for (const [kind, { size }] of hosts)
+      if (size > entitiesStoppedTogetherMax && ownerships.usesConsensusFor(kind))
+        ownerships.of(kind).setAcceptsShards(kind, false);
   }
 
   /**

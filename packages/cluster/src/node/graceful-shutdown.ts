@@ -97,10 +97,11 @@ export class GracefulShutdown {
    */
   #drain({ drainMs = 0 }: EndOptions): Promise<void> | undefined {
     if (this.#drainPromise === undefined && drainMs > 0 && this.#options.status.isActive) {
-      const { logger, runtime, parts } = this.#options;
+      const { logger, runtime, parts, incarnations } = this.#options;
       logger.info({ drainMs }, drainingReason);
       this.#drainPromise = pause(runtime, drainMs);
       parts.drain(drainMs);
+      incarnations.current?.components.entities?.drain();
     }
     return this.#drainPromise;
   }

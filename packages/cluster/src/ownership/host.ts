@@ -49,7 +49,7 @@ export interface Host {
 }
 
 /**
- * The state version of a node that can't read the type's store at all. Earlier releases never announce it, but those
+ * The state version of a node that accepts no shards of the type. Earlier releases never announce it, but those
  * that compare state versions give such a node no shards either.
  */
 export const noStateVersion = 0;

@@ -68,8 +68,8 @@ export class ObservedOwnership implements Ownership {
   readonly #options: ObservedOwnershipOptions;
   readonly #majorityRule = new KeepMajority(membershipStableAfterMs);
   readonly #localEntityTypes = new Map<string, LocalHosting>();
-  /** The entity types whose store this node can't read. */
-  readonly #unreadableTypes = new Set<string>();
+  /** The entity types whose shards this node doesn't accept. */
+  readonly #declinedTypes = new Set<string>();
   readonly #listeners = new Set<(kinds: ChangedKinds) => void>();
   /**
    * The owners of each entity type's shards. They are computed on first use and cached until the type's hosts
@@ -123,23 +123,23 @@ export class ObservedOwnership implements Ownership {
     } catch (error) {
       return Promise.reject(error);
     }
-    if (this.#unreadableTypes.has(kind.name)) this.setStoreReadable(kind.name, false);
+    if (this.#declinedTypes.has(kind.name)) this.setAcceptsShards(kind.name, false);
     // An earlier `admit` call may have added the entity type before the listener for that type was
     // subscribed, so notify the listeners again.
     this.#notifyListeners(this.#changedEntityTypes.add(kind.name));
     return Promise.resolve();
   }
 
-  setStoreReadable(kind: string, isReadable: boolean): void {
-    if (isReadable) this.#unreadableTypes.delete(kind);
-    else this.#unreadableTypes.add(kind);
+  setAcceptsShards(kind: string, isAccepting: boolean): void {
+    if (isAccepting) this.#declinedTypes.delete(kind);
+    else this.#declinedTypes.add(kind);
     if (!this.#localEntityTypes.has(kind)) return;
     try {
       this.#publishEntityTypes();
     } catch (error) {
       // The announcement doesn't fit in the metadata, so the shards stay on this node.
       if (!isActorError(error, 'ACTOR_CONFIG_INVALID')) throw error;
-      this.#unreadableTypes.delete(kind);
+      this.#declinedTypes.delete(kind);
       this.#publishEntityTypes();
     }
   }
@@ -163,9 +163,9 @@ export class ObservedOwnership implements Ownership {
     } catch (error) {
       this.#localEntityTypes.delete(name);
       this.#encodedEntityTypes = undefined;
-      if (this.#unreadableTypes.size === 0) throw error;
+      if (this.#declinedTypes.size === 0) throw error;
       // The announcements of unreadable stores must not take the space of an entity type.
-      this.#unreadableTypes.clear();
+      this.#declinedTypes.clear();
       this.admit(kind, stateVersion);
     }
   }
@@ -182,7 +182,7 @@ export class ObservedOwnership implements Ownership {
         .filter(([, { where }]) => hasMetadata(metadata, where))
         .map(([name, hosting]) => [
           name,
-          this.#unreadableTypes.has(name) ? { ...hosting, stateVersion: noStateVersion } : hosting,
+          this.#declinedTypes.has(name) ? { ...hosting, stateVersion: noStateVersion } : hosting,
         ]),
     );
     this.#encodedEntityTypes = { metadata, kinds };

@@ -44,10 +44,10 @@ export interface Ownership {
    */
   admit?(kind: EntityTypeSpec, stateVersion: number): void;
   /**
-   * Announces whether this node can read the store of an entity type. While it can't, the type's shards go to nodes
-   * that can. It may be called before `host`.
+   * Announces whether this node accepts shards of an entity type. While it doesn't, they go to nodes that
+   * do. It may be called before `host`.
    */
-  setStoreReadable(kind: string, isReadable: boolean): void;
+  setAcceptsShards(kind: string, isAccepting: boolean): void;
   /** Subscribes to the evictions of this node. The listener is called before the node registers again. */
   onEvicted?(listener: () => void): Unsubscribe;
   /** Returns the names of the entity types that any node is known to host. A name may occur more than once. */

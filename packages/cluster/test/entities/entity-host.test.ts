@@ -26,7 +26,7 @@ function hostOf(
   options: Pick<EntityHostOptions, 'runtime'> & Partial<EntityHostOptions>,
 ): EntityHost {
   const complete: Ownership = {
-    setStoreReadable() {},
+    setAcceptsShards() {},
     shardsOf: () => 1,
     ownerOf: () => owner,
     isHeld: true,

@@ -5,7 +5,7 @@ import { EntityRouter } from '../../src/entities/entity-router.ts';
 import type { Ownership } from '../../src/ownership/ownership.ts';
 
 const ownership: Ownership = {
-  setStoreReadable() {},
+  setAcceptsShards() {},
   isHeld: true,
   outage: undefined,
   shardsOf: () => 1,

@@ -70,7 +70,11 @@ function host(name: string, version: AppVersion): void {
 async function startCluster(versions: Readonly<Record<string, AppVersion>>): Promise<void> {
   const names = Object.keys(versions);
   await world.of(names.join(''), {}, Object.fromEntries(names.map((name) => [name, world.withRaft(name)])));
-  for (const [name, version] of Object.entries(versions)) host(name, version);
+  for (const [name, version] of Object.entries(versions)) {
+    host(name, version);
+    // The node that reads its store first gets the first shards.
+    await world.simulation.runUntil(() => world.node(name).health().ready);
+  }
   await world.simulation.advance(3_000);
 }
 
