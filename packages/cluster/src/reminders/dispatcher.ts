@@ -269,7 +269,9 @@ export class Dispatcher {
     };
     const code = remote?.code ?? error.code;
     const isOutage =
-      (typeof code === 'string' && code.startsWith('ACTOR_STORAGE_')) || isOverloadedError(error.cause);
+      error.details['isStoreOutage'] === true ||
+      (typeof code === 'string' && code.startsWith('ACTOR_STORAGE_')) ||
+      isOverloadedError(error.cause);
     const failure = (remote?.message ?? error.message).slice(0, failureMessageMaxLength);
     const next: ScheduleState = isActorError(error, 'ACTOR_UNKNOWN_MESSAGE')
       ? { ...course, failure, end: 'unknown' }
@@ -306,9 +308,10 @@ export class Dispatcher {
  * or has just stopped.
  */
 function isUndelivered({ code, details, retryable, outcome }: ActorError): boolean {
-  const { isInStart } = details;
+  const { isInStart, remote } = details;
   // Count it as a failed attempt if the entity stopped itself while starting, because it would do the same on
   // every retry.
   if (isInStart === true) return false;
-  return code === 'ACTOR_REMOTE' ? outcome === 'none' : retryable || code === 'ACTOR_TERMINATED';
+  const hasThrown = code === 'ACTOR_REMOTE' || remote !== undefined;
+  return hasThrown ? outcome === 'none' : retryable || code === 'ACTOR_TERMINATED';
 }

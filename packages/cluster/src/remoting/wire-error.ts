@@ -63,7 +63,13 @@ export function fromWireError({ code, message, outcome, details }: WireError): A
   if (first !== 'ACTOR_REMOTE') {
     const retryable =
       first === 'ACTOR_UNKNOWN_MESSAGE' && !isInternalMethod(known['method']) ? true : undefined;
-    return new ActorError(first, message, { outcome, retryable, details: { ...known } });
+    const cause = errorFrom(known['remote']);
+    return new ActorError(first, message, {
+      outcome,
+      retryable,
+      details: { ...known },
+      ...(cause && { cause }),
+    });
   }
   const { cause: data, ...rest } = known;
   const cause = errorFrom(data) ?? errorFrom(known['remote']);

@@ -21,6 +21,7 @@ import { World } from '../world.ts';
 let world: World;
 let outage: (() => Promise<never>) | undefined;
 let plainRuns: number;
+let checkRuns: number;
 
 /** Returns the object with methods that fail during the outage. */
 const failing = <T extends object>(object: T): T =>
@@ -40,6 +41,7 @@ const Cart = protocol('cart', {
   add: ask<void, number>(),
   has: ask<void, boolean>(),
   ring: tell<void>(),
+  check: tell<void>(),
   size: view<void, number>(),
 });
 const cart = durable(Cart, {
@@ -52,6 +54,14 @@ const cart = durable(Cart, {
     },
     has: async (ctx) => (await ctx.collection(Items).get('pen')) !== undefined,
     ring() {},
+    async check(ctx) {
+      checkRuns += 1;
+      outage = () => Promise.reject(new Error('ECONNREFUSED'));
+      await ctx
+        .collection(Items)
+        .get('pen')
+        .finally(() => (outage = undefined));
+    },
   },
 });
 const Note = protocol('note', { save: ask<void, void>(), store: tell<void>() });
@@ -69,7 +79,7 @@ const note = actor(Note, {
 
 beforeEach(async () => {
   world = new World();
-  plainRuns = 0;
+  plainRuns = checkRuns = 0;
   await world.of('ab');
   world.node('a').entities(cart, { store, stateLoss: 'accepted', shards: 1 });
   world.node('a').entities(note, { store, stateLoss: 'accepted', shards: 1 });
@@ -150,4 +160,30 @@ test('a reliable call doesn’t repeat a plain actor’s handler that met an out
   const call = reliable(world.node('b').entities(Note).get('1')).tell.store();
   await expect(world.simulation.settle(call)).rejects.toMatchObject({ code: 'ACTOR_REMOTE' });
   expect(plainRuns).toBe(1);
+});
+
+test('a caller on another node gets the error of a handler that met an outage as the cause', async () => {
+  await world.simulation.settle(activate('1'));
+  outage = () => Promise.reject(new ActorError('ACTOR_NO_QUORUM', 'no quorum'));
+  const call = world.node('b').entities(Cart).get('1').ask.has();
+  await expect(world.simulation.settle(call)).rejects.toMatchObject({ cause: { code: 'ACTOR_NO_QUORUM' } });
+});
+
+test('a reminder whose handler meets an outage is retried with backoff', async () => {
+  await world.simulation.settle(activate('1'));
+  const carts = world.node('a').entities(Cart);
+  await world.simulation.settle(carts.remind('1', 'check', { afterMs: 1 }, message('check')));
+  await world.simulation.advance(30_000);
+  expect(checkRuns).toBe(3);
+});
+
+test('a reminder whose handler meets an outage is retried without a limit, whatever the error of the store', async () => {
+  await world.simulation.settle(world.node('b').stop());
+  const notes = world.node('a').entities(Note);
+  await world.simulation.settle(notes.remind('1', 'store', { afterMs: 1 }, message('store')));
+  for (let hour = 0; hour < 12; hour += 1) {
+    world.seat('a').runtime.jump(3_600_000);
+    await world.simulation.advance(30_000);
+  }
+  expect(plainRuns).toBeGreaterThan(10);
 });
