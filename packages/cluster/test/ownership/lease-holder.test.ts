@@ -287,9 +287,12 @@ describe('a lease holder with a lease table', () => {
 });
 
 describe('a lease holder whose disk has stalled', () => {
-  async function stallBeside(names: string): Promise<void> {
+  async function stallBeside(names: string, more: Partial<LeaseHolderOptions> = {}): Promise<void> {
     const host = { incarnation: 1, origin: '', metadata: {}, appVersion: '', knows: 1, kinds: ['cart'] };
-    harness = new HostHarness({ hosts: () => [...names].map((nodeId, id) => ({ ...host, nodeId, id })) });
+    harness = new HostHarness({
+      hosts: () => [...names].map((nodeId, id) => ({ ...host, nodeId, id })),
+      ...more,
+    });
     await harness.leaseHolder.addEntityType(kind('cart'));
     harness.grant();
     harness.leaseHolder.updateWithdrawal(true);
@@ -298,6 +301,12 @@ describe('a lease holder whose disk has stalled', () => {
   test('keeps its lease if another of three nodes is already missing', async () => {
     await stallBeside('b');
     expect(harness.leaseHolder.isHeld).toBe(true);
+  });
+
+  test('counts its lease as lost', async () => {
+    let count = 0;
+    await stallBeside('bc', { lostLeases: { add: (amount) => void (count += amount) } });
+    expect(count).toBe(1);
   });
 
   test('gives up its lease before its shards, and never uses that host again', async () => {

@@ -2,8 +2,10 @@
 
 import { actor, ask, protocol } from '@actor/core';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { World } from '../world.ts';
+import { LogRecorder, World } from '../world.ts';
 import { failuresOfCalls, startCounters } from './counters.ts';
+
+const printer = actor(protocol('printer', { ping: ask<void, string>() }), { on: { ping: () => 'pong' } });
 
 let world: World;
 beforeEach(() => (world = new World()));
@@ -94,10 +96,51 @@ test.each([
 
 test('a stalled node keeps serving an entity type that no other node hosts', async () => {
   const [slow, others] = await startWith('follower');
-  const Printer = protocol('printer', { ping: ask<void, string>() });
-  const printers = world.node(slow).entities(actor(Printer, { on: { ping: () => 'pong' } }), { shards: 1 });
+  const printers = world.node(slow).entities(printer, { shards: 1 });
   await world.simulation.advance(500);
   setSyncMs(slow, 3_000);
   await failuresOfCalls(world, others, 4_000);
   expect(await world.simulation.settle(printers.get('1').ask.ping())).toBe('pong');
+});
+
+test('the only two hosts of an entity type don’t keep leaving it to each other after both have stalled', async () => {
+  const log = new LogRecorder();
+  await startCounters(world, 'abcde', () => ({ logger: log.logger }));
+  for (const name of 'de') world.node(name).entities(printer, { shards: 2 });
+  await world.simulation.advance(1_000);
+  setSyncMs('de', 1_500);
+  await failuresOfCalls(world, 'a', 3_000);
+  setSyncMs('de', 0);
+  await world.simulation.advance(6_000);
+  expect(log.at('warn').filter((line) => line.includes('disk has stalled'))).toHaveLength(2);
+});
+
+test.each([
+  ['keeps its shards if its disk is fast again', 0, false],
+  ['withdraws again if its disk is still slow', 1_500, true],
+])('a stalled node that had to return for the restart of another %s', async (_, ms, isAway) => {
+  const [slow, others] = await startWith('follower');
+  setSyncMs(slow, 1_500);
+  await failuresOfCalls(world, others, 3_000);
+  setSyncMs(slow, 0);
+  await world.simulation.advance(2_000);
+  await world.simulation.settle(world.node(others.charAt(0)).stop());
+  await startCounters(world, others.charAt(0));
+  setSyncMs(slow, ms);
+  await failuresOfCalls(world, others, isAway ? 8_000 : 1_000);
+  expect(hostsSeenBy(others.charAt(0))).toBe(isAway ? others : 'abc');
+});
+
+test('a stalled node loses its lock before another gets it, and names its disk when it is asked for one', async () => {
+  const [slow, others] = await startWith('follower');
+  const { signal } = await world.simulation.settle(world.node(slow).lock('report'));
+  const wasAborted = world
+    .node(others.charAt(0))
+    .lock('report')
+    .then(() => signal.aborted);
+  setSyncMs(slow, 3_000);
+  await failuresOfCalls(world, others, 3_000);
+  expect(await wasAborted).toBe(true);
+  const locking = world.node(slow).lock('other', { timeoutMs: 100 });
+  await expect(world.simulation.settle(locking)).rejects.toThrow('disk has stalled');
 });

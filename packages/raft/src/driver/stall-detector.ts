@@ -1,7 +1,7 @@
 // Detects that this node's disk has stalled while a quorum goes on without it. The measure is how long an entry
 // stays unwritten here after it was committed, so a disk doesn't count as stalled if all are equally slow, or if it
 // is the only one. A stall ends only after a series of quick probes, because an idle disk would look healthy.
-import { type Backoff, backoffMs, type ConsensusContext } from '@actor/core/plugin';
+import { type Backoff, backoffMs, type ConsensusContext, withJitter } from '@actor/core/plugin';
 import type { HostedGroup } from './hosted-group.ts';
 
 export interface StallDetectorOptions {
@@ -16,6 +16,8 @@ export interface StallDetectorOptions {
 const lagMaxTimeouts = 2;
 /** How long all probes must be quick before a stall ends. It doubles for a disk that stalls again. */
 const recoveryBackoff: Backoff = { minMs: 10_000, maxMs: 600_000 };
+/** How often a lasting stall is reported again. Jitter keeps two stalled nodes from acting at the same time. */
+const reportIntervalMs = 10_000;
 
 export class StallDetector {
   readonly #options: StallDetectorOptions;
@@ -26,6 +28,7 @@ export class StallDetector {
   #isStalled = false;
   #recentStalls = 0;
   #recoveryAtMs = -Infinity;
+  #nextReportMs = -Infinity;
   #probeStartTick = 0;
   #isProbing = false;
 
@@ -65,8 +68,8 @@ export class StallDetector {
     if (!this.#isStalled) {
       const isRecent = context.runtime.monotonicMs() - this.#recoveryAtMs < recoveryBackoff.maxMs;
       this.#recentStalls = isRecent ? this.#recentStalls + 1 : 1;
-      this.#setStalled(true);
     }
+    if (!this.#isStalled || context.runtime.monotonicMs() >= this.#nextReportMs) this.#setStalled(true);
     this.#postponeRecovery();
   }
 
@@ -95,6 +98,7 @@ export class StallDetector {
   #setStalled(isStalled: boolean): void {
     const { runtime, onStallChanged } = this.#options.context;
     this.#isStalled = isStalled;
+    this.#nextReportMs = runtime.monotonicMs() + withJitter(reportIntervalMs, runtime.random());
     // The listener stops entities, which must not run inside a tick.
     runtime.microtask(() => onStallChanged?.(isStalled));
   }
