@@ -164,7 +164,7 @@ export class ObservedOwnership implements Ownership {
       this.#localEntityTypes.delete(name);
       this.#encodedEntityTypes = undefined;
       if (this.#declinedTypes.size === 0) throw error;
-      // The announcements of unreadable stores must not take the space of an entity type.
+      // The announcements of declined types must not take the space of an entity type.
       this.#declinedTypes.clear();
       this.admit(kind, stateVersion);
     }
