@@ -305,7 +305,7 @@ describe('a lease holder whose disk has stalled', () => {
 
   test('counts its lease as lost', async () => {
     let count = 0;
-    await stallBeside('bc', { lostLeases: { add: (amount) => void (count += amount) } });
+    await stallBeside('bc', { lostLeases: { add: (amount = 1) => void (count += amount) } });
     expect(count).toBe(1);
   });
 
