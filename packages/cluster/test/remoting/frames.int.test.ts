@@ -1,6 +1,14 @@
-import { actor, ask, protocol, silentLogger, type Transport, type TransportContext } from '@actor/core';
+import {
+  actor,
+  ask,
+  protocol,
+  silentLogger,
+  systemRuntime,
+  type Transport,
+  type TransportContext,
+} from '@actor/core';
 import { tcp } from '@actor/transport-tcp';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { ClusterManager } from '../../src/index.ts';
 
 const Box = protocol('box', { echo: ask<number, number>() });
@@ -27,7 +35,9 @@ test('replies of async handlers that finish in one event loop turn are batched i
     });
   };
   const base = { clusterName: 'test', logger: silentLogger };
-  await using one = new ClusterManager({ ...base, nodeName: 'one', transport: counted });
+  // A turn ends by the clock, so the clock stands still while the frames are counted.
+  const runtime = systemRuntime();
+  await using one = new ClusterManager({ ...base, nodeName: 'one', transport: counted, runtime });
   await one.start();
   const values = Array.from({ length: 30 }, (_, value) => value);
   for (const value of values) one.registerActor(box, { name: `box-${value}` });
@@ -42,8 +52,9 @@ test('replies of async handlers that finish in one event loop turn are batched i
   const all = (): Promise<number[]> => Promise.all(boxes.map((ref, value) => ref.ask.echo(value)));
   expect(await all()).toEqual(values);
   frames = 0;
-  expect(await all()).toEqual(values);
-  // Normally there is one frame, but a busy machine may split the turn.
+  const nowMs = runtime.monotonicMs();
+  const clock = vi.spyOn(runtime, 'monotonicMs').mockReturnValue(nowMs);
+  expect(await all().finally(() => clock.mockRestore())).toEqual(values);
   expect(frames).toBeLessThan(4);
 });
 
