@@ -216,6 +216,7 @@ describe('shard moves after a node joins', () => {
     for (const id of ids) read(id).catch(() => {});
     await advance(500);
     await startNode('b');
+    await world.simulation.runUntil(() => world.node('b').health().ready);
     await advance(500);
     expect(shardsOf('b')?.owned).toBe(2);
   });
