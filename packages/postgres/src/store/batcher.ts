@@ -4,9 +4,11 @@
 
 import { ActorError, isActorError, type Runtime } from '@actor/core';
 
+import type { Row } from '../connection/pool.ts';
+
 export interface BatchItem {
   /** The entity's id. A batch never contains two items with the same id. */
-  readonly id: Buffer;
+  readonly id?: Buffer;
   /** The approximate size of the item in the statement. */
   readonly sentBytes?: number;
 }
@@ -103,12 +105,12 @@ export class Batcher<I extends BatchItem, O> {
         break;
       }
       const { id, sentBytes: more = 0 } = one.item;
-      const key = id.toString('latin1');
+      const key = id?.toString('latin1');
       if (nowMs - one.sinceMs > queueTimeoutMs) one.reject(queueTimeoutError());
-      else if (keys.has(key)) later.push(one);
+      else if (key !== undefined && keys.has(key)) later.push(one);
       else {
         batch.push(one);
-        keys.add(key);
+        if (key !== undefined) keys.add(key);
         bytes += more;
       }
     }
@@ -128,6 +130,13 @@ export class Batcher<I extends BatchItem, O> {
       else for (const { reject } of batch) reject(error);
     }
   }
+}
+
+/** Splits the rows of a batch by their column `nth`, which numbers the batch's items from 1. */
+export function groupRowsByItem(rows: readonly Row[], itemCount: number): readonly (readonly Row[])[] {
+  const groups = Array.from({ length: itemCount }, (): Row[] => []);
+  for (const row of rows) groups[Number(row['nth']) - 1]?.push(row);
+  return groups;
 }
 
 const queueTimeoutError = (): ActorError =>

@@ -1,24 +1,43 @@
 // Reads and deletes the items that entities store in PostgreSQL outside their states, such as the entries of
 // collections. The SQL that writes items is in `change-calls.ts`.
+//
+// Each keyed call looks up items. Concurrent lookups share one statement, because they would otherwise take all
+// connections of the pool and delay the writes.
 
 import { Buffer } from 'node:buffer';
 
+import type { Runtime } from '@actor/core';
 import type { ItemPage, ItemPageOptions, ItemRange, StateItems } from '@actor/core/plugin';
 
 import { encodeArray } from '../connection/array-parameters.ts';
+import type { Row } from '../connection/pool.ts';
+import { quoteIdentifier } from '../schema/schema.ts';
+import { Batcher, type BatchItem, groupRowsByItem } from './batcher.ts';
 import { callQueueFunction, type QueueTablesOptions, toBytes, toSqlIntegerLimit } from './queue-tables.ts';
+
+interface Lookup extends BatchItem {
+  readonly names: readonly Uint8Array[];
+}
+
+/** Counting this size for each name ends a batch at about 1,000 names, which a single lookup may also have. */
+const bytesPerName = 1_024;
 
 export class EntityItems implements StateItems {
   readonly #options: QueueTablesOptions;
+  readonly #lookups: Batcher<Lookup, readonly Row[]>;
+  readonly #firstItems: Batcher<BatchItem & ItemRange, readonly Row[]>;
 
-  constructor(options: QueueTablesOptions) {
+  constructor(options: QueueTablesOptions, runtime: Runtime) {
     this.#options = options;
+    this.#lookups = new Batcher({ runtime, run: (lookups) => this.#lookUp(lookups) });
+    this.#firstItems = new Batcher({ runtime, run: (ranges) => this.#readFirstItems(ranges) });
   }
 
   async get(names: readonly Uint8Array[]): Promise<readonly (Uint8Array | undefined)[]> {
-    const rows = await callQueueFunction(this.#options, 'reading items', 'get_items', [
-      encodeArray('bytea', names),
-    ]);
+    const rows = await this.#lookups.add({
+      names: names.map(toBytes),
+      sentBytes: names.length * bytesPerName,
+    });
     return names.map((_, at) => {
       const value = rows[at]?.['value'] ?? null;
       return value === null ? undefined : toBytes(value);
@@ -26,13 +45,15 @@ export class EntityItems implements StateItems {
   }
 
   async range(range: ItemRange, { limit, maxBytes, reverse = false }: ItemPageOptions): Promise<ItemPage> {
-    const values = [
-      ...rangeBoundParameters(range),
-      toSqlIntegerLimit(limit),
-      toSqlIntegerLimit(maxBytes),
-      reverse,
-    ];
-    const rows = await callQueueFunction(this.#options, 'reading a page of items', 'read_items', values);
+    const rows =
+      limit === 1 && !reverse
+        ? await this.#firstItems.add({ from: toBytes(range.from), to: toBytes(range.to) })
+        : await callQueueFunction(this.#options, 'reading a page of items', 'read_items', [
+            ...rangeBoundParameters(range),
+            toSqlIntegerLimit(limit),
+            toSqlIntegerLimit(maxBytes),
+            reverse,
+          ]);
     const items = rows
       .filter(({ name }) => name !== null)
       .map(({ name, value }) => ({ name: toBytes(name), value: toBytes(value) }));
@@ -43,6 +64,29 @@ export class EntityItems implements StateItems {
     const values = [...rangeBoundParameters(range), toSqlIntegerLimit(limit)];
     const [row] = await callQueueFunction(this.#options, 'deleting items', 'clear_items', values);
     return row?.['clear_items'] !== false;
+  }
+
+  async #lookUp(lookups: readonly Lookup[]): Promise<readonly (readonly Row[])[]> {
+    const all = lookups.flatMap(({ names }) => names);
+    const rows = await callQueueFunction(this.#options, 'reading items', 'get_items', [
+      encodeArray('bytea', all),
+    ]);
+    let end = 0;
+    return lookups.map(({ names }) => rows.slice(end, (end += names.length)));
+  }
+
+  /** Reads a page of one item from each range. A page's first item is exempt from its size limit. */
+  async #readFirstItems(ranges: readonly ItemRange[]): Promise<readonly (readonly Row[])[]> {
+    const { tables, schema, clusterName } = this.#options;
+    const { database, readiness } = tables();
+    if (!(await readiness.hasQueueTables())) return ranges.map(() => []);
+    const text = `
+      select nth, item.* from unnest($2::bytea[], $3::bytea[]) with ordinality as given (first, before, nth),
+      lateral ${quoteIdentifier(schema)}.read_items($1, first, before, 1, 1, false) as item`;
+    const bounds = [ranges.map(({ from }) => from), ranges.map(({ to }) => to)];
+    const values = [clusterName, ...bounds.map((names) => encodeArray('bytea', names))];
+    const { rows } = await database.query('reading a page of items', { text, values }, { isFrequent: true });
+    return groupRowsByItem(rows, ranges.length);
   }
 }
 
