@@ -52,6 +52,7 @@ const isRunningBackgroundWork = ({ present, isEnding }: Activation): boolean =>
 export class Departure {
   readonly #options: DepartureOptions;
   readonly #retainedTypes = new Map<string, RetainedEntityType>();
+  readonly #drainingTypes = new Set<string>();
   #pollTimer: Timer | undefined;
   /** Resolves when the entities that were stopped for this node's shutdown have finished stopping. */
   #entitiesStoppedPromise: Promise<void> | undefined;
@@ -70,6 +71,10 @@ export class Departure {
     return this.#retainedTypes.has(kind);
   }
 
+  drains(kind: string): boolean {
+    return this.#drainingTypes.has(kind);
+  }
+
   /**
    * Lets the leader move the shards of large entity types, a few at a time, while this node still serves. `finishWork`
    * moves all shards at once, and their calls wait for a time that grows with the number of entities.
@@ -77,8 +82,10 @@ export class Departure {
   drain(): void {
     const { hosts, ownerships } = this.#options;
     for (const [kind, { size }] of hosts)
-      if (size > entitiesStoppedTogetherMax && ownerships.usesConsensusFor(kind))
+      if (size > entitiesStoppedTogetherMax && ownerships.usesConsensusFor(kind)) {
+        this.#drainingTypes.add(kind);
         ownerships.of(kind).setAcceptsShards(kind, false);
+      }
   }
 
   /**

@@ -1,6 +1,6 @@
 // Tests which entities move during the `drainMs` of a stopping node.
 
-import { actor, ask, protocol } from '@actor/core';
+import { actor, ask, memoryStateStore, protocol, type StateStoreFactory } from '@actor/core';
 import { expect, onTestFinished, test } from 'vitest';
 import { World } from '../world.ts';
 
@@ -26,4 +26,35 @@ test.each([
   await world.simulation.advance(3_000);
   expect(new Set(await askFirst(100))).toEqual(new Set(owners));
   await world.simulation.settle(stopping);
+});
+
+test('a draining node keeps declining shards when it finds its store readable', async () => {
+  const world = new World();
+  onTestFinished(() => world.stop());
+  const { simulation } = world;
+  await world.of('ab', {}, { a: world.withRaft('a'), b: world.withRaft('b') });
+  const cart = actor(Cart, { state: () => ({}), on: { where: () => '' } });
+  const host = (name: string, store: StateStoreFactory) =>
+    world.node(name).entities(cart, { store, shards: 4, stateLoss: 'accepted' });
+  let isBroken = true;
+  const carts = host('a', (context) => {
+    const store = memoryStateStore()(context);
+    const start = store.start.bind(store);
+    store.start = () => (isBroken ? Promise.reject(new Error('wrong password')) : start());
+    return store;
+  });
+  const reasons = () => world.node('a').health().reasons.join();
+  await simulation.runUntil(() => reasons().includes('wrong password'));
+  // As the only host, the node activates entities before its next attempt to read the store.
+  isBroken = false;
+  await simulation.settle(
+    Promise.all(Array.from({ length: 1_001 }, (_, id) => carts.get(`${id}`).ask.where())),
+  );
+  expect(reasons()).toContain('wrong password');
+
+  const stopping = world.node('a').stop({ drainMs: 5_000 });
+  host('b', memoryStateStore());
+  await simulation.advance(4_000);
+  expect(world.node('a').inspect().shards?.[0]?.owned).toBe(0);
+  await simulation.settle(stopping);
 });
