@@ -2,11 +2,12 @@
 
 import { isActorError } from '@actor/core';
 import type { EntityKey } from '../entities/entity-parts.ts';
+import type { StoreAdapter } from '../persistence/store-adapter.ts';
 import { EntityReader, type LineChunks } from './entity-reader.ts';
 import type { ExportSource } from './export-source.ts';
 import { readMessages } from './message-reader.ts';
 import { readRepliesOfEntity, readRepliesOfTypes } from './reply-reader.ts';
-import { type ExportedType, type ListedType, transferRefused } from './stored-type.ts';
+import { type ExportedType, transferRefused } from './stored-type.ts';
 import { readType } from './type-reader.ts';
 import { describeUnreadType, onePerStore } from './unhosted-types.ts';
 import { warnOfUnnamedTombstones } from './unnamed-tombstones.ts';
@@ -28,8 +29,8 @@ async function* readTypes(source: ExportSource): LineChunks {
       if (!unhostedTypes.includes(type.name) || !isActorError(error, 'ACTOR_CONFIG_INVALID')) throw error;
       warnings.push(describeUnreadType(type.name, "this node can't decode them."));
     }
+  for (const store of source.scanned) yield* verifyStore(store);
   for (const type of onePerStore(listed)) {
-    yield* verifyStore(type);
     yield* warnOfUnnamedTombstones(type, warnings);
     const neighbors = listed.filter(({ typeStore }) => typeStore.store === type.typeStore.store);
     yield* readRepliesOfTypes(type, new Set(neighbors.map(({ name }) => name)), warnings);
@@ -40,10 +41,10 @@ async function* readTypes(source: ExportSource): LineChunks {
   );
 }
 
-/** Scans the whole store of the type. It yields no lines, but lets a page end between two parts of the scan. */
-async function* verifyStore({ index }: ListedType): LineChunks {
+/** Scans a whole store. It yields no lines, but lets a page end between two parts of the scan. */
+async function* verifyStore({ index }: StoreAdapter): LineChunks {
   let after: string | undefined;
-  while ((after = await index.verify?.(after)) !== undefined) yield [];
+  while ((after = await index?.verify?.(after)) !== undefined) yield [];
 }
 
 async function* readEntityWithParts(source: ExportSource, root: EntityKey): LineChunks {

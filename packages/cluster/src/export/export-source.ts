@@ -1,6 +1,6 @@
 // Decides which entity types an export covers, and opens a snapshot of each of their stores that has one.
 
-import { isActorError, type Runtime } from '@actor/core';
+import { isActorError, type Runtime, type StateStore } from '@actor/core';
 import { retry, type StateIndex } from '@actor/core/plugin';
 import type { StoreAdapter } from '../persistence/store-adapter.ts';
 import type { MemberReports } from './member-reports.ts';
@@ -25,6 +25,8 @@ export interface ExportSource {
   readonly unhostedTypes: readonly string[] | undefined;
   /** The types that only other nodes host, if the export must know which messages they have handled. */
   readonly typesElsewhere: readonly string[];
+  /** The snapshots to scan for damage, which cover the stores of the listed types. */
+  readonly scanned: readonly StoreAdapter[];
   readonly isConsistent: boolean;
   /** Says which data the export can't include. The readers add to it. */
   readonly warnings: string[];
@@ -90,7 +92,11 @@ export async function openExportSource(options: ExportSourceOptions): Promise<Ex
       only !== undefined &&
       others.length + scope.typesElsewhere.length === 0 &&
       (only.scope === 'cluster' || reports.all.slice(1).every((report) => report.types.length === 0));
+    const listedStores = [...scope.types].flatMap(([name, type]) =>
+      indexes.has(name) ? type.typeStore.store : [],
+    );
     return {
+      scanned: await openScanned(listedStores, snapshots),
       request,
       types,
       listed: [...hosted, ...unhosted],
@@ -104,6 +110,20 @@ export async function openExportSource(options: ExportSourceOptions): Promise<Ex
     await release();
     throw error;
   }
+}
+
+/** A wrapped store has no snapshot, so this opens those of its backends, and adds them to `snapshots` for their release. */
+async function openScanned(
+  stores: readonly StoreAdapter[],
+  snapshots: Map<unknown, StoreAdapter | undefined>,
+): Promise<readonly StoreAdapter[]> {
+  const keys = new Set(stores.map(dataOf));
+  for (const store of stores.filter((one) => snapshots.get(dataOf(one)) === undefined))
+    for (const backend of store.backends) {
+      if (!keys.has(backend)) snapshots.set(backend, await trySnapshot(store, backend));
+      keys.add(backend);
+    }
+  return [...keys].flatMap((key) => snapshots.get(key) ?? []);
 }
 
 const isBusy = (error: unknown): boolean => isActorError(error, 'ACTOR_STORAGE_UNAVAILABLE');
@@ -120,8 +140,8 @@ const awaitSnapshot = (
   });
 
 /** An export of several stores doesn't wait, because it may itself hold the connections that they share. */
-const trySnapshot = (store: StoreAdapter): Promise<StoreAdapter | undefined> =>
-  store.openSnapshot().catch((error: unknown) => {
+const trySnapshot = (store: StoreAdapter, backend?: StateStore): Promise<StoreAdapter | undefined> =>
+  store.openSnapshot(backend).catch((error: unknown) => {
     if (isBusy(error)) return undefined;
     throw error;
   });

@@ -20,6 +20,15 @@ export async function openSnapshotStore(
   return undefined;
 }
 
+/** Opens a snapshot of the store behind a wrapper, if it has one that can be scanned for damage. */
+export async function openVerifiableStore(backend: StateStore): Promise<StateStore | undefined> {
+  if (typeof backend.snapshot !== 'function') return undefined;
+  const snapshot: Partial<StateSnapshot> | undefined = await backend.snapshot();
+  if (snapshot?.index?.verify !== undefined) return toStore(snapshot as StateSnapshot, backend);
+  await snapshot?.release?.();
+  return undefined;
+}
+
 const unsupported = (): Promise<never> =>
   Promise.reject(new ActorError('ACTOR_ASSERTION', 'A snapshot of a store does not support this call.'));
 

@@ -28,7 +28,7 @@ import {
 import { readCapacity } from '../capacity.ts';
 import { type CallObserver, queueFullError } from '../store-calls.ts';
 import { OutboxSupportCheck } from './change-check.ts';
-import { openSnapshotStore } from './snapshot-store.ts';
+import { openSnapshotStore, openVerifiableStore } from './snapshot-store.ts';
 import { StoreMonitor } from './store-monitor.ts';
 import { ReminderWriteCheck, type WriteCall } from './reminder-write-check.ts';
 import { WrapperCheck } from './wrapper-check.ts';
@@ -186,15 +186,16 @@ export class StoreAdapter implements StateStore {
 
   /**
    * Opens a snapshot as a read-only store, which the caller must stop. Resolves with undefined if the store has none.
+   * @param backend - one of `backends`, whose snapshot bypasses the wrapper and is only good for `index.verify`
    * @throws {@link ActorError} ACTOR_STORAGE_UNAVAILABLE if the store can hold no further snapshot at the moment.
    */
-  async openSnapshot(): Promise<StoreAdapter | undefined> {
+  async openSnapshot(backend?: StateStore): Promise<StoreAdapter | undefined> {
     let opening: Promise<StateStore | undefined> | undefined;
     try {
       const store = await this.#startAndCall(
         'snapshot',
         'none',
-        () => (opening = openSnapshotStore(this.#store, this)),
+        () => (opening = backend ? openVerifiableStore(backend) : openSnapshotStore(this.#store, this)),
       );
       return store && new StoreAdapter(store, this.#runtime);
     } catch (error) {

@@ -60,13 +60,26 @@ async function hideOneId(path: string): Promise<void> {
 }
 
 const standalone = { file: 'states.mdb', storeIn: (dir: string) => lmdbStateStore({ dir }) };
+/** An export reads a wrapped store without a snapshot. */
+const wrapped = {
+  ...standalone,
+  storeIn:
+    (dir: string): StateStoreFactory =>
+    (context) =>
+      new Proxy(lmdbStateStore({ dir })(context), {
+        get(store, name) {
+          const member: unknown = Reflect.get(store, name);
+          return typeof member === 'function' ? member.bind(store) : member;
+        },
+      }),
+};
 const replicated = {
   file: 'group-entity-state/replica.mdb',
   storeIn: (dir: string) => replicatedState({ storage: lmdbReplica({ dir }) }),
 };
 
 /** Returns the directory of a stopped node whose file has lost a record. */
-async function createDamagedNode({ file, storeIn }: typeof standalone | typeof replicated): Promise<string> {
+async function createDamagedNode({ file, storeIn }: typeof wrapped): Promise<string> {
   const dir = createFolder();
   const intact = await start(dir, storeIn(`${dir}/states`));
   for (let at = 0; at < ids.length; at += 50)
@@ -81,6 +94,7 @@ async function createDamagedNode({ file, storeIn }: typeof standalone | typeof r
 
 test.each([
   ['an export of a state file', standalone, exportAll],
+  ['an export of a wrapped state file', wrapped, exportAll],
   ['an export of a replica', replicated, exportAll],
   [
     'a backup of a replica',
