@@ -27,6 +27,8 @@ describe.each([
 
   scenario('a node that returns from downtime fails no call', 'abc', async (cluster) => {
     await cluster.shutDown('c');
+    // After a shorter downtime, the leader still has the log that the node needs, so there is nothing to copy.
+    await cluster.sleep(30_000);
     await cluster.fill('a');
     await cluster.expectNoOutage(() => cluster.launch('c').then(() => cluster.untilCopied('c')));
     expect(cluster.ownedShards('c')).toBe(4);
