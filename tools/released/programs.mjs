@@ -54,6 +54,9 @@ const outdatedTests = Object.values({
     'is refused when the others of its shard take all of the room',
     'a store that people read has reminders as text',
   ],
+  'an undo runs again after each reply': [
+    'a call whose payload has changed since it took effect makes the run stuck, and is not repeated',
+  ],
   'an inspection result never gains fields': [
     'a system tells for each contract how many actors live, wait, have handled and have failed',
   ],

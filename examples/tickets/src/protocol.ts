@@ -21,7 +21,7 @@ export const Wallet = protocol('wallet', {
   give: ask(z.object({ to: Id, cents: Cents }), z.void(), refusals<{ tooLow: void }>()),
   receive: tell<number, { notOpen: void }>(),
   takeBack: tell<Undelivered<number, { notOpen: void }>>(),
-  pay: ask<number, void, { tooLow: void }>(),
+  pay: ask<number, number, { tooLow: void }>(),
   refund: ask<number>(),
 });
 

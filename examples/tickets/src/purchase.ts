@@ -14,7 +14,7 @@ export const purchase = workflow(
     const hold = { holdId, buyer };
     try {
       const cents = await show.price(hold);
-      await wallet.pay(cents, { undo: (_, { entities }) => entities(Wallet).get(buyer).ask.refund(cents) });
+      await wallet.pay(cents, { undo: (paid, { entities }) => entities(Wallet).get(buyer).ask.refund(paid) });
     } catch (error) {
       if (isRefusal(error, Wallet, 'tooLow')) return 'too little money';
       if (isRefusal(error, Show, 'noSuchHold') && (await show.isSold(hold))) return 'sold';

@@ -4,8 +4,10 @@
 import { ActorSystem, type Runtime, systemRuntime } from '@actor/core';
 import { optionRules as rules, optionsError, OptionTable } from '@actor/core/plugin';
 import { withArgs } from './args.ts';
+import { hashPayload } from './history/calls.ts';
 import { dryRun } from './history/dry-run.ts';
 import { toReplayInput } from './history/run-history.ts';
+import { stepIdOf } from './history/step-id.ts';
 import { findVersionError } from './history/strict-rules.ts';
 import { ValueCodec } from './history/values.ts';
 import type { WorkflowMessages } from './run.ts';
@@ -44,7 +46,8 @@ const fitsOptions: OptionTable<FitsOptions, 'args' | 'runtime'> = new OptionTabl
 });
 
 /**
- * Checks whether a workflow's code requests the same steps that a run has already finished or started.
+ * Checks whether a workflow's code requests the same steps that a run has already finished or started, and gives
+ * their calls to entities the same payloads.
  * @param history - The result of the run's `history()`. It may have been converted to JSON and back.
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID if `history` is not a run's history.
  * @example
@@ -74,6 +77,13 @@ export async function fits<M extends WorkflowMessages>(
     round: { number: history.round, token: '', input, beganMs, startedBy },
     history: toReplayInput(history),
   });
+  for (const sent of [...entries, ...(started ?? [])]) {
+    const call = replay.steps.get(stepIdOf(sent))?.request.call;
+    if (call === undefined || sent.payloadHash === undefined || sent.payloadHash === hashPayload(call))
+      continue;
+    const why = `The run has sent the call "${sent.name}" with another payload than the code computes. The call is not repeated, but its undo and later steps may use the new value. Use run.since to keep the old one.`;
+    return { ok: false, step: sent.name, why };
+  }
   if (!replay.isCatchingUp) return { ok: true };
   const { step, error } = replay.describeMismatch();
   return { ok: false, step, why: error.message };

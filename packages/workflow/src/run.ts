@@ -61,8 +61,9 @@ export interface UndoContext extends StepContext {
 /** The context that the engine passes to an `undo`. */
 export interface RunUndoContext extends UndoContext {
   /**
-   * Calls `durable()` entities exactly once, as {@link Run.entities} does. The `undo` runs again from its start after
-   * each reply, and the calls that it has already made return their stored replies.
+   * Calls `durable()` entities exactly once, as {@link Run.entities} does. A call that an earlier attempt has
+   * made returns its stored reply, so every attempt must send the same payloads to the same entities. The step's
+   * `timeoutMs` doesn't include the wait for a reply, and restarts after it.
    */
   readonly entities: <E extends Messages>(protocol: Protocol<E>) => CalledEntities<UndoCalls<E>>;
 }
@@ -214,11 +215,20 @@ export interface Run<M extends WorkflowMessages = WorkflowMessages> {
    */
   readonly startedBy?: string | undefined;
   /**
-   * The `version` of the workflow code with which this run first passed the current line. When a deploy
-   * changes a line, check this value there, so that runs which have already passed the line keep the old code
-   * path. After `run.again`, no line counts as passed.
+   * The `version` of the workflow code with which this run first passed the current line. It can differ
+   * between two lines of one change, so prefer {@link Run.since}. After `run.again`, no line counts as passed.
    */
   readonly version: number;
+  /**
+   * Returns true if this run follows the changes of `version`, and false if it had passed the first of them with
+   * older code. The first answer holds until the run ends or calls `run.again`.
+   * @throws ACTOR_CONFIG_INVALID if `version` exceeds that of the workflow, or is first asked for inside a step.
+   * @example
+   * if (run.since(2)) await charge();
+   * await run.sleep('cool-off', 86_400_000);
+   * if (!run.since(2)) await charge();
+   */
+  since(version: number): boolean;
   /**
    * How full the run's history is, from 0 to 1. Before the value reaches 1, call `run.again` to clear the
    * history. The value is the same in every replay.
@@ -255,7 +265,7 @@ export interface Run<M extends WorkflowMessages = WorkflowMessages> {
    * @throws ACTOR_CONFIG_INVALID if the run is not strict.
    * @example
    * await run.entities(Wallet).get(buyer).ask.pay(cents, {
-   *   undo: (_, { entities }) => entities(Wallet).get(buyer).ask.refund(cents),
+   *   undo: (paid, { entities }) => entities(Wallet).get(buyer).ask.refund(paid),
    * });
    */
   entities<E extends Messages>(protocol: Protocol<E>): CalledEntities<Calls<E>>;

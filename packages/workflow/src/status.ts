@@ -140,6 +140,8 @@ export interface HistoryEntry {
   readonly tries?: number | undefined;
   /** The value of `run.version` when this entry was recorded. It is absent if the value was 1. */
   readonly version?: number | undefined;
+  /** For a `call` entry, a hash of the payload that was sent, which `fits` compares. */
+  readonly payloadHash?: string | undefined;
   /** The run that a `child` entry has started. */
   readonly child?: ChildAddress | undefined;
   /** True if the step failed by throwing an error from `run.cancel()`. */
@@ -153,7 +155,7 @@ export interface ChildAddress {
 }
 
 /** A step or child that has started but has no outcome yet, and so may have taken effect. */
-export interface StartedStep extends Pick<HistoryEntry, 'kind' | 'name' | 'nth'> {
+export interface StartedStep extends Pick<HistoryEntry, 'kind' | 'name' | 'nth' | 'payloadHash'> {
   /** The value of `run.version` when the workflow function requested the step. */
   readonly version: number;
   /**

@@ -6,7 +6,7 @@ import type { InputOf, ResultOf, Run, WorkflowMessages } from './run.ts';
 
 export interface WorkflowOptions {
   /**
-   * The version of the code. Raise it when you change the sequence of steps, and check `run.version` at each
+   * The version of the code. Raise it when you change the sequence of steps, and check `run.since` at each
    * changed line.
    * @defaultValue 1
    */

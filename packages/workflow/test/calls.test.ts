@@ -1,6 +1,6 @@
 // Tests the calls that a run makes to entities with `run.entities`.
 
-import { ask, entity, isRefusal, protocol } from '@actor/core';
+import { ask, durable, entity, isRefusal, protocol, refuse } from '@actor/core';
 import { describe, expect, test, vi } from 'vitest';
 import { fits, workflow } from '../src/index.ts';
 import { testWorkflow } from '../src/testkit/index.ts';
@@ -355,6 +355,43 @@ test('fits() notices that a call in flight has been removed or goes to another e
   const codes = [payOnce, strict(() => {}), strict((run) => pay(run, 10, 'bob'))];
   const results = await Promise.all(codes.map((code) => fits(code, history, { lateMs: 1 })));
   expect(results.map(({ ok }) => ok)).toEqual([true, false, false]);
+});
+
+test.each(['return', 'again'])(
+  'all requested calls are sent before %s takes effect, also after a crash',
+  async (how) => {
+    const world = new WalletWorld();
+    const code = strict(async (run, input) => {
+      if (input === '') return undefined;
+      const calls = ids(20).map((id) => pay(run, id === '0' ? 500 : 1).then(() => pay(run, 2)));
+      await Promise.race([Promise.all(calls), run.sleep('deadline', 100)]);
+      return input === 'again' ? run.again('') : undefined;
+    });
+    const first = (await world.node('a', code)).get('1');
+    await world.settle(first.start(how));
+    await world.pass(1_000);
+    expect(await world.settle(first.status())).toMatchObject({ state: 'waiting' });
+    world.kill('a');
+    await world.settle((await world.boot(code)).get('1').result());
+    await world.pass(1_000);
+    expect(await world.log()).toEqual(ids(19).map(() => -1));
+  },
+);
+
+test.each(['call', 'step'])('the refusal of a %s reaches the run with all its details', async (kind) => {
+  const details = { cents: 900n, free: new Set(ids(2_000)) };
+  const Show = protocol('show', { hold: ask<void, void, { taken: typeof details }>() });
+  const hold = (): void => {
+    throw refuse(Show, 'taken', details);
+  };
+  const code = strict((run) =>
+    (kind === 'call' ? run.entities(Show).get('gala').ask.hold() : run.step('hold', hold)).catch(
+      (error: unknown) => isRefusal(error, Show, 'taken') && error.details,
+    ),
+  );
+  await testWorkflow(code, async (runs) => expect(await runs.get('1').run('')).toEqual(details), {
+    entities: [durable(Show, { on: { hold } })],
+  });
 });
 
 test('testWorkflow hosts entities, and the function can narrow a refusal', async () => {

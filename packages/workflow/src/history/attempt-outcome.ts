@@ -53,11 +53,12 @@ export function concludeAttempt(
       tookMs: outcome.tookMs,
       tries: tries > 1 ? tries : undefined,
       ...(start.child && { child: start.child }),
+      ...(kind === 'call' && { payloadHash: history.waits[id]?.calls?.[0]?.payloadHash }),
       ...(cancels && { cancels }),
     },
   });
   const fail = (error: unknown, cancels = false): AttemptConclusion => {
-    const isFull = isHistoryFull(history, bounds);
+    const isFull = kind !== 'call' && isHistoryFull(history, bounds);
     return end('failed', isFull ? writeShortError(error, 200) : values.writeError(error), cancels);
   };
   // The step gets no entry, so the workflow function doesn't see the error, and `retry()` starts the step again.

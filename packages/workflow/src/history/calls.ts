@@ -8,6 +8,7 @@ import { ActorError, isActorErrorCode } from '@actor/core';
 import type { QueuedReply } from '@actor/core/internal';
 import type { Change, History } from './history.ts';
 import type { CallRecord } from './records.ts';
+import { hashInputs } from './starts.ts';
 import type { Serialized, ValueCodec } from './values.ts';
 
 export interface Call {
@@ -18,19 +19,24 @@ export interface Call {
   readonly payload: Serialized;
 }
 
+/** A call, and the record that is stored when it is sent. */
+export interface UnsentCall {
+  readonly call: Call;
+  readonly record: CallRecord;
+}
+
 type CallOutcome = { readonly value: unknown } | { readonly error: ActorError };
 
 /** The most calls that a run has in flight. Their replies must fit into the half of its state that the history leaves free. */
 export const callsInFlightMax = 6;
 
-const isInFlight = ({ outcome }: CallRecord): boolean => outcome === undefined;
+export const isInFlight = ({ outcome }: CallRecord): boolean => outcome === undefined;
 
 export const hasCallInFlight = ({ waits }: History, step: string): boolean =>
   waits[step]?.calls?.some(isInFlight) === true;
 
-/** Returns the calls that the undo of the step with this idempotency key has made. */
-export const findCallsOfUndo = ({ waits }: History, key: string): readonly CallRecord[] =>
-  Object.values(waits).flatMap(({ calls = [] }) => calls.filter(({ id }) => id.startsWith(`undo-${key} `)));
+/** Returns the hash by which `fits` recognizes the payload of a call. */
+export const hashPayload = ({ payload }: Call): string => hashInputs([payload]).slice(0, 11);
 
 export const countCalls = ({ waits }: History): number =>
   Object.values(waits).reduce((sum, { calls = [] }) => sum + calls.length, 0);
@@ -45,7 +51,11 @@ export function recordCallOutcome(
     const at = wait.calls?.findIndex((call) => call.id === id && isInFlight(call)) ?? -1;
     if (at < 0) continue;
     const outcome = values.write(failure, 'The reply', Infinity);
-    return { is: 'wait', step, wait: { ...wait, calls: wait.calls?.with(at, { id, outcome }) } };
+    return {
+      is: 'wait',
+      step,
+      wait: { ...wait, calls: wait.calls?.with(at, { ...wait.calls[at], id, outcome }) },
+    };
   }
   return undefined;
 }

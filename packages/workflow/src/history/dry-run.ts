@@ -45,7 +45,6 @@ export async function dryRun(options: DryRunOptions): Promise<Replay> {
     answer() {},
     onProgress() {},
     onUnhandled() {},
-    callsOf: () => [],
     childOutcomeOf: () => undefined,
     childAddressOf: () => undefined,
     isDetachedChild: () => false,

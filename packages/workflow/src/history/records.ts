@@ -31,6 +31,10 @@ export interface StepStart {
 /** A call to an entity that has been sent: see calls.ts. */
 export interface CallRecord {
   readonly id: string;
+  /** For a call of an undo, its number among the attempt's calls with the same name. It defaults to its position among their records. */
+  readonly nth?: number | undefined;
+  /** For a call of the workflow function, the hash of the payload that was sent. */
+  readonly payloadHash?: string | undefined;
   /** The `failure` of the call's `QueuedReply`, once that has arrived. */
   readonly outcome?: Serialized;
 }

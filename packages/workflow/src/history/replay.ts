@@ -93,6 +93,8 @@ export class Replay {
   readonly steps: Map<string, Step> = new Map();
   readonly isStrict: boolean;
   end: FunctionEnd | undefined;
+  /** The value of `deliveredEntryCount` when the workflow function ended. */
+  endedAt: number = Infinity;
   /** The number of entries delivered to the workflow function so far. */
   deliveredEntryCount = 0;
   /** The value of `deliveredEntryCount` when the workflow function most recently requested a step. */
@@ -248,6 +250,7 @@ export class Replay {
 
   finish(end: FunctionEnd): void {
     this.end ??= end;
+    this.endedAt = Math.min(this.endedAt, this.deliveredEntryCount);
     this.#onChange();
   }
 
@@ -335,7 +338,7 @@ export class Replay {
       end === undefined
         ? ' If the code has not changed and was only awaiting something slow outside a step, call retry().'
         : '';
-    const why = `The history has ${describeStep(expectedStep)} next, but the code ${does}. Use run.version to keep the old steps for runs that have already passed them.${slow}`;
+    const why = `The history has ${describeStep(expectedStep)} next, but the code ${does}. Use run.since or run.version to keep the old steps for runs that have already passed them.${slow}`;
     return { step: expectedStep.name, error: new WorkflowError('WORKFLOW_CHANGED', why) };
   }
 

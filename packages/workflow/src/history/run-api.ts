@@ -20,7 +20,6 @@ import {
   type WorkflowRunRound,
 } from './history.ts';
 import { MessagePromise } from './message-promise.ts';
-import type { CallRecord } from './records.ts';
 import type { Replay, Step, StepRequest, StepWork } from './replay.ts';
 import type { RunHooks } from './run-hooks.ts';
 import { RunPromise, type SettleCallback } from './run-promise.ts';
@@ -71,8 +70,6 @@ export interface RunApiOptions {
    * received it yet.
    */
   readonly childOutcomeOf: (key: string) => Serialized;
-  /** Returns the calls that the undo of the step with this key has made. */
-  readonly callsOf: (key: string) => readonly CallRecord[];
   /** Returns true if the child with this key may have unfinished descendants although it is done. */
   readonly isDetachedChild: (key: string) => boolean;
   /** Returns the recorded address of a child that may have started. */
@@ -104,7 +101,7 @@ const progressMaxBytes = 10_000;
 
 export class RunApi {
   readonly id: string;
-  /** The highest value that `run.version` has returned. */
+  /** The highest value that `run.version` has returned, or for which `run.since` has returned true. */
   highestVersionRead = 1;
   /** For each error that a step threw, the index of its history entry. */
   readonly #entryIndexByError = new Map<unknown, number>();
@@ -113,6 +110,7 @@ export class RunApi {
    * code.
    */
   readonly #cancellationErrors = new Set<unknown>();
+  #sinceAnswers: Map<number, boolean> | undefined;
   readonly #options: RunApiOptions;
   readonly #hooks: RunHooks | undefined;
 
@@ -146,6 +144,24 @@ export class RunApi {
     const version = this.#hooks?.readVersion() ?? this.#options.replay.version;
     this.highestVersionRead = Math.max(this.highestVersionRead, version);
     return version;
+  }
+
+  since(version: number): boolean {
+    const { workflow, replay } = this.#options;
+    const known = this.#sinceAnswers?.get(version);
+    if (known !== undefined) return known;
+    if (!Number.isInteger(version) || version < 1 || version > workflow.version)
+      throw invalidArgument(
+        'version',
+        `an integer from 1 to the workflow's version, ${workflow.version}`,
+        version,
+      );
+    // The answer is not stored. Every replay first asks at the same position, whose version the history records.
+    this.#assertOutsideStep(`since(${version})`);
+    const answer = (this.#hooks?.readVersion() ?? replay.version) >= version;
+    if (answer) this.highestVersionRead = Math.max(this.highestVersionRead, version);
+    (this.#sinceAnswers ??= new Map()).set(version, answer);
+    return answer;
   }
 
   get startedBy(): string | undefined {
@@ -420,7 +436,7 @@ export class RunApi {
    */
   #assertOutsideStep(name: string): void {
     if (!this.#options.services.isInStep(this.#options.round.token)) return;
-    const why = `"${name}" was requested inside of a step. Steps can't be nested: call run's methods from the workflow function itself.`;
+    const why = `"${name}" was requested inside of a step. Steps can't be nested: call run's methods from the workflow function itself. In an undo, use its own entities: (result, { entities }) => entities(Protocol).get(id).`;
     throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'run' } });
   }
 
@@ -434,10 +450,9 @@ export class RunApi {
     undo: (context: RunUndoContext) => unknown,
   ): StepWork {
     const key = this.#getIdempotencyKey(step);
-    const { services, callsOf } = this.#options;
-    const calls = new UndoAttempt(key, services.values);
+    const calls = new UndoAttempt(key, this.#options.services.values);
     const body = ({ attempt, signal }: StepContext): Promise<void> =>
-      calls.run(callsOf(key), (ask) => {
+      calls.run((ask) => {
         const entities = ((protocol: Protocol) =>
           this.#entitiesOfUndo(protocol, ask)) as RunUndoContext['entities'];
         return runAsUndo(key, () => undo({ key, attempt, signal, undoKey: `undo-${key}`, entities }));

@@ -22,10 +22,15 @@ export function toRunHistory(id: string, history: History): RunHistory {
   const order = entries.flatMap((entry) => indexes.get(entry) ?? []);
   const countUpTo = (end: number | undefined): number | undefined =>
     end && entries.slice(0, end).filter((entry) => !isMarker(entry)).length;
-  const started = Object.entries(waits).flatMap(([step, { start }]) =>
+  const started = Object.entries(waits).flatMap(([step, { start, calls }]) =>
     start === undefined || !hasSideEffects(parseStepId(step))
       ? []
-      : { ...parseStepId(step), version: start.version, askedAt: countUpTo(start.askedAt) },
+      : {
+          ...parseStepId(step),
+          version: start.version,
+          askedAt: countUpTo(start.askedAt),
+          payloadHash: calls?.[0]?.payloadHash,
+        },
   );
   const result: RunHistory = {
     id,

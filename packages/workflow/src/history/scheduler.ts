@@ -6,12 +6,12 @@ import type { ChildAddress, HistoryEntry } from '../status.ts';
 import { WorkflowError } from '../workflow-error.ts';
 import { concludeAttempt, type FinishedAttempt, historyFullError, isHistoryFull } from './attempt-outcome.ts';
 import {
-  type Call,
   callsInFlightMax,
   countCalls,
-  findCallsOfUndo,
   hasCallInFlight,
+  hashPayload,
   readCallOutcome,
+  type UnsentCall,
 } from './calls.ts';
 import { buildCancellation, summarizeCancelledRun } from './cancellation.ts';
 import { isDetachedChild } from './detached-children.ts';
@@ -101,7 +101,6 @@ export class Scheduler {
         this.#unrecordedProgressValue = { value };
         options.onProgress?.();
       },
-      callsOf: (key) => findCallsOfUndo(history, key),
       childOutcomeOf: (key) => findChildOutcome(history, key),
       childAddressOf: (step) => findChildAddress(history, stepIdOf(step)),
       isDetachedChild: (key) => isDetachedChild(history, key),
@@ -143,7 +142,7 @@ export class Scheduler {
     const { end } = this.#replay;
     if (end?.is !== 'again' || this.#laggingReplay !== undefined || this.fault !== undefined)
       return undefined;
-    return this.#isCancelled || this.#isStartingChild ? undefined : end;
+    return this.#isCancelled || this.#hasUnsentRequest ? undefined : end;
   }
 
   /** True if the workflow function is awaiting an ordinary promise and nothing else. */
@@ -184,7 +183,7 @@ export class Scheduler {
     if (this.#isActive) this.#rules.beforeNewWork?.();
     if (this.#handleFunctionEnd()) return true;
     if (this.needsNewHistoryPage) return false;
-    if (this.deliverNextOutcome() || this.#advanceCalls(nowMs)) return true;
+    if (this.deliverNextOutcome() || this.#advanceCalls(nowMs) || this.#advanceUndo()) return true;
     return (
       this.#isActive &&
       this.#appendEntry(chooseNextHistoryEntry(this.#options.history, this.#replay.pendingSteps, nowMs))
@@ -321,9 +320,9 @@ export class Scheduler {
         { nowMs, random },
         records && calls?.retainedAfter(outcome.error, records),
       );
-    if (calls === undefined || calls.unsent.size === 0)
+    if (calls?.hasAbandonedCall !== true)
       return this.#conclude(task, outcome, { nowMs, random });
-    this.#send(task, calls.unsent);
+    // The undo has stopped waiting, which is not a failure. It starts again when the reply is stored.
     this.#activeTasks.delete(task.id);
     return undefined;
   }
@@ -375,7 +374,7 @@ export class Scheduler {
       ? [...this.#replay.pendingSteps.values()].filter(
           ({ request, promise }) => !request.work && !promise?.hasNoWaiters,
         )
-      : [];
+      : this.#owedCalls;
     const isInBackoff = ({ id }: Step): boolean => (waits[id]?.dueMs ?? nowMs) > nowMs;
     const summary = summarizePendingSteps(
       {
@@ -444,6 +443,20 @@ export class Scheduler {
     return [...this.#replay.pendingSteps.values()].some(({ kind }) => kind === 'child');
   }
 
+  /** The calls that the function requested before it returned or called `run.again`, and that were never sent. */
+  get #owedCalls(): readonly Step[] {
+    const { end, endedAt, pendingSteps } = this.#replay;
+    if (end === undefined || end.is === 'threw' || this.#isCancelled || this.fault !== undefined) return [];
+    const { waits } = this.#options.history;
+    return [...pendingSteps.values()].filter(
+      ({ id, kind, askedAt }) => kind === 'call' && askedAt <= endedAt && waits[id] === undefined,
+    );
+  }
+
+  get #hasUnsentRequest(): boolean {
+    return this.#isStartingChild || this.#owedCalls.length > 0;
+  }
+
   get #stepsWithCallInFlight(): readonly string[] {
     const { history } = this.#options;
     return Object.keys(history.waits).filter((id) => hasCallInFlight(history, id));
@@ -452,31 +465,44 @@ export class Scheduler {
   /** Acts on the reply to one of the function's calls, or sends a call. Returns false if there is nothing to do. */
   #advanceCalls(nowMs: number): boolean {
     const { history, round, services, random } = this.#options;
-    let next: readonly [Step, Call] | undefined;
+    let next: Step | undefined;
     for (const step of this.#replay.pendingSteps.values()) {
       const { call } = step.request;
       if (call === undefined) continue;
       const { calls: [record] = [], dueMs = nowMs } = history.waits[step.id] ?? {};
-      if (record === undefined && dueMs <= nowMs) next ??= [step, call];
+      if (record === undefined && dueMs <= nowMs) next ??= step;
       if (record?.outcome === undefined) continue;
       const outcome = { ...readCallOutcome(call, record.outcome, services.values), tookMs: undefined };
       this.#conclude({ ...step, work: call }, outcome, { nowMs, random: random() });
       this.deliverNextOutcome();
       return true;
     }
-    if (next === undefined || !this.#isActive || countCalls(history) >= callsInFlightMax) return false;
-    const [step, call] = next;
-    this.#send(step, new Map([[buildIdempotencyKey(round.token, step, history.entries), call]]));
+    if (!this.#isActive) [next] = this.#owedCalls;
+    const call = next?.request.call;
+    if (next === undefined || call === undefined || countCalls(history) >= callsInFlightMax) return false;
+    const id = buildIdempotencyKey(round.token, next, history.entries);
+    this.#send(next, [{ call, record: { id, payloadHash: hashPayload(call) } }]);
     return true;
   }
 
+  /** Passes replies to the running undo, or sends its calls. Returns false if there is nothing to do. */
+  #advanceUndo(): boolean {
+    const [task] = this.#isCancelled ? this.#activeTasks.values() : [];
+    if (task?.work.calls === undefined) return false;
+    const records = this.#options.history.waits[task.id]?.calls ?? [];
+    if (task.work.calls.deliverReplies(records)) return true;
+    const unsent = task.work.calls.takeUnsentCalls(records);
+    if (unsent.length > 0) this.#send(task, unsent);
+    return unsent.length > 0;
+  }
+
   /** Records calls in the state of their step, and sends them with the same write. */
-  #send(step: Pick<Task, 'id'>, unsent: ReadonlyMap<string, Call>): void {
+  #send(step: Pick<Task, 'id'>, unsent: readonly UnsentCall[]): void {
     const { history, change, send } = this.#options;
     const { tries = 0, calls: earlier = [] } = history.waits[step.id] ?? {};
-    const calls = [...earlier, ...[...unsent.keys()].map((id) => ({ id }))];
+    const calls = [...earlier, ...unsent.map(({ record }) => record)];
     change({ is: 'wait', step: step.id, wait: { tries, start: this.buildStartRecord(step), calls } });
-    for (const [id, call] of unsent) send?.(id, call);
+    for (const { record, call } of unsent) send?.(record.id, call);
   }
 
   /** Returns the fault of a step that waits for `retry()`. In a cancelled run, only that of an undo counts. */
@@ -540,7 +566,7 @@ export class Scheduler {
     if (this.fault !== undefined) return false;
     try {
       if (end?.is === 'threw') throw end.error;
-      if (end?.is === 'returned' && !this.#isStartingChild)
+      if (end?.is === 'returned' && !this.#hasUnsentRequest)
         this.#result = { value: services.values.write(end.value, 'The result of the run') };
       else if (end === undefined && pendingSteps.size > 0 && isHistoryFull(history, bounds))
         throw historyFullError(history, bounds);

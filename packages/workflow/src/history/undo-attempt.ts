@@ -1,12 +1,12 @@
-// Runs one attempt of an `undo` that may call entities. A reply can take any time, so nothing waits for it in memory.
-// The attempt ends at a call that has no outcome, and the `undo` runs again from its start once the reply is stored.
-// Parallel branches may then arrive in another order, so a call is identified by its payload too.
+// Runs one attempt of an `undo`, and matches its calls to entities with their stored records. A call that an earlier
+// attempt has made gets the stored reply. Parallel branches may arrive in another order, so the id of a call includes
+// its payload. The attempt has a result only when none of its calls is in flight.
 
 import { isActorError } from '@actor/core';
 import type { QueuedReply } from '@actor/core/internal';
 import { isError } from '@actor/core/plugin';
 import { WorkflowError } from '../workflow-error.ts';
-import { type Call, callsInFlightMax, readCallOutcome } from './calls.ts';
+import { type Call, callsInFlightMax, isInFlight, readCallOutcome, type UnsentCall } from './calls.ts';
 import type { CallRecord } from './records.ts';
 import { hashInputs } from './starts.ts';
 import { serializedByteLength, type ValueCodec } from './values.ts';
@@ -16,15 +16,27 @@ const recordsMaxBytes = 100_000;
 
 const isRefused = (error: unknown): boolean => isActorError(error, 'ACTOR_REFUSED');
 
+interface OpenCall extends UnsentCall {
+  readonly resolve: (reply: unknown) => void;
+  readonly reject: (refusal: unknown) => void;
+}
+
 export class UndoAttempt {
-  /** The calls that the attempt has made for the first time, by id. */
-  readonly unsent: Map<string, Call> = new Map();
+  /** True if the undo awaits a call whose promise will never settle. */
+  hasAbandonedCall = false;
+  readonly #openCalls = new Set<OpenCall>();
+  readonly #countsByName = new Map<string, number>();
   /** The id of the call behind each error that the attempt has got. */
   readonly #idsByError = new Map<unknown, string>();
   /** The ids of the calls that the attempt has made. */
   readonly #ids = new Set<string>();
   readonly #key: string;
   readonly #values: ValueCodec;
+  #hasReturned = false;
+  #failure: { readonly error: unknown } | undefined;
+  #isClosed = false;
+  #result: { readonly resolve: () => void; readonly reject: (error: unknown) => void } | undefined;
+  #notifyChange: (() => void) | undefined;
 
   /** @param key - The idempotency key of the step that is undone. */
   constructor(key: string, values: ValueCodec) {
@@ -32,42 +44,60 @@ export class UndoAttempt {
     this.#values = values;
   }
 
-  /** Runs `body`, and settles when it has ended, has made a new call, or has reached a call that failed. */
-  run(
-    records: readonly CallRecord[],
-    body: (call: (call: Call) => Promise<unknown>) => unknown,
-  ): Promise<void> {
+  get isWaiting(): boolean {
+    return this.#openCalls.size > 0;
+  }
+
+  /** Runs `body`, and settles when it has ended and its calls have replies, or when one of them is abandoned. */
+  run(body: (call: (call: Call) => Promise<unknown>) => unknown): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.#result = { resolve, reject };
+      void Promise.resolve(body((call) => this.#open(call)))
+        .then(
+          () => (this.#hasReturned = true),
+          (error: unknown) => (this.#failure ??= { error }),
+        )
+        .then(() => this.#settleIfEnded());
+    });
+  }
+
+  /** Resolves when the undo next makes a call or gets a reply. Only the latest promise resolves. */
+  nextChange(): Promise<void> {
+    return new Promise((resolve) => (this.#notifyChange = resolve));
+  }
+
+  /** Passes the outcomes in `records` to the calls that await them. Returns false if there are none. */
+  deliverReplies(records: readonly CallRecord[]): boolean {
+    const outcomes = new Map(records.map(({ id, outcome }) => [id, outcome]));
+    const openCount = this.#openCalls.size;
+    for (const open of this.#openCalls) {
+      const stored = outcomes.get(open.record.id);
+      if (stored !== undefined) this.#deliver(open, stored);
+    }
+    return this.#openCalls.size < openCount;
+  }
+
+  /** Returns the calls to send next, or ends the attempt. Call it once the undo has reacted to all replies. */
+  takeUnsentCalls(records: readonly CallRecord[]): readonly UnsentCall[] {
+    if (records.some(isInFlight)) return [];
+    const unsent = [...this.#openCalls].slice(0, callsInFlightMax);
+    const changed = unsent.find((one) => this.#replacesEarlierCall(one, records));
     const bytes = records.reduce(
       (sum, { id, outcome }) => sum + id.length + serializedByteLength(outcome),
       0,
     );
-    return new Promise((resolve, reject) => {
-      const call = (one: Call): Promise<unknown> => {
-        const id = this.#nextId(one);
-        const stored = records.find((record) => record.id === id)?.outcome;
-        if (stored === undefined) {
-          const isSkipped = (record: CallRecord): boolean =>
-            record.id.endsWith(` ${one.name}`) && !this.#ids.has(record.id) && this.#hasTakenEffect(record);
-          if (records.some(isSkipped)) reject(changedCallError(one));
-          else if (bytes > recordsMaxBytes) reject(tooManyCallsError());
-          else if (this.unsent.size < callsInFlightMax) this.unsent.set(id, one);
-          resolve();
-          return new Promise(() => {});
-        }
-        const outcome = readCallOutcome(one, stored, this.#values);
-        if ('value' in outcome) return Promise.resolve(outcome.value);
-        this.#idsByError.set(outcome.error, id);
-        if (isRefused(outcome.error)) {
-          const refusal = Promise.reject(outcome.error);
-          refusal.catch(() => {});
-          return refusal;
-        }
-        // Like the workflow function, the undo sees only final outcomes.
-        reject(outcome.error);
-        return new Promise(() => {});
-      };
-      Promise.resolve(body(call)).then(() => resolve(), reject);
-    });
+    if (changed !== undefined) this.#failure ??= { error: changedCallError(changed.call) };
+    if (this.isWaiting && bytes > recordsMaxBytes) this.#failure ??= { error: tooManyCallsError() };
+    if (this.#failure !== undefined) this.#abandonOpenCalls();
+    this.#settleIfEnded();
+    return this.#failure === undefined ? unsent : [];
+  }
+
+  /** Abandons the open calls and all later ones. A call that has been sent still takes effect. */
+  close(): void {
+    this.#isClosed = true;
+    this.#abandonOpenCalls();
+    if (this.hasAbandonedCall) this.#result?.resolve();
   }
 
   /**
@@ -81,6 +111,49 @@ export class UndoAttempt {
     );
     const end = records.findLastIndex((record) => this.#hasTakenEffect(record)) + 1;
     return records.slice(0, end).filter(({ id }) => !failed.includes(id));
+  }
+
+  #open(call: Call): Promise<unknown> {
+    const nth = (this.#countsByName.get(call.name) ?? 0) + 1;
+    this.#countsByName.set(call.name, nth);
+    return new Promise((resolve, reject) => {
+      this.#openCalls.add({ call, record: { id: this.#nextId(call), nth }, resolve, reject });
+      if (this.#isClosed) this.close();
+      this.#notifyChange?.();
+    });
+  }
+
+  #deliver(open: OpenCall, stored: string): void {
+    this.#openCalls.delete(open);
+    this.#notifyChange?.();
+    const outcome = readCallOutcome(open.call, stored, this.#values);
+    if ('value' in outcome) return open.resolve(outcome.value);
+    this.#idsByError.set(outcome.error, open.record.id);
+    if (isRefused(outcome.error)) return open.reject(outcome.error);
+    // The undo sees only final outcomes. Otherwise both its fallback and the retried call could take effect.
+    this.#failure ??= outcome;
+    this.hasAbandonedCall = true;
+  }
+
+  #abandonOpenCalls(): void {
+    this.hasAbandonedCall ||= this.isWaiting;
+    this.#openCalls.clear();
+  }
+
+  #settleIfEnded(): void {
+    if (this.isWaiting) return;
+    if (this.#failure !== undefined) this.#result?.reject(this.#failure.error);
+    else if (this.#hasReturned) this.#result?.resolve();
+  }
+
+  /** Returns true if the call with this name and number has taken effect with a payload that this attempt lacks. */
+  #replacesEarlierCall({ call, record }: UnsentCall, records: readonly CallRecord[]): boolean {
+    return records
+      .filter(({ id }) => id.slice(`undo-${this.#key} `.length).replace(/^\S+ \S+ /, '') === call.name)
+      .some(
+        (one, at) =>
+          (one.nth ?? at + 1) === record.nth && !this.#ids.has(one.id) && this.#hasTakenEffect(one),
+      );
   }
 
   #hasTakenEffect({ outcome }: CallRecord): boolean {
@@ -99,7 +172,7 @@ export class UndoAttempt {
 }
 
 function changedCallError({ name }: Call): WorkflowError {
-  const why = `The undo calls "${name}" with a new payload before it has repeated its earlier call, which has taken effect. An undo runs again after each reply, so it must make such calls one after another, with the same payloads each time.`;
+  const why = `The undo calls "${name}" with another payload than in an earlier attempt, whose call has taken effect. Make it send the same payloads in the same order and retry(), or finish by hand and cancel with { undo: false }.`;
   return new WorkflowError('WORKFLOW_CHANGED', why);
 }
 

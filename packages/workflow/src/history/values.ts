@@ -4,7 +4,7 @@
 
 import { Buffer } from 'node:buffer';
 import { isDeepStrictEqual } from 'node:util';
-import { ActorError, type ActorSystem } from '@actor/core';
+import { ActorError, type ActorSystem, isActorError } from '@actor/core';
 import { type ErrorData, errorData, errorFrom, toTaggedJson } from '@actor/core/internal';
 import { errorHead, messageOf, TaggedJson } from '@actor/core/plugin';
 import { FinalError } from '../final-error.ts';
@@ -63,9 +63,21 @@ export class ValueCodec {
   /** Serializes any thrown value. Never throws. */
   writeError(error: unknown): Serialized {
     try {
-      return this.write({ ...truncateMessages(errorData(error)), ...finalErrorFlag(error) }, 'The error');
+      const data = { ...truncateMessages(errorData(error)), ...finalErrorFlag(error) };
+      return this.#writeRefusal(error, data) ?? this.write(data, 'The error');
     } catch {
       return writeShortError(error);
+    }
+  }
+
+  /** Serializes a refusal with its details as a value. Returns undefined for other errors, or if that fails. */
+  #writeRefusal(error: unknown, data: ErrorData): Serialized {
+    if (!isActorError(error, 'ACTOR_REFUSED')) return undefined;
+    const { details, refusal } = error;
+    try {
+      return this.write({ ...data, fields: { ...data.fields, details, refusal } }, 'The refusal');
+    } catch {
+      return undefined;
     }
   }
 

@@ -14,6 +14,9 @@ export class Attempt {
   readonly #controller = new AbortController();
   readonly #runtime: Runtime;
   readonly #startMs: number;
+  readonly #name: string;
+  readonly #timeoutMs: number;
+  #isTimeoutSuspended = false;
   #timer: Timer | undefined;
   #resolve: (outcome: Outcome) => void = () => {};
 
@@ -27,6 +30,8 @@ export class Attempt {
     body: (controller: Pick<AbortController, 'signal'>) => unknown,
   ) {
     this.#runtime = runtime;
+    this.#name = name;
+    this.#timeoutMs = timeoutMs;
     this.#startMs = runtime.monotonicMs();
     this.outcome = new Promise((resolve) => (this.#resolve = resolve));
     const end = (outcome: Outcome): void => {
@@ -37,7 +42,7 @@ export class Attempt {
       const result = body(this.#controller);
       resolve(result);
       // A body that returns a primitive has already finished, so it needs no timer.
-      if (timeoutMs < Infinity && Object(result) === result) this.#startTimer(name, timeoutMs);
+      if (Object(result) === result) this.#startTimer(runtime.monotonicMs() - this.#startMs);
     }).then(
       (value) => end({ tookMs: this.#elapsedMs, value }),
       (error: unknown) => end({ tookMs: this.#elapsedMs, error }),
@@ -55,8 +60,21 @@ export class Attempt {
     this.abort(error);
   }
 
-  #startTimer(name: string, timeoutMs: number): void {
-    const leftMs = Math.max(0, timeoutMs - (this.#runtime.monotonicMs() - this.#startMs));
+  suspendTimeout(): void {
+    this.#isTimeoutSuspended = true;
+    this.#timer?.cancel();
+  }
+
+  /** Gives the body its whole timeout again, if that is suspended. */
+  restartTimeout(): void {
+    if (this.#isTimeoutSuspended) this.#startTimer(0);
+    this.#isTimeoutSuspended = false;
+  }
+
+  #startTimer(usedMs: number): void {
+    const [name, timeoutMs] = [this.#name, this.#timeoutMs];
+    if (timeoutMs === Infinity) return;
+    const leftMs = Math.max(0, timeoutMs - usedMs);
     this.#timer = this.#runtime.after(leftMs, () =>
       this.abandon(new WorkflowError('WORKFLOW_STEP_TIMEOUT', `"${name}" timed out after ${timeoutMs} ms.`)),
     );
@@ -67,6 +85,7 @@ export class Attempt {
   }
 
   #end(outcome: Outcome): void {
+    this.#isTimeoutSuspended = false;
     this.#timer?.cancel();
     this.#resolve(outcome);
   }

@@ -16,6 +16,7 @@ import type { PrioritySemaphore, Permit } from './priority-semaphore.ts';
 import type { Journal } from './journal.ts';
 import type { WorkflowHost, WorkflowNode } from './workflow-node.ts';
 import { Attempt } from './attempt.ts';
+import { UndoTimer } from './undo-timer.ts';
 
 /** The parts of a run that the execution of a step needs. */
 export interface StepOwner {
@@ -129,6 +130,8 @@ export class StepExecution {
   #isStartRecorded = false;
   #suspectStepIsolationTimer: Timer | undefined;
   #attempt: Attempt | undefined;
+  #undoTimer: UndoTimer | undefined;
+  #endBusyStep: (() => void) | undefined;
   #postponedWaitState: Partial<Wait> | undefined;
   #stopWaitingForGate: (() => void) | undefined;
   #isWithdrawn = false;
@@ -196,6 +199,7 @@ export class StepExecution {
   stop(): void {
     const start = this.#stepState?.start;
     this.withdraw();
+    this.#undoTimer?.prepareToMove();
     if (this.#attempt !== undefined && !this.#isDropped && start?.process !== undefined)
       this.#scheduler.recordStart(this.#task, { ...start, process: undefined });
   }
@@ -333,9 +337,19 @@ export class StepExecution {
     return false;
   }
 
+  /** Tells the node whether the application's code is running, as opposed to ended or waiting for an entity. */
+  #setRunning(isRunning: boolean): void {
+    const { node, busyRuns } = this.#owner.host;
+    if (this.#task.work.isInternal === true) return;
+    this.#endBusyStep?.();
+    this.#endBusyStep = isRunning ? busyRuns.beginStep(this.#owner.id) : undefined;
+    if (isRunning) node.runningSteps.add(this);
+    else node.runningSteps.delete(this);
+  }
+
   async #runAttempt(): Promise<void> {
     const { host, journal } = this.#owner;
-    const { runtime, stepAsyncContext, runningSteps, tracing, errorStacks } = host.node;
+    const { runtime, stepAsyncContext, tracing, errorStacks } = host.node;
     const { kind, name, work } = this.#task;
     const { key, timeoutMs } = work;
     const attempt = (this.#stepState?.tries ?? 0) + 1;
@@ -355,11 +369,17 @@ export class StepExecution {
     this.#attempt = tracing.run(step, this.#owner, start);
     this.#ticket?.markStarted();
     this.#owner.began?.(work.priority);
-    if (work.isInternal !== true) runningSteps.add(this);
-    const endStep = work.isInternal === true ? undefined : host.busyRuns.beginStep(this.#owner.id);
+    this.#setRunning(true);
+    if (work.calls !== undefined) {
+      this.#undoTimer = new UndoTimer(runtime, this.#attempt, work.calls);
+      await this.#undoTimer.follow((isWaiting) => {
+        this.#setRunning(!isWaiting);
+        // The flush sends the calls. If it fails, the run stops and drops this attempt.
+        if (isWaiting) this.#owner.flush().catch(() => {});
+      });
+    }
     const outcome = await this.#attempt.outcome;
-    endStep?.();
-    runningSteps.delete(this);
+    this.#setRunning(false);
     if (this.#isDropped) return;
     if ('error' in outcome) errorStacks.cacheStack({ token, step: name }, outcome.error);
     const retryMs = this.#scheduler.finishTask(

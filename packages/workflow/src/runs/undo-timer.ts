@@ -1,0 +1,54 @@
+// Times an attempt of an undo that calls entities. An outage of an entity must not use up an attempt, so the step's
+// timeout doesn't apply while the undo awaits a reply. That wait holds slots, and so has a limit of its own.
+
+import type { Runtime, Timer } from '@actor/core';
+import type { UndoAttempt } from '../history/undo-attempt.ts';
+import { WorkflowError } from '../workflow-error.ts';
+import type { Attempt } from './attempt.ts';
+
+/** How long an attempt waits for the next reply. It is longer than a failover with the default settings. */
+const replyWaitMaxMs = 60_000;
+/** The same for a run that has to move, whose replies may be held back until it has. */
+const movingReplyWaitMaxMs = 1_000;
+
+export class UndoTimer {
+  readonly #runtime: Runtime;
+  readonly #attempt: Attempt;
+  readonly #calls: UndoAttempt;
+  #waitMaxMs = replyWaitMaxMs;
+  #timer: Timer | undefined;
+
+  constructor(runtime: Runtime, attempt: Attempt, calls: UndoAttempt) {
+    this.#runtime = runtime;
+    this.#attempt = attempt;
+    this.#calls = calls;
+  }
+
+  /**
+   * Resolves when the attempt has an outcome.
+   * @param onChange - Called after each call and reply, outside the async context of the undo.
+   */
+  async follow(onChange: (isWaiting: boolean) => void): Promise<void> {
+    const calls = this.#calls;
+    do {
+      this.#restart();
+      onChange(calls.isWaiting);
+    } while ((await Promise.race([this.#attempt.outcome, calls.nextChange()])) === undefined);
+    this.#timer?.cancel();
+    calls.close();
+    if (calls.hasAbandonedCall)
+      this.#attempt.abort(new WorkflowError('WORKFLOW_ENDED', 'This attempt of the undo has ended.'));
+  }
+
+  prepareToMove(): void {
+    this.#waitMaxMs = movingReplyWaitMaxMs;
+    if (this.#calls.isWaiting) this.#restart();
+  }
+
+  #restart(): void {
+    this.#timer?.cancel();
+    if (!this.#calls.isWaiting) return this.#attempt.restartTimeout();
+    this.#attempt.suspendTimeout();
+    this.#timer = this.#runtime.after(this.#waitMaxMs, () => this.#calls.close());
+  }
+}
