@@ -102,6 +102,9 @@ class Generator {
       retryMs: failure === 'flaky' || random.chance(0.3) ? random.pick([10, 500, 3_000]) : undefined,
       undo: random.chance(0.7) ? undo : undefined,
       prefersCall: this.#features.has('calls') && random.chance(0.7),
+      releases: this.#features.has('calls')
+        ? random.pick([undefined, 'in sequence', 'in parallel'] as const)
+        : undefined,
       isLimited: random.chance(0.4) && this.#features.has('limits'),
       usesHelper: this.#features.has('helpers'),
       change,
@@ -170,7 +173,22 @@ class Generator {
       [2 * compound, 'parallel', () => ({ kind: 'all', branches: branches(), isSettled: this.#hasAwaits })],
       [2 * compound, 'races', () => ({ kind: 'race', rivals: [rival(), rival()] })],
       [3 * overlapping, 'branches', branch],
+      [
+        this.#isStrict && !this.#features.has('adds-strict') ? 4 * compound : 0,
+        'versions',
+        () => this.#move(inner),
+      ],
     ]);
+  }
+
+  #move(scope: Scope): Statement {
+    const step = this.step(scope);
+    return {
+      kind: 'move',
+      step: { ...step, name: `step ${step.line}`, isNamedByTurn: scope.isConcurrent, change: undefined },
+      across: [this.#sleep(), ...this.block(scope, 1)],
+      to: this.#random.pick(['before', 'after'] as const),
+    };
   }
 
   #collectingForm(): Loop['form'] {

@@ -8,6 +8,7 @@ import {
   FinalError,
   type RetryOptions,
   type Run,
+  type RunUndoContext,
   type StepContext,
   type StepOptions,
   type UndoContext,
@@ -30,12 +31,13 @@ import {
   isFirstTurn,
   limit,
   type Loop,
+  type Move,
   type Receive,
   type Release,
 } from './program.ts';
 import { racesMax, retriesOf, slowTimeoutMs, type Statement, statementsOf } from './program.ts';
 import { type Step, type Try, turnsOf } from './program.ts';
-import { declinedCode, injected, loopErrors, type Provider, receiptOf } from './provider.ts';
+import { declinedCode, injected, loopErrors, type Provider, receiptOf, recoveryMs } from './provider.ts';
 import { Teller } from './teller.ts';
 
 /** The state that one round passes to the next. */
@@ -179,6 +181,8 @@ class Interpreter {
         return this.#loop(statement, turn);
       case 'try':
         return this.#try(statement, turn);
+      case 'move':
+        return this.#move(statement, turn);
       case 'race':
         return Promise.race(statement.rivals.map((rival) => this.#statement(rival, turn)));
       case 'all': {
@@ -200,6 +204,16 @@ class Interpreter {
       case 'cancel':
         throw this.#cancellation(this.#run.cancel(`${injected} the function gives up`));
     }
+  }
+
+  async #move({ step, across, to }: Move, turn: string): Promise<void> {
+    const hasChange = this.#environment.release.version >= step.changedIn;
+    const isAt = (side: Move['to']): boolean =>
+      (hasChange && this.#run.since(step.changedIn)) === (side === to);
+    if (hasChange) this.#ledger.count(`moved steps on the ${isAt(to) ? 'new' : 'old'} path`);
+    if (isAt('before')) await this.#step(step, turn);
+    await this.#block(across, turn);
+    if (isAt('after')) await this.#step(step, turn);
   }
 
   async #loop(loop: Loop, outer: string): Promise<unknown> {
@@ -313,6 +327,19 @@ class Interpreter {
     const order = { path: this.#record.path, id: operation.id };
     const teller = String(step.line % 3);
     const hasOutage = step.undo?.hasOutage === true;
+    const seats = step.releases === undefined ? [] : [1, 2, 3];
+    const undo = async (receipt: string, { entities }: RunUndoContext): Promise<void> => {
+      const [ledger, lastMs] = [this.#ledger, operation.undoStartedMs];
+      if (lastMs !== undefined && !hasOutage && !ledger.wasDisruptedSince(lastMs - recoveryMs))
+        ledger.violate('undo', this.#record, `The undo of ${operation.id} ran again without a failure.`);
+      operation.undoStartedMs = ledger.nowMs;
+      const calls = entities(Teller).get(teller).ask;
+      const release = (seat: number): Promise<void> =>
+        calls.release({ ...order, seat, hasOutage: hasOutage && seat === 2 });
+      if (step.releases === 'in parallel') await Promise.all(seats.map(release));
+      else for (const seat of seats) await release(seat);
+      await calls.refund({ ...order, receipt, seats, hasOutage });
+    };
     operation.name = name;
     return this.#run
       .entities(Teller)
@@ -320,12 +347,7 @@ class Interpreter {
       .ask.charge(order, {
         name,
         retry: retryOptionsOf(step),
-        undo:
-          step.undo &&
-          ((receipt, { entities }) =>
-            entities(Teller)
-              .get(teller)
-              .ask.refund({ ...order, receipt, hasOutage })),
+        undo: step.undo && undo,
       });
   }
 

@@ -62,6 +62,8 @@ export interface Operation {
    */
   isRecorded?: boolean;
   undo?: 'started' | 'finished';
+  /** The time at which the undo of a call to an entity last started. */
+  undoStartedMs?: number;
   /** True once a later round has started, after which a cancellation no longer has to undo the operation. */
   isFinal?: boolean;
 }

@@ -77,6 +77,10 @@ class Model {
         return this.#loop(statement, turn);
       case 'try':
         return this.#try(statement, turn);
+      case 'move': {
+        const { step, across } = statement;
+        return [...this.block([step, ...across], turn), ...this.block([...across, step], turn)];
+      }
       case 'race':
         return statement.rivals.flatMap((rival) => this.#statement(rival, turn));
       case 'all':

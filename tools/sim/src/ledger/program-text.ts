@@ -49,6 +49,12 @@ function linesOf(statement: Statement): readonly string[] {
         ...statement.branches.flatMap((branch, at) => [...(at > 0 ? ['}, {'] : []), ...indented(branch)]),
         '}])',
       ];
+    case 'move': {
+      const { step, across, to } = statement;
+      const lineAt = (side: string): string =>
+        `if (${side === to ? '' : '!'}run.since(${step.changedIn})) ${stepText(step)}`;
+      return [lineAt('before'), ...programText(across), lineAt('after')];
+    }
     case 'race':
       return ['await Promise.race([', ...indented(statement.rivals), '])'];
     case 'branch':
@@ -74,6 +80,7 @@ function stepText(step: Step): string {
     step.isLimited && 'limit',
     step.isFirstTurnOnly === true && 'first turn only',
     undo && `undo takes ${undo.ms} ms${undo.hasOutage ? ' and has an outage' : ''}`,
+    undo && isCall(step) && step.releases && `undo releases seats ${step.releases}`,
   ].filter(Boolean);
   const read = step.usesCachedVersion ? 'versionAtStart' : 'run.version';
   const condition = ` // from version ${step.changedIn}: if (${read} >= ${step.changedIn})`;

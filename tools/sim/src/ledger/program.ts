@@ -11,6 +11,7 @@ export type Statement =
   | { readonly kind: 'await'; readonly ms: number }
   | Loop
   | Try
+  | Move
   /** `Promise.all`, or `Promise.allSettled` followed by a throw of the first error. */
   | { readonly kind: 'all'; readonly branches: readonly Block[]; readonly isSettled: boolean }
   | { readonly kind: 'race'; readonly rivals: readonly (Step | Sleep | Child)[] }
@@ -70,6 +71,16 @@ export interface Step {
   readonly usesCachedVersion: boolean;
   /** True if the step is a call to an entity wherever that is possible: see `isCall`. */
   readonly prefersCall?: boolean;
+  /** How the undo of a call releases its seats before the refund, if it has any. */
+  readonly releases?: 'in sequence' | 'in parallel' | undefined;
+}
+
+/** A step that the version `step.changedIn` moves to the other side of a block, with `run.since`. */
+export interface Move {
+  readonly kind: 'move';
+  readonly step: Step;
+  readonly across: Block;
+  readonly to: 'before' | 'after';
 }
 
 export interface Sleep {
@@ -157,6 +168,7 @@ export const isFirstTurn = (turn: string): boolean => !/[1-9]/.test(turn);
 function blocksOf(statement: Statement): readonly Block[] {
   if (statement.kind === 'try')
     return [statement.body, statement.handler?.body ?? [], statement.finalizer ?? []];
+  if (statement.kind === 'move') return [[statement.step], statement.across];
   if (statement.kind === 'all') return statement.branches;
   if (statement.kind === 'race') return [statement.rivals];
   if (statement.kind === 'branch') return [statement.branch, statement.meanwhile];

@@ -29,7 +29,7 @@ export const loopErrors: Readonly<Record<'bug' | 'final', string>> = {
 /** Without faults, a cancellation reaches all descendants within this time. */
 const stopTreeMs = 1_000;
 /** A cluster may need this long after a disruption until all runs have owners again. */
-const recoveryMs = 15_000;
+export const recoveryMs = 15_000;
 
 export interface Call {
   readonly run: RunRecord;

@@ -13,10 +13,13 @@ interface Order {
 /** The name of a refusal is the receipt of its operation, in angle brackets. */
 export const Teller = protocol('teller', {
   charge: ask<Order, string, Record<string, void>>(),
-  refund: ask<Order & { readonly receipt: string; readonly hasOutage: boolean }>(),
+  release: ask<Order & { readonly seat: number; readonly hasOutage: boolean }>(),
+  refund: ask<
+    Order & { readonly receipt: string; readonly seats: readonly number[]; readonly hasOutage: boolean }
+  >(),
 });
 
-type Charges = Record<string, 'charged' | 'refunded'>;
+type Charges = Record<string, 'charged' | 'released' | 'refunded'>;
 
 export function createTeller(ledger: Ledger): Entity<(typeof Teller)['messages'], Charges, void> {
   const find = ({ path, id }: Order): readonly [RunRecord, Operation] => {
@@ -51,6 +54,18 @@ export function createTeller(ledger: Ledger): Entity<(typeof Teller)['messages']
         operation.hasSucceeded = true;
         return receipt;
       },
+      release({ state }, order) {
+        const [run, operation] = find(order);
+        const receipt = receiptOf(run, operation.id);
+        const seat = `${receipt} seat ${order.seat}`;
+        ledger.note(run, `the teller releases ${seat}`);
+        if (state[seat] !== undefined) ledger.violate('undo', run, `${seat} was released twice.`);
+        state[seat] = 'released';
+        operation.undo ??= 'started';
+        if (order.hasOutage && run.isRepaired !== true)
+          throw new Error(`${injected} outage of the undo of <${receipt}>`);
+        ledger.count('seats released by undos');
+      },
       refund({ state }, order) {
         const [run, operation] = find(order);
         const { id } = operation;
@@ -62,6 +77,8 @@ export function createTeller(ledger: Ledger): Entity<(typeof Teller)['messages']
           ledger.violate('undo', run, `${id} was refunded, but it is ${state[receipt] ?? 'not charged'}.`);
         if (order.receipt !== receipt)
           ledger.violate('result', run, `The undo of ${id} got ${order.receipt}.`);
+        if (order.seats.some((seat) => state[`${receipt} seat ${seat}`] === undefined))
+          ledger.violate('undo', run, `${id} was refunded before all its seats were released.`);
         state[receipt] = 'refunded';
         operation.undo ??= 'started';
         if (order.hasOutage && run.isRepaired !== true)
