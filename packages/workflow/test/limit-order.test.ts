@@ -1,6 +1,6 @@
 // Tests that a limit starts its queued runs in order when a query, an offer or a request fails.
 
-import { ActorError, type Intercepted } from '@actor/core';
+import { ActorError, type Intercepted, protocol } from '@actor/core';
 import { expect, test } from 'vitest';
 import { workflow } from '../src/index.ts';
 import { ids, Job, World } from './world.ts';
@@ -32,7 +32,7 @@ async function startQueue(urgent = ['urgent']) {
   expect(order.splice(0)).toEqual(['first']);
   const started = (count: number, withinMs?: number) =>
     world.until(() => order.length >= count, withinMs).then(() => order);
-  return { world, runs, faults, started };
+  return { world, code, runs, faults, started };
 }
 
 test('a limit that fails to read its queue does not take it for empty', async () => {
@@ -71,4 +71,26 @@ test('unreachable runs hold up the queue for 30 seconds in all, and start once t
   expect(await started(1, 32_000)).toEqual(['ordinary']);
   faults.rejects = () => false;
   expect(await started(6)).toEqual(['ordinary', ...urgent]);
+});
+
+test('a step of another workflow does not overtake the queue of a limit that has just restarted', async () => {
+  const { world, code, started } = await startQueue();
+  await world.stop('a');
+  const others = await world.start('a', () => {
+    world.host('a', code);
+    return world.host('a', workflow(protocol('other', Job.messages), code.body as never));
+  });
+  await world.settle(others.get('new').start(''));
+  expect(await started(3)).toEqual(['urgent', 'ordinary', 'new']);
+});
+
+test('limits that start while no run is queued share one query', async () => {
+  const world = new World();
+  const code = workflow(Job, (run) => run.step('work', () => {}, { limit: { name: run.id, atOnce: 1 } }));
+  const runs = await world.node('a', code);
+  await world.pass(1_000);
+  let queries = 0;
+  world.failsCall = (name) => name === 'find' && (queries += 1) < 0;
+  for (const id of ids(20)) await world.settle(runs.get(id).run(''));
+  expect(queries).toBe(1);
 });

@@ -18,8 +18,10 @@ import {
   type TellSpec,
   type Timer,
 } from '@actor/core';
+import { pause } from '@actor/core/plugin';
 import { WorkflowDirectory } from '../directory.ts';
 import { findActorOnNode, isMissingActorError } from '../peer-actor.ts';
+import { fetchBacklogs } from './backlogs.ts';
 import { SlotHolder, decodeHeldSlots } from './holder.ts';
 import { SlotAllocator, type LimitSettings } from './slot-allocator.ts';
 import { OrderRetries } from './order-retries.ts';
@@ -79,6 +81,8 @@ const invitationAuditDelayMs = 250;
  * lost.
  */
 const queueRereadIntervalMs = 30_000;
+/** How long the first requests wait for the first read of the queue. After that, they join the queue. */
+const firstReadWaitMs = 250;
 
 class LimitDriver {
   readonly allocator: SlotAllocator = new SlotAllocator();
@@ -106,6 +110,25 @@ class LimitDriver {
 
   get nowMs(): number {
     return this.#cluster.system.runtime.monotonicMs();
+  }
+
+  /** Finds the held slots and the queue, which the first request would otherwise overtake. */
+  async start(): Promise<void> {
+    const [workflows] = await Promise.all([fetchBacklogs(this.#cluster), this.auditHeldSlots()]);
+    if (workflows.size === 0) return;
+    await Promise.race([
+      this.#readFirstPages(workflows),
+      pause(this.#cluster.system.runtime, firstReadWaitMs, this.#ctx.stopping),
+    ]);
+  }
+
+  async #readFirstPages(workflows: ReadonlySet<string>): Promise<void> {
+    for (const workflow of workflows) this.markQueueUnreadIfStale(workflow);
+    for (let left = workflows.size; left > 0; left -= 1) {
+      const read = this.allocator.queue.beginNextPageRead();
+      if (read !== undefined) await this.#readQueue(read);
+    }
+    this.runAllocator();
   }
 
   async status(): Promise<LimitStatus> {
@@ -307,7 +330,7 @@ export function limitActor(cluster: ClusterManager): Actor<LimitMessages, { driv
     state: (): { driver?: LimitDriver } => ({}),
     supervise: resume(),
     stopTimeoutMs: auditIntervalMs,
-    onStart: (ctx) => (ctx.state.driver = new LimitDriver(cluster, ctx)).auditHeldSlots(),
+    onStart: (ctx) => (ctx.state.driver = new LimitDriver(cluster, ctx)).start(),
     on: {
       pause: handler((driver, _: void) => driver.setPaused(true)),
       resume: handler((driver, _: void) => driver.setPaused(false)),

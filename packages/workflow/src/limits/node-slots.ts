@@ -8,6 +8,7 @@ import { priorityMax } from '../history/step-options.ts';
 import { WorkflowDirectory } from '../directory.ts';
 import type { Limit } from '../run.ts';
 import { newToken } from '../token.ts';
+import { BacklogProtocol, Backlogs } from './backlogs.ts';
 import { SlotHolder, encodeHeldSlots } from './holder.ts';
 import { limitActor, type LimitProtocol } from './limit-actor.ts';
 import type { WorkflowStore } from './pause-durability.ts';
@@ -94,6 +95,7 @@ export class NodeSlots {
   /** The limits that are assumed to be full. */
   readonly #fullLimits = new Set<string>();
   readonly #stores: WorkflowStore[] = [];
+  readonly #backlogs: Backlogs;
   readonly #sortKeySuffix: string;
   #sortKeyCounter = 0;
   #isScanning = false;
@@ -106,6 +108,9 @@ export class NodeSlots {
       on: { held: (_, limit) => this.#buildHeldSlotsReport(limit), stores: () => [...this.#stores] },
     });
     cluster.registerActor(holderActor, { name: SlotHolder.name });
+    this.#backlogs = new Backlogs(cluster);
+    const list = (): Promise<readonly string[]> => this.#backlogs.filter([...this.#scanCursors.keys()]);
+    cluster.registerActor(actor(BacklogProtocol, { on: { list } }), { name: BacklogProtocol.name });
     this.#limits = cluster.entities(limitActor(cluster), {
       shards: 16,
       passivateAfterMs: 30_000,
@@ -134,6 +139,7 @@ export class NodeSlots {
 
   /** Notifies a limit that a run was stored as queued with this sort key. */
   notifyQueued(workflow: string, limit: string, turn: string): void {
+    this.#backlogs.markQueued(workflow);
     this.#getLimitTellMethods(limit)?.queued({ workflow, turn });
   }
 
@@ -159,6 +165,7 @@ export class NodeSlots {
     const cluster = this.#cluster;
     const turn = invited ?? this.#newSortKey(priority);
     const isInvited = invited !== undefined;
+    this.#backlogs.prefetch(this.#scanCursors.keys());
     // Adds the step to this node's list of slot holders. For a queued step that the limit has offered a slot
     // to, this happens immediately. For any other step, it happens in `acquire`.
     const hold = (): void =>
@@ -245,6 +252,7 @@ export class NodeSlots {
   async #scanQueues(log: Logger): Promise<void> {
     if (this.#isScanning || this.#cluster.status() !== 'running') return;
     this.#isScanning = true;
+    this.#backlogs.expire();
     for (const workflow of this.#scanCursors.keys()) {
       await this.#scanWorkflow(workflow).catch((error: unknown) =>
         log.debug({ err: error, workflow }, 'failed to scan the store for queued runs of a workflow'),
@@ -265,6 +273,7 @@ export class NodeSlots {
         allowIncomplete: true,
       });
       const names = [...new Set(items.flatMap(({ limit }) => limit ?? []))];
+      if (names.length > 0) this.#backlogs.markQueued(workflow);
       for (const name of names) this.#getLimitTellMethods(name)?.queued({ workflow });
       this.#scanCursors.set(workflow, next === undefined ? '' : `${names.at(-1)}\u0001`);
       if (next === undefined) return;
