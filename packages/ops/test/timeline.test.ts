@@ -38,3 +38,12 @@ test('a step of a strict run that has used up its attempts is stuck, until a can
     'undo pay: stuck',
   ]);
 });
+
+test('the timeline has no start for a call, whose duration is not recorded', () => {
+  const entries = [
+    { kind: 'step', name: 'plain', is: 'done', atMs: 30, tookMs: 10 },
+    { kind: 'call', name: 'wallet.pay ann', is: 'done', atMs: 50 },
+  ] as const;
+  const steps = buildTimeline({ summary: { state: 'done' }, sinceMs: 0, entries });
+  expect(steps.map(({ fromMs }) => fromMs)).toEqual([20, undefined]);
+});

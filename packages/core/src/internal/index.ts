@@ -67,6 +67,7 @@ export {
   parseStoredName,
 } from '../contract/stored-name.ts';
 export { canonicalAddressOf, sendEnvelope, waitForTurn, withoutHeaders } from '../ref/ref-handle.ts';
+export { createWorkReporter } from '../ref/work-reporter.ts';
 export { type ClientTarget, withDelivery } from '../ref/client-target.ts';
 export { mustNotParseAgain, withParsedHeader } from '../contract/parsed-method.ts';
 export { receiverProtocolOf, withParsedPayload } from '../ref/parsed-payload.ts';

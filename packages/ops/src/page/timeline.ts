@@ -107,13 +107,14 @@ export function buildTimeline({
     summary.state === 'done' || summary.state === 'cancelled' ? 'abandoned' : 'waiting';
   // Skip the history entries that are not steps. An entry without a name is a placeholder for the rest of a
   // truncated list.
-  for (const { kind, name, nth = 1, is, atMs, value, dueMs, tookMs = 0, tries } of entries.filter(
+  for (const { kind, name, nth = 1, is, atMs, value, dueMs, tookMs, tries } of entries.filter(
     (entry) => 'name' in entry && !internalEntryKinds.includes(entry.kind),
   )) {
     const id = `${kind} ${nth} ${name}`;
     const baseStep = {
       title: stepTitle(kind, nth, name),
-      fromMs: steps.get(id)?.fromMs ?? atMs - tookMs,
+      fromMs:
+        steps.get(id)?.fromMs ?? (is === 'began' ? atMs : tookMs === undefined ? undefined : atMs - tookMs),
       tries,
     };
     if (is === 'began') steps.set(id, { ...baseStep, is: unfinishedStatus, dueMs });

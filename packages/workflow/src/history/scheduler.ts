@@ -232,6 +232,11 @@ export class Scheduler {
     return this.#replay.steps.get(id)?.request.child;
   }
 
+  /** Returns true for the error of `run.cancel()` or of a cancelled child. */
+  isCancellation(error: unknown): boolean {
+    return this.#rules.runApi.isCancellation(error);
+  }
+
   get areChildrenStopped(): boolean {
     return this.#areChildrenStopped;
   }
@@ -320,8 +325,7 @@ export class Scheduler {
         { nowMs, random },
         records && calls?.retainedAfter(outcome.error, records),
       );
-    if (calls?.hasAbandonedCall !== true)
-      return this.#conclude(task, outcome, { nowMs, random });
+    if (calls?.hasAbandonedCall !== true) return this.#conclude(task, outcome, { nowMs, random });
     // The undo has stopped waiting, which is not a failure. It starts again when the reply is stored.
     this.#activeTasks.delete(task.id);
     return undefined;
@@ -335,7 +339,7 @@ export class Scheduler {
     calls?: Wait['calls'],
   ): number | undefined {
     const { history, change, services, bounds } = this.#options;
-    const isCancellation = 'error' in outcome && this.#rules.runApi.isCancellation(outcome.error);
+    const isCancellation = 'error' in outcome && this.isCancellation(outcome.error);
     const attempt = {
       task,
       outcome,

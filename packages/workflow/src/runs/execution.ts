@@ -136,6 +136,7 @@ export class StepExecution {
   #stopWaitingForGate: (() => void) | undefined;
   #isWithdrawn = false;
   #isDropped = false;
+  #isCancelled = false;
 
   constructor(owner: StepOwner, scheduler: Scheduler, task: Task) {
     this.#owner = owner;
@@ -207,6 +208,7 @@ export class StepExecution {
   /** Aborts the step's signal because the run is cancelled. The step's outcome is still stored. */
   abort(reason: unknown): void {
     if (this.#task.kind === 'undo') return;
+    this.#isCancelled = true;
     this.withdraw();
     this.#attempt?.abort(reason);
   }
@@ -388,13 +390,28 @@ export class StepExecution {
       Math.floor(runtime.wallMs()),
       runtime.random(),
     );
-    if (!('error' in outcome)) return;
-    const { error } = outcome;
+    if ('error' in outcome) this.#reportError(outcome.error, attempt, retryMs);
+    else host.reportAttempt(work.calls?.hasAbandonedCall === true ? 'cancelled' : 'ok');
+  }
+
+  #reportError(error: unknown, attempt: number, retryMs: number | undefined): void {
+    const { host, id, log } = this.#owner;
+    const { kind, name: step } = this.#task;
+    if (this.#isCancelled || (kind !== 'undo' && this.#scheduler.isCancellation(error))) {
+      log.info({ err: error, step }, 'a step was cancelled');
+      return host.reportAttempt('cancelled');
+    }
     // A refusal or a `FinalError` is a normal answer, and needs no attention.
-    if (error instanceof FinalError)
-      this.#owner.log.info({ err: error, step: name }, 'a step failed with a final error');
+    if (error instanceof FinalError) log.info({ err: error, step }, 'a step failed with a final error');
     else if (isActorError(error, 'ACTOR_REFUSED') && retryMs === undefined)
-      this.#owner.log.info({ step: name, refusal: error.refusal?.name }, 'a step was refused');
-    else this.#owner.log.warn({ err: error, step: name, attempt, retryMs }, 'a step failed');
+      log.info({ step, refusal: error.refusal?.name }, 'a step was refused');
+    else {
+      log.warn({ err: error, step, attempt, retryMs }, 'a step failed');
+      return host.reportAttempt({
+        entity: host.node.getRunRef(host.workflow.protocol.name, id).address,
+        error,
+      });
+    }
+    host.reportAttempt('refused');
   }
 }

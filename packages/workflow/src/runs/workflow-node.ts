@@ -3,6 +3,7 @@
 
 import type { ClusterManager, EntityHandle, WorkGate } from '@actor/cluster';
 import { isActorError, type Runtime } from '@actor/core';
+import { createWorkReporter } from '@actor/core/internal';
 import type { AsyncContext } from '@actor/core/plugin';
 import { WorkflowDirectory } from '../directory.ts';
 import type { HistoryBounds } from '../history/bounds.ts';
@@ -30,6 +31,8 @@ export interface WorkflowHost {
   /** The semaphore that enforces the workflow's `stepsMax`. */
   readonly stepPermits: PrioritySemaphore;
   readonly busyRuns: BusyRuns;
+  /** Reports the outcome of an attempt. All steps share one message name, because their own names may contain ids. */
+  readonly reportAttempt: ReturnType<typeof createWorkReporter>;
   /** The batches that still have runs to attempt or to hand over. */
   readonly batches: Set<object>;
   /**
@@ -119,6 +122,7 @@ export class WorkflowNode implements RunServices {
       workflow,
       stepPermits: new PrioritySemaphore(stepsMax),
       busyRuns: new BusyRuns(this.runtime),
+      reportAttempt: createWorkReporter(rest.pages.get('any'), workflow.protocol.name, 'workflow-step'),
       batches: new Set(),
       batchPermits: new PrioritySemaphore(activeBatchesMax),
       callPermits: new PrioritySemaphore(callingBatchesMax),

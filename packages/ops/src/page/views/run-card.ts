@@ -81,13 +81,15 @@ function renderStep(
   step: TimelineStep,
   span: { readonly fromMs: number; readonly toMs: number },
 ): HTMLElement {
-  const { title, is, fromMs = span.toMs, toMs, dueMs, limit, tries = 0, value, error } = step;
+  const { title, is, toMs, fromMs = toMs ?? span.toMs, dueMs, limit, tries = 0, value, error } = step;
   const toPercent = (ms: number): string => `${(100 * ms) / (span.toMs - span.fromMs || 1)}%`;
   const bar = createBox('span', '');
   bar.style.left = toPercent(fromMs - span.fromMs);
   bar.style.width = toPercent((toMs ?? span.toMs) - fromMs);
   const facts = [
-    toMs === undefined ? is : `${is} at ${formatTime(toMs)}, after ${formatDuration(toMs - fromMs)}`,
+    toMs === undefined
+      ? is
+      : `${is} at ${formatTime(toMs)}${step.fromMs === undefined ? '' : `, after ${formatDuration(toMs - fromMs)}`}`,
     is === 'waiting' && dueMs !== undefined && ` until ${formatTime(dueMs)}`,
     limit !== undefined && ` for a slot of the limit "${limit}"`,
     tries > (toMs === undefined ? 0 : 1) && `, ${pluralize(tries, 'attempt')}`,
