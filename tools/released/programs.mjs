@@ -87,6 +87,15 @@ const outdatedTests = Object.values({
   'a workflow can catch the error for a step result that could not be stored': [
     'a step whose result is too large runs once, and the error says so',
   ],
+  'the first event of a durable() entity is stored without a snapshot': [
+    'an event is applied at once, and a lone one is appended',
+    'the events of several calls are one write, without those of a refused call',
+    'a store that retains only appended events gets each in a write of its own',
+  ],
+  'reading a committed state throws after its handler has ended': [
+    'using (ctx.state|a part of the state) after its handler has ended throws',
+    'logs its errors, which include a change of the state, and the caller gets its reply',
+  ],
   'a workflow history is limited to 500,000 bytes': [
     'a run with more than 500 kB is stuck, and the error says why',
     'a run with large inputs, messages and results reaches its own bound, and not that of the store',

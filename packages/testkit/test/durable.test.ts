@@ -71,10 +71,10 @@ describe('testCrashes', () => {
     });
     expect(seen).toEqual([
       [undefined, 70, 130, [30]],
-      ['before write 1 of 2 (event of account/ada)', 100, 100, []],
-      ['after write 1 of 2 (event of account/ada)', 70, 130, [30]],
-      ['before write 2 of 2 (event of account/bob)', 70, 130, [30]],
-      ['after write 2 of 2 (event of account/bob)', 70, 130, [30]],
+      ['before write 1 of 2 (save of account/ada)', 100, 100, []],
+      ['after write 1 of 2 (save of account/ada)', 70, 130, [30]],
+      ['before write 2 of 2 (save of account/bob)', 70, 130, [30]],
+      ['after write 2 of 2 (save of account/bob)', 70, 130, [30]],
     ]);
   });
 
@@ -121,7 +121,7 @@ describe('testCrashes', () => {
       },
     });
     await expect(result).rejects.toThrow(
-      'With a crash after write 1 of 2 (event of account/ada): the total is 170',
+      'With a crash after write 1 of 2 (save of account/ada): the total is 170',
     );
   });
 });

@@ -290,7 +290,7 @@ export function createEntityType<M extends Messages, S, A>(
     deduplicateForMs: checked.deduplicateForMs,
     deduplicateBy: checked.deduplicateBy,
     store: opened,
-    index: index && new IndexDefinition(index, actor.definition),
+    index: index && new IndexDefinition(index, actor.definition, 'isDurable' in actor),
     ignoresUnnamedStates: checked.ignoreUnnamedStates,
   };
 }

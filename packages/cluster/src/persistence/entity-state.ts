@@ -53,6 +53,7 @@ export class EntityState implements StateKeeper {
   isDamaged: boolean;
   readonly #record: StateRecord;
   #isKeyRegistered = false;
+  #isRestoredFromSnapshot = false;
   /** Saves `hasState` from decoding each snapshot to look for a tombstone. */
   #isKnownNotDeleted = false;
   readonly #pendingEvents = new Set<PendingEvent>();
@@ -102,9 +103,10 @@ export class EntityState implements StateKeeper {
     this.#record.createInitialState = initial;
     this.#record.dryRun?.reset();
     const { format, key, missingFields } = this.#options;
-    const stored = format.replay(this.stored.snapshot, this.stored.events, initial, (snapshot) =>
-      missingFields?.check(key, snapshot, initial),
-    );
+    const stored = format.replay(this.stored.snapshot, this.stored.events, initial, (snapshot) => {
+      this.#isRestoredFromSnapshot = true;
+      missingFields?.check(key, snapshot, initial);
+    });
     const policy = this.#options.holder?.keyPolicy;
     if (policy !== undefined && stored.expiries !== undefined)
       this.#record.keyExpiries = new KeyExpiries(policy, stored.expiries);
@@ -452,6 +454,16 @@ export class EntityState implements StateKeeper {
   /** False if nothing is stored, or only a tombstone. */
   get hasState(): boolean {
     return !this.isEmpty && (this.#isKnownNotDeleted ||= this.tombstone === undefined);
+  }
+
+  /**
+   * Requires a snapshot before the next event if `restore` has used `state()` or a migration. Their results may differ
+   * at the next load, so no event may build on them.
+   */
+  requireStoredBase(): void {
+    const { format } = this.#options;
+    this.#record.needsSnapshot ||=
+      !this.#isRestoredFromSnapshot || !this.stored.all.every((part) => format.isCurrent(part));
   }
 
   /** Returns true if the event and its markers can be appended without a snapshot before it. */

@@ -1,6 +1,7 @@
 // Encodes and decodes an entity's snapshots and events, and replays events onto a snapshot. It migrates
 // the data of earlier application versions, and preserves the fields of newer ones.
 
+import { isDeepStrictEqual } from 'node:util';
 import { ActorError, type Logger, type Migrations, type StateCodec } from '@actor/core';
 import type { BridgePort, KeptEvent, KeptState } from '@actor/core/internal';
 import { readVersion, type Serializer, storageCorrupt, TaggedJson } from '@actor/core/plugin';
@@ -272,6 +273,11 @@ export class StateFormat {
     if (typeof event !== 'object' || event === null) return event;
     const isPlain = Array.isArray(event) || Object.getPrototypeOf(event) === Object.prototype;
     return isPlain ? event : this.#decode('event', bytes)[0];
+  }
+
+  /** Returns true if an event of plain data is decoded unchanged. JSON, for example, omits undefined fields. */
+  preservesEvent(event: unknown, bytes: Uint8Array): boolean {
+    return this.#options.serializer instanceof Msgpack || isDeepStrictEqual(this.decodeEvent(bytes), event);
   }
 
   /** Decodes a stored event, and migrates it to the current version. */

@@ -26,7 +26,7 @@ export class StateRecord {
   outboxMarker: string | undefined;
   /**
    * True if a snapshot must be written before the next event. That is the case when the store still holds an
-   * event that failed to apply, and after the stored state was removed.
+   * event that failed to apply, after the stored state was removed, and after `EntityState.requireStoredBase`.
    */
   needsSnapshot = false;
   createInitialState: () => unknown = () => undefined;

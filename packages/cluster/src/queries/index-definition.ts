@@ -5,7 +5,7 @@
 /* oxlint-disable no-restricted-globals -- dates are values here, and no clock is read */
 
 import { ActorError, type Migrations, type StateCodec } from '@actor/core';
-import { versionAfter } from '@actor/core/internal';
+import { versionAfter, withProtectedState } from '@actor/core/internal';
 import {
   type IndexRow,
   type IndexValue,
@@ -108,6 +108,8 @@ export class IndexDefinition {
    */
   readonly stampFieldName: string;
   readonly #isCovering: boolean;
+  /** Like `fieldsOf`, for a state that stays in use. `fields` can't change that of a `durable()` entity. */
+  readonly fieldsOfLiveState: (state: unknown) => AnyFields;
   readonly #fieldsFunction: (state: unknown) => unknown;
   readonly #namedCompositeIndexes: readonly (readonly [name: string, list: CompositeIndex])[];
   readonly #indexedFieldNames: readonly string[];
@@ -115,7 +117,9 @@ export class IndexDefinition {
   /** The name of every field that has occurred in any index row that this process has computed. */
   readonly #seenFieldNames = new Set<string>();
 
-  constructor(options: IndexOptions<unknown, AnyFields>, actor: IndexedActor = {}) {
+  constructor(options: IndexOptions<unknown, AnyFields>, actor: IndexedActor = {}, isDurable = false) {
+    const fieldsOf = (state: unknown): AnyFields => this.fieldsOf(state);
+    this.fieldsOfLiveState = isDurable ? withProtectedState(fieldsOf) : fieldsOf;
     const { fields, lists, readsPlainData, covering } = indexOptions.read(options);
     this.readsPlainData = readsPlainData;
     this.#isCovering = covering;

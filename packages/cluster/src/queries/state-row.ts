@@ -41,7 +41,7 @@ export class StateRow implements RowContributor<AnyFields> {
     const { index } = this.#options;
     if (state === undefined || index.hasStateCodec) return undefined;
     try {
-      return index.fieldsOf(state);
+      return index.fieldsOfLiveState(state);
     } catch {
       // `rowForSnapshot` reports the error if the stored state has the same problem.
       return undefined;
@@ -49,7 +49,7 @@ export class StateRow implements RowContributor<AnyFields> {
   }
 
   requireIndexable(state: unknown): void {
-    requireRowSize(this.#options.index.fieldsOf(state));
+    requireRowSize(this.#options.index.fieldsOfLiveState(state));
   }
 
   /**
@@ -63,7 +63,7 @@ export class StateRow implements RowContributor<AnyFields> {
     if (hint !== undefined && this.#options.index.readsPlainData) return this.#rowForFields(hint);
     if (hint !== undefined && this.#writtenFields !== undefined && areSameFields(hint, this.#writtenFields))
       return 'same';
-    return this.#rowForState(this.#options.replay(value, []));
+    return this.#rowForFields(this.#options.index.fieldsOf(this.#options.replay(value, [])));
   }
 
   /**
@@ -87,11 +87,11 @@ export class StateRow implements RowContributor<AnyFields> {
     events: readonly Uint8Array[],
     event: Uint8Array,
   ): IndexRow | 'same' {
-    const { replay, applyEvent } = this.#options;
+    const { replay, applyEvent, index } = this.#options;
     const { state } = this.#lastWrittenStateCopy ?? { state: replay(value, events) };
     this.#lastWrittenStateCopy = undefined;
     this.#stateAfterPendingWrite = { state: applyEvent(state, event) };
-    return this.#rowForState(this.#stateAfterPendingWrite.state);
+    return this.#rowForFields(index.fieldsOfLiveState(this.#stateAfterPendingWrite.state));
   }
 
   /** Called after the store has accepted the write. */
@@ -107,10 +107,6 @@ export class StateRow implements RowContributor<AnyFields> {
    */
   markStale(): void {
     this.#writtenFields = undefined;
-  }
-
-  #rowForState(state: unknown): IndexRow | 'same' {
-    return this.#rowForFields(this.#options.index.fieldsOf(state));
   }
 
   #rowForFields(fields: AnyFields): IndexRow | 'same' {

@@ -42,6 +42,7 @@ export class EntityTransactions implements TransactionStore {
     this.#target = target;
     this.#state = target.owner.state;
     this.#hasState = target.state.hasState;
+    target.state.requireStoredBase();
     const { snapshot, events } = target.state.stored;
     const isAsLoaded = this.#hasState && snapshot && events.length === 0 && target.format.isCurrent(snapshot);
     this.#stateBytes = isAsLoaded === true ? target.state.stored.snapshotBytes : Infinity;
@@ -63,11 +64,13 @@ export class EntityTransactions implements TransactionStore {
     }
   }
 
-  record(event: unknown): void {
+  record(event: unknown): unknown {
     const { format, store } = this.#target;
     const bytes = format.encodeEvent({ event });
     if (bytes.length > store.valueMaxBytes) throw stateTooLargeError(this.#target);
     (this.#running ??= new WriteContent()).addEvent({ event, bytes });
+    // No snapshot can stand in for an event that this store changes, so `apply` gets what a load will replay.
+    return mustAppendEvents(store) ? format.decodeEvent(bytes) : event;
   }
 
   discard(): void {

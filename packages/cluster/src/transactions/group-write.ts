@@ -10,7 +10,7 @@ import type { EntityState } from '../persistence/entity-state.ts';
 import type { StateStorage } from '../persistence/state-holder.ts';
 import type { StoreAdapter } from '../persistence/store-adapter.ts';
 import type { EntityReminders } from '../reminders/entity-reminders.ts';
-import { storedOverheadBytes, type WriteContent } from './write-content.ts';
+import { type StagedEvent, storedOverheadBytes, type WriteContent } from './write-content.ts';
 
 /** The entity that a write belongs to. */
 export interface WriteTarget extends StateStorage {
@@ -87,8 +87,7 @@ export class GroupWrite implements PendingWrite {
     if (!this.hasState) return this.#writeWithoutState();
     const [event] = events;
     const isLoneEvent = events.length === 1 && keys.length <= 1 && !deletes && within === undefined;
-    if (event !== undefined && isLoneEvent && this.#shouldAppend(event.bytes))
-      return this.#append(event.event);
+    if (event !== undefined && isLoneEvent && this.#shouldAppend(event)) return this.#append(event.event);
     // The keys are added first, because the write may move them out of the state.
     this.#addKeys();
     const receipts = [...owner.receipts];
@@ -107,11 +106,15 @@ export class GroupWrite implements PendingWrite {
     if (this.content.replies.length > 0) state.dropUnmarkedTombstone().catch(() => {});
   }
 
-  #shouldAppend(event: Uint8Array): boolean {
-    const { state, store } = this.#target;
+  #shouldAppend({ event, bytes }: StagedEvent): boolean {
+    const { state, store, format } = this.#target;
     if (mustAppendEvents(store)) return true;
     const markersBytes = storedOverheadBytes(state, []) + this.content.overheadBytes;
-    return state.eventCount < eventsAfterSnapshotMax && state.hasRoomFor(event, markersBytes);
+    return (
+      state.eventCount < eventsAfterSnapshotMax &&
+      state.hasRoomFor(bytes, markersBytes) &&
+      format.preservesEvent(event, bytes)
+    );
   }
 
   async #append(event: unknown): Promise<void> {

@@ -11,7 +11,7 @@ const apply = (state: State, event: unknown): void => {
 };
 const openSourced = (setup?: Setup) => open({ ...setup, definition: { apply, ...setup?.definition } });
 
-test('an event is applied at once, and a lone one is appended', async () => {
+test('an event is applied at once, and the first one is stored as a snapshot', async () => {
   const { act, control, stored } = await openSourced();
   expect(await act(({ state }) => state.n)).toBe(0);
   const result = await act((ctx) => {
@@ -19,7 +19,7 @@ test('an event is applied at once, and a lone one is appended', async () => {
     ctx.record(2);
     return state.n;
   });
-  expect([result, control.writes, await stored()]).toEqual([2, ['append x'], { n: 2, list: [2] }]);
+  expect([result, control.writes, await stored()]).toEqual([2, ['save x'], { n: 2, list: [2] }]);
 });
 
 test('the events of several calls are one write, without those of a refused call', async () => {
@@ -34,7 +34,7 @@ test('the events of several calls are one write, without those of a refused call
     call((ctx) => ctx.record(4)),
   );
   await act((ctx) => ctx.record(5));
-  expect(control.writes).toEqual(['append x', 'save x', 'append x']);
+  expect(control.writes).toEqual(['save x', 'save x', 'append x']);
   expect(await stored()).toEqual({ n: 15, list: [1, 2, 3, 4, 5] });
 });
 
@@ -104,5 +104,48 @@ test('a store that retains only appended events gets each in a write of its own'
   );
   const rejected = { message: expect.stringContaining('can then record only one event') };
   expect(results).toMatchObject([undefined, rejected, rejected, undefined]);
-  expect([control.writes, (await stored()).n]).toEqual([['append x', 'append x'], 3]);
+  expect([control.writes, (await stored()).n]).toEqual([['save x', 'append x', 'append x'], 3]);
+});
+
+const retaining = { eventsAfter: async () => ({ events: [], position: 0 }) };
+
+test.each([{}, retaining])('state() only initialises new entities, in a store with %o', async (members) => {
+  let n = 0;
+  const store = Object.assign(memoryStateStore()(), members);
+  const { act, stored } = await openSourced({
+    store,
+    definition: { state: () => ({ n: (n += 100), list: [] }) },
+  });
+  for (let times = 0; times < 2; times += 1) {
+    const confirmed = await act((ctx) => (ctx.record(1), ctx.state));
+    expect(await stored()).toEqual(confirmed);
+    await act((ctx) => ctx.delete());
+  }
+});
+
+test.each([{}, retaining])(
+  'a load agrees on an event with an undefined field, in a JSON store with %o',
+  async (members) => {
+    const store = Object.assign(memoryStateStore()(), members, { format: 'json' as const });
+    const { act, stored } = await open({ store, definition: { apply: Object.assign } });
+    await act((ctx) => ctx.record({ coupon: 'welcome' }));
+    const confirmed = await act((ctx) => (ctx.record({ coupon: undefined }), ctx.state));
+    expect(await stored()).toEqual(confirmed);
+  },
+);
+
+test('an event is not appended to a state that each load migrates', async () => {
+  const store = memoryStateStore()();
+  const writes = { save: store.save.bind(store), append: store.append.bind(store) };
+  const { act: actBefore, stored: unload } = await openSourced({ store });
+  await actBefore((ctx) => (ctx.record(1), ctx.record(1)));
+  await unload();
+  // The harness has tied the writes to the first node's clock.
+  Object.assign(store, writes);
+  let n = 0;
+  const migrate = { 1: { state: (state: State) => ({ ...state, n: (n += 100) }) } };
+  const { act, stored, simulation } = await openSourced({ store, definition: { migrate } });
+  await simulation.advance(60_000);
+  const confirmed = await act((ctx) => (ctx.record(1), ctx.state));
+  expect([confirmed.list, await stored()]).toEqual([[1, 1, 1], confirmed]);
 });

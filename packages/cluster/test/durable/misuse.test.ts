@@ -59,8 +59,8 @@ test('an object that is put into the state is copied when the handler ends', asy
 });
 
 test.each<[string, (ctx: Context, list: unknown[]) => unknown]>([
-  ['ctx.state', (ctx) => ctx.state],
-  ['a part of the state', (_, list) => list.length],
+  ['the setter of ctx.state', (ctx) => (ctx.state = { n: 1, list: [] })],
+  ['a part of the state for a write', (_, list) => list.push(1)],
   ['ctx.outbox', (ctx) => ctx.outbox(Box, 'x')],
   ['ctx.collection', (ctx) => ctx.collection(Log)],
   ['ctx.remind', (ctx) => ctx.remind('r', { afterMs: 1 }, message('add', 1))],
@@ -140,4 +140,43 @@ test('a singleton can be durable', async () => {
   await settle(reliable(ref).tell.add());
   await simulation.advance(10);
   expect((await store.read('counter.main/main')).fence.version).toBe(1);
+});
+
+test('a part of a committed state stays as it was, and can be put into a later state', async () => {
+  const { act, stored } = await open();
+  await act((ctx) => (ctx.state.list.push(1), void (ctx.local.kept = ctx)));
+  await act((ctx) => ctx.state.list.push(2));
+  await act((ctx) => ((ctx.state.list = ctx.local.kept.state.list), ctx.state.list.push(3)));
+  expect([await act((ctx) => ctx.local.kept.state.list), (await stored()).list]).toEqual([[1], [1, 3]]);
+});
+
+test('a class instance in a reply can hold a part of the state', async () => {
+  class Receipt {
+    lines: unknown[] = [];
+  }
+  const { act } = await open();
+  const receipt = await act(
+    ({ state }) => (state.list.push('ink'), Object.assign(new Receipt(), { lines: state.list })),
+  );
+  expect(receipt.lines.join()).toBe('ink');
+});
+
+test("index.fields can't change the state", async () => {
+  const { act, stored, boxes, settle } = await open({
+    options: { index: { fields: ({ list }) => ({ n: list.reverse().pop() }), lists: [['n']] } },
+  });
+  await act((ctx) => ctx.state.list.push(1, 2, 3));
+  expect([(await stored()).list, await settle(boxes.count({ where: { n: 1 } }))]).toEqual([[1, 2, 3], 1]);
+});
+
+test('a getter or an object without a prototype in state() is reported once', async () => {
+  const state = () => ({
+    list: [Object.create(null)],
+    get n() {
+      return this.list.length;
+    },
+  });
+  const { act, warnings } = await open({ definition: { state } });
+  for (const id of ['x', 'y']) await act(() => {}, id);
+  expect(warnings).toMatchObject([{ path: 'state.n' }, { path: 'state.list.0' }]);
 });

@@ -261,7 +261,7 @@ describe('work after the commit', () => {
     const { act, warnings, pause, simulation } = await open();
     const reply = await act((ctx) => {
       ctx.afterCommit(() => (ctx.state.n = 1));
-      ctx.afterCommit(() => pause(1).then(() => ctx.state.n));
+      ctx.afterCommit(() => pause(1).then(() => (ctx.state.n = 2)));
       return 'ok';
     });
     await simulation.advance(10);

@@ -32,7 +32,7 @@ export interface DurableBaseContext<M extends Messages, A, L = unknown> extends 
   /** The value that the definition's `local` returned. It is never stored, and never rolled back. */
   readonly local: L;
   /**
-   * Returns a deep copy of a part of the state, which stays usable after the handler has ended. Use it instead of
+   * Returns a deep copy of a part of the state, which you may change and keep, even after a rollback. Use it instead of
    * `structuredClone`, which rejects the state.
    * @example
    * ctx.local.lastOrder = ctx.copy(ctx.state.order);
@@ -56,7 +56,8 @@ export type StoreTransactionRunner<C> = (
 
 /**
  * The context of one transaction of a {@link durable} entity: a `tell` or `ask` handler, `onStart` or `onTerminated`.
- * `state` and the methods declared here throw once the handler has ended. `E` is the type of the entity's events.
+ * Once the handler has ended, the methods declared here throw, and `state` is read-only, or throws after a rollback.
+ * `E` is the type of the entity's events.
  */
 export interface DurableContext<M extends Messages, S, A, L = unknown, E = never> extends DurableBaseContext<
   M,
@@ -119,7 +120,7 @@ export interface DurableContext<M extends Messages, S, A, L = unknown, E = never
   delete(): void;
   /**
    * Calls a function after the commit, and never after a rollback. A crash can lose the call, so use the outbox for
-   * what must happen. Until its first `await`, the function can read the state as this handler left it.
+   * what must happen. The function can read the state as this handler left it.
    *
    * An asynchronous function is background work: the entity handles other messages meanwhile, and is not passivated.
    * To change the state, the function sends the entity a message. An error is logged.

@@ -34,8 +34,8 @@ type DetailsArgument<D> = [D] extends [void]
 
 /**
  * Creates the error that a handler throws to refuse a request. A refusal is not a failure: the actor keeps
- * running, and the caller gets ACTOR_REFUSED with these details. Throw it before you change the state,
- * because changes are not rolled back.
+ * running, and the caller gets ACTOR_REFUSED with these details. Only `durable()` rolls back the handler's
+ * changes, so in any other actor, throw it before you change the state.
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID if the name is not a string, or if the details are not an
  * object or fail their schema.
  *

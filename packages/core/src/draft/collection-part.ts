@@ -64,7 +64,7 @@ export class CollectionPart extends Part implements Entries, SlotHolder {
       if (isObject(key)) this.#lastKeys ??= new Set();
       this.#lastKeys?.add(key);
     }
-    this.#slots.set(key, value);
+    this.#slots.set(key, this.kind === 'map' ? this.owner.admit(value) : value);
     if (isObject(key) || isObject(value)) this.owner.noteAssigned(this, key);
   }
 
@@ -92,7 +92,9 @@ export class CollectionPart extends Part implements Entries, SlotHolder {
   iterate<T>(select: (key: unknown) => T): IterableIterator<T> {
     this.owner.checkOpen();
     // An iterator must see later writes, so it needs the collection that they will go to.
-    return this.#select(this.#ownSource().keys(), select);
+    const iterator = this.#select(this.#ownSource().keys(), select);
+    // A built-in iterator has no `return`, so it continues after a `break` or a destructuring.
+    return Object.defineProperty(iterator, 'return', { value: undefined });
   }
 
   *#select<T>(keys: Iterable<unknown>, select: (key: unknown) => T): IterableIterator<T> {

@@ -4,33 +4,33 @@
 // `immer` and `mutative` work the same way, but a change to a date or to bytes reaches their committed state,
 // `console.log` prints their internals, and their maps and sets fail `assert.deepStrictEqual`.
 
+import { hasToJson } from '../contract/object-kind.ts';
 import { ActorError } from '../errors.ts';
 import { CollectionPart } from './collection-part.ts';
-import { absent, type Nesting, partOf, type SlotHolder } from './part.ts';
-import { copyExcept } from './plain-copy.ts';
+import { absent, adoptedNesting, type Nesting, partOf, type SlotHolder } from './part.ts';
+import { Payload } from './payload.ts';
+import { copyExcept, plainCopy } from './plain-copy.ts';
 import { copyLeaf, dataKind, isObject, isSameLeaf } from './plain-data.ts';
 import { RecordPart } from './record-part.ts';
 import { type BuildSource, StateBuilder } from './state-builder.ts';
 
-/** The nesting of an adopted value. It matches no place in a tree, so the value is built as a new one. */
-const adoptedNesting: Nesting = '+';
-
-/** Returns the error for any use of a transaction's state or context after its handler has ended. */
+/** Returns the error for a change after a handler has ended, and for any use of a state that was rolled back. */
 export function endedError(): ActorError {
   return new ActorError(
     'ACTOR_CONFIG_INVALID',
-    'The handler has ended, so its context and state can no longer be used. To keep a value, copy it with ' +
-      'ctx.copy() in the handler. To change the state later, send the entity a message.',
+    'The handler has ended, so its context and state can no longer be changed, or be read after a rollback. For a value ' +
+      'of your own, call ctx.copy() in the handler. To change the state later, send the entity a message.',
   );
 }
 
 /**
  * Returns a deep copy that can be committed.
  * @param rootName - the name with which the path in an error starts
+ * @param payload - the payload whose class instances are converted to plain data
  * @throws ACTOR_NOT_SERIALIZABLE if the value is not plain data.
  */
-export function toState(value: unknown, rootName = 'state'): unknown {
-  return new StateBuilder(rootName).buildRoot(value, absent);
+export function toState(value: unknown, rootName = 'state', payload?: Payload): unknown {
+  return new StateBuilder(rootName, payload).buildRoot(value, absent);
 }
 
 export class Draft implements BuildSource, SlotHolder {
@@ -38,6 +38,7 @@ export class Draft implements BuildSource, SlotHolder {
   readonly #base: unknown;
   readonly #readOnlyReason: string | undefined;
   #state: unknown = absent;
+  #payload: Payload | undefined;
   #isWritable: boolean;
   #isSealed = false;
   /** False until something is written, or a leaf is handed out. */
@@ -47,8 +48,8 @@ export class Draft implements BuildSource, SlotHolder {
   #expectedLeaves: Map<object, object> | undefined;
   /** In a read-only draft: the slots that have received an object in the current `allowWrites`. */
   #assigned: [holder: SlotHolder, key: unknown][] | undefined;
-  /** In a read-only draft: what was handed out for each object of an adopted value. */
-  #adopted: Map<object, object> | undefined;
+  /** What was handed out for each object of an adopted or borrowed value. */
+  #adopted: Map<object, unknown> | undefined;
 
   /** @param readOnlyReason - if given, a write outside `allowWrites` throws an error with this message */
   constructor(base: unknown, readOnlyReason?: string) {
@@ -65,8 +66,17 @@ export class Draft implements BuildSource, SlotHolder {
 
   set state(value: unknown) {
     this.beginWrite();
-    this.#state = value;
+    this.#state = this.admit(value);
     this.noteAssigned(this, undefined);
+  }
+
+  get payload(): Payload | undefined {
+    return this.#payload;
+  }
+
+  /** Returns what the handler gets for the payload of its message. */
+  receive(payload: unknown): unknown {
+    return isObject(payload) ? (this.#payload = new Payload(payload)).value : payload;
   }
 
   /**
@@ -100,7 +110,7 @@ export class Draft implements BuildSource, SlotHolder {
     this.checkOpen();
     if (!this.#mayHaveChanged) return { state: this.#base, growthBytes: 0 };
     if (!this.#isWritable) this.#checkLeaves();
-    const builder = new StateBuilder('state', this);
+    const builder = new StateBuilder('state', this.#payload, this);
     const state = builder.buildRoot(this.#state, this.#base);
     return { state, growthBytes: Object.is(state, this.#base) ? 0 : builder.growthBytes };
   }
@@ -128,6 +138,15 @@ export class Draft implements BuildSource, SlotHolder {
     this.#mayHaveChanged = true;
   }
 
+  admit(value: unknown): unknown {
+    if (!isObject(value)) return value;
+    const part = partOf(value);
+    // A part of an earlier state is read-only.
+    if (part !== undefined) return part.owner === this ? value : plainCopy(value);
+    if (this.#payload === undefined) return value;
+    return this.#payload.replaceBorrowed(value, (borrowed) => this.handOut(borrowed, adoptedNesting));
+  }
+
   handOut(value: unknown, nesting: Nesting): unknown {
     if (!isObject(value) && typeof value !== 'function') return value;
     if (!nesting.startsWith(adoptedNesting)) return this.#wrap(value, nesting, true);
@@ -138,7 +157,7 @@ export class Draft implements BuildSource, SlotHolder {
     return wrapped;
   }
 
-  #wrap(value: object, nesting: Nesting, isCommitted: boolean): object {
+  #wrap(value: object, nesting: Nesting, isCommitted: boolean): unknown {
     const kind = typeof value === 'function' ? 'opaque' : dataKind(value);
     switch (kind) {
       case 'object':
@@ -154,11 +173,25 @@ export class Draft implements BuildSource, SlotHolder {
         return copy;
       }
       case 'opaque':
-        if (isCommitted) (this.#committedOpaques ??= new Set()).add(value);
+        if (!isCommitted) return this.#wrapInstance(value, nesting);
+        (this.#committedOpaques ??= new Set()).add(value);
         return value;
       case 'ref':
         return value;
     }
+  }
+
+  #wrapInstance(instance: object, nesting: Nesting): unknown {
+    const plain = this.#payload === undefined ? instance : this.#payload.toPlain(instance);
+    if (plain === instance) return instance;
+    // A draft of the instance itself shows the changes that the handler still makes through the payload.
+    const isItsFields =
+      !hasToJson(instance) &&
+      dataKind(plain as object) === 'object' &&
+      Reflect.ownKeys(instance).length === Object.keys(instance).length;
+    return isItsFields
+      ? new RecordPart(this, 'object', nesting, instance).facade
+      : this.handOut(plain, nesting);
   }
 
   isCommittedOpaque(value: unknown): boolean {

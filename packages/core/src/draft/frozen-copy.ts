@@ -156,3 +156,23 @@ export class FrozenCopy {
     Object.defineProperty(holder, key, { get, enumerable: true });
   }
 }
+
+/**
+ * Wraps a function that should only read, so that it can't change the committed state that it is called with. If it
+ * throws on the frozen copy, as `sort()` does, it runs again on a copy of its own.
+ * @experimental
+ */
+export function withProtectedState<T>(read: (state: unknown) => T): (committed: unknown) => T {
+  let current: unknown;
+  const frozen = new FrozenCopy(() => current);
+  return (committed) => {
+    current = committed;
+    try {
+      return read(frozen.read());
+    } catch {
+      return read(plainCopy(committed));
+    } finally {
+      current = undefined;
+    }
+  };
+}

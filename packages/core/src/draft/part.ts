@@ -19,6 +19,9 @@ export type Nesting = string;
 export const nestingInside = (nesting: Nesting, kind: ContainerKind): Nesting =>
   nesting + (kind === 'map' ? 'm' : kind === 'set' ? 's' : 'o');
 
+/** The nesting of an adopted value. It matches no place in a tree, so the value is built as a new one. */
+export const adoptedNesting: Nesting = '+';
+
 /** The draft that a part belongs to. */
 export interface PartOwner {
   readonly isClosed: boolean;
@@ -28,6 +31,8 @@ export interface PartOwner {
   beginWrite(): void;
   /** Returns what the handler gets for a committed value: a facade, a copy of a leaf, or the value itself. */
   handOut(value: unknown, nesting: Nesting): unknown;
+  /** Returns what a slot holds for a value that the handler puts into it. */
+  admit(value: unknown): unknown;
   /** Reports that the handler has put an object into a slot. */
   noteAssigned(holder: SlotHolder, key: unknown): void;
 }

@@ -223,7 +223,7 @@ export class RecordPart extends Part implements ProxyHandler<object>, Elements {
   }
 
   #write(key: Key, value: unknown): void {
-    const slot = (this.#slots ??= new Slots()).set(key, value);
+    const slot = (this.#slots ??= new Slots()).set(key, this.owner.admit(value));
     if (isObject(value)) this.owner.noteAssigned(slot, key);
   }
 

@@ -14,6 +14,7 @@ import {
   partOf,
   type PartOwner,
 } from './part.ts';
+import type { Payload } from './payload.ts';
 import {
   type ContainerKind,
   copyLeaf,
@@ -45,12 +46,14 @@ export interface BuildSource extends PartOwner {
 export class StateBuilder implements PartBuilder {
   growthBytes = 0;
   readonly #rootName: string;
+  readonly #payload: Payload | undefined;
   readonly #source: BuildSource | undefined;
   /** The containers around the current value, and the key that leads on from each. */
   readonly #ancestors: object[] = [];
   readonly #keys: unknown[] = [];
 
-  constructor(rootName: string, source?: BuildSource) {
+  constructor(rootName: string, payload: Payload | undefined, source?: BuildSource) {
+    this.#payload = payload;
     this.#rootName = rootName;
     this.#source = source;
   }
@@ -107,7 +110,10 @@ export class StateBuilder implements PartBuilder {
     const part = partOf(value);
     part?.owner.checkOpen();
     const kind = part?.kind ?? dataKind(value);
-    if (kind === 'opaque') return this.#keepOpaque(value);
+    if (kind === 'opaque') {
+      const plain = this.#payload === undefined ? value : this.#payload.toPlain(value);
+      return plain === value ? this.#keepOpaque(value) : this.#build(plain, before, nesting);
+    }
     if (kind === 'ref') {
       this.grow(Infinity);
       return value;

@@ -21,6 +21,7 @@ import type { MessageCounts } from '../kernel/counts.ts';
 import type { ChangeStager, Tenure } from '../kernel/ownership.ts';
 import { type Caller, type OutputGate, Run } from '../kernel/run.ts';
 import type { ReplyLookup } from '../kernel/transaction-store.ts';
+import type { InitialStateCheck } from './initial-state-check.ts';
 import { type GatedEntity, TransactionGate } from './output-gate.ts';
 import { plainValuesOf, ReadContext } from './read-context.ts';
 import { type DurableSettings, type RunnerHost, TransactionRunner } from './transaction-runner.ts';
@@ -31,16 +32,18 @@ const noSender = { sender: undefined, headers: undefined };
 export class DurableCell extends Cell implements GatedEntity, RunnerHost {
   declare readonly ownership: Tenure & Required<Pick<Tenure, 'stager' | 'openTransactions'>>;
   readonly outputGate: OutputGate = new TransactionGate(this);
+  readonly #initialStateCheck: InitialStateCheck;
   readonly #runner: TransactionRunner;
   /** The context keeps the last state for `onStop`, but views must not show it after a deletion. */
   #isDeleted = false;
 
-  constructor(init: CellInit, settings: DurableSettings) {
+  constructor(init: CellInit, settings: DurableSettings, initialStateCheck: InitialStateCheck) {
     if (init.ownership?.openTransactions === undefined || init.ownership.keeper === undefined) {
       const why = `"${init.blueprint.protocol.name}" is defined with durable(), so it needs a store and a newer @actor/cluster.`;
       throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'store' } });
     }
     super(init);
+    this.#initialStateCheck = initialStateCheck;
     this.#runner = new TransactionRunner(this, settings);
   }
 
@@ -77,6 +80,7 @@ export class DurableCell extends Cell implements GatedEntity, RunnerHost {
 
   protected override createState(context: CellContext): boolean {
     if (!super.createState(context)) return false;
+    this.#initialStateCheck.report(this);
     const store = this.ownership.openTransactions(context);
     this.#runner.open(context.state, store);
     return true;

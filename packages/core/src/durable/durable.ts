@@ -13,6 +13,7 @@ import { type OptionIssue, optionsError } from '../options/issue.ts';
 import * as rules from '../options/rules.ts';
 import { OptionTable } from '../options/table.ts';
 import { DurableCell } from './durable-cell.ts';
+import { InitialStateCheck } from './initial-state-check.ts';
 import { type Apply, applyEvent } from './transaction.ts';
 
 type AnyDefinition = DurableDefinition<Messages, unknown, unknown, unknown, unknown>;
@@ -73,7 +74,9 @@ export function durable<
   rejectAbsentOptions(definition);
   const { runAhead: _, ...shared } = definition as unknown as AnyDefinition;
   const checked = actor<M, S, A>(protocol, shared as never).definition;
-  const { state, apply } = shared;
+  const { state: create, apply } = shared;
+  const initialState = new InitialStateCheck();
+  const state = create && ((args: A) => initialState.check(create(args)));
   const settings = { runAhead, apply };
   const created = {
     protocol,
@@ -85,7 +88,7 @@ export function durable<
     },
     isEntity: true,
     isDurable: true,
-    [cellFactory]: (init: CellInit) => new DurableCell(init, settings),
+    [cellFactory]: (init: CellInit) => new DurableCell(init, settings, initialState),
   } as const;
   return created;
 }

@@ -1,5 +1,5 @@
 // Every message of a `durable()` entity leaves through this gate. A tell shares the fate of the transaction whose code
-// sends it, and no payload keeps a part of a draft, which stops working when its handler ends.
+// sends it, and no payload keeps a part of a draft, which is read-only once its handler ends.
 
 import { Envelope } from '../contract/envelope.ts';
 import type { Recipient } from '../contract/recipient.ts';

@@ -115,7 +115,7 @@ export class TransactionContext
 
   afterCommit(body: () => unknown): void {
     requireFunction(body);
-    this.#transaction.addCallback(this.#guard(body));
+    this.#defer(body);
   }
 
   override publish<T>(topic: Topic<T>, value: T): void {
@@ -208,7 +208,7 @@ export class TransactionContext
     };
   }
 
-  #defer(body: () => void): void {
+  #defer(body: () => unknown): void {
     this.#transaction.requireRunning();
     this.#transaction.addOutput({ onCommit: this.#guard(body) });
   }

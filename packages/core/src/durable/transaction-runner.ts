@@ -102,7 +102,9 @@ export class TransactionRunner implements GroupCommitOwner {
     const stopTiming = counts.ok < counts.nextSampleAtOkCount ? undefined : kernel.meter?.startTiming(counts);
     const scope = new MessageScope(cell, cell.runId, mailbox);
     const transact = (): unknown =>
-      this.#transact(context, scope, runsAhead, (ctx) => entry.handler(ctx, payload));
+      this.#transact(context, scope, runsAhead, (ctx, { draft }) =>
+        entry.handler(ctx, draft.receive(payload)),
+      );
     let result: unknown;
     try {
       const run = cell.wrapHandler(mailbox, transact, payload, context);
@@ -125,7 +127,7 @@ export class TransactionRunner implements GroupCommitOwner {
     context: CellContext,
     scope: MessageScope,
     runsAhead: boolean,
-    body: (ctx: TransactionContext) => unknown,
+    body: (ctx: TransactionContext, transaction: Transaction) => unknown,
   ): unknown {
     if (!scope.isRunning) throw endedError();
     const cell = this.#cell;
@@ -138,7 +140,7 @@ export class TransactionRunner implements GroupCommitOwner {
     const before = kernel.currentCaller;
     kernel.currentCaller = cell;
     try {
-      const result = body(new TransactionContext(cell, context.boundTo(scope), transaction));
+      const result = body(new TransactionContext(cell, context.boundTo(scope), transaction), transaction);
       if (!isThenable(result)) return transaction.finish(result);
       const settled = Promise.resolve(result).then(
         (value) => transaction.finish(value),

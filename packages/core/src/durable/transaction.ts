@@ -42,8 +42,6 @@ export class Transaction {
   #result: Pick<FinishedTransaction, 'state' | 'growthBytes'> | undefined;
   #outputs: Output[] | undefined;
   #statements: JoinedStatements | undefined;
-  /** True if application code runs at the commit, and may read the state. */
-  #hasCallbacks = false;
   /** An error that fails the transaction, even if the handler catches it or never sees it. */
   #failure: { readonly error: unknown } | undefined;
 
@@ -77,13 +75,6 @@ export class Transaction {
     (this.#outputs ??= []).push(output);
   }
 
-  /** Adds an output that calls application code, which may read the state. */
-  addCallback(onCommit: () => void): void {
-    this.requireRunning();
-    this.addOutput({ onCommit });
-    this.#hasCallbacks = true;
-  }
-
   addStatements(runner: StoreTransactionRunner<unknown>, body: (connection: unknown) => unknown): void {
     this.requireRunning();
     const statements = (this.#statements ??= { runner, bodies: [] });
@@ -93,7 +84,6 @@ export class Transaction {
         "A handler can add statements only to one database, the one that holds the entity's state.",
       );
     statements.bodies.push(body);
-    this.#hasCallbacks = true;
   }
 
   record(event: unknown): void {
@@ -104,10 +94,10 @@ export class Transaction {
         'ACTOR_CONFIG_INVALID',
         'ctx.record() requires an `apply` function. Add one to the definition.',
       );
-    this.store.record(toState(event, 'event'));
+    const recorded = this.store.record(toState(event, 'event', this.draft.payload));
     try {
       // `apply` gets a copy of its own, because it may put the event into the state and change it later.
-      this.draft.allowWrites(() => applyEvent(apply, this.draft, toState(event)));
+      this.draft.allowWrites(() => applyEvent(apply, this.draft, toState(recorded)));
     } catch (error) {
       // The event may be half applied.
       throw this.#failWith(error);
@@ -129,8 +119,7 @@ export class Transaction {
       if (this.#failure !== undefined) throw this.#failure.error;
       const copy = plainCopy(result);
       this.#result = this.draft.finish();
-      if (this.#hasCallbacks) this.draft.seal();
-      else this.draft.close();
+      this.draft.seal();
       return copy;
     } catch (error) {
       throw this.fail(error);
@@ -169,7 +158,7 @@ export class Transaction {
     if (this.#outputs !== undefined)
       for (const { onCommit, onRollback } of this.#outputs) (isStored ? onCommit : onRollback)?.();
     this.#outputs = undefined;
-    this.draft.close();
+    if (!isStored) this.draft.close();
   }
 }
 

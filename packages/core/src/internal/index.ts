@@ -45,6 +45,7 @@ export * from '../contract/json-schema.ts';
 export { describeIssues, validate } from '../contract/standard-schema.ts';
 export { toTaggedJson, sortFields } from '../contract/tagged-json.ts';
 export { markStoreOutage, storeDetails } from '../store-failure.ts';
+export { withProtectedState } from '../draft/frozen-copy.ts';
 export * from '../exchange/asking.ts';
 export * from '../exchange/exchange.ts';
 export * from '../exchange/line.ts';

@@ -78,8 +78,8 @@ export interface PendingWrite {
 export interface TransactionStore {
   /** Stages changes to reminders or the expiry. @throws if an option is invalid. */
   schedule(options: WakeOptions, headers: Headers | undefined): void;
-  /** Stages an event, which the caller no longer changes. @throws if it can't be stored. */
-  record(event: unknown): void;
+  /** Stages an event, which the caller no longer changes, and returns the event to apply. @throws if it can't be stored. */
+  record(event: unknown): unknown;
   /** Discards everything that was staged since the last commit. */
   discard(): void;
   /**

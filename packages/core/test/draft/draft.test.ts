@@ -289,3 +289,9 @@ test('every use of a closed draft throws', () => {
   ];
   for (const use of uses) expect(use).toThrow(endedError());
 });
+
+test('an iterator continues after a destructuring, as a built-in one does', () => {
+  const iterator = open(new Set([1, 2, 3])).state.values();
+  const [first] = iterator;
+  expect([first, [...iterator]]).toEqual([1, [2, 3]]);
+});

@@ -1,0 +1,89 @@
+// Tests the payloads that a durable() entity gets from a caller on its own node.
+
+/* oxlint-disable typescript/no-explicit-any -- each test passes its own payload */
+
+import { expect, test } from 'vitest';
+import { type Context, open } from './harness.ts';
+
+async function send(payload: unknown, handler: (ctx: Context, payload: any) => unknown) {
+  const on = {
+    act: (ctx: Context) => ctx.state,
+    actAsync: handler,
+    run() {},
+    add() {},
+    failed() {},
+    async *follow() {},
+  };
+  const { boxes, all, stored } = await open({ definition: { on } });
+  const [reply] = await all(boxes.get('x').ask.actAsync(payload as number));
+  return { reply, list: (await stored()).list };
+}
+
+class Dto {
+  lines = [{ cents: 100 }];
+}
+class Order extends Dto {
+  readonly #cents = 5;
+  addFee(): void {
+    this.lines.push({ cents: this.#cents });
+  }
+}
+class Secret {
+  readonly #text = 'secret';
+  read(): string {
+    return this.#text;
+  }
+}
+
+test.each([{ lines: [{ cents: 100 }] }, new Dto()])('a handler gets its own copy of %o', async (sent) => {
+  const { list } = await send(sent, (ctx, order) => {
+    ctx.state.list.push(order, order.constructor === sent.constructor);
+    order.lines[0].cents -= 10;
+  });
+  expect([list, sent.lines]).toStrictEqual([[{ lines: [{ cents: 90 }] }, true], [{ cents: 100 }]]);
+});
+
+test.each<(state: any, order: Order) => Order['lines']>([
+  (state, order) => (state.list.push(order), state.list[0].lines),
+  (state, order) => ((state.list = [{ lines: order.lines }]), state.list[0].lines),
+])("a write through the state doesn't reach an instance with methods: %s", async (store) => {
+  const sent = new Order();
+  const { list } = await send(sent, (ctx, order) => {
+    const lines = store(ctx.state, order);
+    order.addFee();
+    lines[0]!.cents -= 10;
+  });
+  expect([list, sent.lines[0]]).toStrictEqual([[{ lines: [{ cents: 90 }, { cents: 5 }] }], { cents: 100 }]);
+});
+
+test('what a copy would break is passed by reference', async () => {
+  class WithStatic {
+    static read = (one: WithStatic): number => one.#hidden;
+    readonly #hidden = 1;
+    id = 1;
+  }
+  const hidden = Object.defineProperty({}, 'id', { value: 1 });
+  const shared = new Int32Array(new SharedArrayBuffer(4));
+  const sent = [new Secret(), new WithStatic(), () => {}, { run() {} }, Promise.resolve(), hidden, shared];
+  for (const one of sent) expect((await send([one], (_, [got]) => got === one)).reply).toBe(true);
+});
+
+test('a circular payload is copied', async () => {
+  const sent = new Map<unknown, unknown>();
+  sent.set('self', new Set([sent]));
+  expect((await send(sent, (_, got) => got !== sent && got.get('self').has(got))).reply).toBe(true);
+});
+
+test('an instance is stored as another node would receive it', async () => {
+  const sent = [new URL('https://example.com'), class extends Array {}.of(1), new Set([new Order()])];
+  const { list } = await send(sent, (ctx, got) => void (ctx.state.list = got));
+  expect(list).toStrictEqual(['https://example.com/', [1], new Set([{ lines: [{ cents: 100 }] }])]);
+});
+
+test.each([new Secret(), new Headers(), Promise.resolve(), /a/, new Error('failed')])(
+  'a payload without a plain form is not stored (%#)',
+  async (sent) => {
+    const { reply, list } = await send([sent], (ctx, got) => void ctx.state.list.push(got[0]));
+    expect([reply.message, list]).toEqual([expect.stringContaining("state.list[0] can't be stored"), []]);
+  },
+);
