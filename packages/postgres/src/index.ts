@@ -1,7 +1,7 @@
 // The public entry point of @actor/postgres. Anything not exported here is private.
 export type { PostgresGuarantees } from './log/consensus.ts';
-export type { Connection, Pool, QueryResult, Row } from './connection/pool.ts';
+export type { Connection, ConnectionOf, Pool, QueryResult, Row } from './connection/pool.ts';
 export type { OnceOptions } from './once.ts';
 export type { PostgresOptions } from './options.ts';
 export type { Enqueue, Queryable, SqlOutbox, SqlOutboxOptions } from './outbox.ts';
-export { type Committable, Postgres, postgres, type Savable } from './postgres.ts';
+export { type Committable, Postgres, postgres, type Savable, type TransactionBody } from './postgres.ts';

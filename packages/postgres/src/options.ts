@@ -4,7 +4,7 @@ import { type OptionRule, optionRules as rules, OptionTable } from '@actor/core/
 
 import type { Pool } from './connection/pool.ts';
 
-export interface PostgresOptions {
+export interface PostgresOptions<P extends Pool = Pool> {
   /**
    * The connection string, such as `postgres://user:password@host:5432/database`.
    * @defaultValue the standard environment variables: PGHOST, PGUSER, PGPASSWORD, PGDATABASE and so on
@@ -14,7 +14,7 @@ export interface PostgresOptions {
    * The application's own `pg` pool, used instead of a connection string. The application must close it after
    * the cluster has stopped.
    */
-  readonly pool?: Pool | undefined;
+  readonly pool?: P | undefined;
   /**
    * The maximum number of connections that a node opens, including one for `consensus`.
    * @defaultValue 5

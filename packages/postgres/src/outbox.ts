@@ -204,7 +204,8 @@ async function insertMessage(
     });
   }
   if (clusters.length !== 1) throw unknownClusterError(schema, clusterName, clusters.length);
-  if (clusters[0]?.['is_enabled'] !== true) throw queueNotEnabled();
+  // An ORM may convert the names of columns to camel case.
+  if ((clusters[0]?.['is_enabled'] ?? clusters[0]?.['isEnabled']) !== true) throw queueNotEnabled();
 }
 
 /**

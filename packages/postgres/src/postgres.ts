@@ -27,13 +27,19 @@ import { NodeDiscovery } from './node-discovery.ts';
 import { once, type OnceOptions } from './once.ts';
 import { type PostgresOptions, postgresOptions } from './options.ts';
 import { type Queryable, type SqlOutbox, sqlOutbox, type SqlOutboxOptions } from './outbox.ts';
-import type { Connection } from './connection/pool.ts';
+import type { Connection, ConnectionOf, Pool } from './connection/pool.ts';
 
 /** The part of an entity handler's context that `Postgres.save` needs. */
 export type Savable<M extends Messages = Messages> = Pick<Context<M, unknown, unknown>, 'save'>;
 
 /** The part of a `durable()` handler's context that `Postgres.onCommit` needs. */
 export type Committable = Pick<DurableContext<Messages, unknown, unknown>, 'joinCommit'>;
+
+/**
+ * Runs the application's statements. The intersection makes TypeScript compare `tx` in both directions, so that a fake
+ * or a database without a pool is assignable to the type of one with a pool.
+ */
+export type TransactionBody<C, T> = ((tx: C) => Promise<T>) & object;
 
 /**
  * The response timeout for store statements. It is shorter than the cluster's store timeout, so the
@@ -54,19 +60,20 @@ const consensusTimeoutMs = (leaseMs = defaultLeaseMs): number => Math.max(1_000,
  * const db = postgres({ connectionString: 'postgres://shop@db.example/shop' });
  * const orders = cluster.entities(order, { store: db.state });
  */
-export function postgres(options: PostgresOptions = {}): Postgres {
+export function postgres<P extends Pool = Pool>(options: PostgresOptions<P> = {}): Postgres<ConnectionOf<P>> {
   return new Postgres(options);
 }
 
 /**
  * The plugins and transaction helpers for one PostgreSQL database. Create it with {@link postgres}.
+ * `C` is the type of `tx`: the client of the application's `pool`, if it has passed one.
  *
  * @example
  * const db = postgres({ connectionString: 'postgres://shop@db.example/shop' });
  * const cluster = new ClusterManager({ ...config, discovery: db.discovery, consensus: db.consensus });
  * const orders = cluster.entities(order, { store: db.state });
  */
-export class Postgres {
+export class Postgres<C extends Connection = Connection> {
   /** The state store to pass as the `store` of an entity type. Every node of the cluster can read it. */
   readonly state: StateStoreFactory;
   /** The plugin to pass as a cluster's `discovery`. Nodes find each other through a table. */
@@ -146,8 +153,8 @@ export class Postgres {
 
   /**
    * Adds the application's own statements to the transaction of a `durable()` handler. They run after the handler has
-   * returned, and are committed with everything else that it did. If they fail, nothing is stored and the caller gets
-   * the error. Such a handler doesn't share its write with other calls.
+   * returned, and are committed with everything else that it did. If they fail or refuse, it is as if the handler
+   * had. Such a handler doesn't share its write with other calls.
    * @param body - Runs the statements on `tx`, and can read `ctx.state`. It may be retried, so it must have no other
    * side effects. It can throw a refusal.
    *
@@ -155,13 +162,18 @@ export class Postgres {
    * ctx.state.paid = true;
    * db.onCommit(ctx, (tx) => tx.query('insert into invoice (order_id) values ($1)', [ctx.entityId]));
    */
-  onCommit(ctx: Committable, body: (tx: Connection) => Promise<unknown>): void {
-    joinCommit(ctx, this.#runEntityTransaction, body);
+  onCommit(ctx: Committable, body: TransactionBody<C, unknown>): void {
+    joinCommit(ctx, this.#runEntityTransaction, body as TransactionBody<Connection, unknown>);
   }
 
-  readonly #runEntityTransaction: StoreTransactionRunner<Connection> = (body) =>
-    this.#database.transaction('saving an entity in a transaction', (run, connection) =>
-      body(connection, new Transaction(this, run)),
+  readonly #runEntityTransaction = (
+    body: Parameters<StoreTransactionRunner<Connection>>[0],
+    reportsOutages = true,
+  ): Promise<void> =>
+    this.#database.transaction(
+      'saving an entity in a transaction',
+      (run, connection) => body(connection, new Transaction(this, run)),
+      reportsOutages,
     );
 
   /**
@@ -178,7 +190,7 @@ export class Postgres {
    */
   async save<T, M extends Messages = Messages>(
     ctx: Savable<M>,
-    body: (tx: Connection) => Promise<T>,
+    body: TransactionBody<C, T>,
     options?: Omit<SaveOptions<MessageOf<Protocol<M>>>, 'within'>,
   ): Promise<T> {
     let result!: T;
@@ -186,9 +198,9 @@ export class Postgres {
       ...options,
       within: async (save) => {
         await this.#runEntityTransaction(async (connection, transaction) => {
-          result = await body(connection);
+          result = await body(connection as C);
           await save(transaction);
-        });
+        }, false);
       },
     });
     return result;
@@ -208,8 +220,13 @@ export class Postgres {
    * @example
    * await run.step('book', ({ key }) => db.once(key, (tx) => tx.query('insert into invoice (cents) values (900)').then(() => 'booked')));
    */
-  async once<T>(key: string, body: (tx: Connection) => Promise<T>, options?: OnceOptions): Promise<T> {
-    return once({ database: this.#database, schema: this.#schema }, key, body, options);
+  async once<T>(key: string, body: TransactionBody<C, T>, options?: OnceOptions): Promise<T> {
+    return once(
+      { database: this.#database, schema: this.#schema },
+      key,
+      body as TransactionBody<Connection, T>,
+      options,
+    );
   }
 
   /**

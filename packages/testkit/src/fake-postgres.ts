@@ -113,12 +113,15 @@ export class FakePostgres {
     return [...this.#committedStatements];
   }
 
-  /** Runs `body` in the transaction that stores a `durable()` handler, like `onCommit` of `postgres()`. */
-  onCommit(
+  /**
+   * Runs `body` in the transaction that stores a `durable()` handler, like `onCommit` of `postgres()`.
+   * @typeParam C - Leave it to be inferred. It makes the fake assignable to a database with a `pool`.
+   */
+  onCommit<C = FakeConnection>(
     ctx: Pick<DurableContext<Messages, unknown, unknown>, 'joinCommit'>,
-    body: (tx: FakeConnection) => Promise<unknown>,
+    body: (tx: C) => Promise<unknown>,
   ): void {
-    joinCommit(ctx, this.#runEntityTransaction, body);
+    joinCommit(ctx, this.#runEntityTransaction, (tx) => body(tx as C));
   }
 
   readonly #runEntityTransaction: StoreTransactionRunner<FakeConnection> = async (body) => {
@@ -129,9 +132,9 @@ export class FakePostgres {
   };
 
   /** Saves the entity's state and runs `body` in one transaction, like `save` of `postgres()`. */
-  async save<T, M extends Messages = Messages>(
+  async save<T, M extends Messages = Messages, C = FakeConnection>(
     ctx: Pick<Context<M, unknown, unknown>, 'save'>,
-    body: (tx: FakeConnection) => Promise<T>,
+    body: (tx: C) => Promise<T>,
     options?: Omit<SaveOptions<MessageOf<Protocol<M>>>, 'within'>,
   ): Promise<T> {
     let result!: T;
@@ -139,7 +142,7 @@ export class FakePostgres {
       ...options,
       within: async (save) => {
         await this.#runEntityTransaction(async (tx, transaction) => {
-          result = await body(tx);
+          result = await body(tx as C);
           await save(transaction);
         });
       },
@@ -148,11 +151,11 @@ export class FakePostgres {
   }
 
   /** Runs `body` in a transaction once for each key, like `once` of `postgres()`. Keys never expire. */
-  async once<T>(key: string, body: (tx: FakeConnection) => Promise<T>): Promise<T> {
+  async once<T, C = FakeConnection>(key: string, body: (tx: C) => Promise<T>): Promise<T> {
     rejectUndoneKey('db.once', key);
     const earlier = this.#onceResults.get(key);
     if (earlier !== undefined) return earlier.then(decodeResult<T>, () => this.once(key, body));
-    const result = this.#runTransaction((tx) => body(tx)).then(async (done) => {
+    const result = this.#runTransaction((tx) => body(tx as C)).then(async (done) => {
       const bytes = encodeResult(done.result);
       await this.#commit(done.transaction);
       return bytes;
@@ -278,5 +281,5 @@ const rolledBackError = (cause: unknown): ActorError =>
   new ActorError(
     'ACTOR_STORAGE_IO',
     `The transaction was rolled back because one of its statements failed: ${messageOf(cause)}`,
-    { cause, outcome: 'none' },
+    { cause, outcome: 'none', details: { isApplicationError: true } },
   );

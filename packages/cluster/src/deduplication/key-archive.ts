@@ -8,7 +8,7 @@
 // The same write also stores the keys as recent-keys.ts describes. In a store that is half full, it does only that.
 
 import type { ActorError, Runtime } from '@actor/core';
-import { isOfQueuedMessage, isOfReminder, newMessageId } from '@actor/core/internal';
+import { isOfQueuedMessage, isOfReminder, newMessageId, StatementsFailedError } from '@actor/core/internal';
 import type { StateItems, WriteChanges } from '@actor/core/plugin';
 import { hashDeduplicationKey, hashedKey } from '../persistence/key-hashes.ts';
 import type { KeyArchivingWrite, KeyMove, MovedKeys } from '../persistence/key-move.ts';
@@ -210,7 +210,8 @@ export class KeyArchive implements MovedKeys {
       try {
         await write();
       } catch (error) {
-        this.#pausedUntilMs = this.#options.runtime.monotonicMs() + pauseAfterFailureMs;
+        if (!(error instanceof StatementsFailedError))
+          this.#pausedUntilMs = this.#options.runtime.monotonicMs() + pauseAfterFailureMs;
         throw error;
       } finally {
         this.#isMoving = false;

@@ -107,7 +107,11 @@ export class StoredReplies {
   /** Lets repeats find a reply whose transaction has joined a write. */
   accept({ receipt, bytes }: EncodedReply): void {
     this.#unwritten.set(receipt, bytes);
-    this.#newAsk = undefined;
+  }
+
+  /** Drops an accepted reply whose transaction was rolled back, so that its ask is new again. */
+  withdraw(receipt: string): void {
+    this.#unwritten.delete(receipt);
   }
 
   /** Returns what a write must contain to store these replies, and the function to call when it has succeeded. */
@@ -131,6 +135,7 @@ export class StoredReplies {
         cleanups.onStored();
         const receipts = replies.map(({ receipt }) => receipt);
         this.#lookups.invalidate(receipts);
+        if (this.#newAsk !== undefined && receipts.includes(this.#newAsk.receipt)) this.#newAsk = undefined;
         for (const receipt of receipts) this.#unwritten.delete(receipt);
       },
     };

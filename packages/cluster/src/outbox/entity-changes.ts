@@ -8,6 +8,7 @@ import {
   isOfQueuedMessage,
   newMessageId,
   queuedReceipt,
+  StatementsFailedError,
   type TakenMessage,
 } from '@actor/core/internal';
 import type { ItemChange, MessageContent, MessageRef, NewMessage } from '@actor/core/plugin';
@@ -86,7 +87,7 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
   readonly #deliveries = new Map<string, QueuedDelivery>();
   /** The messages that the entity has handled but that may still be in their queues, by id. */
   readonly #handledMessagesById = new Map<string, HandledEntry>();
-  readonly #appendCountsByCollection: Map<string, number>;
+  #appendCountsByCollection: Map<string, number>;
   /** The append counts of the transactions that have finished, which may not be part of a write yet. */
   #detachedAppendCounts: Map<string, number> | undefined;
   #itemGenerationId: string | undefined;
@@ -393,6 +394,8 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
     const send = staged?.messages ?? [];
     const stagedItems = staged !== undefined && staged.items.size > 0 ? staged.items : undefined;
     const items = stagedItems === undefined ? [] : [...stagedItems.values()];
+    const hadItems = this.#hasItems;
+    const countsBefore = stagedItems && new Map(this.#appendCountsByCollection);
     if (stagedItems !== undefined) {
       for (const [collection, count] of staged?.appended ?? [])
         this.#appendCountsByCollection.set(collection, count);
@@ -424,6 +427,14 @@ export class EntityChanges implements ChangeStager, ChangeContributor {
       },
       onFailed: (error) => {
         for (const { delivery } of outcomes) delivery.endWrite({ error });
+        if (!(error instanceof StatementsFailedError)) return;
+        // The entity continues, and no later transaction has built on this one.
+        for (const { delivery } of outcomes) delivery.cancelWrite();
+        for (const { message } of handled) this.#handledMessagesById.delete(message.id);
+        if (stagedItems !== undefined) this.#itemsInFlight.delete(stagedItems);
+        this.#appendCountsByCollection = countsBefore ?? this.#appendCountsByCollection;
+        this.#detachedAppendCounts = undefined;
+        this.#hasItems = hadItems;
       },
     };
   }

@@ -73,6 +73,11 @@ export class QueuedDelivery extends Delivery {
     this.#write = new LazyResult();
   }
 
+  /** Forgets a write that was rolled back together with its handler. */
+  cancelWrite(): void {
+    this.#write = undefined;
+  }
+
   /** Records the result of that write. Only the first call has an effect. */
   endWrite(result: WriteResult): void {
     if (this.#write?.isSettled !== false) return;

@@ -1,7 +1,7 @@
 // Defines how outbox messages and collection items are added to a write of an entity's state. The store
 // commits all of them atomically.
 //
-// If such a write fails for any reason, the entity is reloaded. For example, an account may have debited its
+// If such a write fails, the entity is reloaded or undoes it. For example, an account may have debited its
 // balance in memory and sent a credit message. The failed write loses the message, so the debit must be
 // discarded too.
 

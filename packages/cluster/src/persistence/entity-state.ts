@@ -198,9 +198,11 @@ export class EntityState implements StateKeeper {
         since.length > 0 ? this.#record.encodeReplayed({ snapshot: value, events: since }, markers) : value;
       const row = (): RowOption =>
         this.#record.rows?.rowForSnapshot(whole, whole === value ? fields : undefined);
-      this.#record.outboxMarker = marker;
       if (within !== undefined)
-        return this.#record.putInTransaction(whole, { within, row: row(), carrier, changes, history });
+        return this.#record
+          .putInTransaction(whole, { within, row: row(), carrier, changes, history })
+          .then(() => (this.#record.outboxMarker = marker));
+      this.#record.outboxMarker = marker;
       // An empty state is normally stored by deleting its key. Don't do that if the store retains past
       // events, because they would be deleted too.
       const retainsEvents = this.#options.store.retainsEvents;

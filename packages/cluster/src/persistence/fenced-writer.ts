@@ -3,6 +3,7 @@
 // because another node has loaded the key.
 
 import { ActorError, isActorError, type Runtime, type StateStore } from '@actor/core';
+import { StatementsFailedError } from '@actor/core/internal';
 import type { Fence, StateTimes } from '@actor/core/plugin';
 import { type CallObserver, isOutcomeUnknown, type RetryPolicy, retryStoreCall } from '../store-calls.ts';
 import type { ReminderWriteWrapper } from './contributors.ts';
@@ -148,9 +149,10 @@ export class FencedWriter {
 
   /**
    * Marks the stored state as unknown, and calls `onLost` the first time. Returns the error for the caller to
-   * throw.
+   * throw. A `durable()` entity undoes a transaction whose statements have failed, so its state stays known.
    */
   markStateUnknown(why: unknown): unknown {
+    if (why instanceof StatementsFailedError) return why;
     // A deleted entity is stopping anyway, and needs no notification.
     const isNotified = this.#isStateUnknown || this.#isClosed;
     this.#isStateUnknown = true;

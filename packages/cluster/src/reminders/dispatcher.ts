@@ -223,7 +223,7 @@ export class Dispatcher {
     const sent = this.#pendingDeliveries.get(shard) ?? new Set();
     this.#pendingDeliveries.set(shard, sent.add(delivery));
     try {
-      send(id, reminder, delivery);
+      send(id, withOwnTrace(reminder), delivery);
     } catch (error) {
       delivery.reject(storageError(error, 'reading a reminder'));
     }
@@ -301,6 +301,13 @@ export class Dispatcher {
       }
     }
   }
+}
+
+/** Removes the trace context from a recurring reminder, because the trace that set it would otherwise never end. */
+function withOwnTrace(reminder: StoredReminder): StoredReminder {
+  if (reminder.cron === undefined || reminder.headers === undefined) return reminder;
+  const { traceparent: _parent, tracestate: _state, ...headers } = reminder.headers;
+  return { ...reminder, headers };
 }
 
 /**

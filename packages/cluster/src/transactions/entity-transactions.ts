@@ -108,7 +108,7 @@ export class EntityTransactions implements TransactionStore {
       (storesState ? stateBytes : 0) + this.#overheadBytesWith(content) > this.#target.store.valueMaxBytes;
 
     changes?.detachStaged();
-    if (isKeyInReply) this.#target.state.keyExpiries?.forget(reply.receipt);
+    if (isKeyInReply && within === undefined) this.#target.state.keyExpiries?.forget(reply.receipt);
     if (reply !== undefined) this.#target.stager().replies.accept(reply);
     const write = this.#writeFor(content, open, isExclusive, transaction);
     this.#running = undefined;
@@ -211,13 +211,28 @@ export class EntityTransactions implements TransactionStore {
       last.content.merge(content);
       return last;
     }
-    const first = { content, stateBefore: this.#state, isExclusive, deletes, within };
-    const write = new GroupWrite(this.#target, first, this.#onStored);
+    const onVerdict = within && this.#createVerdictHandler(content);
+    const first = { content, stateBefore: this.#state, isExclusive, deletes, within, onVerdict };
+    const write = new GroupWrite(this.#target, first, this.#onWriteEnded);
     this.#unwritten.push(write);
     return write;
   }
 
-  readonly #onStored = (): void => {
+  /** Returns the function that completes or undoes the commit of a transaction with statements. */
+  #createVerdictHandler({ replies, keys }: WriteContent): (isStored: boolean) => void {
+    const before = [this.#state, this.#stateBytes, this.#hasState] as const;
+    return (isStored) => {
+      for (const { receipt } of replies) {
+        if (!isStored) this.#target.stager().replies.withdraw(receipt);
+        else if (keys.length === 0) this.#target.state.keyExpiries?.forget(receipt);
+      }
+      if (isStored) return;
+      [this.#state, this.#stateBytes, this.#hasState] = before;
+      this.#onWriteEnded();
+    };
+  }
+
+  readonly #onWriteEnded = (): void => {
     this.#unwritten.shift();
     // MessagePack shares lists of keys between objects, so a change can also make unchanged objects larger.
     this.#stateBytes = Math.max(this.#stateBytes, this.#target.state.stored.snapshotBytes);

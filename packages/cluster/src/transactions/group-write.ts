@@ -2,7 +2,12 @@
 // else is stored as a snapshot or a tombstone, and a store that retains events gets them in the same write.
 
 import type { SaveOptions } from '@actor/core';
-import type { KeptState, PendingWrite, TransactionOwner } from '@actor/core/internal';
+import {
+  type KeptState,
+  type PendingWrite,
+  StatementsFailedError,
+  type TransactionOwner,
+} from '@actor/core/internal';
 import type { EntityChanges } from '../outbox/entity-changes.ts';
 import type { StoredReplies } from '../deduplication/stored-replies.ts';
 import type { Commit } from '../persistence/commit.ts';
@@ -32,6 +37,8 @@ export interface FirstTransaction {
   readonly isExclusive: boolean;
   readonly deletes: boolean;
   readonly within: SaveOptions['within'];
+  /** Called for a write with `within` when it is stored, or when its statements have failed. */
+  readonly onVerdict: ((isStored: boolean) => void) | undefined;
 }
 
 /** The most events that a load replays. Replaying one costs a copy of each container that it changes. */
@@ -73,10 +80,13 @@ export class GroupWrite implements PendingWrite {
     try {
       await this.#write();
     } catch (error) {
-      // Later transactions have built on this one, so the state in memory is invalid after any error.
-      this.#target.state.invalidate(error);
+      // Later transactions may have built on this one, so the state in memory is invalid after any other error.
+      if (error instanceof StatementsFailedError) this.#first.onVerdict?.(false);
+      else this.#target.state.invalidate(error);
       throw error;
     }
+    if (this.#first.within !== undefined) this.#addKeys();
+    this.#first.onVerdict?.(true);
     this.#onStored();
   }
 
@@ -88,9 +98,10 @@ export class GroupWrite implements PendingWrite {
     const [event] = events;
     const isLoneEvent = events.length === 1 && keys.length <= 1 && !deletes && within === undefined;
     if (event !== undefined && isLoneEvent && this.#shouldAppend(event)) return this.#append(event.event);
-    // The keys are added first, because the write may move them out of the state.
-    this.#addKeys();
-    const receipts = [...owner.receipts];
+    // The keys are added first, because the write may move them out of the state. A write with statements may be
+    // undone, and its only key is too new to be moved.
+    if (within === undefined) this.#addKeys();
+    const receipts = within === undefined ? [...owner.receipts] : [...owner.receipts, ...keys];
     const history = event !== undefined && store.retainsEvents ? events.map(({ bytes }) => bytes) : undefined;
     if (deletes && (staged ?? outcomes[0] ?? replies[0] ?? history ?? within) === undefined)
       return state.delete(receipts);

@@ -49,6 +49,7 @@ export interface DurableBaseContext<M extends Messages, A, L = unknown> extends 
 /**
  * Opens a transaction in a store's database, calls `body`, and commits.
  * The body receives the connection for the application's statements, and the transaction for `StateStore.saveWithin`.
+ * If the body throws, the runner rolls back and rethrows that error, or throws its own if the database has failed.
  */
 export type StoreTransactionRunner<C> = (
   body: (connection: C, transaction: unknown) => Promise<void>,

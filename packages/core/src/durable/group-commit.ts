@@ -1,8 +1,9 @@
 // Stores the finished transactions of one entity in groups. At most one write is in flight, and the calls that finish
 // meanwhile form the next group. A call is released only when everything that its handler saw is stored, so reads and
-// refusals wait too. After a failed write, nothing more is written.
+// refusals wait too. After a failed write, nothing more is written, unless only its handler's statements have failed.
 
 import type { PendingWrite } from '../kernel/transaction-store.ts';
+import { StatementsFailedError } from './joined-statements.ts';
 
 /** Why a call was not stored: its own write has failed, or it was never written. */
 export type NotStored = { readonly kind: 'failed'; readonly error: unknown } | { readonly kind: 'skipped' };
@@ -12,6 +13,16 @@ export interface WaitingCall {
   /** Called once, with undefined if the call is stored. It must not throw. */
   release(notStored: NotStored | undefined): void;
 }
+
+/** A call and what it stores. */
+export interface CallWithWrite {
+  readonly call: WaitingCall;
+  /** `openWrite`, a new write, or undefined if the call stores nothing. */
+  readonly write: PendingWrite | undefined;
+}
+
+/** Rolls back a call whose statements have failed, and returns what takes its place. */
+type Recover = (error: unknown) => CallWithWrite;
 
 export interface GroupCommitOwner {
   /** Returns false if the entity has stopped or lost its lease, so that no write may start. */
@@ -29,6 +40,7 @@ interface Group {
   write: PendingWrite | undefined;
   readonly calls: WaitingCall[];
   isStarted: boolean;
+  readonly recover?: Recover | undefined;
 }
 
 const callsPerGroupMax = 256;
@@ -67,8 +79,9 @@ export class GroupCommit {
   /**
    * Releases a call once all earlier calls and its own `write` are stored. The write starts at the next `flush`.
    * @param write - `openWrite`, a new write, or undefined if the call stores nothing
+   * @param recover - required if the write has statements, which make it exclusive
    */
-  add(call: WaitingCall, write: PendingWrite | undefined): void {
+  add(call: WaitingCall, write: PendingWrite | undefined, recover?: Recover): void {
     if (this.#hasFailed) return call.release(skipped);
     if (this.isIdle) {
       if (write === undefined) return call.release(undefined);
@@ -77,7 +90,8 @@ export class GroupCommit {
     const open = this.#openGroup;
     const isShared =
       open?.write === undefined ? write?.isExclusive !== true : (write ?? open.write) === open.write;
-    if (open === undefined || !isShared) this.#groups.push({ write, calls: [call], isStarted: false });
+    if (open === undefined || !isShared)
+      this.#groups.push({ write, calls: [call], isStarted: false, recover });
     else {
       open.write ??= write;
       open.calls.push(call);
@@ -107,6 +121,11 @@ export class GroupCommit {
 
   #onWriteEnd(group: Group, write: PendingWrite, notStored: NotStored | undefined): void {
     if (this.#groups[0] !== group) return;
+    if (group.recover && notStored?.kind === 'failed' && notStored.error instanceof StatementsFailedError) {
+      const next = group.recover(notStored.error.cause);
+      this.#groups[0] = { write: next.write, calls: [next.call], isStarted: false };
+      return this.flush();
+    }
     this.#owner.onWritten(write, notStored);
     this.#release(notStored);
   }

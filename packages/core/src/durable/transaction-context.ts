@@ -23,6 +23,7 @@ import type { ChangeStager } from '../kernel/ownership.ts';
 import type { Caller } from '../kernel/run.ts';
 import { optionsError } from '../options/issue.ts';
 import type { Timer } from '../runtime/runtime.ts';
+import { captureContext } from '../runtime/system-empty-context.ts';
 import { BaseContext } from './base-context.ts';
 import type { Transaction } from './transaction.ts';
 
@@ -110,12 +111,15 @@ export class TransactionContext
 
   joinCommit<C>(runner: StoreTransactionRunner<C>, body: (connection: C) => unknown): void {
     requireFunction(body);
-    this.#transaction.addStatements(runner, body as (connection: unknown) => unknown);
+    const enter = captureContext();
+    // An ORM's query starts only when it is awaited, so that must happen in the context too.
+    const run = (connection: unknown): unknown => enter(async () => body(connection as C));
+    this.#transaction.addStatements(runner, run, this.#host.kernel.runtime);
   }
 
   afterCommit(body: () => unknown): void {
     requireFunction(body);
-    this.#defer(body);
+    this.#defer(body, captureContext());
   }
 
   override publish<T>(topic: Topic<T>, value: T): void {
@@ -208,13 +212,16 @@ export class TransactionContext
     };
   }
 
-  #defer(body: () => unknown): void {
+  #defer(body: () => unknown, enter?: (body: () => unknown) => unknown): void {
     this.#transaction.requireRunning();
-    this.#transaction.addOutput({ onCommit: this.#guard(body) });
+    this.#transaction.addOutput({ onCommit: this.#guard(body, enter) });
   }
 
   /** Returns a function that runs `body` on behalf of this entity and message, and logs its failure. */
-  #guard(body: () => unknown): () => void {
+  #guard(
+    body: () => unknown,
+    enter: (body: () => unknown) => unknown = this.#host.kernel.runIsolated,
+  ): () => void {
     const { kernel } = this.#host;
     const caller = this.#host.createCaller();
     const logFailure = (error: unknown): void =>
@@ -223,7 +230,9 @@ export class TransactionContext
       const before = kernel.currentCaller;
       kernel.currentCaller = caller;
       try {
-        const result = isAsync(body) ? kernel.runAs(caller, body) : kernel.runIsolated(body);
+        const result = isAsync(body)
+          ? kernel.runAs(caller, body, enter)
+          : enter(() => kernel.runWithoutCaller(body));
         if (isThenable(result)) this.#context.work(Promise.resolve(result).catch(logFailure));
       } catch (error) {
         logFailure(error);

@@ -5,7 +5,8 @@
 // 3. Group commit (group-commit.ts) runs the write, and then calls `onWritten`.
 // 4. `FinishedCall.release` runs the transaction's outputs, and replies.
 //
-// A transaction is _committed_ once it is part of a write, and _stored_ once that write has succeeded.
+// A transaction is _committed_ once it is part of a write, and _stored_ once that write has succeeded. If its own
+// statements fail in step 3, it is rolled back, and repeats step 2 as if its handler had thrown.
 
 import { isThenable } from '../async/thenable.ts';
 import type { RunFailure } from '../cell/activity.ts';
@@ -29,7 +30,13 @@ import type {
   StoredReply,
   TransactionStore,
 } from '../kernel/transaction-store.ts';
-import { GroupCommit, type GroupCommitOwner, type NotStored, type WaitingCall } from './group-commit.ts';
+import {
+  type CallWithWrite,
+  GroupCommit,
+  type GroupCommitOwner,
+  type NotStored,
+  type WaitingCall,
+} from './group-commit.ts';
 import { notStoredError, skippedError, rolledBackError } from './not-stored-error.ts';
 import { ReadContext } from './read-context.ts';
 import { TransactionContext, type TransactionHost } from './transaction-context.ts';
@@ -55,6 +62,12 @@ interface CallResult {
   readonly outcome: Outcome;
   readonly value?: unknown;
   readonly error?: ActorError | undefined;
+}
+
+interface HandledMessage {
+  readonly message: Envelope;
+  readonly receipt: string | undefined;
+  readonly counts: MessageCounts;
 }
 
 interface Committed {
@@ -160,9 +173,33 @@ export class TransactionRunner implements GroupCommitOwner {
 
   #endHandler(mailbox: Mailbox, counts: MessageCounts, failure: RunFailure, value: unknown): void {
     const cell = this.#cell;
+    const handled = { message: mailbox.envelope(), receipt: mailbox.receipt, counts };
+    const stateBefore = this.#state;
+    const { call, write, transaction } = this.#finishCall(handled, failure, value);
+    cell.endInvocation();
+    if (transaction?.hasStatements === true)
+      this.#groups.add(call, write, (error) => {
+        this.#state = stateBefore;
+        return this.#finishCall(handled, { error: transaction.fail(error) }, undefined);
+      });
+    else {
+      this.#groups.add(call, write);
+      if (write !== undefined) (handled.message.reply as ReplySink | undefined)?.onWriteQueued?.();
+    }
+    if (transaction?.stopsEntity === true) this.#waitsForStore = !this.isIdle;
+    // A scheduled cell flushes after its turn, so that all calls of the turn share a write.
+    if (!cell.isScheduled) this.flush();
+  }
+
+  /** Commits the current transaction or the handler's refusal, and decides what the caller gets. */
+  #finishCall(
+    { message, receipt, counts }: HandledMessage,
+    failure: RunFailure,
+    value: unknown,
+  ): CallWithWrite & Committed {
+    const cell = this.#cell;
     const { isHeld } = cell.ownership;
-    const { receipt } = mailbox;
-    const reply = mailbox.reply as ReplySink | undefined;
+    const reply = message.reply as ReplySink | undefined;
     let committed = nothingCommitted;
     let result: CallResult = { outcome: 'ok', value };
     try {
@@ -190,13 +227,7 @@ export class TransactionRunner implements GroupCommitOwner {
       }
     }
     const { transaction, write } = committed;
-    const call = new FinishedCall(cell, counts, mailbox.envelope(), result, transaction);
-    cell.endInvocation();
-    this.#groups.add(call, write);
-    if (write !== undefined) reply?.onWriteQueued?.();
-    if (transaction?.stopsEntity === true) this.#waitsForStore = !this.isIdle;
-    // A scheduled cell flushes after its turn, so that all calls of the turn share a write.
-    if (!cell.isScheduled) this.flush();
+    return { call: new FinishedCall(cell, counts, message, result, transaction), write, transaction };
   }
 
   /**
@@ -210,7 +241,7 @@ export class TransactionRunner implements GroupCommitOwner {
     const write = this.#addToWrite(finished ?? { state: this.#state, growthBytes: 0, receipt, reply });
     const transaction = this.#current;
     this.#current = undefined;
-    transaction?.accept();
+    if (transaction?.hasStatements === false) transaction.accept();
     return { transaction, write };
   }
 
@@ -283,25 +314,30 @@ export class TransactionRunner implements GroupCommitOwner {
     if (!this.isIdle) await this.#untilStored(nothingCommitted);
     if (name === 'onStop') return hook(new ReadContext(context, this.store));
     await this.#cell.withDeadline(this.#transact(context, scope, false, hook));
+    const stateBefore = this.#state;
     let committed: Committed;
     try {
       committed = this.#commit(undefined);
     } finally {
       this.rollBack();
     }
-    const notStored = await this.#untilStored(committed);
+    const notStored = await this.#untilStored(committed, stateBefore);
     if (notStored === undefined) return undefined;
     throw notStored.kind === 'failed' ? notStored.error : skippedError(this.#cell.address);
   }
 
   /** Resolves when all finished calls and `committed` are stored, or with the reason why they are not. */
-  #untilStored({ transaction, write }: Committed): Promise<NotStored | undefined> {
+  #untilStored({ transaction, write }: Committed, stateBefore?: unknown): Promise<NotStored | undefined> {
     return new Promise((resolve) => {
       const release = (notStored: NotStored | undefined): void => {
         transaction?.end(notStored === undefined);
         resolve(notStored);
       };
-      this.#groups.add({ release }, write);
+      this.#groups.add({ release }, write, (thrown) => {
+        this.#state = stateBefore;
+        const error = transaction?.fail(thrown);
+        return { call: { release: () => resolve({ kind: 'failed', error }) }, write: undefined };
+      });
       this.flush();
     });
   }

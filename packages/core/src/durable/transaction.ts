@@ -2,27 +2,23 @@
 // must wait for the commit. It never changes the state that it started from, so a rollback only drops what it holds.
 // transaction-runner.ts follows a call from its handler to its commit and its reply.
 
-import type { SaveOptions } from '../contract/actor.ts';
 import type { StoreTransactionRunner } from '../contract/durable.ts';
 import { Draft, endedError, toState } from '../draft/draft.ts';
 import { plainCopy, withoutDrafts } from '../draft/plain-copy.ts';
 import { ActorError } from '../errors.ts';
 import type { FinishedTransaction, TransactionStore } from '../kernel/transaction-store.ts';
+import type { Runtime } from '../runtime/runtime.ts';
 import { isError } from '../thrown.ts';
+import { JoinedStatements } from './joined-statements.ts';
 
 export type Apply = (state: unknown, event: unknown) => unknown;
 
 /** An effect outside the entity, which waits for the outcome of its transaction. */
 export interface Output {
-  /** Called when the transaction has joined a write. If that write fails, the activation ends. */
+  /** Called before the next handler starts, once only the end of the activation can undo the transaction. */
   readonly onAccept?: () => void;
   readonly onCommit?: () => void;
   readonly onRollback?: () => void;
-}
-
-interface JoinedStatements {
-  readonly runner: StoreTransactionRunner<unknown>;
-  readonly bodies: ((connection: unknown) => unknown)[];
 }
 
 const onlyApplyWrites =
@@ -75,9 +71,13 @@ export class Transaction {
     (this.#outputs ??= []).push(output);
   }
 
-  addStatements(runner: StoreTransactionRunner<unknown>, body: (connection: unknown) => unknown): void {
+  addStatements(
+    runner: StoreTransactionRunner<unknown>,
+    body: (connection: unknown) => unknown,
+    runtime: Runtime,
+  ): void {
     this.requireRunning();
-    const statements = (this.#statements ??= { runner, bodies: [] });
+    const statements = (this.#statements ??= new JoinedStatements(runner, runtime));
     if (statements.runner !== runner)
       throw new ActorError(
         'ACTOR_CONFIG_INVALID',
@@ -137,7 +137,7 @@ export class Transaction {
   resultFor(receipt: string | undefined, reply: unknown): FinishedTransaction | undefined {
     if (this.outcome !== undefined || this.#result === undefined) return undefined;
     const { state, growthBytes } = this.#result;
-    const within = this.#statements && withinOf(this.#statements);
+    const within = this.#statements?.within;
     return { state, growthBytes, receipt, reply, deletes: this.deletes, within };
   }
 
@@ -154,6 +154,7 @@ export class Transaction {
 
   /** Runs the outputs in order, once it is known whether the transaction is stored. The outputs must not throw. */
   end(isStored: boolean): void {
+    if (isStored && this.hasStatements) this.accept();
     this.outcome = isStored ? 'stored' : 'rolled-back';
     if (this.#outputs !== undefined)
       for (const { onCommit, onRollback } of this.#outputs) (isStored ? onCommit : onRollback)?.();
@@ -171,19 +172,6 @@ export function notAsyncError(action: string): ActorError {
   const why = `A handler that ${action} must be declared async, so that it starts from stored data. Add "async". If a wrapper or your compiler removes it, set "runAhead: false" in the definition.`;
   return new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path: 'runAhead' } });
 }
-
-const withinOf =
-  ({ runner, bodies }: JoinedStatements): SaveOptions['within'] =>
-  async (save) => {
-    await runner(async (connection, transaction) => {
-      try {
-        for (const body of bodies) await body(connection);
-      } catch (error) {
-        throw detachError(error);
-      }
-      await save(transaction);
-    });
-  };
 
 /** Replaces the parts of the state in a thrown value, such as the details of a refusal, with copies. */
 function detachError(error: unknown): unknown {

@@ -56,6 +56,7 @@ export * from '../kernel/bridge.ts';
 export * from '../kernel/deadlock-probe.ts';
 export type * from '../kernel/ownership.ts';
 export type * from '../kernel/transaction-store.ts';
+export { StatementsFailedError } from '../durable/joined-statements.ts';
 export { holdsLease } from '../plugin/holds-lease.ts';
 export { withoutGaps } from '../options/partial-options.ts';
 export { authenticated, credentialsOf, isOwnOrigin } from '../plugin/authentication.ts';

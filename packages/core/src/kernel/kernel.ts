@@ -135,7 +135,7 @@ export class Kernel {
     this.askTimeoutMs = options.askTimeoutMs;
     this.interceptors = options.interceptors;
     this.interceptsSends = options.interceptors.some((one) => one.send !== undefined);
-    this.dispatcher = new Dispatcher(options.runtime, options.turnMs, (work) => this.#runWithoutCaller(work));
+    this.dispatcher = new Dispatcher(options.runtime, options.turnMs, (work) => this.runWithoutCaller(work));
     this.deadlines = new Deadlines(options.runtime);
     this.deadlocks = new DeadlockDetector(options.runtime, options.logger, this.awaitingActors);
     const { metrics, runtime } = options;
@@ -164,20 +164,20 @@ export class Kernel {
   /**
    * Runs asynchronous code in its own async context, so that messages sent after an `await` still have the
    * right sender.
+   * @param enter - enters the application's async context, which is empty by default
    */
-  runAs<R>(caller: Caller, body: () => R): R {
+  runAs<R>(caller: Caller, body: () => R, enter: (body: () => R) => R = this.runIsolated): R {
     const callerContext = (this.#callerContext ??= this.runtime.asyncContext<Caller | undefined>());
-    return this.runIsolated(() => callerContext.run(caller, body));
+    return enter(() => callerContext.run(caller, body));
   }
 
   /**
-   * Runs the dispatcher outside of any actor's async context. The dispatcher may have been scheduled from
+   * Runs `work` outside of any actor's async context. For example, the dispatcher may have been scheduled from
    * inside one actor's handler, and that actor must not appear as the sender of other actors' messages.
    */
-  #runWithoutCaller(work: () => void): void {
+  runWithoutCaller<R>(work: () => R): R {
     const callerContext = this.#callerContext;
-    if (callerContext?.get() === undefined) work();
-    else callerContext.run(undefined, work);
+    return callerContext?.get() === undefined ? work() : callerContext.run(undefined, work);
   }
 
   /** Counts, logs and publishes a dead letter. It doesn't settle the reply. */

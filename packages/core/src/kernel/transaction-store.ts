@@ -66,7 +66,10 @@ export interface PendingWrite {
   readonly deletes: boolean;
   /** True if the write may fail for a reason of its own. It has one transaction, and no handler may run ahead of it. */
   readonly isExclusive: boolean;
-  /** Starts the write. Call it once, after all earlier writes have succeeded. If it rejects, the entity is reloaded. */
+  /**
+   * Starts the write. Call it once, after all earlier writes have succeeded. If it rejects with a
+   * `StatementsFailedError`, the store is as it was before the transaction. After any other error, the entity is reloaded.
+   */
   run(): Promise<void>;
 }
 

@@ -20,6 +20,12 @@ for (const key of Object.getOwnPropertySymbols(emptyResource)) {
  */
 const isContextStoredOnResource = 'kResourceStore' in new AsyncLocalStorage();
 
+/** Returns a function that calls its argument in the async context that is current now. */
+export function captureContext(): <R>(body: () => R) => R {
+  const resource = new AsyncResource('ACTOR');
+  return (body) => resource.runInAsyncScope(body);
+}
+
 /**
  * Calls `body` in a new, empty async context. A context that `body` enters with `enterWith` stays with the work that `body` starts: neither
  * the caller nor a later call sees it.

@@ -139,7 +139,7 @@ export function commitError(error: unknown): unknown {
 }
 
 /** Returns whether an application's statement has failed for a reason other than the state of the server. */
-function isApplicationError(error: unknown): boolean {
+export function isApplicationError(error: unknown): boolean {
   const state = sqlStateOf(error);
   return (
     wasRejectedWithoutEffect(error) &&

@@ -10,6 +10,7 @@ import {
   commitError,
   databaseError,
   transactionEndedError,
+  isApplicationError,
   isTransactionAborted,
   wasRejectedWithoutEffect,
   isTransactionConflict,
@@ -118,17 +119,20 @@ export class Database {
   /**
    * Runs `body` in a transaction. The body may be retried, so it must have no side effects outside the
    * database.
+   * @param reportsOutages - Whether an outage in a statement on `connection` replaces the error of the body.
    * @throws {@link ActorError} like `query`, or any error thrown by the body.
    */
   transaction<T>(
     operation: string,
     body: (run: RunStatement, connection: Connection) => Promise<T>,
+    reportsOutages = false,
   ): Promise<T> {
     return this.#retryConflicts(() =>
       this.#withSession(operation, async (session) => {
         const borrowed = new TransactionConnection(session.connection);
+        let status: TransactionStatus | undefined;
         const readStatus = async (): Promise<TransactionStatus> =>
-          borrowed.wasUsed ? session.readTransactionStatus() : 'open';
+          (status = borrowed.wasUsed ? await session.readTransactionStatus() : 'open');
         // If a statement fails, its error has `outcome: 'none'`, meaning that it certainly had no effect.
         // That holds because nothing in a transaction takes effect before the commit.
         const run: RunStatement = async (statement) => {
@@ -140,14 +144,24 @@ export class Database {
         try {
           result = await session.awaitResponse(body(run, borrowed.connection));
           borrowed.end();
-          const status = await readStatus();
+          status = await readStatus();
           if (status === 'idle') throw transactionEndedError(operation, 'unknown');
           if (status === 'failed') throw rolledBackError(operation, borrowed.lastStatementError);
         } catch (error) {
           borrowed.end();
+          // The driver's last error decides, because the application or its ORM may have replaced it.
+          const failure = borrowed.lastStatementError;
+          session.discardIfUnusable(failure);
           if (!session.isLost) await session.run({ text: 'rollback' }, 'none').catch(() => {});
           if (error instanceof ResponseTimeoutError) throw databaseError(error, operation, 'none');
-          throw isTransactionAborted(error) ? rolledBackError(operation, borrowed.lastStatementError) : error;
+          const isOutage = session.isLost && failure !== undefined && !isApplicationError(failure);
+          const isConflict = isTransactionConflict(failure);
+          const isReplaced = reportsOutages
+            ? isOutage || isConflict
+            : isConflict && !isTransactionConflict(error);
+          // An application that has committed on its own must not run again.
+          if (status !== 'idle' && isReplaced) throw databaseError(failure, operation, 'none');
+          throw isTransactionAborted(error) ? rolledBackError(operation, failure) : error;
         }
         const { command } = await session.run({ text: 'commit' }, 'unknown').catch((error: unknown) => {
           throw commitError(error);
@@ -267,18 +281,22 @@ export class Session {
     return databaseError(error, this.#operation, outcomeIfLost);
   }
 
-  /**
-   * Waits for a response from the server. After a timeout, the connection is discarded because its state is
-   * unknown. After a read-only error, it is discarded because it leads to a standby server, and a new
-   * connection may reach the primary.
-   */
+  /** Waits for a response from the server. */
   async awaitResponse<T>(response: Promise<T>): Promise<T> {
     try {
       return await withResponseTimeout(this.#options, response);
     } catch (error) {
-      if (error instanceof ResponseTimeoutError || isReadOnly(error)) this.#onError(error as Error);
+      this.discardIfUnusable(error);
       throw error;
     }
+  }
+
+  /**
+   * After a timeout, the connection is discarded because its state is unknown. After a read-only error, it is
+   * discarded because it leads to a standby server, and a new connection may reach the primary.
+   */
+  discardIfUnusable(error: unknown): void {
+    if (error instanceof ResponseTimeoutError || isReadOnly(error)) this.#onError(error as Error);
   }
 
   /** Returns the connection to the pool, which destroys it if it has failed. */

@@ -33,3 +33,14 @@ export interface Pool {
    */
   on?(event: 'error', listener: (error: Error) => void): unknown;
 }
+
+/**
+ * `PoolClient` for a `pg.Pool`. It is `Connection` for a custom wrapper, so that such databases stay interchangeable.
+ * The pattern has two signatures because TypeScript infers from the last ones, and the last of `pg.Pool` takes a callback.
+ */
+export type ConnectionOf<P extends Pool> = P extends {
+  connect(): Promise<infer C extends { escapeLiteral: unknown }>;
+  connect(callback: never): unknown;
+}
+  ? C & Connection
+  : Connection;

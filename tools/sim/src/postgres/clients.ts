@@ -5,6 +5,7 @@ import type { RandomStream } from '@actor/core/testkit';
 import type { SubscriptionClients } from '../subscriptions/subscription-clients.ts';
 import type { TicketClients } from '../tickets/ticket-clients.ts';
 import type { TransferClients } from '../transfers/transfer-clients.ts';
+import type { BuyerClients } from './buyer-clients.ts';
 import type { EntityReply, Task } from './messages.ts';
 import type { NodeProcess } from './node-process.ts';
 import type { Invariants } from './invariants.ts';
@@ -16,6 +17,7 @@ export interface ClientsOptions {
   /** The fraction of writes that are large enough to trigger log snapshots quickly. */
   readonly largeShare: number;
   readonly invariants: Invariants;
+  readonly buyers?: BuyerClients;
   readonly tickets: TicketClients;
   readonly subscriptions: SubscriptionClients;
   readonly transfers: TransferClients;
@@ -27,7 +29,7 @@ type Kind = Task['what'];
 /** The kinds of call that need only consensus, and no state store. */
 export const consensusKinds: readonly Kind[] = ['write', 'read', 'lock'];
 export const ticketKinds: readonly Kind[] = ['change', 'query'];
-export const allKinds: readonly Kind[] = [...consensusKinds, 'put', 'get', 'record', ...ticketKinds];
+export const allKinds: readonly Kind[] = [...consensusKinds, 'put', 'get', 'record', 'buy', ...ticketKinds];
 
 const keys = ['1', '2', '3', '4'];
 const callIntervalMs = 20;
@@ -128,6 +130,9 @@ export class Clients {
           return true;
         case 'transfer':
           await this.#options.transfers.step(node, random);
+          return true;
+        case 'buy':
+          await this.#options.buyers?.step(node, random);
           return true;
         case 'lock':
           await node.ask({ what: 'lock', key, forMs: random.below(200) });

@@ -31,6 +31,8 @@ const setupSql = `
     as 'select pg_catalog.system_now() + (select ahead from sim.clock)';
   create table sim.written (key text not null, value bigint not null);
   create table sim.entry (account text not null, kind text not null, transfer integer not null);
+  create table sim.seat (buyer text not null, seat integer primary key);
+  create table sim.sale (buyer text not null, id integer not null, position serial);
   create table sim.rejection (rate float not null);
   insert into sim.rejection values (0);
   create function sim.reject() returns trigger language plpgsql as $$ begin

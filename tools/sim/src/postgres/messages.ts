@@ -3,6 +3,7 @@ import type { SubscriptionCall } from '../subscriptions/subscription.ts';
 import type { Program, TicketCall } from '../tickets/ticket.ts';
 import type { AccountsOptions } from '../transfers/protocols.ts';
 import type { Observation, TransferCall } from '../transfers/transfer.ts';
+import type { BuyerCall } from './buyers.ts';
 
 /** An operation that a node performs for a client. */
 export type Task =
@@ -18,6 +19,7 @@ export type Task =
   | { readonly what: 'lock'; readonly key: string; readonly forMs: number }
   /** Changes or queries tickets. */
   | { readonly what: 'change' | 'query'; readonly call: TicketCall }
+  | { readonly what: 'buy'; readonly call: BuyerCall }
   | { readonly what: 'subscription'; readonly call: SubscriptionCall }
   | { readonly what: 'transfer'; readonly call: TransferCall };
 

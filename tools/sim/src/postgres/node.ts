@@ -17,6 +17,7 @@ import { eagerBalancing, hostSubscriptions } from '../subscriptions/subscription
 import { hostTickets } from '../tickets/ticket.ts';
 import { hostAccounts } from '../transfers/accounts.ts';
 import type { EntryTable } from '../transfers/protocols.ts';
+import { hostBuyers } from './buyers.ts';
 import type { Failure, NodeOptions, Report, Request, EntityReply, Task } from './messages.ts';
 
 const { nodeName, connectionString, after, program, subscriptions, transfers, ...given } = JSON.parse(
@@ -99,6 +100,7 @@ const cluster = new ClusterManager({
 });
 const registers = cluster.entities(register, { shards: 8, store: db.state });
 const ledgers = cluster.entities(ledger, { shards: 8, store: db.state });
+const callBuyers = hostBuyers(cluster, db);
 const callTickets = hostTickets(cluster, {
   program,
   store: db.state,
@@ -181,6 +183,7 @@ async function watch(lock: Lock, forMs: number): Promise<void> {
 async function run(task: Task): Promise<unknown> {
   if (task.what === 'subscription') return callSubscriptions?.(task.call);
   if (task.what === 'transfer') return callAccounts?.(task.call);
+  if (task.what === 'buy') return callBuyers(task.call);
   if ('call' in task) return callTickets(task.call);
   const { key } = task;
   switch (task.what) {

@@ -10,6 +10,7 @@ import { Deploys } from '../transfers/deploys.ts';
 import type { Row } from '../transfers/durable-model.ts';
 import { TransferClients } from '../transfers/transfer-clients.ts';
 import { type Observation, situations } from '../transfers/transfer.ts';
+import { BuyerClients } from './buyer-clients.ts';
 import { consensusKinds, allKinds, Clients, ticketKinds } from './clients.ts';
 import { simulateDuplicates } from './duplicate-run.ts';
 import { type DatabaseFault, habits } from './faults.ts';
@@ -48,8 +49,8 @@ export async function simulatePostgres(job: Job): Promise<Outcome> {
   const expiry = hasSubscriptions ? errors : undefined;
   const broken = (why: string): void => invariants.broken(why);
   const readRows = async () => (await group.server.query('select * from sim.entry')) as readonly Row[];
-  const hasDurable = deploys !== undefined;
-  const transfers = new TransferClients({ nowMs: Date.now, broken, hasDurable, readRows });
+  const transfers = new TransferClients({ nowMs: Date.now, broken, hasDurable: !!deploys, readRows });
+  const buyers = new BuyerClients(broken);
   const observe = (observation: Observation): void => transfers.observe(observation);
   const workload = { subscriptions: expiry, hasTransfers, deploys, observe };
   const group: Group = new Group({ names, random, invariants, tell, ...workload });
@@ -66,10 +67,11 @@ export async function simulatePostgres(job: Job): Promise<Outcome> {
       count,
       random,
       invariants,
+      buyers,
       tickets,
       subscriptions,
       transfers,
-      kinds: hasSubscriptions ? ['subscription'] : hasTransfers ? ['transfer'] : kinds,
+      kinds: hasSubscriptions ? ['subscription'] : hasTransfers ? ['transfer', 'buy'] : kinds,
       largeShare: random.chance(0.2) ? 0.2 : 0,
       nodes: () => group.nodes,
     });
@@ -81,6 +83,7 @@ export async function simulatePostgres(job: Job): Promise<Outcome> {
     await tickets.finish({ nodes: group.nodes, wallMs: Date.now, pause }, random.fork('tickets'));
     if (hasSubscriptions) await subscriptions.finish(group.nodes, pause);
     if (hasTransfers) await transfers.finish(group.nodes, pause);
+    await buyers.finish(random.pick(group.nodes), (text) => group.server.query(text));
     const written = await group.server.query('select value from sim.written');
     invariants.check(written.map(({ value }) => Number(value)));
   } catch (error) {
@@ -96,8 +99,8 @@ export async function simulatePostgres(job: Job): Promise<Outcome> {
     job: { ...job, size: { ...size, nodes, clients: count, faultsMs }, schedule },
     traceHash: '',
     stats,
-    counts: transfers.counts,
-    ...(deploys && { expected }),
+    counts: { ...transfers.counts, ...buyers.counts },
+    ...(deploys && { expected: [...expected, ...Object.keys(buyers.counts)] }),
     failure: violations.length === 0 ? undefined : describeViolations(job, violations, faults),
     ...(isTold === true ? { story } : {}),
   };
