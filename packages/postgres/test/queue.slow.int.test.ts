@@ -100,7 +100,7 @@ describe.skipIf(!hasPostgres)('the queue and the items in PostgreSQL', () => {
       Promise.all([
         store.items.get([bytes(`${id}2`), bytes(`${id}1`)]),
         store.items.range({ from: bytes(id), to: bytes(`${id}9`) }, { limit: 1, maxBytes: 1 }),
-        store.read(`k/${id}`).then(({ fence }) => fence.version),
+        store.read?.(`k/${id}`).then(({ fence }) => fence.version),
       ]);
     statements.length = 0;
     const rounds = await Promise.all(
