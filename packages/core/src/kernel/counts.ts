@@ -91,6 +91,8 @@ export class ProtocolCounts {
 
 /** The counters of all protocols, by protocol name. */
 export class SystemCounts {
+  /** The number of outcomes that the protocols count for work outside handlers. No message was sent for them. */
+  workCount = 0;
   readonly #protocols = new Map<string, ProtocolCounts>();
   readonly #firstSampleAtCount: number;
 
@@ -115,6 +117,6 @@ export class SystemCounts {
   get handled(): number {
     let sum = 0;
     for (const { handled } of this.protocols()) sum += handled;
-    return sum;
+    return sum - this.workCount;
   }
 }

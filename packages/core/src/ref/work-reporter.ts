@@ -18,6 +18,7 @@ export function createWorkReporter(
   const ofProtocol = counts.getOrCreate(protocol);
   const ofMessage = ofProtocol.getOrCreate(message);
   return (outcome) => {
+    counts.workCount += 1;
     if (typeof outcome === 'string') return void (ofMessage[outcome] += 1);
     ofMessage.failed += 1;
     ofProtocol.failures.add({
