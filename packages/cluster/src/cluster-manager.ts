@@ -330,7 +330,7 @@ export class ClusterManager<const C extends ManagerConfig = ClusterConfig> imple
    * cluster.publish(prices, { sku: 'book', cents: 1_299 });
    * @returns `no-route` if the topic has no subscribers, which doesn't count as a dead letter. Otherwise the first failed send, or `accepted`.
    */
-  publish<T>(topic: Topic<T>, value: NoInfer<T>): SendResult {
+  publish<T>(topic: Topic<unknown, T>, value: NoInfer<T>): SendResult {
     return this.#node.services.topics.publish(topic, value);
   }
 
@@ -344,7 +344,7 @@ export class ClusterManager<const C extends ManagerConfig = ClusterConfig> imple
    * for await (const price of feed) apply(price);
    * @throws {@link ActorError} ACTOR_CONFIG_INVALID for an invalid option; ACTOR_NODE_STOPPED.
    */
-  subscribe<T>(topic: Topic<T>, options: SubscriptionOptions = {}): Subscription<T> {
+  subscribe<T>(topic: Topic<T, unknown>, options: SubscriptionOptions = {}): Subscription<T> {
     return this.#node.services.topics.subscribe(topic, options);
   }
 

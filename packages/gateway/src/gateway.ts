@@ -65,7 +65,7 @@ export class Gateway<U extends User = User> implements NodePart<GatewayNode> {
    * web.expose(orders, { allow: ({ user, key }) => key === user.subject });
    */
   expose<P extends Protocol>(protocol: P, how: ActorExposure<P, U>): this;
-  expose<T>(topic: Topic<T>, how: TopicExposure<U>): this;
+  expose<T>(topic: Topic<T, unknown>, how: TopicExposure<U>): this;
   expose(what: Protocol | Topic<unknown>, how: unknown): this {
     this.#exposures.add(what, how);
     return this;

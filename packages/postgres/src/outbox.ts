@@ -58,11 +58,15 @@ export type Enqueue<P> = (
 export type SqlOutbox<M extends Messages> = {
   /** The methods that enqueue a message, one for each tell of the protocol. */
   readonly tell: {
-    readonly [K in keyof M as M[K] extends TellSpec<unknown> ? K : never]: M[K] extends TellSpec<infer P>
+    readonly [K in keyof M as M[K] extends TellSpec<unknown> ? K : never]: M[K] extends TellSpec<
+      infer P,
+      unknown,
+      unknown
+    >
       ? Enqueue<P>
       : never;
   };
-} & (M extends { readonly run: AskSpec<infer Input, unknown> }
+} & (M extends { readonly run: AskSpec<infer Input, unknown, unknown, unknown, unknown> }
   ? {
       /** Starts the workflow run with this input. */
       readonly start: Enqueue<Input>;

@@ -15,11 +15,15 @@ import { conform, messageOf, type NewMessage, storedNameOf, TaggedJson } from '@
 export type FakeOutbox<M extends Messages> = {
   /** The methods that enqueue a message, one for each tell of the protocol. */
   readonly tell: {
-    readonly [K in keyof M as M[K] extends TellSpec<unknown> ? K : never]: M[K] extends TellSpec<infer P>
+    readonly [K in keyof M as M[K] extends TellSpec<unknown> ? K : never]: M[K] extends TellSpec<
+      infer P,
+      unknown,
+      unknown
+    >
       ? FakeEnqueue<P>
       : never;
   };
-} & (M extends { readonly run: AskSpec<infer Input, unknown> }
+} & (M extends { readonly run: AskSpec<infer Input, unknown, unknown, unknown, unknown> }
   ? {
       /** Starts the workflow run with this input. */
       readonly start: FakeEnqueue<Input>;

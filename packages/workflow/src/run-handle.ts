@@ -3,14 +3,15 @@
 
 import {
   ActorError,
+  type Arguments,
   type AskOptions,
   type AskSpec,
-  type Arguments,
   isActorError,
   type LiveOptions,
   type LiveView,
   type PayloadOf,
   type Protocol,
+  type ReplyOf,
   type Runtime,
   type TellSpec,
 } from '@actor/core';
@@ -35,7 +36,7 @@ import {
   makeUnknownMessageRetryable,
   longPoll,
 } from './retry-ask.ts';
-import type { InputOf, MessageName, ProgressOf, ResultOf, WorkflowMessages } from './run.ts';
+import type { InputOf, MessageName, ProgressOf, ResultOf, StoredResultOf, WorkflowMessages } from './run.ts';
 import type { RunHistory, RunStatus, RunView } from './status.ts';
 import { newToken } from './token.ts';
 
@@ -138,7 +139,7 @@ export interface RunHandle<M extends WorkflowMessages = WorkflowMessages> extend
    * @example
    * const { started } = await orders.get('order-7').start({ cents: 900 });
    */
-  start(...input: Arguments<InputOf<M>, StartOptions>): Promise<StartResult<ResultOf<M>> & void>;
+  start(...input: Arguments<InputOf<M>, StartOptions>): Promise<StartResult<StoredResultOf<M>> & void>;
   /**
    * Starts the run like `start`, and then waits for its result.
    * @example
@@ -151,7 +152,7 @@ export interface RunHandle<M extends WorkflowMessages = WorkflowMessages> extend
    */
   result(options?: WaitOptions): Promise<ResultOf<M>>;
   /** Returns the stored status of the run, without replaying its function. */
-  status(options?: WaitOptions): Promise<RunStatus<ResultOf<M>>>;
+  status(options?: WaitOptions): Promise<RunStatus<StoredResultOf<M>>>;
   /**
    * Returns a live view of the run's state, finished steps, progress and result. The run need not exist yet.
    * The watch fails if the stored progress or result doesn't match its schema.
@@ -178,19 +179,19 @@ export interface RunHandle<M extends WorkflowMessages = WorkflowMessages> extend
   readonly ask: {
     readonly [K in MessageName<M> as M[K] extends AskSpec<unknown, unknown> ? K : never]: (
       ...payload: Arguments<PayloadOf<M[K]>, SendOptions>
-    ) => Promise<M[K] extends AskSpec<unknown, infer R> ? R : never>;
+    ) => Promise<ReplyOf<M[K]>>;
   };
   /**
    * Resumes a stuck run with the current code. The steps that made it stuck get a full set of attempts again.
    * Does nothing if the run is not stuck.
    */
-  retry(options?: WaitOptions): Promise<RunStatus<ResultOf<M>>>;
+  retry(options?: WaitOptions): Promise<RunStatus<StoredResultOf<M>>>;
   /**
    * Cancels the run, and resolves once the cancellation is stored. The undo follows in the background. For a
    * schedule, it ends the schedule, and for a batch, it cancels each of the batch's runs. Does nothing if the
    * run is new or has ended. A start that was already committed to an outbox is cancelled too.
    */
-  cancel(why?: string, options?: CancelOptions): Promise<RunStatus<ResultOf<M>>>;
+  cancel(why?: string, options?: CancelOptions): Promise<RunStatus<StoredResultOf<M>>>;
   /**
    * Deletes the input, history, messages and result of an ended run, including any copy in its batch.
    * Succeeds if there is no such run. Delete its children separately. A child's result stays in its parent's history.

@@ -1,7 +1,16 @@
 // The types of the `run` object and of the context of steps. After a crash the workflow function is replayed
 // from the beginning, so everything nondeterministic belongs in a step: I/O, time and randomness.
 
-import type { AskSpec, Messages, PayloadOf, Protocol, ViewSpec } from '@actor/core';
+import type {
+  AskSpec,
+  HandlerPayloadOf,
+  HandlerReplyOf,
+  Messages,
+  PayloadOf,
+  Protocol,
+  ReplyOf,
+  ViewSpec,
+} from '@actor/core';
 
 /**
  * The messages of a workflow's protocol. `run` defines the input and the result, and a run can wait for the
@@ -10,9 +19,13 @@ import type { AskSpec, Messages, PayloadOf, Protocol, ViewSpec } from '@actor/co
 export type WorkflowMessages = Messages & { readonly run: AskSpec<unknown, unknown> };
 
 export type InputOf<M extends WorkflowMessages> = PayloadOf<M['run']>;
-export type ResultOf<M extends WorkflowMessages> = M['run'] extends AskSpec<unknown, infer R> ? R : never;
-/** The type of `run.progress`, which a protocol declares as `progress: view(undefined, schema)`. */
-export type ProgressOf<M> = M extends { readonly progress: ViewSpec<void, infer T, unknown> } ? T : unknown;
+export type ResultOf<M extends WorkflowMessages> = ReplyOf<M['run']>;
+/** The result as the workflow function returns it and the run stores it, before the reply's schema. */
+export type StoredResultOf<M extends WorkflowMessages> = HandlerReplyOf<M['run']>;
+/** The progress that watchers see, which a protocol declares as `progress: view(undefined, schema)`. */
+export type ProgressOf<M> = M extends { readonly progress: infer V extends ViewSpec<void, unknown, unknown> }
+  ? ReplyOf<V>
+  : unknown;
 export type MessageName<M> = Exclude<
   keyof M & string,
   M extends { readonly progress: { readonly view: object } } ? 'run' | 'progress' : 'run'
@@ -25,10 +38,12 @@ export type MessageName<M> = Exclude<
 export type Received<M extends Messages, N extends keyof M> = N extends unknown
   ? {
       readonly name: N;
-      readonly payload: PayloadOf<M[N]>;
+      readonly payload: HandlerPayloadOf<M[N]>;
       /** The user who sent the message through a gateway, or the `subject` option of a server's call. */
       readonly sentBy?: string | undefined;
-    } & (M[N] extends AskSpec<unknown, infer R> ? { readonly reply: (answer: R) => void } : unknown)
+    } & (M[N] extends AskSpec<unknown, unknown, unknown, unknown, infer R>
+      ? { readonly reply: (answer: R) => void }
+      : unknown)
   : never;
 
 export interface StepContext {
@@ -77,7 +92,10 @@ export interface CalledEntities<A> {
 export type Calls<E extends Messages> = {
   readonly [K in keyof E as E[K] extends AskSpec<unknown, unknown> ? K : never]: E[K] extends AskSpec<
     infer P,
-    infer R
+    infer R,
+    unknown,
+    unknown,
+    unknown
   >
     ? (
         ...args: undefined extends P
@@ -91,7 +109,10 @@ export type Calls<E extends Messages> = {
 export type UndoCalls<E extends Messages> = {
   readonly [K in keyof E as E[K] extends AskSpec<unknown, unknown> ? K : never]: E[K] extends AskSpec<
     infer P,
-    infer R
+    infer R,
+    unknown,
+    unknown,
+    unknown
   >
     ? (...args: undefined extends P ? [payload?: P] : [payload: P]) => Promise<R>
     : never;
@@ -241,7 +262,11 @@ export interface Run<M extends WorkflowMessages = WorkflowMessages> {
    * @example
    * run.progress({ sent: 40, total: 100 });
    */
-  progress(value: ProgressOf<M>): void;
+  progress(
+    value: M extends { readonly progress: infer V extends ViewSpec<void, unknown, unknown> }
+      ? HandlerReplyOf<V>
+      : unknown,
+  ): void;
   /**
    * Returns the time of the latest history entry that the function has received, in milliseconds since 1970.
    * The value is the same in every replay.
@@ -305,17 +330,17 @@ export interface Run<M extends WorkflowMessages = WorkflowMessages> {
     name: string,
     protocol: Protocol<C>,
     input: InputOf<C>,
-    options?: ChildOptions<ResultOf<C>>,
-  ): Promise<ResultOf<C>>;
+    options?: ChildOptions<StoredResultOf<C>>,
+  ): Promise<StoredResultOf<C>>;
   /**
    * Restarts the workflow function with a new input and an empty history, like "continue as new" in other
    * engines. Each such restart begins a new round of the run. Unread messages carry over, and steps of
-   * earlier rounds can no longer be undone.
+   * earlier rounds can no longer be undone. The input's schema is not applied again.
    *
    * @example
    * if (run.usage > 0.8) return run.again({ cursor });
    */
-  again(input: InputOf<M>): Promise<never>;
+  again(input: HandlerPayloadOf<M['run']>): Promise<never>;
   /**
    * Returns an error that cancels the run when it is thrown. Cancelling undoes the steps, newest first, and
    * ends the run.

@@ -1,8 +1,8 @@
 // Defines a workflow, which consists of a protocol and the function that each run executes.
 
-import type { Protocol } from '@actor/core';
+import type { HandlerPayloadOf, Protocol } from '@actor/core';
 import { optionRules as rules, optionsError, OptionTable } from '@actor/core/plugin';
-import type { InputOf, ResultOf, Run, WorkflowMessages } from './run.ts';
+import type { Run, StoredResultOf, WorkflowMessages } from './run.ts';
 
 export interface WorkflowOptions {
   /**
@@ -58,7 +58,11 @@ export interface Workflow<M extends WorkflowMessages = WorkflowMessages, A = nev
  */
 export function workflow<M extends WorkflowMessages, A = void>(
   protocol: Protocol<M>,
-  body: (run: Run<M>, input: InputOf<M>, args: A) => ResultOf<M> | PromiseLike<ResultOf<M>>,
+  body: (
+    run: Run<M>,
+    input: HandlerPayloadOf<M['run']>,
+    args: A,
+  ) => StoredResultOf<M> | PromiseLike<StoredResultOf<M>>,
   options?: WorkflowOptions,
 ): Workflow<M, A> {
   const { version, strict } = workflowOptions.read(options);

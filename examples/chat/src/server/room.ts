@@ -1,6 +1,6 @@
 // The room entity. Its views show only what the store has acknowledged, so displayed text survives a node failure.
 
-import { durable, type DurableContext, refuse } from '@actor/core';
+import { type ContextOf, durable, refuse } from '@actor/core';
 import { type Line, Room } from '../contract.ts';
 import { bot, mentionsBot } from '../rules.ts';
 import { archiveOldLines, readPageBefore } from './history.ts';
@@ -19,12 +19,9 @@ interface Options {
 
 /** `calls` holds the model calls in flight, by line id. */
 const local = () => ({ node: '', calls: new Map<number, AbortController>() });
-type Context = DurableContext<
-  (typeof Room)['messages'],
-  readonly Line[],
-  Options,
-  ReturnType<typeof local>,
-  RoomEvent
+type Context = ContextOf<
+  typeof Room,
+  { state: readonly Line[]; args: Options; local: ReturnType<typeof local>; event: RoomEvent }
 >;
 
 export const room = durable(Room, {

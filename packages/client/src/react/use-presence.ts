@@ -15,9 +15,9 @@ import { useView, type WatchedView } from './use-view.ts';
  * @example
  * const { value: users } = usePresence(client.ref<typeof People>('people', id), { isTyping: draft !== '' });
  */
-export function usePresence<S, P = never>(
-  ref: ClientRef<PresenceProtocol<S, P>> | undefined | null | false,
-  state: NoInfer<S>,
+export function usePresence<S, P = never, Input = S>(
+  ref: ClientRef<PresenceProtocol<S, P, Input>> | undefined | null | false,
+  state: NoInfer<Input>,
 ): WatchedView<readonly PresentUser<S, P>[]> {
   const [session, to, key] = (ref && targetsByRef.get(ref)) || [];
   const people = useMemo(() => (ref ? presence(ref, state) : undefined), [session, to, key]);

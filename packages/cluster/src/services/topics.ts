@@ -97,7 +97,7 @@ export class Topics implements TopicObserver {
   }
 
   /** Publishes a value to all subscribers. See {@link ClusterManager.publish}. */
-  publish<T>({ name }: Topic<T>, value: T): SendResult {
+  publish<T>({ name }: Topic<unknown, T>, value: T): SendResult {
     this.hasPublished = true;
     this.#options.sync()?.recordPublish();
     const dispatchers = this.#options.directory.find(name, this.#protocol);
@@ -106,7 +106,7 @@ export class Topics implements TopicObserver {
   }
 
   /** Subscribes to a topic. See {@link ClusterManager.subscribe}. */
-  subscribe<T>(topic: Topic<T>, options: SubscriptionOptions = {}): Subscription<T> {
+  subscribe<T>(topic: Topic<T, unknown>, options: SubscriptionOptions = {}): Subscription<T> {
     const { runtime, logger } = this.#options;
     const subscription = new TopicSubscription(topic, options, {
       runtime,

@@ -391,7 +391,7 @@ export class CellContext implements HandlerContext<Messages, unknown, unknown>, 
     return this.#cell.kernel.cluster.entities(protocol);
   }
 
-  publish<T>(topic: Topic<T>, value: T): SendResult {
+  publish<T>(topic: Topic<unknown, T>, value: T): SendResult {
     return this.#cell.kernel.cluster.publish(topic, value);
   }
 

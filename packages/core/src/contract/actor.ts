@@ -347,11 +347,11 @@ export interface StreamHandlerContext<M extends Messages, S, A, L = unknown>
 }
 
 type HandlerOf<Spec extends MessageSpec, M extends Messages, S, A, L> =
-  Spec extends TellSpec<infer P>
+  Spec extends TellSpec<unknown, unknown, infer P>
     ? (ctx: HandlerContext<M, S, A, L>, payload: P) => void | Promise<void>
-    : Spec extends AskSpec<infer P, infer R>
+    : Spec extends AskSpec<unknown, unknown, unknown, infer P, infer R>
       ? (ctx: HandlerContext<M, S, A, L>, payload: P) => R | Promise<R>
-      : Spec extends StreamSpec<infer P, infer T>
+      : Spec extends StreamSpec<unknown, unknown, unknown, infer P, infer T>
         ? (ctx: StreamHandlerContext<M, S, A, L>, payload: P) => AsyncIterable<T>
         : never;
 
@@ -379,10 +379,12 @@ export interface UserViewContext<S, L = unknown, Id = string | undefined> extend
 /** The functions that compute an actor's views, one for each view of its protocol. */
 export type ViewFunctions<M extends Messages, S, L = unknown, Id = string | undefined> = {
   readonly [K in keyof M as M[K] extends { readonly view: object } ? K : never]: M[K] extends ViewSpec<
-    infer P,
-    infer T,
     unknown,
-    infer U
+    unknown,
+    unknown,
+    infer U,
+    infer P,
+    infer T
   >
     ? (ctx: U extends true ? UserViewContext<S, L, Id> : ViewContext<S, L, Id>, params: P) => ReadonlyState<T>
     : never;

@@ -38,7 +38,7 @@ export interface ClusterContext {
    * @example
    * ctx.publish(prices, { sku: 'book', cents: 1_299 });
    */
-  publish<T>(topic: Topic<T>, value: NoInfer<T>): SendResult;
+  publish<T>(topic: Topic<unknown, T>, value: NoInfer<T>): SendResult;
 }
 
 /** @internal The cluster of a system that doesn't belong to a node. */

@@ -43,7 +43,7 @@ export interface DurableBaseContext<M extends Messages, A, L = unknown> extends 
    * @example
    * ctx.publish(prices, { sku: ctx.entityId, cents: ctx.state.cents });
    */
-  publish<T>(topic: Topic<T>, value: NoInfer<T>): void;
+  publish<T>(topic: Topic<unknown, T>, value: NoInfer<T>): void;
 }
 
 /**
@@ -151,6 +151,33 @@ export interface DurableContext<M extends Messages, S, A, L = unknown, E = never
   unwatch(ref: ActorRef): void;
 }
 
+/** The types of an entity that a {@link ContextOf} names. */
+export interface ContextTypes {
+  /** The type of `ctx.state`. */
+  readonly state?: unknown;
+  /** The type of `ctx.args`. */
+  readonly args?: unknown;
+  /** The type of `ctx.local`. */
+  readonly local?: unknown;
+  /** The type that `ctx.record` takes. */
+  readonly event?: unknown;
+}
+
+/**
+ * The `ctx` of a {@link durable} handler, for a helper function. Name only the types that the helper uses.
+ * @example
+ * function empty(ctx: ContextOf<typeof Cart, { state: CartState }>) {
+ *   ctx.state.items = [];
+ * }
+ */
+export type ContextOf<P extends Protocol, T extends ContextTypes = ContextTypes> = DurableContext<
+  P['messages'],
+  T['state'],
+  T['args'],
+  T['local'],
+  T extends { readonly event: infer E } ? E : never
+>;
+
 /** The context of the `stream` handlers and the `onStop` hook of a {@link durable} entity, which only read. */
 export interface DurableReadContext<M extends Messages, S, A, L = unknown> extends DurableBaseContext<
   M,
@@ -170,11 +197,11 @@ export interface DurableReadContext<M extends Messages, S, A, L = unknown> exten
 }
 
 type DurableHandlerOf<Spec extends MessageSpec, M extends Messages, S, A, L, E> =
-  Spec extends TellSpec<infer P>
+  Spec extends TellSpec<unknown, unknown, infer P>
     ? (ctx: DurableContext<M, S, A, L, E>, payload: P) => void | Promise<void>
-    : Spec extends AskSpec<infer P, infer R>
+    : Spec extends AskSpec<unknown, unknown, unknown, infer P, infer R>
       ? (ctx: DurableContext<M, S, A, L, E>, payload: P) => R | Promise<R>
-      : Spec extends StreamSpec<infer P, infer T>
+      : Spec extends StreamSpec<unknown, unknown, unknown, infer P, infer T>
         ? (ctx: DurableReadContext<M, S, A, L>, payload: P) => AsyncIterable<ReadonlyState<T>>
         : never;
 

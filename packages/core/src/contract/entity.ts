@@ -28,11 +28,11 @@ export interface EntityStreamContext<M extends Messages, S, A, L = unknown> exte
 }
 
 type EntityHandlerOf<Spec extends MessageSpec, M extends Messages, S, A, L> =
-  Spec extends TellSpec<infer P>
+  Spec extends TellSpec<unknown, unknown, infer P>
     ? (ctx: EntityContext<M, S, A, L>, payload: P) => void | Promise<void>
-    : Spec extends AskSpec<infer P, infer R>
+    : Spec extends AskSpec<unknown, unknown, unknown, infer P, infer R>
       ? (ctx: EntityContext<M, S, A, L>, payload: P) => R | Promise<R>
-      : Spec extends StreamSpec<infer P, infer T>
+      : Spec extends StreamSpec<unknown, unknown, unknown, infer P, infer T>
         ? (ctx: EntityStreamContext<M, S, A, L>, payload: P) => AsyncIterable<T>
         : never;
 

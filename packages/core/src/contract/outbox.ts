@@ -1,7 +1,15 @@
 // Defines the types of `ctx.outbox`, through which an entity sends messages as part of its own write.
 
 import type { Hint } from './hint.ts';
-import type { Messages, AskSpec, NoRefusals, PayloadOf, Refusing, TellSpec } from './protocol.ts';
+import type {
+  Messages,
+  AskSpec,
+  NoRefusals,
+  PayloadOf,
+  RefusalInputs,
+  Refusing,
+  TellSpec,
+} from './protocol.ts';
 import type { Arguments } from './ref.ts';
 
 /**
@@ -26,7 +34,7 @@ export interface Undelivered<P, F = NoRefusals> {
 
 /** The names of the tells in `M` whose payload accepts a `U`. */
 export type TellsAccepting<M extends Messages, U> = {
-  [K in keyof M]: M[K] extends TellSpec<infer P> ? ([U] extends [P] ? K : never) : never;
+  [K in keyof M]: M[K] extends TellSpec<infer P, unknown, unknown> ? ([U] extends [P] ? K : never) : never;
 }[keyof M];
 
 /** The options of one outbox message. `N` is the union of the sender's messages that can report its failure. */
@@ -48,7 +56,14 @@ export type OutboxSend<S, Own extends Messages, Advice = never> = (
   ...args: Arguments<
     PayloadOf<S>,
     OutboxOptions<
-      TellsAccepting<Own, Undelivered<PayloadOf<S>, S extends Refusing<infer F> ? F : never>> | Advice
+      | TellsAccepting<
+          Own,
+          Undelivered<
+            PayloadOf<S>,
+            S extends Refusing<infer F> ? (F extends RefusalInputs<unknown> ? Omit<F, symbol> : F) : never
+          >
+        >
+      | Advice
     >
   >
 ) => void;

@@ -45,14 +45,15 @@ export interface PresenceList<S, P = never> {
 
 /**
  * The protocol of a presence list whose users have the state `S` and the profile `P`. Create one with
- * {@link presenceProtocol}.
+ * {@link presenceProtocol}. A tab passes its state as an `Input`.
  */
-export type PresenceProtocol<S, P = never> = Protocol<{
+export type PresenceProtocol<S, P = never, Input = S> = Protocol<{
   /** Lists the caller while the stream is open. It yields once, to confirm. */
   readonly join: StreamSpec<
-    PresenceJoin<S>,
+    PresenceJoin<Input>,
     true,
-    { full: void; anonymous: void; tooLarge: { bytes: number; stateMaxBytes: number } }
+    { full: void; anonymous: void; tooLarge: { bytes: number; stateMaxBytes: number } },
+    PresenceJoin<S>
   >;
   readonly list: ViewSpec<void, PresenceList<S, P>>;
 }>;
@@ -82,14 +83,14 @@ export function profileSchemaOf({ methods }: Protocol): StandardSchema | undefin
  * @example
  * export const People = presenceProtocol('people', z.object({ isTyping: z.boolean() }));
  */
-export function presenceProtocol<S, P = never>(
+export function presenceProtocol<S, P = never, Input = S>(
   name: string,
-  state: StandardSchema<S>,
+  state: StandardSchema<S, Input>,
   profile?: StandardSchema<P>,
-): PresenceProtocol<S, P> {
+): PresenceProtocol<S, P, Input> {
   requireSchema(name, 'state', state);
   if (profile !== undefined) requireSchema(name, 'profile', profile);
-  const join = schemaOf((payload) => parseJoin(payload, state));
+  const join = schemaOf<PresenceJoin<S>, PresenceJoin<Input>>((payload) => parseJoin(payload, state));
   profileSchemas.set(join, profile);
   return protocol(name, {
     join: stream(
@@ -114,7 +115,7 @@ function requireSchema(name: string, path: string, schema: Partial<StandardSchem
   throw new ActorError('ACTOR_CONFIG_INVALID', why, { details: { path } });
 }
 
-function parseJoin<S>(payload: unknown, schema: StandardSchema<S>): SchemaResult<PresenceJoin<S>> {
+function parseJoin<S>(payload: unknown, schema: StandardSchema<S, unknown>): SchemaResult<PresenceJoin<S>> {
   const { state, ageMs = 0 } = (payload ?? {}) as Partial<PresenceJoin<unknown>>;
   if (!Number.isFinite(ageMs) || ageMs < 0)
     return { issues: [{ path: ['ageMs'], message: 'must be a number of at least 0' }] };
@@ -127,7 +128,7 @@ function parseJoin<S>(payload: unknown, schema: StandardSchema<S>): SchemaResult
 /** A state was parsed when its tab joined, so it is only stripped. A profile that its schema rejects is left out. */
 function filterList<S, P>(
   list: PresenceList<S, P>,
-  stateSchema: StandardSchema<S>,
+  stateSchema: StandardSchema<S, unknown>,
   profileSchema: StandardSchema<P> | undefined,
 ): PresenceList<S, P> {
   const users = list.users.map(({ subject, state, profile }) => {
@@ -138,7 +139,7 @@ function filterList<S, P>(
   return { ...list, users };
 }
 
-const schemaOf = <T>(parse: (value: unknown) => SchemaResult<T>): StandardSchema<T> => ({
+const schemaOf = <T, Input = T>(parse: (value: unknown) => SchemaResult<T>): StandardSchema<T, Input> => ({
   '~standard': { version: 1, vendor: 'actor', validate: parse },
 });
 

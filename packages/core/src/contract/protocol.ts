@@ -9,7 +9,10 @@ import { readVersionOptions } from './version-options.ts';
 
 declare const payloadType: unique symbol;
 declare const replyType: unique symbol;
+declare const handlerPayloadType: unique symbol;
+declare const handlerReplyType: unique symbol;
 declare const refusalsType: unique symbol;
+declare const refusalInputsType: unique symbol;
 
 /**
  * The refusals (expected errors) that a message declares, as a map from each name to the type of its details
@@ -32,6 +35,13 @@ export interface Refusing<F> {
   readonly refusals?: RefusalSchemas | undefined;
 }
 
+/** Carries the input types of the refusals' schemas, which `refuse` takes. */
+export interface RefusalInputs<I> {
+  readonly [refusalInputsType]: I;
+}
+
+type WithInputs<F, I> = [F, I] extends [I, F] ? F : F & RefusalInputs<I>;
+
 /** A message or a protocol with documentation, which a gateway puts into its OpenAPI document. */
 export interface Described {
   readonly description?: string | undefined;
@@ -52,36 +62,51 @@ export interface TellOptions<P> {
   readonly migrate?: ((payload: never, version: number) => P) | undefined;
 }
 
-/** The declaration of a message without a reply. */
-export interface TellSpec<P, F = NoRefusals> extends Refusing<F>, Described, TellOptions<unknown> {
+/** The declaration of a message without a reply. The sender passes a `P`, and the handler gets an `HP`. */
+export interface TellSpec<P, F = NoRefusals, HP = P> extends Refusing<F>, Described, TellOptions<unknown> {
   readonly kind: 'tell';
   readonly payload: StandardSchema | undefined;
   readonly [payloadType]?: P;
+  readonly [handlerPayloadType]?: HP;
 }
 
-/** The declaration of a message with one reply. */
-export interface AskSpec<P, R, F = NoRefusals> extends Refusing<F>, Described {
+/**
+ * The declaration of a message with one reply. The caller passes a `P` and gets an `R`. The handler gets an `HP` and
+ * returns an `HR`, which differ from those only if a schema has a default or a transform.
+ */
+export interface AskSpec<P, R, F = NoRefusals, HP = P, HR = R> extends Refusing<F>, Described {
   readonly kind: 'ask';
   readonly payload: StandardSchema | undefined;
   readonly reply: StandardSchema | undefined;
   readonly [payloadType]?: P;
+  readonly [handlerPayloadType]?: HP;
   readonly [replyType]?: R;
+  readonly [handlerReplyType]?: HR;
 }
 
-/** The declaration of a message whose reply is a stream of values. */
-export interface StreamSpec<P, T, F = NoRefusals> extends Refusing<F>, Described {
+/** The declaration of a message whose reply is a stream of values. Its types are as in {@link AskSpec}. */
+export interface StreamSpec<P, T, F = NoRefusals, HP = P, HT = T> extends Refusing<F>, Described {
   readonly kind: 'stream';
   readonly payload: StandardSchema | undefined;
   readonly reply: StandardSchema | undefined;
   readonly [payloadType]?: P;
+  readonly [handlerPayloadType]?: HP;
   readonly [replyType]?: T;
+  readonly [handlerReplyType]?: HT;
 }
 
 /**
  * The declaration of a value that is computed from an actor's state. `U` is true if each user has their own value.
  * Code that doesn't know views reads one as a stream of whole values.
  */
-export interface ViewSpec<P, T, F = NoRefusals, U extends boolean = boolean> extends StreamSpec<P, T, F> {
+export interface ViewSpec<
+  P,
+  T,
+  F = NoRefusals,
+  U extends boolean = boolean,
+  HP = P,
+  HT = T,
+> extends StreamSpec<P, T, F, HP, HT> {
   readonly view: { readonly perUser: U };
 }
 
@@ -90,15 +115,24 @@ export type MessageSpec = TellSpec<unknown> | AskSpec<unknown, unknown> | Stream
 /** The message declarations of a protocol, by name. */
 export type Messages = Readonly<Record<string, MessageSpec>>;
 
-/** The payload type of a message declaration. */
-export type PayloadOf<S> =
-  S extends TellSpec<infer P>
-    ? P
-    : S extends AskSpec<infer P, unknown>
-      ? P
-      : S extends StreamSpec<infer P, unknown>
-        ? P
+/** The four types of a message declaration. */
+type TypesOf<S> =
+  S extends TellSpec<infer P, unknown, infer HP>
+    ? { payload: P; handlerPayload: HP; handlerReply: never; reply: never }
+    : S extends AskSpec<infer P, infer R, unknown, infer HP, infer HR>
+      ? { payload: P; handlerPayload: HP; handlerReply: HR; reply: R }
+      : S extends StreamSpec<infer P, infer T, unknown, infer HP, infer HT>
+        ? { payload: P; handlerPayload: HP; handlerReply: HT; reply: T }
         : never;
+
+/** The payload that the sender of a message passes: the input type of its schema. */
+export type PayloadOf<S> = TypesOf<S>['payload'];
+/** The payload that the handler of a message gets: the output type of its schema. */
+export type HandlerPayloadOf<S> = TypesOf<S>['handlerPayload'];
+/** The reply or value that the handler of a message returns: the input type of its schema. */
+export type HandlerReplyOf<S> = TypesOf<S>['handlerReply'];
+/** The reply or value that the caller gets: the output type of its schema. */
+export type ReplyOf<S> = TypesOf<S>['reply'];
 
 /** The typed contract of an actor. `M` is the record of messages that was passed to {@link protocol}. */
 export interface Protocol<M extends Messages = Messages> extends Described {
@@ -123,7 +157,12 @@ export function refusals<F extends Refusals<F>>(): Refusing<F>;
  */
 export function refusals<S extends Readonly<Record<keyof S, StandardSchema<object> | undefined>>>(
   schemas: S,
-): Refusing<{ [K in keyof S]: S[K] extends StandardSchema<infer D extends object> ? D : void }>;
+): Refusing<
+  WithInputs<
+    { [K in keyof S]: S[K] extends StandardSchema<infer D extends object, unknown> ? D : void },
+    { [K in keyof S]: S[K] extends StandardSchema<unknown, infer D> ? D : void }
+  >
+>;
 export function refusals(schemas?: RefusalSchemas): Refusing<unknown> {
   return schemas === undefined ? {} : { refusals: schemas };
 }
@@ -155,16 +194,18 @@ export function tell(): TellSpec<void>;
 export function tell<P, F extends Refusals<F> = NoRefusals>(
   options: TellOptions<P> & { readonly '~standard'?: undefined },
 ): TellSpec<P, F>;
-export function tell<P, F extends Refusals<F>>(
-  payload: StandardSchema<P> | undefined,
+export function tell<P, F extends Refusals<F>, PI = P>(
+  payload: StandardSchema<P, PI> | undefined,
   refused: Refusing<F>,
-  options?: TellOptions<NoInfer<P>>,
-): TellSpec<P, F>;
-export function tell<P, F extends Refusals<F> = NoRefusals>(
-  payload: StandardSchema<P>,
-  options: TellOptions<NoInfer<P>>,
-): TellSpec<P, F>;
-export function tell<P, F extends Refusals<F> = NoRefusals>(payload?: StandardSchema<P>): TellSpec<P, F>;
+  options?: TellOptions<NoInfer<PI>>,
+): TellSpec<PI, F, P>;
+export function tell<P, F extends Refusals<F> = NoRefusals, PI = P>(
+  payload: StandardSchema<P, PI>,
+  options: TellOptions<NoInfer<PI>>,
+): TellSpec<PI, F, P>;
+export function tell<P, F extends Refusals<F> = NoRefusals, PI = P>(
+  payload?: StandardSchema<P, PI>,
+): TellSpec<PI, F, P>;
 export function tell(...args: (object | undefined)[]): TellSpec<unknown, unknown> {
   const last = Object(args.at(-1)) as object;
   const hasOptions = !('~standard' in last) && ('version' in last || 'migrate' in last);
@@ -182,11 +223,11 @@ export function tell(...args: (object | undefined)[]): TellSpec<unknown, unknown
  * const Stock = protocol('stock', { count: ask<{ sku: string }, number>() });
  */
 export function ask(): AskSpec<void, void>;
-export function ask<P, R = void, F extends Refusals<F> = NoRefusals>(
-  payload?: StandardSchema<P>,
-  reply?: StandardSchema<R>,
+export function ask<P, R = void, F extends Refusals<F> = NoRefusals, PI = P, RI = R>(
+  payload?: StandardSchema<P, PI>,
+  reply?: StandardSchema<R, RI>,
   refused?: Refusing<F>,
-): AskSpec<P, R, F>;
+): AskSpec<PI, R, F, P, RI>;
 export function ask(
   payload?: StandardSchema,
   reply?: StandardSchema,
@@ -202,11 +243,11 @@ export function ask(
  * const Ticker = protocol('ticker', { prices: stream<{ sku: string }, number>() });
  */
 export function stream(): StreamSpec<void, void>;
-export function stream<P, T = void, F extends Refusals<F> = NoRefusals>(
-  payload?: StandardSchema<P>,
-  value?: StandardSchema<T>,
+export function stream<P, T = void, F extends Refusals<F> = NoRefusals, PI = P, TI = T>(
+  payload?: StandardSchema<P, PI>,
+  value?: StandardSchema<T, TI>,
   refused?: Refusing<F>,
-): StreamSpec<P, T, F>;
+): StreamSpec<PI, T, F, P, TI>;
 export function stream(
   payload?: StandardSchema,
   value?: StandardSchema,
@@ -224,11 +265,11 @@ export function stream(
  * @example
  * const List = protocol('list', { items: view(undefined, z.array(z.string())), item: view<number, string>() });
  */
-export function view<P = void, T = void, F extends Refusals<F> = NoRefusals>(
-  params?: StandardSchema<P>,
-  value?: StandardSchema<T>,
+export function view<P = void, T = void, F extends Refusals<F> = NoRefusals, PI = P, TI = T>(
+  params?: StandardSchema<P, PI>,
+  value?: StandardSchema<T, TI>,
   refused?: Refusing<F>,
-): NoInfer<ViewSpec<P, T, F, false>>;
+): NoInfer<ViewSpec<PI, T, F, false, P, TI>>;
 export function view(
   params?: StandardSchema,
   value?: StandardSchema,
@@ -243,11 +284,11 @@ export function view(
  * @example
  * const Game = protocol('game', { table: view<void, Card[]>(), hand: userView<void, Card[]>() });
  */
-export function userView<P = void, T = void, F extends Refusals<F> = NoRefusals>(
-  params?: StandardSchema<P>,
-  value?: StandardSchema<T>,
+export function userView<P = void, T = void, F extends Refusals<F> = NoRefusals, PI = P, TI = T>(
+  params?: StandardSchema<P, PI>,
+  value?: StandardSchema<T, TI>,
   refused?: Refusing<F>,
-): NoInfer<ViewSpec<P, T, F, true>>;
+): NoInfer<ViewSpec<PI, T, F, true, P, TI>>;
 export function userView(
   params?: StandardSchema,
   value?: StandardSchema,

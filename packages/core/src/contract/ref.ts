@@ -87,7 +87,11 @@ export type Arguments<P, O> = [P] extends [void]
 
 /** The methods of `ref.tell`, one for each tell of the protocol. */
 export type Tells<M extends Messages> = {
-  readonly [K in keyof M as M[K] extends TellSpec<unknown> ? K : never]: M[K] extends TellSpec<infer P>
+  readonly [K in keyof M as M[K] extends TellSpec<unknown> ? K : never]: M[K] extends TellSpec<
+    infer P,
+    unknown,
+    unknown
+  >
     ? (...args: Arguments<P, never>) => SendResult
     : never;
 };
@@ -96,7 +100,10 @@ export type Tells<M extends Messages> = {
 export type Asks<M extends Messages> = {
   readonly [K in keyof M as M[K] extends AskSpec<unknown, unknown> ? K : never]: M[K] extends AskSpec<
     infer P,
-    infer R
+    infer R,
+    unknown,
+    unknown,
+    unknown
   >
     ? (...args: Arguments<P, AskOptions>) => Promise<R>
     : never;
@@ -106,7 +113,10 @@ export type Asks<M extends Messages> = {
 export type Streams<M extends Messages> = {
   readonly [K in keyof M as M[K] extends StreamSpec<unknown, unknown> ? K : never]: M[K] extends StreamSpec<
     infer P,
-    infer T
+    infer T,
+    unknown,
+    unknown,
+    unknown
   >
     ? (...args: Arguments<P, StreamOptions<P, T>>) => AsyncIterableIterator<T>
     : never;
@@ -114,7 +124,11 @@ export type Streams<M extends Messages> = {
 
 /** The methods of `reliable(ref).tell`, one for each tell of the protocol. */
 export type ReliableTells<M extends Messages> = {
-  readonly [K in keyof M as M[K] extends TellSpec<unknown> ? K : never]: M[K] extends TellSpec<infer P>
+  readonly [K in keyof M as M[K] extends TellSpec<unknown> ? K : never]: M[K] extends TellSpec<
+    infer P,
+    unknown,
+    unknown
+  >
     ? (...args: Arguments<P, ReliableOptions>) => Promise<void>
     : never;
 };
@@ -123,7 +137,10 @@ export type ReliableTells<M extends Messages> = {
 export type ReliableAsks<M extends Messages> = {
   readonly [K in keyof M as M[K] extends AskSpec<unknown, unknown> ? K : never]: M[K] extends AskSpec<
     infer P,
-    infer R
+    infer R,
+    unknown,
+    unknown,
+    unknown
   >
     ? (...args: Arguments<P, ReliableOptions>) => Promise<R>
     : never;

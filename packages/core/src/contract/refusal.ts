@@ -3,7 +3,7 @@
 
 import { requireText } from '../argument-checks.ts';
 import { ActorError, isActorError } from '../errors.ts';
-import type { Messages, Protocol, Refusing } from './protocol.ts';
+import type { Messages, Protocol, RefusalInputs, Refusing } from './protocol.ts';
 import { conform } from './standard-schema.ts';
 
 /** The union of the refusals (expected errors) that the messages of a protocol declare. */
@@ -12,6 +12,7 @@ type RefusalsOf<M extends Messages> = {
 }[keyof M];
 
 type NameIn<F> = F extends unknown ? keyof F & string : never;
+type InputsIn<F> = F extends RefusalInputs<infer I> ? I : F;
 type DetailsIn<F, N> = F extends unknown ? (N extends keyof F ? F[N] : never) : never;
 
 /** The names of all refusals that a protocol declares. */
@@ -58,7 +59,7 @@ type DetailsArgument<D> = [D] extends [void]
 export function refuse<M extends Messages, const N extends RefusalNames<M>>(
   protocol: Protocol<M>,
   name: N,
-  ...detailsArgument: DetailsArgument<RefusalDetails<M, N>>
+  ...detailsArgument: DetailsArgument<DetailsIn<InputsIn<RefusalsOf<M>>, N>>
 ): Refusal<RefusalDetails<M, N>> {
   requireText('name', name);
   const details = parseRefusalDetails(protocol, name, detailsArgument[0] ?? {});

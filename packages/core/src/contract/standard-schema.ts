@@ -14,16 +14,13 @@ export type SchemaResult<T> =
   | { readonly value: T; readonly issues?: undefined }
   | { readonly issues: readonly SchemaIssue[] };
 
-/**
- * A schema that validates a payload. Its input and output must have the same type, because the sender and the
- * receiver of a message share one payload type.
- */
-export interface StandardSchema<T = unknown> {
+/** A schema that validates a value of the type `Input`, and returns a `T`. */
+export interface StandardSchema<T = unknown, Input = T> {
   readonly '~standard': {
     readonly version: 1;
     readonly vendor: string;
     readonly validate: (value: unknown) => SchemaResult<T> | Promise<SchemaResult<T>>;
-    readonly types?: { readonly input: T; readonly output: T } | undefined;
+    readonly types?: { readonly input: Input; readonly output: T } | undefined;
   };
 }
 
@@ -32,7 +29,7 @@ export interface StandardSchema<T = unknown> {
  * would let later messages overtake this one. A schema that throws is reported as an issue too, so that it
  * fails one message instead of a whole link.
  */
-export function validate<T>(schema: StandardSchema<T>, value: unknown): SchemaResult<T> {
+export function validate<T>(schema: StandardSchema<T, unknown>, value: unknown): SchemaResult<T> {
   try {
     const result = schema['~standard'].validate(value);
     if (!('then' in result)) return result;

@@ -6,10 +6,10 @@ import type { StandardSchema } from './standard-schema.ts';
 
 declare const valueType: unique symbol;
 
-/** A pub/sub topic for `cluster.publish` and `cluster.subscribe`. `T` is the type of its values. */
-export interface Topic<T> {
+/** A pub/sub topic for `cluster.publish` and `cluster.subscribe`. Publishers pass an `Input`, and subscribers get a `T`. */
+export interface Topic<T, Input = T> {
   readonly name: string;
-  readonly schema: StandardSchema<T> | undefined;
+  readonly schema: StandardSchema<T, Input> | undefined;
   readonly [valueType]?: T;
 }
 
@@ -26,7 +26,7 @@ export interface Topic<T> {
  * export const prices = topic<{ sku: string; cents: number }>('prices');
  * ```
  */
-export function topic<T>(name: string, schema?: StandardSchema<T>): Topic<T> {
+export function topic<T, Input = T>(name: string, schema?: StandardSchema<T, Input>): Topic<T, Input> {
   requireText('name', name);
   return Object.freeze({ name, schema });
 }
@@ -39,7 +39,7 @@ export function topic<T>(name: string, schema?: StandardSchema<T>): Topic<T> {
  * @example
  * const lobby = subtopic(topic<string>('chat'), 'lobby');
  */
-export function subtopic<T>(of: Topic<T>, key: string): Topic<T> {
+export function subtopic<T, Input = T>(of: Topic<T, Input>, key: string): Topic<T, Input> {
   requireText('key', key);
   return topic(`${of.name}/${key}`, of.schema);
 }

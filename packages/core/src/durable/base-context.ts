@@ -80,7 +80,7 @@ export abstract class BaseContext implements DurableBaseContext<Messages, unknow
     return plainCopy(value);
   }
 
-  publish<T>(topic: Topic<T>, value: T): void {
+  publish<T>(topic: Topic<unknown, T>, value: T): void {
     this.#context.publish(topic, withoutDrafts(value));
   }
 }

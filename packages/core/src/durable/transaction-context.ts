@@ -122,7 +122,7 @@ export class TransactionContext
     this.#defer(body, captureContext());
   }
 
-  override publish<T>(topic: Topic<T>, value: T): void {
+  override publish<T>(topic: Topic<unknown, T>, value: T): void {
     if (!this.#transaction.isRunning) return super.publish(topic, value);
     requireArgument('topic', typeof topic?.name === 'string', 'a topic', topic);
     const copy = plainCopy(value);

@@ -22,10 +22,10 @@ const profileMaxBytes = 1_024;
  *   to: ({ user, key }) => withProfile(people.get(key), { name: user.name }),
  * });
  */
-export function withProfile<S, P>(
-  ref: ActorRef<PresenceProtocol<S, P>>,
+export function withProfile<S, P, Input = S>(
+  ref: ActorRef<PresenceProtocol<S, P, Input>>,
   profile: NoInfer<P>,
-): ActorRef<PresenceProtocol<S, P>> {
+): ActorRef<PresenceProtocol<S, P, Input>> {
   const protocol = RefHandle.protocolOf(ref);
   const schema = profileSchemaOf(protocol);
   if (schema === undefined) {

@@ -47,11 +47,11 @@ export interface ProbeStream<K, P, T> extends ReceivedMessage<K, P> {
 
 /** The object that a probe returns for one message of its protocol. */
 export type ProbeMessage<M extends Messages, K extends keyof M> =
-  M[K] extends TellSpec<infer P>
+  M[K] extends TellSpec<infer P, unknown, unknown>
     ? ProbeTell<K, P>
-    : M[K] extends AskSpec<infer P, infer R>
+    : M[K] extends AskSpec<infer P, unknown, unknown, unknown, infer R>
       ? ProbeAsk<K, P, R>
-      : M[K] extends StreamSpec<infer P, infer T>
+      : M[K] extends StreamSpec<infer P, unknown, unknown, unknown, infer T>
         ? ProbeStream<K, P, T>
         : never;
 

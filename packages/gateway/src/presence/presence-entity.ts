@@ -55,10 +55,10 @@ const presenceOptions: OptionTable<PresenceOptions> = new OptionTable({
  * const people = cluster.entities(presenceEntity(People));
  * web.expose(People, { messages: ['join', 'list'], to: ({ user, key }) => user.rooms.has(key) && people.get(key) });
  */
-export function presenceEntity<S, P = never>(
-  protocol: PresenceProtocol<S, P>,
+export function presenceEntity<S, P = never, Input = S>(
+  protocol: PresenceProtocol<S, P, Input>,
   options: PresenceOptions = {},
-): Entity<PresenceProtocol<S, P>['messages'], undefined, void> {
+): Entity<PresenceProtocol<S, P, Input>['messages'], undefined, void> {
   const { stateMaxBytes, usersMax, subjectStreamsMax, lingerMs, refillMs } = presenceOptions.read(options);
   const json = new TaggedJson();
   return entity(protocol as PresenceProtocol<unknown, unknown>, {
@@ -101,5 +101,5 @@ export function presenceEntity<S, P = never>(
         }
       },
     },
-  }) as Entity<PresenceProtocol<S, P>['messages'], undefined, void>;
+  }) as Entity<PresenceProtocol<S, P, Input>['messages'], undefined, void>;
 }
