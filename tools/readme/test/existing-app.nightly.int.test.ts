@@ -4,6 +4,7 @@ import { mkdirSync, mkdtempSync, existsSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { hasChromium, launch } from '../../../packages/ops/test/chromium.int.ts';
 import { Program } from '../../program.ts';
 import { npmInstall, pack, run } from '../../release/packing.ts';
 import { freePort } from '../../testing/free-port.ts';
@@ -36,14 +37,17 @@ afterAll(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-/** Writes `actors.ts` and the named files of the guide to a new folder, with a free port instead of 3000. */
+/** Writes `actors.ts` and the named files of the guide to a new folder, with free ports. */
 async function project(...names: readonly string[]) {
   const cwd = mkdtempSync(join(folder, 'app-'));
-  const port = String(await freePort());
+  const [port, gatewayPort] = [String(await freePort()), String(await freePort())];
   for (const name of ['actors.ts', ...names]) {
     expect([...guideFiles.keys()]).toContain(name);
     mkdirSync(dirname(join(cwd, name)), { recursive: true });
-    writeFileSync(join(cwd, name), String(guideFiles.get(name)).replace('3000', port));
+    writeFileSync(
+      join(cwd, name),
+      String(guideFiles.get(name)).replace(/300[01]/g, (given) => (given === '3000' ? port : gatewayPort)),
+    );
   }
   const url = `http://127.0.0.1:${port}/counters/ada`;
   return {
@@ -109,8 +113,11 @@ test('next dev keeps its node across a hot reload', async () => {
   expect(server.output.match(/the node is joining/g)).toHaveLength(1);
 });
 
-test('next build starts no node, and next start stops its node on SIGTERM', async () => {
-  const app = await project(...nextFiles);
+test('next build starts no node, and next start serves a live page and stops its node on SIGTERM', async () => {
+  const app = await project(...nextFiles, 'app/page.tsx');
+  const layout =
+    'export default ({ children }: { children: React.ReactNode }) => <html><body>{children}</body></html>;';
+  writeFileSync(join(app.cwd, 'app/layout.tsx'), layout);
   const next = installed('next/dist/bin/next');
   run(app.cwd, process.execPath, next, 'build');
   expect(existsSync(join(app.cwd, 'data'))).toBe(false);
@@ -125,6 +132,18 @@ test('next build starts no node, and next start stops its node on SIGTERM', asyn
     app.port,
   );
   expect(await app.add()).toBe('1');
+  const origin = `http://localhost:${app.port}`;
+  expect(await (await fetch(origin)).text()).toContain('<output>');
+  if (hasChromium) {
+    const browser = await launch();
+    onTestFinished(() => browser.close());
+    const page = await browser.newPage();
+    await page.goto(origin, patiently);
+    const shows = (total: string) =>
+      vi.waitFor(async () => expect(await page.textContent('output')).toBe(total), patiently);
+    await shows('1');
+    await shows(await app.add());
+  }
   expect(await server.end()).toBe(0);
   expect(server.output).toContain('the node is stopped');
 });
