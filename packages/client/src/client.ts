@@ -1,22 +1,23 @@
 // The public API of the client. An actor ref needs only the name of a protocol at run time. The protocol
 // itself is used only as a type, so it stays out of the browser bundle.
 
-import {
-  type ActorError,
-  type Asks,
-  isActorError,
-  type Protocol,
-  type Refusal,
-  type RefusalDetails,
-  type RefusalNames,
-  type ReliableAsks,
-  type ReliableTells,
-  type Streams,
-  type Tells,
-  type Topic,
-  type Unsubscribe,
+import type {
+  ActorError,
+  Asks,
+  Protocol,
+  Refusal,
+  RefusalDetails,
+  RefusalNames,
+  ReliableAsks,
+  ReliableTells,
+  Streams,
+  Tells,
+  Topic,
+  Unsubscribe,
 } from '@actor/core';
 import { ask, type CallTarget, reliableAsk, reliableTell, tell } from './calls.ts';
+import { isRefusalNamed } from './failure.ts';
+import { createMethodProxy } from './method-proxy.ts';
 import { type ClientOptions, resolveSettings } from './options.ts';
 import { targetsByRef } from './ref-target.ts';
 import { type ClientStatus, Session } from './session.ts';
@@ -62,7 +63,7 @@ export interface ClientRef<P extends Protocol = Protocol> {
 }
 
 /** The type of the values of a topic. */
-export type TopicValue<T> = T extends Topic<infer V> ? V : never;
+export type TopicValue<T> = T extends Topic<infer V, unknown> ? V : never;
 
 export interface SubscribeOptions {
   /**
@@ -150,26 +151,16 @@ export function connect(options: ClientOptions): Client {
       return session.lastError;
     },
     ref<P extends Protocol>(to: string, key?: string) {
-      const createMethodProxy = <O>(
+      const methods = <O>(
         call: (session: Session, target: CallTarget, payload: unknown, options?: O) => unknown,
       ): object =>
-        new Proxy(
-          {},
-          {
-            // `await`, `JSON.stringify` and loggers read properties such as `then` and `toJSON`. Don't treat
-            // those as message names.
-            get: (plain, m) =>
-              typeof m === 'symbol' || m === 'then' || m === 'toJSON' || m in plain
-                ? (plain as Record<PropertyKey, unknown>)[m]
-                : (payload: unknown, options?: O) => call(session, { to, key, m }, payload, options),
-          },
-        );
+        createMethodProxy<O>((m, payload, options) => call(session, { to, key, m }, payload, options));
       const ref = {
-        tell: createMethodProxy(tell),
-        ask: createMethodProxy(ask),
-        stream: createMethodProxy(stream),
-        reliable: { tell: createMethodProxy(reliableTell), ask: createMethodProxy(reliableAsk) },
-        isRefusal: (error: unknown, name: string) => isActorError(error) && error.refusal?.name === name,
+        tell: methods(tell),
+        ask: methods(ask),
+        stream: methods(stream),
+        reliable: { tell: methods(reliableTell), ask: methods(reliableAsk) },
+        isRefusal: isRefusalNamed,
       } as ClientRef<P>;
       targetsByRef.set(ref, [session, to, key]);
       return ref;

@@ -30,6 +30,8 @@ interface BrowserGlobals extends Partial<Pick<EventTarget, 'addEventListener' | 
 
 export const browserGlobals = globalThis as BrowserGlobals;
 
+export const platformFetch = (url: string, init: RequestInit): Promise<Response> => fetch(url, init);
+
 /** The longest delay that `setTimeout` supports. A longer one fires immediately. */
 const timerMaxMs = 2 ** 31 - 1;
 

@@ -62,7 +62,13 @@ const overloadBackoffMinMs = 5_000;
 
 /** Creates a retry function with exponential backoff, which gives up at `deadlineMs`. */
 export function createRetryBackoff(
-  { settings: { runtime }, statusListeners }: Session,
+  {
+    settings: { runtime },
+    statusListeners,
+  }: {
+    readonly settings: Pick<Session['settings'], 'runtime'>;
+    readonly statusListeners: Set<(status: 'closed') => void>;
+  },
   deadlineMs: number,
   signal?: AbortSignal,
 ): RetryBackoff {

@@ -2,8 +2,9 @@
 // the gateway's frames. A session survives reconnects. If the session is lost or the client moves to another
 // node, a new session takes over the calls that are unsent or safe to repeat.
 
-import { ActorError, type ActorErrorCode, type Outcome } from '@actor/core';
+import { ActorError, type Outcome } from '@actor/core';
 import { responseTimeoutMs, Connection } from './connection.ts';
+import { toActorError } from './failure.ts';
 import type { Settings } from './options.ts';
 import { SendQueue } from './send-queue.ts';
 import { runIsolated } from './platform.ts';
@@ -296,16 +297,4 @@ export class Session {
     this.status = status;
     for (const listener of this.statusListeners) runIsolated(() => listener(status));
   }
-}
-
-function toActorError(
-  { code, message, outcome, retryable, refusal }: Failure,
-  details?: unknown,
-): ActorError {
-  return new ActorError(code as ActorErrorCode, message ?? (refusal ? `${code}: ${refusal}` : code), {
-    outcome,
-    retryable,
-    details: details as ActorError['details'],
-    refusal: refusal ? { protocol: '', name: refusal } : undefined,
-  });
 }

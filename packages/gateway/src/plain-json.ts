@@ -1,5 +1,5 @@
 // Encodes values for HTTP clients. Unlike WebSocket frames, HTTP bodies are plain JSON without type tags such
-// as `$date`, which clients in other languages couldn't decode.
+// as `$date`, which clients in other languages couldn't decode. Only the `.tagged` routes have them.
 
 import { type Tag, toWire } from '@actor/client/wire';
 import { ActorError } from '@actor/core';
@@ -13,12 +13,12 @@ export const encodeWithoutTag: Tag = (name, content) =>
   name === '$undefined' || name === '$number' ? null : content;
 
 /**
- * Serializes a value as JSON without type tags.
+ * Serializes a value as JSON for an HTTP client.
  * @throws {@link ActorError} ACTOR_NOT_SERIALIZABLE
  */
-export function toPlainJson(value: unknown): string {
+export function toPlainJson(value: unknown, isTagged = false): string {
   try {
-    return JSON.stringify(toWire(value, encodeWithoutTag));
+    return JSON.stringify(toWire(value, isTagged ? undefined : encodeWithoutTag));
   } catch (cause) {
     const message = `The value can't be serialized for a client: ${messageOf(cause)}.`;
     throw new ActorError('ACTOR_NOT_SERIALIZABLE', message, { cause, outcome: 'unknown' });

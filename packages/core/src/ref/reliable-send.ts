@@ -10,9 +10,16 @@ import type { Recipient } from '../contract/recipient.ts';
 import type { Kernel } from '../kernel/kernel.ts';
 import type { Method } from '../contract/method.ts';
 import type { ReliableOptions } from '../contract/ref.ts';
+import type { GeneratedKey } from '../contract/reply.ts';
 import { copyIfContainsBytes } from '../contract/snapshot.ts';
 import { mayFareBetter, overloadBackoffMs, pauseUnlessStopped, waitBeforeRetry } from './retry.ts';
 import type { Runtime } from '../runtime/runtime.ts';
+
+/**
+ * The option with which a gateway says that its client has generated the `key`.
+ * @experimental
+ */
+export const generatedKeyOption: unique symbol = Symbol('generatedKey');
 
 export interface ReliableSend {
   readonly kernel: Kernel;
@@ -24,7 +31,7 @@ export interface ReliableSend {
 /** Sends a message with retries, and resolves with the reply to an ask, or when the receiver has acknowledged a tell. */
 export async function sendReliably(
   { kernel, recipient, method, payload: original }: ReliableSend,
-  options?: ReliableOptions,
+  options?: ReliableOptions & { readonly [generatedKeyOption]?: GeneratedKey | undefined },
 ): Promise<unknown> {
   const { runtime } = kernel;
   const { key: given = generateKey(runtime), timeoutMs, signal } = reliableOptions.read(options);
@@ -37,15 +44,16 @@ export async function sendReliably(
   const cause = caller?.cause();
   const untilMs = runtime.monotonicMs() + timeoutMs;
   const remainingMs = (): number => Math.max(0, untilMs - runtime.monotonicMs());
-  const isGenerated = given !== options?.key;
-  let firstSentMs: number | undefined;
+  const generated =
+    given === options?.key ? options[generatedKeyOption] : { timeoutMs, firstSentMs: undefined };
+  let firstSentMs = generated?.firstSentMs;
   // Each attempt may use all of the remaining time, because the handler may be slow. Attempts need no shorter
   // timeout of their own: if the message is lost, the attempt fails with an error and is retried.
   const send = (): Promise<unknown> =>
     new Promise((resolve, reject) => {
       signal?.throwIfAborted();
       const call = new PendingAsk(kernel, recipient, method, remainingMs(), cause, resolve, reject, key);
-      if (isGenerated) call.generatedKey = { timeoutMs, firstSentMs };
+      if (generated !== undefined) call.generatedKey = { timeoutMs: generated.timeoutMs, firstSentMs };
       cause?.startupAsks?.add(call);
       if (signal !== undefined) call.cancelOn(signal);
       kernel.send(new Envelope(method, payload, sender, call, headers), recipient, ownership);

@@ -136,7 +136,7 @@ export class Exposures {
     if (exposed === undefined)
       throw notExposedError(`The gateway does not expose the message "${message}" of "${name}".`);
     const { kind, view } = exposed.method;
-    if (kinds.includes(kind)) return exposed;
+    if (kinds.includes(kind) || (view !== undefined && kinds.includes('view'))) return exposed;
     throw notExposedError(
       `The message "${message}" of "${name}" is declared as ${view === undefined ? kind : 'view'}, but was called as ${kinds.join(' or ')}.`,
     );

@@ -7,6 +7,12 @@ import { type Method, reliableAskNamePrefix, sortFields, withPayloadFingerprint 
 import type { ValidatedPayload } from './payload.ts';
 
 /**
+ * A gateway whose process has stood still for this long drops the calls that wait in its sockets. Their clients may have
+ * repeated them through another gateway, and their generated keys may have expired since.
+ */
+export const stallMaxMs = 120_000;
+
+/**
  * Returns the key with which the receiver compares repeats by what the client sent. The payload that it receives is
  * the schema's output, which may have a default that differs each time.
  */

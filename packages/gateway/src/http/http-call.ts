@@ -1,4 +1,4 @@
-// Serves one HTTP call from an authenticated user: a tell, an ask, or a stream or view as server-sent events.
+// Serves one HTTP call from an authenticated user: a tell, an ask, one read of a view, or server-sent events.
 
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import {
@@ -12,7 +12,7 @@ import {
   type Timer,
   type User,
 } from '@actor/core';
-import type { Method } from '@actor/core/internal';
+import { type GeneratedKey, generatedKeyOption, type Method } from '@actor/core/internal';
 import type { AccessContext } from '../access/access.ts';
 import { prepareDelivery } from '../access/delivery.ts';
 import type { ExposedMessage } from '../access/exposures.ts';
@@ -24,6 +24,7 @@ import { markCausedByLimit } from '../limits.ts';
 import { defaultAskTimeoutMs } from '../options.ts';
 import { toPlainJson } from '../plain-json.ts';
 import type { ViewsContext } from '../views/shared-views.ts';
+import { readView, toViewSource } from '../views/view-request.ts';
 import { respond, startEventStream, endEventStream, sendHeartbeat, sendEvent } from './responses.ts';
 import { BodyBudget } from './body-budget.ts';
 import { readJsonBody, type RequestWithBody } from './body.ts';
@@ -35,6 +36,12 @@ export interface HttpCall extends RequestWithBody {
   readonly query: URLSearchParams;
   readonly user: User;
   readonly exposed: ExposedMessage;
+  /** Whether the client reads a view once, instead of watching it. */
+  readonly isRead: boolean;
+  /** Whether values have type tags, and the idempotency key is percent-encoded, as `@actor/client/fetch` sends them. */
+  readonly isTagged: boolean;
+  /** The result of `GeneratedKeys.read`. */
+  readonly takeGeneratedKey: (() => GeneratedKey) | undefined;
   /** Aborts the call. The abort reason is the error that the client receives. */
   readonly controller: AbortController;
   /** Called with the actor that `to` has returned. */
@@ -84,7 +91,7 @@ async function runCall(context: ViewsContext, call: HttpCall, budget: BodyBudget
     request.method === 'GET'
       ? readQueryPayload(call.query, settings.frameMaxBytes)
       : await readBodyWithTimeout(context, call, budget);
-  const parsed = parsePayload(method, body, false);
+  const parsed = parsePayload(method, body, call.isTagged);
   const deadlineMs = context.runtime.monotonicMs() + allowedMs;
   const reached = await authorizer.authorizeCall(exposed, user, key);
   call.onAuthorized(reached);
@@ -92,32 +99,31 @@ async function runCall(context: ViewsContext, call: HttpCall, budget: BodyBudget
   signal.throwIfAborted();
   if ((user.expiresAtMs ?? Infinity) <= context.runtime.wallMs()) throw tokenExpiredError('none');
   const timeoutMs = Math.ceil(deadlineMs - context.runtime.monotonicMs());
-  if (timeoutMs <= 0 && (method.kind === 'ask' || deduplicationKey !== undefined)) throw timeoutError('none');
+  if (timeoutMs <= 0 && (method.kind === 'ask' || call.isRead || deduplicationKey !== undefined))
+    throw timeoutError('none');
   const { ref, payload } = prepareDelivery(reached.as(protocol), method, parsed, { subject: user.subject });
   const send = <R>(table: object, options?: AskOptions & ReliableOptions): R =>
     (Reflect.get(table, method.name) as SendFunction<R>).call(table, payload, options);
-  // Serializes a reply or stream item. The value is not validated here, because the actor ref has already
-  // applied the reply schema, if there is one.
-  const json = (value: unknown): string => {
-    const text = toPlainJson(
-      method.reply === undefined ? authorizer.passWithoutSchema(method, value) : value,
-    );
-    if (text.length <= settings.sessionMaxBytes) return text;
-    const reason = `A value returned by "${method.name}" is larger than sessionMaxBytes.`;
-    throw markCausedByLimit(
-      'sessionMaxBytes',
-      new ActorError('ACTOR_FRAME_TOO_LARGE', reason, { outcome: 'unknown' }),
-    );
-  };
+  const json = (value: unknown): string => serializeValue(context, call, value);
+  const reply = (value: unknown): void =>
+    value === undefined ? respond(response, 204) : respond(response, 200, json(value));
+  const view = { exposed, key, ref: reached, params: parsed, subject: user.subject };
+  if (call.isRead) return reply(await readView(toViewSource(view, authorizer), { timeoutMs, signal }));
+  const generated = call.takeGeneratedKey && { [generatedKeyOption]: call.takeGeneratedKey() };
   if (method.kind === 'ask') {
     const table = deduplicationKey === undefined ? ref.ask : reliable(ref).ask;
-    const keyOption = deduplicationKey === undefined ? {} : { key: toAskKey(deduplicationKey, parsed) };
-    const value = await send<Promise<unknown>>(table, { ...keyOption, timeoutMs, signal });
-    return value === undefined ? respond(response, 204) : respond(response, 200, json(value));
+    const keyOption =
+      deduplicationKey === undefined ? {} : { ...generated, key: toAskKey(deduplicationKey, parsed) };
+    return reply(await send<Promise<unknown>>(table, { ...keyOption, timeoutMs, signal }));
   }
   if (method.kind === 'tell') {
     if (deduplicationKey !== undefined)
-      await send<Promise<void>>(reliable(ref).tell, { key: deduplicationKey, timeoutMs, signal });
+      await send<Promise<void>>(reliable(ref).tell, {
+        ...generated,
+        key: deduplicationKey,
+        timeoutMs,
+        signal,
+      });
     const result = deduplicationKey === undefined ? send<SendResult>(ref.tell) : 'accepted';
     if (result !== 'accepted') throw tellNotAcceptedError(method.name, result);
     return respond(response, 204);
@@ -129,10 +135,7 @@ async function runCall(context: ViewsContext, call: HttpCall, budget: BodyBudget
     authorizer.reauthorizeStream(exposed, user, key, reached),
   );
   try {
-    if (method.view !== undefined) {
-      const view = { exposed, key, ref: reached, params: parsed, subject: user.subject };
-      return await sendViewEvents(context, view, response, call.controller);
-    }
+    if (method.view !== undefined) return await sendViewEvents(context, view, response, call.controller);
     startEventStream(response);
     for await (const value of send<AsyncIterable<unknown>>(ref.stream, { signal }))
       await sendEvent(response, json(value), signal);
@@ -140,6 +143,21 @@ async function runCall(context: ViewsContext, call: HttpCall, budget: BodyBudget
   } finally {
     unwatch();
   }
+}
+
+/** Serializes a reply, a stream item or a view's value. Its schema, if any, has already been applied. */
+function serializeValue({ authorizer, settings }: AccessContext, call: HttpCall, value: unknown): string {
+  const { method } = call.exposed;
+  const text = toPlainJson(
+    method.reply === undefined ? authorizer.passWithoutSchema(method, value) : value,
+    call.isTagged,
+  );
+  if (text.length <= settings.sessionMaxBytes) return text;
+  const reason = `A value returned by "${method.name}" is larger than sessionMaxBytes.`;
+  throw markCausedByLimit(
+    'sessionMaxBytes',
+    new ActorError('ACTOR_FRAME_TOO_LARGE', reason, { outcome: 'unknown' }),
+  );
 }
 
 /** Names the actor's owner according to this node's routing table. No other node is asked. */
@@ -226,24 +244,35 @@ function readActorKey({ request, query }: HttpCall): string {
   if (query.getAll('key').length > (header === undefined ? 1 : 0))
     throw invalidPayloadError('Pass the key only once: either in the URL or in the actor-key header.');
   if (typeof header !== 'string') return requireShortString('key', query.get('key') ?? '');
-  // Node decodes headers as Latin-1, but curl sends UTF-8.
-  const text = new TextDecoder('utf-8', { fatal: true });
-  let key: string;
-  try {
-    key = decodeURIComponent(text.decode(Buffer.from(header, 'latin1')));
-  } catch {
-    throw invalidPayloadError(
-      'The actor-key header must be at most 256 characters, percent-encoded as in a URL.',
-    );
-  }
-  return requireShortString('key in the actor-key header', key);
+  return requireShortString('key in the actor-key header', decodeHeader('actor-key', header));
 }
 
-function readDeduplicationKey({ request, user, exposed: { method } }: HttpCall): string | undefined {
+function decodeHeader(name: string, header: string): string {
+  // Node decodes headers as Latin-1, but curl sends UTF-8.
+  const text = new TextDecoder('utf-8', { fatal: true });
+  try {
+    return decodeURIComponent(text.decode(Buffer.from(header, 'latin1')));
+  } catch {
+    throw invalidPayloadError(
+      `The ${name} header must be at most 256 characters, percent-encoded as in a URL.`,
+    );
+  }
+}
+
+function readDeduplicationKey({
+  request,
+  user,
+  isTagged,
+  exposed: { method },
+}: HttpCall): string | undefined {
   const header = request.headers['idempotency-key'];
   if (header === undefined) return undefined;
   if (method.kind === 'stream') throw keyNotSupportedError(method, 'none');
-  return toDeduplicationKey(user, method, header);
+  return toDeduplicationKey(
+    user,
+    method,
+    isTagged ? decodeHeader('idempotency-key', String(header)) : header,
+  );
 }
 
 function readTimeoutMs({ headers }: IncomingMessage): number {

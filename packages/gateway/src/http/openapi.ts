@@ -56,6 +56,7 @@ const parameters = {
   ask: [...keyParameters, timeoutParameter, askIdempotencyKeyParameter],
   tell: [...keyParameters, timeoutParameter, idempotencyKeyParameter],
   stream: keyParameters,
+  read: [...keyParameters, timeoutParameter],
 };
 
 const content = (schema: Json, type = 'application/json'): Json => ({ content: { [type]: { schema } } });
@@ -84,11 +85,15 @@ export function buildOpenApiDocument(
   settings: Pick<Settings, 'path' | 'openApi'>,
 ): Json {
   const schemas = new SchemaRegistry({ Failure: failureSchema });
-  const paths = messages.map((message) => {
+  const paths = messages.flatMap((message) => {
     const { protocol, method } = message;
     const path = `/${method.kind === 'stream' ? 'stream' : 'call'}/${protocol.name}/${method.name}`;
-    const post = describeOperation(message, schemas);
-    return [path, message.allowsGet ? { post, get: toGetOperation(post) } : { post }] as const;
+    const describe = createDescriber(message, schemas);
+    const post = describe(method.kind);
+    const items: [string, Json][] = [[path, message.allowsGet ? withGet(post) : { post }]];
+    if (method.view !== undefined)
+      items.push([`/view/${protocol.name}/${method.name}`, withGet(describe('read'))]);
+    return items;
   });
   const tags = [...new Set(messages.map(({ protocol }) => protocol))].map(({ name, description }) => ({
     name,
@@ -114,23 +119,35 @@ interface Operation extends Json {
   readonly requestBody: Json | undefined;
 }
 
+const withGet = (post: Operation): Json => ({ post, get: toGetOperation(post) });
+
 /** Describes the GET form of a stream or view, in which a query parameter replaces the request body. */
 function toGetOperation({ requestBody, ...post }: Operation): Json {
   const payload = requestBody === undefined ? [] : [{ name: 'params', in: 'query', ...requestBody }];
   return { ...post, operationId: `${post.operationId}.get`, parameters: [...post.parameters, ...payload] };
 }
 
-function describeOperation({ protocol, method }: ExposedMessage, schemas: SchemaRegistry): Operation {
-  const { name, kind, payload, reply } = method;
+/** Registers the schemas of a message, and returns a function that describes one way to call it. */
+function createDescriber(
+  { protocol, method }: ExposedMessage,
+  schemas: SchemaRegistry,
+): (kind: keyof typeof parameters) => Operation {
+  const { name, payload, reply } = method;
   const id = `${protocol.name}.${name}`;
   const { description, refusals = {} } = protocol.messages[name] ?? {};
-  const [summary, ...rest] = (description ?? `${name} (${method.view === undefined ? kind : 'view'})`)
+  const [summary, ...rest] = (description ?? `${name} (${method.view === undefined ? method.kind : 'view'})`)
     .trim()
     .split('\n');
   const request = payload && schemas.add(payload, 'input', `${id}.payload`);
   const value = (reply && schemas.add(reply, 'output', `${id}.answer`)) ?? {};
   const replyDescription = schemas.descriptionOf(value);
-  const responses = {
+  const refused = Object.keys(refusals).length > 0 && {
+    422: refusalResponse(protocol.name, refusals, schemas),
+  };
+  const responsesOf = (kind: keyof typeof parameters): Json => ({
+    ...(kind === 'read' && {
+      200: { description: replyDescription ?? 'The current value.', ...content(value) },
+    }),
     ...(kind === 'ask' && { 200: { description: replyDescription ?? 'The reply.', ...content(value) } }),
     ...(kind === 'stream' && {
       200: {
@@ -143,11 +160,11 @@ function describeOperation({ protocol, method }: ExposedMessage, schemas: Schema
     ...(kind !== 'stream' &&
       acceptsUndefined(reply) && { 204: { description: 'Success, with no content.' } }),
     ...(kind === 'ask' && { 410: replyExpiredResponse }),
-    ...(Object.keys(refusals).length > 0 && { 422: refusalResponse(protocol.name, refusals, schemas) }),
+    ...refused,
     ...failureResponses,
-  };
-  return {
-    operationId: id,
+  });
+  return (kind) => ({
+    operationId: kind === 'read' ? `${id}.read` : id,
     summary: summary?.trim(),
     description: rest.join('\n').trim() || undefined,
     tags: [protocol.name],
@@ -157,8 +174,8 @@ function describeOperation({ protocol, method }: ExposedMessage, schemas: Schema
       required: !acceptsUndefined(payload),
       ...content(request),
     },
-    responses,
-  };
+    responses: responsesOf(kind),
+  });
 }
 
 /**

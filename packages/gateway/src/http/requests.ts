@@ -20,6 +20,7 @@ import { respond, respondWithFailure, waitUntilFlushed, toHttpStatus } from './r
 import type { RequestWithBody } from './body.ts';
 import { CallGroups } from './call-groups.ts';
 import { askToReconnect, isEventSource, requireGetAllowed } from './event-source.ts';
+import { GeneratedKeys } from './generated-keys.ts';
 import { type HttpCall, serveCall } from './http-call.ts';
 import { buildOpenApiDocument } from './openapi.ts';
 import { RequestQuotas } from './quotas.ts';
@@ -32,15 +33,16 @@ export interface Route {
 }
 
 const errorReadTimeoutMs = 5_000;
-const callPathPattern = /^\/(call|stream)\/([\w-]+)\/([\w-]+)\/?$/;
+const callPathPattern = /^\/(call|stream|view)\/([\w-]+)\/([\w-]+)(\.tagged)?\/?$/;
 const routesDescription =
-  'POST /call/<name>/<message>, POST or GET /stream/<name>/<message>, GET /openapi.json and a WebSocket';
+  'POST /call/<name>/<message>, POST or GET /stream/<name>/<message>, POST or GET /view/<name>/<view>, GET /openapi.json and a WebSocket';
 
 export class HttpRequests {
   readonly #context: ViewsContext;
   readonly #quotas: RequestQuotas;
   readonly #proxies: TrustedProxies;
   readonly #groups: CallGroups;
+  readonly #generatedKeys: GeneratedKeys;
   /**
    * For each open event stream, the function that checks the user's permission again. The key is the stream's
    * abort controller.
@@ -56,6 +58,7 @@ export class HttpRequests {
 
   constructor(context: ViewsContext) {
     this.#context = context;
+    this.#generatedKeys = new GeneratedKeys(context.runtime);
     this.#quotas = new RequestQuotas(context);
     this.#proxies = new TrustedProxies(context.settings.trustedProxies);
     const { openCallsMax, handshakesMax } = context.settings;
@@ -71,14 +74,15 @@ export class HttpRequests {
     const { request } = upload;
     // The client disconnected while a middleware was running, so no `close` event will follow.
     if (request.socket.destroyed) return;
-    const [, verb, name = '', message = ''] = callPathPattern.exec(route.path) ?? [];
+    const [, verb, name = '', message = '', suffix] = callPathPattern.exec(route.path) ?? [];
+    const isTagged = suffix !== undefined;
     closeWhenIdle(request.socket, response);
     let address: string | undefined;
     const groupStart = verb === 'call' ? this.#groups.enter() : undefined;
     try {
       if (this.#isShuttingDown(request)) response.shouldKeepAlive = false;
       if (this.#respondWithoutAuth(request, response, route)) return;
-      if (verb === undefined)
+      if (verb === undefined || (isTagged && verb === 'stream'))
         throw publicError(
           'ACTOR_UNKNOWN_MESSAGE',
           `Unknown route. This gateway serves ${routesDescription}.`,
@@ -86,6 +90,8 @@ export class HttpRequests {
       this.#checkMethod(request, verb);
       await this.#authenticateAndServe(upload, response, route, {
         isStream: verb === 'stream',
+        isRead: verb === 'view',
+        isTagged,
         groupStart,
         name,
         message,
@@ -93,7 +99,7 @@ export class HttpRequests {
       });
     } catch (error) {
       if (response.destroyed || response.writableEnded) return;
-      const failure = toFailure(error, name, encodeWithoutTag);
+      const failure = toFailure(error, name, isTagged ? undefined : encodeWithoutTag);
       // Log unexpected errors, except those that a handler threw (ACTOR_REMOTE). The actor's node has already
       // logged them.
       if (toHttpStatus(failure) === 500 && !isActorError(error, 'ACTOR_REMOTE'))
@@ -160,6 +166,7 @@ export class HttpRequests {
 
   stop(): void {
     this.#state = 'stopped';
+    this.#generatedKeys.stop();
     this.end(shuttingDownError('unknown'));
   }
 
@@ -169,7 +176,7 @@ export class HttpRequests {
 
   #checkMethod({ method, headers }: IncomingMessage, verb: string): void {
     if (method === 'POST') return;
-    if (method !== 'GET' || verb !== 'stream') throw badFrameError('Calls must use the POST method.');
+    if (method !== 'GET' || verb === 'call') throw badFrameError('Calls must use the POST method.');
     // Withholding cookies is not enough, because `authenticate` may rely on other credentials that the
     // browser or a proxy adds to every request.
     if (!isFromUnknownOrigin(headers)) return;
@@ -225,13 +232,13 @@ export class HttpRequests {
       groupStart,
       name,
       message,
-      onAuthorized,
+      ...call
     }: {
       readonly isStream: boolean;
       readonly groupStart: Promise<void> | undefined;
       readonly name: string;
       readonly message: string;
-    } & Pick<HttpCall, 'onAuthorized'>,
+    } & Pick<HttpCall, 'isRead' | 'isTagged' | 'onAuthorized'>,
   ): Promise<void> {
     const { authenticator, exposures, settings } = this.#context;
     if (this.#authenticatingCount >= settings.handshakesMax) {
@@ -239,6 +246,7 @@ export class HttpRequests {
       this.#context.limits.recordHit('handshakesMax');
       throw unavailable('Too many requests are waiting to be authenticated. Retry later.');
     }
+    const takeGeneratedKey = this.#generatedKeys.read(upload.request);
     const controller = new AbortController();
     response.once('close', () => response.writableEnded || controller.abort());
     this.#authenticatingCount += 1;
@@ -256,7 +264,7 @@ export class HttpRequests {
     });
     const { user, leave } = await authenticating.finally(() => (this.#authenticatingCount -= 1));
     try {
-      const kinds = isStream ? ['stream'] : ['ask', 'tell'];
+      const kinds = isStream ? ['stream'] : call.isRead ? ['view'] : ['ask', 'tell'];
       const exposed = exposures.message(
         requireShortString('name', name),
         requireShortString('message', message),
@@ -272,9 +280,10 @@ export class HttpRequests {
         query,
         user,
         exposed,
+        takeGeneratedKey,
         controller,
         onStream,
-        onAuthorized,
+        ...call,
       });
       // The response uses memory until it is flushed, so the request counts as open until then.
       await waitUntilFlushed(response, controller.signal);

@@ -1,0 +1,139 @@
+import { fetchClient, type FetchClientOptions, reliable } from '@actor/client/fetch';
+import { ask, durable, memoryStateStore, protocol, refusals, refuse } from '@actor/core';
+import { withDelivery } from '@actor/core/internal';
+import { Simulation } from '@actor/core/testkit';
+import { workflows } from '@actor/workflow';
+import { expect, test } from 'vitest';
+import { z } from 'zod';
+import { GeneratedKeys } from '../src/http/generated-keys.ts';
+import { startGateway, startListGateway } from './gateway-server.int.ts';
+import { ada, call } from './http.int.ts';
+import type { List } from './list.ts';
+import { ink, order, OrderRun } from './orders.ts';
+import { wallet, Wallet } from './wallet.ts';
+
+const stored = () => ({ store: memoryStateStore(), stateLoss: 'accepted', shards: 1 }) as const;
+const clientOf = (url: string, more: Partial<FetchClientOptions> = {}) =>
+  fetchClient({ url, token: 'ada', askTimeoutMs: 30_000, ...more });
+
+/** Returns a `fetch` that loses the first response. */
+function losingOne(): FetchClientOptions['fetch'] {
+  let count = 0;
+  return async (...request) => {
+    const response = await fetch(...request);
+    return count++ === 0 ? new Response('Bad Gateway', { status: 502 }) : response;
+  };
+}
+
+test('payloads, replies and refusals keep their dates, maps and bigints', async () => {
+  const { cluster, web, url } = await startGateway();
+  const schema = z.object({ at: z.date(), sums: z.map(z.string(), z.bigint()) });
+  const Echo = protocol('echo', {
+    say: ask(schema, schema),
+    deny: ask(schema, undefined, refusals({ no: schema })),
+  });
+  const echo = durable(Echo, {
+    on: {
+      say: (_, value) => value,
+      deny(_, value) {
+        throw refuse(Echo, 'no', value);
+      },
+    },
+  });
+  const echoes = cluster.entities(echo, stored());
+  web.expose(Echo, { messages: ['say', 'deny'], to: ({ key }) => key === '東京/1%' && echoes.get(key) });
+  const ref = clientOf(`${url}/`).ref<typeof Echo>('echo', '東京/1%');
+  const value = { at: new Date(5), sums: new Map([['a', 1n]]) };
+  expect(await ref.ask.say(value)).toEqual(value);
+  const error = await reliable(ref)
+    .ask.deny(value)
+    .catch((thrown: unknown) => thrown);
+  expect(ref.isRefusal(error, 'no') && error.details).toEqual(value);
+});
+
+test('one read of a view has the authorization of a watch, and OpenAPI describes it', async () => {
+  const { url } = await startListGateway();
+  const listOf = (token: string, key = 'a') => clientOf(url, { token }).ref<typeof List>('list', key);
+  const list = listOf('ada');
+  await reliable(list).tell.post('milk');
+  expect(await list.read.items()).toEqual([{ text: 'milk', by: 'ada', at: new Date(0) }]);
+  expect([await list.read.mine(), await listOf('bob').read.mine(), await list.read.search('x')]).toEqual([
+    ['milk'],
+    [],
+    [],
+  ]);
+  await list.ask.ban('ada');
+  await list.ask.add('This saves the ban.');
+  await expect(list.read.mine()).rejects.toMatchObject({ refusal: { name: 'banned' } });
+  await expect(list.read.hidden()).rejects.toMatchObject({ code: 'ACTOR_UNKNOWN_MESSAGE' });
+  await expect(list.read.broken()).rejects.toMatchObject({ message: 'ACTOR_REMOTE' });
+  await expect(listOf('nobody').read.items()).rejects.toMatchObject({ code: 'ACTOR_UNAUTHENTICATED' });
+  await expect(listOf('ada', 'private').read.items()).rejects.toMatchObject({ code: 'ACTOR_FORBIDDEN' });
+
+  const get = (path: string, more = {}) => fetch(url + path, { headers: { ...ada, ...more } });
+  expect(await (await get('/view/list/search?key=a&params="m"')).json()).toEqual(['milk']);
+  expect((await get('/view/list/add?key=a&params="m"')).status).toBe(404);
+  expect((await get('/view/list/items?key=a', { 'sec-fetch-site': 'cross-site' })).status).toBe(403);
+  expect(await call(`${url}/view/list/items?key=a`)).toMatchObject([
+    200,
+    Array(2).fill({ at: new Date(0).toJSON() }),
+  ]);
+  const operation = { responses: { 200: { content: { 'application/json': {} } } } };
+  expect(await (await get('/openapi.json')).json()).toMatchObject({
+    paths: { '/view/list/items': { get: operation, post: operation } },
+  });
+});
+
+test('a reliable ask takes effect once after a lost response, and shares its keys with the WebSocket client', async () => {
+  const { cluster, web, url, client } = await startGateway();
+  const wallets = cluster.entities(wallet, stored());
+  web.expose(Wallet, { messages: ['pay'], to: () => wallets.get('ada') });
+  const ref = clientOf(url, { fetch: losingOne() }).ref<typeof Wallet>('wallet');
+  expect(await reliable(ref).ask.pay(1)).toEqual({ by: 'ada', spent: 10_000 });
+  for (const one of [ref, client().ref<typeof Wallet>('wallet')])
+    expect(await one.reliable.ask.pay(1, { key: '東京 5%' })).toEqual({ by: 'ada', spent: 20_000 });
+});
+
+test('the receiver learns that a key is generated, and when it was first sent', async () => {
+  const { cluster, web, url } = await startGateway();
+  const seen: unknown[] = [];
+  const spy = withDelivery(cluster.entities(wallet, stored()).get('ada'), Wallet, ({ reply }) => {
+    if (reply?.kind === 'ask') reply.resolve(seen.push(reply.generatedKey));
+    return 'accepted';
+  });
+  web.expose(Wallet, { messages: ['note'], to: () => spy.as(Wallet) });
+  const { note } = clientOf(url, { fetch: losingOne() }).ref<typeof Wallet>('wallet').reliable.ask;
+  await note({ text: '' }, { timeoutMs: 900_000 });
+  await note({ text: '' }, { key: 'given' });
+  expect(seen).toEqual([
+    { timeoutMs: 900_000 },
+    { timeoutMs: 900_000, firstSentMs: expect.any(Number) },
+    undefined,
+  ]);
+});
+
+test('a gateway that has stood still rejects generated keys until it has read its sockets', async () => {
+  const simulation = new Simulation();
+  const keys = new GeneratedKeys(simulation.runtime('a'));
+  const read = () => keys.read({ headers: { 'actor-total-ms': '60000' } });
+  const before = read();
+  simulation.pause('a', 600_000);
+  await simulation.advance(600_100);
+  for (const take of [before, read()]) expect(take).toThrow('too long');
+  await simulation.advance(10_000);
+  expect(read()).not.toThrow();
+});
+
+test("a client waits for a run's result, and reads its status", async () => {
+  const { cluster, web, url } = await startGateway();
+  const orders = workflows(cluster, order, stored());
+  web.expose(OrderRun, {
+    messages: ['start', 'run', 'status', 'approved'],
+    to: ({ key }) => orders.get(key),
+  });
+  const run = clientOf(url).ref<typeof OrderRun>('order', '7');
+  await run.ask.start(ink);
+  const [result] = await Promise.all([reliable(run).ask.run(ink), reliable(run).tell.approved()]);
+  expect(result).toEqual({ receipt: expect.any(String), points: 100 });
+  expect(await run.read.status()).toMatchObject({ state: 'done', result });
+});
