@@ -87,3 +87,15 @@ test.each([new Secret(), new Headers(), Promise.resolve(), /a/, new Error('faile
     expect([reply.message, list]).toEqual([expect.stringContaining("state.list[0] can't be stored"), []]);
   },
 );
+
+test('a list of an instance with methods keeps its items if it is stored, read and then sorted', async () => {
+  const sent = new Order();
+  sent.addFee();
+  const { reply, list } = await send(sent, ({ state }, { lines }: Order) => {
+    state.list = lines;
+    const [first] = state.list;
+    lines.sort((one, other) => one.cents - other.cents);
+    return state.list.indexOf(first);
+  });
+  expect([reply, list]).toEqual([1, [{ cents: 5 }, { cents: 100 }]]);
+});

@@ -68,6 +68,10 @@ export abstract class Part {
     this.nesting = nesting;
   }
 
+  get isAdopted(): boolean {
+    return this.nesting.startsWith(adoptedNesting);
+  }
+
   /** Returns the current content as an ordinary container. It may hold committed values, so it is read-only. */
   abstract content(): object;
   /** Returns the next committed value, which is the previous one if nothing has changed. */

@@ -1,7 +1,7 @@
 // Copies values that leave a transaction, so that they stay usable after its draft is closed. Anything that is
 // not plain data is passed by reference. Nothing here recurses, so cycles and any depth are safe.
 
-import { adoptedNesting, partOf } from './part.ts';
+import { partOf } from './part.ts';
 import { copyLeaf, dataKind, type Fields, isObject, setField } from './plain-data.ts';
 import { valuesMax } from './size-bounds.ts';
 
@@ -51,7 +51,7 @@ export function copyExcept(root: object, isKept?: (value: object) => boolean): u
     if (copy !== undefined) return copy;
     const part = partOf(value);
     // An adopted value may hold instances from the payload, which only its facade shows as plain data.
-    const content = part === undefined || part.nesting.startsWith(adoptedNesting) ? value : part.content();
+    const content = part === undefined || part.isAdopted ? value : part.content();
     const kind = dataKind(content);
     if (kind === 'ref' || kind === 'opaque') return value;
     if (kind === 'leaf') copy = copyLeaf(content);

@@ -126,6 +126,7 @@ export class RecordPart extends Part implements ProxyHandler<object>, Elements {
 
   content(): object {
     this.owner.checkOpen();
+    if (this.isAdopted) return Object.assign(this.#copySource(), this.facade);
     if (this.#slots === undefined) return this.#source;
     const content = this.#copySource();
     this.#slots.forEach((value, key) => setField(content, key, value));
@@ -136,9 +137,8 @@ export class RecordPart extends Part implements ProxyHandler<object>, Elements {
     const source = this.#source as unknown as unknown[];
     const slots = this.#slots?.elements(source.length);
     for (let at = start; at >= 0 && at < source.length; at += step) {
-      // An element without a slot needs no draft, because a new draft could not be the item.
-      const slot = slots?.[at];
-      if ((slot === undefined ? source[at] : slot.value) === item) return at;
+      // A committed element without a slot needs no draft, because a new draft could not be the item.
+      if ((this.isAdopted || slots?.[at] !== undefined ? this.#read(at) : source[at]) === item) return at;
     }
     return -1;
   }
@@ -218,7 +218,8 @@ export class RecordPart extends Part implements ProxyHandler<object>, Elements {
     const committed = this.#source[key];
     if (typeof committed !== 'object' && typeof committed !== 'function') return committed;
     const value = this.handOut(committed);
-    if (value !== committed) (this.#slots ??= new Slots()).set(key, value);
+    // The handler can still change a borrowed source, so its drafts are remembered by identity, in the owner.
+    if (value !== committed && !this.isAdopted) (this.#slots ??= new Slots()).set(key, value);
     return value;
   }
 
