@@ -288,7 +288,8 @@ export class EntityState implements StateKeeper {
     return this.#enqueueCommit(commit, () => async () => {
       const { changes } = commit;
       const isBlank = this.isEmpty || this.tombstone !== undefined;
-      const needsSnapshot = isBlank && this.#record.needsSnapshot;
+      // This replay may differ from the state in memory, so it is no base for the next event.
+      const { needsSnapshot } = this.#record;
       this.#record.createInitialState = initial;
       const value = isBlank
         ? format.encodeTombstone(blankTombstone, markers)

@@ -149,3 +149,26 @@ test('an event is not appended to a state that each load migrates', async () => 
   const confirmed = await act((ctx) => (ctx.record(1), ctx.state));
   expect([confirmed.list, await stored()]).toEqual([[1, 1, 1], confirmed]);
 });
+
+test.each([false, true])(
+  'an entity that has only events gets a snapshot of its state in memory (after a failed message: %s)',
+  async (hasFailedMessage) => {
+    let n = 0;
+    const { act, store, settle, register, simulation, seen } = await openSourced({
+      definition: { state: () => ({ n: (n += 100), list: [] }) },
+      options: { passivateAfterMs: 7_200_000, shards: 1 },
+    });
+    for (const event of [1, 2]) await act((ctx) => ctx.record(event), 'model');
+    const { events } = await settle(store.load('box/model', Number.MAX_SAFE_INTEGER));
+    await settle(store.load('box/x', 1));
+    await settle(store.append('box/x', events[0]!, { epoch: 1, version: 1 }));
+    if (hasFailedMessage) {
+      const invalid = register((ctx) => ctx.record('invalid'));
+      await act((ctx) => ctx.outbox(Box, 'x').tell.run(invalid, { onFailure: 'failed' }), 'sender');
+      await simulation.advance(2_700_000);
+      expect(seen.failures).toHaveLength(1);
+    }
+    const confirmed = await act((ctx) => (ctx.record(3), ctx.stop(), ctx.state));
+    expect([confirmed.list, await act((ctx) => ctx.state)]).toEqual([[2, 3], confirmed]);
+  },
+);
