@@ -6,6 +6,7 @@ import {
   memoryStateStore,
   message,
   protocol,
+  refuse,
   reliable,
   resume,
   tell,
@@ -179,4 +180,21 @@ test('a getter or an object without a prototype in state() is reported once', as
   const { act, warnings } = await open({ definition: { state } });
   for (const id of ['x', 'y']) await act(() => {}, id);
   expect(warnings).toMatchObject([{ path: 'state.n' }, { path: 'state.list.0' }]);
+});
+
+test('a refusal can hold a part of the state inside a class instance', async () => {
+  class Shortage {
+    list: unknown[] = [];
+  }
+  const { boxes, register, all, stored } = await open();
+  const body = register(({ state: { list } }: Context) => {
+    list.push(1);
+    throw refuse(Box, 'no', { seen: Object.assign(new Shortage(), { list }) });
+  });
+  const errors = await all(boxes.get('x').ask.act(body), reliable(boxes.get('x')).ask.act(body));
+  expect(errors.map(({ details }) => JSON.stringify(details))).toEqual(
+    Array(2).fill('{"seen":{"list":[1]}}'),
+  );
+  expect(() => errors[0].details.seen.list.push(2)).toThrow('The handler has ended');
+  expect((await stored()).list).toEqual([]);
 });
