@@ -75,6 +75,12 @@ test('a rejected token is replaced once', async () => {
   ]);
 });
 
+test('a reliable call outlives several tokens', async () => {
+  const expiry = [offline, failing('ACTOR_UNAUTHENTICATED', 401)];
+  const { ref, settle } = setUp([...expiry, ...expiry, () => Response.json(5)], { token: () => 'fresh' });
+  expect(await settle(ref.reliable.ask.pay(1))).toBe(5);
+});
+
 test('a wrong option, url or payload fails without a retry', async () => {
   expect(() => setUp([], { tokn: 'a' } as never)).toThrow('tokn is not an option');
   await expect(setUp([], { url: '/actors' }).ref.ask.pay(1)).rejects.toThrow('url must start');

@@ -49,7 +49,7 @@ export async function call(
 
   async function attemptUntilDone(): Promise<unknown> {
     await authorize(settings, headers);
-    for (let mayRefresh = typeof settings.token === 'function'; ;) {
+    for (let wasTokenRejected = false; ;) {
       const [nowMs, earlierMs] = [elapsedMs(), firstSentMs];
       if (nowMs >= timeoutMs) expire();
       controller.signal.throwIfAborted();
@@ -65,11 +65,12 @@ export async function call(
           error.code === 'ACTOR_UNAUTHENTICATED' && error.outcome === 'none' && !error.retryable;
         if (error.outcome === 'none') firstSentMs = earlierMs;
         Object.assign(error, { outcome: outcome() });
-        if (isTokenRejected && mayRefresh) {
-          mayRefresh = false;
+        // A long call may outlive several tokens, so only two rejections in a row end it.
+        if (isTokenRejected && !wasTokenRejected && typeof settings.token === 'function')
           await authorize(settings, headers, error);
-        } else if (kind === 'ask') throw error;
+        else if (kind === 'ask') throw error;
         else await backOff(error);
+        wasTokenRejected = isTokenRejected;
       }
     }
   }
