@@ -84,6 +84,14 @@ test('one read of a view has the authorization of a watch, and OpenAPI describes
   });
 });
 
+test('a read fails if a redirect has dropped its body', async () => {
+  const { url } = await startListGateway({}, (request, response) =>
+    response.writeHead(301, { location: request.url?.replace('/old', '/actors') }).end(),
+  );
+  const list = clientOf(url.replace('/actors', '/old')).ref<typeof List>('list', 'a');
+  await expect(list.read.items()).rejects.toThrow('must use the POST method');
+});
+
 test('a reliable ask takes effect once after a lost response, and shares its keys with the WebSocket client', async () => {
   const { cluster, web, url, client } = await startGateway();
   const wallets = cluster.entities(wallet, stored());

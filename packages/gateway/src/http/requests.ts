@@ -87,7 +87,8 @@ export class HttpRequests {
           'ACTOR_UNKNOWN_MESSAGE',
           `Unknown route. This gateway serves ${routesDescription}.`,
         );
-      this.#checkMethod(request, verb);
+      // A redirect can turn the fetch client's POST into a GET, which has lost the view's parameters.
+      this.#checkMethod(request, verb !== 'call' && !isTagged);
       await this.#authenticateAndServe(upload, response, route, {
         isStream: verb === 'stream',
         isRead: verb === 'view',
@@ -174,9 +175,9 @@ export class HttpRequests {
     return this.#state !== 'serving' || isServerClosing(request.socket);
   }
 
-  #checkMethod({ method, headers }: IncomingMessage, verb: string): void {
+  #checkMethod({ method, headers }: IncomingMessage, allowsGet: boolean): void {
     if (method === 'POST') return;
-    if (method !== 'GET' || verb === 'call') throw badFrameError('Calls must use the POST method.');
+    if (method !== 'GET' || !allowsGet) throw badFrameError('Calls must use the POST method.');
     // Withholding cookies is not enough, because `authenticate` may rely on other credentials that the
     // browser or a proxy adds to every request.
     if (!isFromUnknownOrigin(headers)) return;
