@@ -99,3 +99,12 @@ test('a list of an instance with methods keeps its items if it is stored, read a
   });
   expect([reply, list]).toEqual([1, [{ cents: 5 }, { cents: 100 }]]);
 });
+
+test.each<(state: any, order: any) => unknown>([
+  (state, { lines }) => ((state.list = lines), state.list.push(2), lines.push(3)),
+  (state, { at }) => (state.list.push(at), at.setTime(1)),
+])('a change to an instance with methods that the state would lose is rejected: %s', async (change) => {
+  const sent = Object.assign(new Order(), { at: new Date(0) });
+  const { reply, list } = await send(sent, (ctx, order) => change(ctx.state, order));
+  expect([reply.message, list]).toEqual([expect.stringContaining('after the state had copied it'), []]);
+});

@@ -110,6 +110,7 @@ export class Draft implements BuildSource, SlotHolder {
     this.checkOpen();
     if (!this.#mayHaveChanged) return { state: this.#base, growthBytes: 0 };
     if (!this.#isWritable) this.#checkLeaves();
+    this.#payload?.requireCopiesCurrent();
     const builder = new StateBuilder('state', this.#payload, this);
     const state = builder.buildRoot(this.#state, this.#base);
     return { state, growthBytes: Object.is(state, this.#base) ? 0 : builder.growthBytes };
@@ -131,11 +132,12 @@ export class Draft implements BuildSource, SlotHolder {
     if (this.isClosed) throw endedError();
   }
 
-  beginWrite(): void {
+  beginWrite(base?: object): void {
     this.checkOpen();
     if (this.#isSealed) throw endedError();
     if (!this.#isWritable) throw this.#readOnlyError();
     this.#mayHaveChanged = true;
+    if (base !== undefined) this.#payload?.noteCopied(base);
   }
 
   admit(value: unknown): unknown {
@@ -165,8 +167,10 @@ export class Draft implements BuildSource, SlotHolder {
         return new RecordPart(this, kind, nesting, value).facade;
       case 'map':
       case 'set':
+        this.#payload?.noteCopied(value);
         return new CollectionPart(this, kind, nesting, value).facade;
       case 'leaf': {
+        this.#payload?.noteCopied(value);
         const copy = copyLeaf(value);
         this.#mayHaveChanged = true;
         if (this.#readOnlyReason !== undefined) (this.#expectedLeaves ??= new Map()).set(copy, value);

@@ -27,8 +27,8 @@ export interface PartOwner {
   readonly isClosed: boolean;
   /** Throws if the draft is closed. */
   checkOpen(): void;
-  /** Throws if the draft is closed or read-only. A part calls it before each write. */
-  beginWrite(): void;
+  /** Throws if the draft is closed or read-only. A part calls it before each write, which hides something of `base`. */
+  beginWrite(base?: object): void;
   /** Returns what the handler gets for a committed value: a facade, a copy of a leaf, or the value itself. */
   handOut(value: unknown, nesting: Nesting): unknown;
   /** Returns what a slot holds for a value that the handler puts into it. */

@@ -3,9 +3,10 @@
 // an object from the caller, and the state gets what another node would have received.
 
 import { objectKind, typeTag, usesToJson } from '../contract/object-kind.ts';
+import { ActorError } from '../errors.ts';
 import { partOf } from './part.ts';
 import { plainCopy } from './plain-copy.ts';
-import { copyLeaf, dataKind, type Fields, isObject } from './plain-data.ts';
+import { copyLeaf, dataKind, type Fields, isObject, isSameLeaf } from './plain-data.ts';
 
 export class Payload {
   /** The value that the handler gets. */
@@ -14,6 +15,8 @@ export class Payload {
   #borrowed: Set<object> | undefined;
   /** The borrowed objects whose children are not in `#borrowed` yet. */
   #unvisited: object[] | undefined;
+  /** For each borrowed object that the state has copied, a function that tells whether it is unchanged since. */
+  #copyChecks: Map<object, () => boolean> | undefined;
 
   constructor(sent: object) {
     const root = (this.value = this.#copyShallow(sent));
@@ -64,6 +67,25 @@ export class Payload {
     return hasFields || !prototypesOf(instance).some(hasMethods) ? { ...instance } : instance;
   }
 
+  /** Records that the state has its own copy of an object's top level, which later changes of the object don't reach. */
+  noteCopied(value: object): void {
+    if (this.#isBorrowed(value) && this.#copyChecks?.has(value) !== true)
+      (this.#copyChecks ??= new Map()).set(value, createUnchangedCheck(value));
+  }
+
+  /** Throws if the state lacks a change that it would have with a payload from another node. */
+  requireCopiesCurrent(): void {
+    if (
+      this.#copyChecks === undefined ||
+      [...this.#copyChecks.values()].every((isUnchanged) => isUnchanged())
+    )
+      return;
+    throw new ActorError(
+      'ACTOR_CONFIG_INVALID',
+      'A part of a payload with methods was changed after the state had copied it. Change it through ctx.state, or before you store it.',
+    );
+  }
+
   /** Returns the value itself if it is a ref or is borrowed. */
   #copyShallow(value: object): object {
     if (partOf(value) !== undefined) return plainCopy(value);
@@ -100,6 +122,19 @@ export class Payload {
       for (const child of childrenOf(next)) if (isObject(child)) this.#borrow(child);
     return this.#borrowed?.has(value) === true;
   }
+}
+
+function createUnchangedCheck(value: object): () => boolean {
+  if (dataKind(value) === 'leaf') {
+    const copy = copyLeaf(value);
+    // Another thread may write to shared memory at any time.
+    return () => isSharedMemory(value) || isSameLeaf(value, copy);
+  }
+  const before = [...childrenOf(value)];
+  return () => {
+    const after = [...childrenOf(value)];
+    return after.length === before.length && after.every((child, at) => Object.is(child, before[at]));
+  };
 }
 
 const isSharedMemory = (leaf: object): boolean =>

@@ -65,7 +65,7 @@ export class RecordPart extends Part implements ProxyHandler<object>, Elements {
   set(_target: object, key: Key, value: unknown, receiver: unknown = this.facade): boolean {
     // The write is meant for an object that inherits from the facade.
     if (receiver !== this.facade) return Reflect.set({}, key, value, receiver);
-    this.owner.beginWrite();
+    this.owner.beginWrite(this.#base);
     if (this.#isLength(key)) return this.#setLength(value as number);
     if (!Object.hasOwn(this.#source, key)) setField(this.#changeKeys(), key, value);
     this.#write(this.#slotKey(key), value);
@@ -73,13 +73,13 @@ export class RecordPart extends Part implements ProxyHandler<object>, Elements {
   }
 
   deleteProperty(_target: object, key: Key): boolean {
-    this.owner.beginWrite();
+    this.owner.beginWrite(this.#base);
     this.#slots?.delete(this.#slotKey(key));
     return !Object.hasOwn(this.#source, key) || Reflect.deleteProperty(this.#changeKeys(), key);
   }
 
   defineProperty(target: object, key: Key, property: PropertyDescriptor): boolean {
-    this.owner.beginWrite();
+    this.owner.beginWrite(this.#base);
     const exists = Object.hasOwn(this.#source, key);
     const { writable = exists, enumerable = exists, configurable = exists } = property;
     if (!('value' in property && writable && enumerable && configurable))
@@ -144,7 +144,7 @@ export class RecordPart extends Part implements ProxyHandler<object>, Elements {
   }
 
   moveElements(start: number, count: number, items: readonly unknown[]): unknown[] {
-    this.owner.beginWrite();
+    this.owner.beginWrite(this.#base);
     // `slice` through the proxy would take longer than the rest of this method.
     const removed: unknown[] = [];
     for (let at = 0; at < count; at += 1)
