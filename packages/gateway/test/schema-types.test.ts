@@ -195,3 +195,8 @@ test('a helper names only the types of the context that it uses', () => {
   });
   expectTypeOf<ContextOf<typeof Counter, { args: 1; local: 2 }>['args' | 'local']>().toEqualTypeOf<1 | 2>();
 });
+
+test('a program that omits a default in run.again still compiles', () => {
+  const Poll = protocol('poll', { run: ask(z.object({ page: z.number().default(1) })) });
+  expect(workflow(Poll, (run) => run.again({})).protocol).toBe(Poll);
+});

@@ -20,6 +20,6 @@ export const wallet = durable(Wallet, {
       state.spent += amount;
       return { by: headers?.['subject'] ?? '', spent: state.spent, pin: 'hunter2' };
     },
-    note: (_, { id = 0 }) => id,
+    note: (_, { id }) => id,
   },
 });
