@@ -159,6 +159,7 @@ test('each project gets its own secrets, which are excluded from Git and the Doc
 const frameworks = new Set([
   ...['@ai-sdk/react', 'ai', 'react', 'svelte', 'vue'],
   ...['@nestjs/common', '@nestjs/core', 'express', 'fastify'],
+  ...['drizzle-orm', 'kysely', 'pg'],
 ]);
 
 /** The guides that build on a generated project. The basic API starts from an empty folder. */

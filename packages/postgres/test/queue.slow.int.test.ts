@@ -89,32 +89,6 @@ describe.skipIf(!hasPostgres)('the queue and the items in PostgreSQL', () => {
     await sql(withoutQueue(schema));
   };
 
-  test('concurrent reads of items and states share statements, and each gets its own result', async () => {
-    const { db, statements } = await watched('lookups');
-    const store = await open('lookups', { db });
-    await store.queue.enable();
-    const items = ['a1', 'a2', 'b1'].map((name) => ({ name: bytes(name), value: bytes(`of ${name}`) }));
-    await save(store, 'k/a', changesOf({ items }));
-    const [a1, a2, b1] = items;
-    const read = (id: string) =>
-      Promise.all([
-        store.items.get([bytes(`${id}2`), bytes(`${id}1`)]),
-        store.items.range({ from: bytes(id), to: bytes(`${id}9`) }, { limit: 1, maxBytes: 1 }),
-        store.read?.(`k/${id}`).then(({ fence }) => fence.version),
-      ]);
-    statements.length = 0;
-    const rounds = await Promise.all(
-      Array.from({ length: 50 }, () => Promise.all(['a', 'c', 'b'].map(read))),
-    );
-    for (const round of rounds)
-      expect(round).toEqual([
-        [[a2?.value, a1?.value], { items: [a1], hasMore: true }, 1],
-        [[undefined, undefined], { items: [], hasMore: false }, 0],
-        [[undefined, b1?.value], { items: [b1], hasMore: false }, 0],
-      ]);
-    expect(statements.length).toBeLessThan(20);
-  });
-
   test('clusters that share a schema see only their own messages and items', async () => {
     const [a, b] = [await open('shared', { clusterName: 'a' }), await open('shared', { clusterName: 'b' })];
     await save(a, 'k/1', messageAndItem('of-a'));

@@ -10,7 +10,7 @@ export interface FetchClientOptions extends Pick<ClientOptions, 'url' | 'askTime
    * for each call, and once more with the error if the gateway rejects the token.
    * @defaultValue a browser sends its cookies
    */
-  readonly token?: ClientOptions['token'];
+  readonly token?: ClientOptions['token'] | undefined;
   /**
    * The function that sends requests. Wrap `fetch` to add headers.
    * @defaultValue the global `fetch`
