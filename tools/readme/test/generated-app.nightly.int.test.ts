@@ -11,11 +11,11 @@ import { examples, runPages } from './examples.int.ts';
 
 vi.setConfig({ testTimeout: 600_000, hookTimeout: 600_000 });
 
-const aiGuide = 'docs/guides/streaming-an-answer.md';
+const guidesWithInstalls = ['docs/guides/streaming-an-answer.md', 'docs/guides/sql.md'];
 // This guide starts from an empty folder instead.
 const basicGuide = 'docs/guides/basic-api.md';
 const guides = listFiles().filter(
-  (path) => path.startsWith('docs/guides/') && path !== aiGuide && path !== basicGuide,
+  (path) => path.startsWith('docs/guides/') && !guidesWithInstalls.includes(path) && path !== basicGuide,
 );
 const scratch = mkdtempSync(join(tmpdir(), 'actor-guides-'));
 const app = join(scratch, 'shop');
@@ -50,8 +50,8 @@ test("the guides' examples compile and run without further installation", async 
   expect(await buildAndRun(guides)).toEqual([]);
 });
 
-test("the AI guide's examples compile and run after its install command", async () => {
-  const [, names = ''] = /^npm install (.+)$/m.exec(read(aiGuide)) ?? [];
-  npmInstall(app, ...names.split(' '));
-  expect(await buildAndRun([aiGuide])).toEqual([]);
+test("the AI and SQL guides' examples compile and run after their install commands", async () => {
+  const commands = guidesWithInstalls.flatMap((path) => [...read(path).matchAll(/npm install ([^`\n]+)/g)]);
+  npmInstall(app, ...new Set(commands.flatMap(([, names = '']) => names.split(' '))));
+  expect(await buildAndRun(guidesWithInstalls)).toEqual([]);
 });
