@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -18,7 +19,7 @@ const put = (file: LmdbFile, number: number): void =>
 const corrupt: unknown = expect.objectContaining({ code: 'ACTOR_STORAGE_CORRUPT' });
 
 /** @param damage - gets the bytes of the file, and the position of key 50 */
-async function openFile(count: number, damage?: (bytes: Buffer, at: number) => unknown): Promise<LmdbFile> {
+async function createFile(count: number, damage?: (bytes: Buffer, at: number) => unknown): Promise<string> {
   const dir = await mkdtemp(join(tmpdir(), 'actor-lmdb-'));
   const path = `${dir}/file.mdb`;
   await LmdbFile.create(systemFiles(), path);
@@ -32,8 +33,13 @@ async function openFile(count: number, damage?: (bytes: Buffer, at: number) => u
   await intact.close();
   const bytes = await readFile(path);
   damage?.(bytes, bytes.indexOf(keyOf(50)));
-  await writeFile(path, bytes);
-  const file = await LmdbFile.open(systemFiles(), path);
+  // A store preallocates its file, so a read beyond the last page doesn't end the process.
+  await writeFile(path, [bytes, Buffer.alloc(131_072)]);
+  return path;
+}
+
+async function openFile(...args: Parameters<typeof createFile>): Promise<LmdbFile> {
+  const file = await LmdbFile.open(systemFiles(), await createFile(...args));
   onTestFinished(() => file.close());
   return file;
 }
@@ -51,6 +57,19 @@ test.each<[string, (bytes: Buffer, at: number) => unknown]>([
       expect(() => [...withIntactKeys(file.range(range, isDescending))]).toThrow(corrupt);
   expect([...file.range(rangeOf(900, 2_000))]).toHaveLength(100);
   expect(file.get(keyOf(2_000))).toBeUndefined();
+});
+
+test('a key with a damaged length fails its read, and leaves the memory of the process intact', async () => {
+  const path = await createFile(1_000, (bytes, at) => bytes.writeUInt16LE(65_535, at - 2));
+  const program = `
+    import { systemFiles } from '@actor/core';
+    import { LmdbFile } from '../../dist/lmdb-file.js';
+    const file = await LmdbFile.open(systemFiles(), process.argv[1]);
+    try { file.get(Buffer.from('key 00050')); } catch (error) { console.log(error.code); }
+    await file.close();`;
+  const options = { cwd: import.meta.dirname, encoding: 'utf8', timeout: 60_000 } as const;
+  const result = spawnSync(process.execPath, ['--input-type=module', '-e', program, path], options);
+  expect(result).toMatchObject({ status: 0, stdout: 'ACTOR_STORAGE_IO\n' });
 });
 
 test.each<[string, (header: Buffer) => unknown]>([
