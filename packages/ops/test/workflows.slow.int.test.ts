@@ -163,8 +163,11 @@ test.runIf(hasChromium)(
       expect.stringMatching(/sleep dry done at/),
       expect.stringMatching(/label failed at .*Error: no <b>paper<\/b>/s),
     ]);
-    await page.getByText('Stack trace', { exact: true }).click();
-    await page.getByText('at assertPaper').waitFor();
+    for (const name of ['Workflow', 'Errors']) {
+      const region = page.getByRole('region', { name });
+      await region.getByText('Stack trace', { exact: true }).click();
+      await region.getByText('at assertPaper').waitFor();
+    }
     await expectReadable(page);
     printer.hasPaper = true;
     await page.getByLabel('type the entity id').fill('a');
