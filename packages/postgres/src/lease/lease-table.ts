@@ -24,7 +24,7 @@ export interface PostgresLeaseTableOptions extends Pick<PluginContext, 'runtime'
   readonly leadership: Leadership;
   readonly members: Pick<Members, 'isBarred' | 'mayLead'>;
   readonly notifier: Pick<PeerNotifier, 'heardNodes'>;
-  readonly heartbeatTiming: Pick<HeartbeatTiming, 'leadsForMs'>;
+  readonly heartbeatTiming: Pick<HeartbeatTiming, 'leadsForMs' | 'busyTimeoutMs'>;
 }
 
 export class PostgresLeaseTable implements LeaseTable {
@@ -36,6 +36,7 @@ export class PostgresLeaseTable implements LeaseTable {
   /** The last successful renewal, if its leader used the table. */
   #lastRenewal: RenewalResult | undefined;
   #formerHosts: readonly number[] = [];
+  #firstRenewalAtMs: number | undefined;
   #hasWarned = false;
 
   constructor(options: PostgresLeaseTableOptions) {
@@ -56,9 +57,13 @@ export class PostgresLeaseTable implements LeaseTable {
   async renew(host: number, leaseMs: number): Promise<LeaseRenewal> {
     if (this.#isUsed === undefined || this.#options.members.isBarred) return 'failed';
     if (!this.#isUsed) return 'needs-grant';
+    const nowMs = this.#options.runtime.monotonicMs();
+    this.#firstRenewalAtMs ??= nowMs;
+    // A new node often reaches the database before it has connected to the leader.
+    const mayBeConnecting = nowMs - this.#firstRenewalAtMs < this.#options.heartbeatTiming.busyTimeoutMs;
     try {
       const result = await this.#renewRow(host, leaseMs);
-      if (result?.hearsLeader === false)
+      if (result?.hearsLeader === false && !mayBeConnecting)
         this.#warnOnce({}, "this node can't reach the leader, so it doesn't renew its lease");
       if (result?.createdAt === undefined) return 'failed';
       const needsGrant = result.leaderKey?.startsWith(leaseTableMark) !== true;
