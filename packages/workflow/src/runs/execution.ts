@@ -134,9 +134,7 @@ export class StepExecution {
 
   /** True if the step was dropped, but one of its calls can still take effect. */
   get isDraining(): boolean {
-    return (
-      this.#isDropped && this.hasStarted && this.#owner.openCalls.whenClosed(this.#attempt) !== undefined
-    );
+    return this.#isDropped && this.#attempt !== undefined && this.#owner.openCalls.has(this.#attempt);
   }
 
   /** Waits for the step's slots, runs the attempt and releases the slots. Rejects if a write fails. */

@@ -12,6 +12,10 @@ export class OpenCalls {
     (this.#attempts ??= new Map()).set(closed, attempt);
   }
 
+  has(attempt: AttemptSignals): boolean {
+    return [...(this.#attempts?.values() ?? [])].includes(attempt);
+  }
+
   /** Returns a promise for the end of one attempt's open calls, or of all. Returns undefined if there are none. */
   whenClosed(attempt?: AttemptSignals): Promise<void> | undefined {
     if (this.#attempts === undefined) return undefined;
