@@ -15,7 +15,7 @@ import {
   view,
   type ViewSpec,
 } from '@actor/core';
-import type { QueuedReply } from '@actor/core/internal';
+import { type QueuedReply, runTagOptions } from '@actor/core/internal';
 import { conform, optionRules as rules, type OptionRule, shown } from '@actor/core/plugin';
 import {
   type BatchStartRecord,
@@ -307,8 +307,7 @@ const inputsRule = rules.that(
   `an array of 1 to ${batchSizeMax} strings`,
 );
 
-export const subjectRule: OptionRule = rules.text(1_024);
-export const labelRule: OptionRule = rules.text(256);
+const subjectRule = runTagOptions.rows.subject.rule;
 const durationRule = optional(rules.duration(0));
 const pollRule = optional(
   rules.that((value) => {
@@ -328,7 +327,7 @@ const startMessageSpec = ask<StartRequest, StartReply>(
     ageMs: durationRule,
     holder: optional(rules.string),
     subject: optional(subjectRule),
-    label: optional(labelRule),
+    label: optional(runTagOptions.rows.label.rule),
     poll: pollRule,
   }),
 );

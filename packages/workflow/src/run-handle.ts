@@ -15,7 +15,7 @@ import {
   type Runtime,
   type TellSpec,
 } from '@actor/core';
-import type { ClientTarget } from '@actor/core/internal';
+import { type ClientTarget, runTagOptions } from '@actor/core/internal';
 import { conform, optionRules as rules, OptionTable } from '@actor/core/plugin';
 import { hasEnded } from './history/history.ts';
 import { startRetryMaxMs } from './history/starts.ts';
@@ -25,10 +25,8 @@ import {
   type RunRef,
   type SendRequest,
   type StartReply,
-  labelRule,
   pendingReply,
   type Poll,
-  subjectRule,
   unwrapReplyError,
 } from './messages.ts';
 import {
@@ -258,8 +256,7 @@ const startOptions: OptionTable<StartOptions, 'signal' | 'afterMs' | 'at' | 'sub
     {
       ...delayOptions.rows,
       replace: { rule: rules.flag, default: false },
-      subject: { rule: subjectRule },
-      label: { rule: labelRule },
+      ...runTagOptions.rows,
     },
     exclusiveStartTimeRule,
   );
@@ -271,7 +268,7 @@ export const toStartTime = ({ afterMs, at }: StartOptions): StartTime =>
 const sendOptions: OptionTable<SendOptions, 'signal' | 'key' | 'subject'> = new OptionTable({
   ...waitOptionRules,
   key: { rule: rules.text(256) },
-  subject: { rule: subjectRule },
+  subject: runTagOptions.rows.subject,
 });
 
 const cancelOptions: OptionTable<CancelOptions, 'signal'> = new OptionTable({

@@ -5,7 +5,7 @@ export * from '../addresses/unresolved-recipient.ts';
 export { QueueEstimate } from '../async/queue-estimate.ts';
 export { isThenable } from '../async/thenable.ts';
 export { yieldIfDue } from '../async/time-slice.ts';
-export { askOptions } from '../contract/call-options.ts';
+export { askOptions, runTagOptions } from '../contract/call-options.ts';
 export type { Discard } from '../contract/dead-letter.ts';
 export { fromBase64, toBase64 } from '../contract/base64.ts';
 export * from '../contract/entity-protocol.ts';
