@@ -33,10 +33,6 @@ export class LeaseState {
     return this.#lease?.id;
   }
 
-  get isKeyWritten(): boolean {
-    return this.#writtenRevision !== undefined;
-  }
-
   /** The number of leases lost so far. */
   get lostLeaseCount(): number {
     return this.#lostLeaseCount;

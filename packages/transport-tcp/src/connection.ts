@@ -67,10 +67,6 @@ export class Connection {
     socket.on('close', () => this.#events?.onClose(this.#error));
   }
 
-  get isDestroyed(): boolean {
-    return this.#socket.destroyed;
-  }
-
   /**
    * Applies new options. The frame size limit doesn't change, because the peer received it in the handshake.
    */
