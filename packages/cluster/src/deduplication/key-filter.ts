@@ -8,7 +8,7 @@ export interface FilterBudget {
 
 const firstLayerBytes = 64;
 const growthFactor = 4;
-/** With these, a full layer has about one false positive in 1,000 lookups. */
+// 16 bits and 8 probes for each hash give a full layer about one false positive in 1,000 lookups.
 const bytesPerHash = 2;
 const probeCount = 8;
 

@@ -30,8 +30,8 @@ const inspectedPeersMax = 1_000;
  * The limit on the total size of the replies to one `collect()` call. It is divided evenly among the peers.
  */
 const allRepliesMaxBytes = 4 * 1024 * 1024;
-const replyMinBytes = 4 * 1024;
-const replyMaxBytes = 256 * 1024;
+const peerMinBytes = 4 * 1024;
+const peerMaxBytes = 256 * 1024;
 /** How long this node caches its own inspection, because many nodes may request it at the same time. */
 const inspectionCacheMs = 500;
 
@@ -156,7 +156,7 @@ export class Inspector {
   request(nodeId: NodeId): boolean {
     if (this.#rpc.isStopped || this.#rpc.checkPeerSupport(nodeId) !== 'supported') return false;
     // `collect()` never uses the request id 0, so this reply can't be mistaken for a reply to `collect()`.
-    this.#rpc.send(nodeId, 0, replyMaxBytes);
+    this.#rpc.send(nodeId, 0, peerMaxBytes);
     return true;
   }
 
@@ -176,7 +176,7 @@ export class Inspector {
     const nowMs = runtime.monotonicMs();
     if (this.#cachedInspection === undefined || nowMs - this.#cachedInspection.atMs >= inspectionCacheMs)
       this.#cachedInspection = { atMs: nowMs, inspection: inspect() };
-    const limitBytes = Math.min(Math.max(maxBytes, replyMinBytes), replyMaxBytes, channel.frameMaxBytes);
+    const limitBytes = Math.min(Math.max(maxBytes, peerMinBytes), peerMaxBytes, channel.frameMaxBytes);
     const reply = encodeReply({ answers: id, node: this.#cachedInspection.inspection }, limitBytes);
     if (reply !== undefined) this.#rpc.reply(from, reply);
   }

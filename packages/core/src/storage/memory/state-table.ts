@@ -80,7 +80,7 @@ export class StateTable {
   readonly items: ItemTable = new ItemTable();
   readonly #retainsWrites: boolean;
 
-  /** With `retainsWrites`, `write` may retain its bytes instead of a copy, so they must never change. */
+  /** With `retainsWrites`, the table may keep the array that is passed to `write`, so the caller must not modify it. */
   constructor(options?: { readonly retainsWrites?: boolean | undefined }) {
     this.#retainsWrites = options?.retainsWrites ?? false;
   }
