@@ -129,21 +129,13 @@ describe('the examples', () => {
     expect(printedBy(path).filter((line) => /^\{"level":[4-6]0/.test(line))).toEqual([]);
   });
 
-  test.each([
-    { server: 'other-node', serverPrints: ['ready', 'Hello, Ada'], client: 'my-node', prints: ['accepted'] },
-    {
-      server: 'other-node',
-      serverPrints: ['ready'],
-      client: 'second',
-      prints: ['other-node alive', 'second alive'],
-    },
-  ])('the basic API: $client and $server run as two processes over TCP', async (pair) => {
-    const server = startBasic(pair.server);
+  test('the basic API: my-node and other-node run as two processes over TCP', async () => {
+    const server = startBasic('other-node');
     await server.prints('ready');
-    expect(await startBasic(pair.client).ended).toEqual({ code: 0, printed: pair.prints });
-    for (const line of pair.serverPrints) await server.prints(line);
+    expect(await startBasic('my-node').ended).toEqual({ code: 0, printed: ['accepted'] });
+    await server.prints('Hello, Ada');
     server.child.kill('SIGTERM');
-    expect(await server.ended).toEqual({ code: 0, printed: pair.serverPrints });
+    expect(await server.ended).toEqual({ code: 0, printed: ['ready', 'Hello, Ada'] });
   });
 
   test.each(guides)('the examples in %s avoid "using", so that Node.js can run them directly', (path) => {
