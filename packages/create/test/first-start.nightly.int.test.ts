@@ -1,15 +1,15 @@
 // Starts new nodes of generated applications behind PgBouncer, and while the node with the data is down.
 
-import { beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { run } from '../../../tools/release/packing.ts';
 import { freePorts } from '../../../tools/testing/free-port.ts';
+import { hasBouncer } from '../../postgres/test/bouncer.int.ts';
 import { hasPostgres, PostgresServer } from '../../postgres/test/server.int.ts';
 import { GeneratedApps, kill } from './generated-apps.int.ts';
 import { linkWorkspace } from './installs.int.ts';
 import { get, patiently, postUntilAnswered, tea, untilReady } from './shopping.int.ts';
 
-vi.hoisted(() => vi.stubEnv('BEHIND', 'pgbouncer'));
-
+const hasServers = hasPostgres && hasBouncer();
 const apps = new GeneratedApps({ raft: [], postgres: ['postgres'] }, linkWorkspace);
 const imageOf = (name: string) => ({ file: 'dist/main.js', cwd: apps.folderOf(name), env: {} });
 beforeAll(() => {
@@ -25,8 +25,8 @@ function query(url: string | undefined, sql: string): string {
   return run(apps.folderOf('postgres'), 'env', ...command);
 }
 
-test.skipIf(!hasPostgres)('the application runs behind PgBouncer, and its statements time out', async () => {
-  const server = new PostgresServer();
+test.skipIf(!hasServers)('the application runs behind PgBouncer, and its statements time out', async () => {
+  const server = new PostgresServer(undefined, { isBehindBouncer: true });
   onTestFinished(() => server.remove());
   await server.start();
   const app = await apps.start(imageOf('postgres'), { DATABASE_URL: server.connectionString });

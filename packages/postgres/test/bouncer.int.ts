@@ -1,5 +1,5 @@
-// Runs PgBouncer in transaction mode in front of the test server when BEHIND=pgbouncer, so that each
-// transaction may use a different connection.
+// Runs PgBouncer in transaction mode in front of the test server, so that each transaction may use a different
+// connection. BEHIND=pgbouncer makes that the default for every test server.
 
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -15,12 +15,20 @@ interface Found {
 
 export const isBouncerWanted = process.env['BEHIND'] === 'pgbouncer';
 const finder = fileURLToPath(new URL('../../../tools/servers/pgbouncer.mjs', import.meta.url));
-const { folder, libraries, why }: Found = isBouncerWanted
-  ? (JSON.parse(spawnSync(process.execPath, [finder], { encoding: 'utf8' }).stdout) as Found)
-  : {};
-/** True if PgBouncer was requested but is not installed, in which case the tests are skipped. */
-export const isBouncerMissing = isBouncerWanted && folder === undefined;
-if (isBouncerMissing) console.warn(`\n  !! The tests behind PgBouncer are SKIPPED: ${why}.\n`);
+let found: Found | undefined;
+
+/** Looks for PgBouncer on first use, because the search may download it. */
+function find(): Found {
+  found ??= JSON.parse(spawnSync(process.execPath, [finder], { encoding: 'utf8' }).stdout) as Found;
+  return found;
+}
+
+/** Returns whether PgBouncer is available, and warns if it isn't. */
+export function hasBouncer(): boolean {
+  const { folder, why } = find();
+  if (folder === undefined) console.warn(`\n  !! The tests behind PgBouncer are SKIPPED: ${why}.\n`);
+  return folder !== undefined;
+}
 
 /** PgBouncer rejects a role that is not in its auth file, so this lists every role with which a test logs in. */
 const loginRoles = ['shop', 'clerk', 'guest', 'keeper', 'visitor', 'writer', 'legacy'];
@@ -50,6 +58,7 @@ export class Bouncer {
     writeFileSync(roles, loginRoles.map((role) => `"${role}" ""\n`).join(''));
     if (this.#user !== undefined)
       for (const path of [this.socketDir, config, roles]) chownSync(path, this.#user.uid, this.#user.gid);
+    const { folder, libraries } = find();
     const bouncer = spawn(join(folder ?? '', 'pgbouncer'), [config], {
       ...this.#user,
       cwd: this.socketDir,

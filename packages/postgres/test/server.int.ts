@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-import { Bouncer, isBouncerMissing, isBouncerWanted } from './bouncer.int.ts';
+import { Bouncer, hasBouncer, isBouncerWanted } from './bouncer.int.ts';
 
 const finder = fileURLToPath(new URL('../../../tools/servers/postgres.mjs', import.meta.url));
 const found = JSON.parse(spawnSync(process.execPath, [finder], { encoding: 'utf8' }).stdout) as {
@@ -20,7 +20,7 @@ const found = JSON.parse(spawnSync(process.execPath, [finder], { encoding: 'utf8
 const { folder = '', libraries = '', user } = found;
 
 /** Whether PostgreSQL is available. Tests that need it are reported as skipped otherwise. */
-export const hasPostgres: boolean = found.folder !== undefined && !isBouncerMissing;
+export const hasPostgres: boolean = found.folder !== undefined && (!isBouncerWanted || hasBouncer());
 if (found.folder === undefined)
   console.warn(`\n  !! The tests against a real PostgreSQL are SKIPPED: ${found.why}.\n`);
 
@@ -42,11 +42,12 @@ export const copyDatabaseSql = (from: string, to: string): readonly string[] => 
 
 export class PostgresServer {
   readonly dir = mkdtempSync(join(tmpdir(), 'actor-pg-'));
-  readonly #bouncer = isBouncerWanted ? new Bouncer(this.dir, user) : undefined;
+  readonly #bouncer: Bouncer | undefined;
   #process: ChildProcess | undefined;
 
   /** @param origin - A stopped server whose data directory is copied. */
-  constructor(origin?: PostgresServer) {
+  constructor(origin?: PostgresServer, { isBehindBouncer = isBouncerWanted } = {}) {
+    this.#bouncer = isBehindBouncer ? new Bouncer(this.dir, user) : undefined;
     if (user !== undefined) chownSync(this.dir, user.uid, user.gid);
     if (origin !== undefined) {
       const { status, stderr } = spawnSync('cp', ['-a', origin.#data, this.#data], { encoding: 'utf8' });
