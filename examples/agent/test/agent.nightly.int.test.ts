@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { faultyProxy } from '../../../packages/gateway/test/faulty-proxy.int.ts';
 import { hasChromium, launch } from '../../../packages/ops/test/chromium.int.ts';
-import { freePorts } from '../../../tools/testing/free-port.ts';
+import { freePorts } from '../../../tools/testing/free-port.mjs';
 
 const main = fileURLToPath(new URL('../dist/main.js', import.meta.url));
 const timeout = 150_000;

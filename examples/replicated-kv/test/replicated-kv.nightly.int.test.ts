@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { Program } from '../../../tools/program.ts';
-import { freePorts } from '../../../tools/testing/free-port.ts';
+import { freePorts } from '../../../tools/testing/free-port.mjs';
 import { ask, names, type Reply } from './store.int.ts';
 
 const folder = fileURLToPath(new URL('..', import.meta.url));

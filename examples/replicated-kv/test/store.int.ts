@@ -6,7 +6,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Proxy } from '../../../packages/cluster/test/processes/proxy.int.ts';
 import { Program } from '../../../tools/program.ts';
-import { freePorts } from '../../../tools/testing/free-port.ts';
+import { freePorts } from '../../../tools/testing/free-port.mjs';
 
 export const names = ['a', 'b', 'c'] as const;
 const main = fileURLToPath(new URL('../dist/main.js', import.meta.url));

@@ -2,7 +2,7 @@
 
 import { beforeAll, expect, onTestFinished, test } from 'vitest';
 import { run } from '../../../tools/release/packing.ts';
-import { freePorts } from '../../../tools/testing/free-port.ts';
+import { freePorts } from '../../../tools/testing/free-port.mjs';
 import { hasBouncer } from '../../postgres/test/bouncer.int.ts';
 import { hasPostgres, PostgresServer } from '../../postgres/test/server.int.ts';
 import { GeneratedApps, kill } from './generated-apps.int.ts';

@@ -10,7 +10,7 @@ import { createInterface } from 'node:readline';
 import { afterAll, afterEach, beforeAll, vi } from 'vitest';
 import { Program, type StartOptions } from '../../../tools/program.ts';
 import { run } from '../../../tools/release/packing.ts';
-import { freePorts } from '../../../tools/testing/free-port.ts';
+import { freePorts } from '../../../tools/testing/free-port.mjs';
 import { root } from '../../../tools/workspace.ts';
 import type { Feature } from '../src/arguments.ts';
 import { type Image, linkPackages, readManifest, type Variables } from './containers.int.ts';

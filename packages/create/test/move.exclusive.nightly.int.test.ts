@@ -7,7 +7,7 @@ import { createReadStream, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { expect, test } from 'vitest';
-import { freePorts } from '../../../tools/testing/free-port.ts';
+import { freePorts } from '../../../tools/testing/free-port.mjs';
 import { buildImage, type Image, type Variables } from './containers.int.ts';
 import { GeneratedApps, kill, type RunningApp } from './generated-apps.int.ts';
 import { checkOut, get, patiently, post, postUntilAnswered, untilReady } from './shopping.int.ts';

@@ -4,7 +4,7 @@
 import { once } from 'node:events';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { freePorts } from '../../../tools/testing/free-port.ts';
+import { freePorts } from '../../../tools/testing/free-port.mjs';
 import { read } from '../../../tools/workspace.ts';
 import { parseVariables, type Variables } from './containers.int.ts';
 import type { GeneratedApps, RunningApp } from './generated-apps.int.ts';

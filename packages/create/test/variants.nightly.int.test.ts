@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
 import { type Program } from '../../../tools/program.ts';
 import { run, tool } from '../../../tools/release/packing.ts';
-import { freePorts } from '../../../tools/testing/free-port.ts';
+import { freePorts } from '../../../tools/testing/free-port.mjs';
 import { root } from '../../../tools/workspace.ts';
 import { type Feature, features } from '../src/arguments.ts';
 import { buildImage, type Image, readManifest, readServices } from './containers.int.ts';

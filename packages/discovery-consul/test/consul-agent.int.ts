@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { freePorts } from '../../../tools/testing/free-port.ts';
+import { freePorts } from '../../../tools/testing/free-port.mjs';
 
 const finder = fileURLToPath(new URL('../../../tools/servers/consul.mjs', import.meta.url));
 const found = JSON.parse(spawnSync(process.execPath, [finder], { encoding: 'utf8' }).stdout) as {

@@ -6,7 +6,7 @@ import { realTime } from '@actor/core/testkit';
 import { tcp } from '@actor/transport-tcp';
 import { beforeEach, expect, onTestFinished, test } from 'vitest';
 import { dns, type DnsOptions } from '../src/index.ts';
-import { freePort } from '../../../tools/testing/free-port.ts';
+import { freePort } from '../../../tools/testing/free-port.mjs';
 import { NameServer } from './name-server.int.ts';
 
 const time = realTime(systemRuntime());

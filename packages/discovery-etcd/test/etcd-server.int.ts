@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { freePorts } from '../../../tools/testing/free-port.ts';
+import { freePorts } from '../../../tools/testing/free-port.mjs';
 
 const finder = fileURLToPath(new URL('../../../tools/servers/etcd.mjs', import.meta.url));
 const found = JSON.parse(spawnSync(process.execPath, [finder], { encoding: 'utf8' }).stdout) as {

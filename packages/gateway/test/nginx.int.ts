@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, vi } from 'vitest';
 import { Authority } from '../../transport-tcp/test/certificates.ts';
-import { freePort } from '../../../tools/testing/free-port.ts';
+import { freePort } from '../../../tools/testing/free-port.mjs';
 import { waitOptions } from './http.int.ts';
 
 const inRepository = (path: string): string => fileURLToPath(new URL(`../../../${path}`, import.meta.url));

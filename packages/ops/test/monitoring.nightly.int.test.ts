@@ -12,7 +12,7 @@ import { tcp } from '@actor/transport-tcp';
 import { workflow, workflows } from '@actor/workflow';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { admin, prometheus } from '../src/index.ts';
-import { freePorts } from '../../../tools/testing/free-port.ts';
+import { freePorts } from '../../../tools/testing/free-port.mjs';
 
 const finder = fileURLToPath(new URL('../../../tools/servers/prometheus.mjs', import.meta.url));
 const found = JSON.parse(spawnSync(process.execPath, [finder], { encoding: 'utf8' }).stdout) as {

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { hasChromium, launch } from '../../../packages/ops/test/chromium.int.ts';
 import { Program } from '../../program.ts';
 import { npmInstall, pack, run } from '../../release/packing.ts';
-import { freePort } from '../../testing/free-port.ts';
+import { freePort } from '../../testing/free-port.mjs';
 import { entryPoints, read } from '../../workspace.ts';
 
 vi.setConfig({ testTimeout: 400_000, hookTimeout: 600_000 });

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { npmInstall, pack, run } from '../../release/packing.ts';
-import { freePorts } from '../../testing/free-port.ts';
+import { freePorts } from '../../testing/free-port.mjs';
 import { listFiles, read, root } from '../../workspace.ts';
 import { examples, runPages } from './examples.int.ts';
 

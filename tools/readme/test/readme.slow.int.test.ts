@@ -8,7 +8,7 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { freePorts } from '../../testing/free-port.ts';
+import { freePorts } from '../../testing/free-port.mjs';
 import { packages, read, root, sources, listFiles } from '../../workspace.ts';
 import { examples, type Run, runPages } from './examples.int.ts';
 

@@ -11,7 +11,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { createViteServer } from 'vitest/node';
 import { compileScript, parse } from 'vue/compiler-sfc';
 import { hasChromium, launch } from '../../../packages/ops/test/chromium.int.ts';
-import { freePorts } from '../../testing/free-port.ts';
+import { freePorts } from '../../testing/free-port.mjs';
 import { read, root } from '../../workspace.ts';
 
 const scratch = join(root, 'tools/readme/node_modules/.cache/web-page');

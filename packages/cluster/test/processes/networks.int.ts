@@ -2,7 +2,7 @@
 // runs as root, and proxies otherwise.
 
 import { execFileSync } from 'node:child_process';
-import { freePort } from '../../../../tools/testing/free-port.ts';
+import { freePort } from '../../../../tools/testing/free-port.mjs';
 import { Proxy } from './proxy.int.ts';
 
 export interface Network {

@@ -8,7 +8,7 @@ import { afterEach, describe, expect, test } from 'vitest';
 import { ask, protocol, tell } from '@actor/core';
 import { tcp } from '@actor/transport-tcp';
 import type { ClusterConfig } from '../../src/index.ts';
-import { freePort } from '../../../../tools/testing/free-port.ts';
+import { freePort } from '../../../../tools/testing/free-port.mjs';
 import { portOf, ProcessWorld, secret, time, type Child } from './process-world.int.ts';
 import { Proxy } from './proxy.int.ts';
 

@@ -4,7 +4,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { actor, ask, protocol, systemRuntime, tell, type ActorRef } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
 import { tcp, type TcpOptions } from '@actor/transport-tcp';
-import { freePort } from '../../../../tools/testing/free-port.ts';
+import { freePort } from '../../../../tools/testing/free-port.mjs';
 import {
   portOf,
   ProcessWorld,

@@ -3,8 +3,8 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { Child } from '../child.ts';
+import { freePorts } from '../free-ports.ts';
 import { load, machine } from '../machine.ts';
-import { freePorts } from '../raft/cluster.ts';
 import { formatTable } from '../table.ts';
 import { stepsPerMs } from './compute.ts';
 import type { BalanceResponse, BalanceRequest } from './member.ts';

@@ -1,10 +1,10 @@
 // Runs the tutorial's shop on three nodes in this process, with TCP and real files, and measures one operation.
 import { ClusterManager } from '@actor/cluster';
 import { type App, createApp } from 'example-tickets/dist/app.js';
+import { freePorts } from '../free-ports.ts';
 import { pollUntil } from '../poll.ts';
 import { Database } from '../postgres/database.ts';
 import { descendantsProcessorMs } from '../process-tree.ts';
-import { freePorts } from '../raft/cluster.ts';
 import { loadPlugins, type PluginOptions } from '../request/plugins.ts';
 import { type Assignment, inParallel, type PreparedWorkload } from '../workload.ts';
 import { operations } from './operations.ts';

@@ -4,9 +4,9 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { Child } from '../child.ts';
 import { formatNumber } from '../figure.ts';
+import { freePorts } from '../free-ports.ts';
 import { load, machine } from '../machine.ts';
 import { cacheDir } from '../on-disk.ts';
-import { freePorts } from '../raft/cluster.ts';
 import { formatTable } from '../table.ts';
 import type { LargeRequest, LargeResponse, MemberOptions } from './member.ts';
 

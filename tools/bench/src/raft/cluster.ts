@@ -1,6 +1,4 @@
 // The interface that a three-member replicated store implements in the Raft benchmark.
-import { once } from 'node:events';
-import { createServer, type AddressInfo } from 'node:net';
 import type { Sample } from '../workload.ts';
 import type { Load } from './store.ts';
 
@@ -19,15 +17,3 @@ export const members = 3;
  * times this duration without hearing from the leader.
  */
 export const electionTimeoutMs = 1_000;
-
-/** Returns `count` distinct free ports. */
-export async function freePorts(count: number): Promise<readonly number[]> {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'));
-  const ports: number[] = [];
-  for (const server of servers) {
-    if (!server.listening) await once(server, 'listening');
-    ports.push((server.address() as AddressInfo).port);
-  }
-  for (const server of servers) server.close();
-  return ports;
-}

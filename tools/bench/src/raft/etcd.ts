@@ -3,9 +3,10 @@ import { type ChildProcess, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { freePorts } from '../free-ports.ts';
 import { type ServerCommand, startServer } from '../server-process.ts';
 import type { Sample } from '../workload.ts';
-import { type Cluster, electionTimeoutMs, freePorts, members } from './cluster.ts';
+import { type Cluster, electionTimeoutMs, members } from './cluster.ts';
 import { EtcdClient } from './etcd-client.ts';
 import { fill, load, type Load, waitForWrite } from './store.ts';
 

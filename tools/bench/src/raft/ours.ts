@@ -1,8 +1,9 @@
 // Runs three processes with one @actor/raft node each. The clients run inside one of them, as in a real
 // application.
 import { Child } from '../child.ts';
+import { freePorts } from '../free-ports.ts';
 import type { Sample } from '../workload.ts';
-import { type Cluster, freePorts, members } from './cluster.ts';
+import { type Cluster, members } from './cluster.ts';
 import type { MemberRequest } from './member.ts';
 import type { NodeOptions } from './node.ts';
 import type { Load } from './store.ts';

@@ -1,9 +1,9 @@
 // Manages the server processes of one contender, and their database. All of them are descendants of this
 // process, which only generates the load.
 import { Child } from '../child.ts';
+import { freePorts } from '../free-ports.ts';
 import { pollUntil } from '../poll.ts';
 import { Database } from '../postgres/database.ts';
-import { freePorts } from '../raft/cluster.ts';
 import type { Counts, ServerOptions, Usage } from './contender.ts';
 import type { ServerRequest, ServerResponse } from './server.ts';
 

@@ -3,7 +3,8 @@ import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
-import { freePorts, members } from '../raft/cluster.ts';
+import { freePorts } from '../free-ports.ts';
+import { members } from '../raft/cluster.ts';
 import type { MemberOptions } from './member.ts';
 import { isReady } from './ready.ts';
 

@@ -1,10 +1,10 @@
 // Runs the shop's three processes, and their database if they use one.
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { Child } from '../child.ts';
+import { freePorts } from '../free-ports.ts';
 import { cacheDir } from '../on-disk.ts';
 import { pollUntil } from '../poll.ts';
 import { Server } from '../postgres/server.ts';
-import { freePorts } from '../raft/cluster.ts';
 import type { MemberRequest, MemberStatus } from './member.ts';
 
 export interface Nodes {

@@ -2,9 +2,9 @@
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { setTimeout as pause } from 'node:timers/promises';
 import { Child } from '../child.ts';
+import { freePorts } from '../free-ports.ts';
 import { cacheDir } from '../on-disk.ts';
 import { Server } from '../postgres/server.ts';
-import { freePorts } from '../raft/cluster.ts';
 import type { Calls, MemberOptions, Store, TrialRequest } from './member.ts';
 
 type Answer<K extends keyof Calls> = Promise<Awaited<ReturnType<Calls[K]>>>;

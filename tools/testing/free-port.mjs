@@ -5,14 +5,18 @@
 // tests never get the same port, even while a server restarts.
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
-import { createServer, type Server } from 'node:net';
+import { createServer } from 'node:net';
 
 const firstPort = 16_000;
 const blockSize = 16;
 const blockCount = 1_000;
 
-/** Reserves consecutive ports of 127.0.0.1 for this process. */
-export async function freePorts(count: number): Promise<readonly number[]> {
+/**
+ * Reserves consecutive ports of 127.0.0.1 for this process.
+ * @param {number} count
+ * @returns {Promise<readonly number[]>}
+ */
+export async function freePorts(count) {
   if (count >= blockSize) throw new RangeError(`One call can reserve ${blockSize - 1} ports, not ${count}.`);
   const start = randomInt(blockCount);
   for (let attempt = 0; attempt < blockCount; attempt += 1) {
@@ -25,25 +29,29 @@ export async function freePorts(count: number): Promise<readonly number[]> {
 }
 
 /** Reserves one port of 127.0.0.1 for this process. */
-export async function freePort(): Promise<number> {
+export async function freePort() {
   const [port = 0] = await freePorts(1);
   return port;
 }
 
-async function isFree(port: number): Promise<boolean> {
+/** @param {number} port */
+async function isFree(port) {
   const server = await tryListen(port);
   if (server !== undefined) await once(server.close(), 'close');
   return server !== undefined;
 }
 
-/** Returns a listener that doesn't keep the process alive, or undefined if the port is in use. */
-async function tryListen(port: number): Promise<Server | undefined> {
+/**
+ * Returns a listener that doesn't keep the process alive, or undefined if the port is in use.
+ * @param {number} port
+ */
+async function tryListen(port) {
   const server = createServer((socket) => socket.destroy()).listen(port, '127.0.0.1');
   try {
     await once(server, 'listening');
     return server.unref();
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'EADDRINUSE') return undefined;
+    if (error.code === 'EADDRINUSE') return undefined;
     throw error;
   }
 }
