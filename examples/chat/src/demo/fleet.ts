@@ -1,8 +1,6 @@
 // Manages the three node processes, reports their status and performs rolling deploys.
 
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
-import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import { NodeProcess } from './node-process.ts';
 import type { FleetStatus } from './status.ts';
@@ -41,12 +39,4 @@ export class Fleet {
     }
     this.#isDeploying = false;
   }
-}
-
-export async function freePorts(count: number): Promise<number[]> {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'));
-  await Promise.all(servers.map((server) => once(server, 'listening')));
-  const ports = servers.map((server) => (server.address() as AddressInfo).port);
-  await Promise.all(servers.map((server) => once(server.close(), 'close')));
-  return ports;
 }
