@@ -8,7 +8,7 @@ test('the ports of the nodes are below the ephemeral range, where any connection
 });
 
 test('two demos get different ports, although no node listens yet', async () => {
-  const ports = await Promise.all([reservePorts(3), reservePorts(3)]);
+  const ports = [await reservePorts(3), await reservePorts(3)];
   expect(new Set(ports.flat()).size).toBe(6);
 });
 
