@@ -1,6 +1,7 @@
 // The public packages that a node needs, one namespace for each. A release has a bundle of this file, so that a test can run any
 // application on that release. `releasedPackages` in `programs.mjs` loads it. Existing names must not change.
 export * as client from '@actor/client';
+export * as clientFetch from '@actor/client/fetch';
 export * as cluster from '@actor/cluster';
 export * as core from '@actor/core';
 export * as coreTestkit from '@actor/core/testkit';
