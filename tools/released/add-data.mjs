@@ -21,5 +21,8 @@ await build({
   plugins: [keepUrls],
   output: { file },
 });
+// Runs store the stacks of their errors, which must not name the folder of this checkout.
+Error.prepareStackTrace = (error, frames) =>
+  [error, ...frames].join('\n    at ').replaceAll(path('../..'), '/');
 const { writeFixtures } = await import(pathToFileURL(file).href);
 await writeFixtures(folder);

@@ -8,8 +8,10 @@ import { fileStorage, raft } from '@actor/raft';
 import { lmdbReplica, lmdbStateStore, lmdbStorage } from '@actor/storage-lmdb';
 import { memory, memoryFabric } from '@actor/transport-memory';
 import { type Call, type Environment, install, journal } from './application.ts';
+import { installMeters } from './meters.ts';
 import { installOrders } from './orders.ts';
 import { installPurchases } from './purchases.ts';
+import { installTrips } from './trips.ts';
 import { installWallets } from './wallets.ts';
 
 /**
@@ -36,6 +38,8 @@ export interface DeploymentOptions {
   readonly hasShop: boolean;
   /** Whether the nodes also host tills and purchases, which the data before release e2d6e482 lacks. */
   readonly hasPurchases: boolean;
+  /** Whether the nodes also host meters and trips, which the data before release 0b41224a lacks. */
+  readonly hasTravel: boolean;
 }
 
 export type AppNode = Awaited<ReturnType<Deployment['start']>>;
@@ -51,6 +55,13 @@ export type PurchasesNode = AppNode & NonNullable<AppNode['checkout']>;
 export function withPurchases(node: AppNode): PurchasesNode {
   if (node.checkout === undefined) throw new Error('The deployment was started without `hasPurchases`.');
   return { ...node, ...node.checkout };
+}
+
+export type TravelNode = AppNode & NonNullable<AppNode['travel']>;
+
+export function withTravel(node: AppNode): TravelNode {
+  if (node.travel === undefined) throw new Error('The deployment was started without `hasTravel`.');
+  return { ...node, ...node.travel };
 }
 
 export class Deployment {
@@ -110,10 +121,14 @@ export class Deployment {
         }
       : undefined;
     const checkout = this.#options.hasPurchases ? installPurchases(cluster, store, environment) : undefined;
+    const travel = this.#options.hasTravel
+      ? { ...installMeters(cluster, store, environment), ...installTrips(cluster, store, environment) }
+      : undefined;
     return {
       ...application,
       shop,
       checkout,
+      travel,
       storeName,
       cluster,
       db,

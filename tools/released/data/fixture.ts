@@ -23,6 +23,19 @@ export interface Observed {
   readonly shop?: ObservedShop;
   /** Absent before release e2d6e482. */
   readonly purchases?: Observed['jobs'];
+  /** Absent before release 0b41224a. */
+  readonly travel?: ObservedTravel;
+}
+
+export interface ObservedTravel {
+  /** What waits in a long backoff. */
+  readonly backoff: {
+    readonly messages: readonly ShownOutboxMessage[];
+    readonly reminders: readonly Reminder[];
+  };
+  readonly trips: Observed['jobs'];
+  /** The runs whose deadline is two days away. */
+  readonly tours: Observed['jobs'];
 }
 
 export interface ObservedShop {

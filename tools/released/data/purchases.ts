@@ -23,10 +23,10 @@ const tillMessages = {
   close: ask<void, number[]>(),
   entries: ask<void, number[]>(),
 };
-const Till = protocol('till', tillMessages);
+export const Till = protocol('till', tillMessages);
 /** No node hosts depots before version 2, or vaults before version 3, so calls to them wait in the outbox. */
 const Depot = protocol('depot', tillMessages);
-const Vault = protocol('vault', tillMessages);
+export const Vault = protocol('vault', tillMessages);
 
 const purchaseMessages = { run: ask<string, unknown>(), approve: tell() };
 const Purchase = protocol('purchase', purchaseMessages);

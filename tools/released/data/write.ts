@@ -18,12 +18,17 @@ import {
   Deployment,
   withPurchases,
   withShop,
+  withTravel,
   writtenMs,
 } from './deployment.ts';
 import type { Fixture, Observed } from './fixture.ts';
 import { waitUntil } from './wait-until.ts';
+import { failReminder, longBackoffFailures, writeMeters } from './write-meters.ts';
 import { writeFirstPurchasesVersion, writePurchases } from './write-purchases.ts';
 import { writeFirstShopVersion, writeShop } from './write-shop.ts';
+import { writeFirstTripsVersion, writeTrips } from './write-trips.ts';
+
+const hourMs = 3_600_000;
 
 /** Writes the data of application version 1, which runs on one node and shuts down gracefully. */
 async function writeFirstVersion({ accounts, jobs, journal }: AppNode): Promise<void> {
@@ -133,6 +138,7 @@ async function writeSecondVersion(node: AppNode, { calls }: Deployment, location
   // The long line is more than `snapshotAfterBytes`, so the group has a snapshot and an entry after it.
   for (const line of ['long'.padEnd(5_000), 'last']) await journal.propose(Buffer.from(line));
   const { token: lockToken } = await cluster.lock('audit');
+  const backoff = await writeMeters(withTravel(node));
   await writeEntities(node);
   await db?.once('invoice-1', async () => ({ number: 1 }), { keepMs: 36_500 * dayMs });
   // Reading events gives them positions. The event of `late` has none yet.
@@ -143,6 +149,7 @@ async function writeSecondVersion(node: AppNode, { calls }: Deployment, location
   const batches = await writeBatches(node);
   const shop = await writeShop(withShop(node), location, hasCalled);
   const purchases = await writePurchases(withPurchases(node), hasCalled);
+  const travel = { backoff, ...(await writeTrips(withTravel(node))) };
 
   const readByKey = async <T>(keys: readonly string[], read: (key: string) => Promise<T>) =>
     Object.fromEntries(await Promise.all(keys.map(async (key) => [key, await read(key)] as const)));
@@ -152,6 +159,7 @@ async function writeSecondVersion(node: AppNode, { calls }: Deployment, location
     batches,
     shop,
     purchases,
+    travel,
     epoch: await accounts.get('saved').ask.epoch(),
     reminders: await readByKey(['reminded', 'stateless', 'failed'], (id) => accounts.reminders(id)),
     jobs: await readByKey(ids, async (id) => ({
@@ -190,28 +198,35 @@ const dump = (connectionString: string): string =>
   }).replaceAll(/^\\(un)?restrict .*$/gm, '');
 
 async function write(backend: Backend, location: string): Promise<Fixture> {
-  const first = new Deployment({
-    backend,
-    location,
-    version: 1,
-    startMs: writtenMs - 3_600_000,
-    hasShop: true,
-    hasPurchases: true,
-  });
+  const deploy = (version: 1 | 2, startMs: number) =>
+    new Deployment({
+      backend,
+      location,
+      version,
+      startMs,
+      hasShop: true,
+      hasPurchases: true,
+      hasTravel: true,
+    });
+
+  // Each restart skips one backoff of a failing reminder. The two deployments below add a failure each.
+  let failures = 0;
+  while (failures < longBackoffFailures - 2) {
+    const earlier = deploy(1, writtenMs - (longBackoffFailures - failures) * hourMs);
+    failures = await failReminder(withTravel(await earlier.start('a')), failures);
+    await earlier.stop();
+  }
+
+  const first = deploy(1, writtenMs - hourMs);
   const firstNode = await first.start('a');
+  await failReminder(withTravel(firstNode), failures);
   await writeFirstVersion(firstNode);
   await writeFirstShopVersion(withShop(firstNode));
   await writeFirstPurchasesVersion(withPurchases(firstNode));
+  await writeFirstTripsVersion(withTravel(firstNode));
   await first.stop();
 
-  const second = new Deployment({
-    backend,
-    location,
-    version: 2,
-    startMs: writtenMs,
-    hasShop: true,
-    hasPurchases: true,
-  });
+  const second = deploy(2, writtenMs);
   const node = await second.startAll();
   if (backend === 'raft-cluster') await waitForThreeNodes(node);
   const observed = await writeSecondVersion(node, second, location);

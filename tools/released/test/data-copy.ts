@@ -93,6 +93,7 @@ export function open(
       startMs: writtenMs + options.afterMs,
       hasShop: fixture.observed.shop !== undefined,
       hasPurchases: fixture.observed.purchases !== undefined,
+      hasTravel: fixture.observed.travel !== undefined,
     });
     node = await deployment.startAll();
   });

@@ -5,8 +5,10 @@ import { dayMs } from '../data/application.ts';
 import type { Backend } from '../data/deployment.ts';
 import type { Fixture } from '../data/fixture.ts';
 import { describeFixtures, eventually, longTimeout, open } from './data-copy.ts';
+import { testMetersThreeDaysLater } from './data-meters.ts';
 import { testPurchases } from './data-purchases.ts';
 import { testShopThreeDaysLater } from './data-shop.ts';
+import { testDeadlines, testTripEnds, testTripUndos } from './data-trips.ts';
 
 function testThreeDaysLater(fixture: Fixture, backend: Backend, release: string): void {
   const copy = open(fixture, backend, {
@@ -71,6 +73,11 @@ function testThreeDaysLater(fixture: Fixture, backend: Backend, release: string)
 
   if (fixture.observed.shop !== undefined) testShopThreeDaysLater(copy, fixture.observed.shop);
   if (fixture.observed.purchases !== undefined) testPurchases(copy, fixture.observed.purchases);
+  if (fixture.observed.travel === undefined) return;
+  testDeadlines(copy, fixture.observed.travel);
+  testMetersThreeDaysLater(copy);
+  testTripEnds(copy);
+  testTripUndos(copy);
 }
 
 describeFixtures('three days later', testThreeDaysLater);

@@ -7,8 +7,10 @@ import { profile } from '../data/application.ts';
 import type { Backend } from '../data/deployment.ts';
 import type { Fixture } from '../data/fixture.ts';
 import { describeFixtures, eventually, longTimeout, open } from './data-copy.ts';
+import { testMeters } from './data-meters.ts';
 import { testPurchases, testReplies } from './data-purchases.ts';
 import { testOrders, testOutbox, testWallets } from './data-shop.ts';
+import { testIdleTrips, testTripEnds, testTripUndos } from './data-trips.ts';
 
 function testOneMinuteLater(fixture: Fixture, backend: Backend, release: string): void {
   const { observed } = fixture;
@@ -176,10 +178,17 @@ function testOneMinuteLater(fixture: Fixture, backend: Backend, release: string)
     testPurchases(copy, observed.purchases);
   }
 
+  if (observed.travel !== undefined) {
+    testMeters(copy, observed.travel);
+    testIdleTrips(copy, observed.travel);
+    testTripEnds(copy);
+    testTripUndos(copy);
+  }
+
   test('no completed workflow step runs again, and no timer fires early', () => {
     const completed =
-      /^(?!new |erased )\S+ (reserve|charge|ship|fast|quick|one|two|undo ship=ship)$|^caught work$/;
-    const early = /^(reminded|stateless|retrying|timing-out|delayed|schedule)\b/;
+      /^(?!new |erased )\S+ (reserve|charge|ship|fast|quick|one|two|undo ship=ship)$|^caught work$|^(?!(start|both)-queued )\S+ (book|pay|insure|pack)$/;
+    const early = /^(reminded|stateless|retrying|timing-out|delayed|schedule|due)\b/;
     expect(callNames().filter((name) => completed.test(name) || early.test(name))).toEqual([]);
   });
 
