@@ -197,8 +197,9 @@ export class ActorError extends Error {
     // A newer server may send a code that this version doesn't know.
     const traits = isActorErrorCode(code) ? traitsByCode[code] : permanentUnknownOutcomeTraits;
     // Only the code and the details travel between nodes. The details of a refusal belong to the application.
-    const isStoreOutage = code !== 'ACTOR_REFUSED' && options.details?.['isStoreOutage'] === true;
-    this.retryable = isStoreOutage || (options.retryable ?? traits.retryable);
+    const details = code === 'ACTOR_REFUSED' ? undefined : options.details;
+    const isOutage = details?.['isStoreOutage'] === true || details?.['receiverOutage'] !== undefined;
+    this.retryable = isOutage || (options.retryable ?? traits.retryable);
     this.outcome = options.outcome ?? traits.outcome;
     this.details = options.details ?? {};
     if (options.refusal !== undefined) this.refusal = options.refusal;

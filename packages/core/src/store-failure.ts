@@ -60,7 +60,7 @@ const isOutage = (error: object): boolean =>
   (isActorError(error) ? error.retryable : isError(error));
 
 /** Returns the first result of `read` that is not undefined, for the error and then for each of its causes. */
-function findInCauses<T>(error: unknown, read: (error: object) => T | undefined): T | undefined {
+export function findInCauses<T>(error: unknown, read: (error: object) => T | undefined): T | undefined {
   let current = error;
   try {
     for (let depth = 0; depth < causesMax && typeof current === 'object' && current !== null; depth += 1) {

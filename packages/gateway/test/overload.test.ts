@@ -1,6 +1,8 @@
 import { reliable } from '@actor/client';
+import { ask, durable, memoryStateStore, protocol, tell } from '@actor/core';
 import { overloadedError, withDelivery } from '@actor/core/internal';
 import { expect, test } from 'vitest';
+import { z } from 'zod';
 import { toFailure } from '../src/access/failures.ts';
 import { toHttpStatus } from '../src/http/responses.ts';
 import { Wallet } from './wallet.ts';
@@ -26,4 +28,28 @@ test("a client's reliable ask that is shed retries rarely, and ends unhandled", 
     retryable: true,
   });
   expect(attempts).toBe(2);
+});
+
+test("a client may retry a call whose handler has met a receiver's full backlog", async () => {
+  const world = await World.of('a');
+  const Ledger = protocol('ledger', { note: tell() });
+  const Till = protocol('till', { sell: ask(z.number(), z.void()) });
+  const till = durable(Till, {
+    on: {
+      sell(ctx, count) {
+        for (let left = count; left > 0; left -= 1) ctx.outbox(Ledger, 'main').tell.note();
+      },
+    },
+  });
+  const tills = world.node('a').entities(till, { store: memoryStateStore(), stateLoss: 'accepted' });
+  await world.settle(Promise.all([...Array(20).keys()].map((id) => tills.get(`${id}`).ask.sell(500))));
+  await world.pass(1_000);
+  world.internet.gateways.get('a')?.exposures.add(Till, { messages: ['sell'], to: () => tills.get('ada') });
+  const sale = world.client().client.ref<typeof Till>('till', 'ada').ask.sell(1);
+  expect(await world.failure(sale)).toMatchObject({
+    code: 'ACTOR_MAILBOX_FULL',
+    outcome: 'none',
+    retryable: true,
+  });
+  expect(toHttpStatus(toFailure(await world.failure(tills.get('ada').ask.sell(1))))).toBe(503);
 });

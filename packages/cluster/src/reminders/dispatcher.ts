@@ -1,7 +1,6 @@
 // Sends due reminders to their entities with limited concurrency, and stores the outcome of each.
 
 import { ActorError, isActorError, type Logger, type Runtime } from '@actor/core';
-import { isOverloadedError } from '@actor/core/internal';
 import { backoffMs, pause, Semaphore, storageError } from '@actor/core/plugin';
 import type { Alarm } from './alarm.ts';
 import type { Calendar } from './calendar.ts';
@@ -32,12 +31,14 @@ export interface DispatcherOptions {
 
 /**
  * The maximum number of concurrent reminder deliveries. A delivery that takes longer than `permitHoldMaxMs` stops
- * counting towards this limit, so that slow handlers don't block other reminders.
+ * counting towards this limit, so that slow handlers don't block other reminders. Retries have as many permits of their own.
  */
 const concurrentDeliveriesMax = 50;
 const permitHoldMaxMs = 5_000;
 /** The delay before a reminder that did not reach its entity is sent again. */
 const deliveryRetryMs = 5_000;
+/** The same for a reminder whose handler ran, and met an outage. */
+const outageBackoff = { minMs: deliveryRetryMs, maxMs: 30_000 };
 const warnAfterFailedDeliveries = 10;
 /**
  * The initial delay before an entity that is past its `deleteAt`, but can't be deleted yet, is checked again.
@@ -50,6 +51,7 @@ const failureMessageMaxLength = 100;
 export class Dispatcher {
   readonly #options: DispatcherOptions;
   readonly #deliveryPermits = new Semaphore(concurrentDeliveriesMax);
+  readonly #retryPermits = new Semaphore(concurrentDeliveriesMax);
   /**
    * The deliveries whose outcome has not been stored yet, by shard number. They are not kept on the `Shard`
    * object, which is replaced when the shard's epoch is raised.
@@ -122,7 +124,7 @@ export class Dispatcher {
       if (reminder === undefined || occurrenceKeyOf(reminder) !== occurrenceKeyOf(due)) return done();
       const releasePermit = this.#releasePermitAfterTimeout(alarm, done);
       const failure = await this.#deliver(alarm, reminder);
-      const isMissed = failure !== undefined && isUndelivered(failure);
+      const isMissed = failure !== undefined && (isUndelivered(failure) || hasMetOutage(failure));
       // Store the outcome before releasing the delivery permit. That limits the number of reminders that have
       // been handled but are not yet recorded as done. After a crash, all of those are sent again, and an
       // entity remembers only a limited number of deduplication keys to recognize them.
@@ -132,7 +134,10 @@ export class Dispatcher {
       if (!isMissed) return;
       this.#recordFailedDelivery(alarm, failure);
       stores.index?.handleFailedDelivery(alarm);
-      await pause(runtime, deliveryRetryMs, this.#stopping.signal);
+      const pauseMs = hasMetOutage(failure)
+        ? backoffMs(outageBackoff, alarm.failedDeliveries)
+        : deliveryRetryMs;
+      await pause(runtime, pauseMs, this.#stopping.signal);
     }
   }
 
@@ -195,13 +200,15 @@ export class Dispatcher {
 
   /** Waits for a delivery permit, and resolves with the function that releases it. */
   #acquirePermit(alarm: Alarm): Promise<() => void> {
+    const failures = this.#options.stores.findReminder(alarm)?.course.failures ?? 0;
+    const permits = failures + alarm.failedDeliveries > 0 ? this.#retryPermits : this.#deliveryPermits;
     return new Promise((resolve, reject) => {
       let hasSkipped = false;
       alarm.skipQueue = () => {
         [hasSkipped, alarm.skipQueue] = [true, undefined];
         resolve(() => {});
       };
-      this.#deliveryPermits.acquire().then((done) => {
+      permits.acquire().then((done) => {
         if (hasSkipped) return done();
         alarm.skipQueue = undefined;
         resolve(done);
@@ -268,14 +275,11 @@ export class Dispatcher {
       readonly remote?: { readonly message?: string; readonly code?: unknown };
     };
     const code = remote?.code ?? error.code;
-    const isOutage =
-      error.details['isStoreOutage'] === true ||
-      (typeof code === 'string' && code.startsWith('ACTOR_STORAGE_')) ||
-      isOverloadedError(error.cause);
+    const isOfStore = typeof code === 'string' && code.startsWith('ACTOR_STORAGE_');
     const failure = (remote?.message ?? error.message).slice(0, failureMessageMaxLength);
     const next: ScheduleState = isActorError(error, 'ACTOR_UNKNOWN_MESSAGE')
       ? { ...course, failure, end: 'unknown' }
-      : scheduleAfterFailure(course, recurrence, nowMs, calendar, failure, isOutage);
+      : scheduleAfterFailure(course, recurrence, nowMs, calendar, failure, isOfStore);
     if (next.againMs !== undefined) logger.debug(fields, 'a reminder failed and will be retried');
     else {
       // A recurring reminder may fail on every occurrence, so only its first failure is a warning.
@@ -309,6 +313,12 @@ function withOwnTrace(reminder: StoredReminder): StoredReminder {
   const { traceparent: _parent, tracestate: _state, ...headers } = reminder.headers;
   return { ...reminder, headers };
 }
+
+/** Returns whether the handler has thrown because a store or an actor that it sent to was unavailable or full. */
+const hasMetOutage = ({ code, details }: ActorError): boolean =>
+  code !== 'ACTOR_REFUSED' &&
+  details['method'] !== undefined &&
+  (details['receiverOutage'] !== undefined || details['isStoreOutage'] === true);
 
 /**
  * Returns whether the delivery failed before the handler ran, because the entity can't start yet, is moving,

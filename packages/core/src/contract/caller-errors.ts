@@ -7,6 +7,7 @@ import type { Method } from './method.ts';
 import { toCallerRefusal } from './refusal.ts';
 import type { Stage } from './reply.ts';
 import { declaredNameOf } from './view-frame.ts';
+import { receiverOutageOf } from '../receiver-outage.ts';
 import { storeDetails } from '../store-failure.ts';
 
 /**
@@ -18,8 +19,9 @@ export function toCallerError(actor: string, method: string, error: unknown): Ac
   if (isActorError(error, 'ACTOR_REFUSED')) return toCallerRefusal(actor, method, error);
   const remote = errorHead(error);
   if (remote.code === 'ACTOR_CALL_CYCLE') return forwardCycleError(error as ActorError);
+  const receiverOutage = receiverOutageOf(error);
   return new ActorError('ACTOR_REMOTE', `${actor} failed in "${method}": ${remote.message}`, {
-    details: { actor, method, remote, ...storeDetails(error) },
+    details: { actor, method, remote, ...storeDetails(error), ...(receiverOutage && { receiverOutage }) },
     cause: error,
   });
 }

@@ -56,7 +56,7 @@ interface SendingContext {
 
 /**
  * Makes the entity's next `save` or `record` send an ask. Call it immediately before that write.
- * @throws {@link ActorError} the errors of `ctx.outbox`. Nothing is staged then.
+ * @throws {@link ActorError} the errors of `ctx.outbox`, except that for a full backlog. Nothing is staged then.
  * @experimental
  */
 export function stageQueuedAsk(

@@ -2,7 +2,7 @@
 
 import { toCallerError } from '../contract/caller-errors.ts';
 import { ActorError, isActorError } from '../errors.ts';
-import { storeDetails } from '../store-failure.ts';
+import { findInCauses, storeDetails } from '../store-failure.ts';
 import { messageOf } from '../thrown.ts';
 import type { NotStored } from './group-commit.ts';
 
@@ -28,13 +28,38 @@ export function notStoredError(
   return new ActorError(code, why, { details, outcome, retryable, cause: error });
 }
 
-/** Returns the error for a handler that has thrown. It was rolled back, so a reliable call may repeat it after an outage. */
-export function rolledBackError(address: string, method: string, cause: unknown): ActorError {
+/**
+ * Returns the error for a handler that has thrown. It was rolled back, so a reliable call may repeat it after an outage.
+ * @param requestCount - the number of asks, reliable messages and stream requests that the handler has sent
+ */
+export function rolledBackError(
+  address: string,
+  method: string,
+  cause: unknown,
+  requestCount: number,
+): ActorError {
   const error = toCallerError(address, method, cause);
   const { code, retryable, message, details } = error;
-  return code === 'ACTOR_REMOTE' && retryable
-    ? new ActorError('ACTOR_STORAGE_UNAVAILABLE', message, { details, cause })
-    : error;
+  if (code !== 'ACTOR_REMOTE' || !retryable) return error;
+  if (details['isStoreOutage'] === true)
+    return new ActorError('ACTOR_STORAGE_UNAVAILABLE', message, { details, cause });
+  const outcome = mayHaveReachedOthers(cause, requestCount) ? 'unknown' : 'none';
+  // Every release retries these two codes. The receiver's own code could be taken for a move of this entity.
+  return details['receiverOutage'] === 'full'
+    ? new ActorError('ACTOR_MAILBOX_FULL', message, {
+        details: { ...details, isOverloaded: true },
+        outcome,
+        cause,
+      })
+    : new ActorError('ACTOR_NO_ROUTE', message, { details, outcome, cause });
+}
+
+/** Returns false if the handler has sent no request, other than the one whose rejection it has thrown. */
+function mayHaveReachedOthers(thrown: unknown, requestCount: number): boolean {
+  const rejection = findInCauses(thrown, (one) => (isActorError(one) ? one : undefined));
+  // `ctx.outbox` throws without sending a request.
+  const rejectedCount = rejection?.details['isBacklogFull'] === true ? 0 : 1;
+  return rejection?.outcome !== 'none' || requestCount > rejectedCount;
 }
 
 export function skippedError(actor: string): ActorError {

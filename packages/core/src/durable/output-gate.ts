@@ -49,8 +49,10 @@ export class TransactionGate implements OutputGate {
 
   admitRequest(payload: unknown): unknown {
     const transaction = this.#entity.callersTransaction;
-    if (transaction?.isRunning === true)
+    if (transaction?.isRunning === true) {
       transaction.requireAsync('sends an ask, a reliable tell or a stream request');
+      transaction.requestCount += 1;
+    }
     return withoutDrafts(payload);
   }
 
