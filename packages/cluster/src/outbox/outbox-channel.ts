@@ -42,6 +42,7 @@ type WithStringMessageContent<U> = U extends { readonly message: infer M }
   : U;
 
 const callTimeoutMs = 5_000;
+/** The limit is for each node, so that one which doesn't reply blocks only its own queues. */
 const pendingCallsMax = 1_000;
 const notificationsPerFrameMax = 100;
 
@@ -59,6 +60,7 @@ const protocol: RpcProtocol<Request, Reply> = {
 export class OutboxChannel {
   readonly #owner: OutboxChannelOwner;
   readonly #rpc: NodeRpc<Request, Reply>;
+  readonly #pendingCountsByNode = new Map<NodeId | undefined, number>();
 
   constructor(context: RpcContext, owner: OutboxChannelOwner) {
     this.#owner = owner;
@@ -104,7 +106,20 @@ export class OutboxChannel {
     this.#rpc.stop();
   }
 
-  #call(nodeId: NodeId | undefined, call: QueueCall | SearchCall): Promise<unknown> {
+  async #call(nodeId: NodeId | undefined, call: QueueCall | SearchCall): Promise<unknown> {
+    const counts = this.#pendingCountsByNode;
+    const pendingCount = counts.get(nodeId) ?? 0;
+    counts.set(nodeId, pendingCount + 1);
+    try {
+      return await this.#send(nodeId, call, pendingCount);
+    } finally {
+      const left = (counts.get(nodeId) ?? 1) - 1;
+      if (left === 0) counts.delete(nodeId);
+      else counts.set(nodeId, left);
+    }
+  }
+
+  #send(nodeId: NodeId | undefined, call: QueueCall | SearchCall, pendingCount: number): Promise<unknown> {
     const rpc = this.#rpc;
     return new Promise((resolve, reject) => {
       const fail = (why: string): void =>
@@ -115,8 +130,7 @@ export class OutboxChannel {
           ),
         );
       const id = rpc.nextId();
-      if (rpc.pendingCount >= pendingCallsMax)
-        return fail(`${pendingCallsMax} calls to other nodes are in flight`);
+      if (pendingCount >= pendingCallsMax) return fail(`${pendingCallsMax} calls to ${nodeId} are in flight`);
       if (nodeId === undefined || rpc.isStopped || !rpc.send(nodeId, id, call))
         return fail('no node with its store is reachable');
       rpc.awaitReplies(id, callTimeoutMs, {

@@ -93,7 +93,7 @@ export class Fleet extends World {
       alert: () => void (this.alerts += 1),
       touch: () => undefined,
     };
-    return isPlain ? entity(Tenant, { state: () => ({}), on }) : durable(Tenant, { on });
+    return isPlain ? entity(Tenant, { state: () => ({}), on }) : durable(Tenant, { state: () => ({}), on });
   }
 
   /** Starts or restarts the node `a` alone. It hosts the tenant only if `script` is given. */
