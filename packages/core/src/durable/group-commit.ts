@@ -27,6 +27,7 @@ type Recover = (error: unknown) => CallWithWrite;
 export interface GroupCommitOwner {
   /** Returns false if the entity has stopped or lost its lease, so that no write may start. */
   mayWrite(): boolean;
+  onWriteStarted(written: Promise<unknown>): void;
   /** Called when a write has ended, before its calls are released. */
   onWritten(write: PendingWrite, notStored: NotStored | undefined): void;
   /** Called when the first call starts to wait. */
@@ -106,11 +107,14 @@ export class GroupCommit {
     const { write } = group;
     if (write === undefined) this.#release(undefined);
     else if (!this.#owner.mayWrite()) this.#release(skipped);
-    else
-      write.run().then(
+    else {
+      const written = write.run();
+      written.then(
         () => this.#onWriteEnd(group, write, undefined),
         (error: unknown) => this.#onWriteEnd(group, write, { kind: 'failed', error }),
       );
+      this.#owner.onWriteStarted(written);
+    }
   }
 
   /** Releases all calls without waiting any longer. Those of the write in flight get `error`. */

@@ -1,0 +1,46 @@
+// Classifies the messages to an entity by what an overloaded node may do with them.
+
+import type { Envelope, QueueEstimate } from '@actor/core/internal';
+import type { Backlog } from './backlog.ts';
+
+/** See `EntityTypeHooks`. */
+export interface SheddingHooks {
+  readonly isNewWork?: ((message: string, payload: unknown, id: string) => boolean) | undefined;
+  readonly resultWaitMs?: ((message: string, payload: unknown) => number | undefined) | undefined;
+  readonly runQueue?: QueueEstimate | undefined;
+}
+
+/**
+ * - `new`: an ask from outside the actors.
+ * - `nested`: an ask from a handler, which has already done part of its work. It is never shed on arrival.
+ * - `accepted`: an ask that belongs to accepted work, and is never shed.
+ * - `result`: like `accepted`, and its caller waits for the result of a workflow run.
+ */
+type AskKind = 'new' | 'nested' | 'accepted' | 'result';
+
+export interface Ask {
+  readonly message: string;
+  readonly backlog: Backlog;
+  readonly kind: AskKind;
+  readonly arrivalMs: number;
+  /** The time for which the caller waits from the arrival. */
+  readonly timeoutMs: number;
+  /** The queue of runs, if the ask is for one. A start has a place in it before its run is loaded. */
+  readonly runQueue: QueueEstimate | undefined;
+}
+
+/** Returns undefined if the message takes no ticket. */
+export function askKindOf(
+  { method: { name }, payload, reply }: Envelope,
+  id: string,
+  hooks: SheddingHooks | undefined,
+): AskKind | undefined {
+  // A delivery from a store takes no ticket, and an ask that is routed again already has one.
+  if (reply?.kind !== 'ask' || !('ticket' in reply) || reply.ticket !== undefined || reply.closed)
+    return undefined;
+  // The library's own requests have a "$".
+  if (name.includes('$') && !name.endsWith('$get')) return undefined;
+  if (hooks?.isNewWork?.(name, payload, id) === false)
+    return hooks.resultWaitMs?.(name, payload) === undefined ? 'accepted' : 'result';
+  return reply.cause === undefined ? 'new' : 'nested';
+}

@@ -1,0 +1,74 @@
+// Estimates the wait in a queue of asks from its length and the pace at which it has recently moved (Little's law). It
+// takes constant space, and reads no clock. Rejected asks don't affect it.
+
+/** A shorter queue is never long, so that there is always work to do and to measure. */
+const lengthMin = 4;
+/** A queue counts as long only once its items have really waited for this part of the estimate. */
+const waitedFractionMin = 1 / 16;
+/** The time constant of the pace. A longer one would hide that a store has become slow. */
+const paceWindowMs = 1_000;
+/** The time constant with which the recent wait fades. It spans a slow handler. */
+const fadeWindowMs = 3_000;
+/** The number of items over which the recent wait is averaged. */
+const recentCount = 4;
+
+export class WaitEstimate {
+  length = 0;
+  /** The number of items that will queue again once they have been served. */
+  returningCount = 0;
+  #lastServedMs = -Infinity;
+  #arrivalSumMs = 0;
+  /** The number of served items and the time taken to serve them, each weighted by its age at `#lastServedMs`. */
+  #servedCount = 0;
+  #busyMs = 0;
+  /** The longest step is not part of `#busyMs`. */
+  #longestStepMs = 0;
+  #recentWaitMs = 0;
+
+  add(arrivalMs: number): void {
+    this.length += 1;
+    this.#arrivalSumMs += arrivalMs;
+  }
+
+  remove(arrivalMs: number): void {
+    this.length -= 1;
+    this.#arrivalSumMs = this.length === 0 ? 0 : this.#arrivalSumMs - arrivalMs;
+  }
+
+  /** @param isFinished - false if the item has left while its work goes on, so that only its wait counts */
+  noteServed(arrivalMs: number, nowMs: number, isFinished = true): void {
+    const weight = Math.exp((this.#lastServedMs - nowMs) / paceWindowMs);
+    const count = this.#servedCount * weight;
+    this.#recentWaitMs += (nowMs - arrivalMs - this.#recentWaitMs) / Math.min(count + 1, recentCount);
+    // The pace must be the queue's capacity, and not its load. So idle time doesn't count, and a short queue counts little.
+    const share = this.length + 1;
+    this.#servedCount = isFinished ? count + share : count;
+    const stepMs = share * (nowMs - Math.max(arrivalMs, this.#lastServedMs));
+    const longestMs = this.#longestStepMs * weight;
+    this.#busyMs = this.#busyMs * weight + Math.min(stepMs, longestMs);
+    this.#longestStepMs = Math.max(stepMs, longestMs);
+    this.#lastServedMs = nowMs;
+  }
+
+  /** Returns the mean wait of the last items. It fades to 0 while none is served. */
+  recentWaitMs(nowMs: number): number {
+    return (
+      this.#recentWaitMs * Math.min(1, recentCount * Math.exp((this.#lastServedMs - nowMs) / fadeWindowMs))
+    );
+  }
+
+  /** Returns true if a new item would wait for longer than `waitMs`, behind the queue and `extraCount` more items. */
+  isLongerThan(waitMs: number, nowMs: number, extraCount = 0): boolean {
+    const { length } = this;
+    if (length < lengthMin) return false;
+    // Items that are stuck delay nothing if the others pass them quickly. A queue that has stopped has a handler that
+    // hangs, which shedding would hide.
+    const recentMs = this.recentWaitMs(nowMs);
+    // A store that batches or works in parallel gets faster with a burst.
+    const meanAgeMs = nowMs - this.#arrivalSumMs / length;
+    if (recentMs <= waitMs && Math.min(recentMs, meanAgeMs) <= waitMs * waitedFractionMin) return false;
+    // One pause or slow handler says nothing about the pace, unless the waits are already long.
+    const longestStepMs = recentMs > waitMs / 2 ? this.#longestStepMs : 0;
+    return (length + extraCount) * (this.#busyMs + longestStepMs) > waitMs * this.#servedCount;
+  }
+}
