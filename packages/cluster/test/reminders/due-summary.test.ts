@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { summarizeReminders } from '../../src/reminders/due-summary.ts';
+import { farFutureMs, summarizeReminders } from '../../src/reminders/due-summary.ts';
 import type { StoredReminder } from '../../src/reminders/reminder.ts';
 
 test('a retry that was scheduled by a clock that was ahead stays marked for correction after a later write', () => {
@@ -10,5 +10,5 @@ test('a retry that was scheduled by a clock that was ahead stays marked for corr
     { shard: 0, notes: new Uint8Array() },
     1_000,
   );
-  expect(wake.setMs).toBe(dayMs);
+  expect(wake.setMs).toBe(farFutureMs);
 });
