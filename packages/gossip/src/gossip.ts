@@ -15,6 +15,7 @@ import {
   type MembershipEvent,
   type Metadata,
   type NodeAddress,
+  parseAddress,
   type NodeId,
   type ProposeOptions,
   type ReadOptions,
@@ -220,9 +221,10 @@ export class GossipConsensus implements Membership, Consensus<GossipGuarantees> 
   }
 
   async join(
-    seeds: readonly NodeAddress[],
+    addresses: string | NodeAddress | readonly (string | NodeAddress)[],
     options: { readonly signal?: AbortSignal | undefined } = {},
   ): Promise<void> {
+    const seeds = [addresses].flat().map((address) => parseAddress(address));
     const { signal } = startOptions.read(options);
     this.#assertRunning(signal);
     const latest = new Map([...this.#seeds, ...seeds].map((seed) => [formatAddress(seed), seed]));
@@ -274,9 +276,9 @@ export class GossipConsensus implements Membership, Consensus<GossipGuarantees> 
    * @throws {@link ActorError} ACTOR_NO_ROUTE if no node replies there; ACTOR_CONFIG_INVALID if the node
    * there has a different id.
    */
-  async addNode(nodeId: NodeId, address: NodeAddress): Promise<void> {
+  async addNode(nodeId: NodeId, address: string | NodeAddress): Promise<void> {
     await this.join([address]);
-    const found = this.#context.addresses.nodeAt(address);
+    const found = this.#context.addresses.nodeAt(parseAddress(address));
     if (found === nodeId) return;
     const reason = `Expected the node ${nodeId} at the given address, but found ${String(found)}. Check the node id and the address.`;
     throw new ActorError('ACTOR_CONFIG_INVALID', reason, { details: { path: 'nodeId', value: nodeId } });

@@ -1,4 +1,10 @@
-import { ActorError, type Consensus, type ConsensusEvent, type StateMachine } from '@actor/core';
+import {
+  ActorError,
+  formatAddress,
+  type Consensus,
+  type ConsensusEvent,
+  type StateMachine,
+} from '@actor/core';
 import { Chronicle } from '@actor/core/testkit';
 import { describe, expect, test } from 'vitest';
 
@@ -258,6 +264,8 @@ describe('nodes with consensus through a database', () => {
     expect([a.leader(), b.nodes().map(({ nodeId }) => nodeId)]).toEqual([undefined, ['b', 'c']]);
     await expect(settle(nodes, a.propose(bytes('one')))).rejects.toMatchObject({ code: 'ACTOR_NO_QUORUM' });
     await settle(nodes, b.addNode('a', nodes.addressOf('a')));
+    await settle(nodes, b.addNode('a', formatAddress(nodes.addressOf('a')) as never));
+    await expect(b.addNode('a', 'a' as never)).rejects.toThrow('"a" is not an address');
     expect(b.nodes()).toHaveLength(3);
     await settle(nodes, a.propose(bytes('one')));
     await nodes.passage.eventually(() => a.leader() === b.leader(), 'a follows the new leader');

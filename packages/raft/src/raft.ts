@@ -13,6 +13,7 @@ import {
   type FeedOptions,
   type GroupInspection,
   type NodeAddress,
+  parseAddress,
   type NodeId,
   type ProposeOptions,
   type ReadOptions,
@@ -329,12 +330,12 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
    * Adds a node to the cluster, and resolves once it is a member. The node must be running and must not have
    * a cluster yet, so start it with `peers` or `bootstrapExpect`.
    * @example
-   * await consensus.addNode('d', { host: '10.0.0.4', port: 7000 });
-   * @throws {@link ActorError} ACTOR_NO_ROUTE if the address is unreachable; ACTOR_CONFIG_INVALID if a
-   * different node is at the address; ACTOR_NO_QUORUM if the change was not confirmed in time.
+   * await consensus.addNode('d', '10.0.0.4:7000');
+   * @throws {@link ActorError} ACTOR_NO_ROUTE if the address is unreachable; ACTOR_CONFIG_INVALID if it is
+   * invalid, or a different node is there; ACTOR_NO_QUORUM if the change was not confirmed in time.
    */
-  async addNode(nodeId: NodeId, address: NodeAddress): Promise<void> {
-    const found = await this.#context.addresses.connect(address);
+  async addNode(nodeId: NodeId, address: string | NodeAddress): Promise<void> {
+    const found = await this.#context.addresses.connect(parseAddress(address));
     if (found.nodeId !== nodeId)
       throw invalidOptionError(
         'nodeId',

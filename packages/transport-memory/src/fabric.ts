@@ -2,7 +2,7 @@
 // share a fabric explicitly and there is no global one, so two tests in one process can't interfere. The
 // fabric never loses, delays or reorders frames; use the testkit's fault network to inject faults.
 
-import { ActorError, formatAddress, type NodeAddress } from '@actor/core';
+import { ActorError, formatAddress, type NodeAddress, parseAddress } from '@actor/core';
 import type { PeerIdentity } from '@actor/core/plugin';
 import type { LinkOwner, MemoryLink } from './link.ts';
 
@@ -27,7 +27,7 @@ export interface MemoryEndpoint extends LinkOwner {
  * const fabric = memoryFabric();
  * const cluster = new ClusterManager({ ...config, host: 'a', port: 1, transport: memory({ fabric }) });
  * await cluster.start();
- * fabric.crash({ host: 'a', port: 1 });
+ * fabric.crash('a:1');
  */
 export class MemoryFabric {
   readonly #endpoints = new Map<string, MemoryEndpoint>();
@@ -78,12 +78,12 @@ export class MemoryFabric {
    * its listeners get no further events, its peers see link-down, and the address becomes free immediately.
    * Returns false if there is no such transport.
    */
-  crash(address: NodeAddress): boolean {
-    const key = formatAddress(address);
+  crash(address: string | NodeAddress): boolean {
+    const key = formatAddress(parseAddress(address));
     const stopping = [...this.#stoppingEndpoints].filter(
       ({ identity }) => formatAddress(identity.address) === key,
     );
-    const endpoint = this.find(address);
+    const endpoint = this.#endpoints.get(key);
     const crashing = endpoint === undefined ? stopping : [...stopping, endpoint];
     for (const each of crashing) each.vanish();
     return crashing.length > 0;

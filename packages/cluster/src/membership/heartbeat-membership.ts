@@ -13,6 +13,7 @@ import {
   type Metadata,
   type NodeAddress,
   type NodeId,
+  parseAddress,
   type Timer,
   type Unsubscribe,
 } from '@actor/core';
@@ -160,7 +161,7 @@ export class HeartbeatMembership implements Membership {
   }
 
   async join(
-    seeds: readonly NodeAddress[],
+    addresses: string | NodeAddress | readonly (string | NodeAddress)[],
     options: { readonly signal?: AbortSignal | undefined } = {},
   ): Promise<void> {
     if (!this.#isStarted) {
@@ -169,6 +170,7 @@ export class HeartbeatMembership implements Membership {
         'The membership has not been started. Call start() before join().',
       );
     }
+    const seeds = [addresses].flat().map((address) => parseAddress(address));
     await this.#joining.join(seeds, options.signal);
   }
 

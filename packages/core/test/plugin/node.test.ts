@@ -61,6 +61,19 @@ describe('node addresses', () => {
     );
   });
 
+  test('parseAddress returns a parsed address unchanged, and parses a URL', () => {
+    const address = { host: 'Node-1', port: 80 };
+    expect(parseAddress(address)).toBe(address);
+    expect(parseAddress(new URL('tcp://node-1:80') as never)).toEqual({ host: 'node-1', port: 80 });
+  });
+
+  test.each([[undefined], [null], [8080], [{ host: 'a' }], [{ port: 1 }], [Object.create(null)]])(
+    'parseAddress names the cause when it is given %o',
+    (value) => {
+      expect(() => parseAddress(value as never)).toThrow(/^address: .+ is not an address; write host:port/);
+    },
+  );
+
   test.each([
     { host: '127.0.0.1', port: 1 },
     { host: '::1', port: 65_535 },
