@@ -4,7 +4,7 @@
 // assigned.
 
 import type { NodeAddress } from '@actor/core';
-import type { BasicDiscovery, PluginContext } from '@actor/core/plugin';
+import type { BasicDiscovery, DiscoveryFactory, PluginContext } from '@actor/core/plugin';
 import type { RemotingLimits } from '../codec/limits.ts';
 import type { ClusterConfig, ClusterDefaults, Preset } from './cluster-config.ts';
 import { checkPreset, toAddresses } from './config-check.ts';
@@ -65,6 +65,16 @@ const defaultClusterNameKey = Symbol.for('actor.defaultClusterName');
  * ```
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID if the preset is unknown.
  */
+export function defaultConfig(preset?: Preset):
+  | DefaultConfig
+  // This member only lets `discovery` be assigned a `BasicDiscovery`. An accessor can't be optional, so in
+  // `DefaultConfig` itself it would make the property required.
+  | (Omit<DefaultConfig, 'discovery'> & {
+      get discovery(): DiscoveryFactory | undefined;
+      set discovery(factory: ((context: PluginContext) => BasicDiscovery) | undefined);
+    });
+/** Calls never select this signature. It makes `ReturnType<typeof defaultConfig>` an interface, which can be extended. */
+export function defaultConfig(preset?: Preset): DefaultConfig;
 export function defaultConfig(preset: Preset = 'default'): DefaultConfig {
   checkPreset(preset);
   const defaults = optionDefaultsFor({ preset });
