@@ -1,7 +1,10 @@
 // Tests presence lists with real clients, gateways and nodes in virtual time.
+import { ClusterManager } from '@actor/cluster';
 import { live as liveInPage } from '@actor/client/live';
 import { type Presence, presence } from '@actor/client/presence';
 import { live, memoryStateStore, presenceProtocol, withHeaders, withProfile } from '@actor/core';
+import { basicConsensus } from '@actor/core/plugin';
+import { memory, memoryFabric } from '@actor/transport-memory';
 import { expect, expectTypeOf, test } from 'vitest';
 import { z } from 'zod';
 import { type Access, presenceEntity, type PresenceOptions } from '../src/index.ts';
@@ -356,4 +359,21 @@ test('server code can join with a subject, and is refused without one', async ()
 test('a missing schema and an invalid option are rejected by name', () => {
   expect(() => presenceProtocol('people', undefined as never)).toThrow(/needs a schema/);
   expect(() => presenceEntity(People, { usersMax: 0 })).toThrow(/usersMax/);
+});
+
+test('a node with a basic consensus hosts a list only with exclusive: false, and says so', async () => {
+  const consensus = basicConsensus(() => expect.unreachable('the node is not started'));
+  const transport = memory({ fabric: memoryFabric() });
+  const cluster = new ClusterManager({
+    clusterName: 'shop',
+    nodeName: 'a',
+    logLevel: 'silent',
+    transport,
+    consensus,
+  });
+  expect(() => cluster.entities(presenceEntity(People))).toThrow(/keep "people" from .*"exclusive: false"/);
+  expect(cluster.entities(presenceEntity(People), { exclusive: false }).get('lobby').address).toContain(
+    'people',
+  );
+  await cluster.stop();
 });

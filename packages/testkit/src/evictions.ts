@@ -38,6 +38,8 @@ export class EvictionDetector {
     consensus: NonNullable<ClusterConfig['consensus']>,
     cluster: () => ClusterManager,
   ): NonNullable<ClusterConfig['consensus']> {
+    // A basic consensus has no state machine, and evicts no node.
+    if ('createBasic' in consensus) return consensus;
     const factory: typeof consensus = (context) => {
       const { machine } = context;
       const apply = machine.apply.bind(machine);

@@ -1,4 +1,5 @@
 import { actor, type ActorRef, ask, isActorError, protocol, tell } from '@actor/core';
+import { basicConsensus } from '@actor/core/plugin';
 import { describe, expect, test } from 'vitest';
 import { type FaultSchedule, simulate, type SimulateOptions, type Workload } from '../src/index.ts';
 
@@ -16,6 +17,23 @@ const config = { discoveryIntervalMs: 500, heartbeatIntervalMs: 100 };
 const short = { seed: 1, nodes: 2, durationMs: 18_000, workload: idle, config } satisfies SimulateOptions;
 
 describe('simulate', () => {
+  test('simulate runs a custom workload on nodes with a basic consensus', async () => {
+    const added = new Set<string>();
+    const consensus = basicConsensus(({ nodeId }) => ({
+      start() {},
+      stop() {},
+      propose: async () => {},
+      read: async () => new Uint8Array(),
+      status: () => (nodeId === 'node-1' ? 'leader' : 'follower'),
+      leader: () => 'node-1',
+      addNode: (other) => added.add(`${nodeId} ${other}`),
+      removeNode() {},
+    }));
+    const result = await simulate({ ...short, config: { ...config, consensus } });
+    expect(result).toMatchObject({ ok: true, violations: [] });
+    expect([...added].sort()).toEqual(['node-1 node-2', 'node-2 node-1']);
+  });
+
   test('simulate runs a custom workload on each node, and then the final check', async () => {
     let added = 0;
     let total = -1;

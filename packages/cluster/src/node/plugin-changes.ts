@@ -113,13 +113,13 @@ export class PluginChanges {
     // The invalid value may be a secret, so the message doesn't include it.
     if (typeof options !== 'object' || options === null || Array.isArray(options))
       return { path, message: 'must be an object with plugin options' };
+    const unsupported = unchangeable(path, { restart: 'the plugin does not support reconfiguration' });
+    if (path === 'consensus' && this.#config.basicConsensus !== undefined) return unsupported;
     if (this.#config[path] === undefined) return { path, message: 'is not configured on this node' };
     const plugin = this.#plugins.get(path);
     if (plugin === undefined)
       return { path, message: 'has not started yet: change its options after start()' };
-    return plugin.prepareChange === undefined
-      ? unchangeable(path, { restart: 'the plugin does not support reconfiguration' })
-      : undefined;
+    return plugin.prepareChange === undefined ? unsupported : undefined;
   }
 }
 
