@@ -20,6 +20,7 @@ export const contents = {
     'cluster/reminders/reminder-factory.ts savedReminderOptions':
       '`remind` of `ctx.record()` and `ctx.save()`',
     'cluster/entities/singleton.ts singletonOptions': '`cluster.singleton()`',
+    'cluster/node/address-sender.ts sendOptions': '`cluster.send()`',
     'cluster/services/router.ts routerOptions': '`cluster.router()`',
     'cluster/ownership/lock.ts lockOptions': '`cluster.lock()`',
     'cluster/shutdown.ts endOptions': '`cluster.stop()`',

@@ -21,7 +21,13 @@ export interface AddressSenderOptions {
   readonly join: (origin: string) => Promise<void>;
 }
 
-type SendOptions = { readonly join?: boolean | undefined };
+interface SendOptions {
+  /**
+   * Calls `join()` first if the receiver's node is not a member. That merges the two clusters.
+   * @defaultValue false
+   */
+  readonly join?: boolean | undefined;
+}
 
 const sendOptions = new OptionTable<SendOptions>({ join: { rule: rules.flag, default: false } });
 

@@ -124,7 +124,7 @@ describe("the name of an unnamed actor's protocol", () => {
     for (const node of nodes)
       node.system.spawn(
         actor(protocol('watcher', {}), {
-          onStart: (ctx) => void ctx.watch(node.ref(Greeter, address)),
+          onStart: (ctx) => ctx.watch(node.ref(Greeter, address)),
           onTerminated: () => void received.push(node.self().nodeId),
           on: {},
         }),

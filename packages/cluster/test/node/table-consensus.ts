@@ -11,8 +11,8 @@ export class Table {
   /** Returns the options of a node whose consensus has these methods replaced. */
   config(overrides: Partial<Record<keyof BasicConsensus, unknown>> = {}): Partial<ClusterConfig> {
     return {
-      consensus: basicConsensus(
-        (context) => Object.assign(new TableConsensus(this, context), overrides) as TableConsensus,
+      consensus: basicConsensus((context) =>
+        Object.assign(new TableConsensus(this, context), overrides as object),
       ),
     };
   }
