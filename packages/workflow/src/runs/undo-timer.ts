@@ -1,5 +1,5 @@
 // Times an attempt of an undo that calls entities. An outage of an entity must not use up an attempt, so the step's
-// timeout doesn't apply while the undo awaits a reply. That wait holds slots, and so has a limit of its own.
+// timeout doesn't apply while the undo awaits a reply. That wait keeps the run in memory, and so has a limit of its own.
 
 import type { Runtime, Timer } from '@actor/core';
 import type { UndoAttempt } from '../history/undo-attempt.ts';
@@ -8,17 +8,21 @@ import type { Attempt } from './attempt.ts';
 
 /** How long an attempt waits for the next reply. It is longer than a failover with the default settings. */
 const replyWaitMaxMs = 60_000;
-/** The same for a run that has to move, whose replies may be held back until it has. */
-const movingReplyWaitMaxMs = 1_000;
+/**
+ * The same if the wait holds up other work: the run has to move, or the undo has a slot of a concurrency limit. The
+ * attempt ends instead of lending that slot, because the limit must cover all that the undo does meanwhile.
+ */
+const shortReplyWaitMaxMs = 1_000;
 
 export class UndoTimer {
   readonly #runtime: Runtime;
   readonly #attempt: Attempt;
   readonly #calls: UndoAttempt;
-  #waitMaxMs = replyWaitMaxMs;
+  #waitMaxMs: number;
   #timer: Timer | undefined;
 
-  constructor(runtime: Runtime, attempt: Attempt, calls: UndoAttempt) {
+  constructor(runtime: Runtime, attempt: Attempt, calls: UndoAttempt, holdsSlot: boolean) {
+    this.#waitMaxMs = holdsSlot ? shortReplyWaitMaxMs : replyWaitMaxMs;
     this.#runtime = runtime;
     this.#attempt = attempt;
     this.#calls = calls;
@@ -26,7 +30,7 @@ export class UndoTimer {
 
   /**
    * Resolves when the attempt has an outcome.
-   * @param onChange - Called after each call and reply, outside the async context of the undo.
+   * @param onChange - Called after each change of the undo, outside the async context of the undo.
    */
   async follow(onChange: (isWaiting: boolean) => void): Promise<void> {
     const calls = this.#calls;
@@ -41,7 +45,7 @@ export class UndoTimer {
   }
 
   prepareToMove(): void {
-    this.#waitMaxMs = movingReplyWaitMaxMs;
+    this.#waitMaxMs = shortReplyWaitMaxMs;
     if (this.#calls.isWaiting) this.#restart();
   }
 
