@@ -8,13 +8,14 @@
 import type { Change, FirstStep, History } from '../history/history.ts';
 import { precedesStep } from './first-attempt.ts';
 
-/** Builds the change that records these step ids, given by run index. Runs with the same id share an item. */
-export function buildFirstStepsChange(stepIds: ReadonlyMap<number, string>): Change {
-  const steps = new Map<string, { id: string; seats: number[] }>();
-  for (const [at, id] of stepIds) {
-    const step = steps.get(id);
-    if (step === undefined) steps.set(id, { id, seats: [at] });
-    else step.seats.push(at);
+/** Builds the change that records these steps, given by run index. Runs with the same id share an item. */
+export function buildFirstStepsChange(stepsByRun: ReadonlyMap<number, Omit<FirstStep, 'seats'>>): Change {
+  const steps = new Map<string, { id: string; seats: number[]; hasNoUndo?: boolean | undefined }>();
+  for (const [at, { id, hasNoUndo }] of stepsByRun) {
+    const step = steps.get(id) ?? { id, seats: [], hasNoUndo };
+    steps.set(id, step);
+    step.seats.push(at);
+    step.hasNoUndo &&= hasNoUndo;
   }
   return { is: 'first-steps', steps: [...steps.values()] };
 }
@@ -22,7 +23,7 @@ export function buildFirstStepsChange(stepIds: ReadonlyMap<number, string>): Cha
 /** Removes a run from the record. Its step's name may contain data from its input. */
 export const withoutRun = (steps: readonly FirstStep[], at: number): readonly FirstStep[] =>
   steps
-    .map(({ id, seats }) => ({ id, seats: seats.filter((seat) => seat !== at) }))
+    .map((step) => ({ ...step, seats: step.seats.filter((seat) => seat !== at) }))
     .filter(({ seats }) => seats.length > 0);
 
 /**
@@ -38,6 +39,6 @@ export function buildInterruptedStepChanges(
   if (batch?.version === undefined) return [{ is: 'life' }];
   if (untried?.includes(at) === true || !stored.every(precedesStep)) return [];
   const step = firstSteps?.find(({ seats }) => seats.includes(at));
-  const start = { version: batch.version, askedAt: 0, crashes: 1 };
+  const start = { version: batch.version, askedAt: 0, crashes: 1, hasNoUndo: step?.hasNoUndo };
   return step === undefined ? [] : [{ is: 'wait', step: step.id, wait: { tries: 0, start } }];
 }

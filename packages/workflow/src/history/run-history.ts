@@ -11,6 +11,7 @@ const toPublicEntry = ({
   position: _,
   isPaged: __,
   originalVersion: ___,
+  hasNoUndo: ____,
   ...entry
 }: LoggedEntry): HistoryEntry => entry;
 

@@ -3,7 +3,7 @@
 import type { DetachedChild } from './detached-children.ts';
 import { type History, mayHaveStarted } from './history.ts';
 import { buildIdempotencyKey } from './keys.ts';
-import type { Replay, Step, StepWork } from './replay.ts';
+import type { Replay, StepRequest, StepWork } from './replay.ts';
 import { allEntriesInOrder } from './retry.ts';
 import { hasSideEffects, stepIdOf, type StepIdentity, parseStepId } from './step-id.ts';
 import type { Serialized } from './values.ts';
@@ -16,6 +16,8 @@ export type NextUndo =
   | { readonly named: StepIdentity; readonly work: StepWork }
   | { readonly unreachable: StepIdentity };
 
+export type UndoableStep = StepIdentity & { readonly request: Pick<StepRequest, 'child' | 'undo'> };
+
 /**
  * Returns the next step to undo, or undefined when all steps have been undone.
  * @param undoEarlierChildren - Returns the work that cancels the unfinished children of earlier rounds.
@@ -23,7 +25,7 @@ export type NextUndo =
 export function nextUndo(
   history: History,
   replay: Replay,
-  stepOf: (id: string) => Step | undefined,
+  stepOf: (id: string) => UndoableStep | undefined,
   undoEarlierChildren: (children: readonly DetachedChild[]) => StepWork,
 ): NextUndo | undefined {
   const results = new Map<string, Serialized>();
