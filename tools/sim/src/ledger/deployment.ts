@@ -1,6 +1,6 @@
 // The simulated nodes: a gateway that never fails and only calls runs, and the workers that execute them.
 // Workers are crashed, restarted and redeployed, one action at a time.
-import { ClusterManager, replicatedState } from '@actor/cluster';
+import { ClusterManager, type EntityHandle, replicatedState } from '@actor/cluster';
 import { type Logger, silentLogger, type StateStore, type TransportFactory } from '@actor/core';
 import { FaultNetwork, SimulatedFiles, type SimulatedRuntime, type Simulation } from '@actor/core/testkit';
 import { fileStorage, raft } from '@actor/raft';
@@ -8,6 +8,7 @@ import { memory, memoryFabric } from '@actor/transport-memory';
 import { type StuckRun, type Workflows, workflows } from '@actor/workflow';
 import { CallSites } from './call-sites.ts';
 import { Database } from './database.ts';
+import { Feed, hostFeeds } from './feeds.ts';
 import { type Messages, Payment, paymentWorkflow } from './interpreter.ts';
 import type { Ledger } from './ledger.ts';
 import { Clerk, createClerk, OutboxSender } from './outbox-sender.ts';
@@ -34,6 +35,7 @@ export class Deployment {
     readonly runs: Workflows<Messages>;
     readonly runtime: SimulatedRuntime;
     readonly outbox: OutboxSender | undefined;
+    readonly feeds: EntityHandle<typeof Feed> | undefined;
   };
   readonly #simulation: Simulation;
   readonly #ledger: Ledger;
@@ -71,7 +73,8 @@ export class Deployment {
       settings.outbox === 'none'
         ? undefined
         : new OutboxSender(cluster.entities(Clerk), [clerkDatabase, this.#database], runtime);
-    this.gateway = { runs: workflows(cluster, Payment), runtime, outbox };
+    const feeds = settings.hasFeeds ? cluster.entities(Feed) : undefined;
+    this.gateway = { runs: workflows(cluster, Payment), runtime, outbox, feeds };
     this.#queue = Promise.all([cluster.start(), ...this.#workers.map((node) => this.#startWorker(node))]);
   }
 
@@ -173,11 +176,10 @@ export class Deployment {
       shards: 4,
       onStuck: this.#onStuck,
     });
-    if (outbox !== 'none')
-      cluster.entities(createClerk(this.#ledger), {
-        store: outbox === 'same-store' ? database : otherDatabase,
-        shards: 4,
-      });
+    const clerkStore = outbox === 'same-store' ? database : otherDatabase;
+    if (outbox !== 'none') cluster.entities(createClerk(this.#ledger), { store: clerkStore, shards: 4 });
+    if (this.#settings.hasFeeds)
+      hostFeeds(cluster, this.#ledger, this.#release, { runs: database, feeds: clerkStore });
     if (teller !== 'none')
       cluster.entities(createTeller(this.#ledger), {
         store: teller === 'same-store' ? runStore : otherDatabase,

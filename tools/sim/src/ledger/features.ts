@@ -35,6 +35,7 @@ export const features = [
   'outbox',
   'outbox-cancels',
   'end-notices',
+  'feeds',
   // Faults and deploys of the nodes.
   'versions',
   'renames',
@@ -65,6 +66,7 @@ const shares: Partial<Record<Feature, number>> = {
   deletes: 0.3,
   replaces: 0.4,
   outbox: 0.4,
+  feeds: 0.8,
   deadlines: 0.3,
   raft: 0.2,
 };

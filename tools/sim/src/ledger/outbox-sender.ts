@@ -82,10 +82,10 @@ export class OutboxSender {
     const id = String((this.#sent += 1));
     const ref = this.#clerks.get(id);
     if ('start' in content && content.onEnd !== undefined) this.#listeners.set(to, id);
-    await this.#retry(() => ref.ask.send({ to, content }));
+    await untilAnswered(this.#runtime, () => ref.ask.send({ to, content }));
     for (const receiver of [`${Payment.name}/${to}`, `${Clerk.name}/${id}`])
       await this.#untilDelivered(receiver);
-    const failures = await this.#retry(() => ref.ask.failures());
+    const failures = await untilAnswered(this.#runtime, () => ref.ask.failures());
     return failures.length === 0 ? undefined : failures.join(', ');
   }
 
@@ -94,23 +94,23 @@ export class OutboxSender {
     const id = this.#listeners.get(runId);
     if (id === undefined) return undefined;
     await this.#untilDelivered(`${Clerk.name}/${id}`);
-    return this.#retry(() => this.#clerks.get(id).ask.ends());
+    return untilAnswered(this.#runtime, () => this.#clerks.get(id).ask.ends());
   }
 
   async #untilDelivered(receiver: string): Promise<void> {
     for (const database of this.#databases)
       while ((await database.queued(receiver)) > 0) await pause(this.#runtime, pollMs);
   }
+}
 
-  /** Repeats a call until a worker answers it. The operator reports a call that never returns. */
-  async #retry<T>(call: () => Promise<T>): Promise<T> {
-    for (;;) {
-      try {
-        return await call();
-      } catch (error) {
-        if (!isActorError(error)) throw error;
-        await pause(this.#runtime, pollMs);
-      }
+/** Repeats a call until a worker answers it. The operator reports a call that never returns. */
+export async function untilAnswered<T>(runtime: Runtime, call: () => Promise<T>): Promise<T> {
+  for (;;) {
+    try {
+      return await call();
+    } catch (error) {
+      if (!isActorError(error)) throw error;
+      await pause(runtime, pollMs);
     }
   }
 }

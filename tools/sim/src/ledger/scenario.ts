@@ -42,6 +42,8 @@ export interface Settings {
   readonly outbox: 'none' | 'same-store' | 'other-store';
   /** The store of the entity that runs call: that of the runs, or a second database. */
   readonly teller: 'none' | 'same-store' | 'other-store';
+  /** True if the entities of feeds.ts run in the database of `outbox`. */
+  readonly hasFeeds: boolean;
   readonly keepMs: number;
   readonly deadlineMs: number | undefined;
   readonly stepsMax: number;
@@ -68,6 +70,7 @@ export function drawSettings(seed: number, features: Features): Settings {
     teller: features.has('calls')
       ? new RandomStream(seed).fork('teller').pick(['same-store', 'other-store'] as const)
       : 'none',
+    hasFeeds: features.has('feeds') && features.has('outbox') && store === 'database',
     keepMs: features.has('short-keep') ? keepMs : 86_400_000,
     deadlineMs: features.has('deadlines')
       ? new RandomStream(seed).fork('deadline').pick([300, 1_500, 4_000, 12_000])

@@ -1,10 +1,11 @@
 // One seed of `pnpm sim ledger`: generated workflows run under an operator, deploys and crashes, and the ledger of their effects is checked.
-import { stackOf } from '@actor/core/plugin';
+import { messageOf, stackOf } from '@actor/core/plugin';
 import { Simulation } from '@actor/core/testkit';
 import { type Job, type Outcome, replayCommand } from '../job.ts';
 import { watchDeadlines } from './deadline-watch.ts';
 import { Deployment } from './deployment.ts';
 import { drawFeatures } from './features.ts';
+import { driveFeeds } from './feeds.ts';
 import { Ledger, violationMark } from './ledger.ts';
 import { finishMaxMs, hasFinalRetries, Operator } from './operator.ts';
 import { programText } from './program-text.ts';
@@ -40,12 +41,20 @@ export async function simulateLedger(job: Job): Promise<Outcome> {
     await simulation.settle(deployment.idle());
     const { deadlineMs } = settings;
     if (deadlineMs !== undefined) void watchDeadlines({ ...deployment.gateway, ledger, deadlineMs });
+    const { feeds, runtime } = deployment.gateway;
+    const fed = feeds && driveFeeds({ feeds, ledger, runtime, random: simulation.random('feeds') });
     for (const action of actions)
       simulation.after(action.atMs, () => ('root' in action ? operator.act(action) : deployment.act(action)));
     await simulation.advance((actions.at(-1)?.atMs ?? 0) + aftermathMs);
     await simulation.settle(deployment.heal(), { withinMs: finishMaxMs });
     await simulation.settle(operator.finish(), { withinMs: 10 * finishMaxMs });
     await simulation.settle(operator.checkEndNotices(), { withinMs: finishMaxMs });
+    if (fed !== undefined)
+      await simulation
+        .settle(fed, { withinMs: finishMaxMs })
+        .catch((error: unknown) =>
+          ledger.violate('progress', undefined, `A flooded run never ended: ${messageOf(error)}`),
+        );
     for (const run of ledger.runs.values()) checkRun(ledger, run, hasFinalRetries(features));
   } catch (error) {
     onUncaught(error);
