@@ -5,7 +5,11 @@ import type { Workflow, WorkflowsOptions } from '../src/index.ts';
 import { Job, World } from './world.ts';
 
 /** A number stands for so many messages of 4 kB, of which a run holds 37. */
-export type FeedRequest = number | { readonly start: string } | { readonly cancel: string };
+export type FeedRequest =
+  | number
+  | { readonly empty: number }
+  | { readonly start: string }
+  | { readonly cancel: string };
 
 export const Feed = protocol('feed', {
   send: ask<readonly FeedRequest[]>(),
@@ -29,6 +33,7 @@ const feed = durable(Feed, {
         if (typeof request === 'number')
           for (let at = 0; at < request; at += 1)
             job.tell.note(`${ctx.state.sent++}`.padEnd(4_000), { onFailure: 'failed' });
+        else if ('empty' in request) for (let at = 0; at < request.empty; at += 1) job.tell.note('');
         else if ('cancel' in request) job.cancel(request.cancel);
         else job.start(request.start, { onEnd: 'ended', onFailure: 'failed' });
     },

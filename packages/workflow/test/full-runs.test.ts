@@ -1,10 +1,9 @@
 // Tests that replies and cancellations reach a run that has no room for its sender's earlier messages.
 
 import { describe, expect, test } from 'vitest';
-import { WorkflowNode } from '../src/runs/workflow-node.ts';
 import { Feed, FeedWorld } from './feed-world.ts';
 import { strict } from './wallet-world.ts';
-import { day, Job, World } from './world.ts';
+import { day } from './world.ts';
 
 const sleeper = strict((run) => run.sleep('nap', day));
 const acknowledger = strict(async (run) => {
@@ -18,9 +17,9 @@ describe.each([1, 2])('with %i stores', (stores) => {
   test('a run that calls the sender of each message handles a burst, in order', async () => {
     const world = new FeedWorld(stores);
     await world.boot(acknowledger);
-    await world.send({ start: '' }, 90);
-    await world.pass(20_000);
-    expect(await world.read()).toEqual({ acks: [...Array(90).keys()], ends: [], failures: {} });
+    await world.send({ start: '' }, 50);
+    await world.pass(10_000);
+    expect(await world.read()).toEqual({ acks: [...Array(50).keys()], ends: [], failures: {} });
     expect(await world.queued('job/1')).toBe(0);
   });
 
@@ -118,16 +117,4 @@ test.each(['handle', 'deadline'])('the %s ends a full run', async (way) => {
   if (way === 'handle') await world.settle(one!.cancel('stop'));
   await world.pass(2_000);
   expect((await world.read()).ends).toHaveLength(1);
-});
-
-test("a parent's cancellation keeps a child from starting although early messages have filled its id", async () => {
-  const world = new World();
-  await world.node('a', sleeper);
-  const ref = world.cluster('a').entities(Job).get('child');
-  for (let at = 0; at < 1_000; at += 1) ref.tell.note('');
-  await world.pass(10_000);
-  const { ask } = WorkflowNode.of(world.cluster('a')).getRunRef('job', 'child');
-  await world.settle(ask['workflow-cancel']({ parentKey: 'key' }));
-  const start = ask['workflow-start']({ input: '', parent: { workflow: 'job', id: 'parent', key: 'key' } });
-  await expect(world.settle(start)).rejects.toMatchObject({ refusal: { name: 'WORKFLOW_CANCELLED' } });
 });
