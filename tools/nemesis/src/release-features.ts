@@ -6,3 +6,7 @@
  * the synchronous standby doesn't have.
  */
 export const isOldestRelease = (release: string | undefined): boolean => release === 'da64e3d6';
+
+/** Returns true if the release, or the current code for undefined, has the option `deduplicateBy`. */
+export const hasExpiringKeys = (release: string | undefined): boolean =>
+  !isOldestRelease(release) && release !== 'e2d6e482';

@@ -12,6 +12,8 @@ test
     'postgres --minutes 1 --release da64e3d6',
     'raft --minutes 1 --disk --release e2d6e482',
     'postgres --minutes 1 --release e2d6e482',
+    'raft --minutes 1 --disk --release 0b41224a',
+    'postgres --minutes 1 --release 0b41224a',
   ])('pnpm nemesis %s finds no violation', { timeout: timeoutMs }, async (args, context) => {
   const { status, output } = await nemesis(args, context);
   expect(status, output).toBe(0);
