@@ -2,11 +2,14 @@
 
 import { describe } from 'vitest';
 import { latestRelease, releases, releasesWith } from '../programs.mjs';
+import { testFetchClients } from './fetch-suite.ts';
 import { testGateways } from './gateways-suite.ts';
 import { testNodes } from './nodes-suite.ts';
 import { testPackages } from './packages-suite.ts';
 
 const isEarlier = (release: string): boolean => release !== latestRelease();
+const hasFetchClient = (release: string): boolean =>
+  releases().indexOf(release) >= releases().indexOf('0b41224a');
 
 describe.each(releases())('nodes of release %s', (release) => {
   testNodes(release, { upgraded: [0, 2, 4], rolledBack: [0, 1, 2, 3, 4] });
@@ -15,6 +18,7 @@ describe.each(releasesWith('gateway.mjs.br').filter(isEarlier))(
   'gateways and clients of release %s',
   (release) => {
     testGateways(release);
+    if (hasFetchClient(release)) testFetchClients(release);
   },
 );
 describe.each(releasesWith('packages.mjs.br'))('an application on release %s', (release) => {

@@ -2,6 +2,7 @@
 
 import { describe } from 'vitest';
 import { latestRelease } from '../programs.mjs';
+import { testFetchClients } from './fetch-suite.ts';
 import { testGateways } from './gateways-suite.ts';
 import { testNodes } from './nodes-suite.ts';
 import { testPackages } from './packages-suite.ts';
@@ -13,6 +14,7 @@ describe(`nodes of release ${release}`, () => {
 });
 describe(`gateways and clients of release ${release}`, () => {
   testGateways(release);
+  testFetchClients(release);
 });
 describe(`an application on release ${release}`, () => {
   testPackages(release, 'durable');

@@ -23,4 +23,5 @@ export const releasedEngines = {
   '7561df54': await importEngine('7561df54'),
   da64e3d6: await importEngine('da64e3d6'),
   e2d6e482: await importEngine('e2d6e482'),
+  '0b41224a': await importEngine('0b41224a'),
 };
