@@ -2,8 +2,7 @@
 // delivers them in a macrotask of the receiver, in order per lane and with higher-priority lanes first.
 
 import type { Runtime } from '@actor/core';
-import type { ClusterTraits, Lane, PeerIdentity } from '@actor/core/plugin';
-import { lanes, LaneQueues } from './lane-queues.ts';
+import { type ClusterTraits, type Lane, LaneQueues, lanes, type PeerIdentity } from '@actor/core/plugin';
 
 const bulkBytesPerTurn = 64 * 1024;
 
@@ -144,6 +143,6 @@ export class MemoryLink {
 }
 
 /** Returns whether two values conflict. An empty or missing value matches anything. */
-export function differWhenBothSet(theirs: string | undefined = '', ours: string | undefined = ''): boolean {
+function differWhenBothSet(theirs: string | undefined = '', ours: string | undefined = ''): boolean {
   return theirs !== '' && ours !== '' && theirs !== ours;
 }

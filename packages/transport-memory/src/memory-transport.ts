@@ -13,7 +13,10 @@ import {
 } from '@actor/core';
 import {
   aboutPeer,
+  findPeerMismatch,
   type Lane,
+  ListenerList,
+  type NodeTraits,
   type PeerIdentity,
   type PluginChange,
   type Transport,
@@ -21,10 +24,9 @@ import {
   type TransportFeatures,
 } from '@actor/core/plugin';
 import type { MemoryEndpoint, MemoryFabric } from './fabric.ts';
-import { differWhenBothSet, MemoryLink } from './link.ts';
+import { MemoryLink } from './link.ts';
 import { memoryOptions } from './options.ts';
 import { Route } from './route.ts';
-import { Subscriptions } from './subscriptions.ts';
 
 type ReceiveListener = (from: PeerIdentity, frame: Uint8Array, lane: Lane) => void;
 type LinkListener = (peer: PeerIdentity, up: boolean) => void;
@@ -48,9 +50,9 @@ export class MemoryTransport implements Transport {
   readonly #queueMaxBytes: number;
   readonly #context: TransportContext;
   readonly #fabric: MemoryFabric;
-  readonly #receivers = new Subscriptions<ReceiveListener>();
-  readonly #linkListeners = new Subscriptions<LinkListener>();
-  readonly #dialFailedListeners = new Subscriptions<DialFailedListener>();
+  readonly #receivers = new ListenerList<ReceiveListener>(rethrow);
+  readonly #linkListeners = new ListenerList<LinkListener>(rethrow);
+  readonly #dialFailedListeners = new ListenerList<DialFailedListener>(rethrow);
   /** All links by node id. `#upLinks` holds the ones whose link-up has been reported. */
   readonly #links = new Map<NodeId, MemoryLink>();
   readonly #upLinks = new Map<NodeId, MemoryLink>();
@@ -165,7 +167,7 @@ export class MemoryTransport implements Transport {
       vanish: () => this.#crash(),
       onUp: (link) => this.#onUp(link),
       onFrame: (link, frame, lane) => {
-        this.#receivers.forEachListener((listener) => listener(link.peer, frame, lane));
+        this.#receivers.notify((listener) => listener(link.peer, frame, lane));
       },
       onDown: (link, wasUp) => this.#onDown(link, wasUp),
       onFlushed: () => {
@@ -202,14 +204,10 @@ export class MemoryTransport implements Transport {
     return `it runs with ${this.#context.cluster?.parts}, and all nodes of its cluster must do the same`;
   }
 
-  #reasonToRefuse({ clusterName, cluster, identity: peer }: MemoryEndpoint): string | undefined {
-    const { cluster: own } = this.#context;
-    if (clusterName !== this.#context.clusterName) return 'foreign-cluster';
-    if (differWhenBothSet(cluster?.parts, own?.parts)) return 'other-parts';
-    if (differWhenBothSet(cluster?.id, own?.id)) return 'foreign-cluster-id';
-    if (peer.nodeId === this.#context.nodeId) {
-      return peer.incarnation === this.#context.incarnation ? 'self' : 'node-id-taken';
-    }
+  #reasonToRefuse(other: MemoryEndpoint): string | undefined {
+    const mismatch = findPeerMismatch(traitsOf(this.#self), traitsOf(other));
+    if (mismatch !== undefined) return mismatch;
+    const peer = other.identity;
     const linked = this.#links.get(peer.nodeId);
     return linked !== undefined && linked.peer.incarnation > peer.incarnation ? 'old-incarnation' : undefined;
   }
@@ -228,13 +226,13 @@ export class MemoryTransport implements Transport {
     // Close the previous link first, so that listeners see its link-down event before the new link-up event.
     this.#upLinks.get(nodeId)?.close();
     this.#upLinks.set(nodeId, link);
-    this.#linkListeners.forEachListener((listener) => listener(link.peer, true));
+    this.#linkListeners.notify((listener) => listener(link.peer, true));
   }
 
   #onDown(link: MemoryLink, wasUp: boolean): void {
     this.#removeLink(link);
     if (this.#upLinks.get(link.peer.nodeId) === link) this.#upLinks.delete(link.peer.nodeId);
-    if (wasUp) this.#linkListeners.forEachListener((listener) => listener(link.peer, false));
+    if (wasUp) this.#linkListeners.notify((listener) => listener(link.peer, false));
     this.#onFlushProgress?.();
   }
 
@@ -284,7 +282,7 @@ export class MemoryTransport implements Transport {
 
   #handleDialFailure(route: Route, error: ActorError): void {
     route.failures += 1;
-    this.#dialFailedListeners.forEachListener((listener) => listener(route.to, error));
+    this.#dialFailedListeners.notify((listener) => listener(route.to, error));
     // A listener may have stopped the transport.
     if (route.isEnded) return;
     const { maxRetries, retryDelayMs } = this.#context.timing;
@@ -348,6 +346,15 @@ export class MemoryTransport implements Transport {
     for (const link of [...this.#links.values()]) link.close();
     this.#onFlushProgress?.();
   }
+}
+
+/** A listener that throws is a bug, which must fail the test or simulation that uses this transport. */
+function rethrow(error: unknown): never {
+  throw error;
+}
+
+function traitsOf({ clusterName, cluster, identity }: MemoryEndpoint): NodeTraits {
+  return { clusterName, clusterId: cluster?.id ?? '', parts: cluster?.parts ?? '', identity };
 }
 
 function noRouteError(to: NodeAddress): ActorError {

@@ -2,7 +2,7 @@
 // until a link is up.
 
 import type { NodeAddress, Timer } from '@actor/core';
-import { LaneQueues } from './lane-queues.ts';
+import { LaneQueues } from '@actor/core/plugin';
 
 export class Route {
   readonly to: NodeAddress;

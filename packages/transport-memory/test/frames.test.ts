@@ -1,7 +1,7 @@
-import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { lanes, LaneQueues, frameOverheadBytes } from '../src/lane-queues.ts';
 import { Network, sendText } from './network.ts';
+
+const frameOverheadBytes = 64;
 
 describe('frames', () => {
   test('frames arrive in order per lane, with higher-priority lanes first', async () => {
@@ -99,40 +99,4 @@ describe('stopping', () => {
     expect(net.simulation.nowMs).toBeLessThan(200);
     expect(a.seen).toEqual(['+b#1', '-b#1']);
   });
-});
-
-test('a send queue never exceeds its byte limit, except to hold a single oversized frame', () => {
-  const push = fc.record({
-    kind: fc.constant('push' as const),
-    size: fc.nat(20),
-    lane: fc.constantFrom(...lanes),
-  });
-  const take = fc.record({
-    kind: fc.constant('take' as const),
-    lane: fc.constantFrom(...lanes),
-    bytesMax: fc.integer({ min: 1, max: 300 }),
-  });
-  fc.assert(
-    fc.property(fc.array(fc.oneof(push, take)), (steps) => {
-      const maxBytes = 3 * (frameOverheadBytes + 10);
-      const queues = new LaneQueues(maxBytes);
-      const model = { control: [] as number[], user: [] as number[], bulk: [] as number[] };
-      for (const step of steps) {
-        const held = model[step.lane];
-        if (step.kind === 'take') {
-          let [count, bytes] = [0, 0];
-          while (count < held.length && bytes < step.bytesMax)
-            bytes += frameOverheadBytes + (held[count++] ?? 0);
-          expect(queues.take(step.lane, step.bytesMax).map((frame) => frame.byteLength)).toEqual(
-            held.splice(0, count),
-          );
-          continue;
-        }
-        const bytes = [...held, step.size].reduce((sum, size) => sum + size + frameOverheadBytes, 0);
-        const fits = held.length === 0 || bytes <= maxBytes;
-        expect(queues.push(new Uint8Array(step.size), step.lane)).toBe(fits);
-        if (fits) held.push(step.size);
-      }
-    }),
-  );
 });

@@ -2,6 +2,7 @@
 // them. If two nodes dial each other simultaneously, both reach the same decision: the connection dialed by
 // the lower node id wins.
 
+import { findPeerMismatch } from '@actor/core/plugin';
 import { commonVersion, type Hello, type RefusalReason, type LocalNode } from './hello.ts';
 
 /** The link that this node currently has with the peer that sent a hello. */
@@ -19,11 +20,7 @@ export interface ExistingLink {
  */
 export function checkPeer(self: LocalNode, peer: Hello): RefusalReason {
   if (commonVersion(peer) === undefined) return 'version';
-  if (peer.clusterName !== self.clusterName) return 'foreign-cluster';
-  if (differWhenBothSet(peer.parts, self.parts)) return 'other-parts';
-  if (differWhenBothSet(peer.clusterId, self.clusterId)) return 'foreign-cluster-id';
-  if (peer.identity.nodeId !== self.identity.nodeId) return 'none';
-  return peer.identity.incarnation === self.identity.incarnation ? 'self' : 'node-id-taken';
+  return findPeerMismatch(self, peer) ?? 'none';
 }
 
 /**

@@ -3,13 +3,9 @@
 
 import { isIP } from 'node:net';
 import type { NodeAddress } from '@actor/core';
+import { assertMayListen } from '@actor/core/plugin';
 import { isDialable } from './hello.ts';
 import { invalidOption } from './options.ts';
-
-/** Returns whether the address is ::1 or in 127.0.0.0/8, including its IPv4-mapped IPv6 form. */
-export function isLoopback(ip: string): boolean {
-  return ip === '::1' || /^(::ffff:)?127\.\d+\.\d+\.\d+$/i.test(ip);
-}
 
 function isUnspecified(ip: string): boolean {
   return ip === '0.0.0.0' || ip === '::';
@@ -40,18 +36,12 @@ export function assertListenAddressAllowed({ host }: NodeAddress, policy: BindPo
  * @throws {@link ActorError} ACTOR_CONFIG_INVALID for a routable address without authentication, or for a
  * wildcard address without `advertise.host`.
  */
-export function assertBoundIpAllowed(ip: string, { authenticated, insecure, advertise }: BindPolicy): void {
-  if (isUnspecified(ip) && advertise.host === undefined) {
+export function assertBoundIpAllowed(ip: string, policy: BindPolicy): void {
+  if (isUnspecified(ip) && policy.advertise.host === undefined) {
     throw invalidOption(
       'transport.advertise.host',
       `is required to listen on ${ip}, because other nodes can't connect to a wildcard address`,
     );
   }
-  if (authenticated || insecure || isLoopback(ip)) return;
-  throw invalidOption(
-    'transport.secret',
-    `is missing. Refused to listen on ${ip} without authentication, because anyone who can reach the ` +
-      'port could join as a node. Pass secret or tls to tcp(), listen on 127.0.0.1, or set insecure: ' +
-      'true',
-  );
+  assertMayListen(ip, policy, { path: 'transport.secret', advice: 'Pass secret or tls to tcp()' });
 }

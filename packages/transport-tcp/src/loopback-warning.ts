@@ -3,8 +3,7 @@
 
 import { isIP } from 'node:net';
 import type { Logger, NodeAddress } from '@actor/core';
-import { isError } from '@actor/core/plugin';
-import { isLoopback } from './bind-policy.ts';
+import { isError, isLoopback } from '@actor/core/plugin';
 
 export class LoopbackWarning {
   readonly #logger: Logger;

@@ -1,6 +1,6 @@
 import { Simulation, transportContext } from '@actor/core/testkit';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import { isLoopback } from '../src/bind-policy.ts';
+import { isLoopback } from '@actor/core/plugin';
 import { certificateUri, tcp, type TcpOptions, TcpTransport } from '../src/index.ts';
 import { dialError, uriNames } from '../src/security.ts';
 

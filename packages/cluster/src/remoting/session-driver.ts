@@ -4,13 +4,12 @@
 
 import { Buffer } from 'node:buffer';
 import type { NodeId, Runtime, Timer } from '@actor/core';
-import { afterReactions } from '@actor/core/internal';
+import { afterReactions, type OutboundFrame, Session } from '@actor/core/internal';
 import type { Channel } from '@actor/core/plugin';
 import type { Batch } from './batch.ts';
 import { backlogMaxBytes, type RemotingLimits } from '../codec/limits.ts';
 import { SendQueue, type SendQueueOptions } from './send-queue.ts';
 import { partsInFlightMax } from './payload-parts.ts';
-import { type OutboundFrame, Session } from './session.ts';
 import { type ActorMessage, frameHeaderBytes, writeHeader } from '../codec/wire.ts';
 
 export interface SessionDriverOptions extends Omit<SendQueueOptions, 'channelHeadBytes' | 'onWritten'> {

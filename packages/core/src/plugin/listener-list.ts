@@ -2,17 +2,22 @@
 // during a notification. Listeners are not supposed to throw, but bad input from a peer could make them. An
 // exception is therefore reported without affecting the other listeners or the links.
 
-import type { Unsubscribe } from '@actor/core';
+import type { Unsubscribe } from '../runtime/startable.ts';
 
 interface Subscription<Listener> {
   readonly listener: Listener;
   isCancelled: boolean;
 }
 
-export class Subscriptions<Listener> {
+/**
+ * The listeners of one event of a transport.
+ * @experimental
+ */
+export class ListenerList<Listener> {
   readonly #onListenerError: (error: unknown) => void;
   #subscriptions: readonly Subscription<Listener>[] = [];
 
+  /** @param onThrown - called with what a listener throws */
   constructor(onThrown: (error: unknown) => void) {
     this.#onListenerError = onThrown;
   }
@@ -37,6 +42,11 @@ export class Subscriptions<Listener> {
   notify(call: (listener: Listener) => void): void {
     for (const subscription of this.#subscriptions)
       if (!subscription.isCancelled) this.#call(subscription, call);
+  }
+
+  clear(): void {
+    for (const subscription of this.#subscriptions) subscription.isCancelled = true;
+    this.#subscriptions = [];
   }
 
   #call({ listener }: Subscription<Listener>, call: (listener: Listener) => void): void {

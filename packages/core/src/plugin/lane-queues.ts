@@ -2,22 +2,29 @@
 // An empty queue always accepts one frame, even if it exceeds the queue's limit. Otherwise a frame larger
 // than the limit could never be sent.
 
-import type { Lane } from '@actor/core/plugin';
+import type { Lane } from './lane.ts';
 
-/** The lanes, from highest to lowest priority. */
+/**
+ * The lanes, from highest to lowest priority.
+ * @experimental
+ */
 export const lanes: readonly Lane[] = ['control', 'user', 'bulk'];
 
 /**
  * The approximate memory overhead of one queued frame, in bytes. It counts towards the queue's limit, so that
  * a queue of empty frames is bounded too.
  */
-export const frameOverheadBytes = 64;
+const frameOverheadBytes = 64;
 
 interface LaneQueue {
   frames: Uint8Array[];
   bytes: number;
 }
 
+/**
+ * A transport's queues for one peer. Each frame counts as its size plus 64 bytes.
+ * @experimental
+ */
 export class LaneQueues {
   readonly #maxBytes: number;
   readonly #queues: Readonly<Record<Lane, LaneQueue>> = {
@@ -34,6 +41,7 @@ export class LaneQueues {
     return lanes.every((lane) => this.#queues[lane].frames.length === 0);
   }
 
+  /** Queues a frame. Returns false if the lane is full. */
   push(frame: Uint8Array, lane: Lane): boolean {
     const queue = this.#queues[lane];
     const bytes = frameOverheadBytes + frame.byteLength;

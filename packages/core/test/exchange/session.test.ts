@@ -5,7 +5,7 @@ import {
   type OutboundFrame,
   Session,
   type SessionLimits,
-} from '../../src/remoting/session.ts';
+} from '../../src/exchange/session.ts';
 
 const limits: SessionLimits = {
   windowMaxBytes: 4_000,

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { Subscriptions } from '../src/subscriptions.ts';
+import { ListenerList } from '../../src/plugin/listener-list.ts';
 
 test('a listener that throws is reported, and the other listeners are still called', () => {
   const thrown: unknown[] = [];
-  const listeners = new Subscriptions<(text: string) => void>((error) => thrown.push(error));
+  const listeners = new ListenerList<(text: string) => void>((error) => thrown.push(error));
   const received: string[] = [];
   const bug = new RangeError('a bug');
   listeners.add(() => {
@@ -15,7 +15,7 @@ test('a listener that throws is reported, and the other listeners are still call
 });
 
 test('a listener can unsubscribe a later listener during a notification', () => {
-  const listeners = new Subscriptions<() => void>(() => {});
+  const listeners = new ListenerList<() => void>(() => {});
   const received: string[] = [];
   listeners.add(() => unsubscribe());
   const unsubscribe = listeners.add(() => received.push('late'));
