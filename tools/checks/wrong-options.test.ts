@@ -17,7 +17,7 @@ import {
   stream,
   tell,
 } from '../../packages/core/src/index.ts';
-import type { ConsensusFactory } from '../../packages/core/src/plugin/index.ts';
+import { basicTransport, type ConsensusFactory } from '../../packages/core/src/plugin/index.ts';
 import {
   checkLinearizability,
   consensusSuite,
@@ -185,6 +185,7 @@ const factories: readonly Case[] = [
   ['simulatedReplica', simulatedReplica, { dir: 'states' }, 'pendingMaxBytes'],
   ['simulate', simulate, { seed: 1 }, 'renewals'],
   ['mixedWorkload', mixedWorkload, {}, 'clients'],
+  ['basicTransport', (options) => basicTransport(() => undefined as never, options), {}, 'insecure'],
   ['tcp', tcp, {}, 'insecure'],
   ['advertise', (advertise) => tcp({ advertise }), {}, 'port'],
 ];

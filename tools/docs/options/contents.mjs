@@ -53,6 +53,7 @@ export const contents = {
     'core/system/system.ts stopOptions': '`system.stop()`',
     'core/feed.ts feedOptions': '`events()`, `deadLetters()` and other feeds',
     'core/storage/state-limits.ts stateStoreOptions': '`memoryStateStore()`',
+    'core/basic/transport-options.ts basicTransportOptions': '`basicTransport()`',
     'core/plugin/call-options.ts proposeOptions': 'Plugins: `propose()`',
     'core/plugin/call-options.ts sessionOptions': 'Plugins: `session` of `propose()`',
     'core/plugin/call-options.ts readOptions': 'Plugins: `read()`',

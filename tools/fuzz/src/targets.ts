@@ -18,6 +18,7 @@ import { inspections } from './targets/inspections.ts';
 import { kept } from './targets/kept.ts';
 import { loads } from './targets/loads.ts';
 import { segments } from './targets/logs.ts';
+import { packets } from './targets/packets.ts';
 import { payloads } from './targets/payloads.ts';
 import { records } from './targets/records.ts';
 import { replicas } from './targets/replicas.ts';
@@ -30,6 +31,7 @@ import { tables } from './targets/tables.ts';
 export const targets: Readonly<Record<string, FuzzTarget>> = {
   hello,
   frames,
+  packets,
   channels,
   handshakes,
   envelopes,

@@ -14,6 +14,7 @@ import {
   nameRule,
   consensusFactoryRule,
   serializerRule,
+  transportFactoryRule,
 } from './config-rule.ts';
 import type { ClusterConfig, ClusterDefaults, Preset } from './cluster-config.ts';
 import { findConflicts } from './option-conflicts.ts';
@@ -90,7 +91,7 @@ export const configOptions: OptionTable<ClusterConfig, OptionsWithoutFixedDefaul
       default: 0,
       change: { restart: 'other nodes connect to this address' },
     },
-    transport: { rule: factoryRule, required: true, change: 'node' },
+    transport: { rule: transportFactoryRule, required: true, change: 'node' },
     discovery: { rule: factoryRule, change: 'node' },
     gossip: { rule: factoryRule, change: 'node' },
     enableGossip: { rule: rules.flag, default: true, change: mustMatchOnAllNodes },

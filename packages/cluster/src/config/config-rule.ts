@@ -54,6 +54,11 @@ export const addressRule: OptionRule = (entry) => {
 
 export const factoryRule: OptionRule = rules.that((value) => typeof value === 'function', 'a plugin factory');
 
+export const transportFactoryRule: OptionRule = (value) =>
+  typeof value === 'object' && value !== null && 'send' in value && !('onLink' in value)
+    ? 'must be a plugin factory; for an object that only sends and receives bytes, pass basicTransport(() => object) of @actor/core/plugin'
+    : factoryRule(value, shown);
+
 export const consensusFactoryRule: OptionRule = (value) =>
   typeof value === 'function' && Reflect.get(value, 'order') === 'none'
     ? 'must guarantee a total order, as raft() does; pass gossip() as the gossip option instead'

@@ -5,7 +5,7 @@ import { type ConsensusFactory, pluginHost } from '@actor/core/plugin';
 import { memoryStorage, raft } from '@actor/raft';
 import { memory } from '@actor/transport-memory';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { type ClusterConfig, heartbeats } from '../../src/index.ts';
+import { type ClusterConfig, ClusterManager, heartbeats } from '../../src/index.ts';
 import { LogRecorder, Registry, World } from '../world.ts';
 
 let world: World;
@@ -75,6 +75,13 @@ test('pluginHost() names every method that the transport lacks', () => {
   expect(() => pluginHost({ nodeId: 'a', clusterName: 'shop', transport })).toThrow(
     'transport lacks send(), receive() of the Transport interface.',
   );
+});
+
+test('an object with the six basic methods is rejected as a transport, with the name of the wrapper', () => {
+  const transport = { start() {}, stop() {}, send() {}, receive() {}, broadcast() {}, address: () => 'a:1' };
+  expect(
+    () => new ClusterManager({ clusterName: 'shop', nodeName: 'a', transport: transport as never }),
+  ).toThrow('pass basicTransport(() => object)');
 });
 
 test.each([() => undefined, async () => ({})])(

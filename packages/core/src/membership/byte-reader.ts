@@ -3,7 +3,7 @@
 
 import { ActorError } from '../errors.ts';
 
-const utf8Decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+const utf8Decoder = /* @__PURE__ */ new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 /** Reads the fields of a membership message sequentially. */
 export class ByteReader {

@@ -1,6 +1,6 @@
 // Writes the fields of a message sequentially into a growing buffer.
 
-const utf8Encoder = new TextEncoder();
+const utf8Encoder = /* @__PURE__ */ new TextEncoder();
 
 /** Writes the fields of a membership message sequentially. */
 export class ByteWriter {
