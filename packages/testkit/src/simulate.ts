@@ -67,6 +67,12 @@ export interface SimulateOptions {
    */
   readonly images?: boolean | undefined;
   /**
+   * The transport of the nodes: `memory()`, or a `basicTransport()` whose packets are lost, duplicated and
+   * reordered.
+   * @defaultValue 'memory'
+   */
+  readonly transport?: 'memory' | 'basic' | undefined;
+  /**
    * The application code that runs on each node, and again after each crash. Until `started` resolves, asks to
    * entities and to other nodes reject with ACTOR_NODE_NOT_STARTED.
    * @defaultValue {@link mixedWorkload}, whose actors tell, ask, stream from and watch each other
@@ -111,6 +117,7 @@ const simulateOptions: OptionTable<SimulateOptions, OptionWithoutDefault> = new 
   faults: { rule: faultsOptionRule },
   renewals: { rule: rules.flag, default: false },
   images: { rule: rules.flag, default: false },
+  transport: { rule: rules.oneOf('memory', 'basic'), default: 'memory' },
   workload: { rule: rules.callable },
   reconfigure: { rule: rules.flag, default: false },
   // Each node validates the config itself.
@@ -171,7 +178,7 @@ class SimulationRun {
   readonly #healedAtMs: number;
 
   constructor(options: SimulateOptions) {
-    const { seed, nodes, faults, config, renewals, images } = simulateOptions.read(options);
+    const { seed, nodes, faults, config, renewals, images, transport } = simulateOptions.read(options);
     const { durationMs = defaultDurationMs(config) } = options;
     // With consensus, give the entities a state store in only half of the seeds. A store also rejects writes
     // from stale owners, which could hide a bug in the ownership protocol.
@@ -194,6 +201,7 @@ class SimulationRun {
       nodeIds,
       workload,
       renewals,
+      transport,
       guard: this.#guard,
       image: images ? () => this.#diskImages?.pick() : undefined,
       config: hotEntities ? { ...eagerRebalanceOptions, ...config } : config,

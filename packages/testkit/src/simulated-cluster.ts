@@ -14,6 +14,7 @@ import type { DeterminismGuard } from './determinism-guard.ts';
 import type { ProcessId } from './history.ts';
 import type { View } from './guarantees/heals.ts';
 import type { Violation } from './guarantees/violation.ts';
+import { lossyTransport } from './lossy-transport.ts';
 import { Recorder } from './recorder.ts';
 import { listPossibleNodeNames, toBaseNodeId, SimulatedNode } from './simulated-node.ts';
 import type { Workload } from './simulated-process.ts';
@@ -29,6 +30,8 @@ export interface SimulatedClusterOptions {
   readonly nodeIds: readonly NodeId[];
   readonly workload: Workload;
   readonly config: Overrides<SimulatedConfig>;
+  /** @defaultValue 'memory' */
+  readonly transport?: 'memory' | 'basic' | undefined;
   /** The guard that detects non-deterministic calls in the workload. */
   readonly guard: DeterminismGuard | undefined;
   /**
@@ -57,7 +60,8 @@ export class SimulatedCluster {
   readonly #violations: Violation[] = [];
   readonly #healedSignalController = new AbortController();
 
-  constructor({ seed, nodeIds, workload, config, guard, renewals, image }: SimulatedClusterOptions) {
+  constructor(options: SimulatedClusterOptions) {
+    const { seed, nodeIds, workload, config, guard, renewals, image } = options;
     // Every process of the run may add a listener, and Node warns of a leak above ten listeners.
     setMaxListeners(0, this.#healedSignalController.signal);
     this.simulation = new Simulation({ seed });
@@ -72,7 +76,9 @@ export class SimulatedCluster {
     });
     this.hostile = this.network;
     const fabric = memoryFabric();
-    const transport = this.network.wrap(memory({ fabric }));
+    const transport = this.network.wrap(
+      options.transport === 'basic' ? lossyTransport(this.simulation, this.network) : memory({ fabric }),
+    );
     const addressOf = (nodeId: NodeId): { host: string; port: number } => ({ host: nodeId, port: 1 });
     const shared = {
       ...randomTuningOptions(random),
@@ -100,9 +106,13 @@ export class SimulatedCluster {
     const bootstrapping = image === undefined ? {} : { bootstrapExpect: 1, joinAddresses: [] };
     this.nodes = new Map(
       nodeIds.map((nodeId) => {
-        const options = { nodeId, nodeIds, workload, addressOf, guard, evictions };
         const node = new SimulatedNode({
-          ...options,
+          nodeId,
+          nodeIds,
+          workload,
+          addressOf,
+          guard,
+          evictions,
           simulation: this.simulation,
           recorder: this.recorder,
           calm: this.#healedSignalController.signal,

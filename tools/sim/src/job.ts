@@ -20,6 +20,8 @@ export interface Size {
   readonly clients?: number;
   /** The cluster's coordination mode: `alone`, `raft`, `gossip` or `both`. */
   readonly mode?: string;
+  /** The cluster's transport: `memory` or `basic`. */
+  readonly transport?: string;
   /** True if nodes return with empty or copied disks and different names. */
   readonly renewals?: boolean;
   /** True if the cluster grows from one voter, and nodes are restored from arbitrarily old disk images. */
@@ -75,6 +77,7 @@ export type Simulate = (job: Job) => Promise<Outcome>;
 export function replayCommand({ simulation, seed, size }: Job): string {
   const nodes = size?.nodes === undefined ? '' : ` --nodes ${size.nodes}`;
   const mode = size?.mode === undefined ? '' : ` --mode ${size.mode}`;
+  const transport = size?.transport === undefined ? '' : ` --transport ${size.transport}`;
   const renewals = size?.renewals === true ? ' --renewals' : '';
   const images = size?.images === true ? ' --images' : '';
   const tickets = size?.tickets === true ? ' --tickets' : '';
@@ -86,5 +89,5 @@ export function replayCommand({ simulation, seed, size }: Job): string {
   const duplicates = size?.duplicates === true ? ' --duplicates' : '';
   const strict = size?.strict === true ? ' --strict' : '';
   const without = size?.without === undefined ? '' : ` --without ${size.without.join(',')}`;
-  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${renewals}${images}${tickets}${subscriptions}${workflows}${transfers}${durable}${disk}${duplicates}${strict}${without}`;
+  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${transport}${renewals}${images}${tickets}${subscriptions}${workflows}${transfers}${durable}${disk}${duplicates}${strict}${without}`;
 }

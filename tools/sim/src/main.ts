@@ -11,6 +11,7 @@ import { report } from './report.ts';
 const usage = `Usage:
   pnpm sim cluster | gossip | raft [--seeds N] [--first-seed S | --fresh] [--nodes n] [--minutes m]
   pnpm sim cluster [--mode alone | raft | gossip | both]   by default, the seed chooses the mode
+  pnpm sim cluster [--transport memory | basic]   basicTransport() over lossy packets (default: a quarter of the runs)
   pnpm sim cluster [--renewals]          nodes that leave return with an empty or copied disk (default: half of the runs)
   pnpm sim cluster | raft --images       the cluster grows from one voter, and old disk images are restored (default: some runs)
   pnpm sim cluster | postgres --tickets  only indexed entities with reminders (default: some runs)
@@ -40,6 +41,7 @@ const options = {
   workers: { type: 'string' },
   row: { type: 'string' },
   mode: { type: 'string' },
+  transport: { type: 'string' },
   renewals: { type: 'boolean' },
   images: { type: 'boolean' },
   workflows: { type: 'boolean' },
@@ -88,6 +90,8 @@ async function main(): Promise<boolean> {
     throw new TypeError('--without applies only to "pnpm sim ledger".');
   if (values.strict === true && simulation !== 'ledger')
     throw new TypeError('--strict applies only to "pnpm sim ledger".');
+  if (values.transport !== undefined && simulation !== 'cluster')
+    throw new TypeError('--transport applies only to "pnpm sim cluster".');
   if (values.disk === true && simulation !== 'cluster')
     throw new TypeError('--disk applies only to "pnpm sim cluster".');
   if (values.duplicates === true && simulation !== 'postgres')
@@ -117,6 +121,7 @@ const sizeOf = (
   nodes: number | undefined,
   {
     mode,
+    transport,
     renewals,
     images,
     tickets,
@@ -134,6 +139,7 @@ const sizeOf = (
 ): Size => ({
   ...(nodes === undefined ? {} : { nodes }),
   ...(mode === undefined ? {} : { mode }),
+  ...(transport === undefined ? {} : { transport }),
   ...(renewals === undefined ? {} : { renewals }),
   ...(images === undefined ? {} : { images }),
   ...(tickets === undefined ? {} : { tickets }),

@@ -42,6 +42,14 @@ function chooseMode(seed: number, needsConsensus: boolean): string {
 /** Gossip makes a run much slower, and has no part in a transaction. */
 const chooseModeWithoutGossip = (seed: number): string => (seed % 2 === 0 ? 'alone' : 'raft');
 
+/** Chooses from a random stream of its own, so that the rest of a run doesn't depend on the choice. */
+function chooseTransport({ seed, size }: Job): 'memory' | 'basic' {
+  const name =
+    size?.transport ?? (new RandomStream(seed).fork('transport').chance(0.25) ? 'basic' : 'memory');
+  if (name === 'memory' || name === 'basic') return name;
+  throw new TypeError(`Unknown transport "${name}". Use memory or basic.`);
+}
+
 /** The fault-free time of a run, for the cluster to form before the faults and to recover afterwards. */
 const faultFreeMs = 18_500;
 /** The fault-free time with gossip, which takes longer to recover. */
@@ -193,8 +201,10 @@ export async function simulateCluster(job: Job): Promise<Outcome> {
   const program = programOf(plan, disk?.store);
   const hasValues = program !== undefined && !plan.transfers && config.consensus !== undefined;
   const { workload, check, judged } = hasValues ? withValues(program) : (program ?? {});
+  const transport = chooseTransport(job);
   const ran = await simulate({
     seed,
+    transport,
     nodes,
     durationMs,
     config: subscriptions ? { ...config, ...eagerBalancing } : config,
