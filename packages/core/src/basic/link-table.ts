@@ -56,12 +56,18 @@ export class LinkTable {
   receiveHello(hello: Hello): Link | undefined {
     const { address } = hello.identity;
     const refusal = this.#findRefusal(hello);
-    if (refusal !== undefined) return void this.#refuse(hello, refusal);
+    if (refusal !== undefined) {
+      this.#refuse(hello, refusal);
+      return undefined;
+    }
 
     const known = this.#linkByNode.get(hello.identity.nodeId);
     let link = known?.peer.incarnation === hello.identity.incarnation ? known : undefined;
     const token = link?.tokens.from ?? this.#offers.get(keyOf(hello.identity))?.token;
-    if (hello.to !== 0 && (hello.to !== token || hello.from === 0)) return void this.#sendClose(hello);
+    if (hello.to !== 0 && (hello.to !== token || hello.from === 0)) {
+      this.#sendClose(hello);
+      return undefined;
+    }
     if (link === undefined && hello.to !== 0) link = this.#open(hello);
 
     // A link that is up always states both of its tokens. A peer that has lost it then replies with `close`.

@@ -38,7 +38,7 @@ export class Router {
   #isStopping = false;
 
   constructor(options: RouterOptions) {
-    const { address, carrier, context, settings, onDialFailed } = options;
+    const { address, carrier, context, settings } = options;
     const { runtime, timing, clusterName, cluster, nodeId, incarnation } = context;
     const { frameMaxBytes, keepAliveMs } = settings;
     const identity = { nodeId, incarnation, address };
@@ -68,7 +68,8 @@ export class Router {
       },
     });
     const sendDial = (to: NodeAddress, token: number): void => this.#links.dial(to, token);
-    this.#dialer = new Dialer({ ...settings, context, newToken, sendDial, onFailed: onDialFailed });
+    const onFailed = (to: NodeAddress, error: ActorError): void => options.onDialFailed(to, error);
+    this.#dialer = new Dialer({ ...settings, context, newToken, sendDial, onFailed });
     this.#tickLater();
   }
 
