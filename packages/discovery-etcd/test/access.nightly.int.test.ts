@@ -5,7 +5,7 @@ import { defaultTiming } from '@actor/core/plugin';
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
 import { Authority } from './certificates.int.ts';
 import { EtcdServer, hasEtcd } from './etcd-server.int.ts';
-import { failureOf, nodeOf, Nodes, time, Watcher } from './nodes.int.ts';
+import { clock, failureOf, nodeOf, Nodes, time, Watcher } from './nodes.int.ts';
 import { OutageProxy } from './outage-proxy.int.ts';
 
 const nodes = new Nodes();
@@ -91,6 +91,55 @@ describe.skipIf(!hasEtcd)('etcd with authentication enabled', () => {
     server.ctl(...root, 'user', 'add', 'another:x');
     expect(await a.discover()).toHaveLength(1);
     await a.register(nodeOf('a', 8_082));
+  });
+});
+
+describe.skipIf(!hasEtcd)('etcd with a learner, whose authentication is enabled later', () => {
+  const auth = { username: 'root', password: 'the root password' };
+  const firstHostFirst = Object.create(clock, { random: { value: () => 0 } }) as typeof clock;
+  let voter: EtcdServer;
+  let learner: EtcdServer;
+  let hosts: readonly string[];
+  const enable = (): string => voter.ctl('auth', 'enable');
+  const disable = (): string => voter.ctl('--user', `${auth.username}:${auth.password}`, 'auth', 'disable');
+
+  beforeAll(async () => {
+    voter = await EtcdServer.start();
+    learner = await voter.addLearner();
+    hosts = [learner.url, voter.url];
+    voter.ctl('user', 'add', `${auth.username}:${auth.password}`);
+    voter.ctl('role', 'add', 'root');
+    voter.ctl('user', 'grant-role', 'root', 'root');
+  });
+  afterAll(() => Promise.all([learner.close(), voter.close()]));
+
+  test('a node that tries the learner first can register and watch', async () => {
+    await new Watcher(await nodes.registered('a', { hosts }, firstHostFirst)).waitFor('a');
+  });
+
+  test('a node with credentials keeps working while authentication is enabled and disabled', async () => {
+    const a = await nodes.registered('a', { hosts, auth }, firstHostFirst);
+    const watcher = new Watcher(a);
+    for (const [step, change] of [enable, disable, enable, disable].entries()) {
+      change();
+      await a.register(nodeOf('a', 9_000 + step));
+      expect(await a.discover()).toMatchObject([{ address: { port: 9_000 + step } }]);
+      const b = await nodes.registered('b', { hosts, auth }, firstHostFirst);
+      await watcher.waitFor('a,b');
+      await b.stop();
+      await watcher.waitFor('a');
+      await new Watcher(a).waitFor('a');
+    }
+  });
+
+  test('a wrong password is rejected as soon as authentication is enabled', async () => {
+    const options = { hosts, auth: { ...auth, password: 'wrong' } };
+    const a = await nodes.registered('a', options, firstHostFirst);
+    enable();
+    expect(await failureOf(a.discover())).toMatchObject(refused);
+    expect(await failureOf(nodes.make('b', options, firstHostFirst).start())).toMatchObject(refused);
+    disable();
+    expect(await a.discover()).toHaveLength(1);
   });
 });
 

@@ -40,11 +40,13 @@ export class EtcdServer {
   readonly url: string;
   readonly #args: readonly string[];
   readonly #data: string;
+  readonly #peers: Peers;
   #process: ChildProcess | undefined;
   #log = '';
   #onLogOutput: () => void = () => {};
 
   private constructor({ clients, peers, index }: Peers, options: ServerOptions) {
+    this.#peers = { clients, peers, index };
     const port = clients[index];
     const { scheme = 'http' } = options;
     // Since Node 26, a TLS server name must be a DNS name.
@@ -74,6 +76,19 @@ export class EtcdServer {
     const members = clients.map((_, index) => new EtcdServer({ clients, peers, index }, {}));
     await Promise.all(members.map((member) => member.run()));
     return members;
+  }
+
+  /** Adds a learner to this server's cluster, of which this server must be the only member. */
+  async addLearner(): Promise<EtcdServer> {
+    const [port = 0, peerPort = 0] = await freePorts(2);
+    this.ctl('member', 'add', `member-${port}`, '--learner', '--peer-urls', `http://127.0.0.1:${peerPort}`);
+    const { clients, peers } = this.#peers;
+    const learner = new EtcdServer(
+      { clients: [...clients, port], peers: [...peers, peerPort], index: clients.length },
+      { args: ['--initial-cluster-state', 'existing'] },
+    );
+    await learner.run();
+    return learner;
   }
 
   /** Starts the process on its existing data, and resolves when it serves clients. */
