@@ -320,10 +320,11 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
   /**
    * The current health problem, if any: ACTOR_STORAGE_FULL while this node's disk is full,
    * ACTOR_STORAGE_CORRUPT while a group waits for the leader's copy of its stored state, or ACTOR_NO_QUORUM
-   * while a peer follows a different leader.
+   * while a peer follows a different leader or too few nodes may vote to bootstrap the cluster.
    */
   get trouble(): ActorError | undefined {
-    return this.#disk?.writeError ?? this.#groupHost?.stateLoss ?? this.#peerReports?.conflict;
+    const shortage = this.#leaderTracker.isQuorumLost ? this.#bootstrapDriver?.voterShortage : undefined;
+    return this.#disk?.writeError ?? this.#groupHost?.stateLoss ?? this.#peerReports?.conflict ?? shortage;
   }
 
   /**
@@ -352,13 +353,19 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
    * Removes a node from every group. The node can't rejoin until `addNode` is called for it.
    * @example
    * await consensus.removeNode('d');
-   * @throws {@link ActorError} ACTOR_CONFIG_INVALID if it is the only node; ACTOR_NO_QUORUM if the removal
-   * was not confirmed in time. The node is then removed as soon as the others have a quorum without it.
+   * @throws {@link ActorError} ACTOR_CONFIG_INVALID if it is the only node that may vote; ACTOR_NO_QUORUM if
+   * the removal was not confirmed in time. The node is then removed as soon as the others have a quorum without it.
    */
   async removeNode(nodeId: NodeId): Promise<void> {
     await this.#withControlClient(proposeOptions, undefined, async (client, timeout) => {
       if (this.nodes().every((member) => member.nodeId === nodeId))
         throw invalidOptionError('nodeId', nodeId, `${nodeId} can't be removed because it is the only node`);
+      if (!this.nodes().some((member) => member.nodeId !== nodeId && this.#mayVote(member)))
+        throw invalidOptionError(
+          'nodeId',
+          nodeId,
+          `${nodeId} can't be removed because no other node may vote`,
+        );
       await client.commit({ kind: 'bar', nodeId }, timeout);
     });
     await this.#pollUntil(`node ${nodeId} to be removed from the cluster`, () => !this.#hasMember(nodeId));
@@ -554,6 +561,16 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
     return client;
   }
 
+  #mayVote({ nodeId, isVoter }: ConsensusNode): boolean {
+    if (isVoter) return true;
+    if (this.#groupHost?.isPermanentObserver(nodeId) === true) return false;
+    // Observers need not be connected to each other, so this node may not know that the member is one too.
+    return (
+      this.#context.isPermanentObserver !== true ||
+      this.#peerReports?.connectedNodeIds.includes(nodeId) === true
+    );
+  }
+
   #hasMember(nodeId: NodeId): boolean {
     return this.nodes().some((member) => member.nodeId === nodeId);
   }
@@ -615,7 +632,7 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
  */
 function requireBootstrapExpect(options: ResolvedRaftOptions, context: ConsensusContext): void {
   const isKnown = (options.bootstrapExpect ?? context.bootstrapExpect) !== undefined;
-  if (isKnown || context.isComplete?.() !== false) return;
+  if (isKnown || context.isPermanentObserver === true || context.isComplete?.() !== false) return;
   const reason =
     'discovery may not list all initial nodes, so set this option to the number of nodes required to bootstrap the cluster';
   throw invalidOptionError('bootstrapExpect', undefined, reason);

@@ -1,6 +1,6 @@
 // Tests the choice of the next membership change. Members are written as `1 2 3x (4 5?)`, with observers in
-// parentheses. The marks are: x lost, ~ briefly unresponsive, ? lagging, ! removed, > stopping, * the leader
-// (1 by default).
+// parentheses. The marks are: x lost, ~ briefly unresponsive, ? lagging, ! removed, > stopping, o a permanent
+// observer, * the leader (1 by default).
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { changed, configuration, leaveJoint, type Configuration } from '../src/core/index.ts';
@@ -16,6 +16,7 @@ const healthByMark: Readonly<Record<string, MemberHealth>> = {
   '?': { isCaughtUp: false },
   '!': { isCaughtUp: true, isRemoved: true },
   '>': { isCaughtUp: true, isStopping: true },
+  o: { isCaughtUp: true, isPermanentObserver: true },
 };
 
 interface Cluster {
@@ -133,6 +134,21 @@ describe('the membership autopilot', () => {
     expect(steps(parse(members))).toEqual(expected);
   });
 
+  test.for([
+    ['is not promoted to a free slot', '1 2 3 (4o 5o)', []],
+    ['does not replace a lost or stopping voter', '1 2> 3x (4o)', []],
+    ['does not replace a leaving voter', '1 2 3! (4o)', ['1 2 (4)']],
+    ['does not replace the last voter', '1! (2o)', []],
+    ['hands its vote to a learner', '1 2 3o (4)', ['1 2 4 (3)']],
+    ['hands over the only vote', '1o (2)', ['2 (1)']],
+    ['gives up its vote if three voters remain', '1 2 3 4 5o', ['1 2 3 (4 5)']],
+    ['keeps its vote as one of three voters', '1 2 3o', []],
+    ['keeps its vote until three other nodes can vote', '1 2o (3)', ['1 2 3']],
+    ['keeps its vote while other voters are lost', '1 2o 3o 4x 5x', ['1 2 3 (4 5)', '1 2 3']],
+  ] as const)('a permanent observer %s', ([, members, expected]) => {
+    expect(steps(parse(members))).toEqual(expected);
+  });
+
   test('proposes no change while the configuration is joint', () => {
     const cluster = parse('1 2 3 4x 5x (6 7)');
     const [first] = changeSequence(cluster);
@@ -161,7 +177,7 @@ test.for([
 );
 
 describe('the membership autopilot, for any member health', () => {
-  const member = fc.tuple(fc.boolean(), fc.constantFrom('', '', '', 'x', '~', '?', '!', '>'));
+  const member = fc.tuple(fc.boolean(), fc.constantFrom('', '', '', 'x', '~', '?', '!', '>', 'o'));
   const clusters: fc.Arbitrary<Cluster> = fc
     .tuple(fc.array(member, { maxLength: 8 }), fc.constantFrom(1, 3, 5, 7))
     .map(([others, votersMax]) => {
@@ -194,13 +210,23 @@ describe('the membership autopilot, for any member health', () => {
           expect(voters.length).toBeGreaterThanOrEqual(Math.min(before.length, cluster.votersMax, 3));
           expect(voters.length).toBeLessThanOrEqual(Math.max(before.length, cluster.votersMax));
           const isAllowed = before.length % 2 === 1 && before.length <= cluster.votersMax;
-          if (isAllowed)
+          const hasObserver = before.some((id) => cluster.marks.get(id) === 'o');
+          if (isAllowed && !hasObserver)
             expect(faultTolerance(voters, cluster, ['x', '>'])).toBeGreaterThanOrEqual(
               faultTolerance(before, cluster, ['x', '>']),
             );
         }
       }),
       { examples: [[parse('1 2> 3 4> 5')]] },
+    );
+  });
+
+  test('no change promotes a permanent observer, whatever the zones', () => {
+    fc.assert(
+      fc.property(clusters, fc.stringMatching(/^[abc]{9}$/), (cluster, zones) => {
+        for (const [{ voters, outgoing }] of changeSequence({ ...cluster, zones }))
+          expect(voters.filter((id) => cluster.marks.get(id) === 'o' && !outgoing.includes(id))).toEqual([]);
+      }),
     );
   });
 

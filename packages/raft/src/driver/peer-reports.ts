@@ -35,6 +35,7 @@ interface PeerState {
   /** The groups that the peer leads from an old disk image. */
   forked?: readonly number[];
   conflict?: LeaderConflict | undefined;
+  isPermanentObserver?: boolean;
 }
 
 /**
@@ -103,6 +104,11 @@ export class PeerReports {
     return peer !== undefined && peer.report === undefined;
   }
 
+  /** Returns whether the peer has reported on the current connection that it must not be given a vote. */
+  isPermanentObserver(nodeId: NodeId): boolean {
+    return this.#peers.get(nodeId)?.isPermanentObserver === true;
+  }
+
   /** Returns whether the peer's last report shows that it runs the group from an old disk image. */
   isRunningFromStaleDisk(nodeId: NodeId, group: number): boolean {
     return this.#peers.get(nodeId)?.forked?.includes(group) === true;
@@ -137,7 +143,12 @@ export class PeerReports {
    * Stores a peer's status report and returns it. Watermarks (acknowledged log positions) are omitted for
    * groups that the peer may be running from a copied disk.
    */
-  receive(nodeId: NodeId, sent: NodeReport | undefined, watermarks: readonly Watermark[]): PeerReport {
+  receive(
+    nodeId: NodeId,
+    sent: NodeReport | undefined,
+    watermarks: readonly Watermark[],
+    isPermanentObserver = false,
+  ): PeerReport {
     const own = this.own();
     const groups = sent?.groups ?? [];
     // Find the groups that the peer may be running from a copy of a disk. If the original node was the
@@ -159,6 +170,7 @@ export class PeerReports {
     if (peer !== undefined) {
       peer.report = report;
       peer.forked = forked;
+      peer.isPermanentObserver = isPermanentObserver;
       peer.differed = forked.length > 0 || disagreeOnTermOrLeader(own, report);
       peer.conflict = this.#updateLeaderConflict(
         nodeId,

@@ -60,6 +60,8 @@ interface MessageWithQuorumSize {
 interface ClusterExistsQuery extends MessageWithQuorumSize {
   readonly kind: 'seek';
   readonly round: number;
+  /** True if the sender is a permanent observer, which takes no part in ballots. */
+  readonly isPermanentObserver?: boolean | undefined;
 }
 
 export interface PrepareMessage extends MessageWithQuorumSize {
@@ -102,6 +104,8 @@ export interface ChosenMessage {
    * neither send nor read it.
    */
   readonly report?: NodeReport | undefined;
+  /** True if the sender must not be given a vote. Older versions of this package neither send nor read it. */
+  readonly isPermanentObserver?: boolean | undefined;
 }
 
 export type BootstrapMessage =
@@ -116,6 +120,7 @@ export type BootstrapMessage =
 export function isBootstrapMessage(value: unknown): value is BootstrapMessage {
   if (!isObject(value)) return false;
   const { kind, expect, round, ballot, charter, candidate, accepted, watermarks = [], report } = value;
+  if (typeof (value['isPermanentObserver'] ?? false) !== 'boolean') return false;
   if (kind === 'chosen')
     return (
       isInitialClusterState(charter) &&

@@ -53,7 +53,8 @@ export interface NodeOptions extends RaftOptions {
   readonly machine?: Chronicle;
   readonly metrics?: Metrics;
   /** What a cluster's discovery adds to the context. */
-  readonly discovery?: Pick<ConsensusContext, 'candidates' | 'areCandidatesKnown'>;
+  readonly discovery?: Pick<ConsensusContext, 'candidates' | 'areCandidatesKnown' | 'isComplete'>;
+  readonly isPermanentObserver?: boolean;
 }
 
 export interface WorldOptions extends RaftOptions {
@@ -117,6 +118,7 @@ export class World {
       machine = new Chronicle(),
       metrics = noMetrics,
       discovery,
+      isPermanentObserver,
       ...own
     } = options;
     const runtime = this.simulation.runtime(process);
@@ -143,7 +145,7 @@ export class World {
       host,
       machine,
       warnings,
-      raft: plugin({ ...host.context, ...discovery, machine }),
+      raft: plugin({ ...host.context, ...discovery, isPermanentObserver, machine }),
     };
     this.nodes.set(nodeId, node);
     return node;
