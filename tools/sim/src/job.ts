@@ -26,6 +26,8 @@ export interface Size {
   readonly renewals?: boolean;
   /** True if the cluster grows from one voter, and nodes are restored from arbitrarily old disk images. */
   readonly images?: boolean;
+  /** True if one or two nodes are permanent observers. Requires consensus and more than three nodes. */
+  readonly observers?: boolean;
   /** The number of uncommitted entries at which a Raft machine's own storage is full, or 0 if it has none. */
   readonly uncommittedMax?: number;
   /** True to run only the workload of indexed entities with reminders. */
@@ -80,6 +82,7 @@ export function replayCommand({ simulation, seed, size }: Job): string {
   const transport = size?.transport === undefined ? '' : ` --transport ${size.transport}`;
   const renewals = size?.renewals === true ? ' --renewals' : '';
   const images = size?.images === true ? ' --images' : '';
+  const observers = size?.observers === true ? ' --observers' : '';
   const tickets = size?.tickets === true ? ' --tickets' : '';
   const subscriptions = size?.subscriptions === true ? ' --subscriptions' : '';
   const workflows = size?.workflows === true ? ' --workflows' : '';
@@ -89,5 +92,5 @@ export function replayCommand({ simulation, seed, size }: Job): string {
   const duplicates = size?.duplicates === true ? ' --duplicates' : '';
   const strict = size?.strict === true ? ' --strict' : '';
   const without = size?.without === undefined ? '' : ` --without ${size.without.join(',')}`;
-  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${transport}${renewals}${images}${tickets}${subscriptions}${workflows}${transfers}${durable}${disk}${duplicates}${strict}${without}`;
+  return `pnpm sim ${simulation} --seeds 1 --first-seed ${seed}${nodes}${mode}${transport}${renewals}${images}${observers}${tickets}${subscriptions}${workflows}${transfers}${durable}${disk}${duplicates}${strict}${without}`;
 }

@@ -14,6 +14,7 @@ const usage = `Usage:
   pnpm sim cluster [--transport memory | basic]   basicTransport() over lossy packets (default: a quarter of the runs)
   pnpm sim cluster [--renewals]          nodes that leave return with an empty or copied disk (default: half of the runs)
   pnpm sim cluster | raft --images       the cluster grows from one voter, and old disk images are restored (default: some runs)
+  pnpm sim cluster --observers           one or two nodes never vote (default: some runs from seed 1000)
   pnpm sim cluster | postgres --tickets  only indexed entities with reminders (default: some runs)
   pnpm sim cluster | postgres --subscriptions   only entities that expire, under load balancing, rollbacks and a wrong clock (default: some runs)
   pnpm sim cluster | postgres --transfers   only money transfers through the outbox (default: some runs)
@@ -44,6 +45,7 @@ const options = {
   transport: { type: 'string' },
   renewals: { type: 'boolean' },
   images: { type: 'boolean' },
+  observers: { type: 'boolean' },
   workflows: { type: 'boolean' },
   tickets: { type: 'boolean' },
   subscriptions: { type: 'boolean' },
@@ -94,6 +96,8 @@ async function main(): Promise<boolean> {
     throw new TypeError('--transport applies only to "pnpm sim cluster".');
   if (values.disk === true && simulation !== 'cluster')
     throw new TypeError('--disk applies only to "pnpm sim cluster".');
+  if (values.observers === true && simulation !== 'cluster')
+    throw new TypeError('--observers applies only to "pnpm sim cluster".');
   if (values.duplicates === true && simulation !== 'postgres')
     throw new TypeError('--duplicates applies only to "pnpm sim postgres".');
   const firstSeed = values.fresh === true ? randomInt(...freshSeeds) : number('first-seed', 1);
@@ -124,6 +128,7 @@ const sizeOf = (
     transport,
     renewals,
     images,
+    observers,
     tickets,
     subscriptions,
     workflows,
@@ -142,6 +147,7 @@ const sizeOf = (
   ...(transport === undefined ? {} : { transport }),
   ...(renewals === undefined ? {} : { renewals }),
   ...(images === undefined ? {} : { images }),
+  ...(observers === undefined ? {} : { observers }),
   ...(tickets === undefined ? {} : { tickets }),
   ...(subscriptions === undefined ? {} : { subscriptions }),
   ...(workflows === undefined ? {} : { workflows }),

@@ -9,6 +9,7 @@ import { eagerBalancing } from '../subscriptions/subscription.ts';
 import { Deploys } from '../transfers/deploys.ts';
 import { situations } from '../transfers/transfer.ts';
 import { diskSituations, diskStore } from './disk-store.ts';
+import { PermanentObservers } from './permanent-observers.ts';
 import { subscriptionRun, withOneWrongClock } from './subscription-run.ts';
 import { type Program, ticketRun } from './ticket-run.ts';
 import { transferRun } from './transfer-run.ts';
@@ -121,7 +122,7 @@ function planOf(job: Job) {
   const mode =
     size.mode ??
     (size.durable === true ? chooseModeWithoutGossip(seed) : undefined) ??
-    chooseMode(seed, [size.workflows, size.subscriptions, size.images].includes(true));
+    chooseMode(seed, [size.workflows, size.subscriptions, size.images, size.observers].includes(true));
   const config = modes[mode];
   if (config === undefined) throw new TypeError(`Unknown mode "${mode}". Use one of: ${names.join(', ')}.`);
   // In half of the runs, nodes that leave are replaced as in a rolling deploy.
@@ -202,12 +203,13 @@ export async function simulateCluster(job: Job): Promise<Outcome> {
   const hasValues = program !== undefined && !plan.transfers && config.consensus !== undefined;
   const { workload, check, judged } = hasValues ? withValues(program) : (program ?? {});
   const transport = chooseTransport(job);
+  const observers = new PermanentObservers(job, nodes);
   const ran = await simulate({
     seed,
     transport,
     nodes,
     durationMs,
-    config: subscriptions ? { ...config, ...eagerBalancing } : config,
+    config: observers.applyTo(subscriptions ? { ...config, ...eagerBalancing } : config),
     outside: program?.outside,
     renewals,
     images,
@@ -217,7 +219,7 @@ export async function simulateCluster(job: Job): Promise<Outcome> {
     check,
     onViolation: 'return',
   });
-  const violations = [...(disk?.violations ?? []), ...ran.violations];
+  const violations = [...(disk?.violations ?? []), ...observers.violations, ...ran.violations];
   const compared = { ...ran, violations, ok: ran.ok && violations.length === ran.violations.length };
   const result = judged?.(compared) ?? compared;
   const { traceHash, stats } = result;
