@@ -1,15 +1,20 @@
 // Tests a node with `metadata.voter: false` in a cluster whose leader is of a release that doesn't know the key.
 
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import type { ClusterManager } from '@actor/cluster';
 import { type Logger, silentLogger } from '@actor/core';
 import { Simulation } from '@actor/core/testkit';
 import { memory, memoryFabric } from '@actor/transport-memory';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import * as current from '../packages.mjs';
 import { releasedPackages } from '../programs.mjs';
 
 test('a released leader promotes permanent observers, which warn, and a current leader demotes them', async () => {
-  const released = await releasedPackages('0b41224a');
+  const folder = mkdtempSync(join(tmpdir(), 'released-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const released = await releasedPackages('0b41224a', folder);
   const simulation = new Simulation({ seed: 1 });
   const fabric = memoryFabric();
   const nodes = new Map<string, ClusterManager>();
