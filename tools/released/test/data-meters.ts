@@ -4,7 +4,7 @@ import { reliable } from '@actor/core';
 import { expect, test } from 'vitest';
 import { withTravel } from '../data/deployment.ts';
 import type { ObservedTravel } from '../data/fixture.ts';
-import { keyCounts } from '../data/write-meters.ts';
+import { keyCounts, longBackoffFailures } from '../data/write-meters.ts';
 import { eventually, longTimeout, type OpenCopy } from './data-copy.ts';
 
 const withKey = (key: string) => ({ key, ...longTimeout });
@@ -40,16 +40,13 @@ export function testMeters(copy: OpenCopy, { backoff }: ObservedTravel): void {
     expect(await repeatAsks(copy, id, count)).toEqual([count + 1, 1, count]);
   });
 
-  test('an outbox message in a long backoff can be retried, and is delivered before the one behind it', async () => {
-    const { cluster, storeName } = copy.node();
-    const { messageId } = backoff.messages[0] ?? expect.unreachable();
-    const receiver = { store: storeName('meter'), kind: 'meter', id: 'message-backoff' };
-    await cluster.askConsole('retryMessage', { ...receiver, messageId });
-    await expectBillsOnce(copy, receiver.id, [1, 2]);
+  test('an outbox message in a long backoff reaches the fixed handler at once, before the one behind it', async () => {
+    expect(backoff.messages[0]?.attempts).toBe(longBackoffFailures);
+    await expectBillsOnce(copy, 'message-backoff', [1, 2]);
   });
 }
 
-export function testMetersThreeDaysLater(copy: OpenCopy): void {
+export function testMetersThreeDaysLater(copy: OpenCopy, { backoff }: ObservedTravel): void {
   test.each(Object.entries(keyCounts))('keys and replies expire (%s)', async (id, count) => {
     expect(await repeatTells(copy, 'meters', id, count)).toBe(3);
     expect(await repeatTells(copy, 'counters', id, count)).toBe(3);
@@ -57,6 +54,7 @@ export function testMetersThreeDaysLater(copy: OpenCopy): void {
   });
 
   test('an outbox message and a reminder are delivered once after a long backoff', async () => {
+    expect(backoff.reminders[0]?.failures).toBe(longBackoffFailures);
     await expectBillsOnce(copy, 'message-backoff', [1, 2]);
     await expectBillsOnce(copy, 'reminder-backoff', [1]);
     await eventually(async () =>

@@ -75,7 +75,7 @@ function testThreeDaysLater(fixture: Fixture, backend: Backend, release: string)
   if (fixture.observed.purchases !== undefined) testPurchases(copy, fixture.observed.purchases);
   if (fixture.observed.travel === undefined) return;
   testDeadlines(copy, fixture.observed.travel);
-  testMetersThreeDaysLater(copy);
+  testMetersThreeDaysLater(copy, fixture.observed.travel);
   testTripEnds(copy);
   testTripUndos(copy);
 }

@@ -23,12 +23,17 @@ function accessShop({ node }: OpenCopy) {
     readPayee: (id: string) =>
       (shop().payees ?? expect.unreachable()).get(id).ask.read(undefined, longTimeout),
     order: (id: string) => shop().orders.get(id),
+    /** Omits the notes that the cancelled runs of `data-trips.ts` reject. */
+    async deadLetters() {
+      const { messages } = await shop().cluster.askConsole('deadLetters', { store: shop().walletStore });
+      return messages.filter(({ receiver }) => !receiver.startsWith('trip/full-'));
+    },
   };
 }
 
 export function testOutbox(copy: OpenCopy, observed: ObservedShop, backend: Backend): void {
   const { callNames, waitForCall } = copy;
-  const { shop, read, readPayee } = accessShop(copy);
+  const { shop, read, readPayee, deadLetters } = accessShop(copy);
 
   test('waiting outbox messages are delivered once and in order, even if their sender was deleted', async () => {
     for (const name of ['ordered credit 3', 'heir credit 5', 'recorded credit 7']) await waitForCall(name);
@@ -84,7 +89,7 @@ export function testOutbox(copy: OpenCopy, observed: ObservedShop, backend: Back
   test('dead letters are listed as the release listed them, and can be retried', async () => {
     const { cluster } = shop();
     const store = shop().walletStore;
-    const { messages } = await cluster.askConsole('deadLetters', { store });
+    const messages = await deadLetters();
     expect(messages).toMatchObject(observed.deadLetters);
     for (const { messageId } of messages) await cluster.askConsole('retryDeadLetter', { store, messageId });
     for (const name of ['refuser credit 9', 'thrower credit 10']) await waitForCall(name);
@@ -197,7 +202,7 @@ export function testOrders(copy: OpenCopy, observed: ObservedShop): void {
 }
 
 export function testShopThreeDaysLater(copy: OpenCopy, observed: ObservedShop): void {
-  const { shop, wallet, read } = accessShop(copy);
+  const { wallet, read, deadLetters } = accessShop(copy);
 
   test('an overdue reminder is delivered with its payload', async () => {
     await copy.waitForCall('saver credit 1');
@@ -207,9 +212,7 @@ export function testShopThreeDaysLater(copy: OpenCopy, observed: ObservedShop): 
   test('outbox messages, dead letters and the last 1,000 deduplication keys do not expire', async () => {
     for (const name of ['ordered credit 3', 'retrier credit 15', 'bouncer bounced'])
       await copy.waitForCall(name);
-    const { cluster } = shop();
-    const { messages } = await cluster.askConsole('deadLetters', { store: shop().walletStore });
-    expect(messages).toMatchObject(observed.deadLetters);
+    expect(await deadLetters()).toMatchObject(observed.deadLetters);
     await reliable(wallet('busy')).tell.add(1, { key: 'add-100' });
     expect(await read('busy')).toMatchObject({ recorded: 1_100 });
   });

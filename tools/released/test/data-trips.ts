@@ -103,16 +103,7 @@ export function testTripEnds(copy: OpenCopy): void {
   test.each(['full-busy', 'full-stuck'])(
     'a cancellation that waited behind the messages for a full run ends that run (%s)',
     async (id) => {
-      const { cluster, storeName } = node();
-      const receiver = { store: storeName('trip'), kind: 'trip', id };
-      await eventually(async () => {
-        if ((await trip(id).status()).state === 'stuck') await trip(id).retry();
-        // This skips the backoff of the first message that didn't fit.
-        const { messages } = await cluster.askConsole('pendingMessages', receiver);
-        for (const { messageId, dueMs } of messages)
-          if (dueMs !== undefined) await cluster.askConsole('retryMessage', { ...receiver, messageId });
-        expect(callsOf(id)).toContain('onEnd');
-      });
+      await copy.waitForCall(`${id} onEnd`);
       await expectOneEnd(id, calledOff);
       const { unreadMessages = [] } = await trip(id).status(longTimeout);
       const notes = [
