@@ -65,11 +65,31 @@ test('an idle event stream gets heartbeat comments, and ends when its client dis
 });
 
 test('pipelined event streams all end when their connection closes', async () => {
-  const { url, controls, web } = await startGateway({ beatMs: 10 });
+  const { url, controls, web } = await startGateway({ beatMs: 60_000 });
   const { socket } = await raw(url, requestText(lines, all).repeat(3));
   await vi.waitFor(() => expect(controls.signals).toHaveLength(3), waitOptions);
   socket.destroy();
   await vi.waitFor(() => expect(web.inspect()).toMatchObject({ requests: 0 }), waitOptions);
+});
+
+test('pipelined calls release their replies and their quota when their connection closes', async () => {
+  const { url, controls, web, server } = await startGateway({ openCallsMax: 20 });
+  const responses: { writableEnded: boolean }[] = [];
+  const emit = server.emit.bind(server);
+  server.emit = ((event: string, ...args: never[]) => {
+    if (event === 'request') responses.push(args[1]!);
+    return emit(event, ...args);
+  }) as never;
+  // The stream never ends, so the replies behind it are never sent.
+  const { socket } = await raw(url, requestText(lines, all) + requestText('/call/room/me').repeat(20));
+  await vi.waitFor(() => {
+    expect(controls.signals).toHaveLength(1);
+    expect(responses.filter(({ writableEnded }) => writableEnded)).toHaveLength(20);
+  }, waitOptions);
+  expect((await call(`${url}/call/room/me`))[0]).toBe(429);
+  socket.destroy();
+  await vi.waitFor(() => expect(web.inspect()).toMatchObject({ requests: 0 }), waitOptions);
+  expect(await call(`${url}/call/room/me`)).toEqual([200, { name: 'ada' }]);
 });
 
 test('no stream opens if the client disconnected while a middleware was running', async () => {

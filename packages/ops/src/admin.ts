@@ -7,6 +7,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import type { AddressInfo } from 'node:net';
 import type { ClusterInspection, Health, NodePart, PartContext } from '@actor/cluster';
 import { ActorError, type Authenticate, silentLogger, systemRuntime } from '@actor/core';
+import { closeWithConnection } from '@actor/core/internal';
 import { messageOf, type OptionRule, optionRules as rules, OptionTable } from '@actor/core/plugin';
 import { AccessControl, type AdminUser, hasCredentials } from './access.ts';
 import { AuditLog } from './audit-log.ts';
@@ -244,6 +245,7 @@ export class Admin implements NodePart<AdminNode> {
   }
 
   async #serve(endpoint: EndpointContext, request: IncomingMessage, response: ServerResponse): Promise<void> {
+    closeWithConnection(response);
     const result = await this.#route(endpoint, request).catch((error: unknown) =>
       textResponse(500, `${messageOf(error)}\n`),
     );

@@ -1,5 +1,6 @@
 // Tests `actor-ops backup` and `actor-ops resume` with real sockets and files.
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ClusterManager, replicatedState } from '@actor/cluster';
@@ -140,4 +141,28 @@ test('a client that disconnects during a backup does not block the next one', as
   await response.body?.cancel();
   await vi.waitUntil(() => lines.some((line) => line.includes('interrupted')), { timeout: 50_000 });
   expect(await cli(backupToken, 'backup', file)).toMatchObject({ code: 0 });
+});
+
+test('a pipelined backup whose connection closes does not block the next one', async () => {
+  const { cluster, cli, lines, url } = await startNode('a');
+  const stream = cluster.streamBackup.bind(cluster);
+  let hasStarted = false;
+  // The first response never ends, so the second one never gets the socket.
+  vi.spyOn(cluster, 'streamBackup')
+    .mockImplementationOnce(async function* () {
+      for (;;) yield Buffer.alloc(1_048_576);
+    })
+    .mockImplementationOnce(async function* (options) {
+      for await (const chunk of stream(options))
+        for (hasStarted = true; ;) yield Buffer.alloc(1_048_576, chunk);
+    });
+  const socket = connect(Number(new URL(url).port), '127.0.0.1');
+  const head = `POST /backup HTTP/1.1\r\nhost: ${new URL(url).host}\r\nauthorization: Bearer ${backupToken}`;
+  socket.write(`${head}\r\ncontent-length: 0\r\n\r\n`.repeat(2));
+  await vi.waitUntil(() => hasStarted, { timeout: 50_000 });
+  socket.destroy();
+  await vi.waitUntil(() => lines.filter((line) => line.includes('interrupted')).length === 2, {
+    timeout: 50_000,
+  });
+  expect(await cli(backupToken, 'backup', join(folder, 'shop.backup'))).toMatchObject({ code: 0 });
 });

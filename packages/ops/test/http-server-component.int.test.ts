@@ -1,6 +1,6 @@
-import { once } from 'node:events';
+import { on, once } from 'node:events';
 import { createServer, get, type IncomingMessage, type ServerResponse } from 'node:http';
-import type { AddressInfo, Socket } from 'node:net';
+import { type AddressInfo, connect, type Socket } from 'node:net';
 import { silentLogger, systemRuntime } from '@actor/core';
 import { noMetrics } from '@actor/core/plugin';
 import { expect, test } from 'vitest';
@@ -57,4 +57,19 @@ test('a request in flight can still finish after half of the deadline', async ()
   const [clientResponse] = (await once(clientRequest, 'response')) as [IncomingMessage];
   expect(String(await clientResponse.toArray())).toBe('late');
   await Promise.all(ended);
+});
+
+test('pipelined requests are forgotten when their connection closes', async () => {
+  const server = createServer().listen(0, '127.0.0.1');
+  const component = new HttpServerComponent(server);
+  await once(server, 'listening');
+  const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
+  client.write('GET / HTTP/1.1\r\nhost: here\r\n\r\n'.repeat(20));
+  const sockets: Socket[] = [];
+  for await (const [request] of on(server, 'request')) if (sockets.push(request.socket) === 20) break;
+  expect(component.inspect()).toEqual({ connections: 1, requests: 20 });
+  client.destroy();
+  await new Promise((resolve) => sockets[0]?.once('close', resolve));
+  expect(component.inspect()).toEqual({ connections: 0, requests: 0 });
+  await component.stop();
 });
