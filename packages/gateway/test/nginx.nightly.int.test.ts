@@ -21,7 +21,11 @@ async function behindNginx() {
     [0, 1].map((node) =>
       startGateway({
         trustedProxies: ['127.0.0.1'],
-        authenticate: ({ remoteAddress: address }) => (logins.push({ node, address }), { subject: 'ada' }),
+        authenticate({ remoteAddress: address, token }) {
+          if (token === 'malformed') throw new Error('The lookup failed.');
+          logins.push({ node, address });
+          return { subject: 'ada' };
+        },
       }),
     ),
   );
@@ -39,13 +43,17 @@ async function behindNginx() {
     const options = { ...tls, method: 'POST', agent: false, headers: { ...headers, ...more } };
     return (await once(request(`${origin}/actors${path}`, options).end(body), 'response'))[0];
   };
+  const get = async (path: string, more: object = {}): Promise<number | undefined> => {
+    const options = { ...tls, agent: false, headers: { ...headers, ...more } };
+    return (await once(request(`${origin}${path}`, options).end(), 'response'))[0].resume().statusCode;
+  };
   const errors: unknown[] = [];
   const lobby = () =>
     nodes
       .at(0)!
       .client({ url: `${origin}/actors`, WebSocket: Socket, onError: (error) => errors.push(error) })
       .ref<typeof Room>('room', 'lobby');
-  return { nodes, logins, origin, post, lobby, Socket, errors };
+  return { nodes, logins, origin, post, get, lobby, Socket, errors };
 }
 
 test.runIf(canRun)('WebSockets, events, the origin and the client address pass through nginx', async () => {
@@ -91,4 +99,12 @@ test.runIf(canRun)('nginx sends a call to the next node when one is down', async
   for (let count = 0; count < 2; count += 1)
     expect((await post('/call/room/me')).resume().statusCode).toBe(200);
   expect(logins.map(({ node }) => node)).toEqual([1, 1]);
+});
+
+test.runIf(canRun)("one user's failing requests don't take the nodes out of service", async () => {
+  const { get, post } = await behindNginx();
+  for (let count = 0; count < 10; count += 1)
+    expect(await get('/actors/view/room/lines', { authorization: 'Bearer malformed' })).toBe(503);
+  expect(await get('/')).toBe(200);
+  expect((await post('/call/room/me')).resume().statusCode).toBe(200);
 });
