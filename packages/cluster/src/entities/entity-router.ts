@@ -31,6 +31,7 @@ import type { Owner, Ownership } from '../ownership/ownership.ts';
 import type { OwnershipSelector } from '../ownership/ownership-selector.ts';
 import { Delivery } from '../reminders/delivery.ts';
 import { arrivalTimeOf, recordArrival, withAgeHeader, withoutAgeHeader } from '../reminders/arrivals.ts';
+import { BufferQuota } from './buffer-quota.ts';
 import { entityAddress, type EntityName, entityPath } from './entity-address.ts';
 
 type Watchable = Pick<Recipient, 'watch' | 'unwatch'>;
@@ -67,8 +68,6 @@ export interface EntityRouterOptions {
   readonly discard: Discard;
 }
 
-/** The maximum number of messages that are buffered while their shard has no reachable owner. */
-const bufferedMessagesMax = 10_000;
 const bufferTimeoutMs = 10_000;
 /**
  * The fraction of a caller's remaining timeout that its message may stay in the buffer. Rejecting slightly
@@ -120,6 +119,7 @@ export class EntityRouter {
   readonly #options: EntityRouterOptions;
   readonly #deadlines: Deadlines;
   #bufferedMessages = new Set<BufferedMessage>();
+  readonly #bufferQuota = new BufferQuota();
   /** The pending requests that this node has forwarded since it started to leave. */
   #forwardedRequests: Set<ReplySink | StreamSink> | undefined;
   /** The time at which a buffered message was last forwarded, by entity type and shard. */
@@ -333,8 +333,7 @@ export class EntityRouter {
     }
     const outage = this.#reasonNotToBuffer(name, envelope);
     if (outage !== undefined) return this.#rejectMessage(name, envelope, 'no-route', outage);
-    if (this.#bufferedMessages.size >= bufferedMessagesMax)
-      return this.#rejectMessage(name, envelope, 'queue-full');
+    if (!this.#bufferQuota.tryAcquire(name.kind)) return this.#rejectMessage(name, envelope, 'queue-full');
     const nowMs = runtime.monotonicMs();
     recordArrival(envelope, nowMs);
     const leftMs = (reply?.deadlineMs ?? Infinity) - nowMs;
@@ -347,7 +346,7 @@ export class EntityRouter {
       after: undefined,
       deadlineMs: nowMs + Math.min(bufferTimeoutMs, leftMs * callerTimeoutFractionMax),
       expire: () => {
-        this.#bufferedMessages.delete(buffered);
+        this.#forget(buffered);
         const ownership = ownerships.of(name.kind);
         const why = ownership.outage ?? ownership.withdrawal;
         const storeOutage = this.#options.storeOutageOf?.(name.kind);
@@ -375,19 +374,21 @@ export class EntityRouter {
   }
 
   #removeFromBuffer(buffered: BufferedMessage): void {
-    this.#bufferedMessages.delete(buffered);
+    this.#forget(buffered);
     this.#deadlines.remove(buffered);
   }
 
-  /** True if the buffer for messages that wait for an owner is at least half full. */
-  get isCongested(): boolean {
-    return this.#bufferedMessages.size >= bufferedMessagesMax / 2;
+  #forget(buffered: BufferedMessage): void {
+    if (this.#bufferedMessages.delete(buffered)) this.#bufferQuota.release(buffered.name.kind);
+  }
+
+  /** Returns true if the entity type's share of the buffer is at least half full. */
+  isCongested(kind: string): boolean {
+    return this.#bufferQuota.isCongested(kind);
   }
 
   capacity(): readonly CapacityUsage[] {
-    return [
-      { limit: 'entities.waitingForOwner', used: this.#bufferedMessages.size, max: bufferedMessagesMax },
-    ];
+    return [this.#bufferQuota.capacity()];
   }
 
   /** Rejects a message because the owner could not activate its entity. */

@@ -1,0 +1,49 @@
+// Limits the messages that wait in the router for an owner. Each entity type has a limit of its own, so that a type
+// which no node hosts leaves space for the shard moves of the others.
+
+import type { CapacityUsage } from '@actor/core';
+
+const messagesPerTypeMax = 10_000;
+/** A sender can name any entity type, so the number of types doesn't bound the total. */
+const messagesMax = 50_000;
+
+export class BufferQuota {
+  readonly #countByType = new Map<string, number>();
+  #total = 0;
+
+  /** Counts one more message, or returns false if a limit has been reached. */
+  tryAcquire(kind: string): boolean {
+    if (this.#usedFraction(kind) >= 1) return false;
+    this.#add(kind, 1);
+    return true;
+  }
+
+  release(kind: string): void {
+    this.#add(kind, -1);
+  }
+
+  /** Returns true if the type has reached half of a limit. */
+  isCongested(kind: string): boolean {
+    return this.#usedFraction(kind) >= 0.5;
+  }
+
+  /** Reports the limit that is closest to being reached. */
+  capacity(): CapacityUsage {
+    const limit = 'entities.waitingForOwner';
+    const used = Math.max(0, ...this.#countByType.values());
+    return used / messagesPerTypeMax >= this.#total / messagesMax
+      ? { limit, used, max: messagesPerTypeMax }
+      : { limit, used: this.#total, max: messagesMax };
+  }
+
+  #usedFraction(kind: string): number {
+    return Math.max((this.#countByType.get(kind) ?? 0) / messagesPerTypeMax, this.#total / messagesMax);
+  }
+
+  #add(kind: string, change: number): void {
+    const count = (this.#countByType.get(kind) ?? 0) + change;
+    if (count === 0) this.#countByType.delete(kind);
+    else this.#countByType.set(kind, count);
+    this.#total += change;
+  }
+}
