@@ -9,12 +9,14 @@ import { formatAddress, type NodeAddress, type NodeId } from '../runtime/node.ts
 import type { Timer } from '../runtime/runtime.ts';
 
 export interface DialerOptions {
-  readonly context: Pick<TransportContext, 'runtime' | 'timing' | 'logger'>;
+  readonly context: Pick<TransportContext, 'runtime' | 'timing'>;
   readonly linksMax: number;
   readonly queueMaxBytes: number;
   newToken(): number;
   sendDial(to: NodeAddress, token: number): void;
   onFailed(to: NodeAddress, error: ActorError): void;
+  /** Called when the last attempt has had no reply, and the frames are dropped. */
+  onGivenUp(to: NodeAddress): void;
 }
 
 interface Dial {
@@ -75,7 +77,8 @@ export class Dialer {
     if (to === undefined) return;
     const code = reason === 'too-many-links' ? 'ACTOR_NO_ROUTE' : 'ACTOR_PROTOCOL_MISMATCH';
     const message = `${formatAddress(to)}: the link was refused: ${explanations.get(reason) ?? reason}.`;
-    this.#giveUp(to, new ActorError(code, message, { details: { ...to, reason, refusedBy } }));
+    this.end(to);
+    this.#options.onFailed(to, new ActorError(code, message, { details: { ...to, reason, refusedBy } }));
   }
 
   #sendDial(dial: Dial, count: number): void {
@@ -87,16 +90,13 @@ export class Dialer {
       const error = new ActorError('ACTOR_NO_ROUTE', `${formatAddress(to)} did not reply.`, {
         details: { ...to },
       });
-      if (count / packetsPerAttempt > timing.maxRetries) return this.#giveUp(to, error);
-      this.#sendDial(dial, count + 1);
+      if (count / packetsPerAttempt <= timing.maxRetries) this.#sendDial(dial, count + 1);
+      else {
+        this.end(to);
+        this.#options.onGivenUp(to);
+      }
       this.#options.onFailed(to, error);
     });
-  }
-
-  #giveUp(to: NodeAddress, err: ActorError): void {
-    this.end(to);
-    this.#options.context.logger.debug({ to: formatAddress(to), err }, 'dropped the frames of a failed dial');
-    this.#options.onFailed(to, err);
   }
 }
 

@@ -69,7 +69,9 @@ export class Router {
     });
     const sendDial = (to: NodeAddress, token: number): void => this.#links.dial(to, token);
     const onFailed = (to: NodeAddress, error: ActorError): void => options.onDialFailed(to, error);
-    this.#dialer = new Dialer({ ...settings, context, newToken, sendDial, onFailed });
+    const onGivenUp = (to: NodeAddress): void =>
+      carrier.warn('dropped the frames for an address that does not reply', { to: formatAddress(to) });
+    this.#dialer = new Dialer({ ...settings, context, newToken, sendDial, onFailed, onGivenUp });
     this.#tickLater();
   }
 

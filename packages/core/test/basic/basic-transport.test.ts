@@ -255,6 +255,18 @@ describe('links', () => {
     expect(a.failures).toMatchObject([{ details: { reason: 'self' } }]);
   });
 
+  test('the frames for an address that does not reply are dropped after maxRetries, with a warning', async () => {
+    const network = new PacketNetwork();
+    const a = await network.start('a', { timing: { maxRetries: 2 } });
+    a.send('b', 'dropped');
+    await network.simulation.advance(1_000);
+    expect([a.failures.length, a.warnings]).toEqual([3, [expect.stringContaining('dropped the frames')]]);
+    const b = await network.start('b');
+    a.send('b', 'later');
+    await network.simulation.advance(100);
+    expect(b.frames).toEqual(['later']);
+  });
+
   test('an old incarnation is told which node refused it', async () => {
     const { network, pass } = await linkedPair({ incarnation: 2 });
     const old = await network.start('b', { incarnation: 1, listen: { host: 'old', port: 1 } });
