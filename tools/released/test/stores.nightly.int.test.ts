@@ -86,6 +86,9 @@ describe.skipIf(!hasPostgres).each(cases)(
       server = new PostgresServer();
       await server.start();
       await Promise.all(names.map((name) => start(name, releasedProgram)));
+      // A node that has waited long for the others rejects calls at once, until the cluster has formed.
+      for (const name of names)
+        while (!(await ask<{ ready: boolean }>(name, 'health')).ready) await time.pass(50);
     });
     afterAll(async () => {
       await Promise.all([...nodes.values()].map((node) => node.end()));
