@@ -23,6 +23,7 @@ await build({
 });
 // Runs store the stacks of their errors, which must not name the folder of this checkout.
 Error.prepareStackTrace = (error, frames) =>
+  // oxlint-disable-next-line typescript/no-base-to-string -- V8's call sites have a toString() that their type omits
   [error, ...frames].join('\n    at ').replaceAll(path('../..'), '/');
 const { writeFixtures } = await import(pathToFileURL(file).href);
 await writeFixtures(folder);

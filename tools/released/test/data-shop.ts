@@ -24,7 +24,7 @@ function accessShop({ node }: OpenCopy) {
       (shop().payees ?? expect.unreachable()).get(id).ask.read(undefined, longTimeout),
     order: (id: string) => shop().orders.get(id),
     /** Omits the notes that the cancelled runs of `data-trips.ts` reject. */
-    async deadLetters() {
+    deadLetters: async () => {
       const { messages } = await shop().cluster.askConsole('deadLetters', { store: shop().walletStore });
       return messages.filter(({ receiver }) => !receiver.startsWith('trip/full-'));
     },
