@@ -1,5 +1,8 @@
 // Decides which asks a node rejects because workflow runs are behind. The calls of accepted runs are never rejected, so
 // the node makes room for them by rejecting new runs, and the asks that compete with those calls.
+//
+// An overload lasts while runs wait for longer than the timeout that has started it, or admitted work finds them behind.
+// If it only rejects callers who might have been answered in time, it ends.
 
 import type { QueueEstimate } from '@actor/core/internal';
 import type { Ask } from './ask.ts';
@@ -24,7 +27,7 @@ const inboxWaitFraction = 0.15;
 const timeoutMaxMs = 5_000;
 /** An overload must outlast the gaps between waves of runs. */
 const quietMs = 10_000;
-/** An overload ends once the runs and their calls wait for less than this part of the timeout that has started it. */
+/** Runs and calls that have waited for less than this part of an admitted ask's timeout don't prolong an overload. */
 const caughtUpFraction = 0.05;
 const saturatedLoad = 0.75;
 
@@ -60,14 +63,16 @@ export class RunOverloads {
     const cappedMs = Math.min(timeoutMs, timeoutMaxMs);
     const inboxWaitMs = nowMs - callsWaitSinceMs;
     for (const [runs, overload] of this.#overloads) {
-      const caughtUpMs = Math.min(overload.timeoutMs, timeoutMaxMs) * caughtUpFraction;
       // The runs of waiting calls may be on other nodes, or passivated.
-      overload.noteQueue(inboxWaitMs > caughtUpMs || hasWaited(runs, caughtUpMs, nowMs), nowMs);
+      const haveWaited = (waitMs: number): boolean => inboxWaitMs > waitMs || hasWaited(runs, waitMs, nowMs);
+      overload.noteQueue(overload.timeoutMs > 0 && haveWaited(overload.timeoutMs), nowMs);
       if (!overload.affects(timeoutMs)) continue;
       if (inboxWaitMs > cappedMs * inboxWaitFraction) return true;
       const { lengthMin, waitFraction } = runs === runQueue ? runLimitForStarts : runLimit;
       const isFull = runs.length >= lengthMin && runs.isLongerThan(cappedMs * waitFraction, nowMs);
       if (isFull && this.#isBusy(cappedMs, nowMs)) return true;
+      const joinsRuns = runs === runQueue || inboxWaitMs > 0;
+      overload.noteQueue(joinsRuns && haveWaited(cappedMs * caughtUpFraction), nowMs);
     }
     return false;
   }
