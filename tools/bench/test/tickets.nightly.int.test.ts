@@ -9,5 +9,6 @@ const timeout = 600_000;
 test("the shop's books balance after a rush", { timeout }, () => {
   const command = [main, 'raft', '--shows', '1', '--seconds', '6'];
   const { stdout } = spawnSync(process.execPath, command, { encoding: 'utf8', timeout });
+  expect(stdout).toContain('onset ÷ capacity');
   expect(stdout).toMatch(/^\| raft, 1 show .* balanced /m);
 });

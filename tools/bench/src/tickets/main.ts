@@ -1,5 +1,6 @@
 // Measures how many purchases the tutorial's shop completes on three processes, and then offers it three times as
-// many. It fails if the shop then falls below 80 % of its capacity, loses a lease, or gets its books wrong.
+// many. It fails if the shop then falls below 80 % of its capacity, with or without the onset of that rush, loses a lease,
+// or gets its books wrong.
 import { setTimeout as pause } from 'node:timers/promises';
 import { inspect, parseArgs } from 'node:util';
 import { load, machine } from '../machine.ts';
@@ -88,14 +89,17 @@ async function runRush(nodes: Nodes, shows: number): Promise<readonly string[]> 
   // This shows whether the shop has recovered, and whether the machine's speed has changed meanwhile.
   const { purchases: capacityAfter } = await measureCapacity(durationMs / 10);
   await crowd.checkBooks();
-  const [ratio, lostLeases] = [rush.purchases / capacity, await nodes.lostLeases()];
-  const isMet = ratio >= goodputRatioMin && lostLeases === 0;
+  const soldCount = onset.purchases * onset.seconds + rush.purchases * rush.seconds;
+  const overall = soldCount / (onset.seconds + rush.seconds);
+  const lostLeases = await nodes.lostLeases();
+  const isMet = Math.min(overall, rush.purchases) >= goodputRatioMin * capacity && lostLeases === 0;
   if (!isMet) process.exitCode = 1;
   const rates = [
     capacity,
     offered,
     onset.seconds,
     onset.purchases,
+    onset.unknown,
     rush.purchases,
     rush.rejected,
     rush.unknown,
@@ -103,7 +107,7 @@ async function runRush(nodes: Nodes, shows: number): Promise<readonly string[]> 
   ];
   return [
     ...rates.map((rate) => rate.toFixed(1)),
-    ratio.toFixed(2),
+    ...[onset.purchases, rush.purchases, overall].map((rate) => (rate / capacity).toFixed(2)),
     `${lostLeases}`,
     'balanced',
     isMet ? 'yes' : 'no',
@@ -129,11 +133,13 @@ const rateTitles = [
   'offered',
   'onset, s',
   'sold in it',
+  'unknown in it',
   'sold after it',
   'rejected',
   'unknown',
   'capacity after',
 ];
+const ratioTitles = ['onset ÷ capacity', 'after it ÷ capacity', 'whole rush ÷ capacity'];
 console.log(
-  `\n${formatTable(['per second', ...rateTitles, 'sold ÷ capacity', 'lost leases', 'books', 'met'], rows)}`,
+  `\n${formatTable(['per second', ...rateTitles, ...ratioTitles, 'lost leases', 'books', 'met'], rows)}`,
 );
