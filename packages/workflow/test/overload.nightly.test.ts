@@ -1,7 +1,14 @@
-import { ask, durable, isActorError, protocol, reliable } from '@actor/core';
+import { ask, durable, protocol, reliable } from '@actor/core';
 import { pause } from '@actor/core/plugin';
 import type { SimulatedRuntime } from '@actor/core/testkit';
 import { expect, test } from 'vitest';
+import {
+  advanceClockDuringWork,
+  type Load,
+  rejected,
+  resultOf,
+  runPhases,
+} from '../../testkit/test/overload-phases.ts';
 import { strict } from './wallet-world.ts';
 import { day, ids, World } from './world.ts';
 
@@ -14,7 +21,7 @@ const Hall = protocol('hall', {
   sold: ask<void, string[]>(),
 });
 
-/** Starts a node of a shop that sells 5 seats a second. Returns a function that buys one and names the result. */
+/** Starts a node of a shop that sells 5 seats a second. Returns a function that buys one. */
 function startShop(world: World, name: string) {
   const hall = durable(Hall, {
     state: () => ({ sold: [] as string[] }),
@@ -36,25 +43,25 @@ function startShop(world: World, name: string) {
   return world.start(name, (cluster) => {
     const gala = cluster.entities(hall, { store: world.store(name), shards: 1 }).get('gala');
     const runs = world.host(name, purchase);
-    return (buyer: string, timeoutMs: number): Promise<string> =>
+    return (buyer: string, timeoutMs: number): Promise<unknown> =>
       reliable(gala)
         .ask.hold(undefined, { timeoutMs })
-        .then(() => runs.get(buyer).run(buyer, { timeoutMs }))
-        .then(
-          () => 'ok',
-          (error: unknown) => (isActorError(error) ? `${error.code} ${error.outcome}` : String(error)),
-        );
+        .then(() => runs.get(buyer).run(buyer, { timeoutMs }));
   });
 }
 
-/** Sends 15 buyers a second. */
-const rush = (world: World, seconds: number, buy: (buyer: string) => Promise<string>): Promise<string[]> =>
-  Promise.all(ids(15 * seconds).map((buyer, at) => world.sleep((1_000 * at) / 15).then(() => buy(buyer))));
+/** Sends 15 buyers a second, between two loads of 2 a second. */
+const rush = (world: World, seconds: number, timeoutMs: number, call: Load['call']): Promise<string[]> =>
+  runPhases(world.simulation, {
+    timeoutMs,
+    normal: { perSecond: 2, call },
+    trouble: { perSecond: 15, call, forMs: seconds * 1_000 },
+  });
 
 /** Checks that the last third of a rush was answered at capacity, and that the sales match all results. */
 async function expectAnsweredAtCapacity(world: World, node: string, results: string[]): Promise<void> {
   const lastThird = results.slice(-results.length / 3);
-  expect(new Set(lastThird)).toEqual(new Set(['ok', 'ACTOR_MAILBOX_FULL none']));
+  expect(new Set(lastThird)).toEqual(new Set(['ok', rejected]));
   expect(lastThird.filter((one) => one === 'ok').length).toBeGreaterThan((0.8 * lastThird.length) / 3);
   const sold = await world.settle(world.cluster(node).entities(Hall).get('gala').ask.sold());
   expect(new Set(sold).size).toBe(sold.length);
@@ -85,19 +92,13 @@ test('an entity that is behind with the calls of runs sheds the asks that lead t
   const gala = world.cluster('a').entities(Show).get('gala');
   let heldCount = 0;
   // The show sells 5 seats a second, and 15 buyers a second arrive for 45 seconds.
-  const buyers = Array.from({ length: 675 }, async (_, at) => {
-    await sleep((1_000 * at) / 15);
-    try {
-      await reliable(gala).ask.hold(undefined, { timeoutMs: 5_000 });
-      heldCount += 1;
-      await runs.get(`p${at}`).run('', { timeoutMs: 5_000 });
-      return 'ok';
-    } catch (error) {
-      return isActorError(error) ? `${error.code} ${error.outcome}` : String(error);
-    }
+  const results = rush(world, 45, 5_000, async (buyer) => {
+    await reliable(gala).ask.hold(undefined, { timeoutMs: 5_000 });
+    heldCount += 1;
+    await runs.get(`p${buyer}`).run('', { timeoutMs: 5_000 });
   });
-  const lastTwentySeconds = (await world.settle(Promise.all(buyers))).slice(-300);
-  expect(new Set(lastTwentySeconds)).toEqual(new Set(['ok', 'ACTOR_MAILBOX_FULL none']));
+  const lastTwentySeconds = (await world.settle(results)).slice(-300);
+  expect(new Set(lastTwentySeconds)).toEqual(new Set(['ok', rejected]));
   expect(lastTwentySeconds.filter((one) => one === 'ok').length).toBeGreaterThan(80);
   expect(await world.settle(gala.ask.sold())).toBe(heldCount);
 });
@@ -105,7 +106,10 @@ test('an entity that is behind with the calls of runs sheds the asks that lead t
 test('a shop whose buyers wait for a minute settles at its capacity', { timeout: 600_000 }, async () => {
   const world = new World({ hasOutbox: true });
   const buy = await startShop(world, 'a');
-  const results = await world.settle(rush(world, 420, (buyer) => buy(buyer, 60_000)));
+  const results = await world.settle(
+    rush(world, 420, 60_000, (buyer) => buy(buyer, 60_000)),
+    1_200_000,
+  );
   await expectAnsweredAtCapacity(world, 'a', results);
 });
 
@@ -113,8 +117,8 @@ test('a shop that is deployed during a rush returns to its capacity', { timeout:
   const world = new World({ hasOutbox: true, hasRaft: true });
   let buy = await startShop(world, 'a');
   await startShop(world, 'b');
-  const results = rush(world, 150, (buyer) => buy(buyer, 5_000));
-  await world.pass(30_000);
+  const results = rush(world, 150, 5_000, (buyer) => buy(buyer, 5_000));
+  await world.pass(40_000);
   for (const old of ['a', 'b']) {
     buy = await startShop(world, `new-${old}`);
     await world.pass(11_000);
@@ -123,11 +127,43 @@ test('a shop that is deployed during a rush returns to its capacity', { timeout:
   await expectAnsweredAtCapacity(world, 'new-b', await world.settle(results));
 });
 
+test(
+  'after a spike, buyers are served again while an import keeps the shop behind',
+  { timeout: 600_000 },
+  async () => {
+    const world = new World({ hasOutbox: true });
+    const buy = await startShop(world, 'a');
+    let [isImporting, importedCount] = [true, 0];
+    const importRepeatedly = async (): Promise<void> => {
+      for (;;)
+        if (isImporting) await buy(`import-${(importedCount += 1)}`, 60_000);
+        else return;
+    };
+    const imports = Promise.all(ids(12).map(importRepeatedly));
+    const call: Load['call'] = (buyer) => buy(buyer, 5_000);
+    // The spike's runs and the ten seconds for which an overload lasts fit into the trouble.
+    const spike: Load['call'] = (buyer, at) => Promise.all(ids(at === 0 ? 25 : 1, `${buyer}-`).map(call));
+    const results = await world.settle(
+      runPhases(world.simulation, {
+        timeoutMs: 5_000,
+        normal: { perSecond: 0.5, call },
+        trouble: { perSecond: 0.5, call: spike, forMs: 14_000 },
+      }),
+    );
+    isImporting = false;
+    await world.settle(imports);
+    expect(results).toContain(rejected);
+  },
+);
+
 test('the timeout of a run that sleeps sheds no buyer of a burst', async () => {
   const world = new World({ hasOutbox: true });
   const buy = await startShop(world, 'a');
-  expect(await world.settle(buy('sleeper', 10_000))).toBe('ACTOR_ASK_TIMEOUT unknown');
-  expect(new Set(await world.settle(rush(world, 3, (buyer) => buy(buyer, 10_000))))).toEqual(new Set(['ok']));
+  // The sleeper's caller times out just before the burst.
+  const sleeper = resultOf(world.sleep(9_500).then(() => buy('sleeper', 10_000)));
+  const results = await world.settle(rush(world, 3, 10_000, (buyer) => buy(buyer, 10_000)));
+  expect(await sleeper).toBe('ACTOR_ASK_TIMEOUT unknown');
+  expect(new Set(results)).toEqual(new Set(['ok']));
 });
 
 test('one slow call of a run sheds no ask of its entity, even after the caller of the run has timed out', async () => {
@@ -141,52 +177,66 @@ test('one slow call of a run sheds no ask of its entity, even after the caller o
       strict((run) => run.entities(Show).get('gala').ask.sell()),
     );
   });
-  const run = runs.get('slow').run('', { timeoutMs: 5_000 });
-  await expect(world.settle(run)).rejects.toMatchObject({ code: 'ACTOR_ASK_TIMEOUT' });
-  await world.simulation.advance(500);
-  expect(await world.settle(world.cluster('a').entities(Show).get('gala').ask.sold())).toBe(1);
+  const sold = () => world.cluster('a').entities(Show).get('gala').ask.sold();
+  const call = (id: string) => (id === '0' ? runs.get('slow').run('', { timeoutMs: 5_000 }) : sold());
+  // The second call of the trouble arrives half a second after the timeout.
+  const trouble = { perSecond: 1 / 5.5, call, forMs: 6_000 };
+  const results = runPhases(world.simulation, { timeoutMs: 5_000, normal: { perSecond: 2, call }, trouble });
+  expect(await world.settle(results)).toEqual(['ACTOR_ASK_TIMEOUT unknown', 'ok']);
 });
 
-/** Starts a node whose runs compute for `computeMs` in all, and wait for a service for `waitMs`. */
+/** Starts a node whose runs compute for `computeMs` in all, and whose service takes `waitMs` during the trouble. */
 async function startJobs({ computeMs = 0, waitMs = 0 }) {
   const world = new World();
   const sleep = (ms: number): Promise<void> => pause(runtime, ms);
-  const job = strict(async (run) => {
+  const job = strict(async (run, input) => {
     for (const name of ['one', 'two']) await run.step(name, () => runtime.work(computeMs / 2));
-    await run.step('wait', () => sleep(waitMs));
+    await run.step('wait', () => sleep(input === 'trouble' ? waitMs : 0));
   });
   const runs = await world.start('a', () => world.host('a', job));
   const runtime = world.cluster('a').system.runtime as SimulatedRuntime;
-  const clock = runtime.monotonicMs.bind(runtime);
-  runtime.monotonicMs = () => clock() + Math.max(0, runtime.heldUntilUs / 1_000 - world.simulation.nowMs);
-  /** Calls `run()` at a time. Resolves with `ok`, or the code of the error. */
-  const runAt = (atMs: number, id: string): Promise<string> =>
-    new Promise((resolve) =>
-      runtime.input(atMs, () => resolve(runs.get(id).run('', { timeoutMs: 5_000 }))),
-    ).then(
-      () => 'ok',
-      (error: unknown) => (isActorError(error) ? error.code : String(error)),
+  advanceClockDuringWork(world.simulation, runtime);
+  const load = (perSecond: number, input: string): Load => ({
+    perSecond,
+    call: (id) => runs.get(id).run(input, { timeoutMs: 5_000 }),
+  });
+  /** Starts runs at this rate, between two loads of 2 a second, and returns their results. */
+  const offer = (perSecond: number, seconds: number): Promise<string[]> =>
+    world.settle(
+      runPhases(world.simulation, {
+        timeoutMs: 5_000,
+        normal: load(2, ''),
+        trouble: { ...load(perSecond, 'trouble'), forMs: seconds * 1_000 },
+        schedule: (ms, start) => runtime.input(ms, start),
+      }),
     );
-  return { world, runtime, runAt };
+  return { runtime, offer };
 }
 
 test('a node that gets three times the runs that it can compute finishes them at its capacity', async () => {
-  const { world, runAt } = await startJobs({ computeMs: 200 });
-  const calls = Array.from({ length: 600 }, (_, at) => runAt((1_000 * at) / 15, `${at}`));
-  const lastTwentySeconds = (await world.settle(Promise.all(calls))).slice(-300);
-  expect(lastTwentySeconds).toContain('ACTOR_MAILBOX_FULL');
+  const { offer } = await startJobs({ computeMs: 200 });
+  const lastTwentySeconds = (await offer(15, 40)).slice(-300);
+  expect(lastTwentySeconds).toContain(rejected);
   expect(lastTwentySeconds.filter((one) => one === 'ok').length).toBeGreaterThan(80);
 });
 
+test(
+  'a node that gets ten times the runs that it can compute answers at over half its capacity',
+  { timeout: 600_000 },
+  async () => {
+    const { offer } = await startJobs({ computeMs: 200 });
+    const lastTwentySeconds = (await offer(50, 70)).slice(-1_000);
+    expect(lastTwentySeconds.filter((one) => one === 'ok').length).toBeGreaterThan(50);
+  },
+);
+
 test('an idle node sheds no run, even if the runs take longer than their callers wait', async () => {
-  const { world, runAt } = await startJobs({ waitMs: 6_000 });
-  const calls = Array.from({ length: 100 }, (_, at) => runAt(200 * at, `${at}`));
-  expect(new Set(await world.settle(Promise.all(calls)))).toEqual(new Set(['ACTOR_ASK_TIMEOUT']));
+  const { offer } = await startJobs({ waitMs: 6_000 });
+  expect(new Set(await offer(5, 20))).toEqual(new Set(['ACTOR_ASK_TIMEOUT unknown']));
 });
 
 test('a busy node that keeps up sheds nothing because of runs that await their own steps', async () => {
-  const { world, runtime, runAt } = await startJobs({ waitMs: 10_000 });
-  for (let atMs = 0; atMs < 30_000; atMs += 100) runtime.input(atMs, () => runtime.work(80));
-  const calls = Array.from({ length: 60 }, (_, at) => runAt(500 * at, `${at}`));
-  expect(new Set(await world.settle(Promise.all(calls)))).toEqual(new Set(['ACTOR_ASK_TIMEOUT']));
+  const { runtime, offer } = await startJobs({ waitMs: 10_000 });
+  for (let atMs = 0; atMs < 60_000; atMs += 100) runtime.input(atMs, () => runtime.work(80));
+  expect(new Set(await offer(2, 30))).toEqual(new Set(['ACTOR_ASK_TIMEOUT unknown']));
 });

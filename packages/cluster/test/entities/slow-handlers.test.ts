@@ -92,3 +92,15 @@ describe.each(['durable', 'entity', 'local'] as const)('%s actors', (kind) => {
     },
   );
 });
+
+test('a long run of quick asks lets no burst of slow handlers block the node', async () => {
+  const { slow, targets } = await start('durable', 40);
+  for (const quickCount of [500, 521, 542]) {
+    for (let at = 0; at < quickCount; at += 1) {
+      await targets[at % targets.length]?.ask.quick();
+      await new Promise((resolve) => setImmediate(resolve));
+    }
+    await Promise.all(targets.map((ref) => ref.ask.sync()));
+  }
+  expect(slow).toMatchObject({ total: 120, mostInOneTurn: 1 });
+});

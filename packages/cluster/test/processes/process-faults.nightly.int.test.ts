@@ -62,6 +62,23 @@ describe('a busy node is not declared dead', () => {
 
   test('a node serves a thousand concurrent callers on an overloaded machine without being declared dead', async () => {
     const fixture = await startPair();
+    const failures = new Set<unknown>();
+    /** Keeps a thousand calls in flight for `ms`, and returns the number of answers. */
+    async function load(ms: number): Promise<number> {
+      const endMs = performance.now() + ms;
+      let answers = 0;
+      const caller = async (): Promise<void> => {
+        while (performance.now() < endMs) {
+          await fixture.cart.ask.echo({ id: answers, action: 'checkout' }).then(
+            () => (answers += 1),
+            (error: unknown) => failures.add(error),
+          );
+        }
+      };
+      await Promise.all(Array.from({ length: 1_000 }, caller));
+      return answers;
+    }
+    await load(500);
     const burn = 'const endMs = Date.now() + 6_000; while (Date.now() < endMs);';
     const burners = Array.from({ length: 8 }, () =>
       fork('-e', { execPath: process.execPath, execArgv: ['-e', burn], stdio: 'ignore' }),
@@ -70,19 +87,8 @@ describe('a busy node is not declared dead', () => {
       for (const burner of burners) burner.kill('SIGKILL');
       return Promise.resolve();
     });
-    const endMs = performance.now() + 6_000;
-    let answers = 0;
-    const failures = new Set<unknown>();
-    const caller = async (): Promise<void> => {
-      while (performance.now() < endMs) {
-        await fixture.cart.ask.echo({ id: answers, action: 'checkout' }).then(
-          () => (answers += 1),
-          (error: unknown) => failures.add(error),
-        );
-      }
-    };
-    await Promise.all(Array.from({ length: 1_000 }, caller));
-    expect(answers).toBeGreaterThan(1_000);
+    expect(await load(6_000)).toBeGreaterThan(1_000);
+    await load(1_000);
     expect([...failures]).toEqual([]);
     expect(deathEvents(fixture)).toEqual([]);
   });

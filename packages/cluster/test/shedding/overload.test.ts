@@ -2,7 +2,6 @@ import {
   ActorError,
   ask,
   durable,
-  isActorError,
   live,
   memoryStateStore,
   message,
@@ -14,16 +13,23 @@ import {
 } from '@actor/core';
 import { overloadedError } from '@actor/core/internal';
 import { expect, test } from 'vitest';
+import {
+  advanceClockDuringWork,
+  rejected,
+  resultOf,
+  runPhases,
+} from '../../../testkit/test/overload-phases.ts';
 import { countsAsAttempt } from '../../src/outbox/retry-policy.ts';
 import { World } from '../world.ts';
 
 const Worker = protocol('worker', {
-  compute: ask<number>(),
-  wait: ask<number>(),
+  compute: ask<string>(),
+  wait: ask<string>(),
   post: ask(),
   note: tell(),
   cost: view<number, number>(),
 });
+type Call = (id: string, at: number) => Promise<unknown>;
 const handlerMs = 200;
 const capacityPerSecond = 1_000 / handlerMs;
 const options = { timeoutMs: 5_000 };
@@ -33,11 +39,10 @@ async function start() {
   const world = new World();
   const { simulation } = world;
   const runtime = world.runtime('a');
-  const clock = runtime.monotonicMs.bind(runtime);
-  runtime.monotonicMs = () => clock() + Math.max(0, runtime.heldUntilUs / 1_000 - simulation.nowMs);
+  advanceClockDuringWork(simulation, runtime);
   const sleep = (ms: number): Promise<void> => new Promise((resolve) => simulation.after(ms, resolve));
   const cluster = world.make('a', { runtime, joinAddresses: [] });
-  const handled = new Set<number>();
+  const handled = new Set<string>();
   const notes = { count: 0 };
   const worker = durable(Worker, {
     state: () => ({}),
@@ -67,22 +72,18 @@ async function start() {
   const workers = cluster.entities(worker, { store: withStuckLoads, stateLoss: 'accepted', shards: 1 });
   await simulation.settle(cluster.start());
 
-  /** Starts calls at a multiple of the capacity. Returns `ok`, or the code and outcome, for each. */
-  async function load(
-    factor: number,
-    seconds: number,
-    call: (at: number) => Promise<unknown>,
-  ): Promise<string[]> {
-    const rate = factor * capacityPerSecond;
-    const calls = Array.from({ length: rate * seconds }, (_, at) =>
-      new Promise((resolve) => runtime.input((1_000 * at) / rate, () => resolve(call(at)))).then(
-        () => 'ok',
-        (error: unknown) => (isActorError(error) ? `${error.code} ${error.outcome}` : String(error)),
-      ),
+  /** Offers a multiple of the capacity, between two loads of 60 % that use `normal`. Returns the results of that multiple. */
+  const overload = (factor: number, seconds: number, call: Call, normal: Call = call): Promise<string[]> =>
+    simulation.settle(
+      runPhases(simulation, {
+        ...options,
+        normal: { perSecond: 0.6 * capacityPerSecond, call: normal },
+        trouble: { perSecond: factor * capacityPerSecond, call, forMs: seconds * 1_000 },
+        schedule: (ms, body) => runtime.input(ms, body),
+      }),
+      { withinMs: 600_000 },
     );
-    return simulation.settle(Promise.all(calls));
-  }
-  return { simulation, cluster, workers, handled, notes, load, sleep };
+  return { simulation, workers, handled, notes, overload };
 }
 
 test.each([
@@ -94,38 +95,37 @@ test.each([
 ] as const)(
   'three times the capacity of "%s" on %d entities (%s) is answered at capacity, and the rest is not handled',
   async (name, entityCount, kind) => {
-    const { simulation, workers, handled, load, sleep } = await start();
-    const call = (at: number): Promise<unknown> => {
+    const { simulation, workers, handled, overload } = await start();
+    const call: Call = (id, at) => {
       const ref = workers.get(String(at % entityCount));
-      return (kind === 'reliable' ? reliable(ref) : ref).ask[name](at, options);
+      return (kind === 'reliable' ? reliable(ref) : ref).ask[name](id, options);
     };
-    const results = await load(3, 20, call);
+    const results = await overload(3, 20, call);
     const lastTenSeconds = results.slice(results.length / 2);
-    expect(new Set(lastTenSeconds)).toEqual(new Set(['ok', 'ACTOR_MAILBOX_FULL none']));
+    expect(new Set(lastTenSeconds)).toEqual(new Set(['ok', rejected]));
     expect(lastTenSeconds.filter((one) => one === 'ok').length).toBeGreaterThan(8 * capacityPerSecond);
-    expect(results.filter((one, at) => one.endsWith('none') && handled.has(at))).toEqual([]);
+    expect(results.filter((one, at) => one.endsWith('none') && handled.has(`${at}`))).toEqual([]);
 
     // A burst that takes nearly the whole timeout is answered in full once the overload has ended.
-    await simulation.settle(sleep(3_000));
-    expect(new Set(await load(4, 1, call))).toEqual(new Set(['ok']));
+    const burst = Array.from({ length: 23 }, (_, at) => resultOf(call(`burst-${at}`, at)));
+    expect(new Set(await simulation.settle(Promise.all(burst)))).toEqual(new Set(['ok']));
   },
 );
 
 test('the timeout of an impatient caller sheds no ask of a burst', async () => {
-  const { workers, load } = await start();
-  const results = await load(3, 2, (at) =>
-    workers.get('0').ask.wait(at, at === 9 ? { timeoutMs: 500 } : options),
+  const { workers, overload } = await start();
+  const results = await overload(3, 2, (id) =>
+    workers.get('0').ask.wait(id, id === '9' ? { timeoutMs: 500 } : options),
   );
   expect(results.filter((one) => one !== 'ok')).toEqual(['ACTOR_ASK_TIMEOUT none']);
 });
 
 test('an overloaded entity gets its outbox messages, and its neighbours answer', async () => {
-  const { simulation, workers, notes, load, sleep } = await start();
-  const results = await load(3, 14, (at) =>
-    at % 21 === 0 ? workers.get(`other-${at}`).ask.post() : workers.get('0').ask.wait(at),
-  );
-  await simulation.settle(sleep(3_000));
-  expect(results).toContain('ACTOR_MAILBOX_FULL none');
+  const { workers, notes, overload } = await start();
+  const wait: Call = (id) => workers.get('0').ask.wait(id);
+  const call: Call = (id, at) => (at % 21 === 0 ? workers.get(`other-${at}`).ask.post() : wait(id, at));
+  const results = await overload(3, 14, call, wait);
+  expect(results).toContain(rejected);
   expect(new Set(results.filter((_, at) => at % 21 === 0))).toEqual(new Set(['ok']));
   expect(notes.count).toBe(20);
 });
@@ -135,16 +135,15 @@ test.each([
   'reads of an entity that never loads',
   'a flood of reads of one entity',
 ])('the other entities of a node answer beside %s', async (kind) => {
-  const { workers, load } = await start();
-  const disturb = (at: number): Promise<unknown> =>
+  const { workers, overload } = await start();
+  const disturb: Call = (id) =>
     kind.startsWith('asks')
-      ? workers.get(`stuck-${at}`).ask.wait(at)
+      ? workers.get(`stuck-${id}`).ask.wait(id)
       : live(workers.get(kind.startsWith('reads') ? 'stuck' : 'hot'))
           .cost(100)
           .get();
-  const results = await load(5, 15, (at) =>
-    at % 5 === 0 ? workers.get(`${at % 50}`).ask.post() : disturb(at),
-  );
+  const post: Call = (_, at) => workers.get(`${at % 50}`).ask.post();
+  const results = await overload(5, 15, (id, at) => (at % 5 === 0 ? post : disturb)(id, at), post);
   expect(results).not.toEqual(results.map(() => 'ok'));
   expect(new Set(results.filter((_, at) => at % 5 === 0))).toEqual(new Set(['ok']));
 });

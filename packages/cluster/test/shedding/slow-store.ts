@@ -7,6 +7,7 @@ export function slowStore(
   runtime: Runtime,
   latencyMs: () => number,
   connections = Infinity,
+  createStore: StateStoreFactory = memoryStateStore(),
 ): StateStoreFactory {
   const waiting: (() => void)[] = [];
   let busyCount = 0;
@@ -22,10 +23,10 @@ export function slowStore(
       return call(...given);
     });
   };
-  return () => {
-    const store = memoryStateStore()();
+  return (context) => {
+    const store = createStore(context);
     for (const method of ['load', 'save', 'append']) slowDown(store, method);
-    for (const method of ['get', 'range']) slowDown(store.items, method);
+    for (const method of ['get', 'range']) if (store.items !== undefined) slowDown(store.items, method);
     return store;
   };
 }

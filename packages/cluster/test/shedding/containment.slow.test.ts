@@ -1,0 +1,153 @@
+// One caller's trouble costs the other callers nothing once its cause has ended.
+
+import { ask, durable, protocol, reliable, tell } from '@actor/core';
+import { pause } from '@actor/core/plugin';
+import { expect, test } from 'vitest';
+import {
+  advanceClockDuringWork,
+  type Load,
+  type Phases,
+  rejected,
+  resultOf,
+  runPhases,
+  tally,
+} from '../../../testkit/test/overload-phases.ts';
+import { World } from '../world.ts';
+import { slowStore } from './slow-store.ts';
+
+const messages = {
+  add: ask<string>(),
+  note: tell<string>(),
+  work: ask<number>(),
+  log: ask<void, string[]>(),
+};
+const timeoutMs = 5_000;
+const range = (length: number): number[] => Array.from({ length }, (_, at) => at);
+
+/** Starts a node with two entity types. Only `users` has the slow store. */
+async function start(latencyMs: () => number, connections?: number) {
+  const world = new World();
+  const { simulation } = world;
+  const runtime = world.runtime('a');
+  advanceClockDuringWork(simulation, runtime);
+  const cluster = world.make('a', { runtime, joinAddresses: [] });
+  const host = (name: string, store: ReturnType<typeof slowStore>) =>
+    cluster.entities(
+      durable(protocol(name, messages), {
+        state: () => ({ last: [] as string[] }),
+        on: {
+          add: ({ state }, id) => void (state.last = [...state.last.slice(-2), id]),
+          note: ({ state }, id) => void (state.last = [...state.last.slice(-2), id]),
+          work: async (_, ms) => pause(runtime, ms),
+          log: ({ state }) => state.last,
+        },
+      }),
+      { store, stateLoss: 'accepted', shards: 4, passivateAfterMs: 3_600_000 },
+    );
+  const users = host('user', slowStore(runtime, latencyMs, connections));
+  const others = host(
+    'other',
+    slowStore(runtime, () => 5),
+  );
+  await simulation.settle(cluster.start());
+  const settle = <T>(promise: Promise<T>): Promise<T> => simulation.settle(promise, { withinMs: 600_000 });
+  const run = (phases: Phases): Promise<string[]> => settle(runPhases(simulation, phases));
+  /** Keeps calls in flight until `stop`, which returns their results. A caller backs off after a failure. */
+  function closedLoop(callers: number, call: () => Promise<unknown>) {
+    const results: string[] = [];
+    let isRunning = true;
+    const loops = range(callers).map(async () => {
+      for (;;) {
+        if (!isRunning) return;
+        results.push(await resultOf(call()));
+        if (results.at(-1) !== 'ok') await pause(runtime, 1_000);
+      }
+    });
+    return async (): Promise<string[]> => {
+      isRunning = false;
+      await settle(Promise.all(loops));
+      return results;
+    };
+  }
+  return { runtime, users, others, settle, run, closedLoop };
+}
+
+test.each([1, 20])('after one slow write, %d entities answer their whole load again', async (count) => {
+  let stallUntilMs = 0;
+  const { runtime, users, settle, run } = await start(
+    () => 50 + Math.max(0, stallUntilMs - runtime.monotonicMs()),
+  );
+  await settle(Promise.all(range(count).map((at) => users.get(`${at}`).ask.add('first'))));
+  const call: Load['call'] = (id, at) => {
+    if (id === '20') stallUntilMs = runtime.monotonicMs() + 350;
+    return users.get(`${at % count}`).ask.add(id, { timeoutMs: 300 });
+  };
+  const normal = { perSecond: 200, call };
+  const results = await run({ timeoutMs: 300, normal, trouble: { ...normal, forMs: 500 } });
+  expect(results).toContain('ACTOR_ASK_TIMEOUT unknown');
+});
+
+test('after a spike, users are answered again while an import keeps their entity busy', async () => {
+  const { users, run, closedLoop } = await start(() => 1);
+  const catalog = users.get('catalog');
+  const stopImport = closedLoop(20, () => reliable(catalog).ask.work(100));
+  const results = await run({
+    timeoutMs,
+    normal: { perSecond: 2, call: (id) => catalog.ask.add(id) },
+    trouble: { perSecond: 5_000, forMs: 10, call: () => catalog.ask.work(100) },
+  });
+  expect(results).toContain('ACTOR_ASK_TIMEOUT none');
+  expect(new Set(await stopImport())).toEqual(new Set(['ok']));
+});
+
+test.each([
+  [60, 2_600],
+  [90, 2_600],
+  [90, 4_000],
+])(
+  '%d users who keep an entity busy lose no call when another ask times out after %d ms',
+  async (count, shortMs) => {
+    const { users, run, closedLoop } = await start(() => 1);
+    const lobby = users.get('lobby');
+    const stopUsers = closedLoop(count, () => lobby.ask.work(50));
+    const results = await run({
+      timeoutMs,
+      normal: { perSecond: 1, call: () => lobby.ask.work(0) },
+      trouble: { perSecond: 1, forMs: 1, call: () => lobby.ask.work(50, { timeoutMs: shortMs }) },
+    });
+    expect(results).toEqual(['ACTOR_ASK_TIMEOUT none']);
+    expect(new Set(await stopUsers())).toEqual(new Set(['ok']));
+  },
+);
+
+test('an overloaded store sheds no ask of an entity type that has another store', async () => {
+  const { users, others, run } = await start(() => 50, 1);
+  const other: Load['call'] = (id, at) => others.get(`${at % 50}`).ask.add(id);
+  const call: Load['call'] = (id, at) =>
+    at % 10 === 0 ? other(id, at) : users.get(`${at % 300}`).ask.add(id);
+  const results = await run({
+    timeoutMs,
+    normal: { perSecond: 5, call },
+    trouble: { perSecond: 70, forMs: 15_000, call },
+  });
+  expect(results).toContain(rejected);
+  expect(new Set(results.filter((_, at) => at % 10 === 0))).toEqual(new Set(['ok']));
+});
+
+test('a rush that a store can just serve in time is answered in full, and no tell passes an ask', async () => {
+  const { users, settle, run } = await start(() => 50, 1);
+  await settle(
+    Promise.all(range(140).map((at) => users.get(`${at}`).ask.log(undefined, { timeoutMs: 60_000 }))),
+  );
+  const add: Load['call'] = (id, at) => users.get(`${at % 140}`).ask.add(id);
+  const call: Load['call'] = (id, at) => {
+    const added = add(id, at);
+    if (at === 137) users.get('137').tell.note('later');
+    return added;
+  };
+  // The last ask waits for 4.7 s.
+  const trouble = { perSecond: 60, forMs: 2_330, call };
+  const results = await run({ timeoutMs, normal: { perSecond: 5, call: add }, trouble });
+  expect(tally(results)).toEqual({ ok: 140 });
+  expect(await settle(users.get('137').ask.log())).toEqual(['137', 'later']);
+});
