@@ -49,8 +49,14 @@ export async function runPhases(simulation: Simulation, phases: Phases): Promise
       );
     return Promise.all(Array.from({ length: Math.ceil((perSecond * forMs) / 1_000) }, start));
   };
+  const troubleAtMs = simulation.nowMs + 2 * timeoutMs;
+  // A call that is still in flight when the trouble begins belongs to the trouble.
+  const callBefore: Load['call'] = (id, at) =>
+    normal.call(id, at).catch((error: unknown) => {
+      if (simulation.nowMs < troubleAtMs) throw error;
+    });
   const [before, during, , after] = await Promise.all([
-    offer('before-', normal, 2 * timeoutMs),
+    offer('before-', { ...normal, call: callBefore }, 2 * timeoutMs),
     offer('', trouble, trouble.forMs),
     offer('recovering-', normal, 2 * timeoutMs),
     offer('after-', normal, 2 * timeoutMs),

@@ -81,11 +81,8 @@ test.each([1, 100])(
     const rushMs = world.nowMs + 2 * timeoutMs;
     const call = () => visit();
     const trouble = { perSecond: 3 * capacity, call, forMs: 70_000 };
-    const results = await world.settle(
+    await world.settle(
       runPhases(world.simulation, { timeoutMs, normal: { perSecond: capacity / 2, call }, trouble }),
-    );
-    process.stderr.write(
-      `\n# ${showCount} cap ${capacity} ${ids(8).map((i) => soldPerSecond(rushMs + 10_000 * +i, 10_000))} timeouts ${ids(7).map((i) => results.slice((+i * results.length) / 7, ((+i + 1) * results.length) / 7).filter((r) => r.includes('TIME')).length)}\n`,
     );
     expect(soldPerSecond(rushMs, 70_000), 'in the whole rush').toBeGreaterThan(0.8 * capacity);
     expect(soldPerSecond(rushMs + 40_000, 30_000), 'after the onset').toBeGreaterThan(0.8 * capacity);
