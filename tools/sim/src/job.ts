@@ -2,7 +2,7 @@
 // the run.
 import type { FaultSchedule, TimedFault } from '@actor/core/testkit';
 
-export const simulations = ['cluster', 'gossip', 'ledger', 'postgres', 'raft'] as const;
+export const simulations = ['cluster', 'containment', 'gossip', 'ledger', 'postgres', 'raft'] as const;
 export type SimulationName = (typeof simulations)[number];
 
 export interface Job {

@@ -21,6 +21,7 @@ const usage = `Usage:
   pnpm sim cluster | postgres --durable     only money transfers on durable(), with deploys from and to entity() (default: some runs)
   pnpm sim cluster --workflows           only workflows with a limit, children and cancellation (default: some runs)
   pnpm sim cluster --disk                tickets, subscriptions or transfers on replicatedState({ storage }), and compares the replicas
+  pnpm sim containment [--seeds N] [--first-seed S | --fresh] [--minutes m]   healthy users beside a troublemaker
   pnpm sim ledger [--seeds N] [--first-seed S | --fresh] [--minutes m]   generated workflows under retries, cancels, deploys and crashes
   pnpm sim ledger --strict               only strict workflows (default: half of the seeds)
   pnpm sim ledger --without a,b          disables features: ${features.join(', ')}

@@ -6,6 +6,7 @@ import type { Job, Simulate, SimulationName } from './job.ts';
 // Load each simulation on demand, so that it doesn't load the packages of the others.
 const simulations: Readonly<Record<SimulationName, () => Promise<Simulate>>> = {
   cluster: async () => (await import('./cluster/simulate.ts')).simulateCluster,
+  containment: async () => (await import('./containment/simulate.ts')).simulateContainment,
   gossip: async () => (await import('./gossip/simulate.ts')).simulateGossip,
   ledger: async () => (await import('./ledger/simulate.ts')).simulateLedger,
   postgres: async () => (await import('./postgres/simulate.ts')).simulatePostgres,
