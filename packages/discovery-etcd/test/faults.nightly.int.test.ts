@@ -119,10 +119,10 @@ describe.skipIf(!hasEtcd)('a single etcd member', () => {
     await watcher.waitFor('a,c');
   });
 
-  test('start rejects a client with credentials if etcd has authentication disabled', async () => {
+  test('a client with credentials starts and registers while etcd has authentication disabled', async () => {
     const auth = { username: 'shop', password: 'x' };
-    const start = nodes.make('a', { hosts: server.url, auth }).start();
-    expect(await failureOf(start)).toMatchObject({ code: 'ACTOR_UNAUTHENTICATED', retryable: false });
+    const a = await nodes.registered('a', { hosts: server.url, auth });
+    expect(await a.discover()).toMatchObject([{ nodeId: 'a' }]);
   });
 
   test('a node whose lease is revoked externally registers again', async () => {
