@@ -9,7 +9,7 @@ import { waitUntil } from './wait-until.ts';
 type RunHandle = ReturnType<TravelNode['trips']['get']>;
 
 /** More than the 150 kB of unread messages that a run holds. */
-export const overflowingNotes = Array.from({ length: 18 }, (_, index) => `${index}`.padEnd(10_000));
+const overflowingNotes = Array.from({ length: 18 }, (_, index) => `${index}`.padEnd(10_000));
 
 const waitFor = (run: RunHandle, state: RunState, step?: string): Promise<void> =>
   waitUntil(`a run is ${state} at ${step}`, async () => {
