@@ -4,6 +4,7 @@
 import { pause } from '../async/pause.ts';
 import type { ActorError } from '../errors.ts';
 import type { Lane } from '../plugin/lane.ts';
+import { LaneQueues, lanes } from '../plugin/lane-queues.ts';
 import type { TransportContext } from '../plugin/transport.ts';
 import { aboutPeer } from '../runtime/logger.ts';
 import { formatAddress, type NodeAddress, type PeerIdentity } from '../runtime/node.ts';
@@ -166,7 +167,14 @@ export class Router {
     this.#linkByAddress.set(formatAddress(to), link);
     const waiting = this.#dialer.end(to);
     if (waiting === undefined) return;
-    link.queues.moveFramesFrom(waiting);
+    // The peer's limit was unknown when these frames were accepted, and a larger frame would close the link.
+    const fitting = new LaneQueues(Infinity);
+    for (const lane of lanes)
+      for (const frame of waiting.take(lane))
+        if (frame.length <= link.introduction.frameMaxBytes) fitting.push(frame, lane);
+        else
+          this.#options.carrier.warn("dropped a frame above the peer's frameMaxBytes", aboutPeer(link.peer));
+    link.queues.moveFramesFrom(fitting);
     this.#drivers.get(link)?.pollSoon();
   }
 }

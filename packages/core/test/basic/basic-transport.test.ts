@@ -243,6 +243,16 @@ describe('links', () => {
     expect(a.send('b', 'x'.repeat(65_537))).toBe(false);
   });
 
+  test('a frame that waited for the link and is too large for the peer costs no other frame', async () => {
+    const network = new PacketNetwork();
+    const a = await network.start('a');
+    const b = await network.start('b', { options: { authenticated: true, frameMaxBytes: 65_536 } });
+    for (const text of ['before', 'x'.repeat(65_537), 'after']) a.send('b', text);
+    await network.simulation.advance(100);
+    expect([b.frames, b.links]).toEqual([['before', 'after'], ['+a#1']]);
+    expect(a.warnings).toEqual([expect.stringContaining('frameMaxBytes')]);
+  });
+
   test('a node is reached at an address that it does not advertise, and recognizes its own', async () => {
     const aliases: Record<string, string> = { 'other-b:1': 'b:1', 'other-a:1': 'a:1' };
     const { a, b, pass } = await linkedPair({
