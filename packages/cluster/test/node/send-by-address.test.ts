@@ -108,6 +108,22 @@ describe("the name of an unnamed actor's protocol", () => {
     expect(await whoIsAt(b, address)).toBe('ACTOR_NO_ROUTE');
   });
 
+  test('leads to the replacement of an actor whose onStop is still running', async () => {
+    await world.of('ab');
+    const [a, b] = [world.node('a'), world.node('b')];
+    const old = a.registerActor(
+      actor(Greeter, {
+        onStop: () => new Promise<void>((resolve) => world.simulation.after(500, resolve)),
+        on: { greeting() {}, who: () => 'old' },
+      }),
+    );
+    a.registerActor(greeter('replacement'));
+    expect(await whoIsAt(b, address)).toBe('old');
+    const stopped = a.system.stopActor(old);
+    expect(await whoIsAt(b, address)).toBe('replacement');
+    await settle(stopped);
+  });
+
   test('leads on to its children', async () => {
     await world.of('ab');
     const parent = actor(protocol('actor', {}), {

@@ -3,12 +3,14 @@
 
 import type { LocalActor } from './local-path.ts';
 
+type AliasedActor = LocalActor & { readonly isStoppingOrStopped: boolean };
+
 export class ProtocolAliases {
-  /** The running actors of each alias, oldest first. No set is empty. */
-  readonly #actorsByAlias = new Map<string, Set<LocalActor>>();
+  /** The actors of each alias that have not stopped, oldest first. No set is empty. */
+  readonly #actorsByAlias = new Map<string, Set<AliasedActor>>();
 
   /** Adds an actor until it stops. */
-  add(alias: string, actor: LocalActor): void {
+  add(alias: string, actor: AliasedActor): void {
     const actors = this.#actorsByAlias.get(alias) ?? new Set();
     this.#actorsByAlias.set(alias, actors.add(actor));
     actor.watch({
@@ -19,7 +21,10 @@ export class ProtocolAliases {
     });
   }
 
+  /** Returns an actor that is stopping only if the alias has no other, because it handles no more messages. */
   get(alias: string): LocalActor | undefined {
-    return this.#actorsByAlias.get(alias)?.values().next().value;
+    const actors = this.#actorsByAlias.get(alias);
+    for (const actor of actors ?? []) if (!actor.isStoppingOrStopped) return actor;
+    return actors?.values().next().value;
   }
 }
