@@ -180,9 +180,11 @@ export class RaftConsensus implements Consensus<RaftGuarantees> {
   async leave(options: StopOptions = {}): Promise<void> {
     const { deadlineMs } = pluginStopOptions.read(options);
     if (this.#stopPromise !== undefined || (await this.#groupHost?.leave(deadlineMs)) !== false) return;
-    const reason =
-      'no quorum confirmed that this node left, so it counts as a voter until an observer replaces it';
-    this.#context.logger.warn({ deadlineMs }, reason);
+    const { nodeId, logger } = this.#context;
+    const effect = this.nodes().some((member) => member.nodeId === nodeId && member.isVoter)
+      ? 'it counts as a voter until an observer replaces it'
+      : 'it may remain an observer until a leader removes it';
+    logger.warn({ deadlineMs }, `no quorum confirmed that this node left, so ${effect}`);
   }
 
   /**

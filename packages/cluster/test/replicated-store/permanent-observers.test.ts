@@ -51,6 +51,19 @@ test('another value leaves the vote, and a change at runtime has no effect; both
   await world.stop();
 });
 
+test('an observer that leaves without a quorum is not told that it counts as a voter', async () => {
+  const world = new World();
+  const warnings: unknown[] = [];
+  await startCounters(world, 'abc');
+  await startCounters(world, 'd', () => ({ metadata: { voter: false }, logger: recordingLogger(warnings) }));
+  await world.simulation.settle(Promise.all([...'abc'].map((name) => world.node(name).stop())));
+  await world.simulation.settle(world.node('d').leave());
+  expect(warnings.filter((text) => String(text).includes('no quorum confirmed'))).toEqual([
+    expect.not.stringContaining('voter'),
+  ]);
+  await world.stop();
+});
+
 test('a cluster of only observers names the cause in its health', async () => {
   const world = new World();
   const nodes = [...'abc'].map((name) =>
