@@ -85,6 +85,19 @@ describe('the configuration', () => {
     const { warnings } = await new PacketNetwork().start('a', { options, listen: { host, port: 1 } });
     expect(warnings).toHaveLength(count);
   });
+
+  test.each([
+    ['a routable address', async () => ['127.0.0.1', '10.0.0.5'], /Refused to listen on 10\.0\.0\.5/],
+    ['loopback', async () => ['127.0.0.1'], /^0 warnings/],
+    ['nothing', async () => fail(), /^1 warnings/],
+    ['nothing in time', never, /^1 warnings/],
+  ])('a name without dots that resolves to %s is treated as such', async (_, lookupHost, expected) => {
+    const network = new PacketNetwork();
+    const { transport, runtime, warnings } = network.make('node-1', { options: {} });
+    Object.assign(runtime, { lookupHost });
+    const started = transport.start().then(() => `${warnings.length} warnings`, String);
+    expect(await network.simulation.settle(started)).toMatch(expected);
+  });
 });
 
 describe("the user's methods", () => {
