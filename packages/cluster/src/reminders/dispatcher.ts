@@ -1,11 +1,12 @@
 // Sends due reminders to their entities with limited concurrency, and stores the outcome of each.
 
 import { ActorError, isActorError, type Logger, type Runtime } from '@actor/core';
-import { backoffMs, pause, Semaphore, storageError } from '@actor/core/plugin';
+import { backoffMs, pause, storageError } from '@actor/core/plugin';
 import type { Alarm } from './alarm.ts';
 import type { Calendar } from './calendar.ts';
 import { scheduleAfterFailure, scheduleAfterSuccess, type ScheduleState } from './schedule-state.ts';
 import { Delivery } from './delivery.ts';
+import { concurrentDeliveriesMax, DeliveryPermits } from './delivery-permits.ts';
 import { ExpiryGroups } from './expiry-groups.ts';
 import { expiryReminder, type StoredReminder, occurrenceKeyOf } from './reminder.ts';
 import type { ReminderStores } from './reminder-stores.ts';
@@ -29,11 +30,7 @@ export interface DispatcherOptions {
   readonly logger: Logger;
 }
 
-/**
- * The maximum number of concurrent reminder deliveries. A delivery that takes longer than `permitHoldMaxMs` stops
- * counting towards this limit, so that slow handlers don't block other reminders. Retries have as many permits of their own.
- */
-const concurrentDeliveriesMax = 50;
+/** A delivery that takes longer than this releases its permit, so that slow handlers don't block other reminders. */
 const permitHoldMaxMs = 5_000;
 /** The delay before a reminder that did not reach its entity is sent again. */
 const deliveryRetryMs = 5_000;
@@ -50,8 +47,7 @@ const failureMessageMaxLength = 100;
 
 export class Dispatcher {
   readonly #options: DispatcherOptions;
-  readonly #deliveryPermits = new Semaphore(concurrentDeliveriesMax);
-  readonly #retryPermits = new Semaphore(concurrentDeliveriesMax);
+  readonly #permits = new DeliveryPermits();
   /**
    * The deliveries whose outcome has not been stored yet, by shard number. They are not kept on the `Shard`
    * object, which is replaced when the shard's epoch is raised.
@@ -201,14 +197,13 @@ export class Dispatcher {
   /** Waits for a delivery permit, and resolves with the function that releases it. */
   #acquirePermit(alarm: Alarm): Promise<() => void> {
     const failures = this.#options.stores.findReminder(alarm)?.course.failures ?? 0;
-    const permits = failures + alarm.failedDeliveries > 0 ? this.#retryPermits : this.#deliveryPermits;
     return new Promise((resolve, reject) => {
       let hasSkipped = false;
       alarm.skipQueue = () => {
         [hasSkipped, alarm.skipQueue] = [true, undefined];
         resolve(() => {});
       };
-      permits.acquire().then((done) => {
+      this.#permits.acquire(alarm.id, failures + alarm.failedDeliveries > 0).then((done) => {
         if (hasSkipped) return done();
         alarm.skipQueue = undefined;
         resolve(done);

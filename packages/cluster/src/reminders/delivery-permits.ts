@@ -1,0 +1,31 @@
+// Limits the concurrent reminder deliveries of one entity type, so that neither retries nor one entity's reminders can
+// take all permits.
+
+import { Semaphore } from '@actor/core/plugin';
+
+/** The limit for first attempts. Retries have as many permits of their own. */
+export const concurrentDeliveriesMax = 50;
+/** An entity handles one reminder at a time. A few more let their outcomes share a write. */
+const deliveriesPerEntityMax = 10;
+
+export class DeliveryPermits {
+  readonly #firstAttempts = new Semaphore(concurrentDeliveriesMax);
+  readonly #retries = new Semaphore(concurrentDeliveriesMax);
+  /** The entities that hold a permit or wait for one, by id. */
+  readonly #entities = new Map<string, { readonly permits: Semaphore; users: number }>();
+
+  /** Waits for a permit, and resolves with the function that releases it. */
+  async acquire(id: string, isRetry: boolean): Promise<() => void> {
+    const entity = this.#entities.get(id) ?? { permits: new Semaphore(deliveriesPerEntityMax), users: 0 };
+    this.#entities.set(id, entity);
+    entity.users += 1;
+    const releaseOwn = await entity.permits.acquire();
+    const releaseShared = await (isRetry ? this.#retries : this.#firstAttempts).acquire();
+    return () => {
+      releaseShared();
+      releaseOwn();
+      entity.users -= 1;
+      if (entity.users === 0) this.#entities.delete(id);
+    };
+  }
+}
