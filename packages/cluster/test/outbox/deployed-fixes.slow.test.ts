@@ -50,7 +50,7 @@ class Incident extends Fleet {
   }
 
   get isOver(): boolean {
-    return this.hasRung && [...this.tries.keys()].every((id) => `${this.readings.get(id)}` === '1,2');
+    return this.hasRung && [...this.tries.keys()].every((id) => this.readings.get(id)?.join() === '1,2');
   }
 }
 

@@ -7,7 +7,6 @@ import {
   memoryStateStore,
   message,
   protocol,
-  refuse,
   type StateStore,
   tell,
   type Undelivered,
@@ -18,7 +17,7 @@ import { World } from '../world.ts';
 export type Reading = readonly [device: string, number: number];
 
 export const Tenant = protocol('tenant', {
-  used: tell<Reading, { unknown: void }>(),
+  used: tell<Reading>(),
   alert: tell(),
   touch: ask(),
 });
@@ -29,7 +28,7 @@ export const Device = protocol('device', {
   reportAfter: ask<() => unknown>(),
   arm: ask(),
   silent: tell(),
-  returned: tell<Undelivered<Reading, { unknown: void }>>(),
+  returned: tell<Undelivered<Reading>>(),
 });
 
 export const names = (prefix: string, length: number): string[] =>
@@ -83,13 +82,18 @@ export class Fleet extends World {
   });
 
   tenant({ onReading, isPlain = false }: TenantScript = {}) {
+    const start = (id: string): unknown => {
+      this.tries.set(id, (this.tries.get(id) ?? 0) + 1);
+      return onReading?.(id);
+    };
+    const count = ([id, number]: Reading): void =>
+      void this.readings.set(id, [...(this.readings.get(id) ?? []), number]);
     const on = {
-      used: async (_: unknown, [id, number]: Reading): Promise<void> => {
-        this.tries.set(id, (this.tries.get(id) ?? 0) + 1);
-        await onReading?.(id);
-        if (id.startsWith('stranger')) throw refuse(Tenant, 'unknown');
-        this.readings.set(id, [...(this.readings.get(id) ?? []), number]);
-      },
+      // A synchronous handler shares its writes, which drains a backlog much faster.
+      used:
+        onReading === undefined
+          ? (_: unknown, reading: Reading) => (start(reading[0]), count(reading))
+          : async (_: unknown, reading: Reading) => (await start(reading[0]), count(reading)),
       alert: () => void (this.alerts += 1),
       touch: () => undefined,
     };

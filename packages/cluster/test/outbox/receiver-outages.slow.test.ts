@@ -4,7 +4,7 @@ import { ask, durable, entity, message, protocol, reliable, tell } from '@actor/
 import { expect, test } from 'vitest';
 import { Fleet, names, Tenant } from './fleet.ts';
 
-const hourMs = 3_600_000;
+const outageMs = 120_000;
 const Meter = protocol('meter', { read: ask(), arm: ask(), ring: tell() });
 const meter = durable(Meter, { on: { read() {}, arm() {}, ring() {} } });
 const rejected = { code: 'ACTOR_MAILBOX_FULL', retryable: true, outcome: 'none' };
@@ -70,7 +70,7 @@ test('a reminder uses no attempt on a full backlog, and its message arrives soon
   const cluster = await fleet.alone();
   await fleet.fillBacklog('d');
   await fleet.simulation.settle(fleet.devices().get('quiet').ask.arm());
-  await fleet.pass(hourMs);
+  await fleet.pass(outageMs);
   expect(await fleet.simulation.settle(fleet.devices().reminders('quiet'))).toMatchObject([
     { failures: 0, failure: expect.stringContaining('entity://tenant/acme') },
   ]);
@@ -90,7 +90,7 @@ test.each([false, true])(
     await fleet.report(['other']);
     await fleet.pass(1_000);
     expect([...fleet.readings.keys()]).toEqual(['other']);
-    await fleet.pass(hourMs);
+    await fleet.pass(outageMs);
     const queued = await fleet.store.queue.read('tenant/acme', { limit: 9, maxBytes: 1e6 });
     expect(queued).toMatchObject([{ attempts: 0 }, { attempts: 0 }]);
     cluster.entities(meter, fleet.options);
