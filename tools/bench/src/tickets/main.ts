@@ -92,7 +92,7 @@ async function runRush(nodes: Nodes, shows: number): Promise<readonly string[]> 
   const soldCount = onset.purchases * onset.seconds + rush.purchases * rush.seconds;
   const overall = soldCount / (onset.seconds + rush.seconds);
   const lostLeases = await nodes.lostLeases();
-  const isMet = Math.min(overall, rush.purchases) >= goodputRatioMin * capacity && lostLeases === 0;
+  const isMet = Math.min(overall, rush.purchases) / capacity >= goodputRatioMin && lostLeases === 0;
   if (!isMet) process.exitCode = 1;
   const rates = [
     capacity,
