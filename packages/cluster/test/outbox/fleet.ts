@@ -21,7 +21,7 @@ export const Tenant = protocol('tenant', {
   alert: tell(),
   touch: ask(),
 });
-export const Device = protocol('device', {
+const Device = protocol('device', {
   /** Sends this many readings, and replies with the number of all that the device has sent. */
   report: ask<number, number>(),
   /** Runs the function in an asynchronous handler, and then sends one reading. */
