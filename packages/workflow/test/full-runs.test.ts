@@ -33,12 +33,32 @@ describe.each([1, 2])('with %i stores', (stores) => {
     expect(await world.queued('job/1')).toBe(0);
   });
 
+  test('a start passes the messages that have filled its id, and the run gets them in order', async () => {
+    const world = new FeedWorld(stores);
+    await world.boot(acknowledger);
+    await world.send(45, { start: '' });
+    await world.pass(10_000);
+    expect(await world.read()).toEqual({ acks: [...Array(45).keys()], ends: [], failures: {} });
+  });
+
   test('a cancellation takes the start along that waits behind messages', async () => {
     const world = new FeedWorld(stores);
     await world.boot(sleeper);
     await world.send(45, { start: '' }, { cancel: 'stop' });
     expect(await world.read()).toMatchObject({ ends: ['stop'] });
   });
+});
+
+test('only the start of a run that the messages wait for passes them', async () => {
+  const world = new FeedWorld();
+  await world.boot(sleeper);
+  await world.send(45);
+  await world.send({ start: 'first' }, { start: 'second' });
+  await world.pass(40_000);
+  expect([await world.read(), await world.queued('job/1')]).toEqual([
+    { acks: [], ends: [], failures: {} },
+    9,
+  ]);
 });
 
 test('a cancellation ends a full run although its sender has repeated the start', async () => {

@@ -1,5 +1,6 @@
 // Lets replies and cancellations reach a workflow run although an earlier message of their sender is waiting. That
-// message usually waits for the run to make room, which the run can't do without the reply, or will never do.
+// message usually waits for the run to make room, which the run can't do without the reply, or will never do. A start
+// passes only a message that waits for it: one for which an id without a run has no room.
 //
 // A cancellation never passes a start or another cancellation of its sender: it takes them along, in order. The stored
 // messages are ordinary ones, so a release that doesn't overtake delivers them in order.
@@ -19,10 +20,10 @@ export interface OvertakingContext {
 /** Resolves with false if the message has to wait. */
 type Deliver = (message: QueuedMessage) => Promise<boolean> | boolean;
 
-/** The replies and cancellations in one queue, up to the sequence number `after`. Some may have been handled since. */
+/** The replies, cancellations and starts in one queue, up to the sequence number `after`. Some may have been handled since. */
 interface Index {
   readonly sinceMs: number;
-  readonly urgent: Set<Pick<QueuedMessage, 'id' | 'sequence' | 'sender'>>;
+  readonly urgent: Set<Pick<QueuedMessage, 'id' | 'sequence' | 'sender'> & { readonly name: string }>;
   after: number;
 }
 
@@ -30,33 +31,44 @@ interface Index {
 const indexTtlMs = 10_000;
 const page = { limit: 1_000, maxBytes: 2_000_000 };
 
+const isStart = (name: string): boolean => parseStoredName(name).name === 'run';
+
 export class Overtaking {
   readonly #context: OvertakingContext;
   readonly #receiver: string;
   readonly #indexesBySource = new Map<string, Index>();
+  #sendersAwaitingStart = new Set<string>();
 
   constructor(context: OvertakingContext, receiver: string) {
     this.#context = context;
     this.#receiver = receiver;
   }
 
-  /** Delivers the replies and cancellations of the blocked senders. Resolves with true if it has delivered one. */
+  /** Lets the next `deliver` include the sender's first start. */
+  admitStartOf(sender: string): void {
+    this.#sendersAwaitingStart.add(sender);
+  }
+
+  /** Delivers the urgent messages of the blocked senders. Resolves with true if it has delivered one. */
   async deliver(source: string, blockedSenders: ReadonlySet<string>, deliver: Deliver): Promise<boolean> {
     const queue = this.#context.queueOf(source);
+    const sendersAwaitingStart = this.#sendersAwaitingStart;
+    this.#sendersAwaitingStart = new Set();
     const { urgent } = await this.#updateIndex(source);
-    const sendersWithWaitingCancel = new Set<string>();
+    const stoppedSenders = new Set<string>();
     let hasDelivered = false;
     for (const item of urgent) {
-      const { id, sequence, sender } = item;
-      if (!blockedSenders.has(sender)) continue;
+      const { id, sequence, sender, name } = item;
+      if (!blockedSenders.has(sender) || (isStart(name) && !sendersAwaitingStart.has(sender))) continue;
       const [message] = await queue.read(this.#receiver, { after: sequence - 1, limit: 1, maxBytes: 1 });
       if (message?.id === id) {
-        const isCancel = this.#nameOf(message) === queuedCancelName;
-        if (isCancel && sendersWithWaitingCancel.has(sender)) continue;
-        const isDelivered = await (isCancel
-          ? this.#deliverCancel(queue, message, deliver)
+        const isOrdered = name !== queuedReplyName;
+        if (isOrdered && stoppedSenders.has(sender)) continue;
+        if (isStart(name)) sendersAwaitingStart.delete(sender);
+        const isDelivered = await (isOrdered
+          ? this.#deliverInOrder(queue, message, deliver)
           : deliver(message));
-        if (isCancel && !isDelivered) sendersWithWaitingCancel.add(sender);
+        if (isOrdered && !isDelivered) stoppedSenders.add(sender);
         if (!isDelivered) continue;
         hasDelivered = true;
       }
@@ -72,23 +84,27 @@ export class Overtaking {
       this.#indexesBySource.set(source, (index = { sinceMs: nowMs, urgent: new Set(), after: 0 }));
     for await (const message of this.#read(this.#context.queueOf(source), index.after)) {
       const [{ id, sequence, sender }, name] = [message, this.#nameOf(message)];
-      if (name === queuedReplyName || name === queuedCancelName) index.urgent.add({ id, sequence, sender });
+      if (name === queuedReplyName || name === queuedCancelName || isStart(name))
+        index.urgent.add({ id, sequence, sender, name });
       index.after = sequence;
     }
     return index;
   }
 
-  /** Reads the queue again, because only now is each earlier write of the sender certain to be visible. */
-  async #deliverCancel(queue: SourceQueue, cancel: QueuedMessage, deliver: Deliver): Promise<boolean> {
+  /**
+   * Delivers a sender's starts and cancellations up to `last`. Reads the queue again, because only now is each earlier
+   * write of the sender certain to be visible.
+   */
+  async #deliverInOrder(queue: SourceQueue, last: QueuedMessage, deliver: Deliver): Promise<boolean> {
     let firstPassed: QueuedMessage | undefined;
     for await (const message of this.#read(queue, 0)) {
-      if (message.sequence > cancel.sequence) break;
-      if (message.sender !== cancel.sender) continue;
+      if (message.sequence > last.sequence) break;
+      if (message.sender !== last.sender) continue;
       const name = this.#nameOf(message);
-      if (name !== queuedCancelName && parseStoredName(name).name !== 'run') firstPassed ??= message;
+      if (name !== queuedCancelName && !isStart(name)) firstPassed ??= message;
       else if (!(await deliver(message))) return false;
     }
-    // The cancelled run rejects the passed messages. Until it has, they would delay the sender's next start.
+    // The run may now accept or reject the passed messages. Until it has, they would delay the sender's next start.
     if (firstPassed !== undefined) {
       const { sequence, id, attempts } = firstPassed;
       await queue.update(this.#receiver, [{ kind: 'postpone', sequence, id, attempts, dueMs: 0 }]);
