@@ -74,7 +74,7 @@ export const device = durable(Device, {
       for (let at = 0; at < count; at += 1) ctx.outbox(Tenant, 'acme').tell.used(reading);
       return (ctx.state.sent += count);
     },
-    reportLater: (ctx, group) => void ctx.remind('report', { afterMs: 1_000 }, message('reportNow', group)),
+    reportLater: (ctx, group) => ctx.remind('report', { afterMs: 1_000 }, message('reportNow', group)),
     reportNow(ctx, group) {
       ctx.outbox(Tenant, 'acme').tell.used({ group });
       ctx.state.sent += 1;
@@ -83,7 +83,7 @@ export const device = durable(Device, {
       for (let at = 0; at < count; at += 1) ctx.outbox(Archive, 'acme').tell.add();
       ctx.state.sent += count;
     },
-    archiveLater: (ctx) => void ctx.remind('archive', { afterMs: 1_000 }, message('archiveNow')),
+    archiveLater: (ctx) => ctx.remind('archive', { afterMs: 1_000 }, message('archiveNow')),
     archiveNow(ctx) {
       ctx.outbox(Archive, 'acme').tell.add();
       ctx.state.sent += 1;

@@ -23,11 +23,11 @@ const note = 'x'.repeat(4_000);
 export const feed = durable(Feed, {
   state: () => ({ acknowledged: 0, ends: [] as string[] }),
   on: {
-    start: (ctx, kind) => void ctx.outbox(Job, ctx.entityId).start(kind, { onEnd: 'ended' }),
+    start: (ctx, kind) => ctx.outbox(Job, ctx.entityId).start(kind, { onEnd: 'ended' }),
     push(ctx, count) {
       for (let at = 0; at < count; at += 1) ctx.outbox(Job, ctx.entityId).tell.note(note);
     },
-    cancel: (ctx) => void ctx.outbox(Job, ctx.entityId).cancel('stopped'),
+    cancel: (ctx) => ctx.outbox(Job, ctx.entityId).cancel('stopped'),
     acknowledge: (ctx) => void (ctx.state.acknowledged += 1),
     ended: (ctx, { state }) => void ctx.state.ends.push(state),
     read: (ctx) => ctx.state,

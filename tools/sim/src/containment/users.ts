@@ -8,8 +8,8 @@ export type User = 'board' | 'room' | 'profile' | 'counter' | 'device' | 'remind
 export type Observe = (user: User, operation: () => Promise<unknown>) => Promise<void>;
 
 export const profileCount = 200;
-export const healthyDevices = ['device-0', 'device-1', 'device-2'] as const;
-export const remindedDevice = 'reminded';
+const healthyDevices = ['device-0', 'device-1', 'device-2'] as const;
+const remindedDevice = 'reminded';
 /** The time within which an outbox message, a reminder or a cancellation must take effect. */
 const effectMaxMs = 20_000;
 
