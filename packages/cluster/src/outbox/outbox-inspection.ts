@@ -55,7 +55,7 @@ export function outboxWarnings(
         return `Outbox messages are waiting for "${kind}", but no node hosts that entity type.`;
       return stalledReceiver === undefined
         ? []
-        : `An outbox message for ${stalledReceiver} has been due for over a minute. That entity may be failing to start, be stuck in a handler, have stashed the message, or run an application version that is too old for it. Check its errors in the console or the log.`;
+        : `An outbox message for ${stalledReceiver} has been due for over a minute. That entity may be failing to start, be stuck in a handler, be full, send to an unavailable actor, have stashed the message, or run an application version that is too old for it. Check its errors in the console or the log.`;
     });
   return [
     ...[...new Set(ofBacklogs)].slice(0, backlogWarningsMax),
