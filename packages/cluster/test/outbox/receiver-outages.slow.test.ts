@@ -8,6 +8,7 @@ const outageMs = 120_000;
 const Meter = protocol('meter', { read: ask(), arm: ask(), ring: tell() });
 const meter = durable(Meter, { on: { read() {}, arm() {}, ring() {} } });
 const rejected = { code: 'ACTOR_MAILBOX_FULL', retryable: true, outcome: 'none' };
+const uncertain = { code: 'ACTOR_REMOTE', retryable: true, outcome: 'unknown' };
 const errorOf = (fleet: Fleet, call: Promise<unknown>): Promise<unknown> =>
   fleet.simulation.settle(call.catch((error: unknown) => error));
 
@@ -37,11 +38,11 @@ test('a caller may retry a call that has met a full backlog, and learns whether 
   expect(await errorOf(fleet, b.entities(Starter).get('1').ask.send())).toMatchObject(rejected);
 
   const afterAsk = device.ask.reportAfter(() => meters.get('1').ask.read());
-  expect(await errorOf(fleet, afterAsk)).toMatchObject({ ...rejected, outcome: 'unknown' });
+  expect(await errorOf(fleet, afterAsk)).toMatchObject(uncertain);
   const nested = device.ask.reportAfter(() => fleet.devices().get('other').ask.report(1));
   expect(await errorOf(fleet, nested)).toMatchObject(rejected);
   const ofPlain = await errorOf(fleet, b.entities(Plain).get('1').ask.send());
-  expect(ofPlain).toMatchObject({ code: 'ACTOR_REMOTE', retryable: true, outcome: 'unknown' });
+  expect(ofPlain).toMatchObject(uncertain);
 
   const patient = reliable(device).ask.report(1, { timeoutMs: 120_000 });
   await fleet.pass(1_000);
@@ -60,9 +61,28 @@ test('a caller may retry a call whose handler has asked an unavailable entity, b
   const wrapped = () => read().catch((cause: unknown) => Promise.reject(new Error('no meter', { cause })));
   expect(await after(wrapped)).toMatchObject(unavailable);
   const second = () => cluster.entities(Tenant).get('acme').ask.touch().then(read);
-  expect(await after(second)).toMatchObject({ ...unavailable, outcome: 'unknown' });
+  expect(await after(second)).toMatchObject(uncertain);
   const bug = () => Promise.reject(new TypeError('a bug'));
   expect(await after(bug)).toMatchObject({ code: 'ACTOR_REMOTE', retryable: false });
+});
+
+test('a reliable call does not repeat a handler whose earlier ask has had an effect', async () => {
+  const fleet = new Fleet();
+  const cluster = await fleet.alone({});
+  let payments = 0;
+  const Order = protocol('order', { pay: ask(), place: ask() });
+  const order = durable(Order, {
+    on: {
+      pay: () => void (payments += 1),
+      async place(ctx) {
+        await ctx.entities(Order).get('bank').ask.pay();
+        await ctx.entities(Meter).get('1').ask.read(undefined, { timeoutMs: 100 });
+      },
+    },
+  });
+  const placing = reliable(cluster.entities(order, fleet.options).get('1')).ask.place();
+  expect(await errorOf(fleet, placing)).toMatchObject(uncertain);
+  expect(payments).toBe(1);
 });
 
 test('a reminder uses no attempt on a full backlog, and its message arrives soon after the outage', async () => {
@@ -93,9 +113,11 @@ test.each([false, true])(
     await fleet.pass(outageMs);
     const queued = await fleet.store.queue.read('tenant/acme', { limit: 9, maxBytes: 1e6 });
     expect(queued).toMatchObject([{ attempts: 0 }, { attempts: 0 }]);
+    expect(cluster.health().warnings).toEqual([expect.stringContaining('for tenant/acme has been due')]);
     cluster.entities(meter, fleet.options);
     await fleet.pass(35_000);
     expect(fleet.readings.get('metered')).toEqual([1, 2]);
+    expect(cluster.health().warnings).toBeUndefined();
   },
 );
 

@@ -43,15 +43,16 @@ export function rolledBackError(
   if (code !== 'ACTOR_REMOTE' || !retryable) return error;
   if (details['isStoreOutage'] === true)
     return new ActorError('ACTOR_STORAGE_UNAVAILABLE', message, { details, cause });
-  const outcome = mayHaveReachedOthers(cause, requestCount) ? 'unknown' : 'none';
+  // A reliable call doesn't retry ACTOR_REMOTE, so it doesn't repeat the handler's earlier requests.
+  if (mayHaveReachedOthers(cause, requestCount)) return error;
   // Every release retries these two codes. The receiver's own code could be taken for a move of this entity.
   return details['receiverOutage'] === 'full'
     ? new ActorError('ACTOR_MAILBOX_FULL', message, {
         details: { ...details, isOverloaded: true },
-        outcome,
+        outcome: 'none',
         cause,
       })
-    : new ActorError('ACTOR_NO_ROUTE', message, { details, outcome, cause });
+    : new ActorError('ACTOR_NO_ROUTE', message, { details, outcome: 'none', cause });
 }
 
 /** Returns false if the handler has sent no request, other than the one whose rejection it has thrown. */
