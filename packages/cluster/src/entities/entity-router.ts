@@ -43,7 +43,14 @@ export interface LocalEntities {
   find(id: string, shard: number): { readonly present: Watchable | undefined } | undefined;
   /** Returns whether the shard still has activations of this epoch on this node. */
   hasActivations(shard: number, epoch: number | undefined): boolean;
-  deliver(id: string, shard: number, owner: Pick<Owner, 'epoch' | 'isLeaving'>, envelope: Envelope): void;
+  /** @param isResent - true if the message was delivered here before, and is thus older than the others for its entity */
+  deliver(
+    id: string,
+    shard: number,
+    owner: Pick<Owner, 'epoch' | 'isLeaving'>,
+    envelope: Envelope,
+    isResent: boolean,
+  ): void;
 }
 
 export interface EntityRouterOptions {
@@ -150,7 +157,7 @@ export class EntityRouter {
     // A stopped router rejects all messages. Even if the node owns the entity again, it does so in a later
     // incarnation, which has its own router.
     if (this.#isStopped) return this.#rejectMessage(name, envelope, 'terminated');
-    return this.#tryDeliver(name, envelope, epoch)
+    return this.#tryDeliver(name, envelope, epoch, isResent)
       ? 'accepted'
       : this.#bufferMessage(name, withCopiedBytes(envelope), epoch, isResent);
   }
@@ -214,7 +221,7 @@ export class EntityRouter {
       // another handler sent. That handler's entity may have begun to stop since then, and it can't finish
       // stopping until it has the reply.
       if (kinds?.has(name.kind) === false && envelope.reply?.cause === undefined) continue;
-      const isDelivered = this.#tryDeliver(name, envelope, epoch);
+      const isDelivered = this.#tryDeliver(name, envelope, epoch, buffered.isResent);
       const outage = isDelivered ? undefined : this.#reasonNotToBuffer(name, envelope);
       if (isDelivered || outage !== undefined) this.#removeFromBuffer(buffered);
       if (outage !== undefined) this.#rejectMessage(name, envelope, 'no-route', outage);
@@ -251,7 +258,7 @@ export class EntityRouter {
     }
   }
 
-  #tryDeliver(name: Destination, envelope: Envelope, epoch: number): boolean {
+  #tryDeliver(name: Destination, envelope: Envelope, epoch: number, isResent: boolean): boolean {
     const { reply } = envelope;
     if (reply?.closed === true) {
       // The caller was already told that the message was not handled, so it must not be handled later.
@@ -283,7 +290,7 @@ export class EntityRouter {
     // entity runs, and may overwrite its buffer right after sending, which is safe for a remote entity. A
     // message that has an epoch came from another node, and needs no further copy.
     if (reply?.copiesBytes === false) reply.copiesBytes = true;
-    host.deliver(name.id, shard, owner, epoch === 0 ? withCopiedBytes(envelope) : envelope);
+    host.deliver(name.id, shard, owner, epoch === 0 ? withCopiedBytes(envelope) : envelope, isResent);
     return true;
   }
 

@@ -19,6 +19,7 @@ const messages = {
   add: ask<string>(),
   note: tell<string>(),
   work: ask<number>(),
+  quit: tell(),
   log: ask<void, string[]>(),
 };
 const timeoutMs = 5_000;
@@ -39,6 +40,10 @@ async function start(latencyMs: () => number, connections?: number) {
           add: ({ state }, id) => void (state.last = [...state.last.slice(-2), id]),
           note: ({ state }, id) => void (state.last = [...state.last.slice(-2), id]),
           work: async (_, ms) => pause(runtime, ms),
+          async quit(ctx) {
+            await pause(runtime, 100);
+            ctx.stop();
+          },
           log: ({ state }) => state.last,
         },
       }),
@@ -150,4 +155,21 @@ test('a rush that a store can just serve in time is answered in full, and no tel
   const results = await run({ timeoutMs, normal: { perSecond: 5, call: add }, trouble });
   expect(tally(results)).toEqual({ ok: 140 });
   expect(await settle(users.get('137').ask.log())).toEqual(['137', 'later']);
+});
+
+test('an ask of a rush passes no earlier tell while its entity restarts', async () => {
+  const { users, settle, run } = await start(() => 50, 1);
+  const patiently = { timeoutMs: 60_000 };
+  await settle(Promise.all(range(140).map((at) => users.get(`${at}`).ask.log(undefined, patiently))));
+  const add: Load['call'] = (id, at) => users.get(`${at % 130}`).ask.add(id);
+  const call: Load['call'] = (id, at) => {
+    if (at < 130) return add(id, at);
+    const user = users.get('137');
+    user.tell.quit();
+    user.tell.note('first');
+    return user.ask.add('second', patiently);
+  };
+  const trouble = { perSecond: 200, forMs: 655, call };
+  await run({ timeoutMs, normal: { perSecond: 5, call: add }, trouble });
+  expect(await settle(users.get('137').ask.log())).toEqual(['first', 'second']);
 });
