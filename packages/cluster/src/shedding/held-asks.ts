@@ -38,6 +38,10 @@ export class HeldAsks {
     return this.#asks.size === 0;
   }
 
+  hasAnyOf(entityId: string): boolean {
+    return this.#asksByEntity.has(entityId);
+  }
+
   add(ask: HeldAsk): void {
     this.#asks.add(ask);
     this.#asksByEntity.set(ask.entityId, (this.#asksByEntity.get(ask.entityId) ?? new Set()).add(ask));

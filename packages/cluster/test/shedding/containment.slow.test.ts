@@ -173,3 +173,32 @@ test('an ask of a rush passes no earlier tell while its entity restarts', async 
   await run({ timeoutMs, normal: { perSecond: 5, call: add }, trouble });
   expect(await settle(users.get('137').ask.log())).toEqual(['first', 'second']);
 });
+
+test('impatient reads that need no store are answered during a rush of writes', async () => {
+  const { users, settle, run } = await start(() => 50, 1);
+  await settle(
+    Promise.all(range(141).map((at) => users.get(`${at}`).ask.log(undefined, { timeoutMs: 60_000 }))),
+  );
+  const add: Load['call'] = (id, at) => users.get(`${at % 140}`).ask.add(id);
+  const call: Load['call'] = (id, at) =>
+    Promise.all([add(id, at), at % 10 === 0 && users.get('140').ask.log(undefined, { timeoutMs: 1_000 })]);
+  const trouble = { perSecond: 60, forMs: 2_330, call };
+  const results = await run({ timeoutMs, normal: { perSecond: 5, call: add }, trouble });
+  expect(tally(results)).toEqual({ ok: 140 });
+});
+
+test.each([
+  ['four times the load', 400, 1_000],
+  ['one ask with a short timeout', 100, 50],
+])('a slow store without a queue loses no other call to %s', async (_, perSecond, firstTimeoutMs) => {
+  const { users, settle, run } = await start(() => 600);
+  await settle(Promise.all(range(300).map((at) => users.get(`${at}`).ask.log())));
+  let count = 0;
+  const add = (id: string, ms: number) => users.get(`${(count += 1) % 300}`).ask.add(id, { timeoutMs: ms });
+  const results = await run({
+    timeoutMs: 1_000,
+    normal: { perSecond: 100, call: (id) => add(id, 1_000) },
+    trouble: { perSecond, forMs: 5_000, call: (id, at) => add(id, at === 0 ? firstTimeoutMs : 1_000) },
+  });
+  expect(new Set(results.slice(1))).toEqual(new Set(['ok']));
+});
