@@ -109,6 +109,7 @@ test.each([
   [60, 2_600],
   [90, 2_600],
   [90, 4_000],
+  [94, 4_600],
 ])(
   '%d users who keep an entity busy lose no call when another ask times out after %d ms',
   async (count, shortMs) => {
